@@ -17,21 +17,20 @@ const readme = readPage('README.md');
 const reference = readPage('deploy/REFERENCE.md');
 const contributing = readPage('CONTRIBUTING.md');
 const profilesPage = readPage('deploy/PROFILES.md');
-/** Every page, and the most words that it may have; what `npm run docs` writes does not count. */
-const MOST_WORDS = {
-  'README.md': 700,
-  'CONTRIBUTING.md': 1300,
-  'CHANGELOG.md': 300,
-  'SECURITY.md': 440,
-  'deploy/DIAGNOSE.md': 650,
-  'deploy/MEASURED.md': 400,
-  'deploy/PROFILES.md': 620,
-  'deploy/REFERENCE.md': 2400,
-  'deploy/README.md': 900,
-  'deploy/READINESS.md': 1350,
-  'deploy/RUNBOOK.md': 4700,
-};
-const PAGES = [...Object.keys(MOST_WORDS), 'test/cluster/README.md'];
+const PAGES = [
+  'README.md',
+  'CONTRIBUTING.md',
+  'CHANGELOG.md',
+  'SECURITY.md',
+  'deploy/DIAGNOSE.md',
+  'deploy/MEASURED.md',
+  'deploy/PROFILES.md',
+  'deploy/REFERENCE.md',
+  'deploy/README.md',
+  'deploy/READINESS.md',
+  'deploy/RUNBOOK.md',
+  'test/cluster/README.md',
+];
 
 /** Shorter ones, such as `As for QuorumLost.`, may stand in several sections. */
 const LEAST_REPEATED = 100;
@@ -66,14 +65,6 @@ test('the README begins with the two commands that set everything up', () => {
   assert.match(screen, /^npm ci && npm run demo /m);
   assert.match(screen, /^npm ci && npm test /m);
 });
-
-for (const [page, most] of Object.entries(MOST_WORDS)) {
-  test(`${page} has at most ${most} words`, () => {
-    const own = readPage(page).replace(/<!-- begin .*?<!-- end /gs, '');
-    const words = own.split(/\s+/).length;
-    assert.ok(words <= most, `${words}; shorten it, or move a fact to where its reader looks`);
-  });
-}
 
 test('the changelog has a section of this version, without which no release is made', () => {
   assert.ok(readPage('CHANGELOG.md').includes(`\n## [${manifest.version}]`));

@@ -224,7 +224,7 @@ function whatItDoes({ plan, namesPorts }: Planned): string {
     members === undefined
       ? `${replicas} ${replicas === 1 ? 'member' : 'members'} of ${whose}`
       : `members ${members}`,
-    'after a change of replicas inject and apply again',
+    'changing replicas in one apply can lose writes, so follow "Resizing" in READINESS.md',
     given.QUORUM_PROBE_PORTS !== undefined && `ports ${given.QUORUM_PROBE_PORTS}`,
     !namesPorts && "the manifest names no port: the profile's stand",
     placement === 'native-sidecar' && 'as a native sidecar',

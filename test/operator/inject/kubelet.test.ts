@@ -124,7 +124,7 @@ test('a declared port that the probe would take is reported, the one for health 
 test('the report says that members follow the replicas only by injecting again', () => {
   assert.match(
     injected(zookeeper()).report.join('\n'),
-    /3 members of service zk; after a change of replicas inject and apply again;/,
+    /3 members of service zk; changing replicas in one apply can lose writes, so follow "Resizing" in READINESS.md;/,
   );
 });
 
