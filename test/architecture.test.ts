@@ -11,56 +11,35 @@ const SOURCES = join(import.meta.dirname, '../src');
  */
 const MAY_IMPORT = new Map<string, readonly string[]>([
   ['model', []],
-  ['layout.ts', []],
-  ['version.ts', []],
-  ['node-http.ts', []],
-  ['regular-file.ts', []],
+  ['util', []],
   ['profiles', ['model']],
-  ['sockets', ['model', 'regular-file.ts']],
+  ['config', ['model', 'util', 'profiles']],
+  ['sockets', ['model', 'util']],
   ['links', ['model']],
-  ['judge', ['model', 'links']],
-  ['report', ['model', 'links', 'judge']],
-  ['cli', ['model', 'layout.ts', 'profiles']],
-  ['evidence', ['model', 'regular-file.ts', 'node-http.ts', 'profiles', 'sockets', 'cli']],
-  ['agent', ['model', 'sockets', 'links', 'judge', 'report', 'evidence']],
-  ['server', ['model', 'node-http.ts', 'report']],
+  ['collectors', ['model', 'util', 'profiles', 'config', 'sockets']],
+  ['quorum', ['model', 'links']],
+  ['report', ['model', 'links', 'quorum']],
+  ['agent', ['model', 'sockets', 'links', 'collectors', 'quorum', 'report']],
+  ['http', ['model', 'util', 'quorum', 'report']],
+  ['kubernetes', ['model', 'util', 'profiles', 'collectors']],
   [
-    'serve',
+    'commands',
     [
       'model',
-      'regular-file.ts',
-      'version.ts',
+      'util',
       'profiles',
-      'sockets',
-      'judge',
-      'report',
-      'cli',
-      'evidence',
-      'agent',
-      'server',
-    ],
-  ],
-  [
-    'operator',
-    [
-      'model',
-      'layout.ts',
-      'regular-file.ts',
-      'version.ts',
-      'profiles',
+      'config',
       'sockets',
       'links',
-      'judge',
+      'collectors',
+      'quorum',
       'report',
-      'cli',
-      'evidence',
       'agent',
-      'serve',
+      'http',
+      'kubernetes',
     ],
   ],
-  ['run.ts', ['model', 'version.ts', 'layout.ts', 'profiles', 'cli', 'serve', 'operator']],
-  ['program.ts', ['evidence', 'regular-file.ts', 'run.ts']],
-  ['main.ts', ['program.ts']],
+  ['main.ts', ['commands']],
   ['kubectl-quorum.ts', ['main.ts']],
 ]);
 
@@ -69,7 +48,7 @@ const PURE = new Map<string, readonly string[]>([
   ['model', ['zod']],
   ['profiles', []],
   ['links', []],
-  ['judge', []],
+  ['quorum', []],
   ['report', []],
 ]);
 
@@ -189,10 +168,10 @@ test("the agent loads nothing of the tools for a person's machine", () => {
       visit(from);
     }
   };
-  visit('serve/serve.ts');
+  visit('commands/serve/serve.ts');
   assert.ok(loaded.has('sockets/proc.ts'));
   assert.deepEqual(
-    [...loaded].filter((path) => /^operator\/|^profiles\/marks/.test(path)),
+    [...loaded].filter((path) => /^commands\/(?!serve\/)|^kubernetes\//.test(path)),
     [],
   );
 });
@@ -204,12 +183,10 @@ test('one part starts a process, which the agent never loads, and the libraries 
         imports.some(({ from, isPackage }) => isPackage && pattern.test(from)),
       )
       .map(({ path }) => path);
-  assert.deepEqual(importing(/^(?:node:)?(?:child_process|cluster)$/), [
-    'operator/diagnose/kubectl.ts',
-  ]);
+  assert.deepEqual(importing(/^(?:node:)?(?:child_process|cluster)$/), ['kubernetes/kubectl.ts']);
   // The one thread, which checks passwords where there are any.
-  assert.deepEqual(importing(/^(?:node:)?worker_threads$/), ['server/auth/passwords.ts']);
-  assert.deepEqual(importing(/^systeminformation/), ['evidence/interfaces.ts']);
+  assert.deepEqual(importing(/^(?:node:)?worker_threads$/), ['http/auth/passwords.ts']);
+  assert.deepEqual(importing(/^systeminformation/), ['collectors/interfaces.ts']);
   assert.deepEqual(importing(/^koffi/), ['sockets/netlink.ts']);
 });
 
@@ -226,6 +203,6 @@ test("node:http is required by one file and imported by none: an import loads No
   );
   assert.deepEqual(
     requiring.map(({ path }) => path),
-    ['node-http.ts'],
+    ['util/node-http.ts'],
   );
 });

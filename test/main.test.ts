@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { buildProgram } from './built-program.ts';
-import { CAPTURES } from './captures.ts';
+import { buildProgram } from './support/built-program.ts';
+import { CAPTURES } from './support/captures.ts';
 
 const built = buildProgram();
 

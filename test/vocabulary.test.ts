@@ -40,20 +40,19 @@ const MESH: Allowed = {
 
 /** Files and folders (with a `/` at the end) below `src`, besides `profiles/`. */
 const ALLOWED = new Map<string, Allowed>([
-  ['evidence/zookeeper/', ADAPTER],
+  ['collectors/zookeeper/', ADAPTER],
   ['links/mesh.ts', MESH],
   ['model/link.ts', MESH],
-  ['cli/', CONTRACT],
+  ['config/', CONTRACT],
   ['model/', CONTRACT],
   ['agent/', ASKED],
-  ['server/metrics/asked.ts', ASKED],
-  ['server/page/picture.ts', ASKED],
-  ['judge/', ASKED],
+  ['http/metrics/asked.ts', ASKED],
+  ['http/page/picture.ts', ASKED],
+  ['quorum/', ASKED],
   ['report/', ASKED],
-  ['serve/', ASKED],
-  ['operator/', ASKED],
-  ['operator/listings/endpoint.ts', POSTED],
-  ['operator/listings/host-names.ts', POSTED],
+  ['commands/', ASKED],
+  ['commands/scan/listings/endpoint.ts', POSTED],
+  ['commands/scan/listings/host-names.ts', POSTED],
 ]);
 
 function allowedIn(path: string, term: string): boolean {

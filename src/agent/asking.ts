@@ -1,8 +1,7 @@
-import { SERVER_LIMITS } from '../evidence/bounded.ts';
-import type { isAnswered } from '../evidence/bounded-get.ts';
-import type { askPeers } from '../evidence/peers.ts';
-import type { askSrvr } from '../evidence/zookeeper/srvr.ts';
-import { NEW_PEER, type PeerHistory, rememberAnswer, rememberHeard } from '../judge/asked.ts';
+import { SERVER_LIMITS } from '../collectors/bounded.ts';
+import type { isAnswered } from '../collectors/bounded-get.ts';
+import type { askPeers } from '../collectors/peers.ts';
+import type { askSrvr } from '../collectors/zookeeper/srvr.ts';
 import {
   type AskedEvidence,
   type AskedMember,
@@ -10,6 +9,7 @@ import {
   NOTHING_ASKED,
   type PeerMemory,
 } from '../model/evidence.ts';
+import { NEW_PEER, type PeerHistory, rememberAnswer, rememberHeard } from '../quorum/asked.ts';
 import { rememberSights } from '../report/ensemble/sights.ts';
 import { createProxyAsking, type ProxyAskingEdges, type ProxyQuestions } from './proxy-asking.ts';
 

@@ -1,9 +1,9 @@
-import type { FollowUp } from '../judge/judge.ts';
-import { EMPTY_MEMORY, type Memory, matteringRows, withoutLosses } from '../judge/memory.ts';
 import type { AgentView } from '../model/agent-view.ts';
 import type { Report, StoppingReport, Verdict } from '../model/report.ts';
 import type { Ensemble, JudgeSettings, ScanSettings } from '../model/settings.ts';
 import type { Address } from '../model/socket.ts';
+import type { FollowUp } from '../quorum/judge.ts';
+import { EMPTY_MEMORY, type Memory, matteringRows, withoutLosses } from '../quorum/memory.ts';
 import { assess } from '../report/assess.ts';
 import { outdated, unobservable } from '../report/unobservable.ts';
 import { type Around, beforeTheFirstLook, createLook, type LookEdges } from './look.ts';

@@ -1,5 +1,5 @@
-import { PROXY_LIMITS } from '../evidence/bounded.ts';
-import type { askConnectFailures, askEnvoy } from '../evidence/envoy/admin.ts';
+import { PROXY_LIMITS } from '../collectors/bounded.ts';
+import type { askConnectFailures, askEnvoy } from '../collectors/envoy/admin.ts';
 import type { Asked, ConnectFailures, EnvoyAnswer, EnvoyPart } from '../model/evidence.ts';
 import type { Address } from '../model/socket.ts';
 

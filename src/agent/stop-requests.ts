@@ -1,6 +1,6 @@
-import { type StopDecision, stopAllowed, type VoterSight } from '../judge/stop-allowed.ts';
 import type { AskedEvidence, AskedMember } from '../model/evidence.ts';
 import type { Report, StoppingReport } from '../model/report.ts';
+import { type StopDecision, stopAllowed, type VoterSight } from '../quorum/stop-allowed.ts';
 
 /** How often what decides is read while an answer is held. */
 const READ_EVERY_MS = 200;

@@ -1,8 +1,8 @@
-import { type FollowUp, followUpOf, judge, NOTHING_TO_DO } from '../judge/judge.ts';
-import { type Memory, remember } from '../judge/memory.ts';
 import type { Observation } from '../model/observation.ts';
 import type { Report } from '../model/report.ts';
 import type { JudgeSettings } from '../model/settings.ts';
+import { type FollowUp, followUpOf, judge, NOTHING_TO_DO } from '../quorum/judge.ts';
+import { type Memory, remember } from '../quorum/memory.ts';
 import { unobservable } from './unobservable.ts';
 import { writeReport } from './write-report.ts';
 

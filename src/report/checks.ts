@@ -1,18 +1,18 @@
-import { isMute } from '../judge/links.ts';
-import { mustListen } from '../judge/members.ts';
+import type { Link } from '../model/link.ts';
+import { isPeerPort, needsMajority, type PortSpec, type Profile } from '../model/profile.ts';
+import { type Check, type CheckStatus, type Finding, NOT_APPLICABLE } from '../model/report.ts';
+import { coversConnections, coversListener } from '../model/socket.ts';
+import { isMute } from '../quorum/links.ts';
+import { mustListen } from '../quorum/members.ts';
 import {
   listeningOf,
   seesConnections,
   unseenBy,
   unseenText,
   votesOf,
-} from '../judge/membership.ts';
-import type { Scene } from '../judge/scene.ts';
-import type { Standing } from '../judge/standing.ts';
-import type { Link } from '../model/link.ts';
-import { isPeerPort, needsMajority, type PortSpec, type Profile } from '../model/profile.ts';
-import { type Check, type CheckStatus, type Finding, NOT_APPLICABLE } from '../model/report.ts';
-import { coversConnections, coversListener } from '../model/socket.ts';
+} from '../quorum/membership.ts';
+import type { Scene } from '../quorum/scene.ts';
+import type { Standing } from '../quorum/standing.ts';
 import { portsOf } from './text.ts';
 
 /** How an expectation came out, and why. */

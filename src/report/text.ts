@@ -1,6 +1,6 @@
-import { memberAt } from '../judge/members.ts';
-import type { Scene } from '../judge/scene.ts';
 import type { Endpoint, Socket } from '../model/socket.ts';
+import { memberAt } from '../quorum/members.ts';
+import type { Scene } from '../quorum/scene.ts';
 
 /** An endpoint as `ss` prints it: IPv6 addresses in brackets. */
 export function endpointText({ address, port }: Endpoint): string {

@@ -1,8 +1,8 @@
-import { majorityOf, resolveMembers, voterCount } from '../judge/members.ts';
 import type { Observation } from '../model/observation.ts';
 import type { Report } from '../model/report.ts';
 import type { JudgeSettings } from '../model/settings.ts';
 import { countsByState } from '../model/socket.ts';
+import { majorityOf, resolveMembers, voterCount } from '../quorum/members.ts';
 import { checkNames } from './checks.ts';
 import { unseenEnsemble } from './ensemble/report-ensemble.ts';
 import { type Diagnosis, toFindings } from './findings/finding.ts';

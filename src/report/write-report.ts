@@ -1,10 +1,3 @@
-import { reachOf } from '../judge/asked.ts';
-import { holdsRole, noteHeld } from '../judge/held.ts';
-import { linksWithPeers, outerRow, rowsByPeer, stalledForMs } from '../judge/links.ts';
-import { memberAt, observerCount, observerNames } from '../judge/members.ts';
-import { inQuorumOf, votesOf } from '../judge/membership.ts';
-import type { Scene } from '../judge/scene.ts';
-import type { Standing } from '../judge/standing.ts';
 import { leadingFinding } from '../model/findings.ts';
 import { isOpen, type Link, type Listener } from '../model/link.ts';
 import type { Observation } from '../model/observation.ts';
@@ -26,6 +19,13 @@ import type {
   Verdict,
 } from '../model/report.ts';
 import { countsByState } from '../model/socket.ts';
+import { reachOf } from '../quorum/asked.ts';
+import { holdsRole, noteHeld } from '../quorum/held.ts';
+import { linksWithPeers, outerRow, rowsByPeer, stalledForMs } from '../quorum/links.ts';
+import { memberAt, observerCount, observerNames } from '../quorum/members.ts';
+import { inQuorumOf, votesOf } from '../quorum/membership.ts';
+import type { Scene } from '../quorum/scene.ts';
+import type { Standing } from '../quorum/standing.ts';
 import { runChecks } from './checks.ts';
 import { type OwnReport, viewEnsemble } from './ensemble/ensemble.ts';
 import { reportEnsemble } from './ensemble/report-ensemble.ts';

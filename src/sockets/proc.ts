@@ -3,7 +3,7 @@ import { endianness } from 'node:os';
 import { join } from 'node:path';
 import type { Counters } from '../model/report.ts';
 import { type Kernel, kernelOf } from '../model/socket.ts';
-import { type OpenFile, openRegular, readRegular, tooLong } from '../regular-file.ts';
+import { type OpenFile, openRegular, readRegular, tooLong } from '../util/regular-file.ts';
 import {
   type InterfaceCounters,
   parseCounters,

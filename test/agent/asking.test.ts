@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Asking, type AskingEdges, createAsking } from '../../src/agent/asking.ts';
 import type { ProxyQuestions } from '../../src/agent/proxy-asking.ts';
-import { judgeIsolation } from '../../src/judge/asked.ts';
 import type {
   AskedMember,
   EnvoyAnswer,
@@ -10,9 +9,10 @@ import type {
   ServingAnswer,
   SrvrAnswer,
 } from '../../src/model/evidence.ts';
+import { judgeIsolation } from '../../src/quorum/asked.ts';
 import { wholeReport } from '../../src/report/ensemble/ensemble.ts';
-import { AS_EVER } from '../judge/asked-evidence.ts';
-import { leaderReport } from '../server/sample-report.ts';
+import { leaderReport } from '../http/sample-report.ts';
+import { AS_EVER } from '../quorum/asked-evidence.ts';
 import { type HandTime, handSource, handTime } from './hand-driven.ts';
 
 const SERVING: ServingAnswer = {

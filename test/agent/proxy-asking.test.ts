@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createProxyAsking, type ProxyQuestions } from '../../src/agent/proxy-asking.ts';
-import type { EnvoyQuestion, FailuresAnswer } from '../../src/evidence/envoy/admin.ts';
+import type { EnvoyQuestion, FailuresAnswer } from '../../src/collectors/envoy/admin.ts';
 import type { Asked, ConnectFailures, EnvoyAnswer, EnvoyPart } from '../../src/model/evidence.ts';
 import { handTime } from './hand-driven.ts';
 

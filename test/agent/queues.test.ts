@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Socket } from '../../src/model/socket.ts';
 import { listens, member, PEERS, POD, row } from '../links/rows.ts';
-import { randomNumbers } from '../random.ts';
+import { randomNumbers } from '../support/random.ts';
 import { podFolder } from './pod.ts';
 import { type Watching, watch } from './watching.ts';
 

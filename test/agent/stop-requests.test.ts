@@ -5,7 +5,7 @@ import type { PeerAnswer } from '../../src/model/evidence.ts';
 import { type AskedEvidence, NOTHING_ASKED } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import { wholeReport } from '../../src/report/ensemble/ensemble.ts';
-import { leaderReport } from '../server/sample-report.ts';
+import { leaderReport } from '../http/sample-report.ts';
 
 const OTHERS = ['zk-0', 'zk-2'];
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { NO_TRANSITIONS, noteReport, RECENT_CAP } from '../../src/agent/transitions.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { Transition } from '../../src/model/words.ts';
-import { leaderReport, lookingReport } from '../server/sample-report.ts';
+import { leaderReport, lookingReport } from '../http/sample-report.ts';
 
 /** Notes reports a second apart and gives the transitions of each. */
 function note(...reports: readonly Report[]): (readonly Transition[])[] {

@@ -10,8 +10,8 @@ import { NOTHING_ASKED } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { JudgeSettings, ScanSettings } from '../../src/model/settings.ts';
 import { procSource } from '../../src/sockets/source.ts';
-import { AGENT } from '../judge/judging.ts';
 import { POD } from '../links/rows.ts';
+import { AGENT } from '../quorum/judging.ts';
 import type { PodFolder } from './pod.ts';
 
 export const SCAN: ScanSettings = {

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { cpus, release } from 'node:os';
 import { parseArgs } from 'node:util';
 import { BUILT_PROGRAM } from '../demo/agent.ts';
-import { skipWithout } from '../tools.ts';
+import { skipWithout } from '../support/tools.ts';
 import { openCrowd } from './crowd.ts';
 import { benchFleet } from './fleet.ts';
 import { openIdlePods } from './idle.ts';

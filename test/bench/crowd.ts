@@ -1,4 +1,4 @@
-import { ownProgram, type Program, startProgram } from '../kit/programs.ts';
+import { ownProgram, type Program, startProgram } from '../support/programs.ts';
 import { type Namespace, openNamespace } from './network.ts';
 
 /** A namespace that holds many TCP sockets: clients of servers on ZooKeeper's client port, both ends. */

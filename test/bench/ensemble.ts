@@ -1,6 +1,6 @@
 /** `ensemble.ts`: the demo's stand-in, healthy and quiet, until the standard input ends. */
 import { startStandIn } from '../demo/stand-in.ts';
-import { untilStdinEnds } from '../kit/programs.ts';
+import { untilStdinEnds } from '../support/programs.ts';
 import { ENSEMBLE } from './pod.ts';
 
 await startStandIn({ addresses: ENSEMBLE });

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { keepList } from '../../deploy/generate-scraping.ts';
-import { ruleFile } from '../../deploy/prometheus/rules.ts';
-import { DEFAULT_SETTINGS } from '../../deploy/prometheus/settings.ts';
+import { ruleFile } from '../../deploy/generate/prometheus/rules.ts';
+import { DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
+import { keepList } from '../../deploy/generate/scraping.ts';
 import { type Fleet, pretendedFleet } from '../fleet/fleet.ts';
 import { serveTargets } from '../fleet/targets.ts';
-import { type LocalPrometheus, startPrometheus } from '../kit/prometheus.ts';
+import { type LocalPrometheus, startPrometheus } from '../support/prometheus.ts';
 import { cpuMsOf } from './cost.ts';
 import { statusMiB } from './memory.ts';
 import { figure, markdown, median } from './table.ts';

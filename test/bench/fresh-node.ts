@@ -1,7 +1,7 @@
 import { chmodSync, copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { run } from '../kit/programs.ts';
+import { run } from '../support/programs.ts';
 
 /** A Node whose pages nobody holds yet: as on a machine where no other pod runs the image, they are all billed. */
 export interface FreshNode {

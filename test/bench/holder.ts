@@ -5,7 +5,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
-import { untilStdinEnds } from '../kit/programs.ts';
+import { untilStdinEnds } from '../support/programs.ts';
 
 const AT_ONCE = 256;
 /** Several batches may wait to be accepted; a SYN that finds the queue full is retried after 1 s only. */

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { IMAGE_FLAGS } from '../demo/agent.ts';
-import { ownProgram, startProgram } from '../kit/programs.ts';
+import { ownProgram, startProgram } from '../support/programs.ts';
 import { cpuMsOf } from './cost.ts';
 import { joinNamespaces, openNamespace } from './network.ts';
 import { agentCommand, openPod, PORT, type Pod } from './pod.ts';

@@ -1,5 +1,5 @@
-import { IMAGE_FLAGS } from '../image-flags.ts';
-import { ownProgram, startProgram } from '../kit/programs.ts';
+import { IMAGE_FLAGS } from '../support/image-flags.ts';
+import { ownProgram, startProgram } from '../support/programs.ts';
 import type { Judged } from './judge-rounds.ts';
 import { figure, markdown } from './table.ts';
 

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BUILT_PROGRAM } from '../demo/agent.ts';
-import { HEAP_LIMIT_MIB, IMAGE_FLAGS } from '../image-flags.ts';
-import { ownProgram, startProgram } from '../kit/programs.ts';
 import { LIVE_HEAP, liveHeapMiB, WORST_ORIGIN, worstArguments } from '../load/worst-case.ts';
+import { HEAP_LIMIT_MIB, IMAGE_FLAGS } from '../support/image-flags.ts';
+import { ownProgram, startProgram } from '../support/programs.ts';
 import { cpuMsOf } from './cost.ts';
 import { type FreshNode, freshNode } from './fresh-node.ts';
 import { type MemoryCgroup, openMemoryCgroup } from './memory-cgroup.ts';

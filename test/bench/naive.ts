@@ -3,7 +3,7 @@
  * (0: never) as cheaply as Node can, looking at nothing.
  */
 import { createServer } from 'node:http';
-import { untilStdinEnds } from '../kit/programs.ts';
+import { untilStdinEnds } from '../support/programs.ts';
 import { readBare } from './floor.ts';
 
 const [port, intervalMs] = process.argv.slice(2).map(Number);

@@ -1,5 +1,5 @@
-import { run, startProgram } from '../kit/programs.ts';
-import { isInstalled } from '../tools.ts';
+import { run, startProgram } from '../support/programs.ts';
+import { isInstalled } from '../support/tools.ts';
 
 /** A network namespace without a name: it vanishes with the last process inside. */
 export interface Namespace {

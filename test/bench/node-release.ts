@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { run } from '../kit/programs.ts';
+import { run } from '../support/programs.ts';
 
 const DOCKERFILE = new URL('../../Dockerfile', import.meta.url);
 const RUNTIME = /^ARG RUNTIME_IMAGE=\S*\/nodejs(\d+)-/m;

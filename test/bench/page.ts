@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ownProgram, startProgram } from '../kit/programs.ts';
+import { ownProgram, startProgram } from '../support/programs.ts';
 import { cpuMsOf } from './cost.ts';
 import { statusMiB } from './memory.ts';
 import { agentCommand, openPod, PORT, type Pod } from './pod.ts';

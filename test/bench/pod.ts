@@ -1,6 +1,6 @@
 import { agentArguments, BUILT_PROGRAM } from '../demo/agent.ts';
 import { ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
-import { ownProgram, startProgram } from '../kit/programs.ts';
+import { ownProgram, startProgram } from '../support/programs.ts';
 import { type Namespace, openNamespace } from './network.ts';
 
 export const MEMBERS = ['127.0.0.11', '127.0.0.12', '127.0.0.13'];

@@ -1,6 +1,6 @@
 /** `prober.ts INTERVAL_MS URL…`: asks each URL on a connection of its own, as the kubelet does. */
 import { get } from 'node:http';
-import { untilStdinEnds } from '../kit/programs.ts';
+import { untilStdinEnds } from '../support/programs.ts';
 
 const [intervalMs, ...urls] = process.argv.slice(2);
 setInterval(() => {

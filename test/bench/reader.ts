@@ -3,7 +3,7 @@
  * and reads on until its starter ends it. Says `open` once all N streams have begun.
  */
 import { get, type IncomingMessage } from 'node:http';
-import { untilStdinEnds } from '../kit/programs.ts';
+import { untilStdinEnds } from '../support/programs.ts';
 
 const [origin = '', count] = process.argv.slice(2);
 

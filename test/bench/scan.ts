@@ -1,4 +1,4 @@
-import { ownProgram, startProgram } from '../kit/programs.ts';
+import { ownProgram, startProgram } from '../support/programs.ts';
 import { CONTENDERS, FLOOR, missingFor } from './contenders.ts';
 import type { Crowd } from './crowd.ts';
 import type { ScanRounds } from './scan-rounds.ts';

@@ -1,4 +1,4 @@
-import { ownProgram, startProgram } from '../kit/programs.ts';
+import { ownProgram, startProgram } from '../support/programs.ts';
 import { openNamespace } from './network.ts';
 import { figure, markdown, median } from './table.ts';
 import type { TickRounds } from './tick-rounds.ts';

@@ -2,10 +2,10 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { Socket } from 'node:net';
 import express from 'express';
-import { pageRouter, STREAM_LIMITS, type StreamLimits } from '../../src/server/page/router.ts';
-import type { PageState } from '../../src/server/page/view.ts';
-import { type FakeView, fakeView } from '../server/page/fake-view.ts';
-import { NOW_MS } from '../server/page/states.ts';
+import { pageRouter, STREAM_LIMITS, type StreamLimits } from '../../src/http/page/router.ts';
+import type { PageState } from '../../src/http/page/view.ts';
+import { type FakeView, fakeView } from '../http/page/fake-view.ts';
+import { NOW_MS } from '../http/page/states.ts';
 
 export interface PageServer extends FakeView {
   readonly url: string;

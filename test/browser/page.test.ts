@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Browser, Page } from 'playwright-core';
-import type { PageState } from '../../src/server/page/view.ts';
-import { HOSTILE, hostileState } from '../server/page/hostile.ts';
-import { leaderOf, longNames, NOW_MS, STATES } from '../server/page/states.ts';
+import type { PageState } from '../../src/http/page/view.ts';
+import { HOSTILE, hostileState } from '../http/page/hostile.ts';
+import { leaderOf, longNames, NOW_MS, STATES } from '../http/page/states.ts';
 import { launch, openPage, skip, violations } from './chromium.ts';
 import { type PageServer, servePage } from './page-server.ts';
 

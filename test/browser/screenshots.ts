@@ -5,16 +5,16 @@
 import { mkdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { Browser } from 'playwright-core';
+import { NO_TIMELINE } from '../../src/http/page/timeline.ts';
+import type { PageState } from '../../src/http/page/view.ts';
 import type { Report } from '../../src/model/report.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { viewEnsemble } from '../../src/report/ensemble/ensemble.ts';
 import { reportEnsemble } from '../../src/report/ensemble/report-ensemble.ts';
-import { NO_TIMELINE } from '../../src/server/page/timeline.ts';
-import type { PageState } from '../../src/server/page/view.ts';
-import { CAPTURES } from '../captures.ts';
-import { lookAt, named } from '../judge/judging.ts';
+import { NOW, NOW_MS } from '../http/page/states.ts';
+import { lookAt, named } from '../quorum/judging.ts';
 import { answered, PODS } from '../report/captured-ensemble.ts';
-import { NOW, NOW_MS } from '../server/page/states.ts';
+import { CAPTURES } from '../support/captures.ts';
 import { launch } from './chromium.ts';
 import { servePage } from './page-server.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { before } from 'node:test';
-import { eventually } from '../kit/eventually.ts';
-import { runWith } from '../operator/diagnose/recorded.ts';
+import { runWith } from '../commands/diagnose/collect/recorded.ts';
+import { eventually } from '../support/eventually.ts';
 import { type Breaker, startBreaker } from './breaker.ts';
 import { clusterCase } from './case.ts';
 import { FAULTS, healthy } from './diagnosed-faults.ts';

@@ -1,4 +1,4 @@
-import { eventually } from '../kit/eventually.ts';
+import { eventually } from '../support/eventually.ts';
 import type { Breaker } from './breaker.ts';
 import { diagnosis, HEALTHY, START_MS, shows } from './diagnosing.ts';
 import { containersOf, podOf } from './ensemble.ts';

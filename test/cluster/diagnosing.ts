@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after } from 'node:test';
-import type { EnsembleDiagnosis } from '../../src/operator/diagnosis/schema.ts';
-import { diagnosisSchema } from '../../src/operator/diagnosis/schema.ts';
-import { eventually } from '../kit/eventually.ts';
-import { type Ran, runWith, withProgram } from '../operator/diagnose/recorded.ts';
+import type { EnsembleDiagnosis } from '../../src/commands/diagnose/analyze/schema.ts';
+import { diagnosisSchema } from '../../src/commands/diagnose/analyze/schema.ts';
+import { type Ran, runWith, withProgram } from '../commands/diagnose/collect/recorded.ts';
+import { eventually } from '../support/eventually.ts';
 import { seconds } from './case.ts';
 import { kubectl, kubectlIn } from './kubernetes.ts';
 

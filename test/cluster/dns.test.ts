@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { eventually } from '../kit/eventually.ts';
+import { eventually } from '../support/eventually.ts';
 import { startBreaker } from './breaker.ts';
 import { clusterCase, seconds } from './case.ts';
 import { type Ensemble, healthy, isReady, podOf, reportOf } from './ensemble.ts';

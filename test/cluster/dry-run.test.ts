@@ -5,7 +5,7 @@ import { before } from 'node:test';
 import { OVERLAYS } from '../deploy/overlays.ts';
 import { deployFolder, manifestsIn } from '../deploy/render.ts';
 import { run } from '../deploy/tools.ts';
-import { toolPath } from '../tools.ts';
+import { toolPath } from '../support/tools.ts';
 import { clusterCase } from './case.ts';
 import { makeNamespace } from './namespace.ts';
 import { dryRun, makeDefinitions } from './strict.ts';

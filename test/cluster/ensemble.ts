@@ -1,5 +1,5 @@
 import type { Report } from '../../src/model/report.ts';
-import { eventually } from '../kit/eventually.ts';
+import { eventually } from '../support/eventually.ts';
 import { type Api, kubectlIn } from './kubernetes.ts';
 
 /** The port that every probe answers on. */

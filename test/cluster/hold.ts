@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { eventually } from '../kit/eventually.ts';
+import { eventually } from '../support/eventually.ts';
 import type { Breaker } from './breaker.ts';
 import { seconds } from './case.ts';
 import { type Ensemble, healthy, podOf, reportOf } from './ensemble.ts';

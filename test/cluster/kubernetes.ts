@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { run } from '../kit/programs.ts';
+import { run } from '../support/programs.ts';
 import { afterwards } from './afterwards.ts';
 
 /** Runs kubectl as the kubeconfig's user to its end and gives its standard output; throws with its complaint. */

@@ -1,4 +1,4 @@
-import { eventually } from '../kit/eventually.ts';
+import { eventually } from '../support/eventually.ts';
 import { kubectlIn } from './kubernetes.ts';
 
 /** A mistake in a mesh's configuration, which a running ensemble does not feel at once. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
-import { diagnosisSchema } from '../../src/operator/diagnosis/schema.ts';
-import { eventually } from '../kit/eventually.ts';
+import { diagnosisSchema } from '../../src/commands/diagnose/analyze/schema.ts';
+import { eventually } from '../support/eventually.ts';
 import { type Breaker, startBreaker } from './breaker.ts';
 import { clusterCase, seconds } from './case.ts';
 import { diagnose } from './diagnosing.ts';

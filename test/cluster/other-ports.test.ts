@@ -1,6 +1,6 @@
 import { before } from 'node:test';
-import { eventually } from '../kit/eventually.ts';
-import { injected } from '../operator/inject/fixtures.ts';
+import { injected } from '../commands/inject/fixtures.ts';
+import { eventually } from '../support/eventually.ts';
 import { startBreaker } from './breaker.ts';
 import { clusterCase, seconds } from './case.ts';
 import { HEALTHY, START_MS, shows } from './diagnosing.ts';

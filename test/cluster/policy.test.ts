@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
 import * as z from 'zod';
-import { eventually } from '../kit/eventually.ts';
-import { injected } from '../operator/inject/fixtures.ts';
+import { injected } from '../commands/inject/fixtures.ts';
+import { eventually } from '../support/eventually.ts';
 import { afterwards } from './afterwards.ts';
 import { clusterCase } from './case.ts';
 import { IMAGES } from './images.ts';

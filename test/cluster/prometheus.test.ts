@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { before } from 'node:test';
 import { parse } from 'yaml';
 import { deployFolder } from '../deploy/render.ts';
-import type { Prometheus, Series } from '../kit/prometheus.ts';
+import type { Prometheus, Series } from '../support/prometheus.ts';
 import { type Breaker, startBreaker } from './breaker.ts';
 import { clusterCase, seconds } from './case.ts';
 import { type Ensemble, healthy } from './ensemble.ts';

@@ -1,4 +1,4 @@
-import { type Prometheus, prometheusAt } from '../kit/prometheus.ts';
+import { type Prometheus, prometheusAt } from '../support/prometheus.ts';
 import { afterwards } from './afterwards.ts';
 import { IMAGES } from './images.ts';
 import { type Api, kubectl, kubectlIn } from './kubernetes.ts';

@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { exitOf, run } from '../kit/programs.ts';
-import { isInstalled, toolPath } from '../tools.ts';
+import { exitOf, run } from '../support/programs.ts';
+import { isInstalled, toolPath } from '../support/tools.ts';
 import { cacheFolder } from './cache.ts';
 import { IMAGES } from './images.ts';
 

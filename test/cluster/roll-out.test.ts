@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
 import { parseAllDocuments, stringify } from 'yaml';
-import { eventually } from '../kit/eventually.ts';
-import { injected } from '../operator/inject/fixtures.ts';
+import { injected } from '../commands/inject/fixtures.ts';
+import { eventually } from '../support/eventually.ts';
 import { clusterCase, seconds } from './case.ts';
 import { type Ensemble, healthy, isReady, podOf } from './ensemble.ts';
 import { IMAGES } from './images.ts';

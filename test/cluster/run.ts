@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { fetchTools } from '../deploy/tools.ts';
-import { exitOf } from '../kit/programs.ts';
+import { exitOf } from '../support/programs.ts';
 import { cacheFolder } from './cache.ts';
 import type { CaseResult } from './case.ts';
 import { type Extra, PROVIDERS, type Provider, providerOf } from './providers.ts';

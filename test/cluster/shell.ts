@@ -1,10 +1,10 @@
 import { chmodSync, copyFileSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
-import { buildProgram } from '../built-program.ts';
 import { deployFolder } from '../deploy/render.ts';
-import { type Program, run, startProgram } from '../kit/programs.ts';
-import { toolPath } from '../tools.ts';
+import { buildProgram } from '../support/built-program.ts';
+import { type Program, run, startProgram } from '../support/programs.ts';
+import { toolPath } from '../support/tools.ts';
 import { afterwards } from './afterwards.ts';
 import { kubectl } from './kubernetes.ts';
 

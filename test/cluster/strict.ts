@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { exitOf } from '../kit/programs.ts';
+import { exitOf } from '../support/programs.ts';
 import { afterwards } from './afterwards.ts';
 import { kubectl } from './kubernetes.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
-import { eventually } from '../kit/eventually.ts';
+import { eventually } from '../support/eventually.ts';
 import { type Breaker, startBreaker } from './breaker.ts';
 import { clusterCase, seconds } from './case.ts';
 import { type Ensemble, isReady, podOf, reportOf } from './ensemble.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
 import type { Report } from '../../src/model/report.ts';
-import { eventually } from '../kit/eventually.ts';
-import { startProgram } from '../kit/programs.ts';
+import { eventually } from '../support/eventually.ts';
+import { startProgram } from '../support/programs.ts';
 import { clusterCase } from './case.ts';
 import { type Ensemble, healthy } from './ensemble.ts';
 import { IMAGES } from './images.ts';

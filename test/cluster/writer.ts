@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually } from '../kit/eventually.ts';
+import { eventually } from '../support/eventually.ts';
 import { IMAGES } from './images.ts';
 import { kubectlIn } from './kubernetes.ts';
 

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { get } from 'node:http';
 import { fileURLToPath } from 'node:url';
 import { reportSchema } from '../../src/model/report-schema.ts';
-import { IMAGE_FLAGS } from '../image-flags.ts';
+import { IMAGE_FLAGS } from '../support/image-flags.ts';
 import type { Ports } from './member.ts';
 
 export { IMAGE_FLAGS };

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { buildProgram } from '../built-program.ts';
+import { buildProgram } from '../support/built-program.ts';
 import { somePorts } from './place.ts';
 
 function path(relative: string): string {

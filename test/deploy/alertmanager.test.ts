@@ -10,11 +10,11 @@ import test from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stringify } from 'yaml';
 import * as z from 'zod';
-import { inhibitRules } from '../../deploy/prometheus/inhibition.ts';
-import { alertsOf } from '../../deploy/prometheus/rules.ts';
-import { DEFAULT_SETTINGS } from '../../deploy/prometheus/settings.ts';
-import { freePort } from '../kit/free-port.ts';
-import { skipWithout, toolPath } from '../tools.ts';
+import { inhibitRules } from '../../deploy/generate/prometheus/inhibition.ts';
+import { alertsOf } from '../../deploy/generate/prometheus/rules.ts';
+import { DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
+import { freePort } from '../support/free-port.ts';
+import { skipWithout, toolPath } from '../support/tools.ts';
 
 const skip = skipWithout('prometheus-alertmanager');
 const PATIENCE_MS = 60_000;

@@ -9,7 +9,7 @@ import { NetworkPolicy } from 'kubernetes-models/networking.k8s.io/v1/NetworkPol
 import { ConfigMap } from 'kubernetes-models/v1/ConfigMap';
 import { parse } from 'yaml';
 import * as z from 'zod';
-import { skipWithout, toolPath } from '../tools.ts';
+import { skipWithout, toolPath } from '../support/tools.ts';
 import type { Manifest } from './manifest.ts';
 import { deployFolder, manifestsIn } from './render.ts';
 import { run } from './tools.ts';

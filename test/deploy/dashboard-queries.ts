@@ -1,6 +1,6 @@
-import { dashboardFiles } from '../../deploy/grafana/generate.ts';
-import { type DashboardQuery, queriesOf } from '../../deploy/grafana/queries.ts';
-import { DEFAULT_SETTINGS } from '../../deploy/prometheus/settings.ts';
+import { dashboardFiles } from '../../deploy/generate/grafana/generate.ts';
+import { type DashboardQuery, queriesOf } from '../../deploy/generate/grafana/queries.ts';
+import { DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
 
 /** Every query of the dashboards, with Grafana's variables in it. */
 export function dashboardQueries(): readonly DashboardQuery[] {

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { keepList } from '../../deploy/generate-scraping.ts';
-import { type RecordingRule, recordsOf } from '../../deploy/prometheus/records.ts';
-import { alertsOf, type RuleFile, ruleFile } from '../../deploy/prometheus/rules.ts';
-import { DEFAULT_SETTINGS } from '../../deploy/prometheus/settings.ts';
+import { type RecordingRule, recordsOf } from '../../deploy/generate/prometheus/records.ts';
+import { alertsOf, type RuleFile, ruleFile } from '../../deploy/generate/prometheus/rules.ts';
+import { DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
+import { keepList } from '../../deploy/generate/scraping.ts';
 import { type Growing, MEMBERS, type PodState, podExposition } from '../fleet/pods.ts';
 import { serveTargets } from '../fleet/targets.ts';
-import { type Prometheus, type Series, startPrometheus } from '../kit/prometheus.ts';
-import { skipWithout } from '../tools.ts';
+import { type Prometheus, type Series, startPrometheus } from '../support/prometheus.ts';
+import { skipWithout } from '../support/tools.ts';
 import { dashboardQueries, filledIn } from './dashboard-queries.ts';
 
 const skip = skipWithout('prometheus');

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
-import { allQueries, keepList, scrapingFiles } from '../../deploy/generate-scraping.ts';
-import { keepListFor } from '../../deploy/prometheus/keep-list.ts';
+import { keepListFor } from '../../deploy/generate/prometheus/keep-list.ts';
+import { allQueries, keepList, scrapingFiles } from '../../deploy/generate/scraping.ts';
 import { podExposition } from '../fleet/pods.ts';
-import { parseExposition, seriesKey } from '../server/metrics/parse.ts';
+import { parseExposition, seriesKey } from '../http/metrics/parse.ts';
 import { isKept } from './relabelling.ts';
 import { deployFolder } from './render.ts';
 

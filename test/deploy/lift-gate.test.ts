@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { stringify } from 'yaml';
-import { skipWithout, toolPath } from '../tools.ts';
+import { skipWithout, toolPath } from '../support/tools.ts';
 import { containerNamed, statefulSetOf } from './manifest.ts';
 import { deployFolder, manifestsIn, renderComponents } from './render.ts';
 import { run } from './tools.ts';

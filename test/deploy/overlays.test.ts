@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
-import { readProfileFile } from '../../src/cli/profile-file.ts';
-import { HOLD_GRACE_SECONDS, holdHook, PORT } from '../../src/operator/inject/sidecar.ts';
-import { skipWithout } from '../tools.ts';
+import { HOLD_GRACE_SECONDS, holdHook, PORT } from '../../src/commands/inject/sidecar.ts';
+import { readProfileFile } from '../../src/config/profile-file.ts';
+import { skipWithout } from '../support/tools.ts';
 import {
   containerNamed,
   containersOf,

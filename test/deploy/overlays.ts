@@ -1,4 +1,4 @@
-import type { Tool } from '../tools.ts';
+import type { Tool } from '../support/tools.ts';
 import type { Manifest } from './manifest.ts';
 import { renderChart, renderComponents, renderFolder } from './render.ts';
 

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import test from 'node:test';
 import { parse, stringify } from 'yaml';
 import * as z from 'zod';
-import { generatedFiles } from '../../deploy/prometheus/generate.ts';
-import { commandOf } from '../../deploy/prometheus/settings.ts';
-import { skipWithout, toolPath } from '../tools.ts';
+import { generatedFiles } from '../../deploy/generate/prometheus/generate.ts';
+import { commandOf } from '../../deploy/generate/prometheus/settings.ts';
+import { skipWithout, toolPath } from '../support/tools.ts';
 import { deployFolder } from './render.ts';
 import { run } from './tools.ts';
 

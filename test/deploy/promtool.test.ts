@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import test from 'node:test';
 import { parse, stringify } from 'yaml';
 import * as z from 'zod';
-import { skipWithout, toolPath } from '../tools.ts';
+import { skipWithout, toolPath } from '../support/tools.ts';
 import { deployFolder } from './render.ts';
 import { run } from './tools.ts';
 

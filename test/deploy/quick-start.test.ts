@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
-import { skipWithout, toolPath } from '../tools.ts';
+import { skipWithout, toolPath } from '../support/tools.ts';
 import { containerNamed, statefulSetOf } from './manifest.ts';
 import { deployFolder, manifestsIn } from './render.ts';
 import { run } from './tools.ts';

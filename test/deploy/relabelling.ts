@@ -1,4 +1,4 @@
-import type { Relabelling } from '../../deploy/prometheus/keep-list.ts';
+import type { Relabelling } from '../../deploy/generate/prometheus/keep-list.ts';
 
 /** Whether Prometheus keeps a series: each rule matches the whole of its labels' values, joined by `;`. */
 export function isKept(

@@ -4,7 +4,7 @@ import { join, normalize } from 'node:path';
 import test from 'node:test';
 import { parse } from 'yaml';
 import * as z from 'zod';
-import { injected } from '../operator/inject/fixtures.ts';
+import { injected } from '../commands/inject/fixtures.ts';
 import { deployFolder } from './render.ts';
 import { linksOf } from './runbook.ts';
 import { run } from './tools.ts';
@@ -132,5 +132,5 @@ test('the npm package holds every file that its pages link to', () => {
       assert.ok(holds(linked), `${page} links to ${linked}`);
     }
   }
-  assert.ok(!files.has('deploy/generate-sidecars.ts'));
+  assert.ok(!files.has('deploy/generate/sidecars.ts'));
 });

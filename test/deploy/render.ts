@@ -2,7 +2,7 @@ import { cpSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { parseAllDocuments, stringify } from 'yaml';
-import { toolPath } from '../tools.ts';
+import { toolPath } from '../support/tools.ts';
 import { asManifests, type Manifest } from './manifest.ts';
 import { run } from './tools.ts';
 

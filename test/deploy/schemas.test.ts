@@ -12,7 +12,7 @@ import { NetworkPolicy } from 'kubernetes-models/networking.k8s.io/v1/NetworkPol
 import { PodDisruptionBudget } from 'kubernetes-models/policy/v1/PodDisruptionBudget';
 import { ConfigMap } from 'kubernetes-models/v1/ConfigMap';
 import { Service } from 'kubernetes-models/v1/Service';
-import { skipWithout } from '../tools.ts';
+import { skipWithout } from '../support/tools.ts';
 import type { Manifest } from './manifest.ts';
 import { OVERLAYS } from './overlays.ts';
 import { deployFolder, manifestsIn } from './render.ts';

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import test from 'node:test';
 import { parse } from 'yaml';
 import * as z from 'zod';
-import { sidecarFiles } from '../../deploy/generate-sidecars.ts';
-import { PORT, readinessProbe, sidecarContainer } from '../../src/operator/inject/sidecar.ts';
+import { sidecarFiles } from '../../deploy/generate/sidecars.ts';
+import { PORT, readinessProbe, sidecarContainer } from '../../src/commands/inject/sidecar.ts';
 import { deployFolder } from './render.ts';
 
 for (const [path, text] of sidecarFiles()) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import * as z from 'zod';
-import { skipWithout } from '../tools.ts';
+import { skipWithout } from '../support/tools.ts';
 import { type Manifest, statefulSetOf } from './manifest.ts';
 import { renderFolder } from './render.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BLOCKS, readPage, withBlock } from './blocks.ts';
+import { BLOCKS, readPage, withBlock } from '../../deploy/generate/docs/blocks.ts';
 
 for (const block of BLOCKS) {
   test(`${block.page} has the ${block.name} as the code has them ("npm run docs" writes them)`, () => {

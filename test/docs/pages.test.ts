@@ -3,14 +3,14 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import * as z from 'zod';
-import { COMMANDS, optionsOf } from '../../src/cli/options.ts';
+import { readPage } from '../../deploy/generate/docs/blocks.ts';
+import { COMMANDS, optionsOf } from '../../src/config/options.ts';
 import { SCAN_ERRORS } from '../../src/model/agent-view.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { checkNames } from '../../src/report/checks.ts';
-import { invoke } from '../cli/invocation.ts';
+import { invoke } from '../config/invocation.ts';
 import { deployFolder } from '../deploy/render.ts';
 import { linksOf, sectionsOf } from '../deploy/runbook.ts';
-import { readPage } from './blocks.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const readme = readPage('README.md');

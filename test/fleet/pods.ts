@@ -1,9 +1,9 @@
+import type { Watched } from '../../src/http/health.ts';
+import type { MetricSource } from '../../src/http/metrics/definition.ts';
+import { exposition, METRICS } from '../../src/http/metrics.ts';
 import type { AgentTotals } from '../../src/model/agent-view.ts';
 import { FINDING_CODES, type FindingCode } from '../../src/model/findings.ts';
 import type { Report } from '../../src/model/report.ts';
-import type { Watched } from '../../src/server/health.ts';
-import type { MetricSource } from '../../src/server/metrics/definition.ts';
-import { exposition, METRICS } from '../../src/server/metrics.ts';
 import {
   BUILD,
   check,
@@ -12,7 +12,7 @@ import {
   lookingReport,
   TOTALS,
   WATCHED,
-} from '../server/sample-report.ts';
+} from '../http/sample-report.ts';
 
 /** The members of each pretended ensemble. */
 export const MEMBERS = ['zk-0', 'zk-1', 'zk-2'] as const;

@@ -5,10 +5,10 @@ import { connect } from 'node:net';
 import type { TestContext } from 'node:test';
 import type { Socket } from '../../src/model/socket.ts';
 import { podFolder } from '../agent/pod.ts';
-import { followLog } from '../agent-log.ts';
-import type { BuiltProgram } from '../built-program.ts';
-import { IMAGE_FLAGS } from '../image-flags.ts';
 import { member, PEERS, POD, row } from '../links/rows.ts';
+import { followLog } from '../support/agent-log.ts';
+import type { BuiltProgram } from '../support/built-program.ts';
+import { IMAGE_FLAGS } from '../support/image-flags.ts';
 
 const LEARNER = [...member(POD, 'other'), row(`${POD}:40000`, `${PEERS[0]}:2888`)];
 

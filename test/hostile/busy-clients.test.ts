@@ -3,10 +3,10 @@ import { after, before, test } from 'node:test';
 import { type Namespace, openNamespace, whyNoNamespaces } from '../bench/network.ts';
 import { MEMBERS, PORT } from '../bench/pod.ts';
 import { median } from '../bench/table.ts';
-import { type BuiltProgram, buildProgram } from '../built-program.ts';
 import { agentArguments } from '../demo/agent.ts';
 import { ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
-import { ownProgram, type Program, startProgram } from '../kit/programs.ts';
+import { type BuiltProgram, buildProgram } from '../support/built-program.ts';
+import { ownProgram, type Program, startProgram } from '../support/programs.ts';
 
 const CLIENTS = 64;
 /** What is promised: a member that lost its quorum is called ready for no longer, whoever asks for what. */

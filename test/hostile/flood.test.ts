@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY_MEMORY, type Memory, matteringRows } from '../../src/judge/memory.ts';
 import { CAPTURE_PORTS, MARKER_PORTS } from '../../src/links/mesh.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { Ensemble } from '../../src/model/settings.ts';
 import type { Socket, SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
+import { EMPTY_MEMORY, type Memory, matteringRows } from '../../src/quorum/memory.ts';
 import { assess } from '../../src/report/assess.ts';
 import { createTableScanner } from '../../src/sockets/proc.ts';
 import { watchedPorts } from '../../src/sockets/table.ts';
-import { AGENT, at, ofSize } from '../judge/judging.ts';
-import { observe } from '../judge/observation.ts';
-import { LEADER, LEARNER } from '../judge/zookeeper-rows.ts';
 import { listens, PEERS, POD, row } from '../links/rows.ts';
+import { AGENT, at, ofSize } from '../quorum/judging.ts';
+import { observe } from '../quorum/observation.ts';
+import { LEADER, LEARNER } from '../quorum/zookeeper-rows.ts';
 import { familyOf, fileText } from '../sockets/kernel-text.ts';
 
 const MATE = 2000;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type BuiltProgram, buildProgram } from '../built-program.ts';
+import { type BuiltProgram, buildProgram } from '../support/built-program.ts';
 import { type HostileAgent, type Probe, startAgent } from './agent.ts';
 import { type Crowd, crowd } from './crowd.ts';
 

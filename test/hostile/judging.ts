@@ -1,11 +1,11 @@
-import { EMPTY_MEMORY, type Memory } from '../../src/judge/memory.ts';
 import { type NameAnswer, UNKNOWN_POD } from '../../src/model/names.ts';
 import type { Profile } from '../../src/model/profile.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { Ensemble, JudgeSettings } from '../../src/model/settings.ts';
+import { EMPTY_MEMORY, type Memory } from '../../src/quorum/memory.ts';
 import { assess } from '../../src/report/assess.ts';
-import { observe, published } from '../judge/observation.ts';
 import { PEERS, POD } from '../links/rows.ts';
+import { observe, published } from '../quorum/observation.ts';
 import { type Crowd, strangerAt } from './crowds.ts';
 
 /** Who belongs to the ensemble, as an operator configures it. */

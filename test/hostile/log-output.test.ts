@@ -5,11 +5,11 @@ import { closeSync, openSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { podFolder } from '../agent/pod.ts';
-import { buildProgram } from '../built-program.ts';
-import { IMAGE_FLAGS } from '../image-flags.ts';
-import { freePort } from '../kit/free-port.ts';
 import { member, PEERS, POD, row } from '../links/rows.ts';
-import { makePipe } from '../pipe.ts';
+import { buildProgram } from '../support/built-program.ts';
+import { freePort } from '../support/free-port.ts';
+import { IMAGE_FLAGS } from '../support/image-flags.ts';
+import { makePipe } from '../support/pipe.ts';
 
 const built = buildProgram();
 

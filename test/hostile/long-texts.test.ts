@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { yamlDocument } from '../../src/cli/config-file.ts';
-import { podIdentityIn } from '../../src/cli/ensemble.ts';
-import { ALL_OPTIONS } from '../../src/cli/options.ts';
-import { readEnvironment } from '../../src/cli/sources.ts';
-import { parseNarrowJson } from '../../src/evidence/bounded.ts';
-import { parseMembersFile } from '../../src/evidence/zookeeper/read-members-file.ts';
-import { parseSrvr } from '../../src/evidence/zookeeper/srvr.ts';
-import { parseListing } from '../../src/operator/listings/listing.ts';
+import { parseNarrowJson } from '../../src/collectors/bounded.ts';
+import { parseMembersFile } from '../../src/collectors/zookeeper/read-members-file.ts';
+import { parseSrvr } from '../../src/collectors/zookeeper/srvr.ts';
+import { parseListing } from '../../src/commands/scan/listings/listing.ts';
+import { yamlDocument } from '../../src/config/config-file.ts';
+import { podIdentityIn } from '../../src/config/ensemble.ts';
+import { ALL_OPTIONS } from '../../src/config/options.ts';
+import { readEnvironment } from '../../src/config/sources.ts';
 import { parseCounters, parseInterfaceCounters, parseInUse } from '../../src/sockets/counters.ts';
 
 const BYTES = 100_000;

@@ -4,10 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { liveHeapOf } from '../bench/memory.ts';
 import { whyNoNamespaces } from '../bench/network.ts';
 import { openPod, type Pod } from '../bench/pod.ts';
-import { buildProgram } from '../built-program.ts';
-import { HEAP_LIMIT_MIB, IMAGE_FLAGS } from '../image-flags.ts';
-import { ownProgram, startProgram } from '../kit/programs.ts';
 import { LIVE_HEAP, WORST_ORIGIN, worstArguments } from '../load/worst-case.ts';
+import { buildProgram } from '../support/built-program.ts';
+import { HEAP_LIMIT_MIB, IMAGE_FLAGS } from '../support/image-flags.ts';
+import { ownProgram, startProgram } from '../support/programs.ts';
 
 const SCHEMAS = 200;
 /** Garbage aside, answers leave code behind that was compiled for them, once. */

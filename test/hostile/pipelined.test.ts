@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
-import { type BuiltProgram, buildProgram } from '../built-program.ts';
-import { type RawClient, rawClient, requestText } from '../server/raw-client.ts';
+import { type RawClient, rawClient, requestText } from '../http/raw-client.ts';
+import { type BuiltProgram, buildProgram } from '../support/built-program.ts';
 import { startAgent } from './agent.ts';
 
 const PATHS = [

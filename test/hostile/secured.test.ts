@@ -3,10 +3,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 import { connect } from 'node:tls';
-import { type BuiltProgram, buildProgram } from '../built-program.ts';
-import { authority } from '../certificates.ts';
 import { member, PEERS, POD, row } from '../links/rows.ts';
-import { skipWithout } from '../tools.ts';
+import { type BuiltProgram, buildProgram } from '../support/built-program.ts';
+import { authority } from '../support/certificates.ts';
+import { skipWithout } from '../support/tools.ts';
 import { startAgent } from './agent.ts';
 import { crowd } from './crowd.ts';
 

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { podFolder } from '../agent/pod.ts';
-import { buildProgram } from '../built-program.ts';
 import { member, POD } from '../links/rows.ts';
+import { buildProgram } from '../support/built-program.ts';
 
 const built = buildProgram();
 const SILENT_DNS = fileURLToPath(new URL('silent-dns.mjs', import.meta.url));

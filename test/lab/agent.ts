@@ -1,8 +1,8 @@
 import { cp, mkdir } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { IMAGE_FLAGS } from '../image-flags.ts';
-import { run } from '../kit/programs.ts';
+import { IMAGE_FLAGS } from '../support/image-flags.ts';
+import { run } from '../support/programs.ts';
 import type { Pod } from './fabric.ts';
 import { type Running, start, UIDS } from './processes.ts';
 import { workspace } from './workspace.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { dashboardQueries, filledIn } from '../deploy/dashboard-queries.ts';
-import type { Prometheus, Series } from '../kit/prometheus.ts';
+import type { Prometheus, Series } from '../support/prometheus.ts';
 import { alertsOf, playAlerts } from './alerts.ts';
 import { createEnsemble, type Ensemble, startTogether } from './ensemble.ts';
 import type { Cut } from './fabric.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Prometheus } from '../kit/prometheus.ts';
+import type { Prometheus } from '../support/prometheus.ts';
 import type { Ensemble } from './ensemble.ts';
 import { settled } from './scenario.ts';
 

@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process';
 import { createServer } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type Forward, failed, type KubectlResult } from '../../src/operator/diagnose/kubectl.ts';
-import type { CollectEdges } from '../../src/operator/diagnose/read-pod.ts';
-import { budget, get, pod, service, statefulSet } from '../operator/diagnose/recorded.ts';
+import type { CollectEdges } from '../../src/commands/diagnose/collect/read-pod.ts';
+import { type Forward, failed, type KubectlResult } from '../../src/kubernetes/kubectl.ts';
+import { budget, get, pod, service, statefulSet } from '../commands/diagnose/collect/recorded.ts';
 import type { Fabric } from './fabric.ts';
 
 /** The names of the pods as Kubernetes would have them. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
-import { runWith } from '../operator/diagnose/recorded.ts';
+import { runWith } from '../commands/diagnose/collect/recorded.ts';
 import { kubectlOf, podName } from './diagnose-kubectl.ts';
 import { createEnsemble, type Ensemble, type Member } from './ensemble.ts';
 import { missing, NEEDS } from './requirements.ts';

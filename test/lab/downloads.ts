@@ -3,7 +3,7 @@ import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { run } from '../kit/programs.ts';
+import { run } from '../support/programs.ts';
 import { workspace } from './workspace.ts';
 
 /** Puts what one of the lab's folders, `home`, asks for into an empty directory. */

@@ -1,6 +1,6 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { run } from '../kit/programs.ts';
+import { run } from '../support/programs.ts';
 import { type AgentRuntime, stageAgent, startAgent } from './agent.ts';
 import { startAgents } from './both-sources.ts';
 import { createFabric, type Fabric, type Pod } from './fabric.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { ENVOY_ADMIN_PORT, envoyPaths } from '../../src/evidence/envoy/admin.ts';
-import { field, listField, textField } from '../../src/evidence/json-fields.ts';
+import { ENVOY_ADMIN_PORT, envoyPaths } from '../../src/collectors/envoy/admin.ts';
+import { field, listField, textField } from '../../src/collectors/json-fields.ts';
 import type { Report } from '../../src/model/report.ts';
-import { run } from '../kit/programs.ts';
+import { run } from '../support/programs.ts';
 import { createEnsemble, type Ensemble, startTogether } from './ensemble.ts';
 import { ISTIO_VERSION } from './envoy.ts';
 import type { Pod } from './fabric.ts';

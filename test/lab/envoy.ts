@@ -1,6 +1,6 @@
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { run } from '../kit/programs.ts';
+import { run } from '../support/programs.ts';
 import { pinnedFiles } from './downloads.ts';
 import { address, clustersOf, listenersOf } from './envoy-resources.ts';
 import { type Identity, secretsOf } from './envoy-tls.ts';

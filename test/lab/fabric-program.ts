@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { exitOf } from '../kit/programs.ts';
+import { exitOf } from '../support/programs.ts';
 import type { Fabric } from './fabric.ts';
 
 /**

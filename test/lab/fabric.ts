@@ -1,4 +1,4 @@
-import { run } from '../kit/programs.ts';
+import { run } from '../support/programs.ts';
 import { deleteNamespace, workspace } from './workspace.ts';
 
 /** One pod: a network namespace with loopback and an eth0. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { run } from '../kit/programs.ts';
+import { run } from '../support/programs.ts';
 import { start, UIDS } from './processes.ts';
 import { missing, NEEDS } from './requirements.ts';
 import { nothingHappened, record } from './results.ts';

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { run } from '../kit/programs.ts';
+import { run } from '../support/programs.ts';
 import { pinnedFiles } from './downloads.ts';
 
 /**

@@ -1,4 +1,4 @@
-import { run } from '../kit/programs.ts';
+import { run } from '../support/programs.ts';
 import type { Pod } from './fabric.ts';
 import { UIDS } from './processes.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { run } from '../kit/programs.ts';
+import { run } from '../support/programs.ts';
 import { createEnsemble, type Ensemble, type Member, startTogether } from './ensemble.ts';
 import type { Fabric } from './fabric.ts';
 import { startInFabric } from './fabric-program.ts';

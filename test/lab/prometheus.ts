@@ -1,9 +1,9 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { type RuleFile, ruleFile } from '../../deploy/prometheus/rules.ts';
-import { DEFAULT_SETTINGS } from '../../deploy/prometheus/settings.ts';
-import { run } from '../kit/programs.ts';
-import { type Prometheus, startPrometheus as start } from '../kit/prometheus.ts';
+import { type RuleFile, ruleFile } from '../../deploy/generate/prometheus/rules.ts';
+import { DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
+import { run } from '../support/programs.ts';
+import { type Prometheus, startPrometheus as start } from '../support/prometheus.ts';
 import { AGENT_PORT } from './agent.ts';
 import type { Fabric } from './fabric.ts';
 import { workspace } from './workspace.ts';

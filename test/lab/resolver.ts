@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { run } from '../kit/programs.ts';
+import { run } from '../support/programs.ts';
 import type { Fabric, Pod } from './fabric.ts';
 import { start, UIDS } from './processes.ts';
 import { workspace } from './workspace.ts';

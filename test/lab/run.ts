@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { exitOf } from '../kit/programs.ts';
+import { exitOf } from '../support/programs.ts';
 import { markdownTable, readResults } from './results.ts';
 
 const { values: options, positionals: wanted } = parseArgs({

@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { exitOf, run } from '../kit/programs.ts';
+import { exitOf, run } from '../support/programs.ts';
 import { missing, NEEDS } from './requirements.ts';
 import { workspace } from './workspace.ts';
 

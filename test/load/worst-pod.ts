@@ -9,8 +9,8 @@ import { createServer as createHttpServer, type Server } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startStandIn, ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
-import { untilStdinEnds } from '../kit/programs.ts';
-import { leaderReport } from '../server/sample-report.ts';
+import { leaderReport } from '../http/sample-report.ts';
+import { untilStdinEnds } from '../support/programs.ts';
 import { WORST_MEMBERS, WORST_PORT } from './worst-case.ts';
 
 const SOCKETS = 4_000;

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { CAPTURES } from '../captures.ts';
+import { CAPTURES } from '../support/captures.ts';
 import { type Offer, type Release, runs } from './offer.ts';
 
 const INPUTS = join(import.meta.dirname, 'inputs');

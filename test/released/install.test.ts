@@ -4,9 +4,9 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
-import { followLog } from '../agent-log.ts';
-import { CAPTURES } from '../captures.ts';
 import { run } from '../deploy/tools.ts';
+import { followLog } from '../support/agent-log.ts';
+import { CAPTURES } from '../support/captures.ts';
 
 const REPOSITORY = join(import.meta.dirname, '../..');
 const POD = join(CAPTURES, 'zookeeper/none-ipv4/healthy/0');

@@ -6,7 +6,7 @@ import test from 'node:test';
 import { stringify } from 'yaml';
 import { deployFolder } from '../deploy/render.ts';
 import { run } from '../deploy/tools.ts';
-import { skipWithout, toolPath } from '../tools.ts';
+import { skipWithout, toolPath } from '../support/tools.ts';
 
 const RULES_THEN = join(import.meta.dirname, 'inputs/rules-a2ed94f.yaml');
 const RULES_NOW = join(deployFolder, 'prometheus/rules.yaml');

@@ -6,8 +6,8 @@ import { spawn } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, parseAllDocuments, visit } from 'yaml';
-import { followLog, type LogLine } from '../agent-log.ts';
-import { CAPTURES } from '../captures.ts';
+import { followLog, type LogLine } from '../support/agent-log.ts';
+import { CAPTURES } from '../support/captures.ts';
 
 /** What is there by name; a text names the alternatives that it may be, with `|`, or is empty for any. */
 export type Offer = string | { readonly [name: string]: Offer };

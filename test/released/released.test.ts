@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { test } from 'node:test';
 import { PROFILES } from '../../src/profiles/index.ts';
-import { buildProgram } from '../built-program.ts';
-import { invoke } from '../cli/invocation.ts';
+import { invoke } from '../config/invocation.ts';
+import { buildProgram } from '../support/built-program.ts';
 import { type Offer, offerOf } from './offer.ts';
 import { lostBy, RECORDS } from './records.ts';
 

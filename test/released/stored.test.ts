@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { test } from 'node:test';
-import { buildProgram } from '../built-program.ts';
+import { buildProgram } from '../support/built-program.ts';
 import { answersOf } from './answers.ts';
 import { lostBy, RECORDS } from './records.ts';
 

@@ -8,8 +8,8 @@ import {
   wholeReport,
 } from '../../src/report/ensemble/ensemble.ts';
 import { reportEnsemble } from '../../src/report/ensemble/report-ensemble.ts';
-import { CAPTURES } from '../captures.ts';
-import { lookAt } from '../judge/judging.ts';
+import { lookAt } from '../quorum/judging.ts';
+import { CAPTURES } from '../support/captures.ts';
 
 /** Addresses of the captured pods, by their number. */
 export const PODS = ['10.96.8.10', '10.96.6.11', '10.96.7.10'] as const;

@@ -9,30 +9,6 @@ import { elasticsearch } from '../../src/profiles/elasticsearch.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
 import { redisCluster } from '../../src/profiles/redis-cluster.ts';
 import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
-import { CAPTURES } from '../captures.ts';
-import { admin, adminOf, peers, SERVING, silent, srvr } from '../judge/asked-evidence.ts';
-import {
-  AGENT,
-  at,
-  codes,
-  held,
-  lastReport,
-  lookAt,
-  ONE_LOOK,
-  reports,
-  run,
-  type Step,
-} from '../judge/judging.ts';
-import { counters } from '../judge/observation.ts';
-import {
-  endsAtProxy,
-  LEADER,
-  LEARNER,
-  LOOKING,
-  OTHER,
-  PEER,
-  passthroughClients,
-} from '../judge/zookeeper-rows.ts';
 import {
   istioSidecar,
   listens,
@@ -45,6 +21,30 @@ import {
   unanswered,
 } from '../links/rows.ts';
 import { withVitals } from '../links/vitals.ts';
+import { admin, adminOf, peers, SERVING, silent, srvr } from '../quorum/asked-evidence.ts';
+import {
+  AGENT,
+  at,
+  codes,
+  held,
+  lastReport,
+  lookAt,
+  ONE_LOOK,
+  reports,
+  run,
+  type Step,
+} from '../quorum/judging.ts';
+import { counters } from '../quorum/observation.ts';
+import {
+  endsAtProxy,
+  LEADER,
+  LEARNER,
+  LOOKING,
+  OTHER,
+  PEER,
+  passthroughClients,
+} from '../quorum/zookeeper-rows.ts';
+import { CAPTURES } from '../support/captures.ts';
 import { answered, capturedReports, PODS } from './captured-ensemble.ts';
 import { momentsOf, tableOfMember } from './istio-captures.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { codes, finding, reportOf } from '../judge/judging.ts';
-import { LEARNER } from '../judge/zookeeper-rows.ts';
+import { codes, finding, reportOf } from '../quorum/judging.ts';
+import { LEARNER } from '../quorum/zookeeper-rows.ts';
 
 const DAY_MS = 86_400_000;
 /** When these scans are made. */

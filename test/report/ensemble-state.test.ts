@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { beginLook } from '../../src/judge/held.ts';
 import { ensembleLine, jointSign, linkSign } from '../../src/model/ensemble.ts';
 import { ensembleDocumentSchema } from '../../src/model/ensemble-schema.ts';
 import type { PeerAnswer } from '../../src/model/evidence.ts';
@@ -9,10 +8,11 @@ import { reportSchema } from '../../src/model/report-schema.ts';
 import { cassandra } from '../../src/profiles/cassandra.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
+import { beginLook } from '../../src/quorum/held.ts';
 import type { EnsembleEvidence } from '../../src/report/ensemble/ensemble.ts';
 import { viewEnsemble } from '../../src/report/ensemble/ensemble.ts';
 import { reportEnsemble } from '../../src/report/ensemble/report-ensemble.ts';
-import { leaderReport, lookingReport } from '../server/sample-report.ts';
+import { leaderReport, lookingReport } from '../http/sample-report.ts';
 import { answered, capturedReports, documentOf, evidenceOf, PODS } from './captured-ensemble.ts';
 
 /** The captured members from the view of each of them, with the answers of the others. */

@@ -12,8 +12,8 @@ import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { viewEnsemble } from '../../src/report/ensemble/ensemble.ts';
 import type { Moments } from '../../src/report/ensemble/sights.ts';
 import { ensembleFindings, isolationFinding } from '../../src/report/findings/ensemble.ts';
-import { CAPTURES } from '../captures.ts';
-import { blankReport, leaderReport } from '../server/sample-report.ts';
+import { blankReport, leaderReport } from '../http/sample-report.ts';
+import { CAPTURES } from '../support/captures.ts';
 import { answered, capturedReports, capturedView, evidenceOf } from './captured-ensemble.ts';
 
 const captures = join(CAPTURES, 'zookeeper');

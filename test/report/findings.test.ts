@@ -3,8 +3,6 @@ import { test } from 'node:test';
 import { FINDING_CODES } from '../../src/model/findings.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { Socket } from '../../src/model/socket.ts';
-import { codes, finding, named, ofSize, reportOf, run, status } from '../judge/judging.ts';
-import { counters, published } from '../judge/observation.ts';
 import {
   APP,
   istioSidecar,
@@ -17,6 +15,8 @@ import {
   row,
   unanswered,
 } from '../links/rows.ts';
+import { codes, finding, named, ofSize, reportOf, run, status } from '../quorum/judging.ts';
+import { counters, published } from '../quorum/observation.ts';
 
 const [PEER, OTHER] = PEERS;
 const ALONE = member(POD, 'other');

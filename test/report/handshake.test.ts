@@ -4,8 +4,8 @@ import fc from 'fast-check';
 import type { Report } from '../../src/model/report.ts';
 import type { BriefConnection, Socket } from '../../src/model/socket.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
-import { codes, run } from '../judge/judging.ts';
 import { istioSidecar, listens, member, PEERS, POD, row, tableOf } from '../links/rows.ts';
+import { codes, run } from '../quorum/judging.ts';
 
 const [PEER, OTHER] = PEERS;
 const LOOKING = member(POD, 'other');

@@ -1,13 +1,13 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { PROXY_LIMITS } from '../../src/evidence/bounded.ts';
-import { askEnvoy } from '../../src/evidence/envoy/admin.ts';
+import { PROXY_LIMITS } from '../../src/collectors/bounded.ts';
+import { askEnvoy } from '../../src/collectors/envoy/admin.ts';
 import { CAPTURE_PORTS, MARKER_PORTS } from '../../src/links/mesh.ts';
 import { peerPorts } from '../../src/model/profile.ts';
 import type { SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { createTableScanner } from '../../src/sockets/proc.ts';
 import { watchedPorts } from '../../src/sockets/table.ts';
-import { type Closing, envoyStandIn, type StandIn } from '../evidence/envoy/stand-in.ts';
+import { type Closing, envoyStandIn, type StandIn } from '../collectors/envoy/stand-in.ts';
 
 export type { Closing };
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Report } from '../../src/model/report.ts';
-import { peers, silent } from '../judge/asked-evidence.ts';
-import { at, codes, finding, reportOf, run } from '../judge/judging.ts';
-import { counters } from '../judge/observation.ts';
+import { peers, silent } from '../quorum/asked-evidence.ts';
+import { at, codes, finding, reportOf, run } from '../quorum/judging.ts';
+import { counters } from '../quorum/observation.ts';
 import { answered } from './captured-ensemble.ts';
 import {
   askedOf,

@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import type { EnvoyPort } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { Socket } from '../../src/model/socket.ts';
-import { AS_EVER, admin, adminOf } from '../judge/asked-evidence.ts';
-import { codes, finding, lastReport, ONE_LOOK, type Step } from '../judge/judging.ts';
-import { LEARNER, LOOKING } from '../judge/zookeeper-rows.ts';
 import { istioSidecar, POD, PROXY, row } from '../links/rows.ts';
+import { AS_EVER, admin, adminOf } from '../quorum/asked-evidence.ts';
+import { codes, finding, lastReport, ONE_LOOK, type Step } from '../quorum/judging.ts';
+import { LEARNER, LOOKING } from '../quorum/zookeeper-rows.ts';
 
 const once = (rows: readonly Socket[], step: Partial<Step> = {}): Report =>
   lastReport([{ rows, ...step }], ONE_LOOK);

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { beginLook, type HeldConditions } from '../../src/judge/held.ts';
 import type { EnsembleView } from '../../src/model/ensemble.ts';
 import type { PeerAnswer } from '../../src/model/evidence.ts';
 import { REACHES, type Reach } from '../../src/model/vocabulary.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
+import { beginLook, type HeldConditions } from '../../src/quorum/held.ts';
 import { viewEnsemble } from '../../src/report/ensemble/ensemble.ts';
 import {
   lastingPartition,
@@ -18,7 +18,7 @@ import {
 } from '../../src/report/ensemble/partition.ts';
 import { reportEnsemble } from '../../src/report/ensemble/report-ensemble.ts';
 import { partitionFinding } from '../../src/report/findings/ensemble.ts';
-import { leaderReport } from '../server/sample-report.ts';
+import { leaderReport } from '../http/sample-report.ts';
 import { answered } from './captured-ensemble.ts';
 
 const ALL = [1, 2, 3, 4, 5].map((n) => `zk-${n}`);

@@ -2,8 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Report } from '../../src/model/report.ts';
 import type { Socket, Vitals } from '../../src/model/socket.ts';
-import { codes, finding, ofSize, type Run, reportOf, run } from '../judge/judging.ts';
-import { LEADER, LEARNER, OTHER, PEER } from '../judge/zookeeper-rows.ts';
 import {
   istioSidecar,
   listens,
@@ -15,6 +13,8 @@ import {
   unanswered,
 } from '../links/rows.ts';
 import { withVitals } from '../links/vitals.ts';
+import { codes, finding, ofSize, type Run, reportOf, run } from '../quorum/judging.ts';
+import { LEADER, LEARNER, OTHER, PEER } from '../quorum/zookeeper-rows.ts';
 
 const SEGMENT = 1_448;
 

@@ -8,8 +8,8 @@ import { cassandra } from '../../src/profiles/cassandra.ts';
 import { nifi } from '../../src/profiles/nifi.ts';
 import { redisCluster } from '../../src/profiles/redis-cluster.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { codes, finding, ofSize, reportOf } from '../judge/judging.ts';
 import { listens, PEERS, POD, row } from '../links/rows.ts';
+import { codes, finding, ofSize, reportOf } from '../quorum/judging.ts';
 
 const [FIRST, SECOND] = PEERS;
 

@@ -6,10 +6,10 @@ import * as z from 'zod';
 import type { Report } from '../../src/model/report.ts';
 import { publishedSchema, reportSchema } from '../../src/model/report-schema.ts';
 import { unobservable } from '../../src/report/unobservable.ts';
-import { CAPTURES } from '../captures.ts';
-import { AGENT, lookAt } from '../judge/judging.ts';
-import { observe } from '../judge/observation.ts';
 import { PEERS, POD } from '../links/rows.ts';
+import { AGENT, lookAt } from '../quorum/judging.ts';
+import { observe } from '../quorum/observation.ts';
+import { CAPTURES } from '../support/captures.ts';
 
 const MEMBERS = [POD, ...PEERS];
 

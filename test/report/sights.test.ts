@@ -4,9 +4,9 @@ import type { AskedPeers, PeerAnswer } from '../../src/model/evidence.ts';
 import type { MemberRole, Report } from '../../src/model/report.ts';
 import { wholeReport } from '../../src/report/ensemble/ensemble.ts';
 import { rememberSights } from '../../src/report/ensemble/sights.ts';
-import { at, codes, type Run, run } from '../judge/judging.ts';
-import { LEADER, LEARNER } from '../judge/zookeeper-rows.ts';
 import { PEERS, POD } from '../links/rows.ts';
+import { at, codes, type Run, run } from '../quorum/judging.ts';
+import { LEADER, LEARNER } from '../quorum/zookeeper-rows.ts';
 
 const [PEER, OTHER] = PEERS;
 const REFUSED: PeerAnswer = { kind: 'refused', reason: 'ECONNREFUSED' };

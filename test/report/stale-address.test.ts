@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { carryAddresses, formerMember, type Member } from '../../src/judge/members.ts';
 import type { Ensemble } from '../../src/model/settings.ts';
-import { codes, finding, run } from '../judge/judging.ts';
-import { published } from '../judge/observation.ts';
-import { LEARNER, LOOKING, OTHER, PEER } from '../judge/zookeeper-rows.ts';
+import { carryAddresses, formerMember, type Member } from '../../src/quorum/members.ts';
 import { APP, POD, row, unanswered } from '../links/rows.ts';
+import { codes, finding, run } from '../quorum/judging.ts';
+import { published } from '../quorum/observation.ts';
+import { LEARNER, LOOKING, OTHER, PEER } from '../quorum/zookeeper-rows.ts';
 
 const NEW = '10.96.9.9';
 

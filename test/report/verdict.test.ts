@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY_MEMORY } from '../../src/judge/memory.ts';
+import { EMPTY_MEMORY } from '../../src/quorum/memory.ts';
 import { assess } from '../../src/report/assess.ts';
 import { outdated } from '../../src/report/unobservable.ts';
-import { AGENT, ofSize, reportOf, run, status } from '../judge/judging.ts';
-import { observe } from '../judge/observation.ts';
 import {
   istioSidecar,
   listens,
@@ -16,6 +14,8 @@ import {
   tableOf,
   unanswered,
 } from '../links/rows.ts';
+import { AGENT, ofSize, reportOf, run, status } from '../quorum/judging.ts';
+import { observe } from '../quorum/observation.ts';
 
 const [PEER, OTHER] = PEERS;
 const ALONE = member(POD, 'other');

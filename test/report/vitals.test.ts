@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Report } from '../../src/model/report.ts';
 import type { Socket, SocketTable } from '../../src/model/socket.ts';
-import { reportOf } from '../judge/judging.ts';
 import { APP, istioSidecar, member, PEERS, POD, PROXY, row, tableOf } from '../links/rows.ts';
 import { VITALS, withVitals } from '../links/vitals.ts';
+import { reportOf } from '../quorum/judging.ts';
 
 /** The table of these rows by netlink: each connection of `uid` was heard of so long ago. */
 function byNetlink(

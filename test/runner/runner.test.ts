@@ -7,10 +7,10 @@ import { filesByPart, inTests, PARTS, PURE } from './parts.ts';
 import { shortly, skipLines, withoutSkips } from './report.ts';
 
 test('a test file that no part names is pure, so that none is forgotten', () => {
-  const parts = filesByPart(['new/thing.test.ts', 'demo/new.test.ts', 'server/server.test.ts']);
+  const parts = filesByPart(['new/thing.test.ts', 'demo/new.test.ts', 'http/server.test.ts']);
   assert.deepEqual(parts.get(PURE), ['new/thing.test.ts']);
   assert.deepEqual(parts.get('demo'), ['demo/new.test.ts']);
-  assert.deepEqual(parts.get('http'), ['server/server.test.ts']);
+  assert.deepEqual(parts.get('http'), ['http/server.test.ts']);
 });
 
 test('every file that a part names exists, and each part has its files', () => {

@@ -12,13 +12,13 @@ import { freshNode } from '../bench/fresh-node.ts';
 import { CONTAINER_LIMIT_MIB } from '../bench/memory.ts';
 import { type MemoryCgroup, openMemoryCgroup, whyNoMemoryCgroup } from '../bench/memory-cgroup.ts';
 import { imageMajor, nodeRelease } from '../bench/node-release.ts';
-import { IMAGE_FLAGS } from '../image-flags.ts';
 import { AGENT_PORT } from '../lab/agent.ts';
 import { createEnsemble, type Ensemble, type Member, startTogether } from '../lab/ensemble.ts';
 import { startInFabric } from '../lab/fabric-program.ts';
 import { missing, NEEDS } from '../lab/requirements.ts';
 import { settled } from '../lab/scenario.ts';
 import { LIVE_HEAP } from '../load/worst-case.ts';
+import { IMAGE_FLAGS } from '../support/image-flags.ts';
 import { type ClientCounts, faultsOf, type SoakSample, soakMarkdown } from './record.ts';
 import { takeSample } from './sample.ts';
 

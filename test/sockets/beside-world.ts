@@ -8,7 +8,7 @@ import { reportSchema } from '../../src/model/report-schema.ts';
 import { MEMBERS } from '../bench/pod.ts';
 import { agentArguments } from '../demo/agent.ts';
 import { startStandIn, ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
-import { startProgram } from '../kit/programs.ts';
+import { startProgram } from '../support/programs.ts';
 import { type Answer, answerOf, type Step } from './beside.ts';
 
 const [program = ''] = process.argv.slice(2);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { openNamespace, whyNoNamespaces } from '../bench/network.ts';
-import { buildProgram } from '../built-program.ts';
-import { ownProgram, startProgram } from '../kit/programs.ts';
+import { buildProgram } from '../support/built-program.ts';
+import { ownProgram, startProgram } from '../support/programs.ts';
 import type { Step } from './beside.ts';
 
 const built = buildProgram();

@@ -12,9 +12,9 @@ import {
   readTables,
 } from '../../src/sockets/proc.ts';
 import { createMeter, type ReadTiming } from '../../src/sockets/timing.ts';
-import { CAPTURES } from '../captures.ts';
 import { listens, row } from '../links/rows.ts';
-import { makeFifo } from '../pipe.ts';
+import { CAPTURES } from '../support/captures.ts';
+import { makeFifo } from '../support/pipe.ts';
 import { fileText } from './kernel-text.ts';
 
 const OPTIONS = {

@@ -1,6 +1,6 @@
 import type { SocketTable } from '../../src/model/socket.ts';
 import type { Netlink } from '../../src/sockets/netlink.ts';
-import { ownProgram, startProgram } from '../kit/programs.ts';
+import { ownProgram, startProgram } from '../support/programs.ts';
 
 /** What the world of `world.ts` is read with. */
 export const WATCHED = {

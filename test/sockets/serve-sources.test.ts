@@ -6,10 +6,10 @@ import { dirname, join, resolve } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Report } from '../../src/model/report.ts';
-import { followLog, type LogLine } from '../agent-log.ts';
-import { buildProgram } from '../built-program.ts';
 import { inTests } from '../runner/parts.ts';
-import { isInstalled } from '../tools.ts';
+import { followLog, type LogLine } from '../support/agent-log.ts';
+import { buildProgram } from '../support/built-program.ts';
+import { isInstalled } from '../support/tools.ts';
 
 const built = buildProgram();
 const REFUSING = ['python3', inTests('sockets/without-netlink.py')];

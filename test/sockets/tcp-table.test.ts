@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import type { Socket, SocketTable } from '../../src/model/socket.ts';
 import { createTableScanner, type TableOptions } from '../../src/sockets/proc.ts';
-import { CAPTURES } from '../captures.ts';
 import { listens, orphan, row } from '../links/rows.ts';
+import { CAPTURES } from '../support/captures.ts';
 import { fileText, HEADER, rowText } from './kernel-text.ts';
 
 const OPTIONS: TableOptions = {

@@ -1,7 +1,7 @@
-import { holdsFor, isOnlyLook, type Lasting } from '../../judge/held.ts';
 import type { EnsembleView, MemberReach } from '../../model/ensemble.ts';
 import type { Reach } from '../../model/vocabulary.ts';
 import type { ShortName } from '../../model/words.ts';
+import { holdsFor, isOnlyLook, type Lasting } from '../../quorum/held.ts';
 import { listed } from '../text.ts';
 
 /**

@@ -1,4 +1,3 @@
-import { beginLook, type Lasting, noteHeld } from '../../judge/held.ts';
 import {
   type EnsembleLink,
   type EnsembleMember,
@@ -11,6 +10,7 @@ import { groupBy } from '../../model/indexes.ts';
 import type { QuorumRule } from '../../model/profile.ts';
 import { needsMajority } from '../../model/profile.ts';
 import { memberNames, type ShortName } from '../../model/words.ts';
+import { beginLook, type Lasting, noteHeld } from '../../quorum/held.ts';
 import { listed } from '../text.ts';
 import { lastingPartition, type PartialPartition, partitionWords } from './partition.ts';
 

@@ -1,8 +1,8 @@
-import type { Isolation } from '../../judge/asked.ts';
-import type { Scene } from '../../judge/scene.ts';
 import type { EnsembleView } from '../../model/ensemble.ts';
 import type { Advice, Profile } from '../../model/profile.ts';
 import { memberNames } from '../../model/words.ts';
+import type { Isolation } from '../../quorum/asked.ts';
+import type { Scene } from '../../quorum/scene.ts';
 import { type PartialPartition, partitionWords } from '../ensemble/partition.ts';
 import { isInside } from '../ensemble/report-ensemble.ts';
 import { contemporaries, type Moments, madeAfter } from '../ensemble/sights.ts';

@@ -1,6 +1,6 @@
-import type { Scene } from '../../judge/scene.ts';
 import { FINDING_CODES, type FindingCode, LESSER_SEVERITIES } from '../../model/findings.ts';
 import type { Finding } from '../../model/report.ts';
+import type { Scene } from '../../quorum/scene.ts';
 
 /** A diagnosed cause before its severity is added. */
 export interface Diagnosis {

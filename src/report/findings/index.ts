@@ -1,7 +1,7 @@
-import { holdsFor } from '../../judge/held.ts';
-import type { Scene } from '../../judge/scene.ts';
 import type { FindingCode } from '../../model/findings.ts';
 import type { Finding, NodeLoad } from '../../model/report.ts';
+import { holdsFor } from '../../quorum/held.ts';
+import type { Scene } from '../../quorum/scene.ts';
 import { isolated } from './ensemble.ts';
 import { type Diagnosis, type Find, toFindings } from './finding.ts';
 import { linkFindings } from './links.ts';

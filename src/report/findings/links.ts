@@ -1,5 +1,10 @@
-import type { Silence } from '../../judge/heartbeat.ts';
-import { holdsFor, isOnlyLook } from '../../judge/held.ts';
+import { stallOf } from '../../links/stall.ts';
+import { isOpen } from '../../model/link.ts';
+import { dialsBothWays, isPeerPort } from '../../model/profile.ts';
+import type { Counters } from '../../model/report.ts';
+import type { Address, Socket } from '../../model/socket.ts';
+import type { Silence } from '../../quorum/heartbeat.ts';
+import { holdsFor, isOnlyLook } from '../../quorum/held.ts';
 import {
   isAttempt,
   isLinkSeenTwice,
@@ -7,16 +12,11 @@ import {
   isUsable,
   linksWithPeers,
   rowsByPeerOn,
-} from '../../judge/links.ts';
-import { formerMember, observerCount } from '../../judge/members.ts';
-import { seesConnections } from '../../judge/membership.ts';
-import type { Scene } from '../../judge/scene.ts';
-import { votersMissing } from '../../judge/standing.ts';
-import { stallOf } from '../../links/stall.ts';
-import { isOpen } from '../../model/link.ts';
-import { dialsBothWays, isPeerPort } from '../../model/profile.ts';
-import type { Counters } from '../../model/report.ts';
-import type { Address, Socket } from '../../model/socket.ts';
+} from '../../quorum/links.ts';
+import { formerMember, observerCount } from '../../quorum/members.ts';
+import { seesConnections } from '../../quorum/membership.ts';
+import type { Scene } from '../../quorum/scene.ts';
+import { votersMissing } from '../../quorum/standing.ts';
 import { evidenceOf, few, linkEvidence, listed, nameOf, portsOf, rowsText } from '../text.ts';
 import {
   CHECK_PEER,

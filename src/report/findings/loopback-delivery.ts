@@ -1,10 +1,10 @@
-import { holdsRole } from '../../judge/held.ts';
-import type { Scene } from '../../judge/scene.ts';
 import type { EnvoyAnswer, LoopbackCause, ResourceName } from '../../model/evidence.ts';
 import type { Listener } from '../../model/link.ts';
 import { peerPorts } from '../../model/profile.ts';
 import type { Counters } from '../../model/report.ts';
 import { isLoopback, isWildcard, type Socket } from '../../model/socket.ts';
+import { holdsRole } from '../../quorum/held.ts';
+import type { Scene } from '../../quorum/scene.ts';
 import { endpointText, evidenceOf, listed, rowsText, sentence } from '../text.ts';
 import type { Diagnosis, Why } from './finding.ts';
 import { outsideTheMesh } from './mesh-remedies.ts';

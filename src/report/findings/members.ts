@@ -1,5 +1,9 @@
-import { holdsFor, isOnlyLook } from '../../judge/held.ts';
-import { isLinkSeenTwice, linksWithPeers } from '../../judge/links.ts';
+import type { Link } from '../../model/link.ts';
+import { fullNameOf, isOwnService } from '../../model/names.ts';
+import { quorumPort } from '../../model/profile.ts';
+import { readyWithoutQuorum } from '../../model/readiness.ts';
+import { holdsFor, isOnlyLook } from '../../quorum/held.ts';
+import { isLinkSeenTwice, linksWithPeers } from '../../quorum/links.ts';
 import {
   type FormerMember,
   formerMember,
@@ -7,15 +11,11 @@ import {
   memberAt,
   requiredPorts,
   SURE_MS,
-} from '../../judge/members.ts';
-import { isListening, unmatchedVotes } from '../../judge/membership.ts';
-import { hiddenSelf } from '../../judge/readiness.ts';
-import type { Scene } from '../../judge/scene.ts';
-import type { Persistence } from '../../judge/stages.ts';
-import type { Link } from '../../model/link.ts';
-import { fullNameOf, isOwnService } from '../../model/names.ts';
-import { quorumPort } from '../../model/profile.ts';
-import { readyWithoutQuorum } from '../../model/readiness.ts';
+} from '../../quorum/members.ts';
+import { isListening, unmatchedVotes } from '../../quorum/membership.ts';
+import { hiddenSelf } from '../../quorum/readiness.ts';
+import type { Scene } from '../../quorum/scene.ts';
+import type { Persistence } from '../../quorum/stages.ts';
 import { evidenceOf, few, listed, portsOf } from '../text.ts';
 import type { Diagnosis, Find } from './finding.ts';
 

@@ -1,7 +1,7 @@
-import type { Scene } from '../../judge/scene.ts';
 import type { EnvoyPort } from '../../model/evidence.ts';
 import type { FindingCode } from '../../model/findings.ts';
 import { peerPorts } from '../../model/profile.ts';
+import type { Scene } from '../../quorum/scene.ts';
 import { listed, sentence } from '../text.ts';
 import type { Diagnosis, Why } from './finding.ts';
 import { howLoopedBy, isListenedOn, pastTheProxy, proxyAdmin } from './loopback-delivery.ts';

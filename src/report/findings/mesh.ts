@@ -1,9 +1,9 @@
-import { holdsFor } from '../../judge/held.ts';
-import { isLinkSeenTwice } from '../../judge/links.ts';
-import type { Scene } from '../../judge/scene.ts';
 import type { MeshKind } from '../../model/link.ts';
 import { peerPorts } from '../../model/profile.ts';
 import { isLoopback } from '../../model/socket.ts';
+import { holdsFor } from '../../quorum/held.ts';
+import { isLinkSeenTwice } from '../../quorum/links.ts';
+import type { Scene } from '../../quorum/scene.ts';
 import { evidenceOf, few, linkEvidence, listed, nameOf, rowsText, sentence } from '../text.ts';
 import type { Diagnosis, Find } from './finding.ts';
 import { loopbackDelivery, proxyAdmin } from './loopback-delivery.ts';

@@ -1,12 +1,12 @@
-import { reachOf } from '../../judge/asked.ts';
-import { isOnlyLook, noteHeld } from '../../judge/held.ts';
-import { linksWithPeers, rowStalled, rowsByPeer } from '../../judge/links.ts';
-import { memberAt } from '../../judge/members.ts';
-import type { Scene } from '../../judge/scene.ts';
-import { type PeerStanding, portOfInterest } from '../../judge/standing.ts';
-import { BRIEF_MS, type Exchanged, exchangedWithin, trafficKey } from '../../judge/traffic.ts';
 import { stallOf } from '../../links/stall.ts';
 import { fourTuple, type Socket } from '../../model/socket.ts';
+import { reachOf } from '../../quorum/asked.ts';
+import { isOnlyLook, noteHeld } from '../../quorum/held.ts';
+import { linksWithPeers, rowStalled, rowsByPeer } from '../../quorum/links.ts';
+import { memberAt } from '../../quorum/members.ts';
+import type { Scene } from '../../quorum/scene.ts';
+import { type PeerStanding, portOfInterest } from '../../quorum/standing.ts';
+import { BRIEF_MS, type Exchanged, exchangedWithin, trafficKey } from '../../quorum/traffic.ts';
 import { endpointText, few, listed, nameOf, rowsText } from '../text.ts';
 import type { Diagnosis, Find } from './finding.ts';
 

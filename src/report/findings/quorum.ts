@@ -1,6 +1,3 @@
-import { isAttempt, isMute, linksWithPeers } from '../../judge/links.ts';
-import { votesOf } from '../../judge/membership.ts';
-import type { Scene } from '../../judge/scene.ts';
 import type { Link } from '../../model/link.ts';
 import {
   dialsBothWays,
@@ -10,6 +7,9 @@ import {
   type QuorumRule,
 } from '../../model/profile.ts';
 import { isPassthroughSource, type Socket } from '../../model/socket.ts';
+import { isAttempt, isMute, linksWithPeers } from '../../quorum/links.ts';
+import { votesOf } from '../../quorum/membership.ts';
+import type { Scene } from '../../quorum/scene.ts';
 import {
   endpointText,
   evidenceOf,

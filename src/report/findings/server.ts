@@ -1,13 +1,13 @@
-import { holdsFor } from '../../judge/held.ts';
-import { leaderServes, requiredPorts } from '../../judge/members.ts';
-import { inQuorumOf, listeningOf } from '../../judge/membership.ts';
-import { isUndrained, linkUnread, portBacklog } from '../../judge/queues.ts';
-import type { Scene } from '../../judge/scene.ts';
 import type { ServerMode } from '../../model/evidence.ts';
 import { isPeerPort, type PortSpec } from '../../model/profile.ts';
 import type { MemberRole } from '../../model/report.ts';
 import { coversListener, ownerName } from '../../model/socket.ts';
 import { duration } from '../../model/words.ts';
+import { holdsFor } from '../../quorum/held.ts';
+import { leaderServes, requiredPorts } from '../../quorum/members.ts';
+import { inQuorumOf, listeningOf } from '../../quorum/membership.ts';
+import { isUndrained, linkUnread, portBacklog } from '../../quorum/queues.ts';
+import type { Scene } from '../../quorum/scene.ts';
 import { evidenceOf, listed, nameOf, portsOf, rowsText } from '../text.ts';
 import { CHECK_THIS_PROCESS, certaintyOfAbsence, type Diagnosis, type Find } from './finding.ts';
 

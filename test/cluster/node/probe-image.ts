@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { makeBases } from '../../image/bases.ts';
-import { run } from '../../kit/programs.ts';
+import { run } from '../../support/programs.ts';
 import { IMAGES } from '../images.ts';
 
 const repository = join(import.meta.dirname, '../../..');

@@ -1,5 +1,5 @@
-import { awaitedPod, goneSince } from '../../../src/judge/readiness.ts';
 import type { NameAnswer } from '../../../src/model/names.ts';
+import { awaitedPod, goneSince } from '../../../src/quorum/readiness.ts';
 import { isDeleted, type Member, majorityOf, nameOf } from './member.ts';
 import { type NameServer, nextAnswer } from './names.ts';
 

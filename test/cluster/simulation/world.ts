@@ -1,4 +1,4 @@
-import { randomNumbers } from '../../random.ts';
+import { randomNumbers } from '../../support/random.ts';
 import type { Controller, Pod, StatefulSet } from './controller.ts';
 import { newEnsemble } from './ensemble.ts';
 import { isAble, isDeleted, type Member, majorityOf, nameOf, newMember } from './member.ts';

@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { run } from '../../kit/programs.ts';
+import { run } from '../../support/programs.ts';
 import { start, UIDS } from '../processes.ts';
 import { ask, type Place, type System } from './system.ts';
 

@@ -2,7 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { run } from '../../kit/programs.ts';
+import { run } from '../../support/programs.ts';
 import { pinnedJars } from '../jars.ts';
 import { type Running, start, UIDS } from '../processes.ts';
 import { workspace } from '../workspace.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { run } from '../../kit/programs.ts';
+import { run } from '../../support/programs.ts';
 import { start, UIDS } from '../processes.ts';
 import { workspace } from '../workspace.ts';
 import { ask, type Place, type System } from './system.ts';

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { run } from '../../kit/programs.ts';
+import { run } from '../../support/programs.ts';
 import { pinnedFiles } from '../downloads.ts';
 import { type Running, start, UIDS } from '../processes.ts';
 import { ask, type Place, type System } from './system.ts';

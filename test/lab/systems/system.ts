@@ -1,6 +1,6 @@
 import { chown, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { run } from '../../kit/programs.ts';
+import { run } from '../../support/programs.ts';
 import { stageAgent, startAgent } from '../agent.ts';
 import { sourcesAgree, startAgents } from '../both-sources.ts';
 import { type Container, container } from '../ensemble.ts';

@@ -1,0 +1,68 @@
+import { PROFILES, SIGNS } from '../../../src/profiles/index.ts';
+import { OPERATORS } from '../../../src/profiles/operators.ts';
+import { code, markdownTable } from './markdown-table.ts';
+
+/** The systems of the built-in profiles, and how each profile was checked. */
+export function systemsMarkdown(): string {
+  return markdownTable(
+    ['System', 'Profile', 'Ports by role', 'Ready when', 'Checked against'],
+    [...PROFILES.values()].map(({ name, title, ports, ready, checkedAgainst }) => {
+      const byRole = ports.map(
+        ({ role, ports: numbers, listens, alsoUsedBy }) =>
+          `${role} ${numbers.join(', ')}${listens === 'optional' ? ' (optional)' : ''}${alsoUsedBy === undefined ? '' : ` (also ${alsoUsedBy})`}`,
+      );
+      return [
+        title,
+        code(name),
+        byRole.join('; '),
+        ready,
+        checkedAgainst ?? 'unproven: from its sources alone',
+      ];
+    }),
+  );
+}
+
+/** The ports of distributions that give a system others than its own. */
+export function distributionsMarkdown(): string {
+  return markdownTable(
+    ['Distribution', 'Profile', 'Ports by role'],
+    [...SIGNS].flatMap(([profile, { distributions = [] }]) =>
+      distributions.map(({ name, ports }) => [
+        name,
+        code(profile),
+        Object.entries(ports)
+          .map(([role, numbers]) => `${role} ${numbers.join(', ')}`)
+          .join('; '),
+      ]),
+    ),
+  );
+}
+
+/** The resources from which operators make pods, and what \`inject --policy\` takes from them. */
+export function operatorsMarkdown(): string {
+  return markdownTable(
+    ['Operator', 'Resource', 'Profile', 'Pods that get the probe'],
+    OPERATORS.map(({ operator, group, kind, profile, labels }) => [
+      operator,
+      code(`${kind} (${group})`),
+      code(profile),
+      code(
+        Object.entries(labels('NAME'))
+          .map(([key, value]) => `${key}=${value}`)
+          .join(','),
+      ),
+    ]),
+  );
+}
+
+/** What a lost quorum means in each system. */
+export function withoutQuorumMarkdown(): string {
+  return markdownTable(
+    ['System', 'Without a quorum', 'A server without a majority gives up'],
+    [...PROFILES.values()].map(({ name, title, advice }) => [
+      `[${title}](#${name})`,
+      advice.withoutQuorum,
+      advice.givesUp ?? 'not by itself, as far as is known',
+    ]),
+  );
+}

@@ -1,0 +1,164 @@
+import {
+  type PairWord,
+  partialPartition,
+  partitionWords,
+} from '../../../report/ensemble/partition.ts';
+import { PARTITION_REMEDY, partitionCause } from '../../../report/findings/ensemble.ts';
+import { joined, others } from '../../../util/terminal.ts';
+import { causeOf, type Judged } from './members.ts';
+import type { Cause, MemberPath } from './schema.ts';
+
+/** What is lost on the way between members; `explained` are those who would look the same for another reason. */
+export function networkCauses(judged: Judged, explained: ReadonlySet<string>): Cause[] {
+  const { members, paths } = judged;
+  const names = members
+    .filter(({ name, report }) => report !== null && !explained.has(name))
+    .map(({ name }) => name);
+  const between = paths.filter((path) => path.between.every((name) => names.includes(name)));
+  const groups = cutGroups(names, between);
+  const partial = partialCause(between, judged);
+  const told = new Set([...groups.flatMap(({ lost }) => lost), ...partial.paths]);
+  return [
+    ...groups.map(groupCause),
+    ...partial.causes,
+    ...between.filter((path) => LOSING.has(path.kind) && !told.has(path)).map(pathCause),
+  ];
+}
+
+const NETWORK_REMEDY =
+  'Check the network policies on both sides, the nodes with their links, routes and firewalls, and the MTU.';
+
+function groupCause({ members, others: rest, lost }: CutGroup): Cause {
+  const [who, whom] = [joined(members), others(rest)];
+  return causeOf({
+    code: 'partition',
+    certainty: lost.some(({ kind }) => kind === 'one-way') ? 'suspected' : 'confirmed',
+    members: [...members],
+    headline: `${who} ${members.length === 1 ? 'is' : 'are'} partitioned from ${whom}`,
+    summary: `Between ${who} and ${whom} no connection is up, and what was sent is not acknowledged.`,
+    evidence: lost.flatMap(({ evidence }) => evidence),
+    cause:
+      'Packets between the pods are dropped without a refusal: by a network policy, a node that lost its network, or a missing route.',
+    remedy: NETWORK_REMEDY,
+  });
+}
+
+function pathCause(path: MemberPath): Cause {
+  const { kind, between, lost, otherArrives, evidence } = path;
+  const [a, b] = between;
+  if (kind === 'half-open') {
+    return causeOf({
+      code: 'half-open',
+      severity: 'warning',
+      members: [a, b],
+      headline: `a connection of ${a} and ${b} is half-open`,
+      summary:
+        'One end holds a connection as ESTABLISHED that the other does not know, in two reads of both.',
+      evidence,
+      cause:
+        'The other end restarted or closed the connection, and this end did not receive the packet that says so: it was lost, or a firewall forgot the connection.',
+      remedy:
+        'The end that holds it notices with the next packet that it sends; turn on TCP keepalive. If it stays, restart the member that holds it.',
+    });
+  }
+  if (lost === null) {
+    return { ...groupCause({ members: [a], others: [b], lost: [path] }), members: [a, b] };
+  }
+  const shown = otherArrives ? '' : 'nothing shows whether ';
+  return causeOf({
+    code: 'one-way-loss',
+    certainty: otherArrives ? 'confirmed' : 'suspected',
+    members: [a, b],
+    headline: `what ${lost.from} sends does not reach ${lost.to}`,
+    summary: `What ${lost.from} sends is not acknowledged, and ${lost.to} received nothing of it; ${shown}the other direction works.`,
+    evidence,
+    cause: 'Packets of one direction are dropped on the way without a refusal.',
+    remedy: NETWORK_REMEDY,
+  });
+}
+
+/** Members that nothing connects with the others, though packets were sent. */
+interface CutGroup {
+  readonly members: readonly string[];
+  readonly others: readonly string[];
+  /** The ways between the two that lose packets. */
+  readonly lost: readonly MemberPath[];
+}
+
+const LOSING: ReadonlySet<MemberPath['kind']> = new Set(['cut', 'one-way', 'half-open']);
+
+/**
+ * The groups that are cut off from the largest one: no way between them is known to be connected, and one
+ * at least loses packets. A way that is not known may connect, and joins its ends. What loses one direction alone, and
+ * was seen to carry the other, is told way by way.
+ */
+export function cutGroups(names: readonly string[], paths: readonly MemberPath[]): CutGroup[] {
+  const groups = groupsOf(names, paths);
+  const [, ...rest] = [...groups].sort((a, b) => b.length - a.length);
+  return rest.flatMap((members) => {
+    const others = names.filter((name) => !members.includes(name));
+    const lost = paths.filter(
+      ({ kind, between }) =>
+        LOSING.has(kind) && between.filter((name) => members.includes(name)).length === 1,
+    );
+    const isOneWay =
+      lost.every(({ kind }) => kind === 'one-way') && lost.some(({ otherArrives }) => otherArrives);
+    return lost.length === 0 || isOneWay ? [] : [{ members, others, lost }];
+  });
+}
+
+function groupsOf(names: readonly string[], paths: readonly MemberPath[]): string[][] {
+  let groups = names.map((name) => [name]);
+  for (const { kind, between } of paths) {
+    if (kind !== 'connected' && kind !== 'unknown') continue;
+    const joined = groups.filter((group) => between.some((name) => group.includes(name)));
+    if (joined.length < 2) continue;
+    const whole = names.filter((name) => joined.some((group) => group.includes(name)));
+    groups = [...groups.filter((group) => !joined.includes(group)), whole];
+  }
+  return groups;
+}
+
+const WORDS: Readonly<Record<MemberPath['kind'], PairWord>> = {
+  connected: 'meet',
+  cut: 'cut',
+  'one-way': 'cut-by-one',
+  'half-open': 'unknown',
+  'not-connected': 'unknown',
+  unknown: 'unknown',
+};
+
+/** The cause of paths that are cut between members whom others reach, and those paths. */
+export function partialCause(
+  paths: readonly MemberPath[],
+  { profile, hasQuorum }: Pick<Judged, 'profile' | 'hasQuorum'>,
+): { readonly causes: readonly Cause[]; readonly paths: readonly MemberPath[] } {
+  const pairs = paths.map(({ between, kind, otherArrives }) => ({
+    between,
+    word: otherArrives ? 'unknown' : WORDS[kind],
+  }));
+  const partition = partialPartition(pairs);
+  // What one end alone shows may be one direction: that is said path by path.
+  if (partition === null || !partition.pairs.some(({ word }) => word === 'cut')) {
+    return { causes: [], paths: [] };
+  }
+  const cut = partition.pairs.map(({ between }) => between);
+  const own = paths.filter(({ between }) => cut.includes(between));
+  const words = partitionWords(partition, (name) => name);
+  return {
+    paths: own,
+    causes: [
+      causeOf({
+        code: 'partial-partition',
+        severity: hasQuorum ? 'warning' : 'critical',
+        certainty: partition.certainty,
+        members: [...new Set(cut.flat())],
+        headline: words,
+        summary: `${words}.`,
+        evidence: own.flatMap(({ evidence }) => evidence),
+        cause: partitionCause(partition, profile, hasQuorum),
+        remedy: PARTITION_REMEDY,
+      }),
+    ],
+  };
+}

@@ -1,0 +1,113 @@
+import * as z from 'zod';
+import { ensembleDocumentSchema } from '../../../model/ensemble-schema.ts';
+import { MESH_KINDS } from '../../../model/link.ts';
+import { reportSchema } from '../../../model/report-schema.ts';
+import { type Immutable, SEVERITIES } from '../../../model/vocabulary.ts';
+
+const text = z.string();
+const nullableText = text.nullable();
+const words = z.array(text);
+
+const cause = z.strictObject({
+  code: text.describe(
+    'The code of a finding; or one that only all tables together show: `member-down`, `hung`, `partition`, `partial-partition`, `one-way-loss`, `half-open`, `reported-broken`; or one of the Kubernetes objects, such as `service-missing`.',
+  ),
+  severity: z.enum(SEVERITIES).describe('`info` changes nothing.'),
+  certainty: z.enum(['suspected', 'confirmed']).describe('Whether another explanation is left.'),
+  members: words.describe('The members that it concerns; empty for Kubernetes objects.'),
+  follows: z.boolean().describe('Whether it most likely follows from an earlier cause.'),
+  headline: text.describe('A short phrase for the first line.'),
+  summary: text.describe('What was seen.'),
+  cause: text.describe('The most likely reason.'),
+  remedy: text.describe('What to do.'),
+  evidence: words.describe('Socket rows and other facts, each with the name of its pod.'),
+});
+
+const member = z.strictObject({
+  name: text.describe("The pod's name."),
+  addresses: words.describe("The pod's addresses."),
+  node: nullableText.describe('Where it runs; null if unknown.'),
+  phase: text.describe('As Kubernetes reports it; `Absent` if there is no such pod.'),
+  ready: z.boolean().nullable().describe('As Kubernetes reports it; null if unknown.'),
+  restarts: z.int().nonnegative().describe('Restarts of all its containers.'),
+  troubles: words.describe('Why containers are waiting or have ended.'),
+  seenBy: z
+    .enum(['tables', 'probe', 'nothing'])
+    .describe('What it was judged by: its tables, its own probe, or nothing.'),
+  probe: reportSchema
+    .pick({ verdict: true, role: true, inQuorum: true })
+    .nullable()
+    .describe('What the probe in the pod reports; null if there is no probe or no answer.'),
+  unread: nullableText.describe('Why it was not read twice; null if it was.'),
+  container: nullableText.describe('The container that it was read in; null if none.'),
+  report: reportSchema
+    .nullable()
+    .describe('The same report as that of `scan`; null if its tables were not read.'),
+});
+
+const path = z.strictObject({
+  between: z.tuple([text, text]).describe('The two members.'),
+  kind: z
+    .enum(['connected', 'one-way', 'cut', 'half-open', 'not-connected', 'unknown'])
+    .describe(
+      '`connected`: a connection is up at both ends; `one-way`: what one end sends is lost; `cut`: what both send; `half-open`: only one end has the connection; `not-connected`; `unknown`: the ends cannot be compared.',
+    ),
+  lost: z
+    .strictObject({
+      from: text.describe('The member that sends.'),
+      to: text.describe('The member that receives nothing of it.'),
+    })
+    .nullable()
+    .describe('The direction of a `one-way` path that loses packets; null otherwise.'),
+  otherArrives: z
+    .boolean()
+    .describe('Whether packets arrive in the other direction of a `one-way` path.'),
+  reason: text.describe('Why it is unknown; empty otherwise.'),
+  evidence: words.describe('The rows of both ends that show it.'),
+});
+
+/** What `diagnose --json` prints. */
+export const diagnosisSchema = z
+  .strictObject({
+    schemaVersion: z
+      .literal(1)
+      .describe('Increases when a field changes its meaning or is removed.'),
+    at: z.iso.datetime().describe('When the reading began.'),
+    target: text.describe('As it was given.'),
+    namespace: nullableText.describe('null if unknown.'),
+    health: z
+      .enum(['healthy', 'not-healthy', 'unknown'])
+      .describe(
+        '`healthy` only if every member was read twice and nothing is wrong; exit codes 0, 1 and 2.',
+      ),
+    summary: text.describe('The first line, without its first word.'),
+    profile: z.strictObject({
+      name: text.describe('The system.'),
+      by: text.describe('How it was recognized.'),
+    }),
+    size: z.strictObject({
+      members: z.int().positive().nullable().describe('null if unknown.'),
+      by: text.describe('Where the number comes from, or why it is unknown.'),
+    }),
+    mesh: z.enum(MESH_KINDS).describe('The service mesh of the pods.'),
+    causes: z.array(cause).describe('The most important one first.'),
+    members: z.array(member),
+    paths: z
+      .array(path)
+      .describe('The path between each two members whose tables were read twice.'),
+    ensemble: ensembleDocumentSchema
+      .nullable()
+      .describe('The same as in `scan --ensemble`; null if no socket table could be read.'),
+    gaps: words.describe('What could not be read, one line each.'),
+  })
+  .meta({ title: 'quorum-probe diagnosis of an ensemble' });
+
+/** What all tables of an ensemble together show; the schema describes each field. */
+export type EnsembleDiagnosis = Immutable<z.infer<typeof diagnosisSchema>>;
+export type Health = EnsembleDiagnosis['health'];
+/** One member, as Kubernetes and its sockets show it. */
+export type DiagnosedMember = EnsembleDiagnosis['members'][number];
+/** The way between two members. */
+export type MemberPath = EnsembleDiagnosis['paths'][number];
+/** One cause, of one member or of several. */
+export type Cause = EnsembleDiagnosis['causes'][number];

@@ -1,0 +1,135 @@
+import { DIAGNOSE_OPTIONS as OPTIONS } from '../../config/options.ts';
+import { Problem, quote } from '../../config/problem.ts';
+import { readWords, valuesIn } from '../../config/sources.ts';
+import { AUTO_PROFILE } from '../../config/values.ts';
+import type { Profile } from '../../model/profile.ts';
+import type { JudgeSettings } from '../../model/settings.ts';
+import type { PortOverride } from '../../profiles/index.ts';
+
+/** What `diagnose` is to do. */
+export interface DiagnoseSettings {
+  readonly source: ClusterSource | { readonly kind: 'folder'; readonly path: string };
+  readonly output: 'table' | 'json' | 'short';
+  readonly given: GivenByHand;
+}
+
+export interface ClusterSource {
+  readonly kind: 'cluster';
+  readonly target: Target;
+  /** Flags that go with every call of kubectl. */
+  readonly flags: readonly string[];
+  readonly debugImage: string | null;
+  readonly save: string | null;
+  readonly watch: boolean;
+}
+
+/** What would else be found out. */
+export interface GivenByHand {
+  readonly profile: Profile | null;
+  /** Whether the ports that listen in the pods may show the system where Kubernetes' own words do not. */
+  readonly auto: boolean;
+  readonly ports: PortOverride | null;
+  readonly members: readonly string[] | null;
+  readonly observers: readonly string[];
+  readonly size: number | null;
+  readonly mesh: JudgeSettings['mesh'];
+}
+
+/** What only a cluster can be asked with. */
+const ASKING = [
+  ...[OPTIONS.selector, OPTIONS.namespace, OPTIONS.context, OPTIONS.kubeconfig],
+  ...[OPTIONS.debugImage, OPTIONS.save, OPTIONS.watch],
+];
+
+/** Reads the words after `diagnose`; throws a Problem that says what to write instead. */
+export function readDiagnoseArguments(words: readonly string[]): DiagnoseSettings {
+  const { given: written, others: targets } = readWords(words, 'diagnose');
+  const options = valuesIn(written, OPTIONS);
+  const { from, save, watch, debugImage, output, profile } = options;
+  if (options.json && output !== null && output !== 'json') {
+    throw new Problem('--json and -o exclude each other; give one of them');
+  }
+  const settings = {
+    output: options.json ? 'json' : (output ?? 'table'),
+    given: {
+      profile: profile === AUTO_PROFILE ? null : profile,
+      auto: profile === AUTO_PROFILE,
+      ports: options.ports,
+      members: options.members?.map(({ name }) => name) ?? null,
+      observers: options.observers?.map(({ name }) => name) ?? [],
+      size: options.ensembleSize,
+      mesh: options.mesh ?? 'auto',
+    },
+  } as const;
+  if (from !== null) {
+    const other = ASKING.find(({ name }) => written.has(name));
+    if (other !== undefined) {
+      throw new Problem(
+        `--${other.name} has no effect with --from, which asks no cluster; leave it out`,
+      );
+    }
+    if (targets[0] !== undefined) {
+      throw new Problem(`unexpected argument ${quote(targets[0])}: --from judges the folder alone`);
+    }
+    return { ...settings, source: { kind: 'folder', path: from } };
+  }
+  if (watch && save !== null) {
+    throw new Problem('--save and --watch exclude each other; give one of them');
+  }
+  const target = targetFrom(targets, options.selector);
+  const flags = (['context', 'kubeconfig', 'namespace'] as const).flatMap((name) =>
+    options[name] === null ? [] : [`--${name}=${options[name]}`],
+  );
+  return { ...settings, source: { kind: 'cluster', target, flags, debugImage, save, watch } };
+}
+
+/** Whom to ask. */
+export type Target =
+  | { readonly kind: 'statefulset'; readonly name: string }
+  | { readonly kind: 'selector'; readonly selector: string }
+  | { readonly kind: 'pods'; readonly names: readonly string[] };
+
+/** An object as kubectl takes it, with Kubernetes' own rule for names (RFC 1123 subdomain). */
+const OBJECT =
+  /^(?:(sts|statefulsets?)(?:\.apps)?\/|(?:po|pods?)\/)?([a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?)$/;
+
+/** Reads the words that name the target, and the selector; throws a Problem that says what to write. */
+function targetFrom(words: readonly string[], selector: string | null): Target {
+  const objects = words.map((word) => {
+    const [, set, name] = OBJECT.exec(word) ?? [];
+    if (name !== undefined) return { name, isSet: set !== undefined };
+    throw new Problem(
+      `${quote(word)} is neither a StatefulSet nor a pod; write statefulset/NAME or a pod's name`,
+    );
+  });
+  const [first, second] = objects;
+  if (selector !== null) {
+    if (first !== undefined) {
+      throw new Problem(`-l and ${quote(first.name)} exclude each other; give one of them`);
+    }
+    if (selector.startsWith('-')) throw new Problem(`-l needs a selector, such as app=zk`);
+    return { kind: 'selector', selector };
+  }
+  if (first === undefined) {
+    throw new Problem(
+      'diagnose needs a target: statefulset/NAME, names of pods, or -l SELECTOR; to judge a saved folder, --from DIR',
+    );
+  }
+  if (!objects.some(({ isSet }) => isSet)) {
+    return { kind: 'pods', names: [...new Set(objects.map(({ name }) => name))] };
+  }
+  if (second === undefined) return { kind: 'statefulset', name: first.name };
+  throw new Problem(`${quote(second.name)}: one StatefulSet is diagnosed at a time`);
+}
+
+/** As a person wrote it, for headings. */
+export function targetText(target: Target): string {
+  switch (target.kind) {
+    case 'statefulset':
+      return `statefulset/${target.name}`;
+    case 'selector':
+      return `-l ${target.selector}`;
+    case 'pods':
+      return target.names.map((name) => `pod/${name}`).join(' ');
+  }
+}

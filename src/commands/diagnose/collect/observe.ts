@@ -1,0 +1,158 @@
+import { figuresOf, NOTHING_AROUND, watchedBy } from '../../../agent/look.ts';
+import { Problem, quote } from '../../../config/problem.ts';
+import type { AskedEvidence } from '../../../model/evidence.ts';
+import { type Names, UNKNOWN_POD } from '../../../model/names.ts';
+import type { Profile } from '../../../model/profile.ts';
+import type { Ensemble, JudgeSettings } from '../../../model/settings.ts';
+import { ONE_LOOK } from '../../../model/settings.ts';
+import { kernelOf } from '../../../model/socket.ts';
+import { PROFILES } from '../../../profiles/index.ts';
+import { namedValues, parseCounters } from '../../../sockets/counters.ts';
+import type { EnsembleEvidence } from '../analyze/analyze.ts';
+import type { ObservedMember, ObservedRead } from '../analyze/members.ts';
+import type { GivenByHand } from '../arguments.ts';
+import type { CollectedPod, Collection, PodRead } from './collection.ts';
+import { tableIn } from './read-pod.ts';
+import { profileFor } from './system.ts';
+
+/** Decodes what was collected, so that it can be judged. */
+export function evidenceOf(collection: Collection, given: GivenByHand): EnsembleEvidence {
+  const { pods, profile } = collection;
+  const settings = judgeSettings(collection, given);
+  const names: Names = new Map(
+    pods.map(({ facts: { name, addresses } }) => [
+      name,
+      addresses.length > 0
+        ? { kind: 'published', addresses, atMs: 0 }
+        : { kind: 'unpublished', addresses, atMs: 0, sinceMs: 0, deniedSinceMs: null },
+    ]),
+  );
+  const members = pods.map((pod) => observedMember(pod, settings.profile, names));
+  const misfit = otherSystem(members, settings.profile);
+  return {
+    ...collection,
+    profileBy: profile.kind === 'known' ? profile.by : profile.reason,
+    damage: misfit === null ? collection.damage : [...collection.damage, misfit],
+    settings,
+    members,
+  };
+}
+
+/** What the judging of one look needs, for each member of a collection. */
+function judgeSettings(collection: Collection, given: GivenByHand): JudgeSettings {
+  return {
+    profile: profileFor(collection.profile, given),
+    ensemble: ensembleOf(collection, given.observers),
+    podName: '',
+    identity: UNKNOWN_POD,
+    service: { from: 'none' },
+    leaderServes: null,
+    mesh: given.mesh,
+    serverUids: [],
+    ...ONE_LOOK,
+  };
+}
+
+/** The members by name where all are known; else their number, or nothing. */
+function ensembleOf({ pods, size }: Collection, observers: readonly string[]): Ensemble {
+  const names = pods.map(({ facts }) => facts.name);
+  const stranger = observers.find((name) => !names.includes(name));
+  if (stranger !== undefined) {
+    throw new Problem(
+      `--observers: ${quote(stranger)} is not a member; the members are ${names.join(', ')}`,
+    );
+  }
+  if (observers.length >= names.length) {
+    throw new Problem('--observers leaves no member with a vote; name only those that observe');
+  }
+  if (size.kind === 'unknown') return { kind: 'unset' };
+  if (size.members !== names.length) {
+    return {
+      kind: 'size',
+      voters: Math.max(1, size.members - observers.length),
+      observers: observers.length,
+    };
+  }
+  return {
+    kind: 'members',
+    members: names.map((name) => ({ name, literal: false, observer: observers.includes(name) })),
+  };
+}
+
+function observedMember(pod: CollectedPod, profile: Profile, names: Names): ObservedMember {
+  const [first, second] = pod.reads;
+  const readings = pod.reads.map((read) => observedRead(read, pod, profile, names));
+  const read = [first, second].find(({ kind }) => kind === 'read');
+  return {
+    ...pod.facts,
+    unread: readings.find((one) => typeof one === 'string') ?? null,
+    failure: first.kind === 'failed' && second.kind === 'failed' ? first.why : null,
+    container: read?.kind === 'read' ? read.container : null,
+    reads: readings.filter((one) => typeof one !== 'string'),
+    probe: pod.report,
+  };
+}
+
+/** One read as an observation, or why it is none. */
+function observedRead(
+  read: PodRead,
+  pod: CollectedPod,
+  profile: Profile,
+  names: Names,
+): ObservedRead | string {
+  if (read.kind === 'failed') return read.reason;
+  const { files, startMs, endMs, at } = read;
+  const tcp = files.get('net/tcp');
+  if (tcp === undefined) return 'net/tcp is missing';
+  const table = tableIn(files, watchedBy(profile));
+  const lines = Object.values(table.malformed).reduce((sum, rows) => sum + rows, 0);
+  // A table of the kernel without a single row, in a pod in which nothing listens, has its heading all the same.
+  if (table.rowsRead === 0 && !/^ +sl /.test(tcp.toString('latin1', 0, 16))) {
+    return 'its socket table is empty';
+  }
+  if (lines > 0) return `${lines} rows of its socket table could not be read`;
+  const text = (file: 'net/snmp' | 'net/netstat' | 'version'): string | null =>
+    files.get(file)?.toString('latin1') ?? null;
+  return {
+    ...{ startMs, endMs, table },
+    duplicates: namedValues(text('net/netstat') ?? '', 'TcpExt').get('TCPDSACKOldSent') ?? 0,
+    observation: {
+      ...NOTHING_AROUND,
+      ...{ names, nowMs: endMs, at, table },
+      counters: parseCounters(text('net/snmp'), text('net/netstat')),
+      podAddresses: pod.facts.addresses.length > 0 ? pod.facts.addresses : null,
+      asked: askedOf(pod, endMs),
+      kernel: kernelOf(text('version') ?? ''),
+      scan: { ...figuresOf(table), at, durationMs: endMs - startMs },
+    },
+  };
+}
+
+function askedOf({ srvr, envoy }: CollectedPod, atMs: number): AskedEvidence {
+  return {
+    // A question that went through a port-forward may have failed for that alone.
+    srvr: srvr === null || srvr.kind === 'failed' ? null : { answer: srvr, atMs },
+    envoy: envoy === null ? null : { answer: envoy, atMs },
+    peers: null,
+  };
+}
+
+/**
+ * What is wrong where every table that was read has the ports of another system and none of this one's: a
+ * profile that was given or recognised wrongly must not make a healthy ensemble look dead. `null` elsewhere.
+ */
+function otherSystem(members: readonly ObservedMember[], profile: Profile): string | null {
+  const hosts = members.flatMap(({ reads }) =>
+    reads.slice(-1).map(({ table }) => new Set(table.listeners.map(({ local }) => local.port))),
+  );
+  const isOpen = (open: ReadonlySet<number>, { ports }: Profile['ports'][number]): boolean =>
+    ports.some((port) => open.has(port));
+  if (hosts.some((open) => profile.ports.some((spec) => isOpen(open, spec)))) return null;
+  const other = [...PROFILES.values()].find(({ ports }) => {
+    const always = ports.filter(({ listens }) => listens === 'every-member');
+    return always.length > 0 && hosts.every((open) => always.every((spec) => isOpen(open, spec)));
+  });
+  return other === undefined || hosts.length === 0
+    ? null
+    : `nothing listens on the ports of ${profile.title} in any pod, and those of ${other.title} are open: give --profile ${other.name}`;
+}

@@ -1,0 +1,233 @@
+import { randomBytes } from 'node:crypto';
+import {
+  CALL_LIMITS,
+  getObjects,
+  type Kubectl,
+  type KubectlFailure,
+  type KubectlResult,
+} from '../../../kubernetes/kubectl.ts';
+import { type PodObject, podsIn } from '../../../kubernetes/objects.ts';
+import type { SocketTable } from '../../../model/socket.ts';
+import { createTableScanner } from '../../../sockets/proc.ts';
+import type { WatchedPorts } from '../../../sockets/table.ts';
+import { printable } from '../../../util/terminal.ts';
+import { type PodRead, READ_FILES, type ReadFile } from './collection.ts';
+import { factsOf, isProbeContainer, runningContainers } from './pods.ts';
+
+/** For one read of a pod's tables; a table of a hundred thousand sockets has 15 MB, and a busy node takes its time. */
+const READ_LIMITS = { timeoutMs: 15_000, maxBytes: 64 * 1024 * 1024 };
+
+/** How the cluster is reached, and the clocks. */
+export interface CollectEdges {
+  readonly kubectl: Kubectl;
+  /** Milliseconds of a clock that never steps back. */
+  readonly clock: () => number;
+  readonly wallClock: () => Date;
+  readonly delay: (ms: number) => Promise<void>;
+  /** Is told what is being done, for a person who waits. */
+  readonly onProgress: (text: string) => void;
+}
+
+/** A container in which files can be printed, and the program of its image that does it. */
+export interface Reader {
+  readonly container: string;
+  readonly by: 'cat' | 'node';
+}
+
+/** Node.js of the project's own image, which has neither a shell nor a `cat`. */
+const NODE = '/nodejs/bin/node';
+
+/** As `cat` does: it prints what is there, piece by piece, and ends with 1 where a file is missing. */
+const CAT_IN_NODE = `const fs = require('fs'), piece = Buffer.alloc(65536);
+let code = 0;
+for (const path of process.argv.slice(1)) {
+  try {
+    const file = fs.openSync(path);
+    for (let got; (got = fs.readSync(file, piece, 0, piece.length, null)) > 0;)
+      for (let sent = 0; sent < got;) sent += fs.writeSync(1, piece, sent, got - sent);
+  } catch { code = 1; }
+}
+process.exit(code);`;
+
+/** A heap that its work needs: the container has a limit, and the probe in it needs most of that. */
+const SMALL = ['--max-old-space-size=16', '--max-semi-space-size=1'];
+
+const PRINTERS: Readonly<Record<Reader['by'], readonly string[]>> = {
+  cat: ['cat'],
+  node: [NODE, ...SMALL, '-e', CAT_IN_NODE],
+};
+
+export function isRunning(pod: PodObject | undefined): pod is PodObject {
+  return pod?.status.phase === 'Running';
+}
+
+/** Phases in which no container can run. */
+const NOT_RUNNING: ReadonlySet<string> = new Set(['Pending', 'Failed', 'Succeeded']);
+
+/** What reads the tables of a pod each time that it is called. */
+export async function readerOf(
+  edges: CollectEdges,
+  pod: PodObject | undefined,
+  debugImage: string | null,
+): Promise<() => Promise<PodRead>> {
+  const never = (why: 'not-running' | 'unreadable', reason: string) => () =>
+    Promise.resolve<PodRead>({ kind: 'failed', why, reason });
+  if (pod === undefined) return never('not-running', 'there is no such pod');
+  const { name, phase, troubles } = factsOf(pod);
+  if (!isRunning(pod)) {
+    const why = NOT_RUNNING.has(phase) ? 'not-running' : 'unreadable';
+    return never(why, `its phase is ${[phase, ...troubles].join(', ')}`);
+  }
+  if (debugImage === null) return () => readPod(edges, name, readersOf(pod));
+  const added = await debugContainer(edges, pod, debugImage);
+  return typeof added === 'string'
+    ? never('unreadable', added)
+    : () => readPod(edges, name, [added]);
+}
+
+/** How the pod's tables are read: by the `cat` of a container, and where none has it by the probe's Node.js. */
+function readersOf(pod: PodObject): Reader[] {
+  const readers = runningContainers(pod).map(
+    (one): Reader => ({ container: one.name, by: isProbeContainer(one) ? 'node' : 'cat' }),
+  );
+  return readers.sort((a, b) => a.by.localeCompare(b.by));
+}
+
+/**
+ * Reads the tables and counters of a pod by the first of `readers` that can. All containers of a pod share one
+ * network namespace, so any of them shows the same rows.
+ */
+async function readPod(
+  { kubectl, clock, wallClock }: CollectEdges,
+  pod: string,
+  readers: readonly Reader[],
+): Promise<PodRead> {
+  const reasons: string[] = [];
+  const failures: (KubectlFailure | null)[] = [];
+  for (const { container, by } of readers) {
+    const startMs = clock();
+    const files = READ_FILES.map((file) => `/proc/${file}`);
+    const command = ['exec', pod, '-c', container, '--', ...PRINTERS[by], ...files];
+    const result = await kubectl.run(command, READ_LIMITS);
+    const endMs = clock();
+    const texts = splitFiles(result.out);
+    if (isWhole(result, texts)) {
+      const at = wallClock().toISOString();
+      return { kind: 'read', startMs, endMs, at, container, files: texts };
+    }
+    reasons.push(`container ${container}: ${whyNot(result, by)}`);
+    failures.push(result.kind === 'failed' ? result.why : null);
+    // The right is missing for all containers alike, and a pod that does not answer will not for another.
+    if (result.kind === 'failed' && ['forbidden', 'timeout', 'not-found'].includes(result.why))
+      break;
+  }
+  const areGone = failures.length > 0 && failures.every((why) => why === 'no-container');
+  const why = areGone ? 'not-running' : failures.includes('forbidden') ? 'forbidden' : 'unreadable';
+  return { kind: 'failed', why, reason: reasons.join('; ') || 'no container of it runs' };
+}
+
+/** `cat` fails where one file is missing, as `tcp6` without IPv6, and prints the others. */
+function isWhole(result: KubectlResult, files: ReadonlyMap<ReadFile, Buffer>): boolean {
+  if (!files.has('net/tcp')) return false;
+  return result.kind === 'ok' || (result.why === 'failed' && files.has('net/snmp'));
+}
+
+function whyNot(result: KubectlResult, by: Reader['by']): string {
+  if (result.kind === 'ok') return 'it printed no socket table';
+  return result.why === 'no-such-program' ? `it has no ${by}` : result.reason;
+}
+
+/** How long the added container stays running, in seconds: it does nothing, and cannot be taken out again. */
+const SLEEP_SECONDS = 600;
+const START_MS = 30_000;
+const POLL_MS = 500;
+const PREFIX = 'quorum-probe-reader-';
+
+/**
+ * Adds an ephemeral container to a pod and waits until it runs, or takes one that was added before. A text says why
+ * there is none. The project's own image has no `cat` and no `sleep`, and Node.js in their place.
+ */
+export async function debugContainer(
+  edges: CollectEdges,
+  { metadata: { name: pod }, status }: PodObject,
+  image: string,
+): Promise<Reader | string> {
+  const before = (status.ephemeralContainerStatuses ?? []).find(
+    ({ name, state }) => name.startsWith(PREFIX) && state?.running,
+  );
+  if (before !== undefined) {
+    return { container: before.name, by: before.name.startsWith(`${PREFIX}node`) ? 'node' : 'cat' };
+  }
+  const isOwnImage = /(?:^|\/)quorum-probe(?:[:@]|$)/.test(image);
+  const by = isOwnImage ? 'node' : 'cat';
+  const idle = isOwnImage
+    ? [NODE, ...SMALL, '-e', `setTimeout(() => {}, ${SLEEP_SECONDS * 1_000})`]
+    : ['sleep', String(SLEEP_SECONDS)];
+  const reasons = new Set<string>();
+  // Under a policy of restricted pods only the first is admitted; an image that runs as root starts with the second alone.
+  for (const profile of ['restricted', 'baseline']) {
+    const container = `${PREFIX}${by}-${randomBytes(3).toString('hex')}`;
+    const options = [`--image=${image}`, `--container=${container}`, `--profile=${profile}`];
+    const added = await edges.kubectl.run(
+      ['debug', pod, ...options, '--attach=false', '--quiet', '--', ...idle],
+      CALL_LIMITS,
+    );
+    const reason =
+      added.kind === 'failed' ? added.reason : await whyNotRunning(edges, pod, container);
+    if (reason === null) return { container, by };
+    reasons.add(reason);
+  }
+  return `no ephemeral container of ${printable(image)} could be started: ${[...reasons].join('; ')}`;
+}
+
+/** Waits until a container runs; resolves to `null` then, and else to why it does not. */
+async function whyNotRunning(
+  { kubectl, clock, delay }: CollectEdges,
+  pod: string,
+  container: string,
+): Promise<string | null> {
+  const endMs = clock() + START_MS;
+  for (;;) {
+    const { objects } = await getObjects(kubectl, ['pod', pod], podsIn);
+    const all = objects[0]?.status.ephemeralContainerStatuses ?? [];
+    const state = all.find(({ name }) => name === container)?.state;
+    if (state?.running) return null;
+    if (state?.terminated) return 'it ended at once: give an image that has sleep and cat';
+    const reason = printable(state?.waiting?.reason ?? 'no status');
+    if (/Config|ErrImage|BackOff|InvalidImage/.test(reason)) return reason;
+    if (clock() > endMs) return `it does not run after ${START_MS / 1000} s (${reason})`;
+    await delay(POLL_MS);
+  }
+}
+
+/** How each file begins (`net/ipv4/tcp_ipv4.c`, `net/ipv6/tcp_ipv6.c`, `net/ipv4/proc.c`), as no line of another does. */
+const BEGINNINGS: Readonly<Record<ReadFile, string>> = {
+  'net/tcp': '  sl  local_address rem_address',
+  'net/tcp6': '  sl  local_address                         remote_address',
+  'net/snmp': 'Ip: Forwarding',
+  'net/netstat': 'TcpExt: ',
+  version: 'Linux version ',
+};
+
+/** Parts what `cat` printed of several files by how each begins. */
+function splitFiles(printed: Buffer): ReadonlyMap<ReadFile, Buffer> {
+  const starts = READ_FILES.map((file) => ({ file, at: printed.indexOf(BEGINNINGS[file]) }))
+    .filter(({ at }) => at >= 0)
+    .sort((a, b) => a.at - b.at);
+  return new Map(
+    starts.map(({ file, at }, index) => [file, printed.subarray(at, starts[index + 1]?.at)]),
+  );
+}
+
+/** The most rows kept of one pod's connections between members. */
+const ROW_CAP = 4_096;
+
+/** The sockets that one read shows, as far as they are on these ports. */
+export function tableIn(files: ReadonlyMap<ReadFile, Buffer>, watched: WatchedPorts): SocketTable {
+  const scanner = createTableScanner({ watched, rowCap: ROW_CAP });
+  for (const file of ['net/tcp', 'net/tcp6'] as const) {
+    scanner.push(files.get(file) ?? Buffer.alloc(0));
+    scanner.end();
+  }
+  return scanner.table();
+}

@@ -1,0 +1,306 @@
+import { isIP } from 'node:net';
+import { CALL_LIMITS, getObjects, type Kubectl } from '../../../kubernetes/kubectl.ts';
+import {
+  type DisruptionBudgetObject,
+  disruptionBudgetsIn,
+  type EndpointSliceObject,
+  endpointSlicesIn,
+  type PeerAuthenticationObject,
+  type PodObject,
+  peerAuthenticationsIn,
+  type ServiceObject,
+  servicesIn,
+} from '../../../kubernetes/objects.ts';
+import { type Profile, peerPorts } from '../../../model/profile.ts';
+import { MESH_CONTAINERS } from '../../../profiles/recognise.ts';
+import { joined, printable } from '../../../util/terminal.ts';
+import { isParallel, waitsForHands } from '../../inject/gate.ts';
+import type { Surrounding } from './collection.ts';
+import type { Located } from './locate.ts';
+import { factsOf, isProbeContainer, picks, runningContainers, serverContainer } from './pods.ts';
+
+/** The ensemble and the objects around it; `null` for those that could not be read. */
+interface Around extends Located {
+  readonly profile: Profile;
+  readonly services: readonly ServiceObject[] | null;
+  readonly slices: readonly EndpointSliceObject[] | null;
+  readonly budgets: readonly DisruptionBudgetObject[] | null;
+  readonly policies: readonly PeerAuthenticationObject[] | null;
+  /** The minor release of Kubernetes. */
+  readonly minor: number | null;
+}
+
+/** What is looked at, in the order in which it is told. */
+const CHECKS: readonly ((around: Around) => Surrounding | null)[] = [
+  parallelSet,
+  rollOutOfSeveral,
+  missingService,
+  hidingService,
+  unpublishedMembers,
+  refusingPolicy,
+  strangeNames,
+  disruptionBudget,
+];
+
+/** What Services, ConfigMaps and disruption budgets say, as far as the rights go. Never rejects. */
+export async function surroundingsOf(
+  kubectl: Kubectl,
+  located: Located,
+  profile: Profile,
+): Promise<{ readonly surroundings: readonly Surrounding[]; readonly gaps: readonly string[] }> {
+  const gaps: string[] = [];
+  const get = async <T>(kind: string, read: (objects: readonly unknown[]) => T[]) => {
+    const { objects, failure } = await getObjects(kubectl, [kind], read);
+    if (failure === null) return objects;
+    if (failure.why !== 'no-such-kind') gaps.push(`${kind} cannot be read: ${failure.reason}`);
+    return null;
+  };
+  const [services, slices, budgets, policies, minor] = await Promise.all([
+    get('services', servicesIn),
+    get('endpointslices', endpointSlicesIn),
+    get('poddisruptionbudgets', disruptionBudgetsIn),
+    located.pods.some(hasSidecar) ? get('peerauthentications', peerAuthenticationsIn) : null,
+    minorRelease(kubectl),
+  ]);
+  const around = { ...located, profile, services, slices, budgets, policies, minor };
+  return { surroundings: CHECKS.flatMap((check) => check(around) ?? []), gaps };
+}
+
+/** Some providers write `37+`. */
+async function minorRelease(kubectl: Kubectl): Promise<number | null> {
+  const { out } = await kubectl.run(['get', '--raw', '/version'], CALL_LIMITS);
+  const [, minor] = /"minor":\s*"(\d+)/.exec(out.toString()) ?? [];
+  return minor === undefined ? null : Number(minor);
+}
+
+/** A warning unless it says otherwise; its headline is its summary too. */
+function surrounding(
+  one: Omit<Surrounding, 'severity' | 'summary'> & Partial<Surrounding>,
+): Surrounding {
+  const [first = '', ...rest] = one.headline;
+  return { severity: 'warning', summary: `${first.toUpperCase()}${rest.join('')}.`, ...one };
+}
+
+/** From this minor release of Kubernetes on, a roll-out of a Parallel set deletes every old pod that is not available. */
+const TAKES_ALL = 37;
+
+function parallelSet({ set, pods, minor }: Around): Surrounding | null {
+  // Native sidecars stand among the init containers.
+  const isGated = pods.some(({ spec: { containers, initContainers } }) =>
+    [...(initContainers ?? []), ...containers].some(
+      (one) => isProbeContainer(one) && Boolean(one.readinessProbe),
+    ),
+  );
+  if (set === null || !isGated || !isParallel(set) || waitsForHands(set)) return null;
+  const { name } = set.metadata;
+  const takesAll = minor !== null && minor >= TAKES_ALL;
+  return surrounding({
+    code: 'parallel-gated-set',
+    severity: takesAll ? 'critical' : 'warning',
+    headline: `the next roll-out of ${name} can take the quorum`,
+    summary: `StatefulSet ${name} is gated on its quorum and has podManagementPolicy: Parallel.`,
+    evidence: [
+      `statefulset/${name}: podManagementPolicy: Parallel`,
+      `Kubernetes 1.${minor ?? '?'}`,
+    ],
+    cause: takesAll
+      ? 'This release of Kubernetes deletes every old pod that is not available at once in a roll-out of such a set, also right after the last one.'
+      : 'In a roll-out of such a set the controller deletes a healthy member while another one is out; from Kubernetes 1.37 on all members at once that are not available.',
+    remedy: `Let the controller replace no pod by itself: kubectl patch statefulset ${name} -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'. Then move the set to OrderedReady, or replace its pods by hand: deploy/READINESS.md, "Parallel sets", has both.`,
+  });
+}
+
+function rollOutOfSeveral({ set }: Around): Surrounding | null {
+  const many = set?.spec.updateStrategy?.rollingUpdate?.maxUnavailable ?? 1;
+  if (set === null || many === 1 || waitsForHands(set)) return null;
+  const { name } = set.metadata;
+  return surrounding({
+    code: 'roll-out-takes-several',
+    headline: `a roll-out of ${name} may take ${many} members at once`,
+    evidence: [`statefulset/${name}: updateStrategy.rollingUpdate.maxUnavailable: ${many}`],
+    cause: 'With one more member out the quorum may be lost.',
+    remedy: 'Set maxUnavailable: 1, or leave it out.',
+  });
+}
+
+/** By the headless service that a StatefulSet names, its pods are found in DNS. */
+function missingService({ set, services }: Around): Surrounding | null {
+  const name = set?.spec.serviceName;
+  if (!name || !services || services.some(({ metadata }) => metadata.name === name)) return null;
+  return surrounding({
+    code: 'service-missing',
+    headline: `the members' names do not resolve: there is no service ${name}`,
+    evidence: [`statefulset/${set.metadata.name}: serviceName: ${name}`],
+    cause:
+      "DNS publishes the names of a StatefulSet's pods under its service: without it no member finds another by name.",
+    remedy: `Create a headless service ${name} (clusterIP: None, publishNotReadyAddresses: true) that selects the pods; a StatefulSet's serviceName cannot be changed later.`,
+  });
+}
+
+function hidingService({ set, services }: Around): Surrounding | null {
+  const service = services?.find(({ metadata }) => metadata.name === set?.spec.serviceName);
+  if (service === undefined || service.spec.publishNotReadyAddresses === true) return null;
+  const { name } = service.metadata;
+  return surrounding({
+    code: 'service-hides-unready',
+    severity: 'info',
+    headline: `the service ${name} hides members that are not ready`,
+    evidence: [`service/${name}: publishNotReadyAddresses is not true`],
+    cause: 'Members that wait for each other before they are ready cannot find each other by name.',
+    remedy: `Set publishNotReadyAddresses: true on the service ${name}.`,
+  });
+}
+
+/** The label by which an EndpointSlice names its service (`discovery.k8s.io/v1`). */
+const SERVICE_LABEL = 'kubernetes.io/service-name';
+
+/** Members whose address the headless service does not publish, though they run. */
+function unpublishedMembers({ set, pods, slices }: Around): Surrounding | null {
+  const name = set?.spec.serviceName;
+  const own = (slices ?? []).filter(({ metadata }) => metadata.labels?.[SERVICE_LABEL] === name);
+  if (!name || own.length === 0) return null;
+  const published = own.flatMap(({ endpoints }) =>
+    (endpoints ?? []).flatMap(({ addresses }) => addresses ?? []),
+  );
+  const hidden = pods
+    .map(factsOf)
+    .filter(
+      ({ addresses: [first, ...more] }) =>
+        first && ![first, ...more].some((one) => published.includes(one)),
+    );
+  if (hidden.length === 0) return null;
+  return surrounding({
+    code: 'service-without-member',
+    headline: `the service ${name} does not publish ${joined(hidden.map((one) => one.name))}`,
+    evidence: hidden.map(
+      (one) => `${one.name}: ${one.addresses.join(', ')} is not an endpoint of ${name}`,
+    ),
+    cause:
+      'The service selects other labels than these pods have, or hides pods that are not ready: their names do not resolve.',
+    remedy: `Compare the selector of the service ${name} with the labels of the pods, and set publishNotReadyAddresses: true on it.`,
+  });
+}
+
+function hasSidecar(pod: PodObject): boolean {
+  return runningContainers(pod).some(({ name }) => MESH_CONTAINERS.has(name));
+}
+
+/** Pods without a sidecar beside a policy that refuses plain text, also where no proxy can be asked. */
+function refusingPolicy({ pods, policies }: Around): Surrounding | null {
+  const inside = pods.filter(hasSidecar);
+  const outside = pods.filter((pod) => !hasSidecar(pod));
+  const strict = policies?.find(
+    ({ spec }) =>
+      spec?.mtls?.mode === 'STRICT' &&
+      (!spec.selector?.matchLabels ||
+        inside.some(({ metadata }) => picks(spec.selector?.matchLabels, metadata.labels))),
+  );
+  if (strict === undefined || outside.length === 0) return null;
+  const names = joined(outside.map(({ metadata }) => metadata.name));
+  return surrounding({
+    code: 'strict-mtls-without-sidecar',
+    headline: `the mesh refuses plain connections, and there is no sidecar in ${names}`,
+    evidence: [`peerauthentication/${strict.metadata.name}: mtls.mode: STRICT`],
+    cause: 'The pod was made before the injection was switched on, or is left out of it.',
+    remedy: `Delete ${names}: a pod gets a sidecar when it is made again, if its namespace has the label istio-injection=enabled or istio.io/rev.`,
+  });
+}
+
+function disruptionBudget({ set, pods, size, budgets }: Around): Surrounding | null {
+  if (budgets === null) return null;
+  const [pod] = pods;
+  const budget = budgets.find(({ spec }) =>
+    picks(spec.selector?.matchLabels, pod?.metadata.labels),
+  );
+  if (budget === undefined) {
+    return surrounding({
+      code: 'no-disruption-budget',
+      severity: 'info',
+      headline: `no PodDisruptionBudget selects the pods of ${set === null ? 'this ensemble' : `statefulset/${set.metadata.name}`}`,
+      evidence: [],
+      cause: 'Draining a node may take several members at once.',
+      remedy: 'Create one with maxUnavailable: 1.',
+    });
+  }
+  const { metadata, spec } = budget;
+  const bearable = size.kind === 'known' ? Math.floor((size.members - 1) / 2) : Infinity;
+  if (typeof spec.maxUnavailable !== 'number' || spec.maxUnavailable <= bearable) return null;
+  return surrounding({
+    code: 'disruption-budget-too-wide',
+    headline: `the disruption budget ${metadata.name} allows ${spec.maxUnavailable} members to be evicted, and only ${bearable} may be lost`,
+    evidence: [`poddisruptionbudget/${metadata.name}: maxUnavailable: ${spec.maxUnavailable}`],
+    cause: 'Draining a node may take the quorum with it.',
+    remedy: 'Set maxUnavailable: 1.',
+  });
+}
+
+/** A variable that a shell or Kubernetes fills in, before or in a name, is not known here. */
+const HOST_AND_PORT = /(?<![\w.${}()[\]:-])([A-Za-z0-9][A-Za-z0-9_.-]{0,252}):(\d{1,5})(?!\d)/g;
+
+/** Texts are of this length at most; a ConfigMap has a megabyte for all its keys. */
+const LONGEST_TEXT = 1_048_576;
+
+const NAMES_SHOWN = 3;
+const ROWS_SHOWN = 8;
+
+/** Hosts that are configured with a port between members, and that are no pod of the ensemble. */
+function strangeNames(around: Around): Surrounding | null {
+  const { pods, configMaps, set, names, profile } = around;
+  const texts = [
+    ...pods.flatMap((pod) =>
+      runningContainers(pod).map((one) => ({
+        where: `container ${one.name} of ${pod.metadata.name}`,
+        text: serverContainer(one).text,
+      })),
+    ),
+    ...configMaps.flatMap(({ metadata, data }) =>
+      Object.entries(data ?? {}).map(([key, text]) => ({
+        where: `configmap/${metadata.name}, ${key}`,
+        text,
+      })),
+    ),
+  ];
+  const ports = peerPorts(profile);
+  const found = texts.flatMap(({ where, text }) =>
+    [...text.slice(0, LONGEST_TEXT).matchAll(HOST_AND_PORT)].flatMap(([, host = '', port]) => {
+      const name = host.replace(/\.$/, '');
+      const why = ports.includes(Number(port)) ? whyStrange(name, around) : null;
+      return why === null ? [] : [{ name, row: printable(`${where}: ${name}: ${why}`) }];
+    }),
+  );
+  const strange = [...new Set(found.map(({ name }) => printable(name)))];
+  if (strange.length === 0) return null;
+  const more = strange.length - NAMES_SHOWN;
+  const shown = strange.slice(0, NAMES_SHOWN).join(', ') + (more > 0 ? ` and ${more} more` : '');
+  const service = set?.spec.serviceName;
+  return surrounding({
+    code: 'names-of-no-pod',
+    headline: `the configuration names ${shown}, which ${strange.length === 1 ? 'is not a member' : 'are not members'} here`,
+    evidence: [...new Set(found.map(({ row }) => row))].slice(0, ROWS_SHOWN),
+    cause:
+      'The names were written for another StatefulSet, service or namespace, or one of them was renamed: the servers look for each other under names that DNS does not have.',
+    remedy: `Correct ${profile.advice.memberList}${service ? `; the first member is ${names[0]}.${service}` : ''}.`,
+  });
+}
+
+/** Why a name is none of a member of this ensemble; `null` where it is one, or may be. */
+function whyStrange(name: string, { names, pods, set, services, namespace }: Around) {
+  if (name === 'localhost' || /^(?:0\.0\.0\.0|127\.)/.test(name)) return null;
+  if (isIP(name) !== 0) {
+    const known = pods.flatMap((pod) => factsOf(pod).addresses);
+    return known.length < names.length || known.includes(name) ? null : 'no pod has this address';
+  }
+  const service = set?.spec.serviceName ?? null;
+  const [label = '', domain, space] = name.toLowerCase().split('.');
+  if (!names.includes(label)) {
+    if (domain !== undefined) return domain === service ? `there is no pod ${label}` : null;
+    // A service of its own for each member is another way to name members.
+    const isKnown = services === null || services.some(({ metadata }) => metadata.name === label);
+    return isKnown ? null : 'no pod and no service has that name';
+  }
+  if (service === null) return null;
+  if (domain === undefined) return 'a pod is not found without its service';
+  if (domain !== service) return `its service is ${service}, not ${domain}`;
+  const isElsewhere = ![undefined, 'svc', namespace].includes(space) && namespace !== null;
+  return isElsewhere ? `its namespace is ${namespace}, not ${space}` : null;
+}

@@ -1,0 +1,133 @@
+import { ALSO_SEEN } from '../../model/findings.ts';
+import { groupBy } from '../../model/indexes.ts';
+import { type Form, joined, paint, printable, type Style, textTable } from '../../util/terminal.ts';
+import { hanging, wrap } from '../../util/text-layout.ts';
+import { linkMatrices } from '../scan/ensemble-table.ts';
+import { findingLines } from '../scan/scan-table.ts';
+import type { Cause, DiagnosedMember, EnsembleDiagnosis, Health } from './analyze/schema.ts';
+
+const WORDS: Readonly<Record<Health, readonly [string, Style]>> = {
+  healthy: ['HEALTHY', 'green'],
+  'not-healthy': ['NOT HEALTHY', 'red'],
+  unknown: ['UNKNOWN', 'yellow'],
+};
+
+/** Rows of evidence of one cause that are printed; the others are in the JSON. */
+const EVIDENCE_ROWS = 8;
+
+/** The first line: the word for health, and why. */
+export function shortText(
+  { health, summary }: EnsembleDiagnosis,
+  form: Pick<Form, 'colour'>,
+): string {
+  const [word, colour] = WORDS[health];
+  return `${paint(word, form, 'bold', colour)}  ${plain(summary)}\n`;
+}
+
+/** A diagnosis as a person reads it: the verdict, causes and what to do, then the members by members. */
+export function diagnosisText(diagnosis: EnsembleDiagnosis, form: Form): string {
+  const { width } = form;
+  const { causes, ensemble, gaps, members } = diagnosis;
+  const serious = causes.filter(({ severity }) => severity !== 'info');
+  const main = serious.filter(({ follows }) => !follows).slice(0, FULL_CAUSES);
+  const rest = serious.filter((cause) => !main.includes(cause));
+  const notes = causes.filter(({ severity }) => severity === 'info');
+  const list = (title: string, items: readonly string[]): string[][] => {
+    const bullets = items.flatMap((item) => hanging('- ', '  ', plain(item), width));
+    return items.length === 0 ? [] : [[title, ...bullets]];
+  };
+  const blocks = [
+    // The first line is one line, however wide: people and programs take it alone.
+    [shortText(diagnosis, form).trimEnd(), ...headLines(diagnosis, width)],
+    ...main.map((cause) => causeLines(cause, form)),
+    ...list(
+      `${ALSO_SEEN}:`,
+      rest.map(({ code, summary }) => `${code}: ${summary}`),
+    ),
+    memberTable(members, form),
+    ...(ensemble === null ? [] : linkMatrices(ensemble, form).map((block) => block.split('\n'))),
+    ...list(
+      'For information:',
+      notes.map(({ code, summary, remedy }) =>
+        remedy.startsWith('None needed') ? `${code}: ${summary}` : `${code}: ${summary} ${remedy}`,
+      ),
+    ),
+    ...list('Not seen:', together(gaps, members)),
+  ];
+  return `${blocks.map((block) => block.join('\n')).join('\n\n')}\n`;
+}
+
+/** Lines that differ in the member's name alone are one. */
+function together(gaps: readonly string[], members: readonly DiagnosedMember[]): string[] {
+  const memberIn = (gap: string): string =>
+    members.find(({ name }) => name === gap.split(/[: ]/, 1)[0])?.name ?? '';
+  const groups = groupBy(new Set(gaps), (gap) => gap.replaceAll(memberIn(gap), ''));
+  return [...groups.values()].map(([gap = '', ...others]) =>
+    others.length === 0 ? gap : `${gap} (and likewise ${joined(others.map(memberIn))})`,
+  );
+}
+
+/** Causes that are printed whole. */
+const FULL_CAUSES = 3;
+
+function headLines(
+  { target, namespace, size, profile, mesh, at }: EnsembleDiagnosis,
+  width: number,
+): readonly string[] {
+  const where = namespace === null ? '' : ` in namespace ${namespace}`;
+  const members =
+    size.members === null
+      ? `an unknown number of members (${size.by})`
+      : `${size.members} members (${size.by})`;
+  const text = `${target}${where}: ${members}, ${profile.name} (${profile.by}), mesh ${mesh}, read at ${at}`;
+  return wrap(plain(text), width);
+}
+
+function causeLines(cause: Cause, form: Form): string[] {
+  const texts = {
+    summary: plain(cause.summary),
+    cause: plain(cause.cause),
+    remedy: plain(cause.remedy),
+  };
+  const rows = cause.evidence.slice(0, EVIDENCE_ROWS);
+  const more = cause.evidence.length - rows.length;
+  return [
+    ...findingLines({ ...cause, ...texts }, form),
+    ...rows.map((row) => paint(`  | ${plain(row)}`, form, 'dim')),
+    ...(more > 0 ? [paint(`  | and ${more} more`, form, 'dim')] : []),
+  ];
+}
+
+/** How each member was seen, beside what Kubernetes says of its pod. */
+function memberTable(members: readonly DiagnosedMember[], form: Form): readonly string[] {
+  const head = ['POD', 'ADDRESS', 'PHASE', 'READY', 'RESTARTS', 'READ IN', 'VERDICT', 'SERVER'];
+  const rows = members.map((member) => [
+    member.name,
+    member.addresses[0] ?? '-',
+    [member.phase, ...member.troubles].join(', '),
+    member.ready === null ? '?' : member.ready ? 'yes' : 'no',
+    String(member.restarts),
+    member.container ?? (member.seenBy === 'probe' ? '(its probe)' : '-'),
+    member.report?.verdict ?? member.probe?.verdict ?? '?',
+    serverWord(member),
+  ]);
+  return textTable(
+    head,
+    rows.map((row) => row.map(plain)),
+    form,
+  );
+}
+
+function serverWord({ report }: DiagnosedMember): string {
+  const server = report?.asked.srvr ?? null;
+  if (server === null) return '-';
+  return server.mode ?? (server.detail === '' ? server.state : `${server.state}: ${server.detail}`);
+}
+
+/** Names and rows may come from anywhere. */
+function plain(text: string): string {
+  return printable(text, MOST_CHARS);
+}
+
+/** Longer than any sentence of a cause or a remedy. */
+const MOST_CHARS = 2_000;

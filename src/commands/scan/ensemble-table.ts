@@ -1,0 +1,150 @@
+import {
+  type EnsembleDocument,
+  type EnsembleMember,
+  type EnsembleView,
+  ensembleLine,
+  type LinkSign,
+  linkSign,
+} from '../../model/ensemble.ts';
+import { roleWord } from '../../model/vocabulary.ts';
+import { memberNames, type ShortName } from '../../model/words.ts';
+import {
+  aligned,
+  type Cell,
+  type Form,
+  paint,
+  printable,
+  type Style,
+} from '../../util/terminal.ts';
+import { wrap } from '../../util/text-layout.ts';
+
+/** The ensemble: its verdict, its members, then for each port role who is linked with whom. */
+export function ensembleTable(document: EnsembleDocument, form: Form): string {
+  const called = calling(document);
+  const blocks = [
+    headline(document, called, form),
+    aligned(
+      [
+        [['MEMBER'], ['ROLE'], ['QUORUM'], ['READY'], ['PROBE']],
+        ...document.members.map((member) => memberRow(member, called)),
+      ],
+      form,
+    ).join('\n'),
+    ...linkMatrices(document, form),
+  ];
+  return `${blocks.join('\n\n')}\n`;
+}
+
+/** For each port role who is linked with whom, with what there is to say of it and what the words mean. */
+export function linkMatrices(document: EnsembleDocument, form: Form): readonly string[] {
+  const called = calling(document);
+  return [
+    ...document.roles.map((role) => matrix(role, document, called, form)),
+    ...noteLines(document, called),
+    legend(document, form),
+  ];
+}
+
+function calling({ members }: EnsembleDocument): ShortName {
+  const short = memberNames(members);
+  return (name) => printable(short(name)).replaceAll(' ', '?').slice(0, 64);
+}
+
+const VERDICT_COLOURS: Readonly<Record<EnsembleDocument['verdict'], Style>> = {
+  healthy: 'green',
+  degraded: 'yellow',
+  broken: 'red',
+  unknown: 'yellow',
+};
+
+function headline(document: EnsembleDocument, called: ShortName, form: Form): string {
+  const { verdict, members } = document;
+  const answered = members.filter(({ report }) => report !== null).length;
+  const word = paint(verdict.toUpperCase(), form, VERDICT_COLOURS[verdict]);
+  return [
+    `${word}  ${printable(ensembleLine(document, Date.parse(document.at)))}`,
+    `${leaderWords(document, called)}; ${answered} of ${members.length} members report`,
+  ].join('\n');
+}
+
+function leaderWords({ leaders }: EnsembleView, called: ShortName): string {
+  const names = leaders.map(called);
+  if (names.length === 0) return 'no leader seen';
+  return names.length === 1 ? `${names[0]} leads` : `${names.join(' and ')} both lead`;
+}
+
+const LEGEND =
+  'Row: observer. Column: observed. up: linked. missing: needed, but not there. troubled: stalled, opening or closing. one-sided: only one end sees it. -: not needed. ?: unknown. *: this member.';
+
+function legend({ roles }: EnsembleView, { width }: Form): string {
+  return roles.length === 0 ? '*: this member.' : wrap(LEGEND, width).join('\n');
+}
+
+function memberRow(
+  { name, self, voter, probe, rttMs, report }: EnsembleMember,
+  called: ShortName,
+): readonly Cell[] {
+  const asked: Cell =
+    probe === 'answered' && rttMs !== null
+      ? [`${rttMs.toFixed(1)} ms`, 'green']
+      : [probe === 'self' ? 'this one' : probe, probe === 'self' ? 'dim' : 'red'];
+  const title: Cell = [`${called(name)}${voter ? '' : ' (observer)'}${self ? ' *' : ''}`];
+  if (report === null) return [title, ['?', 'dim'], ['?', 'dim'], ['?', 'dim'], asked];
+  const quorum: Cell =
+    report.inQuorum === null ? ['?', 'dim'] : report.inQuorum ? ['in', 'green'] : ['out', 'red'];
+  const ready: Cell =
+    report.ready === null ? ['?', 'dim'] : report.ready ? ['yes', 'green'] : ['no', 'red'];
+  return [title, [roleWord(report.role)], quorum, ready, asked];
+}
+
+const SIGNS: Readonly<Record<LinkSign, Cell>> = {
+  linked: ['up', 'green'],
+  'one-sided': ['one-sided', 'red'],
+  troubled: ['troubled', 'yellow'],
+  missing: ['missing', 'red'],
+  'not-needed': ['-', 'dim'],
+  unknown: ['?', 'dim'],
+};
+
+/** Each row is what that member sees of the others. */
+function matrix(role: string, view: EnsembleView, called: ShortName, form: Form): string {
+  const names = view.members.map(({ name }) => name);
+  const rows = names.map((from): readonly Cell[] => [
+    [called(from)],
+    ...names.map(
+      (to): Cell => (from === to ? ['.', 'dim'] : SIGNS[linkSign(view, role, from, to)]),
+    ),
+  ]);
+  const head: readonly Cell[] = [
+    [role.toUpperCase()],
+    ...names.map((name): Cell => [called(name)]),
+  ];
+  return aligned([head, ...rows], form).join('\n');
+}
+
+function noteLines(
+  { links, mismatches, members }: EnsembleView,
+  called: ShortName,
+): readonly string[] {
+  const oneSided = links
+    .filter((link) => link.oneSided)
+    .map(({ role, between, sight }) => {
+      const [seen, unseen] = sight[0] === 'up' ? between : [between[1], between[0]];
+      return `! ${role}: ${called(seen)} sees a link with ${called(unseen)} that ${called(unseen)} does not see`;
+    });
+  const lists = mismatches.map(({ name, more, fewer }) =>
+    [
+      `! ${called(name)} has another list of members:`,
+      ...more.map((member) => `+${called(member)}`),
+      ...fewer.map((member) => `-${called(member)}`),
+    ].join(' '),
+  );
+  const releases = members
+    .filter(({ report }) => report?.schema === 'other')
+    .map(
+      ({ name }) =>
+        `${called(name)}: its probe is of another release; what is not understood of its report is unknown`,
+    );
+  const lines = [...oneSided, ...lists, ...releases];
+  return lines.length === 0 ? [] : [lines.join('\n')];
+}

@@ -1,0 +1,149 @@
+import type { TcpState } from '../../../model/socket.ts';
+import { type Filter, filtersOf, pipelineOf } from './filters.ts';
+import { stateOfWord } from './row.ts';
+
+/** What a command asks its tool for. */
+export interface Asked {
+  readonly listeners: boolean;
+  readonly connections: boolean;
+  /** Only one family of addresses, or only some processes' sockets: a server beside them is not shown. */
+  readonly part: 'one-family' | 'some-processes' | null;
+  readonly filters: readonly Filter[];
+}
+
+/** A command line that prints sockets, as it stands in the paste. */
+export interface Command extends Asked {
+  readonly tool: 'netstat' | 'ss' | 'lsof' | 'proc';
+  readonly text: string;
+  /** The one state that `ss` was asked for, which it then does not print. */
+  readonly onlyState?: TcpState;
+}
+
+const ANY_TOOL = /netstat|ss|lsof|\/proc\//i;
+const TOOL = /(?<=^|[\s;&|`'"(（:：#$%>\]/\\])(netstat|ss|lsof)(?:\.exe)?(?=$|[\s`'"|])/gi;
+const PROC =
+  /(?<![\w/-])(?:cat|more|less|head|tail|e?grep)\s[^|;]{0,200}?\/proc\/[\w/*$]{0,40}net\/tcp/g;
+
+/**
+ * The last command in a line that lists sockets, or `null`. What stands before it, a prompt, `sudo`, `kubectl
+ * exec POD --`, may be anything; a tool's name in a sentence is no command, unless options follow it.
+ */
+export function commandIn(whole: string): Command | null {
+  if (!ANY_TOOL.test(whole)) return null;
+  const line = whole.slice(0, 4000);
+  const proc = [...line.matchAll(PROC)].at(-1);
+  if (proc !== undefined) return procCommand(line.slice(proc.index));
+  for (const match of [...line.matchAll(TOOL)].reverse()) {
+    const command = toolCommand(line.slice(match.index), line.slice(0, match.index));
+    if (command !== null) return command;
+  }
+  return null;
+}
+
+function toolCommand(text: string, before: string): Command | null {
+  const [[name = '', ...args] = [], ...rest] = pipelineOf(text);
+  const tool = /^ss/i.test(name) ? 'ss' : /^lsof/i.test(name) ? 'lsof' : 'netstat';
+  const hasOptions = args[0]?.startsWith('-') === true;
+  const atPrompt = /(?:^|[$#%>]\s?|\bsudo\s|--\s)$/.test(before.slice(-40).trimStart());
+  if (!hasOptions && !(atPrompt && (args.length === 0 || tool === 'ss'))) return null;
+  const asked =
+    tool === 'ss'
+      ? ssAsked(args)
+      : tool === 'lsof'
+        ? lsofAsked(args, ROOT.test(before.slice(-200)))
+        : netstatAsked(args);
+  const filters = [...asked.filters, ...filtersOf(rest)];
+  return { ...asked, tool, text: text.slice(0, 200).trim(), filters };
+}
+
+function procCommand(text: string): Command {
+  const [words = [], ...rest] = pipelineOf(text);
+  const files = words.filter((word) => word.includes('/net/tcp'));
+  const isBoth = files.length > 1 || files.some((file) => /[*}]$/.test(file));
+  const isWhole = /^(?:cat|more|less)$/.test(words[0] ?? '');
+  return {
+    tool: 'proc',
+    text: text.slice(0, 200).trim(),
+    listeners: true,
+    connections: true,
+    part: isBoth ? null : 'one-family',
+    filters: [...(isWhole ? [] : [null]), ...filtersOf(rest)],
+  };
+}
+
+const LONG_OPTIONS: ReadonlyMap<string, string> = new Map([
+  ['--all', 'a'],
+  ['--listening', 'l'],
+  ['--inet', '4'],
+  ['--inet6', '6'],
+  ['--ipv4', '4'],
+  ['--ipv6', '6'],
+]);
+
+/** The letters of all options, whether they stand together or not. */
+function lettersOf(args: readonly string[]): string {
+  return args
+    .filter((word) => /^[-/]/.test(word))
+    .map((word) => (word.startsWith('--') ? (LONG_OPTIONS.get(word) ?? '') : word.slice(1)))
+    .join('');
+}
+
+/** `netstat` of net-tools, busybox, BSD and Windows: listeners need `-a` or `-l`, and `-l` alone leaves out the rest. */
+function netstatAsked(args: readonly string[]): Asked {
+  const letters = lettersOf(args);
+  const listens = letters.includes('l');
+  const isAll = letters.includes('a');
+  const isPart = /[46]/.test(letters) || args.some((word) => /^inet6?$/.test(word));
+  return {
+    listeners: isAll || listens,
+    connections: isAll || !listens,
+    part: isPart ? 'one-family' : null,
+    filters: [],
+  };
+}
+
+/** Of `-a` and `-l` the last one counts (`misc/ss.c`). Of an expression `state established` alone is understood. */
+function ssAsked(args: readonly string[]): Omit<Command, 'tool' | 'text'> {
+  const letters = lettersOf(args);
+  const part = /[46]/.test(letters) ? 'one-family' : null;
+  const [first, name = '', ...others] = args.filter((word) => !word.startsWith('-'));
+  const state = first === 'state' && others.length === 0 ? stateOfWord(name) : null;
+  if (state !== null) {
+    const [listeners, connections] = [state === 'listen', state === 'established'];
+    return { listeners, connections, part, filters: [], onlyState: state };
+  }
+  const [all, listening] = [letters.lastIndexOf('a'), letters.lastIndexOf('l')];
+  return {
+    listeners: all >= 0 || listening >= 0,
+    connections: all >= listening,
+    part,
+    filters: first === undefined ? [] : [null],
+  };
+}
+
+/** `sudo`, or root's prompt: only for root does `lsof` list other users' sockets. */
+const ROOT = /\b(?:sudo|doas)\b|\broot@|#\s*$/;
+/** `-i` with its condition, alone, behind other letters or in two words. */
+const INTERNET = /(?<=^| )-[A-Za-z]*?i ?(?!-)(\S*)/g;
+
+/** What `lsof` is asked for: `-i` with ports, states, processes; without `-a` selections are joined by "or". */
+function lsofAsked(args: readonly string[], byRoot: boolean): Asked {
+  const line = args.join(' ');
+  const conditions = [...line.matchAll(INTERNET)].map(([, condition = '']) =>
+    condition.replace(/^[46]?(?:tcp)?:?/i, ''),
+  );
+  const states = /(?<=^| )-[A-Za-z]*?s ?TCP:(\S+)/i.exec(line)?.[1]?.toUpperCase();
+  const isJoinedByAnd = /(?<=^| )-[A-Za-z]*a/.test(line);
+  const selectsProcesses = /(?<=^| )-[A-Za-z]*[pcu]/.test(line.replace(INTERNET, ''));
+  const ofProcesses = selectsProcesses && (isJoinedByAnd || conditions.length === 0);
+  const ports = conditions.join(',').replaceAll(',', '|');
+  return {
+    listeners: states === undefined || states === 'LISTEN',
+    connections: states !== 'LISTEN',
+    part: !byRoot || ofProcesses ? 'some-processes' : null,
+    filters:
+      conditions.length === 0 || conditions.includes('')
+        ? []
+        : [/^[\d|]+$/.test(ports) ? (row) => new RegExp(`:(?:${ports})\\b`).test(row) : null],
+  };
+}

@@ -1,0 +1,182 @@
+import type { Profile } from '../../../model/profile.ts';
+import type { Coverage, Extent, Socket } from '../../../model/socket.ts';
+import { type KnownSection, shows } from './asked-for.ts';
+import type { Asked } from './command.ts';
+import {
+  contradictions,
+  forwardersOf,
+  type Gap,
+  movedPorts,
+  type Ports,
+  portsOf,
+  requiredListenerSeen,
+  seemsSeveralMembers,
+  unheldByNoVoter,
+} from './contradictions.ts';
+import type { HostListing } from './hosts.ts';
+import { hasRows } from './section.ts';
+
+/** How much of a host's table a listing shows, and why not all of it. */
+export interface CoverageReading {
+  readonly coverage: Coverage;
+  readonly gaps: ReadonlySet<Gap>;
+  /** Ports of the profile of which no row is there, since none would have passed the commands' filters. */
+  readonly filtered: readonly number[];
+}
+
+interface Extents {
+  listeners: Set<number>;
+  connections: Set<number>;
+}
+
+/**
+ * What the listing of one host shows of the ports of `profile` and of a mesh proxy's. `votersKnown`: the list of
+ * members says who has a vote.
+ */
+export function coverageOf(
+  host: HostListing,
+  profile: Profile,
+  capture: readonly number[],
+  votersKnown = false,
+): CoverageReading {
+  const ports = portsOf(profile);
+  const gaps = new Set<Gap>();
+  const asked = host.sections.flatMap((section): KnownSection[] =>
+    section.asked === null ? [] : [{ ...section, asked: section.asked }],
+  );
+  const usable = asked.filter((one) => isUsable(one.asked, host, ports, gaps));
+  if (isWhole(host, usable)) return { coverage: { kind: 'whole' }, gaps, filtered: [] };
+  const stated = asked.length > 0;
+  const extents = stated
+    ? statedExtents(usable, ports, capture, gaps)
+    : assumedExtents(host.sockets, ports, gaps);
+  const listed = new Set(host.sockets.map(({ local }) => local.port));
+  const filtered = ports.all.filter(
+    (port) => !extents.listeners.has(port) && !extents.connections.has(port) && !listed.has(port),
+  );
+  const unfiltered = usable.length > 0 && usable.every((one) => one.asked.filters.length === 0);
+  takeAway(host, profile, ports, extents, gaps);
+  const unheld = votersKnown ? [] : unheldByNoVoter(host.sockets, profile);
+  if (unheld.length > 0) gaps.add('no-voter');
+  const moved = movedPorts(host.sockets, ports);
+  if (moved.length > 0) gaps.add('moved');
+  for (const port of [...unheld, ...moved]) extents.listeners.delete(port);
+  contradictions(host, ports, { stated, unfiltered }, extents, gaps);
+  const extentOf = (set: ReadonlySet<number>): Extent =>
+    unfiltered && [...ports.all, ...capture].every((port) => set.has(port)) ? 'every-port' : set;
+  return {
+    coverage: {
+      kind: 'listing',
+      listeners: extentOf(extents.listeners),
+      connections: extentOf(extents.connections),
+      basis: stated ? 'stated' : 'assumed',
+    },
+    gaps,
+    filtered,
+  };
+}
+
+/** Both tables of the kernel, row by row: as good as a look at the pod itself. */
+function isWhole(host: HostListing, usable: readonly KnownSection[]): boolean {
+  return (
+    usable.length > 0 &&
+    usable.length === host.sections.filter(hasRows).length &&
+    usable.every(
+      ({ asked, contiguous, omits, unread, tables }) =>
+        asked.filters.length === 0 &&
+        contiguous &&
+        !omits &&
+        unread.length === 0 &&
+        tables.size === 2,
+    )
+  );
+}
+
+/** Of one family of addresses, or of some processes, nothing is known unless the server is seen to listen there. */
+function isUsable(asked: Asked, host: HostListing, ports: Ports, gaps: Set<Gap>): boolean {
+  if (asked.part === null || requiredListenerSeen(host.sockets, ports)) return true;
+  gaps.add(asked.part);
+  return false;
+}
+
+function statedExtents(
+  sections: readonly KnownSection[],
+  { all: own, roles }: Ports,
+  capture: readonly number[],
+  gaps: Set<Gap>,
+): Extents {
+  const shown = (listens: boolean): Set<number> => {
+    const ports = new Set(
+      [...own, ...capture].filter((port) =>
+        sections.some((section) => shows(section, port, listens)),
+      ),
+    );
+    // Who filters by ports names those in use: of a role that has several, one is enough.
+    const used = roles.filter((role) => role.some((port) => ports.has(port)));
+    return new Set([...ports, ...used.flat()]);
+  };
+  const extents = { listeners: shown(true), connections: shown(false) };
+  const listeners = sections.some(({ asked }) => asked.listeners);
+  const connections = sections.some(({ asked }) => asked.connections);
+  if (sections.length > 0 && !listeners) gaps.add('no-listeners');
+  if (sections.length > 0 && !connections) gaps.add('no-connections');
+  const isMissing =
+    (listeners && !own.every((port) => extents.listeners.has(port))) ||
+    (connections && !own.every((port) => extents.connections.has(port)));
+  const isUnknown = sections.some(({ asked }) => asked.filters.includes(null));
+  if (isMissing) gaps.add(isUnknown ? 'filter-unknown' : 'filtered');
+  return extents;
+}
+
+/**
+ * Without a command, connections together with one of the listeners that a member needs are taken for all rows
+ * of the profile's ports, unless they all are of one port: then for that port's.
+ */
+function assumedExtents(sockets: readonly Socket[], ports: Ports, gaps: Set<Gap>): Extents {
+  const listens = sockets.some(({ state }) => state === 'listen');
+  const connects = sockets.some(({ state }) => state !== 'listen');
+  if (!listens) gaps.add('no-listeners');
+  if (!connects) gaps.add('no-connections');
+  if (!listens || !connects || !requiredListenerSeen(sockets, ports)) {
+    gaps.add('fragment');
+    return { listeners: new Set(), connections: new Set() };
+  }
+  const touched = ports.all.filter((port) =>
+    sockets.some(({ local, remote }) => local.port === port || remote.port === port),
+  );
+  const [only] = touched;
+  const allOfOne =
+    touched.length === 1 &&
+    sockets.every(({ local, remote }) => local.port === only || remote.port === only);
+  if (allOfOne) gaps.add('fragment');
+  const covered = allOfOne ? touched : ports.all;
+  return { listeners: new Set(covered), connections: new Set(covered) };
+}
+
+/** Takes away what rows that were not read may hold, and what is elsewhere or of others. */
+function takeAway(
+  { sections, sockets, parted }: HostListing,
+  profile: Profile,
+  ports: Ports,
+  { listeners, connections }: Extents,
+  gaps: Set<Gap>,
+): void {
+  const all = [listeners, connections];
+  const unsure: readonly (readonly [Gap, boolean, readonly Set<number>[]])[] = [
+    ['omitted', sections.some(({ omits }) => omits), all],
+    // Any of the names may stand for a port or a peer that matters.
+    ['names', sections.some(({ namedRows }) => namedRows > 0), all],
+    ['unread', sections.some((one) => one.unread.some(({ reason }) => reason !== 'name')), all],
+    ['parted', parted, [listeners]],
+    ['forwarded', forwardersOf(sockets, ports).length > 0, all],
+    ['several-members', seemsSeveralMembers(sockets, profile, ports), [connections]],
+  ];
+  for (const [gap, isThere, lost] of unsure) {
+    if (!isThere) continue;
+    gaps.add(gap);
+    for (const extent of lost) extent.clear();
+  }
+  const cutPorts = sections.flatMap((section) => [...section.cutPorts]);
+  if (cutPorts.length > 0) gaps.add('cut');
+  for (const port of cutPorts) connections.delete(port);
+}

@@ -1,0 +1,130 @@
+import { figuresOf, NOTHING_AROUND, watchedBy } from '../../agent/look.ts';
+import type { ScanCommand } from '../../config/settings.ts';
+import type { Observation } from '../../model/observation.ts';
+import {
+  type Coverage,
+  isPassthroughSource,
+  type Socket,
+  type SocketTable,
+} from '../../model/socket.ts';
+import { parseCounters } from '../../sockets/counters.ts';
+import { createTableKeeper } from '../../sockets/keep.ts';
+import type { WatchedPorts } from '../../sockets/table.ts';
+import { textIn } from '../../util/regular-file.ts';
+import { isForwarded } from './listings/contradictions.ts';
+import { coverageOf } from './listings/coverage.ts';
+import { refusal } from './listings/formats.ts';
+import { type HostListing, hostsOf } from './listings/hosts.ts';
+import { binaryIn } from './listings/lines.ts';
+import { parseListing } from './listings/listing.ts';
+import { reportListing } from './listings/notes.ts';
+
+/** What a listing shows of one host. */
+export interface ObservedHost {
+  /** As the paste names it, by its address, or by its place in the paste. */
+  readonly name: string;
+  readonly observation: Observation;
+}
+
+/** The hosts of a listing that somebody pasted, at least one. Throws where it holds no socket. */
+export function observeListing(
+  command: ScanCommand,
+  path: string,
+  bytes: Uint8Array,
+): ObservedHost[] {
+  const startMs = performance.now();
+  return hostsIn(path, bytes).map((host, at) => ({
+    name: host.name ?? `host ${at + 1}`,
+    observation: observe(host, command, startMs),
+  }));
+}
+
+/** The listeners of each of the hosts. Throws where the listing holds no socket. */
+export function listenersIn(path: string, bytes: Uint8Array): readonly Socket[][] {
+  return hostsIn(path, bytes).map(({ sockets }) =>
+    sockets.filter(({ state }) => state === 'listen'),
+  );
+}
+
+function hostsIn(path: string, bytes: Uint8Array): readonly HostListing[] {
+  const where = path === '-' ? 'standard input' : path;
+  const binary = binaryIn(bytes);
+  if (binary !== null) {
+    throw new Error(`${where} is ${binary}, which cannot be read; paste the text of the listing`);
+  }
+  const text = textIn(bytes);
+  const hosts = hostsOf(parseListing(text));
+  if (hosts.every(({ sockets }) => sockets.length === 0)) {
+    throw new Error(`${where} ${whyNothing(hosts, text)}`);
+  }
+  return hosts;
+}
+
+function whyNothing(hosts: readonly HostListing[], text: string): string {
+  const unread = hosts.flatMap(({ sections }) => sections.flatMap((section) => section.unread));
+  const [first] = unread;
+  if (first === undefined) return refusal(text);
+  const names = unread.some(({ reason }) => reason === 'name');
+  const why = names
+    ? 'they hold names in place of numbers: print numbers with -n, and hide an address behind another, such as 10.0.0.1'
+    : first.text;
+  return `holds ${unread.length} rows, and none could be read: ${why}; paste the output of netstat -na, ss -tan or cat /proc/net/tcp`;
+}
+
+function observe(
+  host: HostListing,
+  { judge, podAddresses }: ScanCommand,
+  startMs: number,
+): Observation {
+  const watched = watchedBy(judge.profile);
+  const votersKnown = judge.ensemble.kind === 'members';
+  const reading = coverageOf(host, judge.profile, watched.capture, votersKnown);
+  const table = tableOfHost(host, watched, reading.coverage);
+  const at = new Date().toISOString();
+  return {
+    ...NOTHING_AROUND,
+    ...{ podAddresses, nowMs: startMs, at, table },
+    counters: parseCounters(null, null),
+    kernel: 'unknown',
+    scan: {
+      ...figuresOf(table),
+      ...{ at, source: 'listing' },
+      durationMs: performance.now() - startMs,
+      truncated: reading.gaps.has('cut'),
+      listing: reportListing(host, reading, judge.profile),
+    },
+  };
+}
+
+/** The rows of one host by the rules of the live table. */
+export function tableOfHost(
+  host: HostListing,
+  watched: WatchedPorts,
+  coverage: Coverage,
+): SocketTable {
+  const { duplicates, sockets, sections } = host;
+  const keeper = createTableKeeper({ watched, rowCap: sockets.length });
+  const numbers = new Map<string, number>();
+  for (const socket of sockets.filter((row) => !isForwarded(row))) {
+    const { local, remote, state, owner, txQueueBytes: tx, rxQueueBytes: rx } = socket;
+    const uid = owner.kind === 'uid' ? owner.uid : -1;
+    const hash = numbers.get(remote.address) ?? numbers.size;
+    numbers.set(remote.address, hash);
+    keeper.keep({
+      ...{ state, localPort: local.port, remotePort: remote.port },
+      remoteHash: () => hash,
+      isPassthrough: () => isPassthroughSource(local.address),
+      queues: () => ({ tx, rx, uid }),
+      socket: () => socket,
+    });
+  }
+  for (const { reason } of sections.flatMap(({ unread }) => unread)) keeper.refuse(reason);
+  const table = keeper.table();
+  return {
+    ...table,
+    rowsRead: sockets.length + duplicates,
+    duplicates,
+    // More rows than are kept are a crowd, of which not even a listing says more.
+    coverage: table.coverage.kind === 'whole' ? coverage : table.coverage,
+  };
+}

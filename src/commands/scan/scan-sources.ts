@@ -1,0 +1,138 @@
+import { askMembers } from '../../agent/asking.ts';
+import { NOTHING_AROUND, observe } from '../../agent/look.ts';
+import { PROXY_LIMITS, SERVER_LIMITS } from '../../collectors/bounded.ts';
+import type { GetClient } from '../../collectors/bounded-get.ts';
+import type { EnvoyQuestion } from '../../collectors/envoy/admin.ts';
+import { readNodeLoad, watchInterfaces } from '../../collectors/interfaces.ts';
+import { clusterLookup, watchNames } from '../../collectors/names.ts';
+import type { ScanCommand, ScanSource } from '../../config/settings.ts';
+import type { AskedEvidence, AskedMember, AskedPeers } from '../../model/evidence.ts';
+import type { Names } from '../../model/names.ts';
+import type { Observation } from '../../model/observation.ts';
+import { clientPort, type Profile, peerPorts } from '../../model/profile.ts';
+import type { JudgeSettings } from '../../model/settings.ts';
+import { namesToLookUp } from '../../quorum/members.ts';
+import { EMPTY_MEMORY, matteringRows } from '../../quorum/memory.ts';
+import { assertReadable, readCounters, readKernel, TABLE_FILES } from '../../sockets/proc.ts';
+import { openSource } from '../../sockets/source.ts';
+import { createMeter } from '../../sockets/timing.ts';
+import { otherMembers } from '../serve/surroundings.ts';
+
+/** How long one scan waits for the members' names. */
+const NAMES_MS = 3_000;
+
+type ProcSource = Extract<ScanSource, { kind: 'proc' }>;
+
+/** One scan of a proc file system or a copy of it. Throws where there is no table to read. */
+export async function observeProc(
+  command: ScanCommand,
+  judge: JudgeSettings,
+  source: ProcSource,
+): Promise<Observation> {
+  assertReadable(source.root);
+  const clock = () => performance.now();
+  const sockets = await openSource(command.socketSource, source.root, {
+    ...{ first: 'compare', clock, onTrouble() {}, onChange() {} },
+  });
+  const interfaces = watchInterfaces(source.root);
+  const podAddresses = command.podAddresses ?? (source.live ? interfaces.addresses() : null);
+  const names = source.live ? await lookUpOnce(judge) : new Map();
+  const { observation } = await observe(
+    {
+      ...{ procRoot: source.root, sockets, clock },
+      meter: createMeter,
+      wallClock: () => new Date(),
+      pause: () => new Promise((resolve) => setImmediate(resolve)),
+      kernel: await readKernel(source.root),
+    },
+    {
+      ...{ profile: judge.profile, scan: command.scan, reason: 'start' },
+      counters: readCounters(source.root),
+      files: TABLE_FILES,
+      matters: matteringRows(judge, names, EMPTY_MEMORY),
+      around: {
+        ...{ ...NOTHING_AROUND, names, podAddresses },
+        interfaces: source.live ? interfaces.interfaces() : [],
+        node: source.live ? await readNodeLoad() : null,
+      },
+    },
+  );
+  if (!source.live) return observation;
+  return { ...observation, asked: await askOnce(command, judge, observation) };
+}
+
+async function lookUpOnce({ ensemble, identity }: JudgeSettings): Promise<Names> {
+  const names = watchNames({
+    // One look cannot tell a pod that does not exist.
+    isDenied: () => Promise.resolve(false),
+    lookup: clusterLookup(identity),
+    clock: () => performance.now(),
+    onFailure: () => {},
+  });
+  const tooLong = new Promise<void>((resolve) => setTimeout(resolve, NAMES_MS).unref());
+  await Promise.race([names.poll(namesToLookUp(ensemble), true, true), tooLong]);
+  return names.answers();
+}
+
+/** Asks each source that was opted into once, all at the same time. */
+async function askOnce(
+  { ask, listen, envoyAdmin, peerClientConfig, ensemble: wantsEnsemble }: ScanCommand,
+  { ensemble, podName, profile }: JudgeSettings,
+  { names, podAddresses }: Pick<Observation, 'names' | 'podAddresses'>,
+): Promise<AskedEvidence> {
+  const port = clientPort(profile);
+  const timed = async <Answer>(question: Promise<Answer>) => ({
+    answer: await question,
+    atMs: performance.now(),
+  });
+  const others = otherMembers(podName, { ensemble, names, podAddresses });
+  const [srvr, envoy, peers] = await Promise.all([
+    ask.includes('srvr') && port !== null ? timed(askServer(port)) : null,
+    ask.includes('envoy') ? timed(askProxy(profile, envoyAdmin)) : null,
+    ask.includes('peers') || wantsEnsemble
+      ? timed(askProbes(others, listen.port, peerClientConfig))
+      : null,
+  ]);
+  return { srvr, envoy, peers };
+}
+
+export async function askServer(port: number) {
+  const { askSrvr } = await import('../../collectors/zookeeper/srvr.ts');
+  return await askSrvr({ host: '127.0.0.1', port, ...SERVER_LIMITS });
+}
+
+export async function askProxy(profile: Profile, admin: Partial<EnvoyQuestion>) {
+  const { askEnvoy } = await import('../../collectors/envoy/admin.ts');
+  return await askEnvoy({
+    watchedPorts: profile.ports.flatMap((spec) => spec.ports),
+    peerPorts: peerPorts(profile),
+    ...PROXY_LIMITS,
+    ...admin,
+  });
+}
+
+async function askProbes(
+  members: readonly AskedMember[],
+  port: number,
+  peerClientConfig: string | null,
+): Promise<AskedPeers> {
+  const { askPeers, PEER_LIMITS } = await import('../../collectors/peers.ts');
+  const client = peerClientConfig === null ? undefined : await clientOf(peerClientConfig);
+  return await askMembers(
+    {
+      clock: () => performance.now(),
+      members: () => members,
+      // Only whoever was silent before is asked at the clients' port too.
+      clientPort: null,
+      isAnswered: () => Promise.resolve(false),
+    },
+    (targets) => askPeers(targets, PEER_LIMITS, client),
+    port,
+    null,
+  );
+}
+
+async function clientOf(path: string): Promise<GetClient> {
+  const { readPeerClient } = await import('../../collectors/peer-client.ts');
+  return await readPeerClient(path);
+}

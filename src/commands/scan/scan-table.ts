@@ -1,0 +1,158 @@
+import { ALSO_SEEN, findingsByCause } from '../../model/findings.ts';
+import type { Finding, Report } from '../../model/report.ts';
+import { roleWord } from '../../model/vocabulary.ts';
+import { type Form, paint, type Style, textTable } from '../../util/terminal.ts';
+import { hanging, wrap } from '../../util/text-layout.ts';
+
+/** A report as a person reads it: the verdict, what is wrong and what to do, then ports and links. */
+export function scanTable(report: Report, form: Form): string {
+  const lines = [
+    ...headline(report, form),
+    // What shows the system, where nobody chose it.
+    ...(report.profileBy === null
+      ? []
+      : labelled('profile', `${report.profile}: ${report.profileBy}`, form)),
+    ...listingLines(report, form),
+    ...allFindings(report, form),
+    '',
+    ...portLines(report, form),
+    ...linkLines(report, form),
+    '',
+    ...textTable(
+      ['CHECK', 'STATUS', 'REASON'],
+      report.checks.map((check) => [check.name, check.status, check.reason]),
+      form,
+    ),
+  ];
+  return `${lines.join('\n')}\n`;
+}
+
+function headline(report: Report, form: Form): readonly string[] {
+  const [state, style]: [string, Style] = report.ready
+    ? ['READY', 'green']
+    : [report.readiness.state === 'unknown' ? 'UNKNOWN' : 'NOT READY', 'red'];
+  const where = [report.member.name, ...report.member.addresses].join(' ');
+  const { size, majority, votes } = report.quorum;
+  const quorum =
+    size === null
+      ? 'ensemble size unknown'
+      : `${votes === null ? '' : `${votes} of `}${size} voters, majority ${majority ?? '?'}`;
+  const { kind, inbound } = report.mesh;
+  const delivery = inbound === 'unknown' ? '' : ` (${inbound})`;
+  const mesh = kind === 'none' || kind === 'unknown' ? '' : `, mesh ${kind}${delivery}`;
+  const text = `${where}: ${roleWord(report.role)}, ${quorum}, ${report.profile}${mesh}, verdict ${report.verdict}`;
+  return labelled(state, text, form, style);
+}
+
+/** A sentence after the word that it is about. */
+function labelled(
+  label: string,
+  text: string,
+  form: Form,
+  ...styles: readonly Style[]
+): readonly string[] {
+  const [first = '', ...rest] = hanging(`${label}  `, '  ', text, form.width);
+  return [paint(label, form, 'bold', ...styles) + first.slice(label.length), ...rest];
+}
+
+/** What a pasted listing shows and what it does not, before anything is made of it. */
+function listingLines({ scan: { listing } }: Report, form: Form): readonly string[] {
+  if (listing === null) return [];
+  const unread = listing.unread === 0 ? '' : `, ${listing.unread} not read`;
+  const read = `${listing.rows} ${listing.rows === 1 ? 'row' : 'rows'} read${unread}: ${listing.formats.join(', ')}`;
+  const notes = listing.notes.flatMap((note) => hanging('  - ', '    ', note, form.width));
+  return [...labelled('listing', read, form), ...notes.map((line) => paint(line, form, 'yellow'))];
+}
+
+/** Each finding whole, but for those that follow from the first, which stand under it. */
+function allFindings({ findings }: Report, form: Form): readonly string[] {
+  const { first, following } = findingsByCause(findings);
+  const also = following.flatMap(({ code, summary }) =>
+    hanging('  - ', '    ', `${code}: ${summary}`, form.width),
+  );
+  return findings
+    .filter((finding) => !following.includes(finding))
+    .flatMap((finding) => [
+      '',
+      ...findingLines(finding, form),
+      ...finding.evidence.flatMap((row) =>
+        hanging('  | ', '  |   ', row, form.width).map((line) => paint(line, form, 'dim')),
+      ),
+      ...(finding === first && also.length > 0 ? [`  ${ALSO_SEEN}:`, ...also] : []),
+    ]);
+}
+
+const SEVERITY_STYLE: Readonly<Record<Finding['severity'], Style>> = {
+  critical: 'red',
+  warning: 'yellow',
+  info: 'dim',
+};
+
+/** Below this the words of a finding need the room of its labels. */
+const NARROW = 70;
+
+/** What was found, why it is so and what to do. */
+export function findingLines(
+  finding: Omit<Finding, 'code' | 'evidence'> & { readonly code: string },
+  form: Form,
+): readonly string[] {
+  const style = SEVERITY_STYLE[finding.severity];
+  const sure = finding.certainty === 'suspected' ? ', suspected' : '';
+  const text = (label: string, body: string): readonly string[] =>
+    form.width < NARROW
+      ? hanging(`  ${label}: `, '    ', body, form.width)
+      : hanging(`  ${label.padEnd(8)}`, ' '.repeat(10), body, form.width);
+  return [
+    paint(`${finding.code} (${finding.severity}${sure})`, form, 'bold', style),
+    ...wrap(finding.summary, form.width - 2).map((line) => `  ${line}`),
+    ...(finding.severity === 'info' ? [] : text('cause', finding.cause)),
+    ...text('do', finding.remedy),
+  ];
+}
+
+function portLines(report: Report, form: Form): readonly string[] {
+  return textTable(
+    ['PORT', 'ROLE', 'LISTEN', 'WAITING', 'IN', 'OUT', 'EXPECTED', 'STALLED', 'UNREAD', 'UNACKED'],
+    report.ports.map(({ port, role, listener, links, unreadBytes, unackedBytes }) => [
+      String(port),
+      role,
+      listener === null
+        ? '-'
+        : `${listener.addresses.join(' ')}${listener.reach === 'loopback' ? ' (loopback)' : ''}`,
+      String(listener?.acceptQueue ?? '-'),
+      String(links.inbound),
+      String(links.outbound),
+      String(links.expected ?? '-'),
+      String(links.stalled),
+      String(unreadBytes),
+      String(unackedBytes),
+    ]),
+    form,
+  );
+}
+
+function linkLines(report: Report, form: Form): readonly string[] {
+  if (report.links.length === 0) return [];
+  const showsVitals = report.links.some(({ vitals }) => vitals !== null);
+  const rows = report.links.map((link) => [
+    link.role,
+    link.direction === 'inbound' ? 'from' : 'to',
+    link.peer ?? '(hidden by the mesh)',
+    link.state,
+    String(link.unackedBytes),
+    seconds(link.stalledMs),
+    ...(showsVitals ? vitalCells(link.vitals) : []),
+  ]);
+  const head = ['LINK', '', 'PEER', 'STATE', 'UNACKED', 'STALLED'];
+  return ['', ...textTable(showsVitals ? [...head, 'HEARD', 'RTT'] : head, rows, form)];
+}
+
+/** How long ago the peer was heard, and how far it is. */
+function vitalCells(vitals: Report['links'][number]['vitals']): string[] {
+  const rttMs = vitals?.rttMs ?? null;
+  return [seconds(vitals?.lastHeardMs ?? null), rttMs === null ? '-' : `${rttMs.toFixed(1)}ms`];
+}
+
+function seconds(ms: number | null): string {
+  return ms === null ? '-' : `${(ms / 1000).toFixed(1)}s`;
+}

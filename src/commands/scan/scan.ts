@@ -1,0 +1,223 @@
+import { Problem, reasonOf } from '../../config/problem.ts';
+import type { AutoScan, ScanCommand } from '../../config/settings.ts';
+import { builtIn } from '../../config/values.ts';
+import { ensembleDocument } from '../../model/ensemble.ts';
+import type { Observation } from '../../model/observation.ts';
+import type { HostReport, Report } from '../../model/report.ts';
+import { withPorts } from '../../profiles/index.ts';
+import {
+  LISTENER_CAP,
+  type Listener,
+  type Listening,
+  recogniseListeners,
+  TELLING_PORTS,
+} from '../../profiles/recognise.ts';
+import { EMPTY_MEMORY } from '../../quorum/memory.ts';
+import { assess } from '../../report/assess.ts';
+import { viewEnsemble } from '../../report/ensemble/ensemble.ts';
+import { assertReadable, readTables, TABLE_FILES } from '../../sockets/proc.ts';
+import { createMeter } from '../../sockets/timing.ts';
+import { readInput } from '../../util/regular-file.ts';
+import type { Form, Printing } from '../../util/terminal.ts';
+import { observersOf, withFilePorts } from '../serve/surroundings.ts';
+import { ensembleTable } from './ensemble-table.ts';
+import type { ObservedHost } from './observe-listing.ts';
+import { observeProc } from './scan-sources.ts';
+import { scanTable } from './scan-table.ts';
+
+/**
+ * Scans once and prints what it saw. Resolves to 0 when ready, 1 when not, 2 when that is not known; of several
+ * hosts, 1 when one of them is not ready, and 0 only when all are; with `--ensemble`, by the whole ensemble.
+ */
+export async function scan(given: ScanCommand, io: Printing, read = readInput): Promise<number> {
+  let command: ScanCommand;
+  let hosts: readonly ObservedHost[];
+  try {
+    command = await withFilePorts(given);
+    hosts = await observedHosts(command, read);
+  } catch (error) {
+    io.error(`quorum-probe: ${reasonOf(error)}\n`);
+    return 2;
+  }
+  for (const reason of command.ignored) io.error(`quorum-probe: ${reason}\n`);
+  const { judge } = command;
+  const reports = hosts.map(({ name, observation }) => ({
+    name,
+    report: assess(observation, EMPTY_MEMORY, judge).report,
+  }));
+  const [first] = reports;
+  const [own] = hosts;
+  if (first === undefined || own === undefined) return 2;
+  const form: Form = {
+    colour: command.color === 'auto' ? io.colour : command.color === 'always',
+    width: io.width,
+  };
+  if (command.ensemble) {
+    io.out(ensembleText(command, own.observation, first.report, form));
+    return ensembleCode(first.report, command);
+  }
+  io.out(reportsText(command.output, reports, form));
+  const codes = reports.map(({ report }) => readyCode(report));
+  return codes.includes(1) ? 1 : Math.max(...codes);
+}
+
+async function observedHosts(
+  command: ScanCommand,
+  read: typeof readInput,
+): Promise<readonly ObservedHost[]> {
+  const { judge, source } = command;
+  if (source.kind === 'proc') {
+    return [{ name: judge.podName, observation: await observeProc(command, judge, source) }];
+  }
+  const { observeListing } = await import('./observe-listing.ts');
+  return observeListing(command, source.path, await read(source.path));
+}
+
+/** One report, or those of the hosts of one listing, each judged by itself. */
+function reportsText(
+  output: ScanCommand['output'],
+  hosts: readonly HostReport[],
+  form: Form,
+): string {
+  const [only, another] = hosts;
+  const isOne = another === undefined;
+  switch (output) {
+    case 'json':
+      return `${JSON.stringify(isOne ? only?.report : { schemaVersion: 1, hosts }, null, 2)}\n`;
+    case 'short':
+      return hosts
+        .map(({ name, report }) => scanShort(isOne ? report.member.name : name, report))
+        .join('');
+    case 'table': {
+      const tables = hosts.map(({ report }) => scanTable(report, form));
+      if (isOne) return tables.join('');
+      const titled = tables.map((table, at) => `=== ${hosts[at]?.name} ===\n${table}`);
+      return `The listing has rows of ${hosts.length} hosts; each is judged separately.\n\n${titled.join('\n')}`;
+    }
+  }
+}
+
+/**
+ * One line for each problem, for `grep`: member, severity, code and summary. Where a member is not ready and no
+ * finding says why, a line for each check that fails or is unknown. What is informational needs no action, and no line.
+ */
+function scanShort(name: string, { ready, findings, checks }: Report): string {
+  const problems = findings
+    .filter(({ severity }) => severity !== 'info')
+    .map(({ code, severity, summary }) => `${severity}: ${code}: ${summary}`);
+  const isOpen = !ready && problems.length === 0;
+  const open = checks.filter(({ status }) => isOpen && (status === 'fail' || status === 'unknown'));
+  const failing = open.map(({ name, status, reason }) => `${status}: ${name}: ${reason}`);
+  return [...problems, ...failing].map((line) => `${name}: ${line}\n`).join('');
+}
+
+/** The state of the ensemble from this member's scan and the others' probes. */
+function ensembleText(
+  { judge, allowDegraded, output }: ScanCommand,
+  { asked, names, podAddresses }: Observation,
+  own: Report,
+  form: Form,
+): string {
+  const { ensemble, podName, profile } = judge;
+  const answers = asked.peers?.answer.answers ?? null;
+  const observers = observersOf(podName, { ensemble, names, podAddresses });
+  const document = ensembleDocument(own, viewEnsemble({ own, answers, profile, observers }));
+  if (output === 'json') return `${JSON.stringify(document, null, 2)}\n`;
+  const table = ensembleTable(document, form);
+  return document.verdict === 'degraded' && !allowDegraded
+    ? `${table}\nThe exit code is 1; with --allow-degraded it is 0 while the quorum holds.\n`
+    : table;
+}
+
+/** Of one member: 0 ready, 1 not ready, 2 not known. */
+export function readyCode({ readiness, ready }: Report): number {
+  if (readiness.state === 'unknown') return 2;
+  return ready ? 0 : 1;
+}
+
+/**
+ * Of the whole ensemble: 0 where it is whole and this member is ready, or where a quorum holds and that is
+ * enough; 1 where it is not; 2 where that is not known.
+ */
+export function ensembleCode(
+  report: Report,
+  { allowDegraded }: Pick<ScanCommand, 'allowDegraded'>,
+): number {
+  const { verdict } = report.ensemble;
+  const holds = verdict === 'healthy' || verdict === 'degraded';
+  if (allowDegraded && holds) return 0;
+  const codes = [readyCode(report), verdict === 'healthy' ? 0 : verdict === 'unknown' ? 2 : 1];
+  return codes.includes(1) ? 1 : Math.max(...codes);
+}
+
+/**
+ * Scans as `scan` does, by the profile of the system whose ports listen. Resolves to 2, with one line and nothing
+ * printed, where they do not show one system.
+ */
+export async function scanAuto(auto: AutoScan, io: Printing): Promise<number> {
+  let command: ScanCommand;
+  let bytes: Uint8Array | null;
+  try {
+    const read = await readListeners(auto);
+    const found = recogniseListeners(read.hosts, auto.ports);
+    if (found.kind !== 'known') throw new Problem(`${auto.where}: ${unknownSystem(found)}`);
+    const profile = withPorts(builtIn(found.name), found.ports ?? new Map());
+    command = auto.settle(profile, found.by);
+    bytes = read.bytes;
+  } catch (error) {
+    io.error(`quorum-probe: ${reasonOf(error)}\n`);
+    return 2;
+  }
+  const { judge, output, ensemble } = command;
+  // These two have no place for it.
+  if (ensemble || output === 'short') {
+    io.error(`quorum-probe: the profile is ${judge.profile.name}: ${judge.profileBy}\n`);
+  }
+  if (bytes === null) return await scan(command, io);
+  const given = bytes;
+  return await scan(command, io, () => Promise.resolve(given));
+}
+
+/** Why it is not known which system it is, and what to do, in one line. */
+function unknownSystem(found: Exclude<Listening, { kind: 'known' }>): string {
+  switch (found.kind) {
+    case 'nothing':
+      return 'no listener shows a port of a known system; give the name of a profile';
+    case 'unclear': {
+      const { profiles, why } = found;
+      const [only = '', ...others] = profiles;
+      return others.length === 0
+        ? `${why}; if it is ${only}, give --profile ${only}`
+        : `${why}; give ${profiles.map((name) => `--profile ${name}`).join(' or ')}`;
+    }
+  }
+}
+
+interface ReadListeners {
+  /** Of each host that a listing shows. */
+  readonly hosts: readonly (readonly Listener[])[];
+  /** The listing, which standard input gives only once; `null` where there is none. */
+  readonly bytes: Uint8Array | null;
+}
+
+async function readListeners({ source, ports }: AutoScan): Promise<ReadListeners> {
+  if (source.kind === 'input') {
+    const bytes = await readInput(source.path);
+    const { listenersIn } = await import('./observe-listing.ts');
+    return { hosts: listenersIn(source.path, bytes), bytes };
+  }
+  assertReadable(source.root);
+  const counted = [...TELLING_PORTS, ...[...ports.values()].flat()];
+  const { table } = await readTables(
+    source.root,
+    TABLE_FILES,
+    { watched: { counted, peer: [], capture: [], markers: [] }, rowCap: LISTENER_CAP },
+    {
+      sliceMs: 5,
+      clock: () => performance.now(),
+      pause: () => new Promise((resolve) => setImmediate(resolve)),
+      meter: createMeter(),
+    },
+  );
+  return { hosts: [table.listeners], bytes: null };
+}

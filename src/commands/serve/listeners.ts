@@ -1,0 +1,110 @@
+import type { RequestListener } from 'node:http';
+import { Router } from 'express';
+import type { Agent } from '../../agent/loop.ts';
+import type { Chronicle } from '../../agent/transitions.ts';
+import type { ServeCommand } from '../../config/settings.ts';
+import { evidenceRouter } from '../../http/api.ts';
+import { type AppOptions, createApp, createHealthApp } from '../../http/app.ts';
+import { ensembleOf, type PageSources, pageView } from '../../http/page/view.ts';
+import { type HttpServer, listen, type ServerMaker } from '../../http/server.ts';
+import { ensembleDocument } from '../../model/ensemble.ts';
+import { checkNames } from '../../report/checks.ts';
+import { packageVersion } from '../../util/version.ts';
+import type { WatchedSurroundings } from './surroundings.ts';
+
+/** What is served. */
+interface Apps {
+  /** Serves everything, health included, on `--listen`. */
+  readonly app: RequestListener;
+  /** Serves health alone, on `--listen-health`. */
+  readonly healthApp: RequestListener;
+}
+
+interface ListenersOptions {
+  /** Is told of a connection that could not be accepted. */
+  readonly onError: (error: Error) => void;
+  /** Makes the server of `--listen`; `null` for plain HTTP. */
+  readonly by: ServerMaker | null;
+}
+
+/** The one or two listeners of the agent, taken together. */
+export interface Listeners extends HttpServer {
+  /** The port of `--listen-health`; `null` without it. */
+  readonly healthPort: number | null;
+}
+
+/** Opens what the settings name. Rejects with one clear line, and listens nowhere, where one cannot be had. */
+export async function openListeners(
+  { listen: mainPlace, listenHealth: healthPlace }: Pick<ServeCommand, 'listen' | 'listenHealth'>,
+  { app, healthApp }: Apps,
+  { onError, by }: ListenersOptions,
+): Promise<Listeners> {
+  const main = await listen(app, { ...mainPlace, onError, ...(by && { by }) });
+  if (healthPlace === null) return { ...main, healthPort: null };
+  const option = '--listen-health';
+  const health = await listen(healthApp, { ...healthPlace, option, onError }).catch(
+    async (error: unknown) => {
+      await main.stop(0);
+      throw error;
+    },
+  );
+  return {
+    port: main.port,
+    healthPort: health.port,
+    connections() {
+      const [one, other] = [main.connections(), health.connections()];
+      return { accepted: one.accepted + other.accepted, open: one.open + other.open };
+    },
+    async stop(graceMs) {
+      await Promise.all([main.stop(graceMs), health.stop(graceMs)]);
+    },
+  };
+}
+
+/** What the outputs show, and whom they ask. */
+interface OutputSources
+  extends Pick<AppOptions, 'stops' | 'authenticate' | 'logLinesDropped' | 'onError'>,
+    Pick<PageSources, 'profile' | 'runbookUrl' | 'probePort' | 'stopSignal'> {
+  readonly agent: Agent;
+  readonly chronicle: Chronicle;
+  readonly surroundings: Pick<WatchedSurroundings, 'asked' | 'otherMembers' | 'observers'>;
+}
+
+/** What is served: everything, and health alone. */
+export function outputsOf(sources: OutputSources): Apps {
+  const { agent, chronicle, surroundings, profile, stopSignal } = sources;
+  const { asked, observers } = surroundings;
+  const { transitions, onTransition } = chronicle;
+  const shown = { ...sources, view: agent, transitions, asked, observers };
+  const page = pageView({ ...shown, onReport: agent.onReport });
+  const watched = {
+    ports: profile.ports.flatMap(({ role, ports }) => ports.map((port) => ({ port, role }))),
+    checks: checkNames(profile),
+    get peers() {
+      return surroundings.otherMembers().map(({ name }) => name);
+    },
+  };
+  const ensemble = () =>
+    asked().peers === null ? null : ensembleDocument(agent.report(), ensembleOf(shown));
+  return {
+    app: createApp(agent, {
+      ...{ ...sources, watched },
+      build: { version: packageVersion(), node: process.version },
+      evidence: evidenceRouter({ transitions, onTransition, stopSignal, ensemble }),
+      page: lazily(async () => (await import('../../http/page/router.ts')).pageRouter(page)),
+    }),
+    healthApp: createHealthApp(agent, { ...sources, watched }),
+  };
+}
+
+/** A router that is loaded by its first request: a pod whose page nobody opens does not pay for it. */
+function lazily(load: () => Promise<Router>): Router {
+  const router = Router();
+  let loaded: Promise<Router> | null = null;
+  router.get(['/', '/api/v1/stream', '/runbook/:code'], async (request, response, next) => {
+    loaded ??= load();
+    const page = await loaded;
+    page(request, response, next);
+  });
+  return router;
+}

@@ -1,0 +1,157 @@
+import { createAgent } from '../../agent/loop.ts';
+import { createStopRequests } from '../../agent/stop-requests.ts';
+import { createTotals } from '../../agent/totals.ts';
+import { keepChronicle } from '../../agent/transitions.ts';
+import { untilRested } from '../../collectors/zookeeper/members-file.ts';
+import { isLive, type ServeCommand } from '../../config/settings.ts';
+import type { ScanError } from '../../model/agent-view.ts';
+import type { JudgeSettings } from '../../model/settings.ts';
+import { messageOf } from '../../model/words.ts';
+import { assertReadable, readKernel } from '../../sockets/proc.ts';
+import { openSource } from '../../sockets/source.ts';
+import { createMeter } from '../../sockets/timing.ts';
+import { type Listeners, openListeners, outputsOf } from './listeners.ts';
+import { type AgentLog, createLog, type Log, logTransitions, onceAChange } from './log.ts';
+import { watchSurroundings, withFilePorts } from './surroundings.ts';
+import { openWebAccess } from './web-access.ts';
+
+/** How long `/readyz` says no before the listener closes, so that who asks learns it. */
+const LAME_MS = 1_000;
+/** How long answers under way may take after that. */
+const DRAIN_MS = 5_000;
+/** How long the last lines of the log may take. */
+const LAST_LINES_MS = 500;
+
+interface ServeIo {
+  readonly error: (text: string) => void;
+  /** Takes stop signals over; resolves to the first. */
+  readonly stopSignal: () => Promise<string>;
+}
+
+interface Running {
+  /** Refuses readiness, ends what is under way and stops. */
+  stop(signal: string): Promise<void>;
+}
+
+/** Runs the agent until SIGTERM or SIGINT. Resolves to 0 when it was stopped, 2 when it could not start. */
+export async function serve(command: ServeCommand, io: ServeIo): Promise<number> {
+  const signalled = io.stopSignal();
+  const log = createLog(command.logLevel);
+  try {
+    // Nothing is to be drained yet where the signal comes before the first scan is done.
+    const running = await Promise.race([start(command, log), signalled]);
+    if (typeof running !== 'string') await running.stop(await signalled);
+    return 0;
+  } catch (error) {
+    io.error(`quorum-probe: ${messageOf(error)}\n`);
+    return 2;
+  } finally {
+    await log.flush(LAST_LINES_MS);
+  }
+}
+
+async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<Running> {
+  const command = await withRestedFile(given);
+  const { judge, procRoot } = command;
+  const clock = (): number => performance.now();
+  const totals = createTotals(judge.profile);
+  const trouble = onceAChange(log);
+  const onTrouble = (error: ScanError, what: string, reason: string): void => {
+    totals.failed(error);
+    trouble(what, reason);
+  };
+  const onFault = (error: unknown): void =>
+    trouble('judging', error instanceof Error ? (error.stack ?? error.message) : String(error));
+
+  assertReadable(procRoot);
+  const sockets = await openSource(command.socketSource, procRoot, {
+    ...{ first: 'proc', clock },
+    onTrouble: (error, reason) => onTrouble(error, 'netlink', reason),
+    onChange: (source, reason) => log.info({ source, reason }, 'socket source'),
+  });
+  const surroundings = await watchSurroundings(command, {
+    ...{ clock, onTrouble, onFault, onFailedConnects: totals.connectsFailed },
+  });
+  const access = await openWebAccess(command, {
+    onTrouble: (reason) => onTrouble('web-config-unreadable', 'web configuration', reason),
+    onChange: () => log.info({}, 'web configuration read again'),
+    onError: (error) => log.error({ err: error }, 'a password could not be checked'),
+  });
+  let listeners: Listeners | null = null;
+  const agent = createAgent(judge, command.scan, {
+    ...{ procRoot, sockets, clock, surroundings, totals, onFault },
+    isLiveProc: isLive(procRoot),
+    kernel: await readKernel(procRoot),
+    wallClock: () => new Date(),
+    meter: createMeter,
+    pause: () => new Promise((resolve) => setImmediate(resolve)),
+    ownConnections: () => listeners?.connections() ?? { accepted: 0, open: 0 },
+    schedule: (work, afterMs) => void setTimeout(work, afterMs),
+  });
+  const chronicle = keepChronicle(agent, clock);
+  logTransitions(chronicle, agent.report, log, (work, afterMs) =>
+    setTimeout(work, afterMs).unref(),
+  );
+  const { asked, observers, otherMembers } = surroundings;
+  const stops = createStopRequests({
+    ...{ asked, otherMembers, clock, report: agent.report, onReport: agent.onReport },
+    isVoter: () => !observers().has(judge.podName),
+    publish: agent.stoppingIs,
+    wallClock: () => new Date(),
+    every(ms, work) {
+      const timer = setInterval(work, ms).unref();
+      return () => clearInterval(timer);
+    },
+  });
+  const stopping = new AbortController();
+  const apps = outputsOf({
+    ...{ agent, chronicle, surroundings, stops, profile: judge.profile },
+    authenticate: access.authenticate,
+    runbookUrl: command.runbookUrl,
+    probePort: () => listeners?.port ?? command.listen.port,
+    stopSignal: stopping.signal,
+    logLinesDropped: dropped,
+    onError: (error) =>
+      log.error({ err: error }, 'a request failed because of a fault in the probe'),
+  });
+  const opened = await openListeners(command, apps, {
+    by: access.maker,
+    onError: (error) => trouble('listener', error.message),
+  });
+  listeners = opened;
+  sayWatching(log, opened, judge);
+  for (const reason of command.ignored) log.warn({}, reason);
+  surroundings.start();
+  await agent.start();
+  surroundings.startAsking(opened.port);
+
+  return {
+    async stop(signal) {
+      log.info({ signal }, 'stopping');
+      stops.stop();
+      agent.stop();
+      surroundings.stop();
+      access.stop();
+      await new Promise((resolve) => setTimeout(resolve, LAME_MS));
+      stopping.abort();
+      await opened.stop(DRAIN_MS);
+    },
+  };
+}
+
+function sayWatching(log: Log, { port, healthPort }: Listeners, judge: JudgeSettings): void {
+  const { profile, podName: member, service } = judge;
+  const name = service.from === 'none' ? null : service.name;
+  const fields = { profile: profile.name, member, service: name, serviceFrom: service.from };
+  log.info({ port, healthPort: healthPort ?? undefined, ...fields }, 'watching');
+}
+
+/** The command with what its members file says, read when nobody writes it any more. */
+async function withRestedFile(command: ServeCommand): Promise<ServeCommand> {
+  if (command.membersFile === null) return command;
+  await untilRested(command.membersFile, {
+    wallMs: () => Date.now(),
+    pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
+  });
+  return await withFilePorts(command);
+}

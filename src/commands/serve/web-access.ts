@@ -1,0 +1,153 @@
+import type { RequestHandler } from 'express';
+import { followFiles, pemText, type ReadText } from '../../collectors/followed-file.ts';
+import { Problem } from '../../config/problem.ts';
+import type { ServeCommand } from '../../config/settings.ts';
+import type { TlsMaterial, TlsServerMaker } from '../../http/tls.ts';
+import type { TlsServerConfig, WebConfig } from '../../model/web-config.ts';
+import { messageOf } from '../../model/words.ts';
+import { SETTINGS_BYTES } from '../../util/regular-file.ts';
+
+/** How often it is looked for other certificates and passwords. */
+const POLL_MS = 2_000;
+
+/** The settings that decide who may get in. */
+type Listening = Pick<ServeCommand, 'webConfig' | 'ask' | 'peerClientConfig' | 'listenHealth'>;
+
+interface WebAccessEdges {
+  /** Is told why a change is not followed. */
+  readonly onTrouble: (reason: string) => void;
+  readonly onChange: () => void;
+  /** Is told of a fault of the probe itself. */
+  readonly onError: (error: unknown) => void;
+}
+
+/** Who gets in at `--listen`, and how. */
+export interface WebAccess {
+  /** `null` for plain HTTP. */
+  readonly maker: TlsServerMaker | null;
+  /** `null` where everybody is let in. */
+  readonly authenticate: RequestHandler | null;
+  stop(): void;
+}
+
+const OPEN: WebAccess = { maker: null, authenticate: null, stop() {} };
+
+/** Follows the file of `--web-config`. Rejects with one clear line where it cannot be obeyed. */
+export async function openWebAccess(
+  command: Listening,
+  { onTrouble, onChange, onError }: WebAccessEdges,
+): Promise<WebAccess> {
+  const { webConfig: path } = command;
+  if (path === null) return OPEN;
+  let first: WebMaterial | null = null;
+  let maker: TlsServerMaker | null = null;
+  const read = async (text: ReadText) => {
+    const got = await readWebMaterial(path, text);
+    refuseLockedOut(command, path, got.config);
+    if (first !== null) refuseOtherKind(path, first, got);
+    return got;
+  };
+  const change = ({ tls }: WebMaterial): void => {
+    if (tls !== null) maker?.renew(tls);
+    onChange();
+  };
+  const file = await followFiles(read, {
+    change,
+    trouble: (reason) =>
+      onTrouble(`web configuration: ${reason}; the last good one stays in force`),
+  });
+  first = file.value();
+  if (first.tls !== null) maker = (await import('../../http/tls.ts')).tlsServerMaker(first.tls);
+  const timer = setInterval(() => void file.poll(), POLL_MS).unref();
+  return {
+    maker,
+    authenticate: await authentication(() => file.value().config.users, onError),
+    stop: () => clearInterval(timer),
+  };
+}
+
+/** Refuses what would keep the kubelet or the other members out for good. */
+function refuseLockedOut(
+  { ask, peerClientConfig, listenHealth }: Listening,
+  path: string,
+  { tls, users }: WebConfig,
+): void {
+  const requires =
+    tls?.clientAuth === 'RequireAnyClientCert' || tls?.clientAuth === 'RequireAndVerifyClientCert';
+  if (requires && listenHealth === null) {
+    throw new Problem(
+      `${path}: tls_server_config.client_auth_type ${tls.clientAuth} would lock out the kubelet, which has no certificate; add --listen-health=4889, and let its probes and hooks ask there`,
+    );
+  }
+  const isPlain = tls === null && users.size === 0;
+  if (!isPlain && ask.includes('peers') && peerClientConfig === null) {
+    throw new Problem(
+      `${path}: the other members' probes need the same settings, so --ask peers requires --peer-client-config; add it`,
+    );
+  }
+}
+
+/** A listener is made once. */
+function refuseOtherKind(path: string, { tls }: WebMaterial, next: WebMaterial): void {
+  const kindOf = (one: WebMaterial['tls']) => one?.config.clientAuth ?? 'plain HTTP';
+  if (kindOf(tls) === kindOf(next.tls)) return;
+  throw new Problem(
+    `${path}: changes from ${kindOf(tls)} to ${kindOf(next.tls)}, which needs a restart of the probe`,
+  );
+}
+
+async function authentication(
+  users: () => ReadonlyMap<string, string>,
+  onError: (error: unknown) => void,
+): Promise<RequestHandler> {
+  const { basicAuth, createPasswordChecks, verifyInThread } = await import(
+    '../../http/auth/passwords.ts'
+  );
+  const checks = createPasswordChecks({
+    verify: verifyInThread,
+    nowMs: () => performance.now(),
+    pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms).unref()),
+    onError,
+  });
+  return basicAuth(users, checks);
+}
+
+/** A web configuration with the texts of the files that it names. */
+interface WebMaterial {
+  readonly config: WebConfig;
+  readonly tls: TlsMaterial | null;
+}
+
+/** Reads the file and all that it names. Rejects with one line where anything is missing or does not fit. */
+async function readWebMaterial(path: string, read: ReadText): Promise<WebMaterial> {
+  const { readWebConfig } = await import('../../config/web-config.ts');
+  const config = readWebConfig(path, await read(path, SETTINGS_BYTES));
+  return {
+    config,
+    tls: config.tls === null ? null : await tlsMaterial(path, config.tls, read),
+  };
+}
+
+async function tlsMaterial(
+  path: string,
+  config: TlsServerConfig,
+  read: ReadText,
+): Promise<TlsMaterial> {
+  const { cert, key, clientCa } = config;
+  const material: TlsMaterial = {
+    config,
+    cert: await pemText(cert, read),
+    key: await pemText(key, read),
+    ca: clientCa === null ? null : await pemText(clientCa, read),
+  };
+  const { checkMaterial } = await import('../../http/tls.ts');
+  try {
+    checkMaterial(material);
+  } catch (error) {
+    const reason = messageOf(error);
+    throw new Problem(
+      `${path}: certificate, key and client_ca of tls_server_config cannot be used: ${reason}; give PEM files that belong together`,
+    );
+  }
+  return material;
+}

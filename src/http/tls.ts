@@ -1,0 +1,80 @@
+import { createSecureContext, type TLSSocket } from 'node:tls';
+import type { ClientAuthType, TlsServerConfig } from '../model/web-config.ts';
+import { loadHttps } from '../util/node-http.ts';
+import { readFirst, type ServerMaker } from './server.ts';
+
+/** The settings of a listener's TLS with the texts of what they name, in PEM. */
+export interface TlsMaterial {
+  readonly config: Pick<TlsServerConfig, 'clientAuth' | 'minVersion' | 'maxVersion'>;
+  readonly cert: string;
+  readonly key: string;
+  readonly ca: string | null;
+}
+
+/** Makes servers that speak TLS. */
+export interface TlsServerMaker extends ServerMaker {
+  /** Shows other certificates to those who come from now on. */
+  renew(material: TlsMaterial): void;
+}
+
+/** Throws where certificate, key and authorities cannot be used together. */
+export function checkMaterial(material: TlsMaterial): void {
+  createSecureContext(contextOf(material));
+}
+
+export function tlsServerMaker(material: TlsMaterial): TlsServerMaker {
+  const { clientAuth } = material.config;
+  let renewServer = (_material: TlsMaterial): void => {};
+  return {
+    createServer(options, listener) {
+      const { headersTimeout = 0 } = options;
+      const server = loadHttps().createServer(
+        {
+          ...{ ...options, ...contextOf(material), handshakeTimeout: headersTimeout },
+          requestCert: clientAuth !== 'NoClientCert',
+          rejectUnauthorized: clientAuth === 'RequireAndVerifyClientCert',
+        },
+        listener,
+      );
+      server.prependListener('secureConnection', (socket) => {
+        if (!isWelcome(socket, clientAuth)) socket.destroy();
+      });
+      readFirst(server, 'connection', headersTimeout, handshakeOf);
+      renewServer = (next) => server.setSecureContext(contextOf(next));
+      return server;
+    },
+    renew: (next) => renewServer(next),
+  };
+}
+
+/** The type of a TLS record that begins a handshake (RFC 8446, section 5.1). */
+const HANDSHAKE = 22;
+const PLAIN_HTTP =
+  'HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Type: text/plain\r\n\r\nthis port speaks TLS; use https\n';
+
+/** Whoever says nothing costs no handshake, and whoever speaks plain HTTP is told what is wrong. */
+function handshakeOf(sent: Buffer): Buffer | string {
+  return sent[0] === HANDSHAKE ? sent : PLAIN_HTTP;
+}
+
+function contextOf({ config: { minVersion, maxVersion }, cert, key, ca }: TlsMaterial) {
+  return { cert, key, minVersion, maxVersion, ...(ca === null ? {} : { ca }) };
+}
+
+function isWelcome(socket: TLSSocket, clientAuth: ClientAuthType): boolean {
+  switch (clientAuth) {
+    case 'NoClientCert':
+    case 'RequestClientCert':
+      return true;
+    case 'RequireAnyClientCert':
+      return hasCertificate(socket);
+    case 'VerifyClientCertIfGiven':
+      return socket.authorized || !hasCertificate(socket);
+    case 'RequireAndVerifyClientCert':
+      return socket.authorized;
+  }
+}
+
+function hasCertificate(socket: TLSSocket): boolean {
+  return socket.getPeerX509Certificate() !== undefined;
+}

@@ -1,0 +1,211 @@
+import { type ChildProcess, type ChildProcessByStdio, execFile, spawn } from 'node:child_process';
+import type { Readable } from 'node:stream';
+import { boundedBuffer } from '../collectors/bounded.ts';
+import { printable } from '../util/terminal.ts';
+import { objectsIn } from './objects.ts';
+
+/** Why a call of kubectl gave nothing. */
+export type KubectlFailure =
+  | 'no-kubectl'
+  | 'forbidden'
+  | 'not-found'
+  | 'no-such-kind'
+  | 'no-such-program'
+  | 'no-container'
+  | 'timeout'
+  | 'too-long'
+  | 'failed';
+
+interface Failed {
+  readonly kind: 'failed';
+  readonly why: KubectlFailure;
+  /** One line fit for a terminal. */
+  readonly reason: string;
+  /** What was printed all the same. */
+  readonly out: Buffer;
+}
+
+export type KubectlResult = { readonly kind: 'ok'; readonly out: Buffer } | Failed;
+
+interface CallLimits {
+  readonly timeoutMs: number;
+  readonly maxBytes: number;
+}
+
+/** A port of a pod that is reachable on this machine until it is closed. */
+export interface Forward {
+  readonly port: number;
+  close(): void;
+}
+
+/** The operator's own kubectl, with the cluster and namespace that were asked for. */
+export interface Kubectl {
+  run(args: readonly string[], limits: CallLimits): Promise<KubectlResult>;
+  /** Resolves to the forwarded port, or to the reason why there is none, as one line. */
+  forward(pod: string, port: number, timeoutMs: number): Promise<Forward | string>;
+  /** Ends whatever is still under way. */
+  end(): void;
+}
+
+/** For a call that does or says little. */
+export const CALL_LIMITS: CallLimits = { timeoutMs: 12_000, maxBytes: 65_536 };
+
+/** For lists of objects; the API server may be far away. */
+const OBJECT_LIMITS: CallLimits = { timeoutMs: 12_000, maxBytes: 32 * 1024 * 1024 };
+
+export type GetFailure = Pick<Failed, 'why' | 'reason'>;
+
+/** What `kubectl get` gives of one kind: of objects asked for by name those that there are, beside the failure. */
+export async function getObjects<T>(
+  kubectl: Kubectl,
+  words: readonly string[],
+  read: (objects: readonly unknown[]) => T[],
+): Promise<{ readonly objects: T[]; readonly failure: GetFailure | null }> {
+  const result = await kubectl.run(['get', ...words, '-o', 'json'], OBJECT_LIMITS);
+  const all = objectsIn(result.out);
+  const unread =
+    all === null ? ({ why: 'failed', reason: 'the answer is not JSON' } as const) : null;
+  return { objects: read(all ?? []), failure: result.kind === 'failed' ? result : unread };
+}
+
+interface KubectlOptions {
+  /** The program, found on the PATH. */
+  readonly program: string;
+  /** Flags that go with every call: context, kubeconfig and namespace. */
+  readonly flags: readonly string[];
+  /** How many run at a time. */
+  readonly atOnce: number;
+}
+
+/** Words on standard error are kept to this; the last line of them is what kubectl complains of. */
+const STDERR_BYTES = 65_536;
+
+export function createKubectl({ program, flags, atOnce }: KubectlOptions): Kubectl {
+  const turns = inTurns(atOnce);
+  const children = new Set<ChildProcess>();
+  const started = (child: ChildProcess): void => {
+    children.add(child);
+    child.on('close', () => children.delete(child));
+  };
+  return {
+    run: ([verb = '', ...args], limits) =>
+      turns(() => call(program, [verb, ...flags, ...args], limits, started)),
+    forward(pod, port, timeoutMs) {
+      const child = spawn(program, ['port-forward', ...flags, `pod/${pod}`, `:${port}`], {
+        stdio: ['ignore', 'pipe', 'pipe'],
+      });
+      started(child);
+      return forward(child, program, timeoutMs);
+    },
+    end() {
+      for (const child of children) child.kill('SIGKILL');
+    },
+  };
+}
+
+/** Lets at most `atOnce` run at a time, the others in their order. */
+function inTurns(atOnce: number): <T>(work: () => Promise<T>) => Promise<T> {
+  let running = 0;
+  const waiting: (() => void)[] = [];
+  return async (work) => {
+    if (running >= atOnce) await new Promise<void>((resolve) => waiting.push(resolve));
+    running += 1;
+    try {
+      return await work();
+    } finally {
+      running -= 1;
+      waiting.shift()?.();
+    }
+  };
+}
+
+function call(
+  program: string,
+  args: readonly string[],
+  { timeoutMs, maxBytes }: CallLimits,
+  started: (child: ChildProcess) => void,
+): Promise<KubectlResult> {
+  const limits = { timeout: timeoutMs, maxBuffer: maxBytes, killSignal: 'SIGKILL' } as const;
+  return new Promise((resolve) => {
+    const child = execFile(
+      program,
+      args,
+      { encoding: 'buffer', ...limits },
+      (error, out, words) => {
+        const fail = (why: KubectlFailure, reason: string): void =>
+          resolve({ kind: 'failed', why, reason, out });
+        if (error === null) resolve({ kind: 'ok', out });
+        else if (error.code === 'ERR_CHILD_PROCESS_STDIO_MAXBUFFER') {
+          fail('too-long', `the answer is longer than ${maxBytes} bytes`);
+        } else if (typeof error.code === 'string') {
+          fail(error.code === 'ENOENT' ? 'no-kubectl' : 'failed', notStarted(program, error.code));
+        } else if (error.killed === true) fail('timeout', `no answer within ${timeoutMs / 1000} s`);
+        else resolve(failed(words.toString(), error.code ?? null, out));
+      },
+    );
+    child.stdin?.end();
+    started(child);
+  });
+}
+
+function notStarted(program: string, code: string | undefined): string {
+  return `${program} cannot be started (${code ?? 'for no known reason'})`;
+}
+
+/** What a call that ended with another code than 0 comes to, by its words on standard error. */
+export function failed(words: string, code: number | null, out: Buffer): Failed {
+  const lines = words.split('\n').filter((line) => line.trim() !== '');
+  const said = lines.filter(
+    (line) => !/^(?:W|I)\d{4} |^Defaulted container|^command terminated with/.test(line),
+  );
+  const line = said.at(-1) ?? lines.at(-1) ?? `it ended with ${code ?? 'a signal'}`;
+  const reason = printable(line.replace(/^(?:error|Error from server)(?: \(\w+\))?: /i, ''));
+  const why = SIGNS.find(([, sign]) => sign.test(words))?.[0] ?? 'failed';
+  return { kind: 'failed', why, reason, out };
+}
+
+/** By the words of kubectl and of the API server, which are in English whatever the locale. The first that fits counts. */
+const SIGNS: readonly (readonly [KubectlFailure, RegExp])[] = [
+  ['forbidden', /\(Forbidden\)|is forbidden|\(Unauthorized\)|must be logged in/i],
+  ['no-such-kind', /doesn't have a resource type|could not find the requested resource/i],
+  ['no-container', /container not found|container .* is not running|current phase is/i],
+  [
+    'no-such-program',
+    /executable file not found|exec: "[^"]*": .*no such file|exit code 12[67]\b/i,
+  ],
+  ['not-found', /\(NotFound\)|\bnot found$/im],
+];
+
+/**
+ * Waits for the line that kubectl prints for an open port-forward, `Forwarding from 127.0.0.1:40123 -> 2181`
+ * (`kubectl port-forward --help`: no local port picks a free one).
+ */
+function forward(
+  child: ChildProcessByStdio<null, Readable, Readable>,
+  program: string,
+  timeoutMs: number,
+): Promise<Forward | string> {
+  return new Promise((resolve) => {
+    const [printed, words] = [boundedBuffer(STDERR_BYTES), boundedBuffer(STDERR_BYTES)];
+    const close = (): void => void child.kill('SIGKILL');
+    const fail = (reason: string): void => {
+      clearTimeout(deadline);
+      close();
+      resolve(reason);
+    };
+    const deadline = setTimeout(
+      () => fail(`no port-forward within ${timeoutMs / 1000} s`),
+      timeoutMs,
+    );
+    child.stdout.on('data', (chunk: Buffer) => {
+      printed.add(chunk);
+      const [, port] = /^Forwarding from 127\.0\.0\.1:(\d+) -> /m.exec(printed.text()) ?? [];
+      if (port === undefined) return;
+      clearTimeout(deadline);
+      resolve({ port: Number(port), close });
+    });
+    child.stderr.on('data', (chunk: Buffer) => words.add(chunk));
+    child.on('error', ({ code }: NodeJS.ErrnoException) => fail(notStarted(program, code)));
+    child.on('close', (code) => fail(failed(words.text(), code, Buffer.alloc(0)).reason));
+  });
+}

@@ -1,0 +1,145 @@
+import { parse } from 'yaml';
+import { onceFor } from '../model/indexes.ts';
+import type { Setting } from '../profiles/from-settings.ts';
+import type { ConfigMapObject, ContainerObject } from './objects.ts';
+
+/** Java programs take settings as `-Dname=value`, some as `-Ename=value`. */
+function setting(name: string, value: string): Setting {
+  const bare = name.replace(/^-[A-Z](?=[a-z])|^-+/, '');
+  return { name, key: bare.replace(/[_-]/g, '.').toLowerCase(), value };
+}
+
+/** What of a container says how its server is set. */
+type Configured = Pick<ContainerObject, 'command' | 'args' | 'env' | 'envFrom'>;
+
+/**
+ * The settings of containers that run the same: first those in variables, commands and arguments, which may take values
+ * from `configMaps`; then those in the `files` that are mounted.
+ */
+export function settingsOfServers(
+  servers: readonly Configured[],
+  configMaps: readonly ConfigMapObject[],
+  files: readonly ConfigMapObject[],
+): readonly [Setting[], Setting[]] {
+  const dataOf = (name: string | null | undefined) =>
+    configMaps.find((one) => one.metadata.name === name)?.data;
+  return [servers.flatMap((one) => settingsOfContainer(one, dataOf)), files.flatMap(settingsInMap)];
+}
+
+/** Sets share their files, and each is asked for several times. */
+const settingsInMap = onceFor(({ data }: ConfigMapObject) =>
+  Object.values(data ?? {}).flatMap(settingsInFile),
+);
+
+function settingsOfContainer(
+  { command, args, env, envFrom }: Configured,
+  dataOf: (name: string | null | undefined) => ConfigMapObject['data'],
+): Setting[] {
+  const variables = [
+    ...(envFrom ?? []).flatMap(({ configMapRef }) =>
+      Object.entries(dataOf(configMapRef?.name) ?? {}),
+    ),
+    ...(env ?? []).flatMap(({ name, value, valueFrom }) => {
+      const ref = valueFrom?.configMapKeyRef;
+      const found = value ?? (ref ? dataOf(ref.name)?.[ref.key ?? ''] : undefined);
+      // A variable without a value is empty; one that the kubelet fills in stands for itself.
+      return [[name, found ?? (valueFrom ? `$(${name})` : '')] as const];
+    }),
+  ];
+  return [
+    ...settingsInVariables(variables),
+    ...settingsInCommand([...(command ?? []), ...(args ?? [])]),
+  ];
+}
+
+/** The settings in a container's command and arguments, in the lines of a script among them. */
+function settingsInCommand(words: readonly string[]): Setting[] {
+  const text = words.join('\n');
+  const value = String.raw`("[^"]*"|'[^']*'|[^\s"'\\]+)`;
+  const all = [
+    ...text.matchAll(new RegExp(String.raw`(?:^|[\s"';])(-{0,2}[A-Za-z][\w.-]*)=${value}`, 'g')),
+    ...text.matchAll(new RegExp(String.raw`(?:^|\s)(--?[A-Za-z][\w.-]*)\s+(?!-)${value}`, 'g')),
+  ];
+  return all.flatMap(([, name = '', found = '']) => {
+    const bare = found.replace(/^["']|["']$/g, '');
+    // Several settings may stand in one value, between semicolons.
+    const inner = bare !== found && bare.includes('=') ? settingsInCommand(bare.split(';')) : [];
+    return [setting(name, bare), ...inner];
+  });
+}
+
+function settingsInVariables(
+  variables: readonly (readonly [name: string, value: string])[],
+): Setting[] {
+  const known = new Map(variables);
+  return variables.flatMap(([name, written]) => {
+    // As Kubernetes and shells put one variable into another.
+    const value = written.replace(/\$[({](\w+)[)}]/g, (whole, other) => known.get(other) ?? whole);
+    // Some images take a whole file, or further arguments, in one.
+    const inner = /^\s*(?:\{|[\w.-]+=)|\n|(?:^|\s)-D/.test(value) ? settingsInFile(value) : [];
+    return [setting(name, value), ...inner];
+  });
+}
+
+/** Configuration is short; scripts and certificates beside it need not be. */
+const LONGEST_FILE = 262_144;
+
+/**
+ * The settings in a configuration file, whatever it is written in: YAML and JSON, lines of `key=value`, `key: value` or
+ * `key value`, blocks in braces, elements of XML. Keys of what is nested are joined by dots.
+ */
+function settingsInFile(whole: string): Setting[] {
+  const text = whole.slice(0, LONGEST_FILE);
+  const value = valueIn(text);
+  return typeof value === 'object' && value !== null
+    ? flat(value, [])
+    : [...linesOf(text), ...settingsInCommand([text])];
+}
+
+function valueIn(text: string): unknown {
+  try {
+    return parse(text, { logLevel: 'error' });
+  } catch {
+    return null;
+  }
+}
+
+function flat(value: unknown, path: readonly string[]): Setting[] {
+  if (Array.isArray(value)) {
+    return value.every((one) => typeof one !== 'object')
+      ? [setting(path.join('.'), value.join(','))]
+      : value.flatMap((one) => flat(one, path));
+  }
+  if (typeof value !== 'object' || value === null)
+    return [setting(path.join('.'), String(value ?? ''))];
+  return Object.entries(value).flatMap(([key, inner]) => flat(inner, [...path, key]));
+}
+
+function linesOf(text: string): Setting[] {
+  const path: string[] = [];
+  const found: Setting[] = [];
+  let last = '';
+  const lines = text
+    .replace(/^\s*(?:[#;]|\/\/).*|\s+#.*$/gm, '')
+    // A list may go on over several lines.
+    .replace(/[=:]\s*\[[^\]]{0,10000}\]/g, (list) => list.replace(/\s+/g, ' '))
+    .replace(/<!--[\s\S]*?-->/g, '')
+    .replace(/<([\w.-]+)(?:\s[^>]*)?>/g, '\n$1\n{\n')
+    .replace(/<\/[\w.-]+>/g, '\n}\n')
+    .replace(/\$\{[^}]*\}|[{}]/g, (brace) => (brace.length > 1 ? brace : `\n${brace}\n`))
+    .split('\n')
+    .map((line) => line.trim())
+    .filter((line) => line !== '');
+  for (const line of lines) {
+    const [, key = '', value = ''] = /^["']?([\w.-]+)["']?\s*[=:]?\s*(.*?)[,;]?$/.exec(line) ?? [];
+    const section = /^\[([\w.-]+)\]$/.exec(line)?.[1];
+    if (section !== undefined) path.splice(0, path.length, section);
+    else if (line === '{') path.push(last);
+    else if (line === '}') path.pop();
+    else if (value !== '')
+      found.push(setting([...path, key].join('.'), value.replace(/^["']|["']$/g, '')));
+    else if (/^[\w.:-]+$/.test(line)) found.push(setting(path.join('.'), line));
+    last = key;
+  }
+  return found;
+}

@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { followFiles } from '../../src/collectors/followed-file.ts';
+
+/** A settings file that names a certificate. */
+function twoFiles(t: TestContext): { settings: string; certificate: string } {
+  const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-followed-'));
+  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  const files = { settings: join(folder, 'web.yaml'), certificate: join(folder, 'tls.crt') };
+  for (const path of Object.values(files)) writeFileSync(path, 'old');
+  return files;
+}
+
+test('what is written just after it was read is read at the next poll', async (t) => {
+  for (const written of ['settings', 'certificate'] as const) {
+    const files = twoFiles(t);
+    let writes = true;
+    const file = await followFiles(
+      async (read) => {
+        const text = `${await read(files.settings, 99)} ${await read(files.certificate, 99)}`;
+        if (writes) writeFileSync(files[written], 'another');
+        writes = false;
+        return text;
+      },
+      { change() {}, trouble: assert.fail },
+    );
+    assert.equal(file.value(), 'old old');
+    await file.poll();
+    assert.match(file.value(), /another/);
+  }
+});
+
+test('a state of the files that cannot be used is told once, and the last good one stays', async (t) => {
+  const { settings, certificate } = twoFiles(t);
+  const troubles: string[] = [];
+  const file = await followFiles(
+    async (read) => `${await read(settings, 99)} ${await read(certificate, 99)}`,
+    { change() {}, trouble: (reason) => troubles.push(reason) },
+  );
+  rmSync(certificate);
+  for (let polls = 0; polls < 3; polls += 1) await file.poll();
+  assert.equal(troubles.length, 1);
+  assert.match(troubles[0] ?? '', /ENOENT.*tls\.crt/);
+  assert.equal(file.value(), 'old old');
+  writeFileSync(certificate, 'another');
+  await file.poll();
+  assert.equal(file.value(), 'old another');
+});

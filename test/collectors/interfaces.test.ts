@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { watchInterfaces } from '../../src/collectors/interfaces.ts';
+
+const IPV4 = { family: 'IPv4', netmask: '', mac: '', internal: false, cidr: null } as const;
+
+test('where the kernel refuses to list addresses, they are not known, and asking anew says why', () => {
+  const watch = watchInterfaces('/proc', () => {
+    throw new Error('uv_interface_addresses returned EPERM');
+  });
+  assert.equal(watch.addresses(), null);
+  assert.deepEqual(watch.interfaces(), []);
+  assert.throws(watch.refresh, /EPERM/);
+});
+
+test('addresses are listed anew when that is asked for, and not for each report', () => {
+  let address = '10.0.0.1';
+  let listings = 0;
+  const watch = watchInterfaces('/proc', () => {
+    listings += 1;
+    return { eth0: [{ ...IPV4, address }] };
+  });
+  assert.deepEqual(watch.addresses(), ['10.0.0.1']);
+  address = '10.0.0.2';
+  assert.deepEqual(watch.addresses(), ['10.0.0.1']);
+  assert.equal(watch.interfaces()[0]?.name, 'eth0');
+  assert.equal(listings, 1);
+  watch.refresh();
+  assert.deepEqual(watch.addresses(), ['10.0.0.2']);
+});
+
+test('MTU and state are those of sysfs, and unknown without it', (t) => {
+  const sys = mkdtempSync(join(tmpdir(), 'sys-'));
+  t.after(() => rmSync(sys, { recursive: true }));
+  const device = join(sys, 'class/net/eth0');
+  mkdirSync(device, { recursive: true });
+  writeFileSync(join(device, 'mtu'), '1450\n');
+  writeFileSync(join(device, 'operstate'), 'up\n');
+  const list = () => ({ eth0: [{ ...IPV4, address: '10.0.0.1' }] });
+  const [known] = watchInterfaces('/proc', list, sys).interfaces();
+  assert.deepEqual([known?.mtu, known?.state], [1450, 'up']);
+  const [unknown] = watchInterfaces('/proc', list, join(sys, 'none')).interfaces();
+  assert.deepEqual([unknown?.mtu, unknown?.state], [null, 'unknown']);
+});

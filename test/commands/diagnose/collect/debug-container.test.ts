@@ -1,0 +1,128 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { debugContainer, type Reader } from '../../../../src/commands/diagnose/collect/read-pod.ts';
+import { failed, type Kubectl } from '../../../../src/kubernetes/kubectl.ts';
+import { podsIn } from '../../../../src/kubernetes/objects.ts';
+import { pod } from './recorded.ts';
+
+interface Added {
+  readonly name: string;
+  readonly image: string;
+  readonly profile: string;
+  readonly program: string;
+}
+
+/** What becomes of an ephemeral container: its state as Kubernetes has it, or the refusal of kubectl. */
+type Fate = (added: Added) => object | string;
+
+const RUNNING = { running: {} };
+const ENDED = { terminated: { reason: 'StartError', exitCode: 128 } };
+const REFUSED = { waiting: { reason: 'CreateContainerConfigError' } };
+
+/** A pod to which containers are added. */
+function podWith(fate: Fate) {
+  const added: Added[] = [];
+  let nowMs = 0;
+  const now = (): object => {
+    const ephemeralContainerStatuses = added.flatMap((one) => {
+      const state = fate(one);
+      return typeof state === 'string' ? [] : [{ name: one.name, state }];
+    });
+    return pod('zk-0', '10.0.0.1', { status: { ephemeralContainerStatuses } });
+  };
+  const kubectl: Kubectl = {
+    async run([verb, ...words]) {
+      if (verb === 'get') return { kind: 'ok', out: Buffer.from(JSON.stringify(now())) };
+      const option = (name: string): string =>
+        words.find((word) => word.startsWith(`--${name}=`))?.replace(/^.*?=/, '') ?? '';
+      const one = {
+        ...{ name: option('container'), image: option('image'), profile: option('profile') },
+        program: words[words.indexOf('--') + 1] ?? '',
+      };
+      added.push(one);
+      const state = fate(one);
+      return typeof state === 'string'
+        ? failed(state, 1, Buffer.alloc(0))
+        : { kind: 'ok', out: Buffer.alloc(0) };
+    },
+    forward: () => Promise.resolve('none'),
+    end: () => {},
+  };
+  const edges = {
+    kubectl,
+    clock: () => nowMs,
+    wallClock: () => new Date(nowMs),
+    onProgress: () => {},
+    delay: async (ms: number) => {
+      nowMs += ms;
+    },
+  };
+  const add = async (image: string): Promise<Reader | string> => {
+    const [known] = podsIn([now()]);
+    return await debugContainer(edges, known ?? assert.fail(), image);
+  };
+  return { added, add };
+}
+
+test('an image with a sleep is read by its cat, and the container is used again', async () => {
+  const { added, add } = podWith(() => RUNNING);
+  const first = await add('busybox');
+  assert.equal(typeof first === 'object' && first.by, 'cat');
+  assert.deepEqual(
+    added.map(({ program, profile }) => [program, profile]),
+    [['sleep', 'restricted']],
+  );
+  assert.deepEqual(await add('busybox'), first);
+  assert.equal(added.length, 1);
+});
+
+test("the project's own image, under whatever registry, is read by its Node.js", async () => {
+  for (const image of [
+    'quorum-probe:1',
+    'ghcr.io/a/quorum-probe',
+    'localhost:5000/quorum-probe@sha256:00',
+  ]) {
+    const { added, add } = podWith(() => RUNNING);
+    const first = await add(image);
+    assert.equal(typeof first === 'object' && first.by, 'node');
+    assert.deepEqual(
+      added.map(({ program }) => program),
+      ['/nodejs/bin/node'],
+    );
+    // A container of another image's way would be taken for what its name says.
+    assert.deepEqual(await add('busybox'), first);
+  }
+});
+
+test('an image without a sleep is told what it lacks', async () => {
+  const why = await podWith(() => ENDED).add('scratch');
+  assert.equal(
+    why,
+    'no ephemeral container of scratch could be started: it ended at once: give an image that has sleep and cat',
+  );
+});
+
+test('an image that runs as root is tried without the restriction', async () => {
+  const { added, add } = podWith(({ profile }) => (profile === 'baseline' ? RUNNING : REFUSED));
+  assert.equal(typeof (await add('busybox')), 'object');
+  assert.deepEqual(
+    added.map(({ profile }) => profile),
+    ['restricted', 'baseline'],
+  );
+});
+
+test('a right that is missing is told once', async () => {
+  const words =
+    'Error from server (Forbidden): pods "zk-0" is forbidden: User "x" cannot patch resource "pods/ephemeralcontainers"';
+  const answer = await podWith(() => words).add('busybox');
+  assert.equal(String(answer).match(/cannot patch .*ephemeralcontainers/g)?.length, 1);
+});
+
+test('an image that cannot be pulled, and one that never starts, are told', async () => {
+  const pull = podWith(() => ({ waiting: { reason: 'ErrImagePull' } }));
+  const pulled = await pull.add('nowhere/x');
+  assert.match(String(pulled), /ErrImagePull/);
+  const slow = podWith(() => ({ waiting: { reason: 'ContainerCreating' } }));
+  const waited = await slow.add('busybox');
+  assert.match(String(waited), /does not run after 30 s/);
+});

@@ -1,0 +1,123 @@
+import assert from 'node:assert/strict';
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { answerTo } from '../../../collectors/envoy/stand-in.ts';
+import { adminOfMember, momentsOf, tablesOf } from '../../../report/istio-captures.ts';
+import { CAPTURES } from '../../scan/captures.ts';
+import {
+  budget,
+  type Cluster,
+  pod,
+  type RecordedPod,
+  run,
+  runWith,
+  scratch,
+  service,
+  statefulSet,
+} from './recorded.ts';
+
+const SERVER = { name: 'zookeeper', image: 'zookeeper:3.9' };
+const PROXY = { name: 'istio-proxy', image: 'istio/proxyv2:1.31' };
+
+/** Counters of a pod in which nothing fails. */
+const QUIET = join(CAPTURES, 'none-basic/healthy/0/net');
+
+/** A captured ensemble, whose proxies are asked through a port-forward or in their own containers. */
+function inIstio(
+  t: TestContext,
+  situation: string,
+  by: 'forward' | 'exec',
+  excluded: Parameters<typeof adminOfMember>[1] = {},
+): Cluster {
+  const [moment] = momentsOf(situation);
+  const folder = scratch(t);
+  const members = moment?.members ?? [];
+  return {
+    objects: {
+      statefulset: [statefulSet(members.length)],
+      pods: members.map(({ name, address, listeners }) =>
+        pod(name, address, {
+          spec: { containers: [SERVER, ...(listeners === undefined ? [] : [PROXY])] },
+        }),
+      ),
+      services: [service()],
+      poddisruptionbudgets: [budget()],
+    },
+    pods: Object.fromEntries(
+      members.map((member): [string, RecordedPod] => {
+        const net = join(folder, member.name, 'net');
+        mkdirSync(net, { recursive: true });
+        const [tcp = '', tcp6 = ''] = tablesOf(member);
+        writeFileSync(join(net, 'tcp'), tcp);
+        writeFileSync(join(net, 'tcp6'), tcp6);
+        for (const file of ['snmp', 'netstat']) cpSync(join(QUIET, file), join(net, file));
+        const admin = (path: string): string => {
+          const url = new URL(path, 'http://127.0.0.1');
+          return JSON.stringify(answerTo(url, adminOfMember(member, excluded)) ?? {});
+        };
+        const http = (request: string): string => {
+          const body = admin(request.split(' ')[1] ?? '/');
+          return `HTTP/1.1 200 OK\r\nContent-Length: ${Buffer.byteLength(body)}\r\nConnection: close\r\n\r\n${body}`;
+        };
+        const reads = [join(folder, member.name)];
+        return [
+          member.name,
+          by === 'exec' ? { reads, admin } : { reads, forward: { 15000: http } },
+        ];
+      }),
+    ),
+  };
+}
+
+const TARGET = 'statefulset/zookeeper';
+
+const RISK = 'NOT HEALTHY  3 of 3 voters are in a quorum that could not form anew; ';
+const LOST = 'NOT HEALTHY  No quorum: it needs 2 of 3 voters; ';
+const REFUSED = `${LOST}the mesh refuses the members: `;
+const BY_NAME = 'the name or the appProtocol of these Service ports says HTTP';
+const BY_RULE = 'DestinationRule zookeeper in namespace mesh applies to';
+
+for (const [situation, first, excluded = {}] of [
+  ['latent-loopback-delivery', `${RISK}the ingress of Sidecar zookeeper in namespace mesh sets`],
+  ['latent-ports-named-http', `${RISK}${BY_NAME}`],
+  ['latent-destinationrule-disable', `${RISK}${BY_RULE}`],
+  [
+    'strict-one-member-without-sidecar',
+    'NOT HEALTHY  2 of 3 voters are in a quorum that could not form anew; no sidecar in zookeeper-2',
+  ],
+  ['loopback-delivery', `${LOST}the mesh delivers peer traffic to loopback on zookeeper-0`],
+  ['ports-named-http', `${REFUSED}${BY_NAME}`],
+  ['destinationrule-disable', `${REFUSED}${BY_RULE}`],
+  [
+    'excluded-inbound-only',
+    `${REFUSED}the pods exclude these ports from redirection inbound, but not outbound`,
+    { inbound: '2888,3888,4888' },
+  ],
+  ['strict-one-member-without-sidecar-no-quorum', `${REFUSED}no sidecar in zookeeper-2`],
+  ['two-servers-down', `${LOST}zookeeper-0 and zookeeper-1 do not run`],
+  ['healthy-strict', 'HEALTHY  3 of 3 voters in quorum; it survives one failure'],
+] as const) {
+  test(`the first line says what the mesh does: ${situation}`, async (t) => {
+    const ran = await run(inIstio(t, situation, 'forward', excluded), [TARGET]);
+    assert.ok(ran.first.startsWith(first), ran.first);
+  });
+}
+
+test('a proxy is asked in its own container where there is no port-forward', async (t) => {
+  const cluster = inIstio(t, 'latent-ports-named-http', 'exec');
+  const { first, calls, out } = await run(cluster, [TARGET]);
+  assert.ok(first.startsWith(`${RISK}${BY_NAME}`), first);
+  const asked = 'exec zookeeper-0 -c istio-proxy -- pilot-agent request GET server_info';
+  assert.ok(calls.includes(asked), calls.join('\n'));
+  assert.doesNotMatch(out, /mesh proxy could not be asked/);
+});
+
+test('what the proxies said is in a saved folder too', async (t) => {
+  const folder = join(scratch(t), 'saved');
+  const cluster = inIstio(t, 'latent-ports-named-http', 'exec');
+  const live = await run(cluster, [TARGET, '--json', '--save', folder]);
+  const again = await runWith(['--from', folder, '--json']);
+  assert.equal(again.out, live.out);
+  assert.match(again.out, /"code": "quorum-at-risk"/);
+});

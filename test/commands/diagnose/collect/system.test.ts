@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { probePortOf, systemOf } from '../../../../src/commands/diagnose/collect/system.ts';
+import { configMapsIn, objectsIn, podsIn } from '../../../../src/kubernetes/objects.ts';
+import type { Profile } from '../../../../src/model/profile.ts';
+import { PROFILES } from '../../../../src/profiles/index.ts';
+import { pod } from './recorded.ts';
+
+const PROBE_ENV = 'QUORUM_PROBE_PROFILE';
+
+function profileNamed(name: string): Profile {
+  return PROFILES.get(name) ?? assert.fail(name);
+}
+
+function portIn(containers: readonly object[], profile: string): number | null {
+  const server = { name: 'server', image: 'any' };
+  const text = JSON.stringify(
+    pod('any-0', '10.0.0.1', { spec: { containers: [server, ...containers] } }),
+  );
+  const [read] = podsIn(objectsIn(Buffer.from(text)) ?? []);
+  return probePortOf(read ?? assert.fail(text), profileNamed(profile));
+}
+
+const probe = (name: string, port: number, profile: string | null): object => ({
+  name,
+  image: 'quorum-probe:1',
+  ports: [{ containerPort: port }],
+  env: profile === null ? [] : [{ name: PROBE_ENV, value: profile }],
+});
+
+test('of two probes in one pod the one of the system is asked', () => {
+  const both = [
+    probe('quorum-probe', 4888, 'nifi'),
+    probe('quorum-probe-zookeeper', 4889, 'zookeeper'),
+  ];
+  assert.equal(portIn(both, 'nifi'), 4888);
+  assert.equal(portIn(both, 'zookeeper'), 4889);
+  assert.equal(portIn(both, 'etcd'), null);
+});
+
+test('a probe that names no profile may be of any system, and a pod without one is not asked', () => {
+  assert.equal(portIn([probe('quorum-probe', 4890, null)], 'etcd'), 4890);
+  assert.equal(portIn([], 'etcd'), null);
+});
+
+test('the ports of a server are those of its configuration, whatever its container declares', () => {
+  const container = { name: 'zk', image: 'zookeeper:3.9', ports: [{ containerPort: 2181 }] };
+  const volumes = [{ name: 'conf', configMap: { name: 'zk' } }];
+  const pods = podsIn([pod('zk-0', '10.0.0.1', { spec: { containers: [container], volumes } })]);
+  const data = { 'zoo.cfg': 'clientPort=12181\nserver.1=zk-0.zk:12888:13888\n' };
+  const configMaps = configMapsIn([{ kind: 'ConfigMap', metadata: { name: 'zk' }, data }]);
+  const known = systemOf({
+    pods,
+    configMaps,
+  });
+  assert.equal(known.kind === 'known' && known.ports, 'client=12181,quorum=12888,election=13888');
+});

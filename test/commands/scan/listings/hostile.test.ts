@@ -1,0 +1,114 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { filtersOf } from '../../../../src/commands/scan/listings/filters.ts';
+import { refusal } from '../../../../src/commands/scan/listings/formats.ts';
+import { PROFILES } from '../../../../src/profiles/index.ts';
+import { textIn } from '../../../../src/util/regular-file.ts';
+import { readings } from './covers.ts';
+import { read } from './reading.ts';
+
+/** Pieces that the readers look for, each of which might be repeated for a long time. */
+const PIECES = [
+  'tcp ',
+  'tcp6       0      0 ',
+  'tcp 0 0 a:1 ',
+  'TCP 1:1 ',
+  'ESTAB 0 0 ',
+  'ESTAB 0 0 1:1 1:1 users:((',
+  ' IPv4 1 0t0 TCP *:1',
+  '0: 0A08600A:0F30 ',
+  'netstat -an | grep ',
+  'ss -tan sport = :1 or (',
+  'lsof -i :1 ',
+  'kubectl exec -n x ',
+  'a@b:~$ ',
+  '&nbsp;',
+  '<br>',
+  '<a ',
+  '&#x',
+  '\\n',
+  '> ',
+  '| ',
+  ' ',
+  '\t',
+  '.',
+  '1.',
+  ':',
+  '…',
+  '\u001b[',
+  '\u00a0',
+  '(((',
+  'timer:(',
+] as const;
+
+test('half a hostile megabyte is read in well under two seconds, in one line or in many', () => {
+  for (const piece of PIECES) {
+    for (const text of [
+      piece.repeat(500_000 / piece.length),
+      `${piece.repeat(200)}\n`.repeat(500_000 / (piece.length * 200)),
+      `${piece}\n`.repeat(500_000 / (piece.length + 1)),
+    ]) {
+      const started = process.cpuUsage().user;
+      readings(text);
+      refusal(text);
+      assert.ok(process.cpuUsage().user - started < 2_000_000, JSON.stringify(piece));
+    }
+  }
+});
+
+test('no bytes and no text make the readers throw, for any profile', () => {
+  const words = fc.oneof(
+    fc.constantFrom(...PIECES),
+    fc.constantFrom(
+      '\n',
+      '10.0.0.1:2888',
+      '[::1]:2181',
+      '*:*',
+      'LISTEN',
+      'ESTABLISHED',
+      '7/java',
+      '$ ',
+    ),
+    fc.string({ unit: 'binary', maxLength: 8 }),
+  );
+  const text = fc.array(words, { maxLength: 80 }).map((parts) => parts.join(''));
+  fc.assert(
+    fc.property(text, fc.constantFrom(...PROFILES.values()), (input, profile) => {
+      readings(input, profile);
+      for (const { local, remote } of read(input).sockets) {
+        assert.ok(local.port <= 65_535 && remote.port <= 65_535);
+      }
+    }),
+    { numRuns: 500 },
+  );
+  fc.assert(fc.property(fc.uint8Array(), (bytes) => void textIn(bytes)));
+});
+
+test('patterns that could run long are not run', () => {
+  for (const source of ['(a*)*b', '(a+)+$', '(a|a)*b', '.*.*x', 'a{1,9}*', '(?=a)', '\\1']) {
+    assert.deepEqual(filtersOf([['egrep', source]]), [null], source);
+  }
+  assert.deepEqual(filtersOf([['grep', 'x'.repeat(300)]]), [null]);
+});
+
+test('patterns find what grep finds', () => {
+  const finds = (words: string, row: string) => filtersOf([words.split(' ')])[0]?.(row);
+  for (const [words, text, found] of [
+    ['grep -E 2888|3888', ':3888 ', true],
+    ['grep 2888\\|3888', ':3888 ', true],
+    ['egrep 2181|[23]888', ':2888 ', true],
+    ['egrep (3888|2888)', ':2181 ', false],
+    ['grep -v [23]888', ':2888 ', false],
+    ['grep -i listen', 'LISTEN', true],
+    ['grep -w 218', ':2181 ', false],
+    ['grep -e 2181 -e 3888', ':3888 ', true],
+    ['grep tcp.*LISTEN$', 'tcp 0 LISTEN', true],
+    ['findstr.exe 9200', ':9200 ', true],
+    ['grep -c 2181', ':2181 ', undefined],
+    ['grep \\<2181\\>', ':2181 ', undefined],
+    ['grep 2181[[:space:]]', ':2181 ', undefined],
+  ] as const) {
+    assert.equal(finds(words, text), found, words);
+  }
+});

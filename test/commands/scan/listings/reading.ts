@@ -1,0 +1,35 @@
+import { hostsOf } from '../../../../src/commands/scan/listings/hosts.ts';
+import { parseListing } from '../../../../src/commands/scan/listings/listing.ts';
+import { tableOfHost } from '../../../../src/commands/scan/observe-listing.ts';
+import { type Socket, WHOLE } from '../../../../src/model/socket.ts';
+import type { WatchedPorts } from '../../../../src/sockets/table.ts';
+
+/** What a listing says of all its hosts together. */
+export interface Read {
+  readonly sockets: readonly Socket[];
+  readonly duplicates: number;
+  readonly malformed: Readonly<Record<string, number>>;
+  readonly mayBeCut: boolean;
+  /** The names of its hosts; `null` where it names none. */
+  readonly hosts: readonly (string | null)[];
+}
+
+const NONE: WatchedPorts = { counted: [], peer: [], capture: [], markers: [] };
+
+export function read(text: string): Read {
+  const sections = parseListing(text);
+  const hosts = hostsOf(sections);
+  const malformed: Record<string, number> = {};
+  for (const host of hosts) {
+    for (const [reason, rows] of Object.entries(tableOfHost(host, NONE, WHOLE).malformed)) {
+      malformed[reason] = (malformed[reason] ?? 0) + rows;
+    }
+  }
+  return {
+    sockets: hosts.flatMap(({ sockets }) => sockets),
+    duplicates: hosts.reduce((sum, { duplicates }) => sum + duplicates, 0),
+    malformed,
+    mayBeCut: sections.some(({ cutPorts }) => cutPorts.size > 0),
+    hosts: hosts.map(({ name }) => name),
+  };
+}

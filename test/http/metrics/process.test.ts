@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { watchProcess } from '../../../src/http/metrics/process.ts';
+
+test('two scrapers see the same greatest lag, which is gone two minutes later', async (t) => {
+  t.mock.timers.enable({ apis: ['setInterval'] });
+  const read = watchProcess();
+  const beganMs = performance.now();
+  // The record has a resolution of a second.
+  while (read().eventLoopLagSeconds < 0.2 && performance.now() - beganMs < 20_000) {
+    const blockedMs = performance.now();
+    while (performance.now() - blockedMs < 1_500);
+    await new Promise((resolve) => setTimeout(resolve, 600));
+  }
+  const { eventLoopLagSeconds } = read();
+  assert.ok(eventLoopLagSeconds >= 0.2);
+  assert.equal(read().eventLoopLagSeconds, eventLoopLagSeconds, 'the second scraper');
+  t.mock.timers.tick(60_000);
+  assert.equal(read().eventLoopLagSeconds, eventLoopLagSeconds, 'after the record was begun anew');
+  t.mock.timers.tick(60_000);
+  assert.ok(read().eventLoopLagSeconds < eventLoopLagSeconds);
+});

@@ -1,0 +1,32 @@
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+
+const FIXTURES = join(import.meta.dirname, '../fixtures');
+
+/**
+ * Moments of real ensembles, in the shape of /proc: `zookeeper/none-basic/healthy/0` is a pod, with `net/tcp` and
+ * the others, and what its server said in `srvr` or `says`. `fixtures` has one text for each moment, in which a
+ * line such as `== 0/net/tcp` begins a file; here they are unpacked for as long as this process lives.
+ */
+export const CAPTURES = unpacked();
+
+function unpacked(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'quorum-captures-'));
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+  for (const system of ['zookeeper', 'others']) {
+    const texts = readdirSync(join(FIXTURES, system), { recursive: true, encoding: 'utf8' });
+    for (const text of texts.filter((path) => path.endsWith('.txt'))) {
+      const moment = join(folder, system, text.replace(/\.txt$/, ''));
+      const [, ...parts] = readFileSync(join(FIXTURES, system, text), 'latin1').split(
+        /^== (.+)\n/m,
+      );
+      for (let at = 0; at < parts.length; at += 2) {
+        const path = join(moment, parts[at] ?? '');
+        mkdirSync(dirname(path), { recursive: true });
+        writeFileSync(path, parts[at + 1] ?? '', 'latin1');
+      }
+    }
+  }
+  return folder;
+}

@@ -1,0 +1,154 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import * as z from 'zod';
+import type { RuleFile } from '../../deploy/generate/prometheus/rules.ts';
+import { eventually } from './eventually.ts';
+import { freePort } from './free-port.ts';
+import { startProgram } from './programs.ts';
+import { toolPath } from './tools.ts';
+
+/** One series of an answer: its labels, and its value as Prometheus prints it. */
+export interface Series {
+  readonly labels: Readonly<Record<string, string>>;
+  readonly value: string;
+}
+
+/** A Prometheus, wherever it runs. */
+export interface Prometheus {
+  /** Evaluates an expression, now unless told otherwise. */
+  query(expression: string, atSeconds?: number): Promise<readonly Series[]>;
+  /** Asks until an answer meets a condition, and gives it; throws with the last one when none has in time. */
+  until(
+    expression: string,
+    withinMs: number,
+    condition: (answer: readonly Series[]) => boolean,
+  ): Promise<readonly Series[]>;
+  /** The alerts that fire, with their texts. */
+  alerts(): Promise<readonly Alert[]>;
+  groups(): Promise<readonly RuleGroup[]>;
+  /** Series that it has in memory. */
+  headSeries(): Promise<number>;
+}
+
+const texts = z.record(z.string(), z.string());
+const vector = z.object({
+  result: z.array(
+    z
+      .object({ metric: texts, value: z.tuple([z.number(), z.string()]) })
+      .transform(({ metric, value }): Series => ({ labels: metric, value: value[1] })),
+  ),
+});
+const alert = z.object({ state: z.string(), labels: texts, annotations: texts });
+const ruleGroup = z.object({
+  name: z.string(),
+  /** Seconds that the last evaluation took. */
+  evaluationTime: z.number(),
+  rules: z.array(z.object({ name: z.string(), health: z.string() })),
+});
+const status = z.object({ headStats: z.object({ numSeries: z.number() }) });
+
+export type Alert = z.infer<typeof alert>;
+export type RuleGroup = z.infer<typeof ruleGroup>;
+
+/** Speaks to a Prometheus; `get` gives what it answers to a path, whatever the status. */
+export function prometheusAt(get: (path: string) => Promise<string>): Prometheus {
+  const ask = async <T>(path: string, data: z.ZodType<T>): Promise<T> => {
+    const text = await get(`/api/v1/${path}`);
+    const answer = z.object({ data }).safeParse(JSON.parse(text));
+    if (!answer.success) throw new Error(`Prometheus answers to ${path}: ${text}`);
+    return answer.data.data;
+  };
+  const query: Prometheus['query'] = async (expression, atSeconds) => {
+    const time = atSeconds === undefined ? '' : `&time=${atSeconds}`;
+    return (await ask(`query?query=${encodeURIComponent(expression)}${time}`, vector)).result;
+  };
+  return {
+    query,
+    until: (expression, withinMs, condition) =>
+      eventually({
+        what: expression,
+        withinMs,
+        async ask() {
+          const answer = await query(expression);
+          if (condition(answer)) return answer;
+          throw new Error(`the last answer is ${JSON.stringify(answer)}`);
+        },
+      }),
+    async alerts() {
+      const { alerts } = await ask('alerts', z.object({ alerts: z.array(alert) }));
+      return alerts.filter(({ state }) => state === 'firing');
+    },
+    groups: async () => (await ask('rules', z.object({ groups: z.array(ruleGroup) }))).groups,
+    headSeries: async () => (await ask('status/tsdb', status)).headStats.numSeries,
+  };
+}
+
+/** What Prometheus is given: rules, and the rest of its configuration as it stands in the file. */
+export interface Configuration {
+  readonly rules: RuleFile;
+  readonly global: Readonly<Record<string, string>>;
+  readonly scrape_configs: readonly unknown[];
+}
+
+/** Where a Prometheus of this machine runs. */
+export interface Place {
+  /** Its folder, which goes with it. */
+  readonly folder: string;
+  /** `HOST:PORT` */
+  readonly listen: string;
+  /** The command that runs another one there. */
+  readonly inside: (command: readonly string[]) => readonly string[];
+  readonly get: (url: string) => Promise<string>;
+}
+
+export interface LocalPrometheus extends Prometheus {
+  readonly pid: number;
+  stop(): Promise<void>;
+}
+
+const READY_MS = 60_000;
+
+/** Starts Debian's Prometheus, on the loopback address unless told of another place; resolves when it answers. */
+export async function startPrometheus(
+  { rules, ...rest }: Configuration,
+  place?: Place,
+): Promise<LocalPrometheus> {
+  const { folder, listen, inside, get } = place ?? (await onLoopback());
+  // JSON is YAML.
+  const write = (name: string, content: unknown): string => {
+    writeFileSync(join(folder, name), JSON.stringify(content));
+    return join(folder, name);
+  };
+  const rule_files = [write('rules.yml', rules)];
+  const program = startProgram(
+    inside([
+      toolPath('prometheus'),
+      `--config.file=${write('prometheus.yml', { ...rest, rule_files })}`,
+      `--storage.tsdb.path=${join(folder, 'data')}`,
+      `--web.listen-address=${listen}`,
+      '--log.level=error',
+    ]),
+  );
+  const stop = async (): Promise<void> => {
+    await program.stop();
+    rmSync(folder, { recursive: true });
+  };
+  const prometheus = prometheusAt((path) => get(`http://${listen}${path}`));
+  try {
+    await prometheus.until('vector(1)', READY_MS, (answer) => answer.length === 1);
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+  return { ...prometheus, pid: program.pid, stop };
+}
+
+async function onLoopback(): Promise<Place> {
+  return {
+    folder: mkdtempSync(join(tmpdir(), 'quorum-probe-prometheus-')),
+    listen: `127.0.0.1:${await freePort()}`,
+    inside: (command) => command,
+    get: async (url) => await (await fetch(url)).text(),
+  };
+}
