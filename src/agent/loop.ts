@@ -5,7 +5,7 @@ import type { Address } from '../model/socket.ts';
 import type { FollowUp } from '../quorum/judge.ts';
 import { EMPTY_MEMORY, type Memory, matteringRows, withoutLosses } from '../quorum/memory.ts';
 import { assess } from '../report/assess.ts';
-import { outdated, unobservable } from '../report/unobservable.ts';
+import { buildUnobservableReport, markReportStale } from '../report/unobservable.ts';
 import { type Around, beforeTheFirstLook, createLook, type LookEdges } from './look.ts';
 
 /** What surrounds the sockets, and who the members are. */
@@ -72,7 +72,7 @@ export function createAgent(
   const { clock, surroundings, totals } = edges;
   const look = createLook(judgeSettings.profile, scan, edges);
   const listeners = new Set<ReportListener>();
-  let published = unobservable(
+  let published = buildUnobservableReport(
     beforeTheFirstLook(edges, { ...surroundings.now(), awakeSinceMs: null }),
     judgeSettings,
   );
@@ -147,7 +147,7 @@ export function createAgent(
     },
     report() {
       const ageMs = clock() - publishedMs;
-      return ageMs > 2 * scan.intervalCapMs ? outdated(published, ageMs) : published;
+      return ageMs > 2 * scan.intervalCapMs ? markReportStale(published, ageMs) : published;
     },
     totals: totals.read,
     alive: () => clock() - lookedMs < ALIVE_FOR_MS,

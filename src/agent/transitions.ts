@@ -23,7 +23,7 @@ interface TransitionMemory {
 export const NO_TRANSITIONS: TransitionMemory = { known: new Map(), recent: [] };
 
 /** Transitions kept, each of a few hundred bytes. */
-export const RECENT_CAP = 256;
+export const MAX_RECENT_TRANSITIONS = 256;
 
 /** The value while no stop was asked for. */
 const NOT_STOPPING = 'none';
@@ -36,7 +36,7 @@ export const NO_FINDING = 'none';
  * role, readiness, verdict, stop, mesh, findings; nothing for the first one. `nowMs` is of a clock that
  * never steps back.
  */
-export function noteReport(
+export function recordReport(
   memory: TransitionMemory,
   report: Report,
   nowMs: number,
@@ -56,7 +56,7 @@ export function noteReport(
     fresh.push(transition(report.at, before, { ...before, value: NO_FINDING, detail: '' }, nowMs));
   }
   const recent = fresh.length === 0 ? memory.recent : [...memory.recent, ...fresh];
-  return { memory: { known, recent: recent.slice(-RECENT_CAP) }, fresh };
+  return { memory: { known, recent: recent.slice(-MAX_RECENT_TRANSITIONS) }, fresh };
 }
 
 function valuesOf(report: Report): ReadonlyMap<string, Held> {
@@ -95,7 +95,7 @@ function transition(at: string, before: Known | undefined, after: Held, nowMs: n
   };
 }
 
-export interface Chronicle {
+export interface TransitionHistory {
   /** The newest transitions, oldest first. */
   transitions(): readonly Transition[];
   /** Calls back with each transition once; answers how to end that. */
@@ -103,18 +103,18 @@ export interface Chronicle {
 }
 
 /** Keeps what changed from report to report, beginning with what the present one says. */
-export function keepChronicle(
+export function trackTransitions(
   agent: { report(): Report; onReport(listener: (report: Report) => void): unknown },
   clock: () => number,
-): Chronicle {
-  let { memory }: { memory: TransitionMemory } = noteReport(
+): TransitionHistory {
+  let { memory }: { memory: TransitionMemory } = recordReport(
     NO_TRANSITIONS,
     agent.report(),
     clock(),
   );
   const listeners = new Set<(transition: Transition) => void>();
   agent.onReport((report) => {
-    const noted = noteReport(memory, report, clock());
+    const noted = recordReport(memory, report, clock());
     memory = noted.memory;
     for (const transition of noted.fresh) for (const listener of listeners) listener(transition);
   });

@@ -1,6 +1,6 @@
 import { type Request, type Response, Router } from 'express';
 import type { AgentView } from '../model/agent-view.ts';
-import { ALSO_SEEN, findingsByCause, leadingFinding } from '../model/findings.ts';
+import { formatPrimaryFinding, groupFindingsByCause, SYMPTOMS_HEADING } from '../model/findings.ts';
 import { readinessText } from '../model/readiness.ts';
 import type { Check, Report } from '../model/report.ts';
 
@@ -73,14 +73,14 @@ function healthz(report: Report, watched: Watched): HealthAnswer {
     endpoint: 'healthz',
     passed,
     checks: allChecks(report, watched),
-    reason: leadingFinding(report.findings),
+    reason: formatPrimaryFinding(report.findings),
     ...following(report),
   };
 }
 
 function following({ findings }: Report): Pick<HealthAnswer, 'following'> {
-  const codes = findingsByCause(findings).following.map(({ code }) => code);
-  return codes.length === 0 ? {} : { following: `${ALSO_SEEN}: ${codes.join(', ')}` };
+  const codes = groupFindingsByCause(findings).following.map(({ code }) => code);
+  return codes.length === 0 ? {} : { following: `${SYMPTOMS_HEADING}: ${codes.join(', ')}` };
 }
 
 /** The report's checks, and as unknown those it does not hold yet. */

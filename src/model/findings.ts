@@ -52,7 +52,7 @@ export type FindingCode = (typeof FINDING_CODES)[number]['code'];
 /**
  * Findings that are of a lesser severity where the quorum is not lost with them, and those that every start shows for a while.
  */
-export const LESSER_SEVERITIES: Readonly<Partial<Record<FindingCode, Severity>>> = {
+export const REDUCED_SEVERITIES: Readonly<Partial<Record<FindingCode, Severity>>> = {
   'partial-partition': 'warning',
   'no-quorum': 'info',
   'leader-without-quorum': 'info',
@@ -62,13 +62,13 @@ export const LESSER_SEVERITIES: Readonly<Partial<Record<FindingCode, Severity>>>
 /** Each code with each severity that a finding of it may have. */
 export const FINDING_SEVERITIES = FINDING_CODES.flatMap(
   ({ code, severity }): readonly { readonly code: FindingCode; readonly severity: Severity }[] => {
-    const lesser = LESSER_SEVERITIES[code];
+    const lesser = REDUCED_SEVERITIES[code];
     return [{ code, severity }, ...(lesser === undefined ? [] : [{ code, severity: lesser }])];
   },
 );
 
 /** What another finding most likely explains, so that it is not the first to be read. */
-export const CONSEQUENCES: ReadonlySet<string> = new Set<FindingCode>([
+export const SYMPTOM_CODES: ReadonlySet<string> = new Set<FindingCode>([
   'no-quorum',
   'leader-without-quorum',
   'peer-missing',
@@ -81,9 +81,9 @@ export const CONSEQUENCES: ReadonlySet<string> = new Set<FindingCode>([
 ]);
 
 /** What stands before the findings that follow from the first one. */
-export const ALSO_SEEN = 'Also seen, most likely for the same reason';
+export const SYMPTOMS_HEADING = 'Also seen, most likely for the same reason';
 
-interface Told {
+interface ClassifiedFinding {
   readonly code: FindingCode;
   readonly severity: Severity;
 }
@@ -92,7 +92,9 @@ interface Told {
  * Findings as they are told, in their order: `first`, which a critical one is before others; what most likely
  * follows from it; `others` with causes of their own; and `notes`, which need no action.
  */
-export function findingsByCause<Finding extends Told>(findings: readonly Finding[]) {
+export function groupFindingsByCause<Finding extends ClassifiedFinding>(
+  findings: readonly Finding[],
+) {
   const grave = findings.filter(({ severity }) => severity !== 'info');
   const first = grave.find(({ severity }) => severity === 'critical') ?? grave[0];
   const isLost = first?.code === 'no-quorum';
@@ -100,7 +102,7 @@ export function findingsByCause<Finding extends Told>(findings: readonly Finding
     one !== first &&
     first?.severity === 'critical' &&
     // Some servers open their client port only in a quorum.
-    (CONSEQUENCES.has(one.code) || (isLost && one.code === 'client-port-closed'));
+    (SYMPTOM_CODES.has(one.code) || (isLost && one.code === 'client-port-closed'));
   return {
     first: first ?? null,
     following: grave.filter(follows),
@@ -110,7 +112,7 @@ export function findingsByCause<Finding extends Told>(findings: readonly Finding
 }
 
 /** The finding to read first, with its remedy, in one line; `null` where there is none above `info`. */
-export function leadingFinding(
+export function formatPrimaryFinding(
   findings: readonly {
     readonly code: FindingCode;
     readonly severity: Severity;
@@ -118,6 +120,6 @@ export function leadingFinding(
     readonly remedy: string;
   }[],
 ): string | null {
-  const { first } = findingsByCause(findings);
+  const { first } = groupFindingsByCause(findings);
   return first === null ? null : `${first.code}: ${first.summary} Remedy: ${first.remedy}`;
 }

@@ -3,7 +3,7 @@ import type { Report } from '../model/report.ts';
 import type { JudgeSettings } from '../model/settings.ts';
 import { type FollowUp, followUpOf, judge, NOTHING_TO_DO } from '../quorum/judge.ts';
 import { type Memory, remember } from '../quorum/memory.ts';
-import { unobservable } from './unobservable.ts';
+import { buildUnobservableReport } from './unobservable.ts';
 import { writeReport } from './write-report.ts';
 
 export interface Assessment extends FollowUp {
@@ -23,7 +23,7 @@ export function assess(
   const { table } = observation;
   if (table === null) {
     // What was known before is kept for the next scan.
-    return { ...NOTHING_TO_DO, report: unobservable(observation, settings), memory };
+    return { ...NOTHING_TO_DO, report: buildUnobservableReport(observation, settings), memory };
   }
   const scene = judge(table, observation, memory, settings);
   const report = writeReport(scene);

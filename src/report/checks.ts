@@ -13,7 +13,7 @@ import {
 } from '../quorum/membership.ts';
 import type { Scene } from '../quorum/scene.ts';
 import type { Standing } from '../quorum/standing.ts';
-import { portsOf } from './text.ts';
+import { formatRolePorts } from './format.ts';
 
 /** How an expectation came out, and why. */
 type Result = readonly [CheckStatus, string];
@@ -39,7 +39,7 @@ function expectationsOf({ ports, quorum }: Profile): readonly Expectation[] {
 }
 
 /** The checks' names for a profile, in their order. */
-export function checkNames(profile: Profile): string[] {
+export function listCheckNames(profile: Profile): string[] {
   return expectationsOf(profile).map(({ name }) => name);
 }
 
@@ -112,7 +112,7 @@ function scanCheck({ table, observation, settings }: Scene): Result {
 
 /** Whether the ports of a role are as this member needs them. */
 function portCheck(scene: Scene, spec: PortSpec): Result {
-  const ports = portsOf(scene, spec.role);
+  const ports = formatRolePorts(scene, spec.role);
   const listener = scene.folded.listeners.find((candidate) => candidate.role === spec.role);
   if (listener !== undefined) {
     const shut = listener.reach === 'loopback' && scene.folded.mesh.inbound !== 'loopback';

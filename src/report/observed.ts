@@ -11,7 +11,7 @@ type Observed = Pick<
   | ('counters' | 'interfaces' | 'node' | 'certificate')
 >;
 
-export function observed(
+export function reportObservation(
   observation: Observation,
   { profile, profileBy }: JudgeSettings,
 ): Observed {

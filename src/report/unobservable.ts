@@ -3,25 +3,29 @@ import type { Report } from '../model/report.ts';
 import type { JudgeSettings } from '../model/settings.ts';
 import { countsByState } from '../model/socket.ts';
 import { majorityOf, resolveMembers, voterCount } from '../quorum/members.ts';
-import { checkNames } from './checks.ts';
+import { listCheckNames } from './checks.ts';
 import { unseenEnsemble } from './ensemble/report-ensemble.ts';
-import { type Diagnosis, toFindings } from './findings/finding.ts';
-import { observed } from './observed.ts';
+import { type FindingDraft, finalizeFindings } from './findings/finding.ts';
+import { reportObservation } from './observed.ts';
 
 /** The report of a scan that saw nothing. */
-export function unobservable(observation: Observation, settings: JudgeSettings): Report {
+export function buildUnobservableReport(observation: Observation, settings: JudgeSettings): Report {
   const { ensemble, podName, profile } = settings;
   const { names, scan } = observation;
   const addresses = [...(observation.podAddresses ?? [])];
   const unseen = { status: 'unknown', reach: 'unknown', vitals: null } as const;
   const blank = {
-    ...observed(observation, settings),
+    ...reportObservation(observation, settings),
     member: { name: podName, addresses },
     quorum: {
       ...{ size: voterCount(ensemble), majority: majorityOf(settings) },
       ...{ votes: null, margin: null },
     },
-    checks: checkNames(profile).map((name) => ({ name, status: 'unknown' as const, reason: '' })),
+    checks: listCheckNames(profile).map((name) => ({
+      name,
+      status: 'unknown' as const,
+      reason: '',
+    })),
     ports: profile.ports.flatMap(({ role, ports }) =>
       ports.map((port) => ({
         ...{ port, role, listener: null, unreadBytes: 0, unackedBytes: 0, states: countsByState() },
@@ -38,7 +42,7 @@ export function unobservable(observation: Observation, settings: JudgeSettings):
 }
 
 /** A report that has become too old to be believed. */
-export function outdated(report: Report, ageMs: number): Report {
+export function markReportStale(report: Report, ageMs: number): Report {
   const error = `the newest scan is ${Math.round(ageMs / 1000)} s old`;
   return { ...report, ...withoutSight(report, error, report.at) };
 }
@@ -50,7 +54,7 @@ function withoutSight(
   since: string | null,
 ) {
   const reason = error ?? 'the first scan is under way';
-  const fault: Diagnosis = {
+  const fault: FindingDraft = {
     code: 'stale-scan',
     certainty: 'confirmed',
     summary: `The probe cannot see this pod's sockets: ${reason}.`,
@@ -73,6 +77,6 @@ function withoutSight(
       ...{ name, reason },
       status: name === 'scan' && error !== null ? 'fail' : 'unknown',
     })),
-    findings: toFindings(error === null ? [] : [fault]),
+    findings: finalizeFindings(error === null ? [] : [fault]),
   } satisfies Partial<Report>;
 }

@@ -1,4 +1,4 @@
-import { leadingFinding } from '../model/findings.ts';
+import { formatPrimaryFinding } from '../model/findings.ts';
 import { isOpen, type Link, type Listener } from '../model/link.ts';
 import type { Observation } from '../model/observation.ts';
 import { dialsBothWays, isPeerPort, type PortSpec, perPairOf } from '../model/profile.ts';
@@ -30,10 +30,10 @@ import { runChecks } from './checks.ts';
 import { type OwnReport, viewEnsemble } from './ensemble/ensemble.ts';
 import { reportEnsemble } from './ensemble/report-ensemble.ts';
 import type { Moments } from './ensemble/sights.ts';
-import { ensembleFindings, partitionFinding } from './findings/ensemble.ts';
-import type { Diagnosis } from './findings/finding.ts';
-import { diagnose } from './findings/index.ts';
-import { observed } from './observed.ts';
+import { buildPartitionFindings, detectEnsembleFindings } from './findings/ensemble.ts';
+import type { FindingDraft } from './findings/finding.ts';
+import { detectFindings } from './findings/index.ts';
+import { reportObservation } from './observed.ts';
 
 /** The report, with what the members' reports say together where their probes are asked. */
 export function writeReport(scene: Scene): Report {
@@ -54,8 +54,8 @@ export function writeReport(scene: Scene): Report {
     asked.peers === null
       ? []
       : [
-          ...partitionFinding(partition, view, profile),
-          ...ensembleFindings(view, moments, profile.advice),
+          ...buildPartitionFindings(partition, view, profile),
+          ...detectEnsembleFindings(view, moments, profile.advice),
         ];
   const own = together.length === 0 ? alone : write(scene, together);
   return { ...own, ensemble };
@@ -70,12 +70,12 @@ function momentsOf({ settings: { ensemble }, standing, persistence, observation 
   };
 }
 
-function write(scene: Scene, together: readonly Diagnosis[]): OwnReport {
+function write(scene: Scene, together: readonly FindingDraft[]): OwnReport {
   const { observation, settings, folded, standing, readiness } = scene;
-  const findings = diagnose(scene, together);
+  const findings = detectFindings(scene, together);
   const checks = runChecks(scene, findings);
   return {
-    ...observed(observation, settings),
+    ...reportObservation(observation, settings),
     member: { name: settings.podName, addresses: folded.podAddresses.slice(0, ADDRESS_CAP) },
     role: standing.role,
     inQuorum: inQuorumOf(standing.inQuorum),
@@ -138,7 +138,7 @@ function reportReadiness(
 
 /** The finding to read first with its remedy, else the first check that does not pass. */
 function whyNot(checks: readonly Check[], findings: readonly Finding[]): string {
-  const finding = leadingFinding(findings);
+  const finding = formatPrimaryFinding(findings);
   if (finding !== null) return finding;
   const passing = findings.find(({ code }) => code === 'no-quorum');
   if (passing !== undefined) return passing.summary;

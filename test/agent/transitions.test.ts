@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NO_TRANSITIONS, noteReport, RECENT_CAP } from '../../src/agent/transitions.ts';
+import {
+  MAX_RECENT_TRANSITIONS,
+  NO_TRANSITIONS,
+  recordReport,
+} from '../../src/agent/transitions.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { Transition } from '../../src/model/words.ts';
 import { leaderReport, lookingReport } from '../http/sample-report.ts';
@@ -9,7 +13,7 @@ import { leaderReport, lookingReport } from '../http/sample-report.ts';
 function note(...reports: readonly Report[]): (readonly Transition[])[] {
   let memory = NO_TRANSITIONS;
   return reports.map((report, second) => {
-    const noted = noteReport(memory, report, second * 1000);
+    const noted = recordReport(memory, report, second * 1000);
     memory = noted.memory;
     return noted.fresh;
   });
@@ -73,8 +77,8 @@ test('only the newest transitions are kept, oldest first', () => {
   let memory = NO_TRANSITIONS;
   for (let second = 0; second < 400; second += 1) {
     const report = second % 2 === 0 ? leaderReport() : lookingReport();
-    memory = noteReport(memory, report, second * 1000).memory;
+    memory = recordReport(memory, report, second * 1000).memory;
   }
-  assert.equal(memory.recent.length, RECENT_CAP);
+  assert.equal(memory.recent.length, MAX_RECENT_TRANSITIONS);
   assert.equal(memory.recent.at(-1)?.to, 'no-quorum');
 });

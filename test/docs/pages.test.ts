@@ -7,7 +7,7 @@ import { readPage } from '../../deploy/generate/docs/blocks.ts';
 import { COMMANDS, optionsOf } from '../../src/config/options.ts';
 import { SCAN_ERRORS } from '../../src/model/agent-view.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
-import { checkNames } from '../../src/report/checks.ts';
+import { listCheckNames } from '../../src/report/checks.ts';
 import { invoke } from '../config/invocation.ts';
 import { deployFolder } from '../deploy/render.ts';
 import { linksOf, sectionsOf } from '../deploy/runbook.ts';
@@ -141,7 +141,7 @@ test('every check of every profile is in the reference', () => {
   const documented = firstCells(reference, 'Checks');
   for (const profile of PROFILES.values()) {
     const roles = profile.ports.map(({ role }) => `${role}-port`);
-    for (const name of checkNames(profile)) {
+    for (const name of listCheckNames(profile)) {
       assert.ok(documented.includes(roles.includes(name) ? 'ROLE-port' : name), name);
     }
   }

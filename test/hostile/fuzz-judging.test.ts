@@ -12,7 +12,7 @@ import { reportSchema } from '../../src/model/report-schema.ts';
 import type { Ensemble } from '../../src/model/settings.ts';
 import { REACHES } from '../../src/model/vocabulary.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
-import { checkNames } from '../../src/report/checks.ts';
+import { listCheckNames } from '../../src/report/checks.ts';
 import { viewEnsemble } from '../../src/report/ensemble/ensemble.ts';
 import { parseExposition } from '../http/metrics/parse.ts';
 import { HOSTILE } from '../http/page/hostile.ts';
@@ -192,7 +192,7 @@ async function assertMetrics({ report, profile }: Campaign): Promise<void> {
     totals: TOTALS,
     watched: {
       ports: profile.ports.flatMap(({ ports, role }) => ports.map((port) => ({ port, role }))),
-      checks: checkNames(profile),
+      checks: listCheckNames(profile),
       peers: [...NAMES],
     },
     build: BUILD,

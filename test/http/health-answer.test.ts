@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { healthText } from '../../src/http/health.ts';
-import { leadingFinding } from '../../src/model/findings.ts';
+import { formatPrimaryFinding } from '../../src/model/findings.ts';
 import { CHECK_STATUSES } from '../../src/model/vocabulary.ts';
 import { check, finding } from './sample-report.ts';
 
@@ -23,7 +23,7 @@ test('whatever a reason, a finding or a client says, each keeps to its one line'
             endpoint: 'readyz',
             passed,
             checks: [check('client-port', status, reason), check('scan')],
-            reason: leadingFinding([{ ...finding('no-quorum', 'critical'), summary }]),
+            reason: formatPrimaryFinding([{ ...finding('no-quorum', 'critical'), summary }]),
           },
           ['scan', ...unknown],
           true,
@@ -53,7 +53,7 @@ test('the leading finding is the first critical one, else the first warning, nev
     finding('stalled-link', 'warning'),
     finding('no-quorum', 'critical'),
   ];
-  assert.match(leadingFinding([info, warning, critical]) ?? '', /^no-quorum: /);
-  assert.match(leadingFinding([info, warning]) ?? '', /^stalled-link: /);
-  assert.equal(leadingFinding([info]), null);
+  assert.match(formatPrimaryFinding([info, warning, critical]) ?? '', /^no-quorum: /);
+  assert.match(formatPrimaryFinding([info, warning]) ?? '', /^stalled-link: /);
+  assert.equal(formatPrimaryFinding([info]), null);
 });

@@ -1,4 +1,4 @@
-import { leadingFinding } from '../../src/model/findings.ts';
+import { formatPrimaryFinding } from '../../src/model/findings.ts';
 import type { ReadinessReport } from '../../src/model/readiness.ts';
 import type { Report } from '../../src/model/report.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
@@ -32,6 +32,6 @@ function readinessOf(report: ReportWithoutReadiness): ReadinessReport {
     const until = new Date(Date.parse(at) + 3_000).toISOString();
     return { ...begun, state: 'settling', until, reason: 'settling, ready in 3 s' };
   }
-  const reason = leadingFinding(report.findings) ?? 'it is in no quorum';
+  const reason = formatPrimaryFinding(report.findings) ?? 'it is in no quorum';
   return { ...begun, state: inQuorum === null ? 'unknown' : 'out', reason };
 }

@@ -11,7 +11,10 @@ import { redisCluster } from '../../src/profiles/redis-cluster.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { viewEnsemble } from '../../src/report/ensemble/ensemble.ts';
 import type { Moments } from '../../src/report/ensemble/sights.ts';
-import { ensembleFindings, isolationFinding } from '../../src/report/findings/ensemble.ts';
+import {
+  buildIsolationFinding,
+  detectEnsembleFindings,
+} from '../../src/report/findings/ensemble.ts';
 import { blankReport, leaderReport } from '../http/sample-report.ts';
 import { CAPTURES } from '../support/captures.ts';
 import { answered, capturedReports, capturedView, evidenceOf } from './captured-ensemble.ts';
@@ -35,7 +38,7 @@ test('no captured moment of a real ensemble shows two leaders, a one-sided link 
       [],
       moment,
     );
-    assert.deepEqual(ensembleFindings(view, YOUNG, zookeeper.advice), [], moment);
+    assert.deepEqual(detectEnsembleFindings(view, YOUNG, zookeeper.advice), [], moment);
   }
 });
 
@@ -225,7 +228,7 @@ test('a member that knows fewer or other members is named, with the difference',
     },
   ]);
   assert.deepEqual(view.mismatches, [{ name: 'zk-1.zk', more: ['zk-9.zk'], fewer: ['zk-4.zk'] }]);
-  const [finding] = ensembleFindings(view, YOUNG, zookeeper.advice);
+  const [finding] = detectEnsembleFindings(view, YOUNG, zookeeper.advice);
   assert.equal(finding?.code, 'member-list-mismatch');
   assert.deepEqual(finding.evidence, [
     'zk-1.zk lists, and this member does not: zk-9.zk; the other way round: zk-4.zk',
@@ -240,11 +243,11 @@ test('members that know the size alone have no list that could differ', () => {
 test('two leaders are a finding, confirmed when both claim a majority', () => {
   const leading = { role: 'leader', inQuorum: true } as const;
   const both = viewFrom(reportOf(0, leading), ['zk-1.zk', reportOf(1, leading)]);
-  const [confirmed] = ensembleFindings(both, YOUNG, zookeeper.advice);
+  const [confirmed] = detectEnsembleFindings(both, YOUNG, zookeeper.advice);
   assert.equal(confirmed?.code, 'duplicate-leader');
   assert.equal(confirmed.certainty, 'confirmed');
   const cutOff = reportOf(1, { role: 'leader', inQuorum: false });
-  const [suspected] = ensembleFindings(
+  const [suspected] = detectEnsembleFindings(
     viewFrom(reportOf(0, leading), ['zk-1.zk', cutOff]),
     YOUNG,
     zookeeper.advice,
@@ -260,7 +263,7 @@ test('a report before the first look gives a picture without links', () => {
 });
 
 test('isolation names the silent peers and how long they are', () => {
-  const finding = isolationFinding(
+  const finding = buildIsolationFinding(
     { kind: 'isolated', silent: ['zk-0.zk', 'zk-1.zk'], sinceMs: 1000 },
     3500,
     zookeeper.advice,
@@ -268,7 +271,7 @@ test('isolation names the silent peers and how long they are', () => {
   assert.equal(finding?.code, 'isolated');
   assert.match(finding.summary, /zk-0\.zk, zk-1\.zk/);
   assert.match(finding.cause, /for 2\.5 s/);
-  assert.equal(isolationFinding({ kind: 'connected' }, 0, zookeeper.advice), null);
+  assert.equal(buildIsolationFinding({ kind: 'connected' }, 0, zookeeper.advice), null);
 });
 
 test('findings of the members speak of the settings of their own system', () => {
@@ -284,9 +287,9 @@ test('findings of the members speak of the settings of their own system', () => 
         ],
       }),
     ]);
-    const alone = isolationFinding(isolated, 1_000, advice);
+    const alone = buildIsolationFinding(isolated, 1_000, advice);
     assert.ok(alone);
-    const findings = [...ensembleFindings(view, YOUNG, advice), alone];
+    const findings = [...detectEnsembleFindings(view, YOUNG, advice), alone];
     assert.deepEqual(
       findings.map(({ code }) => code),
       ['duplicate-leader', 'member-list-mismatch', 'isolated'],

@@ -17,7 +17,7 @@ import {
   partialPartition,
 } from '../../src/report/ensemble/partition.ts';
 import { reportEnsemble } from '../../src/report/ensemble/report-ensemble.ts';
-import { partitionFinding } from '../../src/report/findings/ensemble.ts';
+import { buildPartitionFindings } from '../../src/report/findings/ensemble.ts';
 import { leaderReport } from '../http/sample-report.ts';
 import { answered } from './captured-ensemble.ts';
 
@@ -102,7 +102,7 @@ test('the hub of five that are linked through it alone names itself and the six 
   assert.deepEqual(partition?.hubs, ['zk-1']);
   assert.equal(partition.pairs.length, 6);
   assert.equal(partition.certainty, 'confirmed');
-  const [finding] = partitionFinding(partition, view, zookeeper);
+  const [finding] = buildPartitionFindings(partition, view, zookeeper);
   assert.equal(
     finding?.summary,
     'zk-2 and zk-3, zk-2 and zk-4, zk-2 and zk-5, zk-3 and zk-4, zk-3 and zk-5, zk-4 and zk-5 cannot reach each other, but zk-1 can reach them.',
@@ -114,7 +114,7 @@ test('the hub of five that are linked through it alone names itself and the six 
 test('where the quorum holds, the finding is of the lesser severity', () => {
   const names = ALL.slice(0, 3);
   const view = viewOf(cutBetween([2, 3]), { names, inQuorum: (name) => name !== 'zk-2' });
-  const [finding] = partitionFinding(once(view), view, zookeeper);
+  const [finding] = buildPartitionFindings(once(view), view, zookeeper);
   assert.equal(finding?.weight, 'lesser');
   assert.equal(finding.summary, 'zk-2 and zk-3 cannot reach each other, but zk-1 can reach them.');
 });

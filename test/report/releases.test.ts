@@ -11,7 +11,7 @@ import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { judgeIsolation, NEW_PEER, rememberAnswer } from '../../src/quorum/asked.ts';
 import { viewEnsemble } from '../../src/report/ensemble/ensemble.ts';
 import { rememberSights } from '../../src/report/ensemble/sights.ts';
-import { ensembleFindings } from '../../src/report/findings/ensemble.ts';
+import { detectEnsembleFindings } from '../../src/report/findings/ensemble.ts';
 import { capturedReports, documentOf, PODS } from './captured-ensemble.ts';
 
 /** Asked a second apart: the peers' second reports were certainly made after this member's own standing. */
@@ -42,7 +42,7 @@ function together(own: Report, peers: ReadonlyMap<string, unknown>) {
   const answers = at(2);
   const sights = rememberSights(first, answers, ASKED_MS + 1_000, ASKED_MS + 1_000);
   const view = viewEnsemble({ own, answers, profile: zookeeper, observers: new Set() });
-  const codes = ensembleFindings(
+  const codes = detectEnsembleFindings(
     view,
     { roleSinceMs: 0, listSinceMs: 0, sights },
     zookeeper.advice,

@@ -5,7 +5,7 @@ import { Ajv2020 } from 'ajv/dist/2020.js';
 import * as z from 'zod';
 import type { Report } from '../../src/model/report.ts';
 import { publishedSchema, reportSchema } from '../../src/model/report-schema.ts';
-import { unobservable } from '../../src/report/unobservable.ts';
+import { buildUnobservableReport } from '../../src/report/unobservable.ts';
 import { PEERS, POD } from '../links/rows.ts';
 import { AGENT, lookAt } from '../quorum/judging.ts';
 import { observe } from '../quorum/observation.ts';
@@ -41,14 +41,14 @@ test('the report of every capture is valid by the JSON Schema', async () => {
 });
 
 test('the report of a look that saw nothing is valid by the JSON Schema', () => {
-  assertValid(unobservable(observe([]), AGENT), 'before the first look');
+  assertValid(buildUnobservableReport(observe([]), AGENT), 'before the first look');
 });
 
 test('the published schema lets pass what a later release adds, and no more', () => {
   const published = new Ajv2020({ formats: { 'date-time': isInstant } }).compile(
     Object(publishedSchema(reportSchema)),
   );
-  const report = unobservable(observe([]), AGENT);
+  const report = buildUnobservableReport(observe([]), AGENT);
   const later = { ...report.quorum, weight: 1 };
   assert.equal(published({ ...report, extra: 1, role: 'witness', quorum: later }), true);
   assert.equal(published({ ...report, role: 1 }), false);
@@ -57,7 +57,7 @@ test('the published schema lets pass what a later release adds, and no more', ()
 });
 
 test('the schema refuses what is not a report', () => {
-  const report = unobservable(observe([]), AGENT);
+  const report = buildUnobservableReport(observe([]), AGENT);
   for (const wrong of [
     {},
     { ...report, verdict: 'fine' },

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY_MEMORY } from '../../src/quorum/memory.ts';
 import { assess } from '../../src/report/assess.ts';
-import { outdated } from '../../src/report/unobservable.ts';
+import { markReportStale } from '../../src/report/unobservable.ts';
 import {
   istioSidecar,
   listens,
@@ -74,7 +74,7 @@ test('a table that cannot be read: unknown, with the reason, and nothing forgott
 });
 
 test('a report too old is unknown in every check', () => {
-  const old = outdated(reportOf(LEARNER), 31_400);
+  const old = markReportStale(reportOf(LEARNER), 31_400);
   assert.deepEqual(
     [old.verdict, old.ready, old.inQuorum, old.role],
     ['unknown', false, null, 'unknown'],

@@ -1,4 +1,4 @@
-import { ALSO_SEEN } from '../../model/findings.ts';
+import { SYMPTOMS_HEADING } from '../../model/findings.ts';
 import { groupBy } from '../../model/indexes.ts';
 import { type Form, joined, paint, printable, type Style, textTable } from '../../util/terminal.ts';
 import { hanging, wrap } from '../../util/text-layout.ts';
@@ -41,7 +41,7 @@ export function diagnosisText(diagnosis: EnsembleDiagnosis, form: Form): string 
     [shortText(diagnosis, form).trimEnd(), ...headLines(diagnosis, width)],
     ...main.map((cause) => causeLines(cause, form)),
     ...list(
-      `${ALSO_SEEN}:`,
+      `${SYMPTOMS_HEADING}:`,
       rest.map(({ code, summary }) => `${code}: ${summary}`),
     ),
     memberTable(members, form),

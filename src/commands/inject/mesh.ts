@@ -2,7 +2,7 @@ import { Problem } from '../../config/problem.ts';
 import { portOverride } from '../../config/values.ts';
 import { envoyFiltersIn, namespacesIn } from '../../kubernetes/objects.ts';
 import { PROFILES, withPorts } from '../../profiles/index.ts';
-import { quickElectionsFilter } from '../../report/findings/mesh-remedies.ts';
+import { buildConnectRetryFilter } from '../../report/findings/mesh-remedies.ts';
 import { type StatefulSet, sameNamespace, titleOf } from './manifest.ts';
 import type { SidecarPlan } from './sidecar.ts';
 
@@ -68,7 +68,7 @@ export function aboutMesh(
     (one) => sameNamespace(one, set) && JSON.stringify(one).includes('"backoff_options"'),
   );
   if (ports.length === 0 || isThere) return null;
-  const made = quickElectionsFilter(ports, {
+  const made = buildConnectRetryFilter(ports, {
     name: set.metadata.name,
     namespace: set.metadata.namespace || null,
     labels: set.spec.selector?.matchLabels ?? null,

@@ -1,4 +1,4 @@
-import { ALSO_SEEN, findingsByCause } from '../../model/findings.ts';
+import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../model/findings.ts';
 import type { Finding, Report } from '../../model/report.ts';
 import { roleWord } from '../../model/vocabulary.ts';
 import { type Form, paint, type Style, textTable } from '../../util/terminal.ts';
@@ -66,7 +66,7 @@ function listingLines({ scan: { listing } }: Report, form: Form): readonly strin
 
 /** Each finding whole, but for those that follow from the first, which stand under it. */
 function allFindings({ findings }: Report, form: Form): readonly string[] {
-  const { first, following } = findingsByCause(findings);
+  const { first, following } = groupFindingsByCause(findings);
   const also = following.flatMap(({ code, summary }) =>
     hanging('  - ', '    ', `${code}: ${summary}`, form.width),
   );
@@ -78,7 +78,7 @@ function allFindings({ findings }: Report, form: Form): readonly string[] {
       ...finding.evidence.flatMap((row) =>
         hanging('  | ', '  |   ', row, form.width).map((line) => paint(line, form, 'dim')),
       ),
-      ...(finding === first && also.length > 0 ? [`  ${ALSO_SEEN}:`, ...also] : []),
+      ...(finding === first && also.length > 0 ? [`  ${SYMPTOMS_HEADING}:`, ...also] : []),
     ]);
 }
 

@@ -1,14 +1,14 @@
 import type { RequestListener } from 'node:http';
 import { Router } from 'express';
 import type { Agent } from '../../agent/loop.ts';
-import type { Chronicle } from '../../agent/transitions.ts';
+import type { TransitionHistory } from '../../agent/transitions.ts';
 import type { ServeCommand } from '../../config/settings.ts';
 import { evidenceRouter } from '../../http/api.ts';
 import { type AppOptions, createApp, createHealthApp } from '../../http/app.ts';
 import { ensembleOf, type PageSources, pageView } from '../../http/page/view.ts';
 import { type HttpServer, listen, type ServerMaker } from '../../http/server.ts';
 import { ensembleDocument } from '../../model/ensemble.ts';
-import { checkNames } from '../../report/checks.ts';
+import { listCheckNames } from '../../report/checks.ts';
 import { packageVersion } from '../../util/version.ts';
 import type { WatchedSurroundings } from './surroundings.ts';
 
@@ -66,7 +66,7 @@ interface OutputSources
   extends Pick<AppOptions, 'stops' | 'authenticate' | 'logLinesDropped' | 'onError'>,
     Pick<PageSources, 'profile' | 'runbookUrl' | 'probePort' | 'stopSignal'> {
   readonly agent: Agent;
-  readonly chronicle: Chronicle;
+  readonly chronicle: TransitionHistory;
   readonly surroundings: Pick<WatchedSurroundings, 'asked' | 'otherMembers' | 'observers'>;
 }
 
@@ -79,7 +79,7 @@ export function outputsOf(sources: OutputSources): Apps {
   const page = pageView({ ...shown, onReport: agent.onReport });
   const watched = {
     ports: profile.ports.flatMap(({ role, ports }) => ports.map((port) => ({ port, role }))),
-    checks: checkNames(profile),
+    checks: listCheckNames(profile),
     get peers() {
       return surroundings.otherMembers().map(({ name }) => name);
     },

@@ -1,9 +1,9 @@
 import { constants, fstatSync, openSync } from 'node:fs';
 import { type Logger, pino } from 'pino';
 import sonic from 'sonic-boom';
-import { type Chronicle, NO_FINDING } from '../../agent/transitions.ts';
+import { NO_FINDING, type TransitionHistory } from '../../agent/transitions.ts';
 import type { ServeCommand } from '../../config/settings.ts';
-import { ALSO_SEEN, findingsByCause } from '../../model/findings.ts';
+import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../model/findings.ts';
 import type { Finding, Report } from '../../model/report.ts';
 import { isNews, type Transition, valueWords } from '../../model/words.ts';
 
@@ -12,7 +12,7 @@ export type Log = Logger;
 /** Some fifty lines: what is new says more than what nobody read for long. */
 const MOST_WAITING_BYTES = 16 * 1024;
 
-export interface AgentLog extends Pick<LogLines, 'dropped' | 'flush'> {
+export interface AgentLog extends Pick<LogWriter, 'dropped' | 'flush'> {
   readonly log: Log;
 }
 
@@ -21,7 +21,7 @@ export interface AgentLog extends Pick<LogLines, 'dropped' | 'flush'> {
  * dropped and counted, and the next line that does says how many were.
  */
 export function createLog(level: ServeCommand['logLevel']): AgentLog {
-  const lines = logLines(openLogOutput(), MOST_WAITING_BYTES, (dropped) =>
+  const lines = createLogWriter(openLogOutput(), MOST_WAITING_BYTES, (dropped) =>
     log.warn({ dropped }, 'log lines were dropped: standard output was not read, or had no room'),
   );
   const log = pino(
@@ -37,7 +37,7 @@ export function createLog(level: ServeCommand['logLevel']): AgentLog {
 }
 
 /** Warns of a trouble when its reason changes, not each time it happens. */
-export function onceAChange(log: Log): (what: string, reason: string) => void {
+export function createChangeWarner(log: Log): (what: string, reason: string) => void {
   const said = new Map<string, string>();
   return (what, reason) => {
     if (said.get(what) === reason) return;
@@ -50,7 +50,7 @@ export function onceAChange(log: Log): (what: string, reason: string) => void {
 const WHOLE_BYTES = 4_096;
 
 /** Lines on their way to a descriptor, in a buffer that has a bound. */
-export interface LogLines {
+export interface LogWriter {
   /** Takes one line with its end; drops it where the buffer is full. Never waits, never throws. */
   write(line: string): void;
   /** Lines that were dropped since the start. */
@@ -63,11 +63,11 @@ export interface LogLines {
  * Writes lines to `fd` by pino's own stream, but not by its `destination`, which at the exit waits for ever where a
  * pipe is full. `onRoom` is told how many lines were dropped, once lines can be written again.
  */
-export function logLines(
+export function createLogWriter(
   fd: number,
   mostBytes: number,
   onRoom: (dropped: number) => void,
-): LogLines {
+): LogWriter {
   const output = new sonic.SonicBoom({
     fd,
     sync: false,
@@ -130,7 +130,7 @@ const MINUTE_MS = 60_000;
  * the first changes of a minute are logged, and then how many more there were.
  */
 export function logTransitions(
-  chronicle: Pick<Chronicle, 'onTransition'>,
+  chronicle: Pick<TransitionHistory, 'onTransition'>,
   report: () => Pick<Report, 'role' | 'ready' | 'verdict' | 'findings'>,
   log: Pick<Log, 'info' | 'warn'>,
   schedule: (work: () => void, afterMs: number) => void,
@@ -163,9 +163,9 @@ export function logTransitions(
     if (!isAllowed(what, to)) return;
     const { role, ready, verdict, findings } = report();
     const fields = { kind, from, to, lastedMs, role, ready, verdict };
-    const { first, following } = findingsByCause(findings);
+    const { first, following } = groupFindingsByCause(findings);
     if (kind === 'finding' && following.some(({ code }) => code === to)) {
-      log.info({ ...fields, follows: first?.code }, `${ALSO_SEEN}: ${detail}`);
+      log.info({ ...fields, follows: first?.code }, `${SYMPTOMS_HEADING}: ${detail}`);
       return;
     }
     const text = detail === '' ? changeWords(transition) : detail;

@@ -1,7 +1,7 @@
 import { createAgent } from '../../agent/loop.ts';
 import { createStopRequests } from '../../agent/stop-requests.ts';
 import { createTotals } from '../../agent/totals.ts';
-import { keepChronicle } from '../../agent/transitions.ts';
+import { trackTransitions } from '../../agent/transitions.ts';
 import { untilRested } from '../../collectors/zookeeper/members-file.ts';
 import { isLive, type ServeCommand } from '../../config/settings.ts';
 import type { ScanError } from '../../model/agent-view.ts';
@@ -11,7 +11,7 @@ import { assertReadable, readKernel } from '../../sockets/proc.ts';
 import { openSource } from '../../sockets/source.ts';
 import { createMeter } from '../../sockets/timing.ts';
 import { type Listeners, openListeners, outputsOf } from './listeners.ts';
-import { type AgentLog, createLog, type Log, logTransitions, onceAChange } from './log.ts';
+import { type AgentLog, createChangeWarner, createLog, type Log, logTransitions } from './log.ts';
 import { watchSurroundings, withFilePorts } from './surroundings.ts';
 import { openWebAccess } from './web-access.ts';
 
@@ -55,7 +55,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
   const { judge, procRoot } = command;
   const clock = (): number => performance.now();
   const totals = createTotals(judge.profile);
-  const trouble = onceAChange(log);
+  const trouble = createChangeWarner(log);
   const onTrouble = (error: ScanError, what: string, reason: string): void => {
     totals.failed(error);
     trouble(what, reason);
@@ -88,7 +88,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
     ownConnections: () => listeners?.connections() ?? { accepted: 0, open: 0 },
     schedule: (work, afterMs) => void setTimeout(work, afterMs),
   });
-  const chronicle = keepChronicle(agent, clock);
+  const chronicle = trackTransitions(agent, clock);
   logTransitions(chronicle, agent.report, log, (work, afterMs) =>
     setTimeout(work, afterMs).unref(),
   );

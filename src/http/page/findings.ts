@@ -1,4 +1,4 @@
-import { ALSO_SEEN, findingsByCause } from '../../model/findings.ts';
+import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../model/findings.ts';
 import { groupBy } from '../../model/indexes.ts';
 import {
   type CheckStatus,
@@ -17,7 +17,7 @@ const MOST_ROWS = 8;
 
 /** What is wrong, why, and what to do; under the first what follows from it; mere information is folded away. */
 export function findingsSection({ report, runbookUrl }: PageState): Markup {
-  const { first, following, others, notes } = findingsByCause(report.findings);
+  const { first, following, others, notes } = groupFindingsByCause(report.findings);
   const grave = [...(first === null ? [] : [first]), ...others].slice(0, MOST_FINDINGS);
   const folded = notes.slice(0, MOST_FINDINGS - grave.length);
   const left = report.findings.length - grave.length - following.length - folded.length;
@@ -52,7 +52,7 @@ function card(
 <dl><dt>Cause</dt><dd>${cause}</dd><dt>Remedy</dt><dd>${remedy}</dd>
 ${evidence.length > 0 ? markup`<dt>Evidence</dt><dd>${rows(evidence)}</dd>` : NOTHING}
 <dt>Runbook</dt><dd>${runbook(code, runbookUrl)}</dd></dl>
-${following.length > 0 ? markup`<p class="tags">${ALSO_SEEN}:</p><ul class="also">${following.map((one) => markup`<li>${runbook(one.code, runbookUrl)}: ${one.summary}</li>`)}</ul>` : NOTHING}
+${following.length > 0 ? markup`<p class="tags">${SYMPTOMS_HEADING}:</p><ul class="also">${following.map((one) => markup`<li>${runbook(one.code, runbookUrl)}: ${one.summary}</li>`)}</ul>` : NOTHING}
 </article>`;
 }
 

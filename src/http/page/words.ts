@@ -1,4 +1,4 @@
-import { findingsByCause } from '../../model/findings.ts';
+import { groupFindingsByCause } from '../../model/findings.ts';
 import type { Profile } from '../../model/profile.ts';
 import { readinessText } from '../../model/readiness.ts';
 import type { CheckStatus, MemberRole, Report } from '../../model/report.ts';
@@ -84,7 +84,7 @@ export function why(report: Report, profile: Profile, nowMs: number): string {
 
 function reason(report: Report, profile: Profile, nowMs: number): string {
   if (report.verdict === 'unknown' && report.scan.error) return report.scan.error;
-  const worst = findingsByCause(report.findings).first;
+  const worst = groupFindingsByCause(report.findings).first;
   if (worst) return worst.summary;
   if (phaseOf(report) === 'electing') return report.readiness.reason;
   const bad = withStatus(report, 'fail') ?? withStatus(report, 'warn');

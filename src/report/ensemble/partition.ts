@@ -2,7 +2,7 @@ import type { EnsembleView, MemberReach } from '../../model/ensemble.ts';
 import type { Reach } from '../../model/vocabulary.ts';
 import type { ShortName } from '../../model/words.ts';
 import { holdsFor, isOnlyLook, type Lasting } from '../../quorum/held.ts';
-import { listed } from '../text.ts';
+import { formatNames } from '../format.ts';
 
 /**
  * Whether two members reach each other. `cut`: what either sends to the other goes unanswered;
@@ -110,6 +110,6 @@ export function lastingPartition(view: EnsembleView, lasting: Lasting): PartialP
 
 /** Who cannot reach whom, and who reaches both, in words that begin a line. */
 export function partitionWords({ hubs, pairs }: PartialPartition, short: ShortName): string {
-  const cut = listed(pairs.map(({ between }) => between.map(short).join(' and ')));
-  return `${cut} cannot reach each other, but ${listed(hubs.map(short))} can reach them`;
+  const cut = formatNames(pairs.map(({ between }) => between.map(short).join(' and ')));
+  return `${cut} cannot reach each other, but ${formatNames(hubs.map(short))} can reach them`;
 }

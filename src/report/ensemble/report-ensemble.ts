@@ -11,7 +11,7 @@ import type { QuorumRule } from '../../model/profile.ts';
 import { needsMajority } from '../../model/profile.ts';
 import { memberNames, type ShortName } from '../../model/words.ts';
 import { beginLook, type Lasting, noteHeld } from '../../quorum/held.ts';
-import { listed } from '../text.ts';
+import { formatNames } from '../format.ts';
 import { lastingPartition, type PartialPartition, partitionWords } from './partition.ts';
 
 /** One thing that keeps the ensemble from being whole, without its duration. */
@@ -178,7 +178,7 @@ function troublesOf(
   const unseen = groupBy(being('unseen'), ({ probe }) => probe);
   return [
     ...(leaders.length > 1
-      ? [trouble('leaders', leaders, `${listed(leaders.map(short))} lead at the same time`)]
+      ? [trouble('leaders', leaders, `${formatNames(leaders.map(short))} lead at the same time`)]
       : []),
     ...(partition === null ? [] : [trouble('cut', cut, partitionWords(partition, short))]),
     ...being('absent').map((one) => trouble('absent', [one.name], `${called(one)} absent`)),
@@ -196,7 +196,7 @@ function troublesOf(
       return trouble(
         'unseen',
         names,
-        `${listed(those.map(called))} not seen${whyUnseen(probe, view)}`,
+        `${formatNames(those.map(called))} not seen${whyUnseen(probe, view)}`,
       );
     }),
   ];

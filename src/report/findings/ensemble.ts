@@ -6,15 +6,15 @@ import type { Scene } from '../../quorum/scene.ts';
 import { type PartialPartition, partitionWords } from '../ensemble/partition.ts';
 import { isInside } from '../ensemble/report-ensemble.ts';
 import { contemporaries, type Moments, madeAfter } from '../ensemble/sights.ts';
-import { few, listed } from '../text.ts';
-import type { Diagnosis } from './finding.ts';
+import { formatNames, truncateList } from '../format.ts';
+import type { FindingDraft } from './finding.ts';
 
 /** What the members' reports say together and none of them alone, as far as they are of the same time. */
-export function ensembleFindings(
+export function detectEnsembleFindings(
   view: EnsembleView,
   moments: Moments,
   advice: Advice,
-): Diagnosis[] {
+): FindingDraft[] {
   const found = [duplicateLeader(view, moments, advice), memberListMismatch(view, moments, advice)];
   return found.filter((one) => one !== null);
 }
@@ -27,7 +27,7 @@ function duplicateLeader(
   { members }: EnsembleView,
   moments: Moments,
   advice: Advice,
-): Diagnosis | null {
+): FindingDraft | null {
   const claiming = members.filter(
     ({ report }) => report?.role === 'leader' && report.schema === 'same',
   );
@@ -37,7 +37,7 @@ function duplicateLeader(
   return {
     code: 'duplicate-leader',
     certainty: withMajority.length > 1 ? 'confirmed' : 'suspected',
-    summary: `Leading at the same time: ${listed(leading.map(({ name }) => name))}. With a majority: ${listed(withMajority.map(({ name }) => name)) || 'none of them'}.`,
+    summary: `Leading at the same time: ${formatNames(leading.map(({ name }) => name))}. With a majority: ${formatNames(withMajority.map(({ name }) => name)) || 'none of them'}.`,
     evidence: leading.map(
       ({ name, report }) =>
         `${name}: leader, ${report?.votes ?? '?'} of ${report?.size ?? '?'} voters, ${report?.inQuorum === true ? 'in quorum' : 'not in quorum'}`,
@@ -52,7 +52,7 @@ function memberListMismatch(
   view: EnsembleView,
   moments: Moments,
   { memberList, memberListChanges }: Advice,
-): Diagnosis | null {
+): FindingDraft | null {
   const mismatches = view.mismatches.filter(({ name }) =>
     madeAfter(moments, name, moments.listSinceMs),
   );
@@ -60,11 +60,11 @@ function memberListMismatch(
   return {
     code: 'member-list-mismatch',
     certainty: 'confirmed',
-    summary: `Configured with other members than this one: ${listed(mismatches.map(({ name }) => name))}.`,
-    evidence: few(
+    summary: `Configured with other members than this one: ${formatNames(mismatches.map(({ name }) => name))}.`,
+    evidence: truncateList(
       mismatches.map(
         ({ name, more, fewer }) =>
-          `${name} lists, and this member does not: ${listed(more) || 'nobody'}; the other way round: ${listed(fewer) || 'nobody'}`,
+          `${name} lists, and this member does not: ${formatNames(more) || 'nobody'}; the other way round: ${formatNames(fewer) || 'nobody'}`,
       ),
     ),
     cause:
@@ -74,22 +74,22 @@ function memberListMismatch(
 }
 
 /** This member hears of no majority any more, before its own sockets notice. */
-export function isolated(scene: Scene): Diagnosis | null {
+export function isolated(scene: Scene): FindingDraft | null {
   const { observation, settings, standing } = scene;
-  return isolationFinding(standing.isolation, observation.nowMs, settings.profile.advice);
+  return buildIsolationFinding(standing.isolation, observation.nowMs, settings.profile.advice);
 }
 
-export function isolationFinding(
+export function buildIsolationFinding(
   isolation: Isolation,
   nowMs: number,
   { givesUp }: Advice,
-): Diagnosis | null {
+): FindingDraft | null {
   if (isolation.kind !== 'isolated') return null;
   return {
     code: 'isolated',
     certainty: 'suspected',
-    summary: `This member is cut off: no packets arrive from ${listed(isolation.silent)}.`,
-    evidence: few(
+    summary: `This member is cut off: no packets arrive from ${formatNames(isolation.silent)}.`,
+    evidence: truncateList(
       isolation.silent.map(
         (name) =>
           `${name}: its probe answered within the last 30 s, and now every request times out`,
@@ -101,11 +101,11 @@ export function isolationFinding(
 }
 
 /** Members that cannot reach each other while another one reaches both of them. */
-export function partitionFinding(
+export function buildPartitionFindings(
   partition: PartialPartition | null,
   view: EnsembleView,
   profile: Pick<Profile, 'title'>,
-): Diagnosis[] {
+): FindingDraft[] {
   if (partition === null) return [];
   const short = memberNames(view.members);
   const isHeld = view.members.some(isInside);
@@ -118,22 +118,24 @@ export function partitionFinding(
       ...(isHeld ? { weight: 'lesser' as const } : {}),
       certainty: partition.certainty,
       summary: `${partitionWords(partition, short)}.`,
-      evidence: few(seen.map(({ from, to, reach }) => `${short(from)} on ${short(to)}: ${reach}`)),
-      cause: partitionCause(partition, profile, isHeld),
+      evidence: truncateList(
+        seen.map(({ from, to, reach }) => `${short(from)} on ${short(to)}: ${reach}`),
+      ),
+      cause: explainPartition(partition, profile, isHeld),
       remedy: PARTITION_REMEDY,
     },
   ];
 }
 
 /** What is lost between members, and what that means for the quorum. */
-export function partitionCause(
+export function explainPartition(
   { hubs }: PartialPartition,
   { title }: Pick<Profile, 'title'>,
   isHeld: boolean,
 ): string {
   const quorum = isHeld
     ? 'A quorum is seen all the same; which members are in it may change with the next election.'
-    : `No member is seen in a quorum: ${title} elects by what the members hear of each other, and enough of them are heard only by: ${listed(hubs)}.`;
+    : `No member is seen in a quorum: ${title} elects by what the members hear of each other, and enough of them are heard only by: ${formatNames(hubs)}.`;
   return `Packets between these members are dropped, and those with others arrive: a switch or a link between some of the nodes, a node that lost a route, a network policy, or a firewall. ${quorum}`;
 }
 

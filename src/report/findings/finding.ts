@@ -1,9 +1,9 @@
-import { FINDING_CODES, type FindingCode, LESSER_SEVERITIES } from '../../model/findings.ts';
+import { FINDING_CODES, type FindingCode, REDUCED_SEVERITIES } from '../../model/findings.ts';
 import type { Finding } from '../../model/report.ts';
 import type { Scene } from '../../quorum/scene.ts';
 
 /** A diagnosed cause before its severity is added. */
-export interface Diagnosis {
+export interface FindingDraft {
   readonly code: FindingCode;
   /** Which of the severities that the catalogue has for the code; left out where it has one. */
   readonly weight?: 'lesser';
@@ -15,14 +15,14 @@ export interface Diagnosis {
   readonly remedy: string;
 }
 
-export type Why = Pick<Diagnosis, 'cause' | 'remedy'>;
+export type Explanation = Pick<FindingDraft, 'cause' | 'remedy'>;
 
 /**
  * How certain it is that what was not read is not there. A listing is taken to show the watched ports
  * where nothing contradicts it, and that is an assumption. A listener of another owner than the server's
  * may be the server all the same, come back as another user.
  */
-export function certaintyOfAbsence({ folded }: Scene): Diagnosis['certainty'] {
+export function getAbsenceCertainty({ folded }: Scene): FindingDraft['certainty'] {
   const { coverage, foreign } = folded;
   const isAssumed = coverage.kind === 'listing' && coverage.basis === 'assumed';
   const othersListen = foreign.some(({ state }) => state === 'listen');
@@ -30,16 +30,16 @@ export function certaintyOfAbsence({ folded }: Scene): Diagnosis['certainty'] {
 }
 
 /** Looks for one cause; `null` where the scene does not show it. */
-export type Find = (scene: Scene) => Diagnosis | readonly Diagnosis[] | null;
+export type Detector = (scene: Scene) => FindingDraft | readonly FindingDraft[] | null;
 
 /** Diagnoses as findings of the report, in the catalogue's order. */
-export function toFindings(diagnoses: readonly Diagnosis[]): Finding[] {
+export function finalizeFindings(diagnoses: readonly FindingDraft[]): Finding[] {
   return FINDING_CODES.flatMap(({ code, severity }) =>
     diagnoses
       .filter((diagnosis) => diagnosis.code === code)
       .map(({ weight, certainty, summary, evidence, cause, remedy }) => ({
         ...{ code, certainty, summary },
-        severity: weight === 'lesser' ? (LESSER_SEVERITIES[code] ?? severity) : severity,
+        severity: weight === 'lesser' ? (REDUCED_SEVERITIES[code] ?? severity) : severity,
         evidence: [...evidence],
         ...{ cause, remedy },
       })),
@@ -47,9 +47,9 @@ export function toFindings(diagnoses: readonly Diagnosis[]): Finding[] {
 }
 
 /** What to do where this member's own server stands still. */
-export const CHECK_THIS_PROCESS =
+export const HUNG_SERVER_REMEDY =
   'Check this process, not the network: CPU limit and throttling, garbage-collection log, disk latency, a thread dump (kill -QUIT for a JVM). Restart it if it does not recover.';
 
 /** What to do where a peer is silent, and nothing shows whether it or the way to it is the reason. */
-export const CHECK_PEER =
+export const SILENT_PEER_REMEDY =
   "Check the peer's pod first (whether it runs, CPU throttling, garbage collection, disk), then its node and whatever filters packets between the two (network policy, security group, CNI).";

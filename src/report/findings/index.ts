@@ -3,16 +3,16 @@ import type { Finding, NodeLoad } from '../../model/report.ts';
 import { holdsFor } from '../../quorum/held.ts';
 import type { Scene } from '../../quorum/scene.ts';
 import { isolated } from './ensemble.ts';
-import { type Diagnosis, type Find, toFindings } from './finding.ts';
+import { type Detector, type FindingDraft, finalizeFindings } from './finding.ts';
 import { linkFindings } from './links.ts';
 import { memberFindings } from './members.ts';
 import { meshFindings } from './mesh.ts';
-import { pathFindings } from './paths.ts';
+import { pathFindings } from './network.ts';
 import { countLinksUp, quorumFindings } from './quorum.ts';
 import { serverFindings } from './server.ts';
 
 /** Every cause that is looked for. The order in reports is the catalogue's. */
-const FINDS: readonly Find[] = [
+const FINDS: readonly Detector[] = [
   ...quorumFindings,
   ...serverFindings,
   ...linkFindings,
@@ -23,12 +23,12 @@ const FINDS: readonly Find[] = [
 ];
 
 /** Every cause that the scene, and the members together, show; the one to read first in front. */
-export function diagnose(scene: Scene, together: readonly Diagnosis[]): Finding[] {
+export function detectFindings(scene: Scene, together: readonly FindingDraft[]): Finding[] {
   const shortage = shortageOf(scene.observation.node);
   const isPassing = isStarting(scene) || isElecting(scene);
   const found = [...FINDS.flatMap((find) => find(scene) ?? []), ...together];
-  const findings = toFindings(
-    found.map((one): Diagnosis => {
+  const findings = finalizeFindings(
+    found.map((one): FindingDraft => {
       if (isPassing && PASSING.has(one.code)) return { ...one, weight: 'lesser' };
       return SLOWNESS.has(one.code) ? { ...one, summary: `${one.summary}${shortage}` } : one;
     }),

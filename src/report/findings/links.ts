@@ -17,20 +17,28 @@ import { formerMember, observerCount } from '../../quorum/members.ts';
 import { seesConnections } from '../../quorum/membership.ts';
 import type { Scene } from '../../quorum/scene.ts';
 import { votersMissing } from '../../quorum/standing.ts';
-import { evidenceOf, few, linkEvidence, listed, nameOf, portsOf, rowsText } from '../text.ts';
 import {
-  CHECK_PEER,
-  CHECK_THIS_PROCESS,
-  certaintyOfAbsence,
-  type Diagnosis,
-  type Find,
+  formatEvidence,
+  formatLinkEvidence,
+  formatNames,
+  formatPeer,
+  formatRolePorts,
+  formatSockets,
+  truncateList,
+} from '../format.ts';
+import {
+  type Detector,
+  type FindingDraft,
+  getAbsenceCertainty,
+  HUNG_SERVER_REMEDY,
+  SILENT_PEER_REMEDY,
 } from './finding.ts';
 import { lostNames } from './members.ts';
-import { swallows } from './paths.ts';
+import { swallows } from './network.ts';
 import { mayRefuse } from './quorum.ts';
 
 /** Links with other members that stall, fall silent, never open, are missing, or only idled out. */
-export const linkFindings: readonly Find[] = [
+export const linkFindings: readonly Detector[] = [
   stalledLink,
   silentPeer,
   peerConnecting,
@@ -40,7 +48,7 @@ export const linkFindings: readonly Find[] = [
   keepaliveOff,
 ];
 
-function stalledLink(scene: Scene): Diagnosis | null {
+function stalledLink(scene: Scene): FindingDraft | null {
   const { persistence, folded, named, members, standing } = scene;
   const links = scene.folded.links.filter(
     (link) => link.state === 'stalled' && !isUsable(link, persistence),
@@ -53,9 +61,13 @@ function stalledLink(scene: Scene): Diagnosis | null {
     ...captured,
   ].filter((row) => swallows(scene, row) === null);
   if (rows.length === 0) return null;
-  const names = listed(rows.map(({ remote }) => nameOf(scene, remote.address)));
+  const names = formatNames(rows.map(({ remote }) => formatPeer(scene, remote.address)));
   const bytes = rows.reduce((sum, row) => sum + row.txQueueBytes, 0);
-  const found = { code: 'stalled-link', certainty: 'confirmed', evidence: rowsText(rows) } as const;
+  const found = {
+    code: 'stalled-link',
+    certainty: 'confirmed',
+    evidence: formatSockets(rows),
+  } as const;
   if (rows.every((row) => stallOf(row) === 'zero-window')) {
     return {
       ...found,
@@ -75,13 +87,13 @@ function stalledLink(scene: Scene): Diagnosis | null {
     cause:
       'Packets between the pods are lost silently: the peer, its node or the network is gone, and no reset was sent. Without a time-out of its own the server waits for the kernel, which gives up after some 15 minutes (net.ipv4.tcp_retries2).',
     remedy: mustRestart
-      ? `Delete this member's own pod, which is in no quorum: its server still writes to the old address of ${listed(moved)}, whose pod was replaced, and connects anew only after a restart or when the kernel gives up.`
-      : CHECK_PEER,
+      ? `Delete this member's own pod, which is in no quorum: its server still writes to the old address of ${formatNames(moved)}, whose pod was replaced, and connects anew only after a restart or when the kernel gives up.`
+      : SILENT_PEER_REMEDY,
   };
 }
 
 /** Peers that were heard at each heartbeat and are heard no more. */
-function silentPeer(scene: Scene): Diagnosis | null {
+function silentPeer(scene: Scene): FindingDraft | null {
   const { persistence, folded, silences: all, settings, standing } = scene;
   const role = persistence.quorumRole ?? '';
   const rows = rowsByPeerOn(folded, role);
@@ -104,12 +116,12 @@ function silentPeer(scene: Scene): Diagnosis | null {
   return {
     code: 'silent-peer',
     certainty: silences.some(({ second }) => second !== null) ? 'confirmed' : 'suspected',
-    summary: `Silent for ${seconds(leastMs)} on port ${portsOf(scene, role)}, where something comes at least every ${seconds(first.patience.everyMs)} in health: ${listed(peers.map((peer) => nameOf(scene, peer)))}.`,
-    evidence: few([...rowsText(peers.flatMap(rowsOf)), ...silences.map(silenceText)]),
+    summary: `Silent for ${seconds(leastMs)} on port ${formatRolePorts(scene, role)}, where something comes at least every ${seconds(first.patience.everyMs)} in health: ${formatNames(peers.map((peer) => formatPeer(scene, peer)))}.`,
+    evidence: truncateList([...formatSockets(peers.flatMap(rowsOf)), ...silences.map(silenceText)]),
     cause: isOwn
       ? `${title} in this pod has sent these peers nothing in that time, and they only answer: this member's own process is hung.`
       : `The peer or the path to it is gone and no reset was sent, or its process is hung: the connection alone does not show which.${advice.givesUp === null ? '' : ` ${title} itself gives up ${advice.givesUp}.`}`,
-    remedy: isOwn ? CHECK_THIS_PROCESS : CHECK_PEER,
+    remedy: isOwn ? HUNG_SERVER_REMEDY : SILENT_PEER_REMEDY,
   };
 }
 
@@ -128,7 +140,7 @@ function seconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
 }
 
-function peerConnecting(scene: Scene): Diagnosis | null {
+function peerConnecting(scene: Scene): FindingDraft | null {
   const links = scene.folded.links.filter(
     (link) => isAttempt(link) && isLinkSeenTwice(link, scene.persistence),
   );
@@ -136,13 +148,13 @@ function peerConnecting(scene: Scene): Diagnosis | null {
   const rows = links.flatMap((link) => link.rows);
   const waiting = rows.filter(({ state }) => state === 'syn_sent');
   const peers = links.flatMap(({ peer, port }) =>
-    peer === null ? [] : `${nameOf(scene, peer)} on port ${port}`,
+    peer === null ? [] : `${formatPeer(scene, peer)} on port ${port}`,
   );
   return {
     code: 'peer-connecting',
     certainty: 'confirmed',
-    summary: `Connections get no answer: ${listed(peers)}.${links.some(({ path }) => path === 'through-proxy') ? ' The server sees them as open, because the local proxy answered in place of the peer.' : ''}`,
-    evidence: rowsText(waiting.length > 0 ? waiting : rows),
+    summary: `Connections get no answer: ${formatNames(peers)}.${links.some(({ path }) => path === 'through-proxy') ? ' The server sees them as open, because the local proxy answered in place of the peer.' : ''}`,
+    evidence: formatSockets(waiting.length > 0 ? waiting : rows),
     cause:
       'The address no longer exists, its node is down, or something on the way drops packets: a refusal would have ended the attempt at once.',
     remedy:
@@ -151,7 +163,7 @@ function peerConnecting(scene: Scene): Diagnosis | null {
 }
 
 /** Only a peer that this role needs: a learner needs its leader alone. Without a quorum that alone is told. */
-function peerMissing(scene: Scene): Diagnosis | null {
+function peerMissing(scene: Scene): FindingDraft | null {
   const { standing, members, settings } = scene;
   const { role, inQuorum } = standing;
   const missing = members.length > 0 ? missingByName(scene) : missingByNumber(scene);
@@ -162,9 +174,9 @@ function peerMissing(scene: Scene): Diagnosis | null {
     : '';
   return {
     code: 'peer-missing',
-    certainty: certaintyOfAbsence(scene),
+    certainty: getAbsenceCertainty(scene),
     summary: `Not linked with this member: ${missing}.`,
-    evidence: linkEvidence(scene),
+    evidence: formatLinkEvidence(scene),
     cause: `${mayRefuse(scene) ? 'Refused by the mesh (a pod without a sidecar, for one), down' : 'Down'}, still starting, cut off from this member, or not configured with it.${leftover}`,
     remedy: `Check the pods first (kubectl get pod, kubectl logs). If they run, check their own probes and the network policies between them and this pod.${members.length > 0 ? '' : ' With --members, or --service and --replicas, this probe names who is missing.'}`,
   };
@@ -188,7 +200,7 @@ function missingByName(scene: Scene): string | null {
   const names = missing.map(({ name, addresses }) =>
     addresses.length === 0 || addresses.includes(name) ? name : `${name} (${addresses.join(', ')})`,
   );
-  return names.length === 0 ? null : listed(names);
+  return names.length === 0 ? null : formatNames(names);
 }
 
 /** Where only the size of the ensemble is known, that one is missing shows, but not which. */
@@ -207,7 +219,7 @@ function missingByNumber(scene: Scene): string | null {
 const CHURN = 10;
 
 /** Connections between members that end soon after they began. */
-function connectionChurn({ samples, observation, settings, table }: Scene): Diagnosis | null {
+function connectionChurn({ samples, observation, settings, table }: Scene): FindingDraft | null {
   const { counters } = observation;
   const before = samples[0]?.counters ?? counters;
   const failuresIn = ({ attemptFails, estabResets }: Counters): number =>
@@ -237,7 +249,7 @@ function connectionChurn({ samples, observation, settings, table }: Scene): Diag
 }
 
 /** Election links carry nothing between elections: whoever closes silent connections closes them. */
-function idleElectionLinks(scene: Scene): Diagnosis | null {
+function idleElectionLinks(scene: Scene): FindingDraft | null {
   const { standing, settings, folded, size } = scene;
   const spec = settings.profile.ports.find(
     ({ mayBeIdleCut, links }) => mayBeIdleCut && links.kind === 'pairwise' && !links.bothWays,
@@ -246,19 +258,19 @@ function idleElectionLinks(scene: Scene): Diagnosis | null {
   const open = linksWithPeers(folded, spec.role).filter(isOpen);
   const wanted = size - 1;
   if (open.length >= wanted || !seesConnections(folded, spec)) return null;
-  const port = portsOf(scene, spec.role);
+  const port = formatRolePorts(scene, spec.role);
   return {
     code: 'idle-election-links',
     certainty: 'confirmed',
     summary: `${open.length} of ${wanted} links on the ${spec.title} ${port} are open; they are opened again for the next election.`,
-    evidence: evidenceOf(open, `no connection on port ${port}`),
+    evidence: formatEvidence(open, `no connection on port ${port}`),
     cause:
       'A member has left since the last election, or a proxy closed idle links (Envoy does after one hour).',
     remedy: 'None needed: these links serve only elections, and are opened again for each.',
   };
 }
 
-function keepaliveOff(scene: Scene): Diagnosis | null {
+function keepaliveOff(scene: Scene): FindingDraft | null {
   const { ports, title, advice } = scene.settings.profile;
   if (scene.folded.mesh.kind !== 'none' || advice.keepalive === null) return null;
   const roles = ports
@@ -274,7 +286,7 @@ function keepaliveOff(scene: Scene): Diagnosis | null {
     code: 'keepalive-off',
     certainty: 'confirmed',
     summary: 'TCP keepalive is off on election connections.',
-    evidence: rowsText(rows),
+    evidence: formatSockets(rows),
     cause: `${title} leaves TCP keepalive off by default.`,
     remedy: `Optional: ${advice.keepalive}, so that a firewall that drops idle connections does not slow the next election.`,
   };

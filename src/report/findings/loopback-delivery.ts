@@ -5,9 +5,15 @@ import type { Counters } from '../../model/report.ts';
 import { isLoopback, isWildcard, type Socket } from '../../model/socket.ts';
 import { holdsRole } from '../../quorum/held.ts';
 import type { Scene } from '../../quorum/scene.ts';
-import { endpointText, evidenceOf, listed, rowsText, sentence } from '../text.ts';
-import type { Diagnosis, Why } from './finding.ts';
-import { outsideTheMesh } from './mesh-remedies.ts';
+import {
+  formatEndpoint,
+  formatEvidence,
+  formatNames,
+  formatSentence,
+  formatSockets,
+} from '../format.ts';
+import type { Explanation, FindingDraft } from './finding.ts';
+import { adviseExcludingPorts } from './mesh-remedies.ts';
 
 /** Failed attempts, and their share of all attempts, from which one look at a namespace's totals tells. */
 const FAILED_ATTEMPTS = 3;
@@ -28,7 +34,7 @@ export function proxyAdmin({
  * (as Istiod before 1.10 has it, or a later one that is set back to that way). Each attempt of a peer then ends in this pod's own
  * kernel: the proxy's connect fails (AttemptFails) by a reset that the kernel itself sends (OutRsts).
  */
-export function loopbackDelivery(scene: Scene): Diagnosis | null {
+export function loopbackDelivery(scene: Scene): FindingDraft | null {
   const { mesh, listeners } = scene.folded;
   const { role, inQuorumByLinks } = scene.standing;
   if (mesh.kind === 'none' || mesh.kind === 'istio-ambient') return null;
@@ -63,19 +69,19 @@ export function isListenedOn({ table }: Scene, port: number): boolean {
   );
 }
 
-type Grounds = Pick<Diagnosis, 'certainty' | 'evidence' | 'cause' | 'remedy'>;
+type Grounds = Pick<FindingDraft, 'certainty' | 'evidence' | 'cause' | 'remedy'>;
 
-function diagnosis(listeners: readonly Listener[], grounds: Grounds): Diagnosis {
+function diagnosis(listeners: readonly Listener[], grounds: Grounds): FindingDraft {
   const addresses = listeners.flatMap(({ addresses: all, port }) =>
-    all.map((address) => endpointText({ address, port })),
+    all.map((address) => formatEndpoint({ address, port })),
   );
   const delivers = grounds.certainty === 'confirmed' ? 'delivers' : 'seems to deliver';
   return {
     code: 'mesh-loopback-delivery',
-    summary: `The mesh proxy ${delivers} peer traffic to 127.0.0.1, where nothing listens: the server listens only on ${listed(addresses)}, so no peer can reach it through the proxy.`,
+    summary: `The mesh proxy ${delivers} peer traffic to 127.0.0.1, where nothing listens: the server listens only on ${formatNames(addresses)}, so no peer can reach it through the proxy.`,
     ...grounds,
     evidence: [
-      ...evidenceOf(listeners),
+      ...formatEvidence(listeners),
       'no connection from 127.0.0.6, the source address of a proxy that delivers to the pod address',
       ...grounds.evidence,
     ],
@@ -93,7 +99,7 @@ function byAdmin(
 ): Grounds {
   const isRedirectionTold = proxyAdmin(scene)?.redirection === 'told';
   const ports = looped.map(({ port }) => port);
-  const past = rowsText(pastTheProxy(scene, ports));
+  const past = formatSockets(pastTheProxy(scene, ports));
   const isSure = past.length === 0 && (isRedirectionTold || signs !== null);
   return {
     certainty: isSure ? 'confirmed' : 'suspected',
@@ -117,7 +123,7 @@ export function pastTheProxy(scene: Scene, ports: readonly number[]): Socket[] {
 }
 
 /** Which settings lead to the delivery, and what undoes them, as far as the proxy's admin narrows it. */
-export function howLoopedBy(scene: Scene): Why {
+export function howLoopedBy(scene: Scene): Explanation {
   const ways = peerPorts(scene.settings.profile).flatMap((number) => {
     const { causes = [], sidecar = null } = proxyAdmin(scene)?.ports.get(number) ?? {};
     return causes.map((cause) => WAYS[cause](sidecar));
@@ -125,11 +131,11 @@ export function howLoopedBy(scene: Scene): Why {
   if (ways.length === 0) return { cause: OLD_WAYS, remedy: anyRemedy(scene) };
   const causes = new Set(ways.map(({ cause }) => cause));
   const remedies = new Set(ways.map(({ remedy }) => remedy));
-  return { cause: sentence([...causes].join(', or ')), remedy: [...remedies].join(' Or: ') };
+  return { cause: formatSentence([...causes].join(', or ')), remedy: [...remedies].join(' Or: ') };
 }
 
 /** In which releases of Istio each is possible stands with `loopbackCauses`. */
-const WAYS: Readonly<Record<LoopbackCause, (sidecar: ResourceName | null) => Why>> = {
+const WAYS: Readonly<Record<LoopbackCause, (sidecar: ResourceName | null) => Explanation>> = {
   'istio-before-1.10': () => ({
     cause: 'Istiod is older than Istio 1.10',
     remedy: 'Upgrade Istiod to Istio 1.10 or later.',
@@ -152,7 +158,7 @@ const OLD_WAYS =
   'Istiod is older than 1.10, or is configured for the old inbound delivery: PILOT_ENABLE_INBOUND_PASSTHROUGH=false (1.10 to 1.20), meshConfig.inboundTrafficPolicy.mode: LOCALHOST (1.22 and later), or a Sidecar ingress with defaultEndpoint 127.0.0.1.';
 
 function anyRemedy({ settings: { profile } }: Scene): string {
-  return `Upgrade Istiod to Istio 1.10 or later and remove the setting that restores the old delivery. Or let the server listen on all addresses (${profile.advice.listenEverywhere}). Or ${outsideTheMesh(peerPorts(profile))}.`;
+  return `Upgrade Istiod to Istio 1.10 or later and remove the setting that restores the old delivery. Or let the server listen on all addresses (${profile.advice.listenEverywhere}). Or ${adviseExcludingPorts(peerPorts(profile))}.`;
 }
 
 /** What speaks for it beside the listeners, or `null` where nothing does. */
@@ -193,8 +199,8 @@ function closedAgain(scene: Scene): string[] {
   const open = rows.some(({ state }) => state === 'close_wait');
   if (!open && rows.length + byProxy < CLOSED_ATTEMPTS) return [];
   return byProxy === 0
-    ? rowsText(rows)
-    : [...rowsText(rows), `${byProxy} connections of this pod that its own proxy has closed`];
+    ? formatSockets(rows)
+    : [...formatSockets(rows), `${byProxy} connections of this pod that its own proxy has closed`];
 }
 
 /** Where Istio's proxy takes in the connections of its pod. */

@@ -16,11 +16,11 @@ import { isListening, unmatchedVotes } from '../../quorum/membership.ts';
 import { hiddenSelf } from '../../quorum/readiness.ts';
 import type { Scene } from '../../quorum/scene.ts';
 import type { Persistence } from '../../quorum/stages.ts';
-import { evidenceOf, few, listed, portsOf } from '../text.ts';
-import type { Diagnosis, Find } from './finding.ts';
+import { formatEvidence, formatNames, formatRolePorts, truncateList } from '../format.ts';
+import type { Detector, FindingDraft } from './finding.ts';
 
 /** Members, or a service, that were named wrong, whose names lead nowhere, or who have other addresses than known. */
-export const memberFindings: readonly Find[] = [
+export const memberFindings: readonly Detector[] = [
   serviceMismatch,
   notAMember,
   membersUnresolved,
@@ -38,17 +38,17 @@ const GONE_MS = 120_000;
 const STALE_MS = 60_000;
 /** Members with what their names resolve to, as evidence. */
 function resolved(members: readonly Member[]): string[] {
-  return few(
+  return truncateList(
     members.map(({ name, addresses, answer, literal }) => {
       if (literal) return name;
       if (answer?.kind === 'unpublished') return `${name}: no address (ENOTFOUND)`;
       if (answer?.kind === 'failed') return `${name}: ${answer.reason}`;
-      return `${name}: ${few(addresses).join(', ') || 'no address'}`;
+      return `${name}: ${truncateList(addresses).join(', ') || 'no address'}`;
     }),
   );
 }
 
-function serviceMismatch({ settings: { service, identity } }: Scene): Diagnosis | null {
+function serviceMismatch({ settings: { service, identity } }: Scene): FindingDraft | null {
   if (service.from !== 'option' || identity.kind === 'unknown') return null;
   if (isOwnService(service.name, identity)) return null;
   return {
@@ -68,7 +68,7 @@ function isUnresolved({ literal, addresses, answer }: Member): boolean {
 }
 
 /** None of the members is this pod, all of them being asked for or given by address. */
-function notAMember({ members, folded, settings, persistence }: Scene): Diagnosis | null {
+function notAMember({ members, folded, settings, persistence }: Scene): FindingDraft | null {
   const isStranger =
     members.length > 0 &&
     folded.podAddresses.length > 0 &&
@@ -80,7 +80,7 @@ function notAMember({ members, folded, settings, persistence }: Scene): Diagnosi
   return {
     code: 'not-a-member',
     certainty: isUnsure ? 'suspected' : 'confirmed',
-    summary: `This pod, ${fullNameOf(settings.identity) ?? settings.podName} (${listed(folded.podAddresses)}), is not in its own list of members.`,
+    summary: `This pod, ${fullNameOf(settings.identity) ?? settings.podName} (${formatNames(folded.podAddresses)}), is not in its own list of members.`,
     evidence: resolved(members),
     cause:
       'The list of members belongs to another ensemble, is out of date, or has this pod under a name or address that it does not have.',
@@ -97,7 +97,7 @@ export function lostNames({ members, persistence }: Scene): Member[] {
   );
 }
 
-function membersUnresolved(scene: Scene): Diagnosis | null {
+function membersUnresolved(scene: Scene): FindingDraft | null {
   const lost = lostNames(scene);
   if (lost.length === 0) return null;
   const isSilent = lost.every(({ answer }) => answer?.kind === 'failed');
@@ -105,7 +105,7 @@ function membersUnresolved(scene: Scene): Diagnosis | null {
   return {
     code: 'members-unresolved',
     certainty: isOnlyLook(scene.persistence) || isSilent ? 'suspected' : 'confirmed',
-    summary: `Not resolved to an address since the probe started: ${listed(lost.map(({ name }) => name))}.`,
+    summary: `Not resolved to an address since the probe started: ${formatNames(lost.map(({ name }) => name))}.`,
     evidence: resolved(lost),
     cause: isSilent
       ? 'DNS does not answer for these names, so it is not known whether these members exist.'
@@ -115,7 +115,7 @@ function membersUnresolved(scene: Scene): Diagnosis | null {
 }
 
 /** Readiness that waits for peers which name resolution hides until they are ready. */
-function hiddenUntilReady(scene: Scene): Diagnosis | null {
+function hiddenUntilReady(scene: Scene): FindingDraft | null {
   const { readiness, members, standing, settings, folded } = scene;
   const bootstrap = readyWithoutQuorum(readiness)?.by === 'bootstrap';
   const { identity, profile } = settings;
@@ -129,7 +129,7 @@ function hiddenUntilReady(scene: Scene): Diagnosis | null {
   const cannotBind =
     closed === undefined || bootstrap
       ? ''
-      : ` Nothing listens on port ${portsOf(scene, closed.role)}, so the bootstrap rule does not apply: a server that binds to its own name cannot do so while that name is not published. If the service must stay as it is, use the members' full names (${fullNameOf(identity) ?? "the pod's stands in its /etc/hosts"}), or set ${profile.advice.listenEverywhere}.`;
+      : ` Nothing listens on port ${formatRolePorts(scene, closed.role)}, so the bootstrap rule does not apply: a server that binds to its own name cannot do so while that name is not published. If the service must stay as it is, use the members' full names (${fullNameOf(identity) ?? "the pod's stands in its /etc/hosts"}), or set ${profile.advice.listenEverywhere}.`;
   return {
     code: 'bootstrap-unpublished',
     certainty: bootstrap ? 'confirmed' : 'suspected',
@@ -143,7 +143,12 @@ function hiddenUntilReady(scene: Scene): Diagnosis | null {
 }
 
 /** Members that are linked, and whose names lead nowhere any more. */
-function namesGone({ members, peers, standing, observation: { nowMs } }: Scene): Diagnosis | null {
+function namesGone({
+  members,
+  peers,
+  standing,
+  observation: { nowMs },
+}: Scene): FindingDraft | null {
   const linked = peers.flatMap(({ name, status }) => (status === 'linked' ? [name] : []));
   const gone = members.filter(
     ({ name, answer }) =>
@@ -153,7 +158,7 @@ function namesGone({ members, peers, standing, observation: { nowMs } }: Scene):
   return {
     code: 'quorum-at-risk',
     certainty: 'confirmed',
-    summary: `The next restart or election may not find these members, which are linked now and whose names no longer resolve: ${listed(gone.map(({ name }) => name))}.`,
+    summary: `The next restart or election may not find these members, which are linked now and whose names no longer resolve: ${formatNames(gone.map(({ name }) => name))}.`,
     evidence: resolved(gone),
     cause:
       'The headless Service was deleted, selects other labels than these pods have, or hides pods that are not ready.',
@@ -163,7 +168,7 @@ function namesGone({ members, peers, standing, observation: { nowMs } }: Scene):
 }
 
 /** Links that go out to addresses that no member has any more, all of them being known. */
-function staleAddresses(scene: Scene): Diagnosis | null {
+function staleAddresses(scene: Scene): FindingDraft | null {
   const { members, folded, named, persistence, settings } = scene;
   const { resolvesNames, staleAddress } = settings.profile.advice;
   const allKnown = members.every(
@@ -177,15 +182,17 @@ function staleAddresses(scene: Scene): Diagnosis | null {
     const former = formerMember(named, members, address);
     if (!isStale(link, former, persistence) || !isLinkSeenTwice(link, persistence)) return [];
     const now =
-      former === null ? null : `${former.member.name} is ${listed(former.member.addresses)} now`;
+      former === null
+        ? null
+        : `${former.member.name} is ${formatNames(former.member.addresses)} now`;
     return [{ rows: link.rows, former, text: now === null ? address : `${address} (${now})` }];
   });
   if (stale.length === 0) return null;
   return {
     code: 'stale-peer-address',
     certainty: 'confirmed',
-    summary: `This member is connected, or connecting, to addresses that no member has: ${listed(stale.map(({ text }) => text))}.`,
-    evidence: [...evidenceOf(stale), ...resolved(members)],
+    summary: `This member is connected, or connecting, to addresses that no member has: ${formatNames(stale.map(({ text }) => text))}.`,
+    evidence: [...formatEvidence(stale), ...resolved(members)],
     cause: `The peer's pod was replaced and got another address, and this server still uses the one it resolved before${stale.every(({ former }) => former !== null) ? '' : "; or the probe's list of members is out of date"}.`,
     remedy: `Compare with kubectl get pod -o wide; restart this member's server if it keeps using an old address${resolvesNames === null ? '' : ` (${resolvesNames})`}, or correct --members.${staleAddress === null ? '' : ` ${staleAddress}`}`,
   };
@@ -199,7 +206,7 @@ function isStale(link: Link, former: FormerMember | null, persistence: Persisten
 }
 
 /** Peers come from other addresses than the list of members has. */
-function membersUnmatched(scene: Scene): Diagnosis | null {
+function membersUnmatched(scene: Scene): FindingDraft | null {
   const { persistence, folded, members, peers } = scene;
   const port = quorumPort(scene.settings.profile);
   if (unmatchedVotes(scene.standing) === 0 || port === null) return null;
@@ -212,8 +219,8 @@ function membersUnmatched(scene: Scene): Diagnosis | null {
   return {
     code: 'members-unmatched',
     certainty: 'suspected',
-    summary: `Votes by links from addresses that no known member has: ${listed(links.flatMap(({ peer }) => peer ?? []))}. The probe counts them for the members without a link: ${listed(unlinked)}.`,
-    evidence: [...evidenceOf(links), ...resolved(missing)],
+    summary: `Votes by links from addresses that no known member has: ${formatNames(links.flatMap(({ peer }) => peer ?? []))}. The probe counts them for the members without a link: ${formatNames(unlinked)}.`,
+    evidence: [...formatEvidence(links), ...resolved(missing)],
     cause:
       "The members' names resolve to addresses that differ from those in the peers' packets: a service with a ClusterIP for each pod, NAT between the pods, the other address family, or a wrong name.",
     remedy:

@@ -1,15 +1,15 @@
-import { sentence } from '../text.ts';
+import { formatSentence } from '../format.ts';
 
 /**
  * How ports are taken out of the mesh, as a clause. The annotations are lists that may hold other ports: the probe's own, for
  * one.
  */
-export function outsideTheMesh(ports: readonly number[]): string {
+export function adviseExcludingPorts(ports: readonly number[]): string {
   return `take the ports between members out of the mesh on all members, in both directions: add ${ports.join(',')} to the pods' annotations traffic.sidecar.istio.io/excludeInboundPorts and traffic.sidecar.istio.io/excludeOutboundPorts, beside the ports that these hold already`;
 }
 
 /** How a pod gets the sidecar that the others have, without a restart of theirs. */
-export function withSidecar(pod: string): string {
+export function adviseAddingSidecar(pod: string): string {
   return `Delete ${pod}: it gets a sidecar when it is made again, if its namespace has the label istio-injection=enabled or istio.io/rev. Restart no other member before that.`;
 }
 
@@ -17,15 +17,18 @@ export function withSidecar(pod: string): string {
 const KNOWS_BACKOFF = 26;
 
 /** How elections become as quick as without a mesh, for the proxy's version; `null` where it is not known. */
-export function quickElections(ports: readonly number[], istioVersion: string | null): string {
+export function adviseFasterElections(
+  ports: readonly number[],
+  istioVersion: string | null,
+): string {
   const minor = /^1\.(\d+)/.exec(istioVersion ?? '')?.[1] ?? KNOWS_BACKOFF;
   return Number(minor) < KNOWS_BACKOFF
-    ? `${sentence(outsideTheMesh(ports))} They are then in plain text. Where mutual TLS is STRICT, let them take plain text before that, or the roll-out stops at its first pod.`
-    : `Let the proxies try again until the leader listens (Istio 1.${KNOWS_BACKOFF} and later), at the price of one short election: kubectl apply this in the members' namespace. ${JSON.stringify(quickElectionsFilter(ports))}`;
+    ? `${formatSentence(adviseExcludingPorts(ports))} They are then in plain text. Where mutual TLS is STRICT, let them take plain text before that, or the roll-out stops at its first pod.`
+    : `Let the proxies try again until the leader listens (Istio 1.${KNOWS_BACKOFF} and later), at the price of one short election: kubectl apply this in the members' namespace. ${JSON.stringify(buildConnectRetryFilter(ports))}`;
 }
 
 /** The StatefulSet for whose pods a filter is made. */
-export interface FilteredSet {
+export interface FilterTarget {
   readonly name: string;
   readonly namespace: string | null;
   readonly labels: Readonly<Record<string, string>> | null;
@@ -36,9 +39,9 @@ export interface FilteredSet {
  * settings are needed: without a pause all attempts are over within 20 ms. Without a set it is for the whole namespace, where
  * it changes only ports of these numbers.
  */
-export function quickElectionsFilter(
+export function buildConnectRetryFilter(
   ports: readonly number[],
-  { name, namespace, labels }: FilteredSet = { name: 'members', namespace: null, labels: null },
+  { name, namespace, labels }: FilterTarget = { name: 'members', namespace: null, labels: null },
 ): object {
   const tcpProxy = 'type.googleapis.com/envoy.extensions.filters.network.tcp_proxy.v3.TcpProxy';
   return {

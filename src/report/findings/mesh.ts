@@ -4,14 +4,22 @@ import { isLoopback } from '../../model/socket.ts';
 import { holdsFor } from '../../quorum/held.ts';
 import { isLinkSeenTwice } from '../../quorum/links.ts';
 import type { Scene } from '../../quorum/scene.ts';
-import { evidenceOf, few, linkEvidence, listed, nameOf, rowsText, sentence } from '../text.ts';
-import type { Diagnosis, Find } from './finding.ts';
+import {
+  formatEvidence,
+  formatLinkEvidence,
+  formatNames,
+  formatPeer,
+  formatSentence,
+  formatSockets,
+  truncateList,
+} from '../format.ts';
+import type { Detector, FindingDraft } from './finding.ts';
 import { loopbackDelivery, proxyAdmin } from './loopback-delivery.ts';
-import { meshMistakes } from './mesh-mistakes.ts';
-import { outsideTheMesh, withSidecar } from './mesh-remedies.ts';
+import { meshMistakes } from './mesh-config.ts';
+import { adviseAddingSidecar, adviseExcludingPorts } from './mesh-remedies.ts';
 
 /** What the mesh's proxies do to the members' connections. */
-export const meshFindings: readonly Find[] = [
+export const meshFindings: readonly Detector[] = [
   outsideOfIt,
   loopbackDelivery,
   meshMistakes,
@@ -30,7 +38,7 @@ function isAlone(scene: Scene): boolean {
 }
 
 /** This pod has no proxy, and those of the others may refuse what it sends. */
-function outsideOfIt(scene: Scene): Diagnosis | null {
+function outsideOfIt(scene: Scene): FindingDraft | null {
   const answers = [...(scene.observation.asked.peers?.answer.answers ?? [])];
   const inMesh = answers.flatMap(([name, answer]) =>
     answer.kind === 'answered' && !WITHOUT_PROXY.has(answer.report.mesh ?? 'none') ? [name] : [],
@@ -39,10 +47,10 @@ function outsideOfIt(scene: Scene): Diagnosis | null {
   return {
     code: 'mesh-refuses-peers',
     certainty: 'suspected',
-    summary: `This pod has no mesh sidecar, and these members have one: ${listed(inMesh)}. Where mutual TLS is STRICT they refuse this one.`,
-    evidence: linkEvidence(scene),
+    summary: `This pod has no mesh sidecar, and these members have one: ${formatNames(inMesh)}. Where mutual TLS is STRICT they refuse this one.`,
+    evidence: formatLinkEvidence(scene),
     cause: 'The pod was made before the injection was switched on, or is left out of it.',
-    remedy: withSidecar('this pod'),
+    remedy: adviseAddingSidecar('this pod'),
   };
 }
 
@@ -54,7 +62,7 @@ const CLOSED = 3;
  * excluded inbound, while the peers' own proxies still speak the mesh's TLS to it. The proxy does not tell of ports that the
  * whole mesh excludes.
  */
-function takenInPastTheProxy(scene: Scene): Diagnosis | null {
+function takenInPastTheProxy(scene: Scene): FindingDraft | null {
   const { table, folded, settings, persistence } = scene;
   if (folded.mesh.inbound !== 'unknown' || !isAlone(scene)) return null;
   const ports = peerPorts(settings.profile);
@@ -75,15 +83,15 @@ function takenInPastTheProxy(scene: Scene): Diagnosis | null {
     code: 'mesh-refuses-peers',
     certainty: 'suspected',
     summary: `Members reach port ${found.join(', ')} of this server past its mesh proxy, and each of their connections was closed again.`,
-    evidence: rowsText(closed),
+    evidence: formatSockets(closed),
     cause:
       "The port is excluded from redirection inbound, but perhaps not outbound: then the other members' proxies send the mesh's TLS to a server that expects plain text.",
-    remedy: `${sentence(outsideTheMesh(ports))} To prove it first, compare the two annotations.`,
+    remedy: `${formatSentence(adviseExcludingPorts(ports))} To prove it first, compare the two annotations.`,
   };
 }
 
 /** The application's socket is open, but only as far as the proxy in its own pod. */
-function missingUpstream(scene: Scene): Diagnosis | null {
+function missingUpstream(scene: Scene): FindingDraft | null {
   const { persistence } = scene;
   const links = scene.folded.links.filter(
     (link) =>
@@ -93,7 +101,7 @@ function missingUpstream(scene: Scene): Diagnosis | null {
       isLinkSeenTwice(link, persistence),
   );
   if (links.length === 0) return null;
-  const peers = links.map(({ peer, port }) => `${nameOf(scene, peer)} port ${port}`);
+  const peers = links.map(({ peer, port }) => `${formatPeer(scene, peer)} port ${port}`);
   const failures = (proxyAdmin(scene)?.connectFailures ?? []).filter(
     (one) =>
       one.failures > 0 && links.some(({ peer, port }) => peer === one.address && port === one.port),
@@ -101,10 +109,10 @@ function missingUpstream(scene: Scene): Diagnosis | null {
   return {
     code: 'proxy-missing-upstream',
     certainty: failures.length > 0 ? 'confirmed' : 'suspected',
-    summary: `The connection to ${listed(peers)} ends at the local proxy, which has no connection to the peer.`,
+    summary: `The connection to ${formatNames(peers)} ends at the local proxy, which has no connection to the peer.`,
     evidence: [
-      ...evidenceOf(links),
-      ...few(
+      ...formatEvidence(links),
+      ...truncateList(
         failures.map(
           (one) => `proxy: ${one.failures} failed connects to ${one.address}:${one.port}`,
         ),
@@ -125,7 +133,7 @@ const SOURCE_PORTS = 28_232;
 const EXHAUSTED_SHARE = 0.9;
 
 /** Istio dials the application from the one address 127.0.0.6: its source ports can run out. */
-function exhaustedPorts({ settings, table }: Scene): Diagnosis | null {
+function exhaustedPorts({ settings, table }: Scene): FindingDraft | null {
   const used = settings.profile.ports
     .flatMap(({ ports }) => ports)
     .flatMap((port) => {

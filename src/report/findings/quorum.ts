@@ -11,46 +11,46 @@ import { isAttempt, isMute, linksWithPeers } from '../../quorum/links.ts';
 import { votesOf } from '../../quorum/membership.ts';
 import type { Scene } from '../../quorum/scene.ts';
 import {
-  endpointText,
-  evidenceOf,
-  linkEvidence,
-  listed,
-  nameOf,
-  portsOf,
-  rowsText,
-} from '../text.ts';
+  formatEndpoint,
+  formatEvidence,
+  formatLinkEvidence,
+  formatNames,
+  formatPeer,
+  formatRolePorts,
+  formatSockets,
+} from '../format.ts';
 import {
-  CHECK_THIS_PROCESS,
-  certaintyOfAbsence,
-  type Diagnosis,
-  type Find,
-  type Why,
+  type Detector,
+  type Explanation,
+  type FindingDraft,
+  getAbsenceCertainty,
+  HUNG_SERVER_REMEDY,
 } from './finding.ts';
-import { outsideTheMesh } from './mesh-remedies.ts';
+import { adviseExcludingPorts } from './mesh-remedies.ts';
 
 /** What is wrong with the quorum itself. */
-export const quorumFindings: readonly Find[] = [noQuorum, leaderWithoutQuorum];
+export const quorumFindings: readonly Detector[] = [noQuorum, leaderWithoutQuorum];
 
-function noQuorum(scene: Scene): Diagnosis | null {
+function noQuorum(scene: Scene): FindingDraft | null {
   const { standing, settings, folded } = scene;
   const rule = settings.profile.quorum;
   if (standing.inQuorumByLinks.kind !== 'out' || rule.kind === 'none') return null;
   if (standing.role === 'learner') return lostLeader(scene, standing.leader);
   if (standing.role !== 'looking' && standing.role !== 'member') return null;
-  const listeners = standing.role === 'looking' ? evidenceOf(folded.listeners) : [];
-  const besideLinks = rowsText([...dialsOfProxy(scene), ...attemptsElsewhere(scene)]);
+  const listeners = standing.role === 'looking' ? formatEvidence(folded.listeners) : [];
+  const besideLinks = formatSockets([...dialsOfProxy(scene), ...attemptsElsewhere(scene)]);
   return {
     code: 'no-quorum',
-    certainty: certaintyOfAbsence(scene),
+    certainty: getAbsenceCertainty(scene),
     summary: summaryOf(scene, rule),
-    evidence: [...listeners, ...linkEvidence(scene), ...besideLinks],
+    evidence: [...listeners, ...formatLinkEvidence(scene), ...besideLinks],
     ...whyUnlinked(scene),
   };
 }
 
 function summaryOf(scene: Scene, rule: Exclude<QuorumRule, { kind: 'none' }>): string {
   const { standing, peers, size, majority } = scene;
-  const port = portsOf(scene, rule.port);
+  const port = formatRolePorts(scene, rule.port);
   if (standing.role === 'looking') {
     const others = peers.length || (size ?? 1) - 1;
     return `This member is looking for a leader: it neither leads nor is linked to one on port ${port}. Linked for the election: ${linkedForElection(scene)}${others === 0 ? '' : ` of ${others}`} others.`;
@@ -61,13 +61,13 @@ function summaryOf(scene: Scene, rule: Exclude<QuorumRule, { kind: 'none' }>): s
 }
 
 /** A follower whose link with its leader no longer carries. */
-function lostLeader(scene: Scene, link: Link): Diagnosis {
-  const leader = link.peer === null ? 'its leader' : nameOf(scene, link.peer);
+function lostLeader(scene: Scene, link: Link): FindingDraft {
+  const leader = link.peer === null ? 'its leader' : formatPeer(scene, link.peer);
   return {
     code: 'no-quorum',
     certainty: 'confirmed',
     summary: `This member follows ${leader}, but ${isMute(link, scene.persistence) ? `no longer hears anything from it on port ${link.port}` : `the link on port ${link.port} is ${link.state}`}.`,
-    evidence: rowsText(link.rows),
+    evidence: formatSockets(link.rows),
     cause: causeOfLoss(link),
     remedy: `Check that ${leader} runs and can be reached from this pod (network policy, node, proxy); without it the members elect another leader by themselves.`,
   };
@@ -82,7 +82,7 @@ function causeOfLoss({ state, unreadBytes }: Link): string {
     : 'The leader has closed the link: it stepped down, was stopped, or dropped this member.';
 }
 
-function leaderWithoutQuorum(scene: Scene): Diagnosis | null {
+function leaderWithoutQuorum(scene: Scene): FindingDraft | null {
   const { standing, majority, size } = scene;
   if (standing.role !== 'leader' || standing.inQuorum.kind !== 'out') return null;
   const { votes } = standing;
@@ -93,16 +93,16 @@ function leaderWithoutQuorum(scene: Scene): Diagnosis | null {
   if (!tooFew) return null;
   return {
     code: 'leader-without-quorum',
-    certainty: certaintyOfAbsence(scene),
+    certainty: getAbsenceCertainty(scene),
     summary: `This member leads, but the voters that are linked with it are no quorum: ${votes} of ${size ?? '?'}, including itself; ${majority === null ? 'their weights and groups decide' : `${majority} are needed`}.`,
-    evidence: linkEvidence(scene),
-    cause: `No link that works with: ${listed(unlinkedPeers(scene))}. This member will soon step down.`,
+    evidence: formatLinkEvidence(scene),
+    cause: `No link that works with: ${formatNames(unlinkedPeers(scene))}. This member will soon step down.`,
     remedy: remedyForPeers(scene),
   };
 }
 
 /** What may keep a member from the others, the most telling first. Each is `null` where nothing shows it. */
-const WHYS: readonly ((scene: Scene) => Why | null)[] = [
+const WHYS: readonly ((scene: Scene) => Explanation | null)[] = [
   electing,
   cutOff,
   hung,
@@ -115,7 +115,7 @@ const WHYS: readonly ((scene: Scene) => Why | null)[] = [
 ];
 
 /** Why this member is linked with too few others for a quorum. */
-function whyUnlinked(scene: Scene): Why {
+function whyUnlinked(scene: Scene): Explanation {
   for (const why of WHYS) {
     const found = why(scene);
     if (found !== null) return found;
@@ -126,13 +126,13 @@ function whyUnlinked(scene: Scene): Why {
       ? ' Or a mesh is the reason: the others have a sidecar and this pod has none, or the pod has a mesh proxy that delivers peer traffic to loopback, while the server listens only on the pod address: scan with --mesh to check that.'
       : '';
   return {
-    cause: `Not linked: ${listed(unlinkedPeers(scene))}. Either down, out of reach, or not known here by the present address.${mesh}`,
+    cause: `Not linked: ${formatNames(unlinkedPeers(scene))}. Either down, out of reach, or not known here by the present address.${mesh}`,
     remedy: remedyForPeers(scene),
   };
 }
 
 /** Whoever looks for a leader and is linked with others takes part in an election. */
-function electing(scene: Scene): Why | null {
+function electing(scene: Scene): Explanation | null {
   const { standing, majority } = scene;
   const linked = linkedForElection(scene);
   if (standing.role !== 'looking' || linked === 0) return null;
@@ -150,7 +150,7 @@ function electing(scene: Scene): Why | null {
 }
 
 /** Nothing that was sent to any other member, on any port between them, is answered. */
-function cutOff(scene: Scene): Why | null {
+function cutOff(scene: Scene): Explanation | null {
   const links = scene.folded.links;
   const silent = new Set(
     links.filter(({ rows }) => rows.some((row) => row.retransmits > 0)).map(({ peer }) => peer),
@@ -173,23 +173,23 @@ function cutOff(scene: Scene): Why | null {
   };
 }
 
-function hung({ persistence }: Scene): Why | null {
+function hung({ persistence }: Scene): Explanation | null {
   if (!persistence.hangs) return null;
   return {
     cause:
       "This server's own process is hung, or does not serve yet: data from its peers is unread, or connections wait to be accepted.",
-    remedy: CHECK_THIS_PROCESS,
+    remedy: HUNG_SERVER_REMEDY,
   };
 }
 
 /** A server that learns its peers' addresses from connections takes the proxy's address for a peer's. */
-function proxyDialled(scene: Scene): Why | null {
+function proxyDialled(scene: Scene): Explanation | null {
   const [dialled] = dialsOfProxy(scene);
   if (dialled === undefined) return null;
   const { profile } = scene.settings;
   return {
-    cause: `This member connects to ${endpointText(dialled.remote)}, which is the address of the mesh proxy in its own pod and not a member's: it took the source of a connection that came in through the proxy for a peer's address.`,
-    remedy: `Let every server announce its own address to the others instead of the one that they see. Or ${outsideTheMesh(peerPorts(profile))}. Then correct who the members are where the server keeps it: ${profile.advice.memberList}.`,
+    cause: `This member connects to ${formatEndpoint(dialled.remote)}, which is the address of the mesh proxy in its own pod and not a member's: it took the source of a connection that came in through the proxy for a peer's address.`,
+    remedy: `Let every server announce its own address to the others instead of the one that they see. Or ${adviseExcludingPorts(peerPorts(profile))}. Then correct who the members are where the server keeps it: ${profile.advice.memberList}.`,
   };
 }
 
@@ -206,7 +206,7 @@ function dialsOfProxy({ table, folded, settings }: Scene): Socket[] {
 }
 
 /** A refusal would end an attempt at once. */
-function unanswered(scene: Scene): Why | null {
+function unanswered(scene: Scene): Explanation | null {
   const waiting = scene.folded.links.filter(isAttempt);
   if (waiting.length === 0) return null;
   return {
@@ -216,10 +216,10 @@ function unanswered(scene: Scene): Why | null {
 }
 
 /** Some servers learn of the other members from a port that is their clients'. */
-function unansweredElsewhere(scene: Scene): Why | null {
+function unansweredElsewhere(scene: Scene): Explanation | null {
   const attempts = attemptsElsewhere(scene);
   if (attempts.length === 0) return null;
-  const where = listed(attempts.map(({ remote }) => endpointText(remote)));
+  const where = formatNames(attempts.map(({ remote }) => formatEndpoint(remote)));
   return {
     cause: `No other member is linked, and no answer, not even a refusal, comes from ${where}. This server finds the others through: ${scene.settings.profile.advice.memberList}.`,
     remedy: `Check what should answer at ${where}, and the network policies on the way (kubectl get networkpolicy).`,
@@ -231,7 +231,7 @@ function attemptsElsewhere(scene: Scene): readonly Socket[] {
 }
 
 /** Where each end dials the other: links of one direction alone. */
-function oneWay(scene: Scene): Why | null {
+function oneWay(scene: Scene): Explanation | null {
   const { ports } = scene.settings.profile;
   const bothWays = ports.filter(dialsBothWays).map(({ role }) => role);
   const missing = scene.peers.flatMap(({ status, addresses }) =>
@@ -250,7 +250,7 @@ function oneWay(scene: Scene): Why | null {
 }
 
 /** A link that the other end closed: it opened, so that the way is not the trouble. */
-function closedByOthers(scene: Scene): Why | null {
+function closedByOthers(scene: Scene): Explanation | null {
   const closed = scene.folded.links.filter(
     ({ state, rows }) => state === 'closing' && rows.some((row) => row.state === 'close_wait'),
   );
@@ -271,10 +271,10 @@ export function mayRefuse({ folded, observation }: Scene): boolean {
   return folded.mesh.kind !== 'none' && observation.asked.envoy?.answer.kind !== 'answered';
 }
 
-function refusedByMesh(scene: Scene): Why | null {
+function refusedByMesh(scene: Scene): Explanation | null {
   if (!mayRefuse(scene)) return null;
   return {
-    cause: `Not linked: ${listed(unlinkedPeers(scene))}. The mesh may be the reason: it delivers to loopback, takes a port for HTTP, or has mutual TLS at one end only (a DestinationRule, a member without a sidecar, a port excluded in one direction). Only if it is not: out of reach, or down.`,
+    cause: `Not linked: ${formatNames(unlinkedPeers(scene))}. The mesh may be the reason: it delivers to loopback, takes a port for HTTP, or has mutual TLS at one end only (a DestinationRule, a member without a sidecar, a port excluded in one direction). Only if it is not: out of reach, or down.`,
     remedy: `Ask the mesh proxies first: quorum-probe diagnose does it for all members, and the probe with --ask envoy. ${remedyForPeers(scene)}`,
   };
 }
@@ -315,7 +315,7 @@ function peerPortNames({ settings }: Scene): string {
 }
 
 function peerNames(scene: Scene, links: readonly Link[]): string {
-  return listed(links.flatMap(({ peer }) => (peer === null ? [] : nameOf(scene, peer))));
+  return formatNames(links.flatMap(({ peer }) => (peer === null ? [] : formatPeer(scene, peer))));
 }
 
 /** Peers without a working link; where they have no names, the words for them. */

@@ -8,11 +8,22 @@ import { leaderServes, requiredPorts } from '../../quorum/members.ts';
 import { inQuorumOf, listeningOf } from '../../quorum/membership.ts';
 import { isUndrained, linkUnread, portBacklog } from '../../quorum/queues.ts';
 import type { Scene } from '../../quorum/scene.ts';
-import { evidenceOf, listed, nameOf, portsOf, rowsText } from '../text.ts';
-import { CHECK_THIS_PROCESS, certaintyOfAbsence, type Diagnosis, type Find } from './finding.ts';
+import {
+  formatEvidence,
+  formatNames,
+  formatPeer,
+  formatRolePorts,
+  formatSockets,
+} from '../format.ts';
+import {
+  type Detector,
+  type FindingDraft,
+  getAbsenceCertainty,
+  HUNG_SERVER_REMEDY,
+} from './finding.ts';
 
 /** What this member's own server shows: its ports, its queues, its owner, its word and its certificate. */
-export const serverFindings: readonly Find[] = [
+export const serverFindings: readonly Detector[] = [
   nothingListens,
   clientPortClosed,
   peerPortsClosed,
@@ -26,7 +37,7 @@ export const serverFindings: readonly Find[] = [
 ];
 
 function listenerEvidence({ folded }: Scene): string[] {
-  return evidenceOf(folded.listeners, 'no LISTEN row on any watched port');
+  return formatEvidence(folded.listeners, 'no LISTEN row on any watched port');
 }
 
 function checkServer({ role }: PortSpec): string {
@@ -34,7 +45,7 @@ function checkServer({ role }: PortSpec): string {
 }
 
 /** No port that the server must open is open: whatever else listens here may be another process's. */
-function nothingListens(scene: Scene): Diagnosis | null {
+function nothingListens(scene: Scene): FindingDraft | null {
   const { profile } = scene.settings;
   const required = requiredPorts(profile, scene.members);
   const forClients = required.find((spec) => !isPeerPort(spec));
@@ -42,7 +53,9 @@ function nothingListens(scene: Scene): Diagnosis | null {
   const closed = required.length > 0 ? required : profile.ports;
   const spec = forClients ?? closed[0];
   if (scene.standing.role !== 'absent' || spec === undefined) return null;
-  const ports = closed.map(({ role, title }) => `${title} ${portsOf(scene, role)}`).join(', ');
+  const ports = closed
+    .map(({ role, title }) => `${title} ${formatRolePorts(scene, role)}`)
+    .join(', ');
   const { listeners } = scene.folded;
   const open = listeners.map(({ role, port }) => `${role} port ${port}`).join(', ');
   return {
@@ -50,7 +63,7 @@ function nothingListens(scene: Scene): Diagnosis | null {
       forClients !== undefined || listeners.length === 0
         ? 'client-port-closed'
         : 'peer-port-closed',
-    certainty: certaintyOfAbsence(scene),
+    certainty: getAbsenceCertainty(scene),
     summary: `${profile.title} is not listening on any of its ports: ${ports}.`,
     evidence: listenerEvidence(scene),
     cause: `The server process is not running, has not started yet, or uses other ports.${open === '' ? '' : ` Whoever listens here (${open}) is another process, or a member without a vote (--observers).`}`,
@@ -58,22 +71,22 @@ function nothingListens(scene: Scene): Diagnosis | null {
   };
 }
 
-function clientPortClosed(scene: Scene): Diagnosis | null {
+function clientPortClosed(scene: Scene): FindingDraft | null {
   const { profile } = scene.settings;
   const spec = requiredPorts(profile, scene.members).find((port) => !isPeerPort(port));
   if (scene.standing.role === 'absent' || spec === undefined) return null;
   if (listeningOf(scene.folded, spec) !== 'closed') return null;
   return {
     code: 'client-port-closed',
-    certainty: certaintyOfAbsence(scene),
-    summary: `${profile.title} is not listening on its ${spec.title} ${portsOf(scene, spec.role)}.`,
+    certainty: getAbsenceCertainty(scene),
+    summary: `${profile.title} is not listening on its ${spec.title} ${formatRolePorts(scene, spec.role)}.`,
     evidence: listenerEvidence(scene),
     cause: 'The server is starting, uses another port number, or opens this port only in a quorum.',
     remedy: checkServer(spec),
   };
 }
 
-function peerPortsClosed(scene: Scene): Diagnosis[] {
+function peerPortsClosed(scene: Scene): FindingDraft[] {
   const { standing, settings, folded, size } = scene;
   if (standing.role === 'absent' || size === 1) return [];
   const closed = requiredPorts(settings.profile, scene.members).filter(
@@ -82,17 +95,17 @@ function peerPortsClosed(scene: Scene): Diagnosis[] {
   const isIn = standing.inQuorum.kind === 'in';
   return closed.map((spec) => ({
     code: isIn ? 'quorum-at-risk' : 'peer-port-closed',
-    certainty: certaintyOfAbsence(scene),
+    certainty: getAbsenceCertainty(scene),
     summary: isIn
-      ? `This member is in the quorum by old connections, and may not come back after the next election: it no longer listens on its ${spec.title} ${portsOf(scene, spec.role)}.`
-      : `This server is not listening on its ${spec.title} ${portsOf(scene, spec.role)}: no other member can reach it there.`,
+      ? `This member is in the quorum by old connections, and may not come back after the next election: it no longer listens on its ${spec.title} ${formatRolePorts(scene, spec.role)}.`
+      : `This server is not listening on its ${spec.title} ${formatRolePorts(scene, spec.role)}: no other member can reach it there.`,
     evidence: listenerEvidence(scene),
     cause: `${spec.closedWhile === undefined ? '' : `${spec.closedWhile} Otherwise: `}The server ${folded.listeners.length > 0 ? '' : 'does not run, '}runs alone (its configuration lacks the other members), could not bind the port, or uses another port number.`,
     remedy: `Check that the configuration lists every member (${settings.profile.advice.memberList}), and look for a failed bind in the server's log. If it uses another port, set --ports ${spec.role}=PORT.`,
   }));
 }
 
-function loopbackOnly({ folded, settings, standing }: Scene): Diagnosis | null {
+function loopbackOnly({ folded, settings, standing }: Scene): FindingDraft | null {
   const { ports, title, advice } = settings.profile;
   const between = ports.filter(isPeerPort);
   const shut = folded.listeners.filter(
@@ -109,8 +122,8 @@ function loopbackOnly({ folded, settings, standing }: Scene): Diagnosis | null {
     certainty: shut.every(({ port }) => coversListener(folded.coverage, port))
       ? 'confirmed'
       : 'suspected',
-    summary: `Listening only on loopback, where no other pod can connect: ${listed(shut.map(({ role, port }) => `${role} port ${port}`))}.`,
-    evidence: evidenceOf(shut),
+    summary: `Listening only on loopback, where no other pod can connect: ${formatNames(shut.map(({ role, port }) => `${role} port ${port}`))}.`,
+    evidence: formatEvidence(shut),
     cause: isDefault
       ? `${title} listens on loopback by default.`
       : 'The server is bound to localhost, most often because its own host name resolves to a loopback address in the pod.',
@@ -118,7 +131,7 @@ function loopbackOnly({ folded, settings, standing }: Scene): Diagnosis | null {
   };
 }
 
-function acceptQueueBacklog({ folded, persistence }: Scene): Diagnosis | null {
+function acceptQueueBacklog({ folded, persistence }: Scene): FindingDraft | null {
   const waiting = folded.listeners.filter(({ port }) =>
     isUndrained(persistence, portBacklog(port)),
   );
@@ -131,28 +144,28 @@ function acceptQueueBacklog({ folded, persistence }: Scene): Diagnosis | null {
     code: 'accept-queue-backlog',
     certainty: 'confirmed',
     summary: `Connections are waiting to be accepted: ${where.join(', ')}.`,
-    evidence: evidenceOf(waiting),
+    evidence: formatEvidence(waiting),
     cause:
       "The server's accept thread is not running: the process is stopped, starved of CPU, or in a long garbage collection. Once a queue is full, the kernel drops new connections.",
-    remedy: CHECK_THIS_PROCESS,
+    remedy: HUNG_SERVER_REMEDY,
   };
 }
 
-function unreadBytes(scene: Scene): Diagnosis | null {
+function unreadBytes(scene: Scene): FindingDraft | null {
   const links = scene.folded.links.filter((link) =>
     isUndrained(scene.persistence, linkUnread(link)),
   );
   if (links.length === 0) return null;
   const bytes = links.reduce((sum, link) => sum + link.unreadBytes, 0);
-  const peers = links.map(({ peer }) => nameOf(scene, peer));
+  const peers = links.map(({ peer }) => formatPeer(scene, peer));
   return {
     code: 'unread-bytes',
     certainty: 'confirmed',
-    summary: `The server has not read ${bytes} bytes that ${listed(peers)} sent.`,
-    evidence: evidenceOf(links),
+    summary: `The server has not read ${bytes} bytes that ${formatNames(peers)} sent.`,
+    evidence: formatEvidence(links),
     cause:
       'The process is stopped, starved of CPU, in a long garbage collection, or blocked on its disk.',
-    remedy: CHECK_THIS_PROCESS,
+    remedy: HUNG_SERVER_REMEDY,
   };
 }
 
@@ -160,7 +173,7 @@ function unreadBytes(scene: Scene): Diagnosis | null {
  * The listeners' owner holds no connection while somebody else holds some with members, or several owners hold a part of the
  * ports each.
  */
-function mixedOwners({ folded: { owner, listeners, links } }: Scene): Diagnosis | null {
+function mixedOwners({ folded: { owner, listeners, links } }: Scene): FindingDraft | null {
   if (owner.kind !== 'unproven') return null;
   const { names, others, trusted } = owner;
   if (others.size === 0 && (trusted || names.size < 2)) return null;
@@ -170,8 +183,8 @@ function mixedOwners({ folded: { owner, listeners, links } }: Scene): Diagnosis 
   return {
     code: 'mixed-owners',
     certainty: 'suspected',
-    summary: `The server's ports and its connections have several owners, perhaps different servers. Listening: ${listed(names)}.${others.size === 0 ? '' : ` Connected with other members: ${listed(others)}.`}`,
-    evidence: rowsText([...listeners.flatMap(({ rows }) => rows), ...connected]),
+    summary: `The server's ports and its connections have several owners, perhaps different servers. Listening: ${formatNames(names)}.${others.size === 0 ? '' : ` Connected with other members: ${formatNames(others)}.`}`,
+    evidence: formatSockets([...listeners.flatMap(({ rows }) => rows), ...connected]),
     cause:
       'A server that binds its ports as root and then runs as another user; another container of this pod that connects to the members; or another program that took a port which the server has not opened.',
     remedy:
@@ -180,14 +193,14 @@ function mixedOwners({ folded: { owner, listeners, links } }: Scene): Diagnosis 
 }
 
 /** Sockets that another process of the pod holds on the watched ports. */
-function foreignSockets({ folded: { owner, foreign } }: Scene): Diagnosis | null {
+function foreignSockets({ folded: { owner, foreign } }: Scene): FindingDraft | null {
   if (foreign.length === 0 || owner.kind === 'unnamed') return null;
   const names = foreign.flatMap((row) => ownerName(row.owner) ?? []);
   return {
     code: 'foreign-sockets',
     certainty: 'confirmed',
-    summary: `Ignored on the watched ports, since they are not the server's (${listed(owner.names)}): sockets of ${listed(names)}.`,
-    evidence: rowsText(foreign),
+    summary: `Ignored on the watched ports, since they are not the server's (${formatNames(owner.names)}): sockets of ${formatNames(names)}.`,
+    evidence: formatSockets(foreign),
     cause:
       'Another container of this pod uses the same ports: a client, a script, a debugging session.',
     remedy:
@@ -198,7 +211,7 @@ function foreignSockets({ folded: { owner, foreign } }: Scene): Diagnosis | null
 /** How long server and sockets may say different things: elections and syncs take their time. */
 const DISAGREEMENT_MS = 15_000;
 
-function serverDisagrees(scene: Scene): Diagnosis | null {
+function serverDisagrees(scene: Scene): FindingDraft | null {
   const said = contradiction(scene);
   if (said === null || !holdsFor(scene.persistence, 'server disagrees', DISAGREEMENT_MS))
     return null;
@@ -207,7 +220,7 @@ function serverDisagrees(scene: Scene): Diagnosis | null {
     code: 'srvr-disagrees',
     certainty: 'confirmed',
     summary: `The sockets show a ${role} that is ${inQuorum.kind === 'in' ? '' : 'not '}in a quorum, but the server ${said}.`,
-    evidence: [`srvr: the server ${said}`, ...evidenceOf(scene.folded.links)],
+    evidence: [`srvr: the server ${said}`, ...formatEvidence(scene.folded.links)],
     cause:
       'The server is still syncing with its leader, is hung, or serves on ports that the probe does not watch.',
     remedy:
@@ -242,7 +255,7 @@ const DAY_MS = 86_400_000;
 /** Soon enough to renew by hand, and not so soon that a certificate of a few hours is always about to expire. */
 const AHEAD = { mostMs: 14 * DAY_MS, shareOfLife: 0.2 };
 
-function certificateExpiring({ observation: { certificate, at } }: Scene): Diagnosis | null {
+function certificateExpiring({ observation: { certificate, at } }: Scene): FindingDraft | null {
   if (certificate === null) return null;
   const { subject, notBefore, notAfter } = certificate;
   const leftMs = Date.parse(notAfter) - Date.parse(at);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { closeSync, constants, openSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type LogLines, logLines } from '../../../src/commands/serve/log.ts';
+import { createLogWriter, type LogWriter } from '../../../src/commands/serve/log.ts';
 import { makePipe, type Pipe } from '../../support/pipe.ts';
 
 const { O_WRONLY, O_NONBLOCK } = constants;
@@ -10,7 +10,7 @@ const LINE = `${'x'.repeat(99)}\n`;
 
 interface Logging {
   readonly pipe: Pipe;
-  readonly lines: LogLines;
+  readonly lines: LogWriter;
   /** What was said of dropped lines, in order. */
   readonly told: readonly number[];
 }
@@ -20,7 +20,7 @@ function logging(t: TestContext, mostBytes: number): Logging {
   const fd = openSync(pipe.path, O_WRONLY | O_NONBLOCK);
   t.after(() => closeSync(fd));
   const told: number[] = [];
-  return { pipe, lines: logLines(fd, mostBytes, (dropped) => told.push(dropped)), told };
+  return { pipe, lines: createLogWriter(fd, mostBytes, (dropped) => told.push(dropped)), told };
 }
 
 async function until(condition: () => boolean): Promise<void> {
@@ -94,7 +94,7 @@ test('lines for a reader who went are dropped and counted once there are more th
 test('a disk without room keeps what fits the buffer, and counts the rest', async () => {
   // Stays open: the lines are tried again while the process lives, and the number may be another file's then.
   const fd = openSync('/dev/full', 'w');
-  const lines = logLines(fd, 10 * LINE.length, () => assert.fail());
+  const lines = createLogWriter(fd, 10 * LINE.length, () => assert.fail());
   for (let index = 0; index < 12; index += 1) lines.write(LINE);
   assert.equal(lines.dropped(), 2);
   await lines.flush(50);

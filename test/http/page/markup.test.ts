@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { escapeMarkup, markup } from '../../../src/http/page/markup.ts';
-import { quickElections } from '../../../src/report/findings/mesh-remedies.ts';
+import { adviseFasterElections } from '../../../src/report/findings/mesh-remedies.ts';
 
 test('strings are escaped and markup is kept', () => {
   const inner = markup`<b title="${'"'}">${'<x>'}</b>`;
@@ -16,7 +16,7 @@ test('characters that do not show are spelled out', () => {
 
 test('very long values are cut, and no manifest of a remedy is', () => {
   assert.ok(escapeMarkup('x'.repeat(1_000_000)).length < 3_000);
-  assert.doesNotMatch(escapeMarkup(quickElections([2888, 3888], '1.31.0')), /…/);
+  assert.doesNotMatch(escapeMarkup(adviseFasterElections([2888, 3888], '1.31.0')), /…/);
 });
 
 test('no text can leave the place it was put in', () => {

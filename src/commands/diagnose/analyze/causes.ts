@@ -1,6 +1,6 @@
-import { CONSEQUENCES } from '../../../model/findings.ts';
+import { SYMPTOM_CODES } from '../../../model/findings.ts';
 import { groupBy } from '../../../model/indexes.ts';
-import { rowsText } from '../../../report/text.ts';
+import { formatSockets } from '../../../report/format.ts';
 import { joined } from '../../../util/terminal.ts';
 import { causeOf, hangingRows, isDown, type Judged, type JudgedMember } from './members.ts';
 import { networkCauses } from './network-causes.ts';
@@ -10,7 +10,7 @@ import type { Cause } from './schema.ts';
 export function causesOf(judged: Judged): Cause[] {
   const namesIn = (causes: readonly Cause[]) => new Set(causes.flatMap(({ members }) => members));
   const isSerious = ({ severity }: Cause): boolean => severity !== 'info';
-  const isConsequence = ({ code }: Cause): boolean => CONSEQUENCES.has(code);
+  const isConsequence = ({ code }: Cause): boolean => SYMPTOM_CODES.has(code);
   const down = downCauses(judged);
   const hung = hungCauses(judged);
   const found = findingCauses(judged, namesIn(down));
@@ -73,7 +73,7 @@ function hungCauses({ members, profile }: Judged): Cause[] {
         members: [name],
         headline: `${name} hangs`,
         summary: `The server in ${name} reads nothing and accepts nothing: data and connections for it waited through both reads.`,
-        evidence: rowsText(rows).map((row) => `${name}: ${row}`),
+        evidence: formatSockets(rows).map((row) => `${name}: ${row}`),
         cause:
           'The process is hung: stopped, out of CPU time, in a long garbage collection, or waiting for a disk.',
         remedy: `Check the CPU throttling, memory and disk of ${name}, and take a thread dump. If it does not recover, delete the pod.`,

@@ -3,7 +3,7 @@ import {
   partialPartition,
   partitionWords,
 } from '../../../report/ensemble/partition.ts';
-import { PARTITION_REMEDY, partitionCause } from '../../../report/findings/ensemble.ts';
+import { explainPartition, PARTITION_REMEDY } from '../../../report/findings/ensemble.ts';
 import { joined, others } from '../../../util/terminal.ts';
 import { causeOf, type Judged } from './members.ts';
 import type { Cause, MemberPath } from './schema.ts';
@@ -156,7 +156,7 @@ export function partialCause(
         headline: words,
         summary: `${words}.`,
         evidence: own.flatMap(({ evidence }) => evidence),
-        cause: partitionCause(partition, profile, hasQuorum),
+        cause: explainPartition(partition, profile, hasQuorum),
         remedy: PARTITION_REMEDY,
       }),
     ],

@@ -7,7 +7,7 @@ import {
   type Socket,
   type SocketTable,
 } from '../../../model/socket.ts';
-import { rowText } from '../../../report/text.ts';
+import { formatSocket } from '../../../report/format.ts';
 import type { MemberPath } from './schema.ts';
 
 /** One read of one member, for the comparison of both ends of a connection. */
@@ -111,8 +111,8 @@ function directed(here: PathEnd, there: PathEnd) {
     halfOpen: open.length > 0,
     connected: connections.some(isUpAtBothEnds),
     rows: [...losing, ...open].flatMap(({ row, other }) => [
-      `${here.name}: ${rowText(row)}`,
-      `${there.name}: ${other === undefined ? 'has no such connection' : rowText(other)}`,
+      `${here.name}: ${formatSocket(row)}`,
+      `${there.name}: ${other === undefined ? 'has no such connection' : formatSocket(other)}`,
     ]),
   };
 }

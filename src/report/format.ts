@@ -3,15 +3,15 @@ import { memberAt } from '../quorum/members.ts';
 import type { Scene } from '../quorum/scene.ts';
 
 /** An endpoint as `ss` prints it: IPv6 addresses in brackets. */
-export function endpointText({ address, port }: Endpoint): string {
+export function formatEndpoint({ address, port }: Endpoint): string {
   const host = address.includes(':') ? `[${address}]` : address;
   return `${host}:${port === 0 ? '*' : port}`;
 }
 
 /** One row as an operator reads it in `netstat -ane`: state, both ends, owner, queues, retransmissions. */
-export function rowText(row: Socket): string {
-  const parts = [row.state.toUpperCase(), endpointText(row.local)];
-  if (row.state !== 'listen') parts.push(endpointText(row.remote));
+export function formatSocket(row: Socket): string {
+  const parts = [row.state.toUpperCase(), formatEndpoint(row.local)];
+  if (row.state !== 'listen') parts.push(formatEndpoint(row.remote));
   if (row.owner.kind === 'uid') parts.push(`uid=${row.owner.uid}`);
   else if (row.owner.kind === 'process') parts.push(`${row.owner.program}[${row.owner.pid}]`);
   else if (!row.accepted) parts.push('no owner yet');
@@ -25,53 +25,55 @@ export function rowText(row: Socket): string {
 }
 
 /** A clause as a sentence of its own. */
-export function sentence(clause: string): string {
+export function formatSentence(clause: string): string {
   return `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.`;
 }
 
 const EVIDENCE_ROWS = 8;
 
 /** Rows as evidence, a few of them, and how many more there are. */
-export function rowsText(rows: readonly Socket[]): string[] {
-  return fewOf(rows, EVIDENCE_ROWS, rowText);
+export function formatSockets(rows: readonly Socket[]): string[] {
+  return fewOf(rows, EVIDENCE_ROWS, formatSocket);
 }
 
 /** The rows of links or listeners as evidence, or the words for none. */
-export function evidenceOf(
+export function formatEvidence(
   found: readonly { readonly rows: readonly Socket[] }[],
   none: string | null = null,
 ): string[] {
-  return found.length === 0 && none !== null ? [none] : rowsText(found.flatMap(({ rows }) => rows));
+  return found.length === 0 && none !== null
+    ? [none]
+    : formatSockets(found.flatMap(({ rows }) => rows));
 }
 
 /** A member's name for an address, with the address, or the address alone; `null` where a mesh hides it. */
-export function nameOf(scene: Scene, address: string | null): string {
+export function formatPeer(scene: Scene, address: string | null): string {
   if (address === null) return 'a peer';
   const member = memberAt(scene.members, address);
   return member === undefined || member.literal ? address : `${member.name} (${address})`;
 }
 
 /** Ports of a role as operators write them: `2181` or `2181 and 2281`. */
-export function portsOf(scene: Scene, role: string): string {
+export function formatRolePorts(scene: Scene, role: string): string {
   const spec = scene.settings.profile.ports.find((candidate) => candidate.role === role);
   return spec === undefined ? role : spec.ports.join(' or ');
 }
 
 /** The rows of every link between members, or the words for none. */
-export function linkEvidence(scene: Scene): string[] {
-  return evidenceOf(scene.folded.links, 'no connection with any member on the peer ports');
+export function formatLinkEvidence(scene: Scene): string[] {
+  return formatEvidence(scene.folded.links, 'no connection with any member on the peer ports');
 }
 
 /** Names and addresses in one sentence; whoever opens connections makes as many as they like. */
 const NAMES = 12;
 
 /** Names or addresses for a sentence, each once and a few of them, and how many more there are. */
-export function listed(names: Iterable<string>): string {
-  return few([...new Set(names)]).join(', ');
+export function formatNames(names: Iterable<string>): string {
+  return truncateList([...new Set(names)]).join(', ');
 }
 
 /** Lines of evidence, a few of them, and how many more there are. */
-export function few(lines: readonly string[]): string[] {
+export function truncateList(lines: readonly string[]): string[] {
   return fewOf(lines, NAMES, (line) => line);
 }
 

@@ -7,11 +7,16 @@ import { memberAt } from '../../quorum/members.ts';
 import type { Scene } from '../../quorum/scene.ts';
 import { type PeerStanding, portOfInterest } from '../../quorum/standing.ts';
 import { BRIEF_MS, type Exchanged, exchangedWithin, trafficKey } from '../../quorum/traffic.ts';
-import { endpointText, few, listed, nameOf, rowsText } from '../text.ts';
-import type { Diagnosis, Find } from './finding.ts';
+import { formatEndpoint, formatNames, formatPeer, formatSockets, truncateList } from '../format.ts';
+import type { Detector, FindingDraft } from './finding.ts';
 
 /** What the kernel's figures say of the way to a peer, of the peer's reading, and of connections that end at once. */
-export const pathFindings: readonly Find[] = [mtuBlackHole, lossyLink, slowPeer, handshakeFails];
+export const pathFindings: readonly Detector[] = [
+  mtuBlackHole,
+  lossyLink,
+  slowPeer,
+  handshakeFails,
+];
 
 /** Data that came this much later than a stall began came during it. */
 const MEANWHILE_MS = 1_000;
@@ -44,7 +49,7 @@ export function swallows({ persistence }: Scene, row: Socket): SmallOnesPass {
   return noteHeld(persistence, `${name} ${row.retransmits}`).sinceMs > sinceMs ? passes : null;
 }
 
-function mtuBlackHole(scene: Scene): Diagnosis | null {
+function mtuBlackHole(scene: Scene): FindingDraft | null {
   const swallowed = [...rowsByPeer(scene.folded)].flatMap(([peer, rows]) =>
     rows.flatMap((row) => {
       const passes = swallows(scene, row);
@@ -56,8 +61,10 @@ function mtuBlackHole(scene: Scene): Diagnosis | null {
   return {
     code: 'mtu-black-hole',
     certainty: swallowed.some(({ passes }) => passes === 'sacked') ? 'confirmed' : 'suspected',
-    summary: `Full-size packets to ${listed(swallowed.map(({ peer }) => nameOf(scene, peer)))} are lost, while small ones get through: the first ${vitals.segmentBytes ?? 0} waiting bytes keep being retransmitted.`,
-    evidence: few(swallowed.flatMap(({ row, passes }) => [...rowsText([row]), sizes(row, passes)])),
+    summary: `Full-size packets to ${formatNames(swallowed.map(({ peer }) => formatPeer(scene, peer)))} are lost, while small ones get through: the first ${vitals.segmentBytes ?? 0} waiting bytes keep being retransmitted.`,
+    evidence: truncateList(
+      swallowed.flatMap(({ row, passes }) => [...formatSockets([row]), sizes(row, passes)]),
+    ),
     cause:
       'A part of the path carries only smaller packets than this end assumes, and the message that says so (ICMP "fragmentation needed" or "packet too big") does not come back: a tunnel or VPN, an overlay network whose MTU is set too high, or a firewall that drops ICMP.',
     remedy: `Set the MTU of the pod network to what the whole path carries (a CNI setting), or let ICMP through. To check: ping -M do -s ${Math.max(0, (vitals.pathMtuBytes ?? 1_500) - 28)} from this pod to the peer.`,
@@ -86,7 +93,7 @@ function exchangesOf(scene: Scene, withinMs: number): readonly Exchange[] {
     const known = traffic.get(trafficKey(members, peer));
     if (known === undefined || rows.some((row) => stallOf(row) === 'retransmission')) return [];
     const exchanged = exchangedWithin(known, withinMs, persistence.nowMs);
-    return [{ name: nameOf(scene, peer), rows, exchanged }];
+    return [{ name: formatPeer(scene, peer), rows, exchanged }];
   });
 }
 
@@ -111,15 +118,15 @@ function lossShare({ sentBytes, retransmittedBytes }: Exchanged): number {
   return sentBytes === 0 ? 0 : retransmittedBytes / sentBytes;
 }
 
-function lossyLink(scene: Scene): Diagnosis | null {
+function lossyLink(scene: Scene): FindingDraft | null {
   const found = exchangesOf(scene, LOSS_MS).filter(isLossy);
   if (found.length === 0) return null;
   const worst = Math.max(...found.map(({ exchanged }) => lossShare(exchanged)));
   return {
     code: 'lossy-link',
     certainty: 'confirmed',
-    summary: `The path to ${listed(found.map(({ name }) => name))} loses packets: ${(worst * 100).toFixed(1)} % of the bytes sent in the last minute were retransmitted.`,
-    evidence: few(
+    summary: `The path to ${formatNames(found.map(({ name }) => name))} loses packets: ${(worst * 100).toFixed(1)} % of the bytes sent in the last minute were retransmitted.`,
+    evidence: truncateList(
       found.map(
         ({ name, exchanged: { elapsedMs, ...sent } }) =>
           `${name}: ${sent.retransmittedSegments} of ${sent.sentSegments} segments and ${sent.retransmittedBytes} of ${sent.sentBytes} bytes retransmitted in ${Math.round(elapsedMs / 1000)} s`,
@@ -137,7 +144,7 @@ const SLOW_MS = 20_000;
 const SLOW_LEAST_MS = 10_000;
 const SLOW_SHARE = 0.5;
 
-function slowPeer(scene: Scene): Diagnosis | null {
+function slowPeer(scene: Scene): FindingDraft | null {
   const found = exchangesOf(scene, SLOW_MS).filter(
     ({ exchanged: { elapsedMs, windowLimitedMs } }) =>
       elapsedMs >= SLOW_LEAST_MS && windowLimitedMs >= SLOW_SHARE * elapsedMs,
@@ -146,10 +153,10 @@ function slowPeer(scene: Scene): Diagnosis | null {
   return {
     code: 'slow-peer',
     certainty: 'confirmed',
-    summary: `Reading more slowly than this member sends, so that data waits for space in the receive window: ${listed(found.map(({ name }) => name))}.`,
-    evidence: few(
+    summary: `Reading more slowly than this member sends, so that data waits for space in the receive window: ${formatNames(found.map(({ name }) => name))}.`,
+    evidence: truncateList(
       found.flatMap(({ name, rows, exchanged: { windowLimitedMs, elapsedMs } }) => [
-        ...rowsText(rows.filter(({ txQueueBytes }) => txQueueBytes > 0)),
+        ...formatSockets(rows.filter(({ txQueueBytes }) => txQueueBytes > 0)),
         `${name}: data waited for window space for ${(windowLimitedMs / 1000).toFixed(1)} s of the last ${Math.round(elapsedMs / 1000)} s`,
       ]),
     ),
@@ -169,7 +176,7 @@ const WITHIN_MS = 60_000;
  * leaves one link of each pair, a peer that is down refuses, and a cut answers nothing: none of these comes here.
  * Behind a mesh the server's own connection ends at the proxy, whatever the reason, so nothing is said.
  */
-function handshakeFails(scene: Scene): Diagnosis | null {
+function handshakeFails(scene: Scene): FindingDraft | null {
   const { folded, settings, standing, table, peers, members, persistence } = scene;
   const port = portOfInterest(settings.profile, standing);
   if (folded.mesh.kind !== 'none' || port === null || table.brief === undefined) return null;
@@ -183,8 +190,8 @@ function handshakeFails(scene: Scene): Diagnosis | null {
     const own = brief.filter(({ remote }) => memberAt(members, remote.address)?.name === peer.name);
     const [first] = own;
     if (first === undefined || own.length < IN_A_ROW || !isNeeded(scene, role, peer)) return [];
-    const name = nameOf(scene, first.remote.address);
-    const example = `${endpointText(first.local)} ${endpointText(first.remote)}`;
+    const name = formatPeer(scene, first.remote.address);
+    const example = `${formatEndpoint(first.local)} ${formatEndpoint(first.remote)}`;
     const line = `${name}: connections that ended between two readings of the table: ${own.length}, such as ${example}`;
     return [{ name, line }];
   });
@@ -192,8 +199,8 @@ function handshakeFails(scene: Scene): Diagnosis | null {
   return {
     code: 'handshake-fails',
     certainty: 'suspected',
-    summary: `Connections with ${listed(failing.map(({ name }) => name))} open, carry some data and end within ${BRIEF_MS / 1_000} s, and none has stayed open in the last ${WITHIN_MS / 1_000} s.`,
-    evidence: few(failing.map(({ line }) => line)),
+    summary: `Connections with ${formatNames(failing.map(({ name }) => name))} open, carry some data and end within ${BRIEF_MS / 1_000} s, and none has stayed open in the last ${WITHIN_MS / 1_000} s.`,
+    evidence: truncateList(failing.map(({ line }) => line)),
     cause:
       'The two ends reach each other, but do not accept each other: a certificate that has expired, is not valid yet, or was issued for other names or by a CA that the other end does not trust; TLS on only one end; another secret, cookie, user or password; or another cluster name or release.',
     remedy: `Read the logs of ${settings.profile.title} on both ends at the time of these connections: the end that closes says why. Compare the certificates (dates, names, issuer) and the settings of TLS and authentication between members on both ends.`,

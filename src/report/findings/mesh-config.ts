@@ -2,10 +2,14 @@ import type { EnvoyPort } from '../../model/evidence.ts';
 import type { FindingCode } from '../../model/findings.ts';
 import { peerPorts } from '../../model/profile.ts';
 import type { Scene } from '../../quorum/scene.ts';
-import { listed, sentence } from '../text.ts';
-import type { Diagnosis, Why } from './finding.ts';
+import { formatNames, formatSentence } from '../format.ts';
+import type { Explanation, FindingDraft } from './finding.ts';
 import { howLoopedBy, isListenedOn, pastTheProxy, proxyAdmin } from './loopback-delivery.ts';
-import { outsideTheMesh, quickElections, withSidecar } from './mesh-remedies.ts';
+import {
+  adviseAddingSidecar,
+  adviseExcludingPorts,
+  adviseFasterElections,
+} from './mesh-remedies.ts';
 
 /** A setting of the mesh that harms the members' next connections, as this member's own proxy shows it. */
 interface Mistake {
@@ -18,7 +22,7 @@ interface Mistake {
   readonly ends: string;
   /** What the proxy's admin shows. */
   readonly shown: string;
-  readonly why: (port: EnvoyPort, ports: readonly number[], scene: Scene) => Why;
+  readonly why: (port: EnvoyPort, ports: readonly number[], scene: Scene) => Explanation;
 }
 
 /**
@@ -80,7 +84,7 @@ const MISTAKES: readonly Mistake[] = [
           }
         : {
             cause: 'The pods exclude these ports from redirection inbound, but not outbound.',
-            remedy: sentence(outsideTheMesh(ports)),
+            remedy: formatSentence(adviseExcludingPorts(ports)),
           },
   },
   {
@@ -94,7 +98,7 @@ const MISTAKES: readonly Mistake[] = [
     why: (_, ports) => ({
       cause:
         "The headless Service does not list these ports, or lists them under other numbers than the server's, so that the other members' proxies have no listener for them.",
-      remedy: `Add ports ${ports.join(', ')} to the headless Service, with targetPort equal to port. Or ${outsideTheMesh(ports)}.`,
+      remedy: `Add ports ${ports.join(', ')} to the headless Service, with targetPort equal to port. Or ${adviseExcludingPorts(ports)}.`,
     }),
   },
   {
@@ -108,18 +112,18 @@ const MISTAKES: readonly Mistake[] = [
     why: (_, ports, scene) => ({
       cause:
         'The follower takes the connection for its leader, and looks for another one when the proxy closes it.',
-      remedy: quickElections(ports, proxyAdmin(scene)?.istioVersion ?? null),
+      remedy: adviseFasterElections(ports, proxyAdmin(scene)?.istioVersion ?? null),
     }),
   },
 ];
 
 /** The mistakes of the mesh's configuration: faults without a quorum, and a risk while there still is one. */
-export function meshMistakes(scene: Scene): Diagnosis[] {
+export function meshMistakes(scene: Scene): FindingDraft[] {
   const admin = proxyAdmin(scene);
   const { inQuorum } = scene.standing;
   if (admin === null || inQuorum.kind === 'unknown') return [];
   const isIn = inQuorum.kind === 'in';
-  return MISTAKES.flatMap((mistake): Diagnosis[] => {
+  return MISTAKES.flatMap((mistake): FindingDraft[] => {
     const made = peerPorts(scene.settings.profile).flatMap((number) => {
       const port = admin.ports.get(number);
       return port !== undefined && mistake.isMade(port, number, scene) ? [{ number, port }] : [];
@@ -188,7 +192,11 @@ const LEFT_OUT =
   'Istio then leaves mutual TLS out for all members of the headless Service, and STRICT refuses plain text.';
 
 /** Why members send plain text to proxies that want mutual TLS. */
-function whyPlain({ sending }: EnvoyPort, ports: readonly number[], { observation }: Scene): Why {
+function whyPlain(
+  { sending }: EnvoyPort,
+  ports: readonly number[],
+  { observation }: Scene,
+): Explanation {
   const { kind, rule } = sending;
   // Members whose own probes say that there is no mesh in their pods.
   const bare = [...(observation.asked.peers?.answer.answers ?? [])].flatMap(([name, answer]) =>
@@ -197,19 +205,19 @@ function whyPlain({ sending }: EnvoyPort, ports: readonly number[], { observatio
   if (kind === 'past') {
     return {
       cause: 'The pods exclude these ports from redirection outbound, but not inbound.',
-      remedy: sentence(outsideTheMesh(ports)),
+      remedy: formatSentence(adviseExcludingPorts(ports)),
     };
   }
   if (bare.length > 0) {
     return {
-      cause: `No sidecar in ${listed(bare)}. ${LEFT_OUT}`,
-      remedy: withSidecar(`the pod without a sidecar (${listed(bare)})`),
+      cause: `No sidecar in ${formatNames(bare)}. ${LEFT_OUT}`,
+      remedy: adviseAddingSidecar(`the pod without a sidecar (${formatNames(bare)})`),
     };
   }
   if (rule === null) {
     return {
       cause: `A member has no sidecar: its pod was made before the injection, or is left out of it. ${LEFT_OUT}`,
-      remedy: withSidecar(
+      remedy: adviseAddingSidecar(
         'the pod without a sidecar (kubectl get pods shows it with one container less)',
       ),
     };
