@@ -8,14 +8,14 @@ import { relative } from 'node:path';
 import { run } from 'node:test';
 import { parseArgs } from 'node:util';
 import { fetchTools } from './deploy/tools.ts';
-import { ALONE, filesByPart, inTests, PARTS, testFolder } from './runner/parts.ts';
+import { ALONE, groupFilesByPart, PARTS, resolveTestPath, testFolder } from './runner/parts.ts';
 import { report } from './runner/report.ts';
 
 /** How often a file with time limits may run until it passes: others may use the same machine. */
 const TRIES = Number(process.env['QUORUM_TEST_TRIES'] ?? '1');
 const OWN_PROCESS = new Set(
   [...PARTS].flatMap(([name, part]) =>
-    part.sharedBy === undefined ? (filesByPart().get(name) ?? []) : [],
+    part.sharedBy === undefined ? (groupFilesByPart().get(name) ?? []) : [],
   ),
 );
 
@@ -88,7 +88,7 @@ function inPart(file: string): string {
 
 /** What node's test runner starts for a part: the programs that load its files, or each of these. */
 function entriesOf(name: string): string[] {
-  return (PARTS.get(name)?.sharedBy ?? filesByPart().get(name) ?? []).map(inTests);
+  return (PARTS.get(name)?.sharedBy ?? groupFilesByPart().get(name) ?? []).map(resolveTestPath);
 }
 
 /** Without a network the tests that need kubectl and helm are skipped, and under CI they fail. */

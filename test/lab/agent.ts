@@ -4,8 +4,8 @@ import { fileURLToPath } from 'node:url';
 import { IMAGE_FLAGS } from '../support/image-flags.ts';
 import { run } from '../support/programs.ts';
 import type { Pod } from './fabric.ts';
-import { type Running, start, UIDS } from './processes.ts';
-import { workspace } from './workspace.ts';
+import { type RunningProcess, start, UIDS } from './processes.ts';
+import { getWorkspace } from './workspace.ts';
 
 export const AGENT_PORT = 4888;
 
@@ -18,7 +18,7 @@ let staged: Promise<string> | undefined;
  * may read it: a checkout in a private directory must not matter. Gives the copy's directory.
  */
 export function stageAgent(): Promise<string> {
-  staged ??= stage(join(workspace().directory, 'agent'));
+  staged ??= stage(join(getWorkspace().directory, 'agent'));
   return staged;
 }
 
@@ -31,7 +31,7 @@ export interface AgentRuntime {
   readonly within: (command: readonly string[]) => readonly string[];
 }
 
-const USUAL: AgentRuntime = {
+const DEFAULT_RUNTIME: AgentRuntime = {
   node: process.execPath,
   nodeArguments: [],
   within: (command) => command,
@@ -43,9 +43,9 @@ export function startAgent(
   directory: string,
   pod: Pod,
   args: readonly string[],
-  { node, nodeArguments, within }: AgentRuntime = USUAL,
+  { node, nodeArguments, within }: AgentRuntime = DEFAULT_RUNTIME,
   name = 'agent',
-): Running {
+): RunningProcess {
   return start({
     namespace: pod.namespace,
     uid: UIDS.agent,

@@ -1,14 +1,14 @@
 import type { Ensemble } from './ensemble.ts';
 import { isServing, type Mode } from './sample.ts';
-import { describe, type PodState } from './watch.ts';
+import { describePod, type PodState } from './watch.ts';
 import { SYNC_LIMIT_TICKS, TICK_TIME_MS } from './zookeeper.ts';
 
 /** Compares what the agents say with what the servers say at every answer of a server. */
 export interface Agreement {
   /** To be called at each fault and each repair: ZooKeeper is given time to notice. */
-  disturbed(): void;
+  markDisruption(): void;
   /** The disagreements since the last call that no tolerance covers, each with its socket tables. */
-  take(): Promise<string[]>;
+  takeDisagreements(): Promise<string[]>;
 }
 
 /** How long a server may not have noticed a fault that the agent sees. */
@@ -44,17 +44,17 @@ export function watchAgreement(ensemble: Ensemble): Agreement {
     const before = episodes.get(pod);
     const episode = before?.kind === kind ? before : { kind, since: at, reported: false };
     episodes.set(pod, episode);
-    if (episode.reported || tolerated(kind, at - episode.since, at - disturbedAt)) return;
+    if (episode.reported || isTolerated(kind, at - episode.since, at - disturbedAt)) return;
     episode.reported = true;
-    const what = `${kind} for ${at - episode.since} ms, ${at - disturbedAt} ms after a fault:\n${describe(state, pod)}`;
+    const what = `${kind} for ${at - episode.since} ms, ${at - disturbedAt} ms after a fault:\n${describePod(state, pod)}`;
     found.push(member.socketTables().then((tables) => `${what}\n${tables}`));
   });
 
   return {
-    disturbed() {
+    markDisruption() {
       disturbedAt = Date.now();
     },
-    async take() {
+    async takeDisagreements() {
       const taken = found;
       found = [];
       return Promise.all(taken);
@@ -68,7 +68,7 @@ function compare(state: PodState, mode: Mode): Kind | null {
   if (report === null || readyz === null || readyz === 0) return null;
   const ready = readyz === 200;
   if (isServing(mode)) {
-    if (report.role !== roleOf(mode) || report.inQuorum !== true) return 'less';
+    if (report.role !== toRole(mode) || report.inQuorum !== true) return 'less';
     return ready ? null : 'settling';
   }
   // Links stand before the data is synced: a server that does not serve yet may show as in quorum.
@@ -76,7 +76,7 @@ function compare(state: PodState, mode: Mode): Kind | null {
   return mode === 'timeout' ? 'more-than-silence' : 'more';
 }
 
-function tolerated(kind: Kind, lastedMs: number, sinceFaultMs: number): boolean {
+function isTolerated(kind: Kind, lastedMs: number, sinceFaultMs: number): boolean {
   switch (kind) {
     case 'less':
       return sinceFaultMs <= SERVER_LAG_MS || lastedMs <= AGENT_LAG_MS;
@@ -91,7 +91,7 @@ function tolerated(kind: Kind, lastedMs: number, sinceFaultMs: number): boolean 
 }
 
 /** The role that sockets can show for a server's mode: observers look like followers. */
-function roleOf(mode: Mode): string {
+function toRole(mode: Mode): string {
   if (mode === 'follower' || mode === 'observer') return 'learner';
   return mode;
 }

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { dashboardQueries, filledIn } from '../deploy/dashboard-queries.ts';
 import type { Prometheus, Series } from '../support/prometheus.ts';
-import { alertsOf, playAlerts } from './alerts.ts';
+import { queryAlerts, runAlertScenario } from './alerts.ts';
 import { createEnsemble, type Ensemble, startTogether } from './ensemble.ts';
-import type { Cut } from './fabric.ts';
+import type { NetworkFault } from './fabric.ts';
 import { type Delivery, HAPROXY } from './mesh.ts';
 import { ENSEMBLE_LABELS, startPrometheus } from './prometheus.ts';
-import { missing, NEEDS } from './requirements.ts';
-import { byRole, settled } from './scenario.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
+import { groupByRole, waitUntilSettled } from './scenario.ts';
 
 const PATIENCE_MS = 20_000;
 /** Losing the lead four times makes eight changes; the start and earlier scenarios may spare one or two. */
@@ -17,7 +17,7 @@ const MOST_ELECTIONS = 5;
 /** What Grafana puts in for its variables; four scrapes make a rate. */
 const VARIABLES = { cluster: '', ...ENSEMBLE_LABELS, __rate_interval: '4s' };
 
-const skip = await missing(NEEDS.prometheus);
+const skip = await checkRequirements(NEEDS.prometheus);
 
 describe('the alerts of a Prometheus that scrapes the agents of a meshed ensemble', {
   skip,
@@ -46,7 +46,7 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
     ensemble.members.map(({ pod }) => `${alert} ${pod.name}`);
 
   it('name the mesh that delivers to loopback, until it is upgraded', () =>
-    playAlerts(ensemble, prometheus, {
+    runAlertScenario(ensemble, prometheus, {
       fault: async () => {},
       fires: ['QuorumLost', 'QuorumNoLeader', ...everyPod('QuorumMeshLoopbackDelivery')],
       mayFire: [
@@ -66,7 +66,7 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
     }));
 
   it('evaluate without a failure, of members that are ready and one that leads', async () => {
-    await settled(ensemble);
+    await waitUntilSettled(ensemble);
     const isOne = (answer: readonly unknown[]): boolean => answer.length === 1;
     await prometheus.until(
       'sum(up{job="quorum-probe"}) == 3 and sum(quorum_probe_ready) == 3 and sum(quorum_probe_member_role{role="leader"}) == 1',
@@ -78,9 +78,9 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
   });
 
   it('tell a lost follower, while every panel of the dashboard shows something', async () => {
-    await settled(ensemble);
-    const [follower] = byRole(ensemble).followers;
-    await playAlerts(ensemble, prometheus, {
+    await waitUntilSettled(ensemble);
+    const [follower] = groupByRole(ensemble).followers;
+    await runAlertScenario(ensemble, prometheus, {
       fault: () => follower.server.stop('SIGKILL'),
       fires: [
         'QuorumMarginZero',
@@ -106,10 +106,10 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
   });
 
   it('tell a lost quorum', async () => {
-    await settled(ensemble);
-    const { leader, followers } = byRole(ensemble);
+    await waitUntilSettled(ensemble);
+    const { leader, followers } = groupByRole(ensemble);
     const killed = [leader, followers[0]];
-    await playAlerts(ensemble, prometheus, {
+    await runAlertScenario(ensemble, prometheus, {
       fault: () => Promise.all(killed.map(({ server }) => server.stop('SIGKILL'))),
       fires: ['QuorumLost', 'QuorumNoLeader'],
       mayFire: [...everyPod('QuorumMemberNotReady'), ...everyPod('QuorumCriticalFinding')],
@@ -118,13 +118,13 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
   });
 
   it('tell the link that stalls to a follower cut off in silence, then what it costs', async () => {
-    await settled(ensemble);
-    const { leader, followers } = byRole(ensemble);
+    await waitUntilSettled(ensemble);
+    const { leader, followers } = groupByRole(ensemble);
     const [follower] = followers;
-    let cut: Cut | undefined;
-    await playAlerts(ensemble, prometheus, {
+    let cut: NetworkFault | undefined;
+    await runAlertScenario(ensemble, prometheus, {
       fault: async () => {
-        cut = await ensemble.fabric.cut(follower.pod);
+        cut = await ensemble.fabric.isolate(follower.pod);
       },
       fires: [
         `QuorumStalledLink ${leader.pod.name}`,
@@ -142,10 +142,10 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
   });
 
   it('tell a hung process', async () => {
-    await settled(ensemble);
-    const { leader, followers } = byRole(ensemble);
+    await waitUntilSettled(ensemble);
+    const { leader, followers } = groupByRole(ensemble);
     const [follower] = followers;
-    await playAlerts(ensemble, prometheus, {
+    await runAlertScenario(ensemble, prometheus, {
       fault: async () => follower.server.signal('SIGSTOP'),
       fires: [
         `QuorumProcessHung ${follower.pod.name}`,
@@ -163,9 +163,9 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
   });
 
   it('tell a probe that is gone, and say nothing of the member', async () => {
-    await settled(ensemble);
-    const [follower] = byRole(ensemble).followers;
-    await playAlerts(ensemble, prometheus, {
+    await waitUntilSettled(ensemble);
+    const [follower] = groupByRole(ensemble).followers;
+    await runAlertScenario(ensemble, prometheus, {
       fault: () => follower.agent.stop('SIGKILL'),
       fires: [`QuorumProbeDown ${follower.pod.name}`],
       repair: () => follower.agent.start(),
@@ -174,9 +174,9 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
 
   it('tell a leader that changes again and again', async () => {
     for (let election = 0; election < MOST_ELECTIONS; election++) {
-      await settled(ensemble);
-      if ((await alertsOf(prometheus)).includes('QuorumLeaderFlapping')) break;
-      const { leader } = byRole(ensemble);
+      await waitUntilSettled(ensemble);
+      if ((await queryAlerts(prometheus)).includes('QuorumLeaderFlapping')) break;
+      const { leader } = groupByRole(ensemble);
       await leader.server.stop('SIGKILL');
       await ensemble.watch.until('another leads', PATIENCE_MS, (states) =>
         states.some(({ report }, pod) => report?.role === 'leader' && pod !== leader.pod.index),

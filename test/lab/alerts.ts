@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Prometheus } from '../support/prometheus.ts';
 import type { Ensemble } from './ensemble.ts';
-import { settled } from './scenario.ts';
+import { waitUntilSettled } from './scenario.ts';
 
 export interface AlertScenario {
   readonly fault: () => Promise<unknown>;
@@ -24,7 +24,7 @@ const FIRING = 'ALERTS{alertstate="firing"}';
  * In an ensemble without alerts: breaks it, waits until all of the expected alerts have fired, repairs it,
  * waits until none fires, and asserts that no unexpected one has.
  */
-export async function playAlerts(
+export async function runAlertScenario(
   ensemble: Ensemble,
   prometheus: Prometheus,
   { fault, fires, mayFire = [], during, repair }: AlertScenario,
@@ -33,7 +33,7 @@ export async function playAlerts(
   /** All that has fired since: some alerts end before others begin. */
   const fired = async (): Promise<string[]> => {
     const seconds = Math.ceil((Date.now() - began) / 1000);
-    return alertsOf(prometheus, `count_over_time(${FIRING}[${seconds}s])`);
+    return queryAlerts(prometheus, `count_over_time(${FIRING}[${seconds}s])`);
   };
   await fault();
   const deadline = Date.now() + FIRES_MS;
@@ -48,7 +48,7 @@ export async function playAlerts(
     await during?.();
   } finally {
     await repair();
-    await settled(ensemble);
+    await waitUntilSettled(ensemble);
   }
   await prometheus.until(FIRING, RESOLVES_MS, (answer) => answer.length === 0);
   const expected = [...fires, ...mayFire];
@@ -60,7 +60,7 @@ export async function playAlerts(
 }
 
 /** The alerts in an answer, each by its name and the pod it is about. */
-export async function alertsOf(prometheus: Prometheus, expression = FIRING): Promise<string[]> {
+export async function queryAlerts(prometheus: Prometheus, expression = FIRING): Promise<string[]> {
   const answer = await prometheus.query(expression);
   const names = answer.map(({ labels }) =>
     [labels['alertname'], labels['pod']].filter(Boolean).join(' '),

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { createEnsemble, type Ensemble } from './ensemble.ts';
-import { missing, NEEDS } from './requirements.ts';
-import { nameOf, type Resolver, startResolver } from './resolver.ts';
-import { nothingHappened, record } from './results.ts';
-import { settled } from './scenario.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
+import { getPodDnsName, type Resolver, startResolver } from './resolver.ts';
+import { createEmptyOutcome, record } from './results.ts';
+import { waitUntilSettled } from './scenario.ts';
 import { deleteAll, type Policy, rollOut } from './stateful-set.ts';
 
 /** Two members may each wait the 30 s after which an unpublished name counts as a deadlock, and their servers elect between. */
@@ -13,7 +13,7 @@ const FINDING = 'bootstrap-unpublished';
 /** Longer than the 30 s after which an unpublished name would count as a deadlock. */
 const STRICT_MS = 40_000;
 
-const skip = await missing(NEEDS.names);
+const skip = await checkRequirements(NEEDS.names);
 
 describe('three members that find each other by names', { skip, concurrency: true }, () => {
   it('stays strict where pods are published before they are ready', async () => {
@@ -38,7 +38,7 @@ describe('three members that find each other by names', { skip, concurrency: tru
       );
       assert.deepEqual(bootstrapped(), [], 'readiness must be strict');
       assert.equal(ensemble.watch.states[0]?.report?.role, 'looking');
-      record(nothingHappened('plain, by names', 'names published always, OrderedReady: waits'));
+      record(createEmptyOutcome('plain, by names', 'names published always, OrderedReady: waits'));
     });
   });
 
@@ -90,9 +90,9 @@ async function withNames(
   const ensemble = await createEnsemble({
     label,
     size: 3,
-    server: { nameOf },
+    server: { getHost: getPodDnsName },
     agentArguments: (pod, fabric) => [
-      ...['--members', fabric.pods.map(nameOf).join(',')],
+      ...['--members', fabric.pods.map(getPodDnsName).join(',')],
       ...['--pod-name', pod.name, '--pod-ip', pod.address],
       ...more,
     ],
@@ -116,9 +116,9 @@ async function measured(
 ): Promise<void> {
   const started = Date.now();
   await rollOut(ensemble, resolver, policy, PATIENCE_MS);
-  await settled(ensemble);
+  await waitUntilSettled(ensemble);
   const readyAgain = (Date.now() - started) / 1000;
-  record({ ...nothingHappened('plain, by names', scenario), readyAgain });
+  record({ ...createEmptyOutcome('plain, by names', scenario), readyAgain });
 }
 
 /** Gathers the members that were ready only by the bootstrap rule, with the finding that says so. */

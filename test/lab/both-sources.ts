@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Report } from '../../src/model/report.ts';
 import { AGENT_PORT } from './agent.ts';
 import type { Fabric } from './fabric.ts';
-import type { Running } from './processes.ts';
+import type { RunningProcess } from './processes.ts';
 import type { PodState, Watch } from './watch.ts';
 
 /**
@@ -19,9 +19,11 @@ const BY_NETLINK = ['--socket-source=netlink'];
 const BY_PROC = ['--socket-source=proc', `--listen=${SECOND_PORT}`];
 
 /** Starts a member's agent, or both, by `begin`, which takes what is to be added to the arguments. */
-export function startAgents(begin: (added: readonly string[], name: string) => Running): Running {
-  if (!BOTH_SOURCES) return begin([], 'agent');
-  const both = [begin(BY_NETLINK, 'agent'), begin(BY_PROC, 'agent-by-proc')] as const;
+export function startAgents(
+  launch: (added: readonly string[], name: string) => RunningProcess,
+): RunningProcess {
+  if (!BOTH_SOURCES) return launch([], 'agent');
+  const both = [launch(BY_NETLINK, 'agent'), launch(BY_PROC, 'agent-by-proc')] as const;
   return {
     pid: both[0].pid,
     ended: both[0].ended,
@@ -36,29 +38,33 @@ export function startAgents(begin: (added: readonly string[], name: string) => R
 const AGREE_MS = 40_000;
 const POLL_MS = 250;
 /** How many times in a row both must answer the same. */
-const AT_REST = 8;
+const MIN_CONSECUTIVE_MATCHES = 8;
 
 /** What only netlink can know: since when a peer is silent, and what is lost on the way to it. */
-const BY_NETLINK_ALONE = new Set(['silent-peer', 'lossy-link', 'slow-peer', 'mtu-black-hole']);
+const NETLINK_ONLY_FINDINGS = new Set(['silent-peer', 'lossy-link', 'slow-peer', 'mtu-black-hole']);
 
 /** What depends on the moment of a look: an attempt to connect that is under way, and how often one came and went. */
-const OF_A_MOMENT = new Set(['peer-connecting', 'connection-churn']);
+const TRANSIENT_FINDINGS = new Set(['peer-connecting', 'connection-churn']);
 
 /** Waits until both agents of every member answer the same and go on doing so; fails with the difference. */
-export async function sourcesAgree(
+export async function assertSourcesAgree(
   { states }: Pick<Watch, 'states'>,
   { pods }: Pick<Fabric, 'pods'>,
   at: string,
 ): Promise<void> {
   if (!BOTH_SOURCES) return;
   const from = Date.now();
-  for (let same = 0; same < AT_REST; ) {
+  for (let same = 0; same < MIN_CONSECUTIVE_MATCHES; ) {
     const differing = states.findIndex((state) => !isSame(state));
     same = differing < 0 ? same + 1 : 0;
     if (differing >= 0 && Date.now() > from + AGREE_MS) {
       const { report, second } = states[differing] ?? {};
       const who = `${at}: ${pods[differing]?.name} by netlink (first) and by /proc`;
-      assert.deepEqual(sayingOf(report, second), sayingOf(second, report), who);
+      assert.deepEqual(
+        pickComparableFields(report, second),
+        pickComparableFields(second, report),
+        who,
+      );
     }
     await sleep(POLL_MS);
   }
@@ -67,17 +73,20 @@ export async function sourcesAgree(
 }
 
 function isSame({ report, second }: PodState): boolean {
-  return JSON.stringify(sayingOf(report, second)) === JSON.stringify(sayingOf(second, report));
+  return (
+    JSON.stringify(pickComparableFields(report, second)) ===
+    JSON.stringify(pickComparableFields(second, report))
+  );
 }
 
-type Told = Report | null | undefined;
+type OptionalReport = Report | null | undefined;
 
 /** What must not depend on the source, nor on the moment; where netlink alone knows of something, not what follows from it. */
-function sayingOf(report: Told, other: Told) {
+function pickComparableFields(report: OptionalReport, other: OptionalReport) {
   if (report === null || report === undefined) return null;
   const { role, ready, inQuorum, quorum, verdict, checks, findings, ports, links, peers } = report;
   const knowsMore = [report, other].some((one) =>
-    one?.findings.some(({ code }) => BY_NETLINK_ALONE.has(code)),
+    one?.findings.some(({ code }) => NETLINK_ONLY_FINDINGS.has(code)),
   );
   const follows = {
     ...{ quorum, verdict },
@@ -88,7 +97,7 @@ function sayingOf(report: Told, other: Told) {
     ...{ role, ready, inQuorum },
     ...(knowsMore ? {} : follows),
     findings: findings
-      .filter(({ code }) => !BY_NETLINK_ALONE.has(code) && !OF_A_MOMENT.has(code))
+      .filter(({ code }) => !NETLINK_ONLY_FINDINGS.has(code) && !TRANSIENT_FINDINGS.has(code))
       .map(({ code, certainty }) => `${code} ${certainty}`),
     listeners: ports.map(({ port, listener }) => `${port} ${listener?.reach ?? 'none'}`),
     links: links

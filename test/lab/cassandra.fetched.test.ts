@@ -1,10 +1,10 @@
 import { after, before, describe, it } from 'node:test';
-import { missing, NEEDS } from './requirements.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
 import { cassandra } from './systems/cassandra.ts';
 import { memberCut, memberHung, memberKilled } from './systems/scenarios.ts';
 import { type SystemEnsemble, startSystem } from './systems/system.ts';
 
-const skip = await missing(NEEDS.jvm);
+const skip = await checkRequirements(NEEDS.jvm);
 
 describe('three nodes of Cassandra', { skip }, () => {
   let ensemble: SystemEnsemble;

@@ -7,19 +7,19 @@ import { budget, get, pod, service, statefulSet } from '../commands/diagnose/col
 import type { Fabric } from './fabric.ts';
 
 /** The names of the pods as Kubernetes would have them. */
-export function podName(index: number): string {
+export function formatPodName(index: number): string {
   return `zookeeper-${index}`;
 }
 
 /** A stand-in for kubectl whose pods are the lab's namespaces: what it reads and forwards is real. */
-export function kubectlOf(fabric: Fabric, configMap: string | null): CollectEdges {
-  const names = fabric.pods.map(({ index }) => podName(index));
+export function createLabKubectl(fabric: Fabric, configMap: string | null): CollectEdges {
+  const names = fabric.pods.map(({ index }) => formatPodName(index));
   const mounts = { volumes: [{ configMap: { name: 'zookeeper' } }] };
   const spec = { containers: [{ name: 'zookeeper', image: 'zookeeper:3.8' }], ...mounts };
   const objects = {
     statefulset: [statefulSet(names.length)],
     pods: fabric.pods.map(({ index, address }) =>
-      pod(podName(index), address, configMap === null ? {} : { spec }),
+      pod(formatPodName(index), address, configMap === null ? {} : { spec }),
     ),
     services: [service()],
     poddisruptionbudgets: [budget()],
@@ -27,16 +27,16 @@ export function kubectlOf(fabric: Fabric, configMap: string | null): CollectEdge
       { kind: 'ConfigMap', metadata: { name: 'zookeeper' }, data: { 'zoo.cfg': configMap ?? '' } },
     ],
   };
-  const namespaceOf = (name: string): string =>
-    fabric.pods.find(({ index }) => podName(index) === name)?.namespace ?? '';
+  const findNamespace = (name: string): string =>
+    fabric.pods.find(({ index }) => formatPodName(index) === name)?.namespace ?? '';
   return {
     kubectl: {
       async run([verb = '', ...words]) {
         if (verb === 'get') return get({ objects }, words);
         const [name = '', , , , ...command] = words;
-        return await within(namespaceOf(name), command);
+        return await runInNamespace(findNamespace(name), command);
       },
-      forward: (name, port) => forward(namespaceOf(name), port),
+      forward: (name, port) => forward(findNamespace(name), port),
       end: () => {},
     },
     clock: () => performance.now(),
@@ -46,7 +46,7 @@ export function kubectlOf(fabric: Fabric, configMap: string | null): CollectEdge
   };
 }
 
-function within(namespace: string, command: readonly string[]): Promise<KubectlResult> {
+function runInNamespace(namespace: string, command: readonly string[]): Promise<KubectlResult> {
   return new Promise((resolve) => {
     const child = spawn('ip', ['netns', 'exec', namespace, ...command]);
     const out: Buffer[] = [];

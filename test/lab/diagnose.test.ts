@@ -3,12 +3,12 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { runWith } from '../commands/diagnose/collect/recorded.ts';
-import { kubectlOf, podName } from './diagnose-kubectl.ts';
+import { createLabKubectl, formatPodName } from './diagnose-kubectl.ts';
 import { createEnsemble, type Ensemble, type Member } from './ensemble.ts';
-import { missing, NEEDS } from './requirements.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
 import { isServing } from './sample.ts';
-import { byRole } from './scenario.ts';
-import { workspace } from './workspace.ts';
+import { groupByRole } from './scenario.ts';
+import { getWorkspace } from './workspace.ts';
 
 const LABEL = 'diagnose';
 const START_MS = 60_000;
@@ -17,7 +17,7 @@ const PATIENCE_MS = 45_000;
 /** Three pods with the two reads 2 s apart, on a machine that others share. */
 const MOST_MS = 15_000;
 
-const skip = await missing(NEEDS.ensemble);
+const skip = await checkRequirements(NEEDS.ensemble);
 
 describe('diagnose from outside, with nothing installed', { skip }, () => {
   let ensemble: Ensemble;
@@ -45,7 +45,7 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
   const diagnose = async (configMap: string | null) => {
     const startMs = performance.now();
     const ran = await runWith(['statefulset/zookeeper'], () =>
-      kubectlOf(ensemble.fabric, configMap),
+      createLabKubectl(ensemble.fabric, configMap),
     );
     return { ...ran, ms: performance.now() - startMs };
   };
@@ -78,7 +78,7 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
   });
 
   it('names a member whose process stands still', async (t) => {
-    const { followers } = byRole(ensemble);
+    const { followers } = groupByRole(ensemble);
     followers[0].server.signal('SIGSTOP');
     await expect(t, new RegExp(`; ${nameOf(followers[0])} hangs$`), 1);
     followers[0].server.signal('SIGCONT');
@@ -86,8 +86,8 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
   });
 
   it('names the direction that loses packets', async (t) => {
-    const { leader, followers } = byRole(ensemble);
-    const cut = await ensemble.fabric.lose(leader.pod, followers[1].pod, 1);
+    const { leader, followers } = groupByRole(ensemble);
+    const cut = await ensemble.fabric.dropRandomly(leader.pod, followers[1].pod, 1);
     const line = `what ${nameOf(leader)} sends does not reach ${nameOf(followers[1])}$`;
     await expect(t, new RegExp(line), 1);
     await cut.heal();
@@ -95,8 +95,8 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
   });
 
   it('names a member that is cut off', async (t) => {
-    const { followers } = byRole(ensemble);
-    const cut = await ensemble.fabric.cut(followers[0].pod);
+    const { followers } = groupByRole(ensemble);
+    const cut = await ensemble.fabric.isolate(followers[0].pod);
     const line = `2 of 3 voters in quorum; .*${nameOf(followers[0])} is partitioned from both`;
     await expect(t, new RegExp(line), 1);
     await cut.heal();
@@ -104,7 +104,7 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
   });
 
   it('names two that are killed', async (t) => {
-    const { leader, followers } = byRole(ensemble);
+    const { leader, followers } = groupByRole(ensemble);
     const killed = [leader, followers[0]].sort((a, b) => a.pod.index - b.pod.index);
     await Promise.all(killed.map(({ server }) => server.stop('SIGKILL')));
     const names = killed.map(nameOf).join(' and ');
@@ -126,7 +126,7 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
 
   it('names servers that look for each other under names that nobody has', async (t) => {
     const servers = ensemble.members.map(
-      ({ pod }) => `server.${pod.index + 1}=${podName(pod.index)}.zk-typo:2888:3888`,
+      ({ pod }) => `server.${pod.index + 1}=${formatPodName(pod.index)}.zk-typo:2888:3888`,
     );
     for (const { pod } of ensemble.members) {
       const own = configFiles.get(pod.index)?.replace(/^server\..*\n/gm, '') ?? '';
@@ -144,9 +144,9 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
 });
 
 function nameOf({ pod }: Member): string {
-  return podName(pod.index);
+  return formatPodName(pod.index);
 }
 
 function configOf(pod: string): string {
-  return join(workspace().directory, LABEL, pod, 'zoo.cfg');
+  return join(getWorkspace().directory, LABEL, pod, 'zoo.cfg');
 }

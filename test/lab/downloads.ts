@@ -4,7 +4,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { run } from '../support/programs.ts';
-import { workspace } from './workspace.ts';
+import { getWorkspace } from './workspace.ts';
 
 /** Puts what one of the lab's folders, `home`, asks for into an empty directory. */
 export type Fetch = (home: string, directory: string) => Promise<unknown>;
@@ -14,7 +14,7 @@ export type Fetch = (home: string, directory: string) => Promise<unknown>;
  * copy that servers may read, of the files that its `checksums.txt` pins.
  * @throws when a file is not the one that is pinned.
  */
-export async function pinnedFiles(
+export async function fetchPinnedFiles(
   folder: string,
   version: string,
   fetch: Fetch,
@@ -33,7 +33,7 @@ export async function pinnedFiles(
     );
   }
   // Servers run under a uid of their own, which may not enter the user's cache.
-  const copy = join(workspace().directory, release);
+  const copy = join(getWorkspace().directory, release);
   await run('cp', ['--recursive', '--no-target-directory', directory, copy]);
   return [...pinned.keys()].map((name) => join(copy, name));
 }

@@ -4,12 +4,17 @@ import { run } from '../support/programs.ts';
 import { type AgentRuntime, stageAgent, startAgent } from './agent.ts';
 import { startAgents } from './both-sources.ts';
 import { createFabric, type Fabric, type Pod } from './fabric.ts';
-import { type MeshOptions, redirect } from './mesh.ts';
-import type { Running } from './processes.ts';
+import { installRedirectRules, type MeshOptions } from './mesh.ts';
+import type { RunningProcess } from './processes.ts';
 import { startProxy } from './proxy.ts';
 import { startWatch, type Watch } from './watch.ts';
-import { workspace } from './workspace.ts';
-import { PLAIN, prepareServer, type ServerOptions, startServer } from './zookeeper.ts';
+import { getWorkspace } from './workspace.ts';
+import {
+  DEFAULT_SERVER_OPTIONS,
+  prepareServer,
+  type ServerOptions,
+  startServer,
+} from './zookeeper.ts';
 
 /** One container of a pod, which can end and start again. */
 export interface Container {
@@ -55,7 +60,7 @@ export interface EnsembleOptions {
 export async function createEnsemble(options: EnsembleOptions): Promise<Ensemble> {
   const code = await stageAgent();
   const fabric = await createFabric(options.label, options.size);
-  const server = { ...PLAIN, ...options.server };
+  const server = { ...DEFAULT_SERVER_OPTIONS, ...options.server };
   await options.prepare?.(fabric);
   const members: Member[] = [];
   for (const pod of fabric.pods) {
@@ -87,23 +92,23 @@ async function createMember(
   server: ServerOptions,
   options: EnsembleOptions,
 ): Promise<Member> {
-  const directory = join(workspace().directory, options.label, pod.name);
+  const directory = join(getWorkspace().directory, options.label, pod.name);
   await mkdir(directory, { recursive: true });
   await prepareServer(directory, pod, fabric, server);
   const { mesh } = options;
   let proxy: Container | null = null;
   if (mesh !== undefined) {
     const peers = fabric.pods.filter(({ index }) => index !== pod.index);
-    proxy = container(() => startProxy(directory, pod, peers, mesh));
+    proxy = createContainer(() => startProxy(directory, pod, peers, mesh));
     await proxy.start();
-    await redirect(pod);
+    await installRedirectRules(pod);
   }
-  const args = (options.agentArguments ?? byAddress(server))(pod, fabric);
+  const args = (options.agentArguments ?? buildAddressArguments(server))(pod, fabric);
   return {
     pod,
     proxy,
-    server: container(async () => startServer(directory, pod, server)),
-    agent: container(async () =>
+    server: createContainer(async () => startServer(directory, pod, server)),
+    agent: createContainer(async () =>
       startAgents((added, name) =>
         startAgent(code, directory, pod, [...args, ...added], options.agentRuntime?.(pod), name),
       ),
@@ -115,7 +120,9 @@ async function createMember(
 }
 
 /** The agent told of its ensemble by addresses, so that it looks up no names. */
-function byAddress(server: ServerOptions): (pod: Pod, fabric: Fabric) => readonly string[] {
+function buildAddressArguments(
+  server: ServerOptions,
+): (pod: Pod, fabric: Fabric) => readonly string[] {
   return (pod, fabric) => {
     const list = (pods: readonly Pod[]): string => pods.map(({ address }) => address).join(',');
     const observers = fabric.pods.filter(({ index }) => server.observers.includes(index));
@@ -127,11 +134,11 @@ function byAddress(server: ServerOptions): (pod: Pod, fabric: Fabric) => readonl
 }
 
 /** A container that runs what `begin` starts. */
-export function container(begin: () => Promise<Running>): Container {
-  let running: Running | null = null;
+export function createContainer(launch: () => Promise<RunningProcess>): Container {
+  let running: RunningProcess | null = null;
   return {
     async start() {
-      running = await begin();
+      running = await launch();
     },
     async stop(signal) {
       await running?.stop(signal);

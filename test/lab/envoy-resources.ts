@@ -1,4 +1,4 @@
-import { asClient, asServer, type Identity, isMutual } from './envoy-tls.ts';
+import { buildClientTls, buildServerTls, type Identity, isMutual } from './envoy-tls.ts';
 import type { EnvoyOptions } from './mesh.ts';
 import { PORTS } from './zookeeper.ts';
 
@@ -7,18 +7,18 @@ const SERVICE = 'zk-headless.lab.svc.cluster.local';
 const LISTENER = { '@type': 'type.googleapis.com/envoy.config.listener.v3.Listener' };
 
 /** What Istio's `listener_builder.go`, `listener.go` and `listener_inbound.go` make for the ports between members. */
-export function listenersOf(
+export function buildListeners(
   options: EnvoyOptions,
   identity: Identity,
   peers: readonly string[],
 ): readonly unknown[] {
-  const chain = (cluster: string): object => chainTo(cluster, options);
+  const chain = (cluster: string): object => buildChain(cluster, options);
   return [
     {
       ...LISTENER,
       name: 'virtualOutbound',
       traffic_direction: 'OUTBOUND',
-      address: address('0.0.0.0', 15_001),
+      address: buildAddress('0.0.0.0', 15_001),
       use_original_dst: true,
       filter_chains: [chain('PassthroughCluster')],
     },
@@ -28,63 +28,68 @@ export function listenersOf(
         ...LISTENER,
         name: `${peer}_${port}`,
         traffic_direction: 'OUTBOUND',
-        address: address(peer, port),
+        address: buildAddress(peer, port),
         bind_to_port: false,
         filter_chains: [chain(`outbound|${port}||${SERVICE}`)],
       })),
     ),
-    virtualInbound(options, identity),
+    buildVirtualInbound(options, identity),
   ];
 }
 
 /** Catch-all chains stand among those of the ports; which one serves is a matter of port, TLS and ALPN. */
-function virtualInbound(options: EnvoyOptions, identity: Identity): object {
+function buildVirtualInbound(options: EnvoyOptions, identity: Identity): object {
   const { mtls } = options;
   const ports = Object.values(PORTS);
   const toPort = (port: number): object[] => {
     const match = { destination_port: port };
-    const chain = { name: `0.0.0.0_${port}`, ...chainTo(`inbound|${port}||`, options) };
-    return takes(isMutual(port, mtls), match, chain, identity);
+    const chain = { name: `0.0.0.0_${port}`, ...buildChain(`inbound|${port}||`, options) };
+    return matchTransport(isMutual(port, mtls), match, chain, identity);
   };
-  const rest = { name: 'virtualInbound', ...chainTo('InboundPassthroughCluster', options) };
+  const rest = { name: 'virtualInbound', ...buildChain('InboundPassthroughCluster', options) };
   return {
     ...LISTENER,
     name: 'virtualInbound',
     traffic_direction: 'INBOUND',
-    address: address('0.0.0.0', 15_006),
+    address: buildAddress('0.0.0.0', 15_006),
     listener_filters: [
-      listenerFilter('original_dst', 'OriginalDst'),
+      buildListenerFilter('original_dst', 'OriginalDst'),
       {
-        ...listenerFilter('tls_inspector', 'TlsInspector'),
+        ...buildListenerFilter('tls_inspector', 'TlsInspector'),
         // Istiod inspects only ports whose chains ask for TLS.
-        filter_disabled: anyOf(ports.filter((port) => !isMutual(port, mtls))),
+        filter_disabled: matchAnyPort(ports.filter((port) => !isMutual(port, mtls))),
       },
     ],
     filter_chains: [
       {
         name: 'virtualInbound-blackhole',
         filter_chain_match: { destination_port: 15_006 },
-        ...chainTo('BlackHoleCluster', options),
+        ...buildChain('BlackHoleCluster', options),
       },
-      ...takes(mtls === 'strict', {}, rest, identity),
+      ...matchTransport(mtls === 'strict', {}, rest, identity),
       ...ports.flatMap(toPort),
     ],
   };
 }
 
-function takes(mutual: boolean, match: object, chain: object, identity: Identity): object[] {
+function matchTransport(
+  mutual: boolean,
+  match: object,
+  chain: object,
+  identity: Identity,
+): object[] {
   return mutual
     ? [
         {
           ...chain,
           filter_chain_match: { ...match, transport_protocol: 'tls' },
-          ...asServer(identity),
+          ...buildServerTls(identity),
         },
       ]
     : [{ ...chain, filter_chain_match: { ...match, transport_protocol: 'raw_buffer' } }];
 }
 
-function anyOf(ports: readonly number[]): object {
+function matchAnyPort(ports: readonly number[]): object {
   const rules = ports.map((port) => ({
     destination_port_range: { start: port, end: port + 1 },
   }));
@@ -93,16 +98,16 @@ function anyOf(ports: readonly number[]): object {
   };
 }
 
-function listenerFilter(name: string, message: string): object {
+function buildListenerFilter(name: string, message: string): object {
   const type = `type.googleapis.com/envoy.extensions.filters.listener.${name}.v3.${message}`;
   return { name: `envoy.filters.listener.${name}`, typed_config: { '@type': type } };
 }
 
-function chainTo(cluster: string, { idleTimeoutS }: EnvoyOptions): object {
-  return { filters: [tcpProxy(cluster, idleTimeoutS)] };
+function buildChain(cluster: string, { idleTimeoutS }: EnvoyOptions): object {
+  return { filters: [buildTcpProxy(cluster, idleTimeoutS)] };
 }
 
-function tcpProxy(cluster: string, idleTimeoutS: number): object {
+function buildTcpProxy(cluster: string, idleTimeoutS: number): object {
   return {
     name: 'envoy.filters.network.tcp_proxy',
     typed_config: {
@@ -115,7 +120,7 @@ function tcpProxy(cluster: string, idleTimeoutS: number): object {
 }
 
 /** What Istio's `cluster_builder.go` makes for them. */
-export function clustersOf(
+export function buildClusters(
   { delivery, mtls }: EnvoyOptions,
   identity: Identity,
 ): readonly unknown[] {
@@ -128,7 +133,7 @@ export function clustersOf(
     ...ports.map((port) => ({
       name: `outbound|${port}||${SERVICE}`,
       ...ORIGINAL_DESTINATION,
-      ...(isMutual(port, mtls) ? asClient(identity) : {}),
+      ...(isMutual(port, mtls) ? buildClientTls(identity) : {}),
     })),
     ...ports.map((port) => ({ name: `inbound|${port}||`, ...deliver(port) })),
     { name: 'InboundPassthroughCluster', ...FROM_127_0_0_6 },
@@ -147,7 +152,7 @@ const FROM_127_0_0_6 = {
 };
 
 function toLoopback(port: number): object {
-  const endpoint = { address: address('127.0.0.1', port) };
+  const endpoint = { address: buildAddress('127.0.0.1', port) };
   return {
     type: 'STATIC',
     load_assignment: {
@@ -158,6 +163,6 @@ function toLoopback(port: number): object {
 }
 
 /** An address as Envoy's API has it. */
-export function address(host: string, port: number, more: object = {}): object {
+export function buildAddress(host: string, port: number, more: object = {}): object {
   return { socket_address: { address: host, port_value: port, ...more } };
 }

@@ -14,23 +14,23 @@ export function isMutual(port: number, mtls: EnvoyOptions['mtls']): boolean {
   return mtls === 'strict' && port !== PORTS.client;
 }
 
-export function asServer(identity: Identity): object {
-  return transportSocket({
+export function buildServerTls(identity: Identity): object {
+  return buildTransportSocket({
     '@type': `${TLS}DownstreamTlsContext`,
     require_client_certificate: true,
-    common_tls_context: tlsContext(identity),
+    common_tls_context: buildTlsContext(identity),
   });
 }
 
-export function asClient(identity: Identity): object {
-  return transportSocket({
+export function buildClientTls(identity: Identity): object {
+  return buildTransportSocket({
     '@type': `${TLS}UpstreamTlsContext`,
-    common_tls_context: tlsContext(identity),
+    common_tls_context: buildTlsContext(identity),
   });
 }
 
 /** The secrets themselves, as `path_config_source` reads them. */
-export function secretsOf(files: {
+export function buildSecrets(files: {
   readonly certificate: string;
   readonly key: string;
   readonly root: string;
@@ -49,20 +49,20 @@ export function secretsOf(files: {
 
 const TLS = 'type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.';
 
-function transportSocket(context: object): object {
+function buildTransportSocket(context: object): object {
   return {
     transport_socket: { name: 'envoy.transport_sockets.tls', typed_config: context },
   };
 }
 
-function tlsContext({ certificate, root }: Identity): object {
+function buildTlsContext({ certificate, root }: Identity): object {
   return {
     alpn_protocols: ['istio-peer-exchange', 'istio'],
-    tls_certificate_sds_secret_configs: [secret('default', certificate)],
-    validation_context_sds_secret_config: secret('ROOTCA', root),
+    tls_certificate_sds_secret_configs: [buildSecretConfig('default', certificate)],
+    validation_context_sds_secret_config: buildSecretConfig('ROOTCA', root),
   };
 }
 
-function secret(name: string, path: string): object {
+function buildSecretConfig(name: string, path: string): object {
   return { name, sds_config: { resource_api_version: 'V3', path_config_source: { path } } };
 }

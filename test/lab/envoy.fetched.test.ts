@@ -9,13 +9,13 @@ import { createEnsemble, type Ensemble, startTogether } from './ensemble.ts';
 import { ISTIO_VERSION } from './envoy.ts';
 import type { Pod } from './fabric.ts';
 import { type Delivery, ENVOY, type EnvoyOptions } from './mesh.ts';
-import { meshSuite } from './mesh-suite.ts';
-import { missing, NEEDS } from './requirements.ts';
-import { nothingHappened, record } from './results.ts';
-import { settled } from './scenario.ts';
+import { defineMeshSuite } from './mesh-suite.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
+import { createEmptyOutcome, record } from './results.ts';
+import { waitUntilSettled } from './scenario.ts';
 import { PORTS } from './zookeeper.ts';
 
-const skip = await missing(NEEDS.envoy);
+const skip = await checkRequirements(NEEDS.envoy);
 
 /** The admin is asked each 30 s. */
 const ASKED_WITHIN_MS = 45_000;
@@ -23,7 +23,7 @@ const ASKED_WITHIN_MS = 45_000;
 const FORGOTTEN_WITHIN_MS = 60_000;
 const FINDING = 'mesh-loopback-delivery';
 
-meshSuite({ network: 'mesh, Envoy', skip, mesh: ENVOY });
+defineMeshSuite({ network: 'mesh, Envoy', skip, mesh: ENVOY });
 
 describe('a real Envoy whose admin is asked', { skip }, () => {
   let ensemble: Ensemble;
@@ -60,7 +60,7 @@ describe('a real Envoy whose admin is asked', { skip }, () => {
       findings.some(({ code, certainty }) => code === FINDING && certainty === 'confirmed'),
     );
     record({
-      ...nothingHappened('mesh, Envoy', 'start, old loopback delivery, the admin asked'),
+      ...createEmptyOutcome('mesh, Envoy', 'start, old loopback delivery, the admin asked'),
       notReady: 0,
       finding: { name: FINDING, seconds: (Date.now() - began) / 1000 },
     });
@@ -79,7 +79,7 @@ describe('a real Envoy whose admin is asked', { skip }, () => {
       await Promise.all([proxy?.stop(), server.stop()]);
       await Promise.all([proxy?.start(), server.start()]);
     }
-    await settled(ensemble);
+    await waitUntilSettled(ensemble);
     await everyReport('the admin says so', (report) => {
       const [version, way, mode] = answered(report);
       return version === ISTIO_VERSION && way === 'original-destination' && mode === 'strict';

@@ -1,10 +1,10 @@
 import { after, before, describe, it } from 'node:test';
-import { missing, NEEDS } from './requirements.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
 import { etcd } from './systems/etcd.ts';
 import { memberCut, memberHung, memberKilled } from './systems/scenarios.ts';
 import { type SystemEnsemble, startSystem } from './systems/system.ts';
 
-const skip = await missing(NEEDS.etcd);
+const skip = await checkRequirements(NEEDS.etcd);
 
 describe('three members of etcd', { skip }, () => {
   let ensemble: SystemEnsemble;

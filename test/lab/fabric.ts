@@ -1,5 +1,5 @@
 import { run } from '../support/programs.ts';
-import { deleteNamespace, workspace } from './workspace.ts';
+import { deleteNamespace, getWorkspace } from './workspace.ts';
 
 /** One pod: a network namespace with loopback and an eth0. */
 export interface Pod {
@@ -10,7 +10,7 @@ export interface Pod {
 }
 
 /** A fault in the fabric; healing it twice does no harm. */
-export interface Cut {
+export interface NetworkFault {
   heal(): Promise<void>;
 }
 
@@ -21,15 +21,15 @@ export interface Fabric {
   /** An address of the fabric itself, where the kubelet, a resolver or Prometheus would be. */
   readonly nodeAddress: string;
   /** Drops every packet of one pod without a word, as a dead switch port does. */
-  cut(pod: Pod): Promise<Cut>;
+  isolate(pod: Pod): Promise<NetworkFault>;
   /** Drops what two pods send each other to or from one TCP port, and nothing else. */
-  block(a: Pod, b: Pod, port: number): Promise<Cut>;
+  blockPort(a: Pod, b: Pod, port: number): Promise<NetworkFault>;
   /** Loses this share of the packets that one pod sends another, at random. */
-  lose(from: Pod, to: Pod, share: number): Promise<Cut>;
+  dropRandomly(from: Pod, to: Pod, share: number): Promise<NetworkFault>;
   /** Drops every packet that the first of each two pods sends the second, all at the same moment. */
-  sever(ways: readonly (readonly [Pod, Pod])[]): Promise<Cut>;
+  partition(directions: readonly (readonly [Pod, Pod])[]): Promise<NetworkFault>;
   /** Drops every packet of more than `bytes` that one pod sends another, and no ICMP tells of it. */
-  swallow(from: Pod, to: Pod, bytes: number): Promise<Cut>;
+  dropLargePackets(from: Pod, to: Pod, bytes: number): Promise<NetworkFault>;
   /**
    * Gives a pod another address of its subnet, as one that is made anew gets, and lets nothing through to the old
    * one. Gives the pod as it is now; `pods` keep the old address.
@@ -51,7 +51,7 @@ const NODE_ADDRESS = '10.96.0.1';
 
 /** Makes `size` pods; `label` tells several fabrics of one run apart. */
 export async function createFabric(label: string, size: number): Promise<Fabric> {
-  const { namespace } = workspace();
+  const { namespace } = getWorkspace();
   const fabric = namespace(`${label}-fabric`);
   const pods = ADDRESSES.slice(0, size).map((address, index) => ({
     index,
@@ -68,14 +68,14 @@ export async function createFabric(label: string, size: number): Promise<Fabric>
   await run('ip', ['netns', 'exec', fabric, 'tee', '/proc/sys/net/ipv4/ip_forward'], '1');
   for (const pod of pods) await attach(fabric, pod);
 
-  const drop = async (rules: readonly (readonly string[])[]): Promise<Cut> => {
-    await forward(fabric, '-I', rules);
+  const drop = async (rules: readonly (readonly string[])[]): Promise<NetworkFault> => {
+    await updateDropRules(fabric, '-I', rules);
     let healed = false;
     return {
       async heal() {
         if (healed) return;
         healed = true;
-        await forward(fabric, '-D', rules);
+        await updateDropRules(fabric, '-D', rules);
       },
     };
   };
@@ -83,12 +83,12 @@ export async function createFabric(label: string, size: number): Promise<Fabric>
     namespace: fabric,
     pods,
     nodeAddress: NODE_ADDRESS,
-    cut: (pod) =>
+    isolate: (pod) =>
       drop([
-        ['-i', portOf(pod)],
-        ['-o', portOf(pod)],
+        ['-i', getInterfaceName(pod)],
+        ['-o', getInterfaceName(pod)],
       ]),
-    block: (a, b, port) =>
+    blockPort: (a, b, port) =>
       drop(
         [
           [a, b],
@@ -100,19 +100,27 @@ export async function createFabric(label: string, size: number): Promise<Fabric>
           ]),
         ),
       ),
-    lose: (from, to, share) =>
+    dropRandomly: (from, to, share) =>
       drop([
-        [...between(from, to), '-m', 'statistic', '--mode', 'random', '--probability', `${share}`],
+        [
+          ...matchDirection(from, to),
+          '-m',
+          'statistic',
+          '--mode',
+          'random',
+          '--probability',
+          `${share}`,
+        ],
       ]),
-    sever: (ways) => drop(ways.map(([from, to]) => between(from, to))),
-    swallow: (from, to, bytes) =>
-      drop([[...between(from, to), '-m', 'length', '--length', `${bytes + 1}:65535`]]),
+    partition: (directions) => drop(directions.map(([from, to]) => matchDirection(from, to))),
+    dropLargePackets: (from, to, bytes) =>
+      drop([[...matchDirection(from, to), '-m', 'length', '--length', `${bytes + 1}:65535`]]),
     async renumber(pod) {
       const address = pod.address.replace(/\d+$/, (last) => `${Number(last) + 100}`);
       await run(
         'ip',
         ['-n', pod.namespace, '-batch', '-'],
-        `address del ${pod.address}/24 dev eth0\naddress add ${address}/24 dev eth0\nroute replace default via ${gatewayOf(pod)}\n`,
+        `address del ${pod.address}/24 dev eth0\naddress add ${address}/24 dev eth0\nroute replace default via ${getGateway(pod)}\n`,
       );
       await drop([['-d', pod.address]]);
       return { ...pod, address };
@@ -123,28 +131,28 @@ export async function createFabric(label: string, size: number): Promise<Fabric>
   };
 }
 
-function between(from: Pod, to: Pod): readonly string[] {
+function matchDirection(from: Pod, to: Pod): readonly string[] {
   return ['-s', from.address, '-d', to.address];
 }
 
 /** The fabric's end of a pod's cable. */
-function portOf(pod: Pod): string {
+function getInterfaceName(pod: Pod): string {
   return `pod${pod.index}`;
 }
 
-function gatewayOf({ address }: Pod): string {
+function getGateway({ address }: Pod): string {
   return address.replace(/\d+$/, '1');
 }
 
 async function attach(fabric: string, pod: Pod): Promise<void> {
-  const gateway = gatewayOf(pod);
+  const gateway = getGateway(pod);
   await run('ip', ['netns', 'add', pod.namespace]);
-  const cable = ['link', 'add', portOf(pod), 'type', 'veth', 'peer', 'name', 'eth0'];
-  await run('ip', ['-n', fabric, ...cable, 'netns', pod.namespace]);
+  const veth = ['link', 'add', getInterfaceName(pod), 'type', 'veth', 'peer', 'name', 'eth0'];
+  await run('ip', ['-n', fabric, ...veth, 'netns', pod.namespace]);
   await run(
     'ip',
     ['-n', fabric, '-batch', '-'],
-    `address add ${gateway}/24 dev ${portOf(pod)}\nlink set ${portOf(pod)} up\n`,
+    `address add ${gateway}/24 dev ${getInterfaceName(pod)}\nlink set ${getInterfaceName(pod)} up\n`,
   );
   await run(
     'ip',
@@ -154,7 +162,7 @@ async function attach(fabric: string, pod: Pod): Promise<void> {
 }
 
 /** Adds or deletes drop rules in one transaction, so that both directions fall silent together. */
-async function forward(
+async function updateDropRules(
   fabric: string,
   verb: '-I' | '-D',
   rules: readonly (readonly string[])[],

@@ -1,10 +1,10 @@
 import { after, before, describe, it } from 'node:test';
-import { missing, NEEDS } from './requirements.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
 import { galera } from './systems/galera.ts';
 import { memberCut, memberHung, memberKilled } from './systems/scenarios.ts';
 import { type SystemEnsemble, startSystem } from './systems/system.ts';
 
-const skip = await missing(NEEDS.galera);
+const skip = await checkRequirements(NEEDS.galera);
 
 describe('three nodes of Galera Cluster', { skip }, () => {
   let ensemble: SystemEnsemble;

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { run } from '../support/programs.ts';
 import { start, UIDS } from './processes.ts';
-import { missing, NEEDS } from './requirements.ts';
-import { nothingHappened, record } from './results.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
+import { createEmptyOutcome, record } from './results.ts';
 import { collectFindings } from './scenario.ts';
 import { etcd } from './systems/etcd.ts';
 import { memberAt, raises } from './systems/scenarios.ts';
@@ -16,9 +16,9 @@ import {
   startSystem,
   whole,
 } from './systems/system.ts';
-import { workspace } from './workspace.ts';
+import { getWorkspace } from './workspace.ts';
 
-const skip = await missing(NEEDS.etcdTls);
+const skip = await checkRequirements(NEEDS.etcdTls);
 
 const FOUND_MS = 120_000;
 const PEER_RESTARTED_MS = 20_000;
@@ -26,7 +26,7 @@ const KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-node
 /** Valid for as long as a run takes. */
 const DAYS = ['-days', '2'];
 
-const authority = (name: string): string => join(workspace().directory, `${name}.pem`);
+const authority = (name: string): string => join(getWorkspace().directory, `${name}.pem`);
 
 /** Makes an authority, its key beside its certificate. */
 async function makeAuthority(name: string): Promise<void> {
@@ -124,7 +124,7 @@ describe('three members of etcd that prove to each other who they are', { skip }
     await whole(ensemble);
     const first = times.filter((ms) => ms !== null).sort((a, b) => a - b)[0];
     record({
-      ...nothingHappened('etcd, TLS', 'restarted with a certificate of another authority'),
+      ...createEmptyOutcome('etcd, TLS', 'restarted with a certificate of another authority'),
       finding: { name: 'handshake-fails', seconds: first === undefined ? null : first / 1000 },
     });
     assert.ok(

@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Pod } from './fabric.ts';
 import type { HaproxyOptions } from './mesh.ts';
-import { type Running, start, UIDS } from './processes.ts';
+import { type RunningProcess, start, UIDS } from './processes.ts';
 import { PORTS } from './zookeeper.ts';
 
 /** Starts HAProxy on Envoy's ports. */
@@ -10,9 +10,9 @@ export async function startHaproxy(
   directory: string,
   pod: Pod,
   options: HaproxyOptions,
-): Promise<Running> {
+): Promise<RunningProcess> {
   const file = join(directory, 'haproxy.cfg');
-  await writeFile(file, configuration(options));
+  await writeFile(file, renderConfig(options));
   return start({
     namespace: pod.namespace,
     uid: UIDS.proxy,
@@ -23,7 +23,7 @@ export async function startHaproxy(
 }
 
 /** Two threads with a listener each, as Envoy has one for each worker. */
-function configuration({ delivery, idleTimeoutS }: HaproxyOptions): string {
+function renderConfig({ delivery, idleTimeoutS }: HaproxyOptions): string {
   return `global
   maxconn 8000
   nbthread 2

@@ -1,10 +1,10 @@
 import { after, before, describe, it } from 'node:test';
-import { missing, NEEDS } from './requirements.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
 import { hazelcast } from './systems/hazelcast.ts';
 import { memberCut, memberHung, memberKilled } from './systems/scenarios.ts';
 import { type SystemEnsemble, startSystem } from './systems/system.ts';
 
-const skip = await missing(NEEDS.hazelcast);
+const skip = await checkRequirements(NEEDS.hazelcast);
 
 describe('three members of Hazelcast', { skip }, () => {
   let ensemble: SystemEnsemble;

@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { createEnsemble, type Ensemble, type Member, startTogether } from './ensemble.ts';
 import { startInFabric } from './fabric-program.ts';
-import { missing, NEEDS } from './requirements.ts';
-import { nothingHappened, record } from './results.ts';
-import { byRole, settled } from './scenario.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
+import { createEmptyOutcome, record } from './results.ts';
+import { groupByRole, waitUntilSettled } from './scenario.ts';
 
 /** While no round of questions is late; two rounds are needed before any stop. */
 const RELEASED_WITHIN_MS = 6_000;
 const PATIENCE_MS = 30_000;
 
-const skip = await missing(NEEDS.ensemble);
+const skip = await checkRequirements(NEEDS.ensemble);
 
 describe('members whose stop is held until the others can spare them', { skip }, () => {
   let ensemble: Ensemble;
@@ -26,13 +26,13 @@ describe('members whose stop is held until the others can spare them', { skip },
       ],
     });
     await startTogether(ensemble);
-    await settled(ensemble);
+    await waitUntilSettled(ensemble);
   });
   // One of its own for each: who was allowed to stop and did not is taken for going for two minutes.
   afterEach(() => ensemble.stop());
 
   it('is allowed while all are there, and of two at once one is held until the other is back', async () => {
-    const [first, second] = byRole(ensemble).followers;
+    const [first, second] = groupByRole(ensemble).followers;
     const asked = askToStop(ensemble, [second, first]);
     const lower = await asked.next();
     assert.deepEqual([lower.status, lower.address], [200, first.pod.address]);
@@ -53,13 +53,13 @@ describe('members whose stop is held until the others can spare them', { skip },
       return states[second.pod.index]?.mode === 'refused';
     });
     await second.server.start();
-    await settled(ensemble);
+    await waitUntilSettled(ensemble);
   });
 
   it('is held with a member cut off, and released when the cut is healed', async () => {
-    const { leader, followers } = byRole(ensemble);
+    const { leader, followers } = groupByRole(ensemble);
     const [cutOff, other] = followers;
-    const cut = await ensemble.fabric.cut(cutOff.pod);
+    const cut = await ensemble.fabric.isolate(cutOff.pod);
     const cutMs = performance.now();
     // The other follower hears of it by asking the probes, seconds later: what is not known is allowed.
     await ensemble.watch.until('all have seen the cut', PATIENCE_MS, (states) => {
@@ -79,7 +79,7 @@ describe('members whose stop is held until the others can spare them', { skip },
     assert.equal(released.status, 200);
     await asked.stop();
     record(
-      nothingHappened(
+      createEmptyOutcome(
         'plain',
         `a stop held with a member cut off: released ${(tookMs / 1000).toFixed(1)} s after it healed`,
       ),

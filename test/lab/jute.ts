@@ -16,17 +16,17 @@ export interface Reply {
 }
 
 /** Opens a new session. */
-export function connectRequest(sessionTimeoutMs: number): Buffer {
+export function encodeConnect(sessionTimeoutMs: number): Buffer {
   const noSession = [long(0n), buffer(Buffer.alloc(16))];
   return frame(int(0), long(0n), int(sessionTimeoutMs), ...noSession, Buffer.from([0]));
 }
 
-export function createRequest(xid: number, path: string): Buffer {
+export function encodeCreate(xid: number, path: string): Buffer {
   const persistent = int(0);
   return frame(int(xid), int(OPERATIONS.create), text(path), text(''), OPEN_ACL, persistent);
 }
 
-export function setDataRequest(xid: number, path: string, data: string): Buffer {
+export function encodeSetData(xid: number, path: string, data: string): Buffer {
   return frame(int(xid), int(OPERATIONS.setData), text(path), text(data), int(ANY_VERSION));
 }
 

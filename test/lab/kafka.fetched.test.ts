@@ -1,10 +1,10 @@
 import { after, before, describe, it } from 'node:test';
-import { missing, NEEDS } from './requirements.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
 import { kafka } from './systems/kafka.ts';
 import { memberCut, memberKilled, notLeading } from './systems/scenarios.ts';
 import { type SystemEnsemble, startSystem } from './systems/system.ts';
 
-const skip = await missing(NEEDS.jvm);
+const skip = await checkRequirements(NEEDS.jvm);
 
 for (const roles of ['controller', 'broker,controller'] as const) {
   describe(`three Kafka nodes with the roles ${roles}`, { skip }, () => {

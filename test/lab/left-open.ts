@@ -2,9 +2,9 @@
 import { join } from 'node:path';
 import { createFabric } from './fabric.ts';
 import { start, UIDS } from './processes.ts';
-import { workspace } from './workspace.ts';
+import { getWorkspace } from './workspace.ts';
 
-const { directory } = workspace();
+const { directory } = getWorkspace();
 const { pods, namespace } = await createFabric('open', 2);
 const sleeper = start({
   namespace: pods[0]?.namespace ?? '',

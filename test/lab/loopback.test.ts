@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { watchAgreement } from './agreement.ts';
-import { sourcesAgree } from './both-sources.ts';
+import { assertSourcesAgree } from './both-sources.ts';
 import { createEnsemble, startTogether } from './ensemble.ts';
 import { HAPROXY } from './mesh.ts';
-import { missing, NEEDS } from './requirements.ts';
-import { nothingHappened, record } from './results.ts';
-import { settled } from './scenario.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
+import { createEmptyOutcome, record } from './results.ts';
+import { waitUntilSettled } from './scenario.ts';
 import { collectAlarms } from './steady-scenarios.ts';
 
 const MESH = { ...HAPROXY, delivery: 'loopback' } as const;
@@ -16,7 +16,7 @@ const FINDING = 'mesh-loopback-delivery';
 const FINDING_PATIENCE_MS = 60_000;
 const WATCHED_MS = 10_000;
 
-const skip = await missing(NEEDS.mesh);
+const skip = await checkRequirements(NEEDS.mesh);
 
 describe('three members behind a mesh that delivers to 127.0.0.1', {
   skip,
@@ -39,21 +39,21 @@ describe('three members behind a mesh that delivers to 127.0.0.1', {
       const namedMs = await named;
       const slowestMs = Math.max(...namedMs.map((ms) => ms ?? Number.POSITIVE_INFINITY));
       record({
-        ...nothingHappened('mesh, old loopback delivery', 'start, pod-IP listeners'),
+        ...createEmptyOutcome('mesh, old loopback delivery', 'start, pod-IP listeners'),
         notReady: 0,
         finding: { name: FINDING, seconds: slowestMs / 1000 },
       });
       await ensemble.watch.until('no member is ready', WATCHED_MS, (states) =>
         states.every(({ readyz }) => readyz === 503),
       );
-      await sourcesAgree(ensemble.watch, ensemble.fabric, 'the mesh delivers to loopback');
+      await assertSourcesAgree(ensemble.watch, ensemble.fabric, 'the mesh delivers to loopback');
       for (const state of ensemble.watch.states) {
         assert.equal(state.report?.role, 'looking');
         assert.equal(state.report.ready, false);
         assert.equal(state.mode, 'not-serving');
       }
       assert.ok(Number.isFinite(slowestMs), `${FINDING} named after ${namedMs} ms`);
-      assert.deepEqual(await agreement.take(), []);
+      assert.deepEqual(await agreement.takeDisagreements(), []);
     } finally {
       await ensemble.stop();
     }
@@ -65,12 +65,12 @@ describe('three members behind a mesh that delivers to 127.0.0.1', {
     try {
       const agreement = watchAgreement(ensemble);
       await startTogether(ensemble);
-      await settled(ensemble);
+      await waitUntilSettled(ensemble);
       const alarms = collectAlarms(ensemble);
       await sleep(WATCHED_MS);
-      record(nothingHappened('mesh, old loopback delivery', 'healthy, wildcard listeners'));
+      record(createEmptyOutcome('mesh, old loopback delivery', 'healthy, wildcard listeners'));
       assert.deepEqual(alarms(), []);
-      assert.deepEqual(await agreement.take(), []);
+      assert.deepEqual(await agreement.takeDisagreements(), []);
       for (const { report } of ensemble.watch.states) {
         assert.deepEqual(report?.mesh, { kind: 'istio-sidecar', inbound: 'loopback' });
       }

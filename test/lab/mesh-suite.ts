@@ -2,19 +2,19 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { type Agreement, watchAgreement } from './agreement.ts';
 import {
-  FOLLOW_MS,
-  followerCut,
-  followerKilled,
-  followerStopped,
-  leaderCut,
-  leaderKilled,
-  type Stage,
+  DETECTION_MS,
+  type ScenarioContext,
+  testHungFollower,
+  testIsolatedFollower,
+  testIsolatedLeader,
+  testKilledFollower,
+  testKilledLeader,
 } from './core-scenarios.ts';
 import { createEnsemble, type Ensemble, startTogether } from './ensemble.ts';
 import type { MeshOptions } from './mesh.ts';
-import { outOfQuorum } from './metrics.ts';
-import { byRole, play, settled } from './scenario.ts';
-import { clientStorm } from './steady-scenarios.ts';
+import { expectOutOfQuorum } from './metrics.ts';
+import { groupByRole, runScenario, waitUntilSettled } from './scenario.ts';
+import { testClientStorm } from './steady-scenarios.ts';
 
 interface Suite {
   /** The network's name in the table of results. */
@@ -24,17 +24,17 @@ interface Suite {
 }
 
 /** What must hold for three members behind a mesh that delivers from 127.0.0.6. */
-export function meshSuite({ network, skip, mesh }: Suite): void {
+export function defineMeshSuite({ network, skip, mesh }: Suite): void {
   describe(`three members behind a mesh that delivers from 127.0.0.6: ${network}`, { skip }, () => {
     let ensemble: Ensemble;
     let agreement: Agreement;
-    const stage = (): Stage => ({ network, ensemble, agreement });
+    const getContext = (): ScenarioContext => ({ network, ensemble, agreement });
 
     before(async () => {
       ensemble = await createEnsemble({ label: 'mesh', size: 3, mesh });
       agreement = watchAgreement(ensemble);
       await startTogether(ensemble);
-      await settled(ensemble);
+      await waitUntilSettled(ensemble);
     });
     after(() => ensemble.stop());
 
@@ -43,28 +43,30 @@ export function meshSuite({ network, skip, mesh }: Suite): void {
         assert.deepEqual(report?.mesh, { kind: 'istio-sidecar', inbound: 'passthrough' });
       }
     });
-    it('follows a follower that is killed and comes back', () => followerKilled(stage()));
-    it('follows a leader that is killed and comes back', () => leaderKilled(stage()));
-    it('names the stalled link to a follower that fell silent', () => followerCut(stage()));
-    it('knows a leader that fell silent before ZooKeeper does', () => leaderCut(stage()));
-    it('tells a hung process', () => followerStopped(stage()));
-    it('stays ready through a storm of clients', () => clientStorm(stage()));
+    it('follows a follower that is killed and comes back', () => testKilledFollower(getContext()));
+    it('follows a leader that is killed and comes back', () => testKilledLeader(getContext()));
+    it('names the stalled link to a follower that fell silent', () =>
+      testIsolatedFollower(getContext()));
+    it('knows a leader that fell silent before ZooKeeper does', () =>
+      testIsolatedLeader(getContext()));
+    it('tells a hung process', () => testHungFollower(getContext()));
+    it('stays ready through a storm of clients', () => testClientStorm(getContext()));
 
     it('follows a proxy that is killed and comes back', async () => {
-      await settled(ensemble);
-      const [follower] = byRole(ensemble).followers;
+      await waitUntilSettled(ensemble);
+      const [follower] = groupByRole(ensemble).followers;
       const { proxy } = follower;
       assert.ok(proxy !== null);
-      await play(ensemble, agreement, {
+      await runScenario(ensemble, agreement, {
         network,
         name: "follower's proxy killed, restarted",
         subject: follower,
         fault: () => proxy.stop('SIGKILL'),
         repair: () => proxy.start(),
-        patienceMs: 6000,
-        notReadyWithinMs: FOLLOW_MS,
+        timeoutMs: 6000,
+        notReadyWithinMs: DETECTION_MS,
         finding: { at: follower, code: 'no-quorum' },
-        metric: outOfQuorum(follower),
+        metric: expectOutOfQuorum(follower),
       });
     });
   });

@@ -1,5 +1,5 @@
 import { HAPROXY } from './mesh.ts';
-import { meshSuite } from './mesh-suite.ts';
-import { missing, NEEDS } from './requirements.ts';
+import { defineMeshSuite } from './mesh-suite.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
 
-meshSuite({ network: 'mesh', skip: await missing(NEEDS.mesh), mesh: HAPROXY });
+defineMeshSuite({ network: 'mesh', skip: await checkRequirements(NEEDS.mesh), mesh: HAPROXY });

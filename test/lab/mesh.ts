@@ -9,18 +9,18 @@ import { UIDS } from './processes.ts';
  */
 export type Delivery = 'passthrough' | 'loopback';
 
-interface Proxying {
+interface ProxyOptions {
   readonly delivery: Delivery;
   /** How long the proxy keeps a silent connection. */
   readonly idleTimeoutS: number;
 }
 
 /** HAProxy stands in for Envoy on its ports, where nothing may be downloaded. */
-export interface HaproxyOptions extends Proxying {
+export interface HaproxyOptions extends ProxyOptions {
   readonly proxy: 'haproxy';
 }
 
-export interface EnvoyOptions extends Proxying {
+export interface EnvoyOptions extends ProxyOptions {
   readonly proxy: 'envoy';
   readonly mtls: 'disable' | 'strict';
 }
@@ -41,7 +41,7 @@ export const EXCLUDED_PORT = 4888;
 const EXCLUDED_PORTS = [15008, 15020, 15021, 15090, EXCLUDED_PORT, EXCLUDED_PORT + 1] as const;
 
 /** Lays the redirect rules of istio-init's REDIRECT mode (tools/istio-iptables/pkg/capture). */
-export async function redirect(pod: Pod): Promise<void> {
+export async function installRedirectRules(pod: Pod): Promise<void> {
   const uid = String(UIDS.proxy);
   const rules = [
     '*nat',

@@ -9,11 +9,11 @@ export interface MetricChange {
   readonly changed: (series: Series) => boolean;
 }
 
-export function outOfQuorum(at: Member): MetricChange {
-  return { at, name: 'in_quorum 0', changed: (series) => value(series, 'in_quorum') === 0 };
+export function expectOutOfQuorum(at: Member): MetricChange {
+  return { at, name: 'in_quorum 0', changed: (series) => readValue(series, 'in_quorum') === 0 };
 }
 
-export function stalledLinks(at: Member): MetricChange {
+export function expectStalledLinks(at: Member): MetricChange {
   return {
     at,
     name: 'stalled_links',
@@ -25,14 +25,14 @@ export function stalledLinks(at: Member): MetricChange {
 }
 
 /** The leader's count of voters that may still be lost. */
-export function margin(at: Member, expected: number): MetricChange {
+export function expectMargin(at: Member, expected: number): MetricChange {
   return {
     at,
     name: `quorum_margin ${expected}`,
-    changed: (series) => value(series, 'quorum_margin') === expected,
+    changed: (series) => readValue(series, 'quorum_margin') === expected,
   };
 }
 
-function value(series: Series, name: string): number | undefined {
+function readValue(series: Series, name: string): number | undefined {
   return series[`quorum_probe_${name}`];
 }

@@ -1,10 +1,10 @@
 import { after, before, describe, it } from 'node:test';
-import { missing, NEEDS } from './requirements.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
 import { nats } from './systems/nats.ts';
 import { memberCut, memberHung, memberKilled } from './systems/scenarios.ts';
 import { type SystemEnsemble, startSystem } from './systems/system.ts';
 
-const skip = await missing(NEEDS.nats);
+const skip = await checkRequirements(NEEDS.nats);
 
 describe('three servers of NATS JetStream', { skip }, () => {
   let ensemble: SystemEnsemble;

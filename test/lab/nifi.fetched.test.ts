@@ -1,11 +1,11 @@
 import { after, before, describe, it } from 'node:test';
-import { missing, NEEDS } from './requirements.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
 import { nifi, nodesOf } from './systems/nifi.ts';
 import { memberHung, memberKilled } from './systems/scenarios.ts';
 import { memberCutUndecided, quietInHealth } from './systems/short-lived.ts';
 import { type SystemEnsemble, startSystem } from './systems/system.ts';
 
-const skip = await missing(NEEDS.nifi);
+const skip = await checkRequirements(NEEDS.nifi);
 
 describe('three nodes of NiFi', { skip }, () => {
   let ensemble: SystemEnsemble;

@@ -1,10 +1,10 @@
 import { after, before, describe, it } from 'node:test';
-import { missing, NEEDS } from './requirements.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
 import { electedManager, opensearch } from './systems/opensearch.ts';
 import { memberCut, memberHung, memberKilled } from './systems/scenarios.ts';
 import { type SystemEnsemble, startSystem } from './systems/system.ts';
 
-const skip = await missing(NEEDS.elasticsearch);
+const skip = await checkRequirements(NEEDS.elasticsearch);
 
 /** A node that was not elected. */
 async function follower(ensemble: SystemEnsemble): Promise<number> {

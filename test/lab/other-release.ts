@@ -9,13 +9,13 @@ import type { Report } from '../../src/model/report.ts';
 const [release, probePort, port, ...others] = process.argv.slice(2);
 
 /** As the first release wrote it, before it had said what readiness waits for. */
-function older({ readiness: _, ...report }: Report): unknown {
+function toOlderReport({ readiness: _, ...report }: Report): unknown {
   const { listing: __, ...scan } = report.scan;
   return { ...report, scan };
 }
 
 /** An imagined one: other words, other shapes, and fields that nobody here knows. */
-function newer(report: Report): unknown {
+function toNewerReport(report: Report): unknown {
   const { member, role, links, peers, inQuorum: _, ...rest } = report;
   return {
     ...rest,
@@ -44,7 +44,9 @@ createServer((request, response) => {
       const isReport = request.url === '/api/v1/report' && others.includes(from);
       if (!isReport) return response.end(text);
       const report: Report = JSON.parse(text);
-      return response.end(JSON.stringify(release === 'older' ? older(report) : newer(report)));
+      return response.end(
+        JSON.stringify(release === 'older' ? toOlderReport(report) : toNewerReport(report)),
+      );
     })
     .catch(() => response.destroy());
 }).listen(Number(port), () => console.log('listening'));

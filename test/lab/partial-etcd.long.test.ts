@@ -1,13 +1,20 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { across, followPartition, pairsOf, raisedText, type Severed, sever } from './partial.ts';
-import { missing, NEEDS } from './requirements.ts';
-import { nothingHappened, record } from './results.ts';
+import {
+  applyPartition,
+  formatRaised,
+  listPairs,
+  listPairsAcross,
+  type Partition,
+  trackPartitionFindings,
+} from './partial.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
+import { createEmptyOutcome, record } from './results.ts';
 import { etcd } from './systems/etcd.ts';
 import { ask, type SystemEnsemble, startSystem, whole } from './systems/system.ts';
 
-const skip = await missing(NEEDS.etcd);
+const skip = await checkRequirements(NEEDS.etcd);
 
 const WATCHED_MS = 25_000;
 
@@ -41,7 +48,7 @@ function rolesOf(size: number, leader: number): Roles {
 }
 
 /** What is severed, by who leads. */
-type Scenario = readonly [name: string, finds: boolean, severed: (roles: Roles) => Severed];
+type Scenario = readonly [name: string, finds: boolean, severed: (roles: Roles) => Partition];
 
 const CHAINED: Scenario = [
   'chained',
@@ -54,26 +61,29 @@ const OF_FIVE: readonly Scenario[] = [
   [
     'quorum-loss',
     true,
-    ({ leader, others }) => ({ pairs: pairsOf([leader, ...others]), both: true }),
+    ({ leader, others }) => ({ pairs: listPairs([leader, ...others]), both: true }),
   ],
   [
     'constrained election',
     true,
     ({ leader, hub, others }) => ({
-      pairs: [...across([leader], [hub, ...others]), ...pairsOf(others)],
+      pairs: [...listPairsAcross([leader], [hub, ...others]), ...listPairs(others)],
       both: true,
     }),
   ],
   [
     'partial, two and two',
     true,
-    ({ leader, others: [a = 0, ...rest] }) => ({ pairs: across([leader, a], rest), both: true }),
+    ({ leader, others: [a = 0, ...rest] }) => ({
+      pairs: listPairsAcross([leader, a], rest),
+      both: true,
+    }),
   ],
   [
     'complete, two and three',
     false,
     ({ leader, hub, others: [a = 0, ...rest] }) => ({
-      pairs: across([leader, a], [hub, ...rest]),
+      pairs: listPairsAcross([leader, a], [hub, ...rest]),
       both: true,
     }),
   ],
@@ -81,7 +91,7 @@ const OF_FIVE: readonly Scenario[] = [
     'simplex, two to three',
     false,
     ({ leader, hub, others: [a = 0, ...rest] }) => ({
-      pairs: across([leader, a], [hub, ...rest]),
+      pairs: listPairsAcross([leader, a], [hub, ...rest]),
       both: false,
     }),
   ],
@@ -92,29 +102,29 @@ async function play(ensemble: SystemEnsemble, [name, finds, severed]: Scenario):
   const { watch, word, fabric, members, system } = ensemble;
   const roles = rolesOf(members.length, await leaderOf(ensemble));
   assert.ok(roles.leader >= 0, 'nobody leads');
-  const follow = followPartition(watch);
+  const follow = trackPartitionFindings(watch);
   const lost = members.map(({ pod }) => word.when(pod.index, WATCHED_MS, false));
-  const cut = await sever(fabric, severed(roles));
+  const cut = await applyPartition(fabric, severed(roles));
   await sleep(WATCHED_MS);
   const refused = (await Promise.all(lost)).map((ms, at) =>
     ms === null ? '' : ` zk-${at} after ${(ms / 1000).toFixed(1)} s`,
   );
   const now = await leaderOf(ensemble);
   console.log(
-    `${system.label}, ${name}: leader zk-${roles.leader}, hub zk-${roles.hub}\n${raisedText(follow.raised)}\n  no word of health:${refused.join('') || ' none'}; leader at the end: ${now < 0 ? 'none' : `zk-${now}`}`,
+    `${system.label}, ${name}: leader zk-${roles.leader}, hub zk-${roles.hub}\n${formatRaised(follow.raised)}\n  no word of health:${refused.join('') || ' none'}; leader at the end: ${now < 0 ? 'none' : `zk-${now}`}`,
   );
   await cut.heal();
   await whole(ensemble);
   follow.stop();
   const [first] = follow.raised;
   record({
-    ...nothingHappened(`${system.label}, \`--ask peers\``, name),
+    ...createEmptyOutcome(`${system.label}, \`--ask peers\``, name),
     finding: first === undefined ? null : { name: 'partial-partition', seconds: first.seconds },
   });
   const isSure = follow.raised.some(
     ({ pod, certainty }) => pod === roles.hub && certainty === 'confirmed',
   );
-  if (finds) assert.ok(isSure, raisedText(follow.raised));
+  if (finds) assert.ok(isSure, formatRaised(follow.raised));
   else assert.deepEqual(follow.raised, []);
 }
 

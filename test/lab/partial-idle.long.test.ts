@@ -3,15 +3,15 @@ import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createEnsemble, startTogether } from './ensemble.ts';
 import { HAPROXY } from './mesh.ts';
-import { missing, NEEDS } from './requirements.ts';
-import { nothingHappened, record } from './results.ts';
-import { settled } from './scenario.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
+import { createEmptyOutcome, record } from './results.ts';
+import { waitUntilSettled } from './scenario.ts';
 import { collectAlarms } from './steady-scenarios.ts';
 
 const NETWORK = 'mesh, five, idle time-out 5 s, `--ask peers`';
 const WATCHED_MS = 30_000;
 
-const skip = await missing(NEEDS.mesh);
+const skip = await checkRequirements(NEEDS.mesh);
 
 describe('five members behind a proxy that closes silent connections', { skip }, () => {
   it('find no partition in the election links that are gone', async () => {
@@ -28,7 +28,7 @@ describe('five members behind a proxy that closes silent connections', { skip },
     });
     try {
       await startTogether(ensemble);
-      await settled(ensemble);
+      await waitUntilSettled(ensemble);
       await ensemble.watch.until('no election link is left', 60_000, (states) =>
         states.every(({ report }) => {
           const port = report?.ports.find(({ role }) => role === 'election');
@@ -41,7 +41,7 @@ describe('five members behind a proxy that closes silent connections', { skip },
         (report?.peers ?? []).map(({ reach }) => reach),
       );
       console.log(`reach of ${reaches.length} pairs: ${[...new Set(reaches)].join(', ')}`);
-      record(nothingHappened(NETWORK, 'all election links cut for being idle'));
+      record(createEmptyOutcome(NETWORK, 'all election links cut for being idle'));
       assert.deepEqual(alarms(), []);
     } finally {
       await ensemble.stop();

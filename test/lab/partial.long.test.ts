@@ -3,20 +3,20 @@ import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createEnsemble, type Ensemble, type Member, startTogether } from './ensemble.ts';
 import {
-  across,
-  followPartition,
-  pairsOf,
+  applyPartition,
+  formatRaised,
+  listPairs,
+  listPairsAcross,
+  type Partition,
   type Raised,
-  raisedText,
-  type Severed,
-  sever,
+  trackPartitionFindings,
 } from './partial.ts';
-import { missing, NEEDS } from './requirements.ts';
-import { nothingHappened, record } from './results.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
+import { createEmptyOutcome, record } from './results.ts';
 import type { Mode } from './sample.ts';
-import { settled } from './scenario.ts';
+import { waitUntilSettled } from './scenario.ts';
 
-const skip = await missing(NEEDS.ensemble);
+const skip = await checkRequirements(NEEDS.ensemble);
 
 const ALL = [0, 1, 2, 3, 4];
 /** ZooKeeper gives up after 10 s and elects for some time. */
@@ -42,7 +42,7 @@ describe('five members of ZooKeeper, some of whom cannot reach each other', { sk
       ],
     });
     await startTogether(ensemble);
-    await settled(ensemble);
+    await waitUntilSettled(ensemble);
   });
   after(() => ensemble.stop());
 
@@ -54,17 +54,17 @@ describe('five members of ZooKeeper, some of whom cannot reach each other', { sk
   const followers = (): number[] => ALL.filter((index) => index !== leader());
 
   /** Severs, watches, calls `during`, heals, and waits until all is well and nothing is raised. */
-  async function play(scenario: string, severed: Severed, hub: number): Promise<Played> {
-    await settled(ensemble);
+  async function play(scenario: string, severed: Partition, hub: number): Promise<Played> {
+    await waitUntilSettled(ensemble);
     const { watch, fabric } = ensemble;
-    const follow = followPartition(watch);
+    const follow = trackPartitionFindings(watch);
     const served = followLeaders(ensemble);
     const before = `leader zk-${leader()}, hub zk-${hub}`;
-    const cut = await sever(fabric, severed);
+    const cut = await applyPartition(fabric, severed);
     await sleep(WATCHED_MS);
-    console.log(`${scenario}: ${before}\n${raisedText(follow.raised)}\n  servers: ${served()}`);
+    console.log(`${scenario}: ${before}\n${formatRaised(follow.raised)}\n  servers: ${served()}`);
     await cut.heal();
-    await settled(ensemble);
+    await waitUntilSettled(ensemble);
     await watch.until('no finding is left', 30_000, (states) =>
       states.every(({ report }) =>
         report?.findings.every(({ code }) => code !== 'partial-partition'),
@@ -73,20 +73,20 @@ describe('five members of ZooKeeper, some of whom cannot reach each other', { sk
     follow.stop();
     const [first] = follow.raised;
     record({
-      ...nothingHappened('plain, five, `--ask peers`', scenario),
+      ...createEmptyOutcome('plain, five, `--ask peers`', scenario),
       finding: first === undefined ? null : { name: 'partial-partition', seconds: first.seconds },
     });
     return { raised: follow.raised, hub };
   }
 
   /** The hub knows both ends of each pair, once all have noticed. */
-  const namesAll = ({ raised, hub }: Played, { pairs }: Severed): void => {
+  const namesAll = ({ raised, hub }: Played, { pairs }: Partition): void => {
     const lines = Math.min(13, pairs.length * 2);
     const whole = raised.filter(
       ({ pod, certainty, evidence }) =>
         pod === hub && certainty === 'confirmed' && evidence.length === lines,
     );
-    assert.ok(whole.length > 0, raisedText(raised));
+    assert.ok(whole.length > 0, formatRaised(raised));
   };
 
   it('names the one pair of a chain, and says that the quorum holds', async () => {
@@ -99,7 +99,7 @@ describe('five members of ZooKeeper, some of whom cannot reach each other', { sk
 
   it('names the hub through which alone all are linked, and that no quorum is seen', async () => {
     const [hub = 0] = followers();
-    const severed = { pairs: pairsOf(ALL.filter((index) => index !== hub)), both: true };
+    const severed = { pairs: listPairs(ALL.filter((index) => index !== hub)), both: true };
     const played = await play('quorum-loss', severed, hub);
     namesAll(played, severed);
     assert.ok(played.raised.some(({ pod, severity }) => pod === hub && severity === 'critical'));
@@ -108,29 +108,29 @@ describe('five members of ZooKeeper, some of whom cannot reach each other', { sk
   it('names the hub of those who have lost their leader', async () => {
     const [hub = 0, ...rest] = followers();
     const lost = leader();
-    const pairs = [...across([lost], [hub, ...rest]), ...pairsOf(rest)];
+    const pairs = [...listPairsAcross([lost], [hub, ...rest]), ...listPairs(rest)];
     const played = await play('constrained election', { pairs, both: true }, hub);
-    namesAll(played, { pairs: pairsOf(rest), both: true });
+    namesAll(played, { pairs: listPairs(rest), both: true });
     const others = played.raised.filter(({ pod }) => pod !== lost);
     assert.ok(others.every(({ summary }) => !summary.includes(addressOf(ensemble, lost))));
   });
 
   it('names the one whom both sides of a partial partition reach', async () => {
     const [hub = 0, a = 0, b = 0, c = 0] = followers();
-    const severed = { pairs: across([leader(), a], [b, c]), both: true };
+    const severed = { pairs: listPairsAcross([leader(), a], [b, c]), both: true };
     namesAll(await play('partial, two and two', severed, hub), severed);
   });
 
   it('finds no partial partition in a complete one', async () => {
     const [a = 0, ...rest] = followers();
-    const pairs = across([leader(), a], rest);
+    const pairs = listPairsAcross([leader(), a], rest);
     const { raised } = await play('complete, two and three', { pairs, both: true }, a);
     assert.deepEqual(raised, []);
   });
 
   it('finds no partial partition where all that two members send is lost', async () => {
     const [a = 0, ...rest] = followers();
-    const pairs = across([leader(), a], rest);
+    const pairs = listPairsAcross([leader(), a], rest);
     const { raised } = await play('simplex, two to three', { pairs, both: false }, a);
     assert.deepEqual(raised, []);
   });
@@ -143,7 +143,7 @@ describe('five members of ZooKeeper, some of whom cannot reach each other', { sk
 
   it('names the hub where that is the third of five by its id', async () => {
     const hub = 2;
-    const severed = { pairs: pairsOf(ALL.filter((index) => index !== hub)), both: true };
+    const severed = { pairs: listPairs(ALL.filter((index) => index !== hub)), both: true };
     namesAll(await play('quorum-loss, the hub is the third', severed, hub), severed);
   });
 });

@@ -1,33 +1,33 @@
 import type { Finding } from '../../src/model/report.ts';
-import type { Cut, Fabric, Pod } from './fabric.ts';
+import type { Fabric, NetworkFault, Pod } from './fabric.ts';
 import type { Watch } from './watch.ts';
 
 /** Two members by their numbers; what the first sends the second is dropped, and the other way round where `both`. */
-export interface Severed {
+export interface Partition {
   readonly pairs: readonly (readonly [number, number])[];
   readonly both: boolean;
 }
 
 /** Each pair of different members. */
-export function pairsOf(members: readonly number[]): (readonly [number, number])[] {
+export function listPairs(members: readonly number[]): (readonly [number, number])[] {
   return members.flatMap((a, at) => members.slice(at + 1).map((b) => [a, b] as const));
 }
 
 /** Each member of one group with each of the other. */
-export function across(
+export function listPairsAcross(
   some: readonly number[],
   others: readonly number[],
 ): (readonly [number, number])[] {
   return some.flatMap((a) => others.map((b) => [a, b] as const));
 }
 
-export function sever(fabric: Fabric, { pairs, both }: Severed): Promise<Cut> {
+export function applyPartition(fabric: Fabric, { pairs, both }: Partition): Promise<NetworkFault> {
   const pod = (index: number): Pod => {
     const found = fabric.pods[index];
     if (found === undefined) throw new Error(`no pod ${index}`);
     return found;
   };
-  return fabric.sever(
+  return fabric.partition(
     pairs.flatMap(([a, b]) => [
       [pod(a), pod(b)] as const,
       ...(both ? [[pod(b), pod(a)] as const] : []),
@@ -46,7 +46,7 @@ export interface Raised {
 }
 
 /** Keeps from now on who raises `partial-partition`, and as what. */
-export function followPartition(watch: Watch): {
+export function trackPartitionFindings(watch: Watch): {
   readonly raised: readonly Raised[];
   stop(): void;
 } {
@@ -79,7 +79,7 @@ export function followPartition(watch: Watch): {
 }
 
 /** What was raised, for the log of a run. */
-export function raisedText(raised: readonly Raised[]): string {
+export function formatRaised(raised: readonly Raised[]): string {
   const lines = raised.map(
     ({ pod, seconds, severity, certainty, summary }) =>
       `  zk-${pod} after ${seconds.toFixed(1)} s: ${severity}, ${certainty}: ${summary}`,

@@ -5,12 +5,12 @@ import { run } from '../support/programs.ts';
 import { createEnsemble, type Ensemble, type Member, startTogether } from './ensemble.ts';
 import type { Fabric } from './fabric.ts';
 import { startInFabric } from './fabric-program.ts';
-import { missing, NEEDS } from './requirements.ts';
-import { nothingHappened, record } from './results.ts';
-import { byRole, collectFindings, settled } from './scenario.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
+import { createEmptyOutcome, record } from './results.ts';
+import { collectFindings, groupByRole, waitUntilSettled } from './scenario.ts';
 import { PORTS } from './zookeeper.ts';
 
-const skip = await missing(NEEDS.ensemble);
+const skip = await checkRequirements(NEEDS.ensemble);
 
 const WRITERS = 3;
 const LOST = 0.08;
@@ -54,35 +54,39 @@ describe('ways and peers that are half broken', { skip }, () => {
     for (const one of writers) await one.stop();
     console.log(`${scenario}: findings ${raised() || 'none'}`);
     const seconds = shownMs === null ? null : shownMs / 1000;
-    record({ ...nothingHappened('plain', scenario), finding: { name: code, seconds } });
+    record({ ...createEmptyOutcome('plain', scenario), finding: { name: code, seconds } });
     await quiet(ensemble);
     assert.notEqual(shownMs, null, `${code} is missing`);
   }
 
   it('names a way that loses packets', async () => {
-    const { leader, followers } = byRole(ensemble);
+    const { leader, followers } = groupByRole(ensemble);
     await found('lossy-link', `${LOST * 100} % of the packets to a follower lost`, {
       ...{ at: leader, bytes: 4_000, withinMs: LOSSY_MS },
       fault: async () => {
-        const cut = await ensemble.fabric.lose(leader.pod, followers[0].pod, LOST);
+        const cut = await ensemble.fabric.dropRandomly(leader.pod, followers[0].pod, LOST);
         return () => cut.heal();
       },
     });
   });
 
   it('names a way that swallows full-size packets', async () => {
-    const { leader, followers } = byRole(ensemble);
+    const { leader, followers } = groupByRole(ensemble);
     await found('mtu-black-hole', `packets above ${TUNNEL_BYTES} bytes to a follower dropped`, {
       ...{ at: leader, bytes: 20_000, withinMs: SWALLOWED_MS },
       fault: async () => {
-        const cut = await ensemble.fabric.swallow(leader.pod, followers[0].pod, TUNNEL_BYTES);
+        const cut = await ensemble.fabric.dropLargePackets(
+          leader.pod,
+          followers[0].pod,
+          TUNNEL_BYTES,
+        );
         return () => cut.heal();
       },
     });
   });
 
   it('names a follower that reads too slowly', async () => {
-    const { leader, followers } = byRole(ensemble);
+    const { leader, followers } = groupByRole(ensemble);
     await found('slow-peer', 'a follower stands still for nine tenths of the time', {
       ...{ at: leader, bytes: 20_000, withinMs: SLOW_MS },
       fault: async () => slowed(followers[0]),
@@ -103,7 +107,7 @@ async function smallBuffers({ pods }: Fabric): Promise<void> {
 
 /** Waits until all is well, and what was found before is forgotten. */
 async function quiet(ensemble: Ensemble): Promise<void> {
-  await settled(ensemble);
+  await waitUntilSettled(ensemble);
   await ensemble.watch.until('nothing is found any more', QUIET_MS, (states) =>
     states.every(({ report }) =>
       (report?.findings ?? []).every(({ severity }) => severity === 'info'),
@@ -122,7 +126,7 @@ interface Breaking {
 
 function writer(ensemble: Ensemble, bytes: number): ReturnType<typeof startInFabric> {
   // The leader's own clients do not wait for the follower that is broken.
-  const { leader } = byRole(ensemble);
+  const { leader } = groupByRole(ensemble);
   const args = [String(PORTS.client), leader.pod.address, `--bytes=${bytes}`];
   return startInFabric(ensemble.fabric, './writer.ts', args, () => {});
 }

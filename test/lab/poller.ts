@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { MODES, type Mode, type Sample, type Targets } from './sample.ts';
 
 const INTERVALS_MS = { readyz: 100, report: 200, second: 500, metrics: 500, srvr: 500 } as const;
-const PATIENCE_MS = 1000;
+const TIMEOUT_MS = 1000;
 
 /** The series that alerts rest on. */
 const WATCHED = /^quorum_probe_(ready|in_quorum|quorum_margin|stalled_links|listening)\b/;
@@ -33,7 +33,7 @@ for (const [pod, address] of targets.addresses.entries()) {
   });
   repeat(INTERVALS_MS.metrics, async () => {
     const { status, body } = await ask('/metrics');
-    if (status === 200) print({ kind: 'metrics', pod, at: Date.now(), series: seriesOf(body) });
+    if (status === 200) print({ kind: 'metrics', pod, at: Date.now(), series: parseSeries(body) });
   });
   const { clientPort, secondPort } = targets;
   if (secondPort !== null) {
@@ -64,24 +64,21 @@ function fetchText(
 ): Promise<{ status: number; body: string }> {
   return new Promise((resolve) => {
     const fail = (error: Error): void => resolve({ status: 0, body: error.message });
-    const request = get(
-      { host, port, path, agent: keepAlive, timeout: PATIENCE_MS },
-      (response) => {
-        let body = '';
-        response.setEncoding('utf8');
-        response.on('data', (text: string) => {
-          body += text;
-        });
-        response.on('end', () => resolve({ status: response.statusCode ?? 0, body }));
-        response.on('error', fail);
-      },
-    );
-    request.on('timeout', () => request.destroy(new Error(`no answer in ${PATIENCE_MS} ms`)));
+    const request = get({ host, port, path, agent: keepAlive, timeout: TIMEOUT_MS }, (response) => {
+      let body = '';
+      response.setEncoding('utf8');
+      response.on('data', (text: string) => {
+        body += text;
+      });
+      response.on('end', () => resolve({ status: response.statusCode ?? 0, body }));
+      response.on('error', fail);
+    });
+    request.on('timeout', () => request.destroy(new Error(`no answer in ${TIMEOUT_MS} ms`)));
     request.on('error', fail);
   });
 }
 
-function seriesOf(exposition: string): Record<string, number> {
+function parseSeries(exposition: string): Record<string, number> {
   const series: Record<string, number> = {};
   for (const line of exposition.split('\n')) {
     if (!WATCHED.test(line) && !RAISED.test(line)) continue;
@@ -95,9 +92,9 @@ function srvr(host: string, port: number): Promise<Mode> {
   return new Promise((resolve) => {
     let answer = '';
     const socket = connect({ host, port });
-    const silence = setTimeout(() => finish('timeout'), PATIENCE_MS);
+    const timer = setTimeout(() => finish('timeout'), TIMEOUT_MS);
     const finish = (mode: Mode): void => {
-      clearTimeout(silence);
+      clearTimeout(timer);
       socket.destroy();
       resolve(mode);
     };
@@ -106,13 +103,13 @@ function srvr(host: string, port: number): Promise<Mode> {
     socket.on('data', (text: string) => {
       answer += text;
     });
-    socket.on('end', () => finish(modeOf(answer)));
+    socket.on('end', () => finish(parseMode(answer)));
     socket.on('error', () => finish('refused'));
   });
 }
 
-function modeOf(answer: string): Mode {
+function parseMode(answer: string): Mode {
   if (answer === '') return 'refused';
-  const said = /^Mode: (.+)$/m.exec(answer)?.[1];
-  return MODES.find((mode) => mode === said) ?? 'not-serving';
+  const reported = /^Mode: (.+)$/m.exec(answer)?.[1];
+  return MODES.find((mode) => mode === reported) ?? 'not-serving';
 }

@@ -5,7 +5,7 @@ import { exitOf } from '../support/programs.ts';
 /** The uids of a pod's containers; the proxy's is Istio's. */
 export const UIDS = { application: 1001, agent: 1002, proxy: 1337, tools: 65534 } as const;
 
-export interface Running {
+export interface RunningProcess {
   readonly pid: number;
   /** Settles when the process has ended, by itself or not. */
   readonly ended: Promise<number | string>;
@@ -14,7 +14,7 @@ export interface Running {
   stop(name?: NodeJS.Signals): Promise<void>;
 }
 
-export interface Start {
+export interface ProcessOptions {
   readonly namespace: string;
   readonly uid: number;
   readonly command: readonly [string, ...string[]];
@@ -26,12 +26,15 @@ export interface Start {
   readonly within?: (command: readonly string[]) => readonly string[];
 }
 
-const STOP_PATIENCE_MS = 10_000;
+const STOP_TIMEOUT_MS = 10_000;
 
 /** Starts a command inside a namespace, with one uid and no privilege left. */
-export function start(options: Start): Running {
+export function start(options: ProcessOptions): RunningProcess {
   const log = openSync(options.logFile, 'a');
-  const entered = ['ip', ...enter(options.namespace, options.uid, options.command)];
+  const entered = [
+    'ip',
+    ...buildNamespaceArguments(options.namespace, options.uid, options.command),
+  ];
   const [file = '', ...args] = options.within?.(entered) ?? entered;
   const child = spawn(file, args, {
     cwd: options.workingDirectory,
@@ -52,15 +55,19 @@ export function start(options: Start): Running {
     async stop(name = 'SIGTERM') {
       signal(name);
       signal('SIGCONT');
-      const patience = setTimeout(() => signal('SIGKILL'), STOP_PATIENCE_MS);
+      const timer = setTimeout(() => signal('SIGKILL'), STOP_TIMEOUT_MS);
       await ended;
-      clearTimeout(patience);
+      clearTimeout(timer);
     },
   };
 }
 
 /** Arguments for `ip` that end in the command itself by exec, so that its pid is the child's. */
-export function enter(namespace: string, uid: number, command: readonly string[]): string[] {
+export function buildNamespaceArguments(
+  namespace: string,
+  uid: number,
+  command: readonly string[],
+): string[] {
   const identity = ['--reuid', String(uid), '--regid', String(uid), '--clear-groups'];
   const confinement = ['--no-new-privs', '--bounding-set=-all', '--inh-caps=-all'];
   return ['netns', 'exec', namespace, 'setpriv', ...identity, ...confinement, '--', ...command];

@@ -6,7 +6,7 @@ import { run } from '../support/programs.ts';
 import { type Prometheus, startPrometheus as start } from '../support/prometheus.ts';
 import { AGENT_PORT } from './agent.ts';
 import type { Fabric } from './fabric.ts';
-import { workspace } from './workspace.ts';
+import { getWorkspace } from './workspace.ts';
 
 const PORT = 9090;
 
@@ -14,20 +14,20 @@ const PORT = 9090;
 export const ENSEMBLE_LABELS = { namespace: 'lab', ensemble: 'zk' } as const;
 
 /** How much sooner than in earnest an alert fires here: its `for` divided by this. */
-const HASTE = 30;
+const SPEEDUP = 30;
 
 /**
  * Starts Prometheus in the fabric, scraping every agent as a pod monitor would label it, with the project's rules,
  * whose patience alone is shortened. It ends with the fabric.
  */
 export function startPrometheus({ namespace, nodeAddress, pods }: Fabric): Promise<Prometheus> {
-  const folder = join(workspace().directory, `prometheus-${namespace}`);
+  const folder = join(getWorkspace().directory, `prometheus-${namespace}`);
   mkdirSync(folder);
   const listen = `${nodeAddress}:${PORT}`;
   const enter = ['netns', 'exec', namespace];
   return start(
     {
-      rules: hastened(ruleFile(DEFAULT_SETTINGS)),
+      rules: shortenForDurations(ruleFile(DEFAULT_SETTINGS)),
       global: { scrape_interval: '1s', scrape_timeout: '1s', evaluation_interval: '1s' },
       scrape_configs: [
         {
@@ -50,12 +50,12 @@ export function startPrometheus({ namespace, nodeAddress, pods }: Fabric): Promi
 }
 
 /** The same rules with every `for` shortened; their expressions stay as they are. */
-function hastened({ groups }: RuleFile): RuleFile {
+function shortenForDurations({ groups }: RuleFile): RuleFile {
   return {
     groups: groups.map(({ name, rules }) => ({
       name,
       rules: rules.map((rule) =>
-        'for' in rule ? { ...rule, for: `${secondsOf(rule.for) / HASTE}s` } : rule,
+        'for' in rule ? { ...rule, for: `${parseSeconds(rule.for) / SPEEDUP}s` } : rule,
       ),
     })),
   };
@@ -63,9 +63,9 @@ function hastened({ groups }: RuleFile): RuleFile {
 
 const SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
 
-function secondsOf(duration: string): number {
+function parseSeconds(duration: string): number {
   const [, count, unit = ''] = /^(\d+)([smh])$/.exec(duration) ?? [];
   const seconds = Number(count) * (SECONDS[unit] ?? Number.NaN);
-  if (Number.isInteger(seconds / HASTE)) return seconds;
-  throw new Error(`for: ${duration} has no whole ${HASTE}th of seconds`);
+  if (Number.isInteger(seconds / SPEEDUP)) return seconds;
+  throw new Error(`for: ${duration} has no whole ${SPEEDUP}th of seconds`);
 }

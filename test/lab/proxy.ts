@@ -2,7 +2,7 @@ import { startEnvoy } from './envoy.ts';
 import type { Pod } from './fabric.ts';
 import { startHaproxy } from './haproxy.ts';
 import type { MeshOptions } from './mesh.ts';
-import type { Running } from './processes.ts';
+import type { RunningProcess } from './processes.ts';
 
 /** Starts a pod's mesh proxy under the uid that the redirect rules exempt; `peers` are the other members. */
 export function startProxy(
@@ -10,7 +10,7 @@ export function startProxy(
   pod: Pod,
   peers: readonly Pod[],
   options: MeshOptions,
-): Promise<Running> {
+): Promise<RunningProcess> {
   switch (options.proxy) {
     case 'haproxy':
       return startHaproxy(directory, pod, options);

@@ -1,10 +1,10 @@
 import { after, before, describe, it } from 'node:test';
-import { missing, NEEDS } from './requirements.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
 import { rabbitmq, resumeAndRestart } from './systems/rabbitmq.ts';
 import { memberCut, memberHung, memberKilled } from './systems/scenarios.ts';
 import { type SystemEnsemble, startSystem } from './systems/system.ts';
 
-const skip = await missing(NEEDS.rabbitmq);
+const skip = await checkRequirements(NEEDS.rabbitmq);
 
 describe('three nodes of RabbitMQ', { skip }, () => {
   let ensemble: SystemEnsemble;

@@ -1,10 +1,10 @@
 import { after, before, describe, it } from 'node:test';
-import { missing, NEEDS } from './requirements.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
 import { raft } from './systems/raft.ts';
 import { memberCut, memberHung, memberKilled, notLeading } from './systems/scenarios.ts';
 import { type SystemEnsemble, startSystem } from './systems/system.ts';
 
-const skip = await missing(NEEDS.raft);
+const skip = await checkRequirements(NEEDS.raft);
 
 describe('three servers on hashicorp/raft, by the profile consul', { skip }, () => {
   let ensemble: SystemEnsemble;

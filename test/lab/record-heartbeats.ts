@@ -7,7 +7,7 @@ import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createEnsemble, startTogether } from './ensemble.ts';
 import { startInFabric } from './fabric-program.ts';
-import { byRole, settled } from './scenario.ts';
+import { groupByRole, waitUntilSettled } from './scenario.ts';
 import { PORTS } from './zookeeper.ts';
 
 const [file = 'heartbeats.json'] = process.argv.slice(2);
@@ -16,8 +16,8 @@ const WRITERS = 4;
 const ensemble = await createEnsemble({ label: 'beats', size: 3 });
 try {
   await startTogether(ensemble);
-  await settled(ensemble);
-  const { leader, followers } = byRole(ensemble);
+  await waitUntilSettled(ensemble);
+  const { leader, followers } = groupByRole(ensemble);
   const phases: { phase: string; readings: [number, number][] }[] = [];
   const from = Date.now();
   ensemble.watch.subscribe((sample) => {

@@ -1,10 +1,10 @@
 import { after, before, describe, it } from 'node:test';
-import { missing, NEEDS } from './requirements.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
 import { redisCluster } from './systems/redis.ts';
 import { memberCut, memberHung, memberKilled } from './systems/scenarios.ts';
 import { type SystemEnsemble, startSystem } from './systems/system.ts';
 
-const skip = await missing(NEEDS.redis);
+const skip = await checkRequirements(NEEDS.redis);
 
 describe('three masters of Redis Cluster', { skip }, () => {
   let ensemble: SystemEnsemble;

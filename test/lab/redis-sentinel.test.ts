@@ -1,10 +1,10 @@
 import { after, before, describe, it } from 'node:test';
-import { missing, NEEDS } from './requirements.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
 import { redisSentinel } from './systems/redis.ts';
 import { memberCut, memberHung, memberKilled } from './systems/scenarios.ts';
 import { type SystemEnsemble, startSystem } from './systems/system.ts';
 
-const skip = await missing(NEEDS.sentinel);
+const skip = await checkRequirements(NEEDS.sentinel);
 
 describe('three sentinels', { skip }, () => {
   let ensemble: SystemEnsemble;

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { createEnsemble, type Ensemble, startTogether } from './ensemble.ts';
 import type { Pod } from './fabric.ts';
-import { missing, NEEDS } from './requirements.ts';
-import { nameOf, type Resolver, startResolver, writeHosts } from './resolver.ts';
-import { nothingHappened, record } from './results.ts';
-import { settled } from './scenario.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
+import { getPodDnsName, type Resolver, startResolver, writeHosts } from './resolver.ts';
+import { createEmptyOutcome, record } from './results.ts';
+import { waitUntilSettled } from './scenario.ts';
 import { type PodState, startWatch, type Watch } from './watch.ts';
 
 const FINDING = 'stale-peer-address';
@@ -13,7 +13,7 @@ const FINDING = 'stale-peer-address';
 const FOUND_MS = 45_000;
 const JOINED_MS = 90_000;
 
-const skip = await missing(NEEDS.names);
+const skip = await checkRequirements(NEEDS.names);
 
 /**
  * The member with the highest id comes back under another address and is then elected. The members that
@@ -28,7 +28,7 @@ describe('a member comes back under another address', { skip }, () => {
       const foundMs = await found;
       const finding = staleIn(watch.states[STAYED]);
       const said = JSON.stringify(finding);
-      const text = `${was.address} (${nameOf(was)} is ${now.address} now)`;
+      const text = `${was.address} (${getPodDnsName(was)} is ${now.address} now)`;
       assert.ok(foundMs !== null && finding?.summary.includes(text) === true, said);
       assert.equal(finding.certainty, 'confirmed');
       assert.match(finding.remedy, /restart this member's server/);
@@ -40,7 +40,7 @@ describe('a member comes back under another address', { skip }, () => {
       await server?.start();
       await allWell(watch);
       record({
-        ...nothingHappened('plain, by names', 'renumbered and elected, addresses kept for ever'),
+        ...createEmptyOutcome('plain, by names', 'renumbered and elected, addresses kept for ever'),
         finding: { name: FINDING, seconds: foundMs / 1000 },
         readyAgain: (Date.now() - repaired) / 1000,
       });
@@ -59,7 +59,7 @@ describe('a member comes back under another address', { skip }, () => {
       const readyAgain = (Date.now() - started) / 1000;
       const foundMs = await found;
       record({
-        ...nothingHappened('plain, by names', 'renumbered and elected, addresses asked again'),
+        ...createEmptyOutcome('plain, by names', 'renumbered and elected, addresses asked again'),
         finding: foundMs === null ? null : { name: FINDING, seconds: foundMs / 1000 },
         readyAgain,
       });
@@ -96,9 +96,9 @@ async function withMovedLeader(
   const ensemble = await createEnsemble({
     label: `moved-${label}`,
     size: 3,
-    server: { nameOf, jvm },
+    server: { getHost: getPodDnsName, jvm },
     agentArguments: (pod, fabric) => [
-      ...['--members', fabric.pods.map(nameOf).join(',')],
+      ...['--members', fabric.pods.map(getPodDnsName).join(',')],
       ...['--pod-name', pod.name],
     ],
     prepare: async (fabric) => {
@@ -113,7 +113,7 @@ async function withMovedLeader(
     const [, leading, member] = ensemble.members;
     assert.ok(resolver && first && second && was && leading && member);
     await startTogether(ensemble);
-    await settled(ensemble);
+    await waitUntilSettled(ensemble);
     await member.server.stop('SIGKILL');
     await member.agent.stop('SIGKILL');
     const now = await fabric.renumber(was);

@@ -18,31 +18,31 @@ const namespaces: Requirement = {
   name: 'network namespaces (ip netns, package iproute2, needs CAP_SYS_ADMIN)',
   met: () => succeeds('unshare', ['--net', 'ip', 'netns', 'list']),
 };
-const iptables = program('iptables', 'iptables', ['--version']);
-const setpriv = program('setpriv', 'util-linux', ['--version']);
-const java = program('java', 'default-jre-headless', ['-version']);
-const javac = program('javac', 'default-jdk-headless', ['-version']);
-const curl = program('curl', 'curl', ['--version']);
-const maven = program('mvn', 'maven', ['--version']);
-const pip = program('pip', 'python3-pip', ['--version']);
-const openssl = program('openssl', 'openssl', ['version']);
-const haproxy = program('haproxy', 'haproxy', ['-v']);
-const dnsmasq = program('dnsmasq', 'dnsmasq-base', ['--version']);
-const prometheus = program('prometheus', 'prometheus', ['--version']);
-const redis = program('redis-server', 'redis-server', ['--version']);
-const sentinel = program('redis-sentinel', 'redis-sentinel', ['--version']);
-const etcd = program('etcd', 'etcd-server', ['--version']);
-const etcdctl = program('etcdctl', 'etcd-client', ['version']);
-const rabbitmq = file(
+const iptables = requireProgram('iptables', 'iptables', ['--version']);
+const setpriv = requireProgram('setpriv', 'util-linux', ['--version']);
+const java = requireProgram('java', 'default-jre-headless', ['-version']);
+const javac = requireProgram('javac', 'default-jdk-headless', ['-version']);
+const curl = requireProgram('curl', 'curl', ['--version']);
+const maven = requireProgram('mvn', 'maven', ['--version']);
+const pip = requireProgram('pip', 'python3-pip', ['--version']);
+const openssl = requireProgram('openssl', 'openssl', ['version']);
+const haproxy = requireProgram('haproxy', 'haproxy', ['-v']);
+const dnsmasq = requireProgram('dnsmasq', 'dnsmasq-base', ['--version']);
+const prometheus = requireProgram('prometheus', 'prometheus', ['--version']);
+const redis = requireProgram('redis-server', 'redis-server', ['--version']);
+const sentinel = requireProgram('redis-sentinel', 'redis-sentinel', ['--version']);
+const etcd = requireProgram('etcd', 'etcd-server', ['--version']);
+const etcdctl = requireProgram('etcdctl', 'etcd-client', ['version']);
+const rabbitmq = requireFile(
   'RabbitMQ (package rabbitmq-server)',
   '/usr/lib/rabbitmq/bin/rabbitmq-server',
 );
-const mariadb = program('mariadbd', 'mariadb-server', ['--version']);
-const go = program('go', 'golang-go', ['version']);
-const rsync = program('rsync', 'rsync', ['--version']);
-const galera = file('Galera (package galera-4)', '/usr/lib/galera/libgalera_smm.so');
-const zookeeper = file('ZooKeeper (package zookeeper)', '/usr/share/java/zookeeper.jar');
-const agent = file('the built agent (npm run build)', 'dist/main.js');
+const mariadb = requireProgram('mariadbd', 'mariadb-server', ['--version']);
+const go = requireProgram('go', 'golang-go', ['version']);
+const rsync = requireProgram('rsync', 'rsync', ['--version']);
+const galera = requireFile('Galera (package galera-4)', '/usr/lib/galera/libgalera_smm.so');
+const zookeeper = requireFile('ZooKeeper (package zookeeper)', '/usr/share/java/zookeeper.jar');
+const agent = requireFile('the built agent (npm run build)', 'dist/main.js');
 
 /** Named sets, so that a scenario asks only for what it uses. */
 export const NEEDS = {
@@ -83,7 +83,7 @@ export const NEEDS = {
  * The reason to skip, naming every missing part, or `false` when all are there.
  * Throws under `CI=true`, where a missing part is a failure.
  */
-export async function missing(needs: readonly Requirement[]): Promise<string | false> {
+export async function checkRequirements(needs: readonly Requirement[]): Promise<string | false> {
   const absent: string[] = [];
   for (const need of needs) if (!(await need.met())) absent.push(need.name);
   if (absent.length === 0) return false;
@@ -92,14 +92,18 @@ export async function missing(needs: readonly Requirement[]): Promise<string | f
   return reason;
 }
 
-function program(command: string, debianPackage: string, probe: readonly string[]): Requirement {
+function requireProgram(
+  command: string,
+  debianPackage: string,
+  probe: readonly string[],
+): Requirement {
   return {
     name: `${command} (package ${debianPackage})`,
     met: () => succeeds(command, probe),
   };
 }
 
-function file(name: string, path: string): Requirement {
+function requireFile(name: string, path: string): Requirement {
   return {
     name,
     met: () =>

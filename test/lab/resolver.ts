@@ -4,14 +4,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { run } from '../support/programs.ts';
 import type { Fabric, Pod } from './fabric.ts';
 import { start, UIDS } from './processes.ts';
-import { workspace } from './workspace.ts';
+import { getWorkspace } from './workspace.ts';
 
-const START_PATIENCE_MS = 10_000;
+const START_TIMEOUT_MS = 10_000;
 
 const DOMAIN = 'zk.lab.svc.cluster.local';
 
 /** The name that a headless service gives a pod. */
-export function nameOf(pod: Pod): string {
+export function getPodDnsName(pod: Pod): string {
   return `${pod.name}.${DOMAIN}`;
 }
 
@@ -25,7 +25,7 @@ export interface Resolver {
  * kubelet writes it for pods of a headless service.
  */
 export async function startResolver(fabric: Fabric): Promise<Resolver> {
-  const { directory, etcOf } = workspace();
+  const { directory, createEtcDirectory: etcOf } = getWorkspace();
   const zone = join(directory, `${fabric.namespace}.hosts`);
   await writeFile(zone, '');
   for (const pod of fabric.pods) {
@@ -49,10 +49,10 @@ export async function startResolver(fabric: Fabric): Promise<Resolver> {
     ],
   });
   // Before it has started, the signal that makes it read its hosts again would end it.
-  await logged(logFile, 'started');
+  await waitForLog(logFile, 'started');
   return {
     async publish(pods) {
-      await writeFile(zone, pods.map((pod) => `${pod.address} ${nameOf(pod)}\n`).join(''));
+      await writeFile(zone, pods.map((pod) => `${pod.address} ${getPodDnsName(pod)}\n`).join(''));
       // dnsmasq reads its hosts files again on SIGHUP.
       dnsmasq.signal('SIGHUP');
     },
@@ -61,18 +61,18 @@ export async function startResolver(fabric: Fabric): Promise<Resolver> {
 
 /** Writes the pod's /etc/hosts as the kubelet does. */
 export async function writeHosts(pod: Pod): Promise<void> {
-  const own = `${pod.address}\t${nameOf(pod)}\t${pod.name}`;
+  const own = `${pod.address}\t${getPodDnsName(pod)}\t${pod.name}`;
   await writeFile(
-    join(workspace().etcOf(pod.namespace), 'hosts'),
+    join(getWorkspace().createEtcDirectory(pod.namespace), 'hosts'),
     `# Kubernetes-managed hosts file.\n127.0.0.1\tlocalhost\n${own}\n`,
   );
 }
 
-async function logged(file: string, word: string): Promise<void> {
-  const deadline = Date.now() + START_PATIENCE_MS;
+async function waitForLog(file: string, expected: string): Promise<void> {
+  const deadline = Date.now() + START_TIMEOUT_MS;
   for (;;) {
     const text = await readFile(file, 'utf8');
-    if (text.includes(word)) return;
+    if (text.includes(expected)) return;
     if (Date.now() > deadline) throw new Error(`dnsmasq has not started: ${text}`);
     await sleep(50);
   }

@@ -7,8 +7,8 @@ export interface Outcome {
   /** Seconds until `/readyz` refused. */
   readonly notReady: number | null;
   /** The finding and metric looked for, with the seconds until they showed. */
-  readonly finding: Noted | null;
-  readonly metric: Noted | null;
+  readonly finding: Detection | null;
+  readonly metric: Detection | null;
   /** Seconds until the server itself told of it: ZooKeeper's `srvr`, or the like. */
   readonly zookeeper: number | null;
   /** Seconds from the repair until the server served and `/readyz` agreed again. */
@@ -16,7 +16,7 @@ export interface Outcome {
   readonly readyAgain: number | null;
 }
 
-export interface Noted {
+export interface Detection {
   readonly name: string;
   readonly seconds: number | null;
 }
@@ -25,8 +25,8 @@ const COLUMNS: readonly (readonly [string, (outcome: Outcome) => string])[] = [
   ['network', ({ network }) => network],
   ['scenario', ({ scenario }) => scenario],
   ['not ready', ({ notReady }) => seconds(notReady)],
-  ['finding', ({ finding }) => noted(finding)],
-  ['metric', ({ metric }) => noted(metric)],
+  ['finding', ({ finding }) => formatDetection(finding)],
+  ['metric', ({ metric }) => formatDetection(metric)],
   ['server noticed', ({ zookeeper }) => seconds(zookeeper)],
   ['server serves again', ({ servingAgain }) => seconds(servingAgain)],
   ['ready again', ({ readyAgain }) => seconds(readyAgain)],
@@ -39,7 +39,7 @@ export function record(outcome: Outcome): void {
 }
 
 /** A line of the table for a scenario in which readiness must hold. */
-export function nothingHappened(network: string, scenario: string): Outcome {
+export function createEmptyOutcome(network: string, scenario: string): Outcome {
   return {
     network,
     scenario,
@@ -61,7 +61,7 @@ export function readResults(file: string): Outcome[] {
 }
 
 /** A Markdown table, aligned so that it reads well in a terminal too. */
-export function markdownTable(outcomes: readonly Outcome[]): string {
+export function formatOutcomes(outcomes: readonly Outcome[]): string {
   const titles = COLUMNS.map(([title]) => title);
   const rows = outcomes.map((outcome) => COLUMNS.map(([, text]) => text(outcome)));
   const widths = titles.map((title, column) =>
@@ -77,7 +77,7 @@ function seconds(value: number | null): string {
   return value === null ? '–' : `${value.toFixed(1)} s`;
 }
 
-function noted(value: Noted | null): string {
+function formatDetection(value: Detection | null): string {
   if (value === null) return '–';
   return value.seconds === null ? '–' : `\`${value.name}\` ${seconds(value.seconds)}`;
 }

@@ -3,10 +3,10 @@ import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createEnsemble, type Ensemble, type Member } from './ensemble.ts';
 import { startInFabric } from './fabric-program.ts';
-import { missing, NEEDS } from './requirements.ts';
-import { nothingHappened, record } from './results.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
+import { createEmptyOutcome, record } from './results.ts';
 import { isServing } from './sample.ts';
-import { settled } from './scenario.ts';
+import { waitUntilSettled } from './scenario.ts';
 import { PORTS } from './zookeeper.ts';
 
 /** Long enough after each restart for anything to have settled. */
@@ -17,7 +17,7 @@ const WORST_RATIO = 1.5;
 /** One restart may meet an election more than the other: which member leads after each is a matter of luck. */
 const ELECTION_MS = 3_000;
 
-const skip = await missing(NEEDS.ensemble);
+const skip = await checkRequirements(NEEDS.ensemble);
 
 describe('a rolling restart under a client that keeps writing', { skip }, () => {
   let ensemble: Ensemble;
@@ -36,7 +36,7 @@ describe('a rolling restart under a client that keeps writing', { skip }, () => 
     );
     const text = `${(gated.interruptedMs / 1000).toFixed(1)} s of ${(gated.durationMs / 1000).toFixed(0)} s; with waits ${(waiting.interruptedMs / 1000).toFixed(1)} s of ${(waiting.durationMs / 1000).toFixed(0)} s`;
     record(
-      nothingHappened('plain', `rolling restart gated on readiness: writes stood still ${text}`),
+      createEmptyOutcome('plain', `rolling restart gated on readiness: writes stood still ${text}`),
     );
     assert.ok(gated.interruptedMs <= WORST_RATIO * waiting.interruptedMs + ELECTION_MS, text);
   });
@@ -69,7 +69,7 @@ async function interruption(
     await wait(member);
   }
   const durationMs = Date.now() - started;
-  await settled(ensemble);
+  await waitUntilSettled(ensemble);
   const before = written.length;
   await until(() => written.length > before + 20);
   await writer.stop();

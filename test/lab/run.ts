@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { exitOf } from '../support/programs.ts';
-import { markdownTable, readResults } from './results.ts';
+import { formatOutcomes, readResults } from './results.ts';
 
 const { values: options, positionals: wanted } = parseArgs({
   allowPositionals: true,
@@ -105,7 +105,7 @@ for (let attempt = 2; attempt <= tries && failed.length > 0 && !interrupted; att
 }
 
 const outcomes = files.flatMap((name) => readResults(join(results, name)));
-if (outcomes.length > 0) console.log(`\n${markdownTable(outcomes)}`);
+if (outcomes.length > 0) console.log(`\n${formatOutcomes(outcomes)}`);
 rmSync(results, { recursive: true, force: true });
 if (repeated.length > 0) console.log(`\nrun again after a failure: ${repeated.join(', ')}`);
 if (failed.length > 0) console.log(`\nfailed: ${failed.join(', ')}`);

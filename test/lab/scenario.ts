@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Agreement } from './agreement.ts';
-import { BOTH_SOURCES, sourcesAgree } from './both-sources.ts';
+import { assertSourcesAgree, BOTH_SOURCES } from './both-sources.ts';
 import type { Ensemble, Member } from './ensemble.ts';
 import type { Fabric } from './fabric.ts';
 import { type Outcome, record } from './results.ts';
@@ -15,7 +15,7 @@ export interface Scenario {
   readonly fault: () => Promise<unknown>;
   readonly repair: () => Promise<unknown>;
   /** How long the fault may go on showing itself. */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
   /** How soon `/readyz` must refuse; `never`: the subject must stay ready. */
   readonly notReadyWithinMs: number | 'never';
   /** The finding that names the fault, and the member that must raise it. */
@@ -32,29 +32,29 @@ export interface Scenario {
 
 /** How long readiness is withheld after the quorum link came back, and what following it may add. */
 const SETTLE_MS = 5000;
-const FOLLOW_MS = 1500;
+const DETECTION_MS = 1500;
 const POLL_MS = 500;
 const RECOVERY_MS = 90_000;
 /** How much of the agent's log goes with a bound that was missed. */
 const LOG_LINES = 8;
 
 /** Breaks, watches, repairs and watches again; asserts the bounds and records what was measured. */
-export async function play(
+export async function runScenario(
   ensemble: Ensemble,
   agreement: Agreement,
   scenario: Scenario,
 ): Promise<void> {
-  await settled(ensemble);
-  await agreement.take();
+  await waitUntilSettled(ensemble);
+  await agreement.takeDisagreements();
   const { watch } = ensemble;
-  const { subject, finding, metric, patienceMs } = scenario;
+  const { subject, finding, metric, timeoutMs: patienceMs } = scenario;
   const noticed = scenario.noticed ?? ((mode: Mode) => !isServing(mode));
-  agreement.disturbed();
+  agreement.markDisruption();
   const shown = Promise.all([
     watch.when(subject.pod.index, patienceMs, ({ readyz }) => readyz === 503),
     finding === undefined
       ? null
-      : watch.when(finding.at.pod.index, patienceMs, (state) => raises(state, finding.code)),
+      : watch.when(finding.at.pod.index, patienceMs, (state) => hasFinding(state, finding.code)),
     metric === undefined
       ? null
       : watch.when(metric.at.pod.index, patienceMs, ({ series }) =>
@@ -65,14 +65,14 @@ export async function play(
   const raised = collectFindings(watch, ensemble.fabric);
   await scenario.fault();
   const [notReadyMs, findingMs, metricMs, noticedMs] = await shown;
-  const difference = await sourcesAgree(watch, ensemble.fabric, scenario.name).catch(String);
+  const difference = await assertSourcesAgree(watch, ensemble.fabric, scenario.name).catch(String);
 
-  agreement.disturbed();
-  const servingFor = followServing(ensemble, subject);
+  agreement.markDisruption();
+  const servingFor = trackServing(ensemble, subject);
   const back = watch.when(subject.pod.index, RECOVERY_MS, ({ readyz }) => readyz === 200);
   await scenario.repair();
   const readyMs = await back;
-  await settled(ensemble);
+  await waitUntilSettled(ensemble);
   const servingMs = servingFor();
 
   const outcome: Outcome = {
@@ -100,25 +100,25 @@ export async function play(
     );
     assert.ok(servingMs !== null && readyMs !== null, 'the member must come back');
     assert.ok(
-      readyMs <= servingMs + SETTLE_MS + FOLLOW_MS + POLL_MS,
+      readyMs <= servingMs + SETTLE_MS + DETECTION_MS + POLL_MS,
       `ready ${readyMs} ms after the repair, serving after ${servingMs} ms${log}`,
     );
   }
   if (finding !== undefined) assert.notEqual(findingMs, null, `finding ${finding.code} is missing`);
   if (metric !== undefined) assert.notEqual(metricMs, null, `${metric.name} did not change`);
-  assert.deepEqual(await agreement.take(), [], 'agent and server disagree');
+  assert.deepEqual(await agreement.takeDisagreements(), [], 'agent and server disagree');
 }
 
 /** Waits until every server serves and every agent is ready. */
-export async function settled({ watch, fabric }: Ensemble): Promise<void> {
+export async function waitUntilSettled({ watch, fabric }: Ensemble): Promise<void> {
   await watch.until('every member serves and is ready', RECOVERY_MS, (states) =>
     states.every(({ mode, readyz }) => mode !== null && isServing(mode) && readyz === 200),
   );
-  await sourcesAgree(watch, fabric, 'every member serves and is ready');
+  await assertSourcesAgree(watch, fabric, 'every member serves and is ready');
 }
 
 /** The members by what their servers say: the leader, and the others in order. */
-export function byRole(ensemble: Ensemble): { leader: Member; followers: [Member, Member] } {
+export function groupByRole(ensemble: Ensemble): { leader: Member; followers: [Member, Member] } {
   const { members, watch } = ensemble;
   const leader = members.find(({ pod }) => watch.states[pod.index]?.mode === 'leader');
   const [first, second] = members.filter((member) => member !== leader);
@@ -130,7 +130,7 @@ export function byRole(ensemble: Ensemble): { leader: Member; followers: [Member
  * Milliseconds from now until the server began to serve for good: one that was hung answers once
  * from what it last knew before it finds itself out of the quorum.
  */
-function followServing({ watch }: Ensemble, { pod }: Member): () => number | null {
+function trackServing({ watch }: Ensemble, { pod }: Member): () => number | null {
   const from = Date.now();
   let servingMs: number | null = null;
   const unsubscribe = watch.subscribe((sample) => {
@@ -161,7 +161,7 @@ export function collectFindings(watch: Watch, { pods }: Fabric): () => string {
   };
 }
 
-function raises({ report }: PodState, code: string): boolean {
+function hasFinding({ report }: PodState, code: string): boolean {
   return report?.findings.some((finding) => finding.code === code) ?? false;
 }
 

@@ -4,9 +4,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createEnsemble, type Ensemble, type Member, startTogether } from './ensemble.ts';
 import { startInFabric } from './fabric-program.ts';
 import { HAPROXY, type MeshOptions } from './mesh.ts';
-import { missing, NEEDS } from './requirements.ts';
-import { nothingHappened, record } from './results.ts';
-import { byRole, settled } from './scenario.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
+import { createEmptyOutcome, record } from './results.ts';
+import { groupByRole, waitUntilSettled } from './scenario.ts';
 import { collectAlarms } from './steady-scenarios.ts';
 import { PORTS } from './zookeeper.ts';
 
@@ -19,7 +19,7 @@ const WRITERS = 8;
 
 const skip =
   process.env['QUORUM_LAB_SOAK_PAUSES'] === 'yes'
-    ? await missing(NEEDS.mesh)
+    ? await checkRequirements(NEEDS.mesh)
     : 'it takes long: run it with --soak-pauses';
 
 const NETWORKS: readonly { readonly network: string; readonly mesh?: MeshOptions }[] = [
@@ -37,7 +37,7 @@ for (const { network, mesh } of NETWORKS) {
       });
       try {
         await startTogether(ensemble);
-        await settled(ensemble);
+        await waitUntilSettled(ensemble);
         await loadAndRest(ensemble, network);
         await pauses(ensemble, network);
       } finally {
@@ -64,7 +64,7 @@ async function loadAndRest(ensemble: Ensemble, network: string): Promise<void> {
   await sleep(loadMs);
   const perSecond = Math.round(written / (loadMs / 1000));
   record(
-    nothingHappened(network, `${perSecond} writes a second for ${loadMs / 1000} s, then idle`),
+    createEmptyOutcome(network, `${perSecond} writes a second for ${loadMs / 1000} s, then idle`),
   );
   assert.deepEqual(alarms(), []);
 }
@@ -86,8 +86,8 @@ async function pause(
   seconds: number,
   isLeader: boolean,
 ): Promise<void> {
-  await settled(ensemble);
-  const { leader, followers } = byRole(ensemble);
+  await waitUntilSettled(ensemble);
+  const { leader, followers } = groupByRole(ensemble);
   const stopped: Member = isLeader ? leader : followers[0];
   const flips = new Set<string>();
   const codes = new Set<string>();
@@ -109,7 +109,7 @@ async function pause(
     `${network}, ${who} stopped for ${seconds} s: the others say ${[...codes].join(', ') || 'nothing'}`,
   );
   record({
-    ...nothingHappened(network, `${who} stopped for ${seconds} s`),
+    ...createEmptyOutcome(network, `${who} stopped for ${seconds} s`),
     finding: codes.size === 0 ? null : { name: [...codes].join(', '), seconds: null },
   });
   assert.deepEqual([...flips], [], `${seconds} s of the ${who}`);

@@ -5,9 +5,9 @@ import { watchAgreement } from './agreement.ts';
 import { createEnsemble, type Member, startTogether } from './ensemble.ts';
 import { startInFabric } from './fabric-program.ts';
 import { HAPROXY } from './mesh.ts';
-import { missing, NEEDS } from './requirements.ts';
-import { nothingHappened, record } from './results.ts';
-import { settled } from './scenario.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
+import { createEmptyOutcome, record } from './results.ts';
+import { waitUntilSettled } from './scenario.ts';
 import { collectAlarms } from './steady-scenarios.ts';
 import { PORTS } from './zookeeper.ts';
 
@@ -17,7 +17,7 @@ const WRITERS = 5;
 /** pino's number for `info`. */
 const INFO = 30;
 
-const skip = await missing(NEEDS.mesh);
+const skip = await checkRequirements(NEEDS.mesh);
 
 describe('a healthy meshed ensemble under client load', { skip }, () => {
   it(`raises no alarm in ${SECONDS} s`, async () => {
@@ -25,7 +25,7 @@ describe('a healthy meshed ensemble under client load', { skip }, () => {
     try {
       const agreement = watchAgreement(ensemble);
       await startTogether(ensemble);
-      await settled(ensemble);
+      await waitUntilSettled(ensemble);
       const written: string[] = [];
       const addresses = ensemble.fabric.pods.map(({ address }) => address);
       const args = [String(PORTS.client), ...addresses];
@@ -35,10 +35,10 @@ describe('a healthy meshed ensemble under client load', { skip }, () => {
       const alarms = collectAlarms(ensemble);
       const logged = await logLengths(ensemble.members);
       await sleep(SECONDS * 1000);
-      record(nothingHappened('mesh', `healthy for ${SECONDS} s, ${written.length} writes`));
+      record(createEmptyOutcome('mesh', `healthy for ${SECONDS} s, ${written.length} writes`));
       assert.deepEqual(alarms(), []);
       assert.deepEqual(await loudLines(ensemble.members, logged), []);
-      assert.deepEqual(await agreement.take(), []);
+      assert.deepEqual(await agreement.takeDisagreements(), []);
       assert.ok(written.length > SECONDS * WRITERS, `${written.length} writes are no load`);
     } finally {
       await ensemble.stop();

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Stage } from './core-scenarios.ts';
+import type { ScenarioContext } from './core-scenarios.ts';
 import type { Ensemble } from './ensemble.ts';
 import { startInFabric } from './fabric-program.ts';
-import { nothingHappened, record } from './results.ts';
-import { byRole, settled } from './scenario.ts';
+import { createEmptyOutcome, record } from './results.ts';
+import { groupByRole, waitUntilSettled } from './scenario.ts';
 import { PORTS } from './zookeeper.ts';
 
 const STORM = 1000;
@@ -12,9 +12,13 @@ const STORM_OPENS_MS = 30_000;
 const STORM_LASTS_MS = 10_000;
 
 /** A thousand clients of one follower change nothing about its place in the quorum. */
-export async function clientStorm({ network, ensemble, agreement }: Stage): Promise<void> {
-  await settled(ensemble);
-  const [follower] = byRole(ensemble).followers;
+export async function testClientStorm({
+  network,
+  ensemble,
+  agreement,
+}: ScenarioContext): Promise<void> {
+  await waitUntilSettled(ensemble);
+  const [follower] = groupByRole(ensemble).followers;
   const alarms = collectAlarms(ensemble);
   const opened: string[] = [];
   const storm = startInFabric(
@@ -35,10 +39,10 @@ export async function clientStorm({ network, ensemble, agreement }: Stage): Prom
   await sleep(STORM_LASTS_MS);
   await storm.stop();
   await ensemble.watch.until('the clients are gone', STORM_OPENS_MS, () => clients() < STORM / 10);
-  record(nothingHappened(network, `${STORM} clients at once`));
+  record(createEmptyOutcome(network, `${STORM} clients at once`));
   assert.deepEqual(opened, [String(STORM)]);
   assert.deepEqual(alarms(), []);
-  assert.deepEqual(await agreement.take(), []);
+  assert.deepEqual(await agreement.takeDisagreements(), []);
 }
 
 /** Gathers from now on what a healthy ensemble must never show: lost readiness and findings above info. */

@@ -3,7 +3,7 @@
  * Prints the count when the server has answered them all.
  */
 import { connect } from 'node:net';
-import { connectRequest } from './jute.ts';
+import { encodeConnect } from './jute.ts';
 
 /** No session is pinged, so each must outlast the storm. */
 const SESSION_MS = 40_000;
@@ -13,7 +13,7 @@ let open = 0;
 for (let index = 0; index < Number(count); index++) {
   const socket = connect({ host: address ?? '', port: Number(port) });
   // A full accept queue drops a handshake's end in silence: data makes the client try again.
-  socket.write(connectRequest(SESSION_MS));
+  socket.write(encodeConnect(SESSION_MS));
   socket.once('data', () => {
     open += 1;
     if (open === Number(count)) console.log(open);

@@ -4,8 +4,8 @@ import { AGENT_PORT } from './agent.ts';
 import { BOTH_SOURCES } from './both-sources.ts';
 import { createEnsemble, type Ensemble, startTogether } from './ensemble.ts';
 import { startInFabric } from './fabric-program.ts';
-import { missing, NEEDS } from './requirements.ts';
-import { byRole, settled } from './scenario.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
+import { groupByRole, waitUntilSettled } from './scenario.ts';
 
 /** Where the probes of the other releases really listen. */
 const BEHIND_PORT = 4889;
@@ -19,7 +19,7 @@ const SEEN_WITHIN_MS = 30_000;
 
 const skip = BOTH_SOURCES
   ? 'each pod has room for one probe and what stands before it'
-  : await missing(NEEDS.ensemble);
+  : await checkRequirements(NEEDS.ensemble);
 
 describe('a probe beside one of the release before and one of the release after', { skip }, () => {
   let ensemble: Ensemble;
@@ -57,7 +57,7 @@ describe('a probe beside one of the release before and one of the release after'
 
   it('reads of both what it understands, and finds no fault in either through an election', async () => {
     const { watch } = ensemble;
-    await settled(ensemble);
+    await waitUntilSettled(ensemble);
     const found = new Set<string>();
     const unsubscribe = watch.subscribe(() => {
       for (const { code } of watch.states[0]?.report?.findings ?? []) found.add(code);
@@ -74,13 +74,13 @@ describe('a probe beside one of the release before and one of the release after'
     assert.ok(older?.role === 'leader' || older?.role === 'learner', `older is ${older?.role}`);
     assert.ok(newer?.role === 'leader' || newer?.role === 'unknown', `newer is ${newer?.role}`);
 
-    const { leader } = byRole(ensemble);
+    const { leader } = groupByRole(ensemble);
     await leader.server.stop('SIGKILL');
     await watch.until('the others have elected', SEEN_WITHIN_MS, (states) =>
       states.some(({ report }, pod) => pod !== leader.pod.index && report?.role === 'leader'),
     );
     await leader.server.start();
-    await settled(ensemble);
+    await waitUntilSettled(ensemble);
     unsubscribe();
     assert.deepEqual(
       [...found].filter((code) => NEVER.has(code)),

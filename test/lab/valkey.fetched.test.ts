@@ -1,10 +1,10 @@
 import { after, before, describe, it } from 'node:test';
-import { missing, NEEDS } from './requirements.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
 import { clusterOf, sentinelsOf, valkey } from './systems/redis.ts';
 import { memberCut, memberHung, memberKilled } from './systems/scenarios.ts';
 import { type System, type SystemEnsemble, startSystem } from './systems/system.ts';
 
-const skip = await missing(NEEDS.valkey);
+const skip = await checkRequirements(NEEDS.valkey);
 
 const KINDS: readonly (readonly [string, () => Promise<System>])[] = [
   ['three primaries of Valkey Cluster', async () => clusterOf(await valkey(), 'valkey-cluster', 0)],

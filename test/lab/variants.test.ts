@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { watchAgreement } from './agreement.ts';
-import { FOLLOW_MS } from './core-scenarios.ts';
+import { DETECTION_MS } from './core-scenarios.ts';
 import { createEnsemble, type Ensemble, type EnsembleOptions, startTogether } from './ensemble.ts';
-import { selectedReleases } from './releases.ts';
-import { missing, NEEDS } from './requirements.ts';
-import { nothingHappened, record } from './results.ts';
+import { selectReleases } from './releases.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
+import { createEmptyOutcome, record } from './results.ts';
 import { isServing } from './sample.ts';
-import { settled } from './scenario.ts';
+import { waitUntilSettled } from './scenario.ts';
 
 type Variant = Pick<EnsembleOptions, 'label' | 'size' | 'server'> & { readonly title: string };
 
@@ -26,8 +26,8 @@ const VARIANTS: readonly Variant[] = [
   },
 ];
 
-const skip = await missing(NEEDS.ensemble);
-const releases = skip === false ? await selectedReleases() : [];
+const skip = await checkRequirements(NEEDS.ensemble);
+const releases = skip === false ? await selectReleases() : [];
 
 for (const release of releases) {
   describe(`other ensembles of ZooKeeper ${release.version}`, { skip }, () => {
@@ -63,22 +63,22 @@ async function startAndLoseLeader(ensemble: Ensemble, name: string): Promise<voi
   await startTogether(ensemble);
   await serving;
   const servingAgain = (Date.now() - started) / 1000;
-  await settled(ensemble);
+  await waitUntilSettled(ensemble);
   const readyAgain = (Date.now() - started) / 1000;
-  record({ ...nothingHappened('plain', `start: ${name}`), servingAgain, readyAgain });
-  assert.deepEqual(await agreement.take(), []);
+  record({ ...createEmptyOutcome('plain', `start: ${name}`), servingAgain, readyAgain });
+  assert.deepEqual(await agreement.takeDisagreements(), []);
 
   const head = members.find(({ pod }) =>
     ['leader', 'standalone'].includes(watch.states[pod.index]?.mode ?? ''),
   );
   assert.ok(head !== undefined);
-  agreement.disturbed();
-  const lost = watch.when(head.pod.index, FOLLOW_MS, ({ readyz }) => readyz === 503);
+  agreement.markDisruption();
+  const lost = watch.when(head.pod.index, DETECTION_MS, ({ readyz }) => readyz === 503);
   await head.server.stop('SIGKILL');
   assert.notEqual(await lost, null, 'the killed member is not ready in time');
   await head.server.start();
-  await settled(ensemble);
-  assert.deepEqual(await agreement.take(), []);
+  await waitUntilSettled(ensemble);
+  assert.deepEqual(await agreement.takeDisagreements(), []);
 }
 
 /** The first alone has no quorum; the second makes one; the third joins it. */
@@ -100,5 +100,5 @@ async function startInOrder(ensemble: Ensemble): Promise<void> {
       states.slice(0, pod.index + 1).every(({ readyz }) => readyz === 200),
     );
   }
-  assert.deepEqual(await agreement.take(), []);
+  assert.deepEqual(await agreement.takeDisagreements(), []);
 }

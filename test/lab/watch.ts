@@ -41,7 +41,13 @@ export interface Watch {
   stop(): Promise<void>;
 }
 
-const NOTHING: PodState = { readyz: null, report: null, second: null, series: null, mode: null };
+const EMPTY_STATE: PodState = {
+  readyz: null,
+  report: null,
+  second: null,
+  series: null,
+  mode: null,
+};
 
 /** Starts the poller in the fabric's namespace and keeps what it prints. */
 export function startWatch(fabric: Fabric, clientPort: number | null = PORTS.client): Watch {
@@ -52,10 +58,10 @@ export function startWatch(fabric: Fabric, clientPort: number | null = PORTS.cli
     addresses: fabric.pods.map((pod) => pod.address),
   });
   const listeners = new Set<(sample: Sample) => void>();
-  const states: PodState[] = fabric.pods.map(() => NOTHING);
+  const states: PodState[] = fabric.pods.map(() => EMPTY_STATE);
   const poller = startInFabric(fabric, './poller.ts', [targets], (line) => {
     const sample: Sample = JSON.parse(line);
-    states[sample.pod] = merge(states[sample.pod] ?? NOTHING, sample);
+    states[sample.pod] = merge(states[sample.pod] ?? EMPTY_STATE, sample);
     for (const listener of listeners) listener(sample);
   });
 
@@ -68,14 +74,14 @@ export function startWatch(fabric: Fabric, clientPort: number | null = PORTS.cli
     subscribe,
     when(pod, withinMs, condition) {
       const from = Date.now();
-      let state = NOTHING;
+      let state = EMPTY_STATE;
       return new Promise((resolve) => {
         const finish = (elapsedMs: number | null): void => {
-          clearTimeout(patience);
+          clearTimeout(timer);
           unsubscribe();
           resolve(elapsedMs);
         };
-        const patience = setTimeout(() => finish(null), withinMs);
+        const timer = setTimeout(() => finish(null), withinMs);
         const unsubscribe = subscribe((sample) => {
           if (sample.pod !== pod || sample.at < from) return;
           state = merge(state, sample);
@@ -85,15 +91,15 @@ export function startWatch(fabric: Fabric, clientPort: number | null = PORTS.cli
     },
     until(what, withinMs, condition) {
       return new Promise((resolve, reject) => {
-        const patience = setTimeout(() => {
+        const timer = setTimeout(() => {
           unsubscribe();
           reject(
-            new Error(`not within ${withinMs} ms: ${what}\n${states.map(describe).join('\n')}`),
+            new Error(`not within ${withinMs} ms: ${what}\n${states.map(describePod).join('\n')}`),
           );
         }, withinMs);
         const unsubscribe = subscribe(() => {
           if (!condition(states)) return;
-          clearTimeout(patience);
+          clearTimeout(timer);
           unsubscribe();
           resolve();
         });
@@ -104,7 +110,7 @@ export function startWatch(fabric: Fabric, clientPort: number | null = PORTS.cli
 }
 
 /** One pod's newest answers in a line. */
-export function describe(state: PodState, pod: number): string {
+export function describePod(state: PodState, pod: number): string {
   const { report } = state;
   const findings = report?.findings.map((finding) => finding.code).join(', ') || 'none';
   const agent =

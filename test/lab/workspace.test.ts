@@ -7,8 +7,8 @@ import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { exitOf, run } from '../support/programs.ts';
-import { missing, NEEDS } from './requirements.ts';
-import { workspace } from './workspace.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
+import { getWorkspace } from './workspace.ts';
 
 interface Left {
   readonly directory: string;
@@ -16,7 +16,7 @@ interface Left {
   readonly sleeper: number;
 }
 
-const skip = await missing(NEEDS.fabric);
+const skip = await checkRequirements(NEEDS.fabric);
 
 describe("the lab's own traces", { skip }, () => {
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
@@ -31,7 +31,7 @@ describe("the lab's own traces", { skip }, () => {
   it('are removed by the next run when a run was killed outright', async () => {
     const left = await leaveOpen('SIGKILL');
     assert.deepEqual(await remainsOf(left), ['directory', 'namespace', 'process']);
-    workspace();
+    getWorkspace();
     assert.deepEqual(await remainsOf(left), []);
   });
 });

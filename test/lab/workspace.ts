@@ -6,7 +6,7 @@ import { join } from 'node:path';
 const NAMESPACE = /^quorum-lab-(\d+)-/;
 const DIRECTORY = /^quorum-lab-(\d+)$/;
 
-const MOST_TRIES = 10;
+const MAX_ATTEMPTS = 10;
 const RETRY_MS = 50;
 
 /** Where `ip netns exec` looks for a namespace's own files of /etc. */
@@ -21,13 +21,13 @@ export interface Workspace {
   readonly directory: string;
   namespace(part: string): string;
   /** Files of /etc that hold inside one namespace alone, such as resolv.conf. */
-  etcOf(namespace: string): string;
+  createEtcDirectory(namespace: string): string;
 }
 
 let current: Workspace | undefined;
 
 /** Opens this process's workspace, once; it goes away with the process, however that ends. */
-export function workspace(): Workspace {
+export function getWorkspace(): Workspace {
   if (current !== undefined) return current;
   process.umask(0o022);
   sweepDeadRuns();
@@ -43,7 +43,7 @@ export function workspace(): Workspace {
   current = {
     directory,
     namespace: (part) => `quorum-lab-${process.pid}-${part}`,
-    etcOf(namespace) {
+    createEtcDirectory(namespace) {
       const path = join(ETC_NETNS, namespace);
       mkdirSync(path, { recursive: true });
       return path;
@@ -54,22 +54,23 @@ export function workspace(): Workspace {
 
 /** Ends every process inside a namespace, by its id, and deletes the namespace. */
 export function deleteNamespace(name: string): void {
-  for (const pid of ip('netns', 'pids', name).split('\n').filter(Boolean)) endNow(Number(pid));
-  ip('netns', 'delete', name);
+  for (const pid of runIp('netns', 'pids', name).split('\n').filter(Boolean))
+    killProcess(Number(pid));
+  runIp('netns', 'delete', name);
   rmSync(join(ETC_NETNS, name), { recursive: true, force: true });
 }
 
 function sweepDeadRuns(): void {
   const owners = new Set<number>();
-  for (const name of namespaces()) owners.add(ownerOf(NAMESPACE, name));
-  for (const name of readdirSync(tmpdir())) owners.add(ownerOf(DIRECTORY, name));
+  for (const name of listNamespaces()) owners.add(parseOwnerPid(NAMESPACE, name));
+  for (const name of readdirSync(tmpdir())) owners.add(parseOwnerPid(DIRECTORY, name));
   for (const owner of owners) if (owner !== 0 && !existsSync(`/proc/${owner}`)) remove(owner);
 }
 
 function remove(owner: number): void {
   // A command under way when the run was ended may still have made one: look again until none is left.
-  for (let tries = 0; tries < MOST_TRIES; tries++) {
-    const owned = namespaces().filter((name) => ownerOf(NAMESPACE, name) === owner);
+  for (let tries = 0; tries < MAX_ATTEMPTS; tries++) {
+    const owned = listNamespaces().filter((name) => parseOwnerPid(NAMESPACE, name) === owner);
     if (owned.length === 0) break;
     for (const name of owned) deleteNamespace(name);
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS);
@@ -77,18 +78,18 @@ function remove(owner: number): void {
   rmSync(join(tmpdir(), `quorum-lab-${owner}`), { recursive: true, force: true });
 }
 
-function ownerOf(pattern: RegExp, name: string): number {
+function parseOwnerPid(pattern: RegExp, name: string): number {
   return Number(pattern.exec(name)?.[1] ?? 0);
 }
 
-function namespaces(): string[] {
-  return ip('netns', 'list')
+function listNamespaces(): string[] {
+  return runIp('netns', 'list')
     .split('\n')
     .flatMap((line) => line.split(' ', 1))
     .filter(Boolean);
 }
 
-function endNow(pid: number): void {
+function killProcess(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL');
   } catch {
@@ -96,7 +97,7 @@ function endNow(pid: number): void {
   }
 }
 
-function ip(...args: string[]): string {
+function runIp(...args: string[]): string {
   try {
     return execFileSync('ip', args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });
   } catch {

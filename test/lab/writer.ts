@@ -6,7 +6,7 @@
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { connectRequest, createRequest, readReply, setDataRequest, takeRecords } from './jute.ts';
+import { encodeConnect, encodeCreate, encodeSetData, readReply, takeRecords } from './jute.ts';
 
 const PATH = '/lab-writer';
 const SESSION_MS = 6000;
@@ -38,13 +38,13 @@ for (let turn = 0; ; turn++) {
 /** Writes until the server fails. */
 async function write(socket: Socket): Promise<never> {
   const records = recordsOf(socket);
-  await exchange(socket, records, connectRequest(SESSION_MS));
-  await exchange(socket, records, createRequest(1, PATH));
+  await exchange(socket, records, encodeConnect(SESSION_MS));
+  await exchange(socket, records, encodeCreate(1, PATH));
   for (let xid = 2; ; xid++) {
     const record = await exchange(
       socket,
       records,
-      setDataRequest(xid, PATH, String(Date.now()).padEnd(bytes, '.')),
+      encodeSetData(xid, PATH, String(Date.now()).padEnd(bytes, '.')),
     );
     const reply = readReply(record);
     if (reply?.xid !== xid || reply.error !== 0) throw new Error('not written');

@@ -1,7 +1,7 @@
 import { chown, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Fabric, Pod } from './fabric.ts';
-import { type Running, start, UIDS } from './processes.ts';
+import { type RunningProcess, start, UIDS } from './processes.ts';
 
 export const PORTS = { client: 2181, quorum: 2888, election: 3888 } as const;
 
@@ -30,15 +30,15 @@ export interface ServerOptions {
   /** Further options of the JVM, such as `-Djava.net.preferIPv4Stack=true`. */
   readonly jvm: readonly string[];
   /** The name or address of each member in `server.N`. */
-  readonly nameOf: (pod: Pod) => string;
+  readonly getHost: (pod: Pod) => string;
 }
 
-export const PLAIN: ServerOptions = {
+export const DEFAULT_SERVER_OPTIONS: ServerOptions = {
   release: DEBIAN,
   observers: [],
   configuration: [],
   jvm: [],
-  nameOf: (pod) => pod.address,
+  getHost: (pod) => pod.address,
 };
 
 /** Writes one server's files; its data directory outlives restarts, as a volume does. */
@@ -49,7 +49,7 @@ export async function prepareServer(
   options: ServerOptions,
 ): Promise<void> {
   await mkdir(join(directory, 'data'), { recursive: true });
-  await writeFile(join(directory, 'data', 'myid'), `${idOf(pod)}\n`);
+  await writeFile(join(directory, 'data', 'myid'), `${getServerId(pod)}\n`);
   await writeFile(join(directory, 'zoo.cfg'), configuration(directory, pod, fabric, options));
   for (const path of [directory, join(directory, 'data'), join(directory, 'data', 'myid')]) {
     await chown(path, UIDS.application, UIDS.application);
@@ -57,7 +57,7 @@ export async function prepareServer(
 }
 
 /** Starts one server with the files that `prepareServer` wrote. */
-export function startServer(directory: string, pod: Pod, options: ServerOptions): Running {
+export function startServer(directory: string, pod: Pod, options: ServerOptions): RunningProcess {
   const heap = ['-Xms32m', '-Xmx128m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
   const settings = ['-Dzookeeper.forceSync=no', '-Dorg.slf4j.simpleLogger.showDateTime=true'];
   return start({
@@ -77,7 +77,7 @@ export function startServer(directory: string, pod: Pod, options: ServerOptions)
   });
 }
 
-function idOf(pod: Pod): number {
+function getServerId(pod: Pod): number {
   return pod.index + 1;
 }
 
@@ -103,7 +103,7 @@ function configuration(
     for (const member of fabric.pods) {
       const suffix = options.observers.includes(member.index) ? ':observer' : '';
       const ports = `${PORTS.quorum}:${PORTS.election}`;
-      lines.push(`server.${idOf(member)}=${options.nameOf(member)}:${ports}${suffix}`);
+      lines.push(`server.${getServerId(member)}=${options.getHost(member)}:${ports}${suffix}`);
     }
   }
   return `${lines.join('\n')}\n`;

@@ -15,15 +15,15 @@ const intendedBreak = z.strictObject({
   gone: z.array(z.string().startsWith('/')),
 });
 
-export function intendedBreaks(): readonly z.infer<typeof intendedBreak>[] {
+export function readIntendedBreaks(): readonly z.infer<typeof intendedBreak>[] {
   const file = new URL('breaks.yaml', import.meta.url);
   return z.array(intendedBreak).parse(parse(readFileSync(file, 'utf8')));
 }
 
 /** The section "Upgrading" of the changelog. */
-export function upgradingMarkdown(): string {
+export function renderUpgradeNotes(): string {
   const lines = new RegExp(`.{1,${LINE}}(?: |$)`, 'g');
-  return intendedBreaks()
+  return readIntendedBreaks()
     .map((one) => `**${one.what}** ${one.why} ${one.do}`.match(lines) ?? [])
     .map((text) => `- ${text.map((line) => line.trimEnd()).join('\n  ')}\n`)
     .join('');

@@ -8,41 +8,41 @@ import { deployFolder } from '../deploy/render.ts';
 import { run } from '../deploy/tools.ts';
 import { skipWithout, toolPath } from '../support/tools.ts';
 
-const RULES_THEN = join(import.meta.dirname, 'inputs/rules-a2ed94f.yaml');
-const RULES_NOW = join(deployFolder, 'prometheus/rules.yaml');
+const FIRST_RELEASE_RULES = join(import.meta.dirname, 'inputs/rules-a2ed94f.yaml');
+const CURRENT_RULES = join(deployFolder, 'prometheus/rules.yaml');
 
 /** Two ensembles of one namespace, of which `zk` has lost its quorum, with these labels of their targets. */
-function seriesOf(labelsOf: (ensemble: string) => string) {
+function buildSeries(formatLabels: (ensemble: string) => string) {
   return ['zk', 'kafka'].flatMap((ensemble) =>
     [0, 1, 2].map((pod) => ({
-      series: `quorum_probe_in_quorum{namespace="data",pod="${ensemble}-${pod}",${labelsOf(ensemble)}}`,
+      series: `quorum_probe_in_quorum{namespace="data",pod="${ensemble}-${pod}",${formatLabels(ensemble)}}`,
       values: ensemble === 'zk' ? '0x40' : '1x40',
     })),
   );
 }
 
-for (const [what, rules, labelsOf, named] of [
+for (const [what, rules, formatLabels, named] of [
   [
     'the rules of the first release with the labels of today',
-    RULES_THEN,
+    FIRST_RELEASE_RULES,
     (name: string) => `ensemble="${name}",statefulset="${name}"`,
     'statefulset="zk"',
   ],
   [
     'the rules of today with the labels of the first release',
-    RULES_NOW,
+    CURRENT_RULES,
     (name: string) => `statefulset="${name}"`,
     'statefulset="zk"',
   ],
   [
     'the rules of today with the labels of the second release',
-    RULES_NOW,
+    CURRENT_RULES,
     (name: string) => `ensemble="${name}"`,
     'ensemble="zk"',
   ],
   [
     'the rules of today with the labels of today',
-    RULES_NOW,
+    CURRENT_RULES,
     (name: string) => `ensemble="${name}",statefulset="${name}"`,
     'ensemble="zk",statefulset="zk"',
   ],
@@ -56,7 +56,7 @@ for (const [what, rules, labelsOf, named] of [
       const lost = `ALERTS{alertname="QuorumLost",alertstate="firing",severity="critical",namespace="data",${named}}`;
       const unitTest = {
         interval: '15s',
-        input_series: seriesOf(labelsOf),
+        input_series: buildSeries(formatLabels),
         promql_expr_test: [
           {
             expr: 'ALERTS{alertname="QuorumLost"}',

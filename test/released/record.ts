@@ -5,15 +5,15 @@
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Document, visit } from 'yaml';
-import { answersOf } from './answers.ts';
-import { offerOf } from './offer.ts';
+import { readContract } from './contract.ts';
+import { openStoredInputs } from './stored-inputs.ts';
 
 const [, , folder = '.', name = 'next'] = process.argv;
 const root = resolve(folder);
 const release = { installed: root, deploy: join(root, 'deploy') };
-const answers = Object.entries(await answersOf(release));
+const answers = Object.entries(await openStoredInputs(release));
 const offer = {
-  ...(await offerOf(release)),
+  ...(await readContract(release)),
   // A text says why an input was refused: it is of a later release.
   answers: Object.fromEntries(answers.filter(([, answer]) => typeof answer !== 'string')),
 };

@@ -4,15 +4,15 @@ import { test } from 'node:test';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { invoke } from '../config/invocation.ts';
 import { buildProgram } from '../support/built-program.ts';
-import { type Offer, offerOf } from './offer.ts';
-import { lostBy, RECORDS } from './records.ts';
+import { type Contract, readContract } from './contract.ts';
+import { findRegressions, RECORDS } from './records.ts';
 
 const installed = resolve(buildProgram().path, '../..');
-const now = await offerOf({ installed, deploy: resolve('deploy') });
+const current = await readContract({ installed, deploy: resolve('deploy') });
 
-for (const [name, { answers: _, ...then }] of RECORDS) {
+for (const [name, { answers: _, ...released }] of RECORDS) {
   test(`what ${name} offered is still there`, () => {
-    const lost = lostBy(now, then);
+    const lost = findRegressions(current, released);
     assert.equal(
       lost.length,
       0,
@@ -29,35 +29,37 @@ for (const [name, { answers: _, ...then }] of RECORDS) {
     '/rules/QuorumLost',
   ]) {
     test(`a new name for ${path} would be a loss to users of ${name}`, () => {
-      const lost = lostBy(renamed(now, path), then);
+      const lost = findRegressions(renameEntry(current, path), released);
       assert.ok(lost.length > 0 && lost.every((one) => one.startsWith(path)), lost.join('\n'));
     });
   }
 
   test(`a gate with the variables of ${name} starts for every profile`, async () => {
     for (const profile of PROFILES.keys()) {
-      const environment = { ...gateOf(then), QUORUM_PROBE_PROFILE: profile };
+      const environment = { ...buildGateEnvironment(released), QUORUM_PROBE_PROFILE: profile };
       const taken = await invoke({ environment });
       assert.equal(taken.kind, 'serve', taken.kind === 'refused' ? taken.problem : profile);
     }
   });
 }
 
-function renamed(offer: Offer | undefined, path: string): Offer {
-  if (offer === undefined || typeof offer === 'string') return 'renamed';
-  const own = Object.keys(offer).find(
+function renameEntry(contract: Contract | undefined, path: string): Contract {
+  if (contract === undefined || typeof contract === 'string') return 'renamed';
+  const own = Object.keys(contract).find(
     (name) => path === `/${name}` || path.startsWith(`/${name}/`),
   );
   assert.ok(own !== undefined, path);
-  const { [own]: value, ...others } = offer;
+  const { [own]: value, ...others } = contract;
   const rest = path.slice(own.length + 1);
   return rest === ''
     ? { ...others, renamed: value ?? '' }
-    : { ...others, [own]: renamed(value, rest) };
+    : { ...others, [own]: renameEntry(value, rest) };
 }
 
 /** The container's environment in an overlay with the components `observe` and `gate`, as Kubernetes fills it in. */
-function gateOf({ manifests = {} }: Readonly<Record<string, Offer>>): Record<string, string> {
+function buildGateEnvironment({
+  manifests = {},
+}: Readonly<Record<string, Contract>>): Record<string, string> {
   const pod = { QUORUM_PROBE_POD_NAME: 'zk-0', QUORUM_PROBE_POD_IP: '10.96.8.10' };
   const written = ['components/observe', 'components/gate'].flatMap((component) =>
     Object.entries(typeof manifests === 'string' ? {} : (manifests[component] ?? {})),

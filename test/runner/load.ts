@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import fc from 'fast-check';
-import { filesByPart, inTests } from './parts.ts';
+import { groupFilesByPart, resolveTestPath } from './parts.ts';
 
 // A commit that passed there passes again; everywhere else each run tries other inputs.
 if (process.env['CI'] === 'true') fc.configureGlobal({ seed: 1 });
@@ -11,9 +11,9 @@ if (process.env['CI'] === 'true') fc.configureGlobal({ seed: 1 });
  * Loads the files of a part into this process, or each `of`th of them from `first` on; one that cannot be loaded is a
  * failed test.
  */
-export async function loadPart(part: string, first = 0, of = 1): Promise<void> {
-  failWhereCutShort();
-  const files = (filesByPart().get(part) ?? []).filter((_, at) => at % of === first);
+export async function loadPart(part: string, shard = 0, shardCount = 1): Promise<void> {
+  failOnEarlyExit();
+  const files = (groupFilesByPart().get(part) ?? []).filter((_, at) => at % shardCount === shard);
   const broken: string[] = [];
   let loaded: () => void = () => {};
   const all = new Promise<void>((resolve) => {
@@ -27,7 +27,7 @@ export async function loadPart(part: string, first = 0, of = 1): Promise<void> {
   });
   for (const file of files) {
     try {
-      await import(pathToFileURL(inTests(file)).href);
+      await import(pathToFileURL(resolveTestPath(file)).href);
     } catch (error) {
       broken.push(`test/${file}: ${error instanceof Error ? error.stack : String(error)}`);
     }
@@ -36,7 +36,7 @@ export async function loadPart(part: string, first = 0, of = 1): Promise<void> {
 }
 
 /** Where a test ended the process, those after it were lost: that fails, with whatever code it ended. */
-function failWhereCutShort(): void {
+function failOnEarlyExit(): void {
   let complete = false;
   after(() => {
     complete = true;

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 /** A part of the tests, which `npm run test:NAME` runs. */
 export interface Part {
   /** What belongs to it: folders of `test/` (with a `/` at the end) and test files. */
-  readonly holds: readonly string[];
+  readonly paths: readonly string[];
   /**
    * The programs among which its files are shared out, each a process: that saves the start of one for each file.
    * Without any, each file has a process of its own.
@@ -18,11 +18,11 @@ export const PURE = 'pure';
 
 /** Each test file belongs to the part that names it most closely. */
 export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
-  [PURE, { holds: [''], sharedBy: ['runner/pure.ts', 'runner/pure-rest.ts'] }],
+  [PURE, { paths: [''], sharedBy: ['runner/pure.ts', 'runner/pure-rest.ts'] }],
   [
     'http',
     {
-      holds: [
+      paths: [
         'commands/diagnose/collect/ask-probe.test.ts',
         'collectors/envoy/admin.test.ts',
         'collectors/peers.test.ts',
@@ -44,7 +44,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
   [
     'program',
     {
-      holds: [
+      paths: [
         'commands/diagnose/collect/kubectl.test.ts',
         'commands/scan/scan-program.test.ts',
         'commands/serve/serve-asked.test.ts',
@@ -62,18 +62,18 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
       ],
     },
   ],
-  ['demo', { holds: ['demo/'] }],
+  ['demo', { paths: ['demo/'] }],
   [
     'hostile',
     {
-      holds: ['quorum/growth.test.ts', 'hostile/', 'commands/scan/listings/hostile.test.ts'],
+      paths: ['quorum/growth.test.ts', 'hostile/', 'commands/scan/listings/hostile.test.ts'],
     },
   ],
-  ['browser', { holds: ['browser/'] }],
+  ['browser', { paths: ['browser/'] }],
   [
     'deploy',
     {
-      holds: [
+      paths: [
         'bench/fleet.test.ts',
         'deploy/alertmanager.test.ts',
         'deploy/lift-gate.test.ts',
@@ -94,11 +94,11 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
       ],
     },
   ],
-  ['image', { holds: ['image/'] }],
+  ['image', { paths: ['image/'] }],
   // Its own program runs it: test/lab/run.ts.
-  ['lab', { holds: ['lab/'] }],
+  ['lab', { paths: ['lab/'] }],
   // And this one's: test/cluster/run.ts.
-  ['cluster', { holds: ['cluster/'] }],
+  ['cluster', { paths: ['cluster/'] }],
 ]);
 
 /** Files with bounds on how soon a program answers: each runs by itself, after the others. */
@@ -113,30 +113,32 @@ export const ALONE: ReadonlySet<string> = new Set([
 export const testFolder = fileURLToPath(new URL('..', import.meta.url));
 
 /** All test files by the part that holds them, as paths below `test/`. */
-export function filesByPart(files: readonly string[] = testFiles()): ReadonlyMap<string, string[]> {
+export function groupFilesByPart(
+  files: readonly string[] = listTestFiles(),
+): ReadonlyMap<string, string[]> {
   const byPart = new Map([...PARTS.keys()].map((name): [string, string[]] => [name, []]));
-  for (const file of files) byPart.get(partOf(file))?.push(file);
+  for (const file of files) byPart.get(findPart(file))?.push(file);
   return byPart;
 }
 
-function testFiles(): string[] {
+function listTestFiles(): string[] {
   return readdirSync(testFolder, { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.test.ts'))
     .sort();
 }
 
-function partOf(file: string): string {
-  const claims = [...PARTS].flatMap(([name, { holds }]) =>
-    holds.filter((path) => holdsFile(path, file)).map((path) => ({ name, length: path.length })),
+function findPart(file: string): string {
+  const claims = [...PARTS].flatMap(([name, { paths: holds }]) =>
+    holds.filter((path) => containsFile(path, file)).map((path) => ({ name, length: path.length })),
   );
   return claims.reduce((best, claim) => (claim.length > best.length ? claim : best)).name;
 }
 
-function holdsFile(path: string, file: string): boolean {
+function containsFile(path: string, file: string): boolean {
   return path === '' || (path.endsWith('/') ? file.startsWith(path) : file === path);
 }
 
 /** Absolute path of a file below `test/`. */
-export function inTests(path: string): string {
+export function resolveTestPath(path: string): string {
   return join(testFolder, path);
 }

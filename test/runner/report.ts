@@ -14,12 +14,12 @@ export async function* report(
   isVerbose: boolean,
 ): AsyncGenerator<string, void> {
   const skips: Skips = new Map();
-  const ran = withoutSkips(events, skips);
-  yield* isVerbose ? Readable.from(ran).compose(new spec()) : shortly(ran);
-  yield skipLines(skips);
+  const ran = filterSkips(events, skips);
+  yield* isVerbose ? Readable.from(ran).compose(new spec()) : summarize(ran);
+  yield formatSkips(skips);
 }
 
-export async function* shortly(events: AsyncIterable<TestEvent>): AsyncGenerator<string, void> {
+export async function* summarize(events: AsyncIterable<TestEvent>): AsyncGenerator<string, void> {
   const startedMs = performance.now();
   let passed = 0;
   const failed: string[] = [];
@@ -28,7 +28,7 @@ export async function* shortly(events: AsyncIterable<TestEvent>): AsyncGenerator
     if (type === 'test:pass') passed += 1;
     if (type === 'test:fail') {
       failed.push(data.name);
-      yield failure(data);
+      yield formatFailure(data);
     }
   }
   const seconds = Math.round((performance.now() - startedMs) / 1000);
@@ -36,7 +36,7 @@ export async function* shortly(events: AsyncIterable<TestEvent>): AsyncGenerator
   yield failed.map((name) => `  failed: ${name}\n`).join('');
 }
 
-function failure({ name, file, line, details }: TestFail): string {
+function formatFailure({ name, file, line, details }: TestFail): string {
   const { cause } = details.error;
   const text = cause instanceof Error ? (cause.stack ?? cause.message) : String(cause);
   const place = file === undefined ? '' : ` (${relative('', file)}:${line})`;
@@ -44,14 +44,14 @@ function failure({ name, file, line, details }: TestFail): string {
 }
 
 /** Tests that were skipped for the same reason are one line at the end: a missing tool would show a hundred times otherwise. */
-export function skipLines(skips: ReadonlyMap<string, number>): string {
+export function formatSkips(skips: ReadonlyMap<string, number>): string {
   return [...skips]
     .map(([reason, count]) => `${count} ${count === 1 ? 'test' : 'tests'} skipped: ${reason}\n`)
     .join('');
 }
 
 /** The events but those of skipped tests, which are counted. */
-export async function* withoutSkips(
+export async function* filterSkips(
   events: AsyncIterable<TestEvent>,
   skips: Skips,
 ): AsyncGenerator<TestEvent, void> {

@@ -3,19 +3,19 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import type { TestEvent } from 'node:test/reporters';
 import * as z from 'zod';
-import { filesByPart, inTests, PARTS, PURE } from './parts.ts';
-import { shortly, skipLines, withoutSkips } from './report.ts';
+import { groupFilesByPart, PARTS, PURE, resolveTestPath } from './parts.ts';
+import { filterSkips, formatSkips, summarize } from './report.ts';
 
 test('a test file that no part names is pure, so that none is forgotten', () => {
-  const parts = filesByPart(['new/thing.test.ts', 'demo/new.test.ts', 'http/server.test.ts']);
+  const parts = groupFilesByPart(['new/thing.test.ts', 'demo/new.test.ts', 'http/server.test.ts']);
   assert.deepEqual(parts.get(PURE), ['new/thing.test.ts']);
   assert.deepEqual(parts.get('demo'), ['demo/new.test.ts']);
   assert.deepEqual(parts.get('http'), ['http/server.test.ts']);
 });
 
 test('every file that a part names exists, and each part has its files', () => {
-  const parts = filesByPart();
-  for (const [name, { holds }] of PARTS) {
+  const parts = groupFilesByPart();
+  for (const [name, { paths: holds }] of PARTS) {
     const files = parts.get(name) ?? [];
     for (const path of holds.filter((one) => one.endsWith('.test.ts'))) {
       assert.ok(files.includes(path), `${name} names ${path}`);
@@ -36,10 +36,12 @@ test('every part has a script of its own, and the continuous integration runs it
 });
 
 test('files that share a process have no hook that would run for the tests of another file', () => {
-  const parts = filesByPart();
+  const parts = groupFilesByPart();
   const sharing = [...PARTS].filter(([, part]) => part.sharedBy !== undefined);
   for (const file of sharing.flatMap(([name]) => parts.get(name) ?? [])) {
-    const hooks = /^(?:before|beforeEach|afterEach)\(/m.exec(readFileSync(inTests(file), 'utf8'));
+    const hooks = /^(?:before|beforeEach|afterEach)\(/m.exec(
+      readFileSync(resolveTestPath(file), 'utf8'),
+    );
     assert.equal(hooks, null, file);
   }
 });
@@ -66,10 +68,10 @@ test('tests that are skipped for one reason are one line with their count', asyn
     for (const name of ['one', 'two']) yield* [started(name), passed(name, 'no helm: fetch it')];
     yield* [started('last'), passed('last', 'no Chromium: install it')];
   }
-  for await (const event of withoutSkips(events(), skips)) shown.push(event);
+  for await (const event of filterSkips(events(), skips)) shown.push(event);
   assert.deepEqual(shown, [started('runs'), passed('runs')]);
   assert.equal(
-    skipLines(skips),
+    formatSkips(skips),
     '2 tests skipped: no helm: fetch it\n1 test skipped: no Chromium: install it\n',
   );
 });
@@ -84,7 +86,7 @@ test('a run tells what failed, where and why, and the sums', async () => {
     };
   }
   let text = '';
-  for await (const part of shortly(events())) text += part;
+  for await (const part of summarize(events())) text += part;
   assert.match(text, /^FAILED breaks \(a\.test\.ts:1\)\n {2}Error: 3 is not 4\n/);
   assert.match(text, /\n1 tests passed and 1 failed in 0 s\n {2}failed: breaks\n$/);
 });

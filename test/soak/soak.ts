@@ -15,8 +15,8 @@ import { imageMajor, nodeRelease } from '../bench/node-release.ts';
 import { AGENT_PORT } from '../lab/agent.ts';
 import { createEnsemble, type Ensemble, type Member, startTogether } from '../lab/ensemble.ts';
 import { startInFabric } from '../lab/fabric-program.ts';
-import { missing, NEEDS } from '../lab/requirements.ts';
-import { settled } from '../lab/scenario.ts';
+import { checkRequirements, NEEDS } from '../lab/requirements.ts';
+import { waitUntilSettled } from '../lab/scenario.ts';
 import { LIVE_HEAP } from '../load/worst-case.ts';
 import { IMAGE_FLAGS } from '../support/image-flags.ts';
 import { type ClientCounts, faultsOf, type SoakSample, soakMarkdown } from './record.ts';
@@ -32,7 +32,7 @@ const { values } = parseArgs({
   options: { minutes: { type: 'string', default: '60' }, json: { type: 'string' } },
 });
 
-const obstacle = (await missing(NEEDS.ensemble)) || whyNoMemoryCgroup();
+const obstacle = (await checkRequirements(NEEDS.ensemble)) || whyNoMemoryCgroup();
 if (obstacle) {
   process.stderr.write(`soak: ${String(obstacle)}\n`);
   process.exitCode = 2;
@@ -62,7 +62,7 @@ async function soak(forMs: number, json: string | undefined): Promise<number> {
   });
   try {
     await startTogether(ensemble);
-    await settled(ensemble);
+    await waitUntilSettled(ensemble);
     // After each sample, so that a soak that is ended early has something to show.
     const keep = (soFar: Partial<Watched>): void => {
       const figures = { node: release.name, flags: IMAGE_FLAGS, ...soFar };

@@ -6,13 +6,13 @@ import { dirname, join, resolve } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Report } from '../../src/model/report.ts';
-import { inTests } from '../runner/parts.ts';
+import { resolveTestPath } from '../runner/parts.ts';
 import { followLog, type LogLine } from '../support/agent-log.ts';
 import { buildProgram } from '../support/built-program.ts';
 import { isInstalled } from '../support/tools.ts';
 
 const built = buildProgram();
-const REFUSING = ['python3', inTests('sockets/without-netlink.py')];
+const REFUSING = ['python3', resolveTestPath('sockets/without-netlink.py')];
 const WITHOUT_NETLINK = [...REFUSING, 'open'];
 const noPython = isInstalled('python3') ? false : 'python3 is missing: install the Debian package';
 /** As in a pod: an ordinary user without any capability. */

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { on, once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { inTests } from '../runner/parts.ts';
+import { resolveTestPath } from '../runner/parts.ts';
 
 /**
  * Runs a command to its end and gives its standard output.
@@ -72,7 +72,7 @@ export function startProgram(command: readonly string[]): Program {
 
 /** The command that runs one of the tests' own programs, `file` below `test/`. */
 export function ownProgram(file: string, ...args: readonly string[]): string[] {
-  return [process.execPath, '--import', 'tsx', inTests(file), ...args];
+  return [process.execPath, '--import', 'tsx', resolveTestPath(file), ...args];
 }
 
 /** Keeps an own program running until its starter closes its standard input or dies. */

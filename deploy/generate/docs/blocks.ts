@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { upgradingMarkdown } from '../../../test/released/breaks.ts';
+import { renderUpgradeNotes } from '../../../test/released/breaks.ts';
 import { findingsMarkdown } from './findings-markdown.ts';
 import { listingsMarkdown } from './listings-markdown.ts';
 import { metricsMarkdown } from './metrics-markdown.ts';
@@ -23,7 +23,7 @@ export interface Block {
 }
 
 export const BLOCKS: readonly Block[] = [
-  { page: 'CHANGELOG.md', name: 'upgrading', text: upgradingMarkdown() },
+  { page: 'CHANGELOG.md', name: 'upgrading', text: renderUpgradeNotes() },
   { page: 'deploy/PROFILES.md', name: 'systems', text: systemsMarkdown() },
   { page: 'deploy/PROFILES.md', name: 'distributions', text: distributionsMarkdown() },
   { page: 'deploy/REFERENCE.md', name: 'operators', text: operatorsMarkdown() },

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { chmod, chown, cp, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { install, installLibraries, nameService } from '../../image/bases.ts';
-import { pinnedJars } from '../../lab/jars.ts';
+import { fetchPinnedJars } from '../../lab/jars.ts';
 import { run } from '../../support/programs.ts';
 import { IMAGES } from '../images.ts';
 import { archive, type ImageConfig } from './archive.ts';
@@ -86,7 +86,7 @@ async function zookeeper(root: string): Promise<ImageConfig> {
 
   const home = `apache-zookeeper-${ZOOKEEPER}-bin`;
   await mkdir(join(root, home, 'lib'), { recursive: true });
-  for (const jar of await pinnedJars('newest', ZOOKEEPER)) {
+  for (const jar of await fetchPinnedJars('newest', ZOOKEEPER)) {
     await cp(jar, join(root, home, 'lib', basename(jar)));
   }
   const scripts = join(import.meta.dirname, 'images/zookeeper');

@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { pinnedJars } from '../jars.ts';
-import { type Running, start, UIDS } from '../processes.ts';
+import { fetchPinnedJars } from '../jars.ts';
+import { type RunningProcess, start, UIDS } from '../processes.ts';
 import { ask, type Place, type System } from './system.ts';
 
 const VERSION = '5.0.6';
@@ -28,7 +28,7 @@ const TOKENS = ['-6148914691236517205', '0', '6148914691236517205'];
 
 /** Three nodes, each a seed. */
 export async function cassandra(): Promise<System> {
-  const classPath = (await pinnedJars('cassandra', VERSION)).join(':');
+  const classPath = (await fetchPinnedJars('cassandra', VERSION)).join(':');
   return {
     profile: 'cassandra',
     label: 'cassandra',
@@ -63,7 +63,7 @@ async function seesOthers({ directory }: Place): Promise<boolean> {
   return [...last.values()].includes('UP');
 }
 
-function startCassandra({ directory, pod }: Place, classPath: string): Running {
+function startCassandra({ directory, pod }: Place, classPath: string): RunningProcess {
   const all = 'ALL-UNNAMED';
   return start({
     namespace: pod.namespace,

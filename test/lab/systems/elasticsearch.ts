@@ -1,8 +1,8 @@
 import { copyFile, mkdir, symlink, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { pinnedJars } from '../jars.ts';
-import { type Running, start, UIDS } from '../processes.ts';
+import { fetchPinnedJars } from '../jars.ts';
+import { type RunningProcess, start, UIDS } from '../processes.ts';
 import { ask, type Place, type System, type SystemEnsemble } from './system.ts';
 
 const VERSION = '8.19.21';
@@ -12,7 +12,7 @@ const CURL = ['curl', '--silent', '--fail', '--max-time', '1.5'];
 
 /** Three nodes with every role, of which any may be elected; Elasticsearch's own time-outs. */
 export async function elasticsearch(): Promise<System> {
-  const jars = await pinnedJars('elasticsearch', VERSION);
+  const jars = await fetchPinnedJars('elasticsearch', VERSION);
   const isTransport = (jar: string): boolean => /^(netty|transport)-/.test(basename(jar));
   return {
     profile: 'elasticsearch',
@@ -58,7 +58,7 @@ function get(place: Place, path: string): Promise<string | null> {
   return ask(place, [...CURL, `http://${place.pod.address}:9200/${path}`]);
 }
 
-function startNode({ directory, pod }: Place, modules: readonly string[]): Running {
+function startNode({ directory, pod }: Place, modules: readonly string[]): RunningProcess {
   return start({
     namespace: pod.namespace,
     uid: UIDS.application,

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { run } from '../../support/programs.ts';
 import { start, UIDS } from '../processes.ts';
-import { workspace } from '../workspace.ts';
+import { getWorkspace } from '../workspace.ts';
 import { ask, type System } from './system.ts';
 
 /** Three members of Debian's release with etcd's own time-outs. */
@@ -10,7 +10,7 @@ export const etcd: System = etcdBy('etcd', 'etcd');
 
 /** The same of the newest release, built from its published module. */
 export async function newestEtcd(): Promise<System> {
-  const program = join(workspace().directory, 'etcd-program');
+  const program = join(getWorkspace().directory, 'etcd-program');
   const sources = fileURLToPath(new URL('../etcd/', import.meta.url));
   await run('go', ['build', '-C', sources, '-o', program, '-trimpath', '-buildvcs=false', '.']);
   return etcdBy(program, 'etcd-newest');

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { pinnedJars } from '../jars.ts';
+import { fetchPinnedJars } from '../jars.ts';
 import { start, UIDS } from '../processes.ts';
 import { ask, type Place, type System } from './system.ts';
 
@@ -9,7 +9,7 @@ const HEAP = ['-Xms48m', '-Xmx128m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=
 
 /** Three members with Hazelcast's own time-outs, but that two halves of a cluster join again sooner. */
 export async function hazelcast(): Promise<System> {
-  const classPath = (await pinnedJars('hazelcast', VERSION)).join(':');
+  const classPath = (await fetchPinnedJars('hazelcast', VERSION)).join(':');
   return {
     profile: 'hazelcast',
     label: 'hazelcast',

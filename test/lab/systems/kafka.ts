@@ -1,8 +1,8 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../../support/programs.ts';
-import { pinnedJars } from '../jars.ts';
-import { type Running, start, UIDS } from '../processes.ts';
+import { fetchPinnedJars } from '../jars.ts';
+import { type RunningProcess, start, UIDS } from '../processes.ts';
 import { ask, type Place, type System } from './system.ts';
 
 const VERSION = '4.4.0';
@@ -12,7 +12,7 @@ const HEAP = ['-Xms48m', '-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=
 
 /** Three controllers alone, or three that are brokers too. */
 export async function kafka(roles: 'controller' | 'broker,controller'): Promise<System> {
-  const classPath = (await pinnedJars('kafka', VERSION)).join(':');
+  const classPath = (await fetchPinnedJars('kafka', VERSION)).join(':');
   const label = roles === 'controller' ? 'kafka-controllers' : 'kafka-combined';
   return {
     profile: 'kafka-kraft',
@@ -49,7 +49,7 @@ async function accepts(place: Place): Promise<boolean> {
   return (await ask(place, ['bash', '-c', `</dev/tcp/${place.pod.address}/9093`])) !== null;
 }
 
-function startKafka({ directory, pod }: Place, classPath: string): Running {
+function startKafka({ directory, pod }: Place, classPath: string): RunningProcess {
   return start({
     namespace: pod.namespace,
     uid: UIDS.application,

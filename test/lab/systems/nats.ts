@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../../support/programs.ts';
-import { pinnedFiles } from '../downloads.ts';
+import { fetchPinnedFiles } from '../downloads.ts';
 import { start, UIDS } from '../processes.ts';
 import { ask, type Place, type System } from './system.ts';
 
@@ -9,7 +9,7 @@ const VERSION = '2.15.1';
 
 /** Three servers with JetStream, whose meta group is what needs a majority. */
 export async function nats(): Promise<System> {
-  const [program = ''] = await pinnedFiles('nats', VERSION, (home, directory) =>
+  const [program = ''] = await fetchPinnedFiles('nats', VERSION, (home, directory) =>
     run('pip', [
       ...['install', '--quiet', '--no-deps', '--only-binary=:all:', '--target', directory],
       ...['--requirement', join(home, 'requirements.txt')],

@@ -3,9 +3,9 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { run } from '../../support/programs.ts';
-import { pinnedJars } from '../jars.ts';
-import { type Running, start, UIDS } from '../processes.ts';
-import { workspace } from '../workspace.ts';
+import { fetchPinnedJars } from '../jars.ts';
+import { type RunningProcess, start, UIDS } from '../processes.ts';
+import { getWorkspace } from '../workspace.ts';
 import { ask, type Place, type System, type SystemEnsemble } from './system.ts';
 
 const VERSION = '1.28.1';
@@ -18,8 +18,8 @@ const PROVIDERS = 'org.apache.nifi.controller.state.providers';
  * its web application is not published, so that only the web port is a stand-in's (`nifi/Node.java`).
  */
 export async function nifi(): Promise<System> {
-  const jars = await pinnedJars('nifi', VERSION);
-  const compiled = join(workspace().directory, 'nifi-node');
+  const jars = await fetchPinnedJars('nifi', VERSION);
+  const compiled = join(getWorkspace().directory, 'nifi-node');
   const source = fileURLToPath(new URL('../nifi/Node.java', import.meta.url));
   await run('javac', ['-cp', jars.join(':'), '-d', compiled, source]);
   const classPath = [compiled, ...jars].join(':');
@@ -60,7 +60,7 @@ async function web(place: Place): Promise<string[]> {
   return (await ask(place, ['curl', '--silent', url]))?.split('\n') ?? [];
 }
 
-function startNiFi({ directory, pod }: Place, classPath: string): Running {
+function startNiFi({ directory, pod }: Place, classPath: string): RunningProcess {
   return start({
     namespace: pod.namespace,
     uid: UIDS.application,
@@ -93,7 +93,7 @@ async function prepare({ directory, pod, fabric }: Place): Promise<void> {
   await writeFile(join(directory, 'state-management.xml'), stateManagement(zookeepers));
   // NiFi looks its own name and its peers' up, and would wait seconds for each answer.
   await writeFile(
-    join(workspace().etcOf(pod.namespace), 'hosts'),
+    join(getWorkspace().createEtcDirectory(pod.namespace), 'hosts'),
     lines(
       `${pod.address} ${hostname()}`,
       ...fabric.pods.map(({ address, name }) => `${address} ${name}`),

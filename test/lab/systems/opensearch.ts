@@ -1,7 +1,7 @@
 import { copyFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { pinnedJars } from '../jars.ts';
+import { fetchPinnedJars } from '../jars.ts';
 import { start, UIDS } from '../processes.ts';
 import { ask, type Place, type System, type SystemEnsemble } from './system.ts';
 
@@ -12,7 +12,7 @@ const CURL = ['curl', '--silent', '--fail', '--max-time', '1.5'];
 
 /** Three nodes with every role, of which any may be elected; OpenSearch's own time-outs. */
 export async function opensearch(): Promise<System> {
-  const classPath = (await pinnedJars('opensearch', VERSION)).join(':');
+  const classPath = (await fetchPinnedJars('opensearch', VERSION)).join(':');
   return {
     profile: 'opensearch',
     label: 'opensearch',

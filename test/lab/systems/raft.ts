@@ -2,14 +2,14 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { run } from '../../support/programs.ts';
 import { start, UIDS } from '../processes.ts';
-import { workspace } from '../workspace.ts';
+import { getWorkspace } from '../workspace.ts';
 import { ask, type Place, type System } from './system.ts';
 
 const PORT = 8300;
 
 /** Three servers on hashicorp/raft, which is what Consul's and Vault's links come from. */
 export async function raft(): Promise<System> {
-  const program = join(workspace().directory, 'raft-server');
+  const program = join(getWorkspace().directory, 'raft-server');
   const sources = fileURLToPath(new URL('../raft/', import.meta.url));
   await run('go', ['build', '-C', sources, '-o', program, '-trimpath', '-buildvcs=false', '.']);
   return {

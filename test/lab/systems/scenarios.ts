@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { BOTH_SOURCES, sourcesAgree } from '../both-sources.ts';
-import type { Cut } from '../fabric.ts';
+import { assertSourcesAgree, BOTH_SOURCES } from '../both-sources.ts';
+import type { NetworkFault } from '../fabric.ts';
 import { record } from '../results.ts';
 import { collectFindings } from '../scenario.ts';
 import type { PodState } from '../watch.ts';
@@ -42,10 +42,10 @@ export async function memberCut(
   const survived = staysReady(ensemble, others, bounds.othersReadyMs ?? bounds.patienceMs);
   const first = others.map(({ pod }) => finds(ensemble, pod.index, FIRST, bounds.patienceMs));
   const then = others.map(({ pod }) => finds(ensemble, pod.index, THEN, bounds.patienceMs));
-  let cut: Cut | undefined;
+  let cut: NetworkFault | undefined;
   await observe(ensemble, 'cut off in silence', subject, bounds, {
     fault: async () => {
-      cut = await fabric.cut(subject.pod);
+      cut = await fabric.isolate(subject.pod);
     },
     repair: async () => cut?.heal(),
     during: async () => {
@@ -68,10 +68,10 @@ export async function memberCutAsked(
   await whole(ensemble);
   const subject = memberAt(ensemble, index);
   const told = finds(ensemble, index, ['isolated'], bounds.patienceMs);
-  let cut: Cut | undefined;
+  let cut: NetworkFault | undefined;
   await observe(ensemble, 'cut off, probes ask each other', subject, bounds, {
     fault: async () => {
-      cut = await ensemble.fabric.cut(subject.pod);
+      cut = await ensemble.fabric.isolate(subject.pod);
     },
     repair: async () => cut?.heal(),
     during: async () => {
@@ -144,7 +144,7 @@ export async function observe(
   const seen = Promise.all([refused, noticed, during()]);
   // What fails to show is told after the repair: the next scenario needs a whole ensemble.
   await seen.catch(() => {});
-  const difference = await sourcesAgree(watch, fabric, `${system.label}, ${scenario}`).catch(
+  const difference = await assertSourcesAgree(watch, fabric, `${system.label}, ${scenario}`).catch(
     String,
   );
   console.log(`${system.label}, ${scenario}: findings ${raised() || 'none'}`);

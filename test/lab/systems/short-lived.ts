@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Cut } from '../fabric.ts';
+import type { NetworkFault } from '../fabric.ts';
 import { memberAt, observe, raises, staysReady } from './scenarios.ts';
 import { type SystemEnsemble, whole } from './system.ts';
 
@@ -55,11 +55,11 @@ export async function memberCutUndecided(
       (state) => raises(state, ['peer-connecting']) && state.report?.verdict === 'degraded',
     ),
   );
-  let cut: Cut | undefined;
+  let cut: NetworkFault | undefined;
   const bounds = { notReadyWithinMs: null, patienceMs };
   await observe(ensemble, 'cut off in silence', subject, bounds, {
     fault: async () => {
-      cut = await fabric.cut(subject.pod);
+      cut = await fabric.isolate(subject.pod);
     },
     repair: async () => cut?.heal(),
     during: async () => {

@@ -2,12 +2,12 @@ import { chown, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../../support/programs.ts';
 import { stageAgent, startAgent } from '../agent.ts';
-import { sourcesAgree, startAgents } from '../both-sources.ts';
-import { type Container, container } from '../ensemble.ts';
+import { assertSourcesAgree, startAgents } from '../both-sources.ts';
+import { type Container, createContainer } from '../ensemble.ts';
 import { createFabric, type Fabric, type Pod } from '../fabric.ts';
-import { enter, type Running, UIDS } from '../processes.ts';
+import { buildNamespaceArguments, type RunningProcess, UIDS } from '../processes.ts';
 import { startWatch, type Watch } from '../watch.ts';
-import { workspace } from '../workspace.ts';
+import { getWorkspace } from '../workspace.ts';
 import { startWord, type Word } from './word.ts';
 
 /** A clustered system of the lab, as the scenarios need it. */
@@ -21,7 +21,7 @@ export interface System {
   readonly observers: readonly number[];
   /** Writes one server's files; its directory outlives restarts, as a volume does. */
   readonly prepare: (place: Place) => Promise<void>;
-  readonly start: (place: Place) => Running;
+  readonly start: (place: Place) => RunningProcess;
   /** Joins servers that all run into one cluster; called once. */
   readonly form: (places: readonly Place[]) => Promise<void>;
   /** Whether the server reports itself as a part of a working cluster, by its own tool; false when silent. */
@@ -99,7 +99,7 @@ export async function whole({ watch, word, fabric, system }: SystemEnsemble): Pr
   await watch.until('every member is ready', WHOLE_MS, (states) =>
     states.every(({ readyz, report }) => readyz === 200 && report?.verdict === 'healthy'),
   );
-  await sourcesAgree(watch, fabric, `${system.label}, whole`);
+  await assertSourcesAgree(watch, fabric, `${system.label}, whole`);
 }
 
 async function createMember(
@@ -109,12 +109,12 @@ async function createMember(
   pod: Pod,
   options: readonly string[],
 ): Promise<SystemMember> {
-  const directory = join(workspace().directory, system.label, pod.name);
+  const directory = join(getWorkspace().directory, system.label, pod.name);
   const place = { directory, pod, fabric };
   await mkdir(directory, { recursive: true });
   await system.prepare(place);
   await run('chown', ['-R', `${UIDS.application}:${UIDS.application}`, directory]);
-  const agentDirectory = join(workspace().directory, system.label, `${pod.name}-agent`);
+  const agentDirectory = join(getWorkspace().directory, system.label, `${pod.name}-agent`);
   await mkdir(agentDirectory);
   await chown(agentDirectory, UIDS.agent, UIDS.agent);
   const list = (pods: readonly Pod[]): string => pods.map(({ address }) => address).join(',');
@@ -126,8 +126,8 @@ async function createMember(
   ];
   return {
     ...place,
-    server: container(async () => system.start(place)),
-    agent: container(async () =>
+    server: createContainer(async () => system.start(place)),
+    agent: createContainer(async () =>
       startAgents((added, name) =>
         startAgent(code, agentDirectory, pod, [...args, ...added], undefined, name),
       ),
@@ -144,5 +144,7 @@ export async function ask(
   patienceS = TOOL_PATIENCE_S,
 ): Promise<string | null> {
   const limited = ['timeout', '--signal=KILL', String(patienceS), ...command];
-  return await run('ip', enter(pod.namespace, UIDS.tools, limited)).catch(() => null);
+  return await run('ip', buildNamespaceArguments(pod.namespace, UIDS.tools, limited)).catch(
+    () => null,
+  );
 }

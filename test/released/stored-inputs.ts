@@ -3,13 +3,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { CAPTURES } from '../support/captures.ts';
-import { type Offer, type Release, runs } from './offer.ts';
+import { type Contract, type Release, runRelease } from './contract.ts';
 
 const INPUTS = join(import.meta.dirname, 'inputs');
 const FIXTURES = join(import.meta.dirname, '../fixtures');
 
 /** Moments of real ensembles, as folder and pod; what is right for each is known from the servers themselves. */
-const MOMENTS = [
+const CAPTURED_PODS = [
   'zookeeper/none-basic/healthy/0',
   'zookeeper/none-basic/healthy/2',
   'zookeeper/none-basic/two-down-12/0',
@@ -24,59 +24,69 @@ const MOMENTS = [
   'others/redis-sentinel/healthy/0',
 ];
 
-export async function answersOf(release: Release): Promise<Readonly<Record<string, Offer>>> {
-  const answers: Record<string, Offer> = {};
-  for (const capture of MOMENTS) {
+export async function openStoredInputs(
+  release: Release,
+): Promise<Readonly<Record<string, Contract>>> {
+  const answers: Record<string, Contract> = {};
+  for (const capture of CAPTURED_PODS) {
     const [kind = '', system = ''] = capture.split('/');
-    answers[capture] = await scanned(release, [
+    answers[capture] = await runScan(release, [
       ...['--profile', kind === 'others' ? system : kind, '--ensemble-size', '3'],
       ...['--proc', join(CAPTURES, capture)],
     ]);
   }
   const pod = ['--proc', join(CAPTURES, 'zookeeper/none-basic/healthy/0')];
   const config: Record<string, unknown> = parse(readFileSync(join(INPUTS, 'config.yaml'), 'utf8'));
-  const words = Object.entries(config).map(([name, value]): [string, string] => [
+  const settings = Object.entries(config).map(([name, value]): [string, string] => [
     name,
     name === 'ports' ? 'client=2181+2281,quorum=2888,election=3888' : String(value),
   ]);
-  const variables = words.map(([name, value]) => [
+  const variables = settings.map(([name, value]) => [
     `QUORUM_PROBE_${name.toUpperCase().replaceAll('-', '_')}`,
     value,
   ]);
-  const flags = words.flatMap(([name, value]) => (name === 'json' ? [] : [`--${name}=${value}`]));
+  const flags = settings.flatMap(([name, value]) =>
+    name === 'json' ? [] : [`--${name}=${value}`],
+  );
   return {
     ...answers,
-    'config.yaml': await scanned(release, [...pod, '--config', join(INPUTS, 'config.yaml')]),
-    'config.yaml as variables': await scanned(release, pod, Object.fromEntries(variables)),
-    'config.yaml as flags': await scanned(release, [...pod, ...flags]),
-    ...(await withProfiles(release)),
-    ...(await ofOperators(release)),
-    'zoo.cfg': await scanned(release, [...pod, '--members-file', join(INPUTS, 'zoo.cfg')]),
+    'config.yaml': await runScan(release, [...pod, '--config', join(INPUTS, 'config.yaml')]),
+    'config.yaml as variables': await runScan(release, pod, Object.fromEntries(variables)),
+    'config.yaml as flags': await runScan(release, [...pod, ...flags]),
+    ...(await openProfileFiles(release)),
+    ...(await openCliOutputs(release)),
+    'zoo.cfg': await runScan(release, [...pod, '--members-file', join(INPUTS, 'zoo.cfg')]),
   };
 }
 
 /** Profile files as the first and the second release printed them. */
-async function withProfiles(release: Release): Promise<Record<string, Offer>> {
+async function openProfileFiles(release: Release): Promise<Record<string, Contract>> {
   const etcd = ['--proc', join(CAPTURES, 'others/etcd/healthy/0'), '--ensemble-size', '3'];
   const first = join(FIXTURES, 'profiles/old-form-etcd.yaml');
   const second = join(INPUTS, 'profile-etcd.yaml');
   return {
-    'a profile file of the first release': await scanned(release, [
+    'a profile file of the first release': await runScan(release, [
       ...etcd,
       '--profile-file',
       first,
     ]),
-    'a profile file of the second': await scanned(release, [...etcd, '--profile-file', second]),
+    'a profile file of the second': await runScan(release, [...etcd, '--profile-file', second]),
   };
 }
 
 /** The first release had no such commands. */
-async function ofOperators(release: Release): Promise<Record<string, Offer>> {
+async function openCliOutputs(release: Release): Promise<Record<string, Contract>> {
   const remove = ['inject', '--remove', join(INPUTS, 'injected.yaml')];
-  const { status, stdout } = await runs(release, remove);
+  const { status, stdout } = await runRelease(release, remove);
   if (status !== 0) return {};
   const before = readFileSync(join(FIXTURES, 'statefulset/full.yaml'), 'utf8');
-  const saved = await runs(release, ['diagnose', '--from', join(INPUTS, 'saved'), '-o', 'json']);
+  const saved = await runRelease(release, [
+    'diagnose',
+    '--from',
+    join(INPUTS, 'saved'),
+    '-o',
+    'json',
+  ]);
   const { health, causes } = JSON.parse(saved.stdout);
   return {
     'injected.yaml': { removed: stdout === before ? 'as before' : 'changed' },
@@ -84,12 +94,14 @@ async function ofOperators(release: Release): Promise<Record<string, Offer>> {
   };
 }
 
-async function scanned(
+async function runScan(
   release: Release,
   argv: readonly string[],
   env: Record<string, string> = {},
-): Promise<Offer> {
-  const { status, stdout, stderr } = await runs(release, ['scan', '--json', ...argv], { env });
+): Promise<Contract> {
+  const { status, stdout, stderr } = await runRelease(release, ['scan', '--json', ...argv], {
+    env,
+  });
   if (stdout === '') return `exit ${status}: ${stderr.trim()}`;
   const { role, ready, quorum } = JSON.parse(stdout);
   return { role, ready: String(ready), size: String(quorum.size) };

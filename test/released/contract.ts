@@ -10,7 +10,7 @@ import { followLog, type LogLine } from '../support/agent-log.ts';
 import { CAPTURES } from '../support/captures.ts';
 
 /** What is there by name; a text names the alternatives that it may be, with `|`, or is empty for any. */
-export type Offer = string | { readonly [name: string]: Offer };
+export type Contract = string | { readonly [name: string]: Contract };
 
 export interface Release {
   /** The folder with `package.json` and `dist/` as they are installed. */
@@ -19,77 +19,77 @@ export interface Release {
   readonly deploy: string;
 }
 
-export interface Ran {
+export interface RunResult {
   readonly status: number | null;
   readonly stdout: string;
   readonly stderr: string;
 }
 
 /** Runs the program to its end, with nothing of this process's environment. */
-export async function runs(
+export async function runRelease(
   release: Pick<Release, 'installed'>,
   argv: readonly string[],
   { input = '', env = {} }: { input?: string; env?: Record<string, string> } = {},
-): Promise<Ran> {
-  const child = spawn(process.execPath, [programOf(release), ...argv], { env });
+): Promise<RunResult> {
+  const child = spawn(process.execPath, [getProgramPath(release), ...argv], { env });
   // A program that refuses its arguments does not read.
   child.stdin.on('error', () => {}).end(input);
   const [stdout, stderr, status] = await Promise.all([
-    textOf(child.stdout),
-    textOf(child.stderr),
+    readText(child.stdout),
+    readText(child.stderr),
     new Promise<number | null>((resolve) => child.on('close', resolve)),
   ]);
   return { status, stdout, stderr };
 }
 
-async function textOf(stream: NodeJS.ReadableStream): Promise<string> {
+async function readText(stream: NodeJS.ReadableStream): Promise<string> {
   let text = '';
   for await (const part of stream.setEncoding('utf8')) text += part;
   return text;
 }
 
-function programOf({ installed }: Pick<Release, 'installed'>): string {
+function getProgramPath({ installed }: Pick<Release, 'installed'>): string {
   return join(installed, 'dist/main.js');
 }
 
 /** The pod that is served and scanned: a follower of three, in the shape of `/proc`. */
 const POD = join(CAPTURES, 'zookeeper/none-ipv4/healthy/0');
 const MEMBERS = '10.96.6.11,10.96.7.10,10.96.8.10';
-const POD_WORDS = ['--proc', POD, '--pod-ip', '10.96.8.10', '--members', MEMBERS];
+const POD_ARGUMENTS = ['--proc', POD, '--pod-ip', '10.96.8.10', '--members', MEMBERS];
 
-export async function offerOf(release: Release): Promise<Readonly<Record<string, Offer>>> {
+export async function readContract(release: Release): Promise<Readonly<Record<string, Contract>>> {
   const [commands, exits, profiles, served] = await Promise.all([
-    commandsOf(release),
-    exitsOf(release),
-    profilesOf(release),
-    servedBy(release),
+    readCommands(release),
+    readExitCodes(release),
+    readProfiles(release),
+    readEndpoints(release),
   ]);
   return {
     commands,
     exits,
     profiles,
     ...served,
-    schemas: schemasOf(release),
-    rules: rulesOf(release),
-    targets: targetsOf(release),
-    manifests: manifestsOf(release),
-    chart: chartOf(release),
-    package: packageOf(release),
+    schemas: readSchemas(release),
+    rules: readRules(release),
+    targets: readTargets(release),
+    manifests: readManifests(release),
+    chart: readChart(release),
+    package: readPackage(release),
   };
 }
 
 /** Every command with its options: `value` is what a user chooses, `= ` begins the default. */
-async function commandsOf(release: Release): Promise<Offer> {
-  const overview = (await runs(release, ['--help'])).stdout;
+async function readCommands(release: Release): Promise<Contract> {
+  const overview = (await runRelease(release, ['--help'])).stdout;
   const usage = overview.matchAll(/^ {2}quorum-probe \[?([a-z]+)\]? .*\[options\]$/gm);
   const names = [...usage].map(([, name = '']) => name);
   const helps = await Promise.all(
-    names.map(async (name) => (await runs(release, [name, '--help'])).stdout),
+    names.map(async (name) => (await runRelease(release, [name, '--help'])).stdout),
   );
-  return Object.fromEntries(names.map((name, at) => [name, optionsIn(helps[at] ?? '')]));
+  return Object.fromEntries(names.map((name, at) => [name, parseOptions(helps[at] ?? '')]));
 }
 
-function optionsIn(help: string): Offer {
+function parseOptions(help: string): Contract {
   const options = help.matchAll(
     /^ {2}(?:(-\w), )?(--[a-z-]+)(?: (\S+))?(?:$| {2,})((?:.*)(?:\n {20,}\S.*)*)/gm,
   );
@@ -105,17 +105,17 @@ function optionsIn(help: string): Offer {
 
 /** How a shell sees the program end. */
 const INVOCATIONS = [
-  ['scan', ...POD_WORDS],
+  ['scan', ...POD_ARGUMENTS],
   ['scan', '--json', '--proc', POD, '--profile', 'etcd'],
   ['scan', '--proc', '/nowhere'],
   ['scan', '--nonsense'],
   ['--config', '/nowhere'],
 ];
 
-async function exitsOf(release: Release): Promise<Offer> {
+async function readExitCodes(release: Release): Promise<Contract> {
   const ends = await Promise.all(
     INVOCATIONS.map(async (argv): Promise<[string, string]> => {
-      const { status, stdout } = await runs(release, argv);
+      const { status, stdout } = await runRelease(release, argv);
       const words = argv.join(' ').replaceAll(POD, 'POD');
       return [words, `${status}, ${stdout === '' ? 'silent' : 'with output'}`];
     }),
@@ -123,8 +123,8 @@ async function exitsOf(release: Release): Promise<Offer> {
   return Object.fromEntries(ends);
 }
 
-async function profilesOf(release: Release): Promise<Offer> {
-  const [, ...rows] = (await runs(release, ['profiles'])).stdout.split('\n');
+async function readProfiles(release: Release): Promise<Contract> {
+  const [, ...rows] = (await runRelease(release, ['profiles'])).stdout.split('\n');
   return rows.flatMap((row) => /^[a-z-]+(?= {2})/.exec(row)?.[0] ?? []).join('|');
 }
 
@@ -150,9 +150,9 @@ const REQUESTS = [
 ];
 
 /** Routes, metrics, fields of the JSON that has no schema, and the log, from one probe on loopback. */
-async function servedBy(release: Release): Promise<Record<string, Offer>> {
-  const argv = ['serve', ...POD_WORDS, '--settle', '0s', '--listen', '127.0.0.1:0'];
-  const child = spawn(process.execPath, [programOf(release), ...argv], {
+async function readEndpoints(release: Release): Promise<Record<string, Contract>> {
+  const argv = ['serve', ...POD_ARGUMENTS, '--settle', '0s', '--listen', '127.0.0.1:0'];
+  const child = spawn(process.execPath, [getProgramPath(release), ...argv], {
     env: {},
     stdio: ['ignore', 'pipe', 'inherit'],
   });
@@ -174,22 +174,22 @@ async function servedBy(release: Release): Promise<Record<string, Offer>> {
       return [request, `${status} ${headers.get('content-type')?.split(';')[0] ?? ''}`.trim()];
     });
     const health = get('/healthz', { headers: { accept: 'application/json' } });
-    const offer = {
+    const contract = {
       routes: Object.fromEntries(await Promise.all(routes)),
-      health: fieldsOf(await (await health).json()),
-      events: fieldsOf(await (await get('/api/v1/events')).json()),
-      metrics: metricsIn(await (await get('/metrics')).text()),
+      health: describeFields(await (await health).json()),
+      events: describeFields(await (await get('/api/v1/events')).json()),
+      metrics: parseMetrics(await (await get('/metrics')).text()),
     };
     child.kill('SIGTERM');
     await log.ended();
-    return { ...offer, log: logOf(log.lines) };
+    return { ...contract, log: describeLog(log.lines) };
   } finally {
     child.kill('SIGKILL');
   }
 }
 
 /** Each metric with its labels, and those of their values that are words of ours. */
-function metricsIn(text: string): Offer {
+function parseMetrics(text: string): Contract {
   const metrics: Record<string, Record<string, string>> = {};
   let labels: Record<string, string> = {};
   for (const line of text.split('\n')) {
@@ -209,18 +209,23 @@ function metricsIn(text: string): Offer {
 }
 
 /** The fields of each kind of line. */
-function logOf(lines: readonly LogLine[]): Offer {
+function describeLog(lines: readonly LogLine[]): Contract {
   return Object.fromEntries(
-    lines.map((line) => ['kind' in line ? 'transition' : String(line['msg']), fieldsOf(line)]),
+    lines.map((line) => [
+      'kind' in line ? 'transition' : String(line['msg']),
+      describeFields(line),
+    ]),
   );
 }
 
-function fieldsOf(value: unknown): Offer {
+function describeFields(value: unknown): Contract {
   if (value === null) return '';
   if (typeof value !== 'object') return typeof value;
   return Object.fromEntries(
     Object.entries(value).map(([name, field]) =>
-      Array.isArray(field) ? [`${name}[]`, fieldsOf(field[0] ?? null)] : [name, fieldsOf(field)],
+      Array.isArray(field)
+        ? [`${name}[]`, describeFields(field[0] ?? null)]
+        : [name, describeFields(field)],
     ),
   );
 }
@@ -238,14 +243,14 @@ interface Schema {
 }
 
 /** The fields of each JSON that the program writes; a profile is read, which the stored ones show. */
-function schemasOf(release: Release): Offer {
-  const manifest = jsonOf(join(release.installed, 'package.json'));
+function readSchemas(release: Release): Contract {
+  const manifest = readJson(join(release.installed, 'package.json'));
   const known = new Map<string, string>();
-  const schemas: Record<string, Offer> = {};
+  const schemas: Record<string, Contract> = {};
   for (const [entry, file] of Object.entries<string>(manifest['exports'])) {
     const name = /^\.\/(\w+)\.schema\.json$/.exec(entry)?.[1];
     if (name === undefined || name === 'profile') continue;
-    const fields = shapeOf(jsonOf(join(release.installed, file)), known);
+    const fields = describeSchema(readJson(join(release.installed, file)), known);
     known.set(JSON.stringify(fields), name);
     schemas[name] = fields;
   }
@@ -253,23 +258,24 @@ function schemasOf(release: Release): Offer {
 }
 
 /** `known` has the schemas that others include, as they include them: whole. */
-function shapeOf(schema: Schema, known: ReadonlyMap<string, string>): Offer {
-  if (schema.anyOf !== undefined) return eitherOf(schema.anyOf.map((one) => shapeOf(one, known)));
-  const items = itemsOf(schema);
-  if (items !== undefined) return { '[]': shapeOf(items, known) };
+function describeSchema(schema: Schema, known: ReadonlyMap<string, string>): Contract {
+  if (schema.anyOf !== undefined)
+    return mergeAlternatives(schema.anyOf.map((one) => describeSchema(one, known)));
+  const items = getItemSchema(schema);
+  if (items !== undefined) return { '[]': describeSchema(items, known) };
   if (schema.properties !== undefined) {
     const shape = Object.fromEntries(
       Object.entries(schema.properties).map(([name, field]) => {
-        const each = itemsOf(field);
+        const each = getItemSchema(field);
         return each === undefined
-          ? [name, shapeOf(field, known)]
-          : [`${name}[]`, shapeOf(each, known)];
+          ? [name, describeSchema(field, known)]
+          : [`${name}[]`, describeSchema(each, known)];
       }),
     );
     return known.get(JSON.stringify(shape)) ?? shape;
   }
   if (typeof schema.additionalProperties === 'object') {
-    return { '*': shapeOf(schema.additionalProperties, known) };
+    return { '*': describeSchema(schema.additionalProperties, known) };
   }
   const types = [schema.type ?? []].flat();
   const words = schema.enum ?? schema.examples ?? [];
@@ -278,21 +284,21 @@ function shapeOf(schema: Schema, known: ReadonlyMap<string, string>): Offer {
 }
 
 /** What a list holds; a pair has two of the same. */
-function itemsOf({ items, prefixItems }: Schema): Schema | undefined {
+function getItemSchema({ items, prefixItems }: Schema): Schema | undefined {
   return prefixItems?.[0] ?? (typeof items === 'object' ? items : undefined);
 }
 
 /** Texts become alternatives of one; an object that may be something else says so. */
-function eitherOf(shapes: readonly Offer[]): Offer {
+function mergeAlternatives(shapes: readonly Contract[]): Contract {
   const texts = shapes.filter((shape) => typeof shape === 'string').join('|');
   const objects = shapes.filter((shape) => typeof shape !== 'string');
   return objects.length === 0 ? texts : Object.assign({}, ...objects, { '': texts });
 }
 
 /** Alerts and records, with the labels that a route or a silence may name. */
-function rulesOf(release: Release): Offer {
+function readRules(release: Release): Contract {
   const { groups } = parse(readFileSync(join(release.deploy, 'prometheus/rules.yaml'), 'utf8'));
-  const rules: Record<string, Offer> = {};
+  const rules: Record<string, Contract> = {};
   for (const group of groups) {
     for (const { alert, record, labels = {} } of group.rules) rules[alert ?? record] = labels;
   }
@@ -300,7 +306,7 @@ function rulesOf(release: Release): Offer {
 }
 
 /** Which pods and ports are scraped, and the labels that each target gets. */
-function targetsOf({ deploy }: Release): Offer {
+function readTargets({ deploy }: Release): Contract {
   const files = ['prometheus/podmonitor.yaml', 'prometheus/scrape-config.yaml'];
   return Object.fromEntries(
     files.map((file) => {
@@ -324,46 +330,48 @@ function targetsOf({ deploy }: Release): Offer {
  * The folders that an overlay names, and the values for Helm: the ports, probes and variables of the
  * containers, and what they set in a StatefulSet.
  */
-function manifestsOf({ deploy }: Release): Offer {
+function readManifests({ deploy }: Release): Contract {
   const files = readdirSync(deploy, { recursive: true, encoding: 'utf8' })
     .filter((path) => /^(?:components|examples|helm|istio)\/.*\.yaml$/.test(path))
     .sort();
-  const offers: Record<string, Record<string, string>> = {};
+  const contracts: Record<string, Record<string, string>> = {};
   for (const file of files) {
     const isFolder = /^(?:components|examples)\//.test(file);
     const name = isFolder ? file.split('/').slice(0, 2).join('/') : file;
-    const offer = offers[name] ?? {};
-    offers[name] = offer;
+    const contract = contracts[name] ?? {};
+    contracts[name] = contract;
     for (const document of parseAllDocuments(readFileSync(join(deploy, file), 'utf8'))) {
       visit(document, {
         Map(_, map) {
           const { name: own, value, containerPort, httpGet, ...rest } = map.toJS(document);
-          if (containerPort !== undefined) offer[`port ${own}`] = String(containerPort);
-          if (httpGet !== undefined) offer[`probe ${httpGet.path}`] = String(httpGet.port);
-          if (/^QUORUM_PROBE/.test(String(own))) offer[own] = String(value ?? '');
+          if (containerPort !== undefined) contract[`port ${own}`] = String(containerPort);
+          if (httpGet !== undefined) contract[`probe ${httpGet.path}`] = String(httpGet.port);
+          if (/^QUORUM_PROBE/.test(String(own))) contract[own] = String(value ?? '');
           for (const setting of ['podManagementPolicy', 'minReadySeconds']) {
-            if (setting in rest) offer[setting] = String(rest[setting]);
+            if (setting in rest) contract[setting] = String(rest[setting]);
           }
         },
       });
     }
   }
-  return offers;
+  return contracts;
 }
 
 /** The chart's values with their defaults. */
-function chartOf({ deploy }: Release): Offer {
+function readChart({ deploy }: Release): Contract {
   const file = join(deploy, 'chart/values.yaml');
-  return existsSync(file) ? valuesOf(parse(readFileSync(file, 'utf8'))) : {};
+  return existsSync(file) ? describeValues(parse(readFileSync(file, 'utf8'))) : {};
 }
 
-function valuesOf(value: unknown): Offer {
+function describeValues(value: unknown): Contract {
   if (typeof value !== 'object' || value === null) return String(value ?? '');
-  return Object.fromEntries(Object.entries(value).map(([name, own]) => [name, valuesOf(own)]));
+  return Object.fromEntries(
+    Object.entries(value).map(([name, own]) => [name, describeValues(own)]),
+  );
 }
 
-function packageOf(release: Release): Offer {
-  const { bin, exports, scripts, engines } = jsonOf(join(release.installed, 'package.json'));
+function readPackage(release: Release): Contract {
+  const { bin, exports, scripts, engines } = readJson(join(release.installed, 'package.json'));
   return {
     bin: Object.keys(bin).join('|'),
     exports: Object.keys(exports).join('|'),
@@ -372,23 +380,31 @@ function packageOf(release: Release): Offer {
   };
 }
 
-function jsonOf(path: string) {
+function readJson(path: string) {
   return JSON.parse(readFileSync(path, 'utf8'));
 }
 
 /** What `then` has and `now` lacks or has otherwise, by where it stands. What is new is no matter. */
-export function missingFrom(now: Offer | undefined, then: Offer, path = ''): string[] {
-  if (now === undefined) return [`${path}: gone`];
-  if (typeof then === 'string') {
-    if (then === '' || typeof now !== 'string') return [];
-    const [was, is] = [then.split('|'), now.split('|')];
+export function findMissing(
+  current: Contract | undefined,
+  released: Contract,
+  path = '',
+): string[] {
+  if (current === undefined) return [`${path}: gone`];
+  if (typeof released === 'string') {
+    if (released === '' || typeof current !== 'string') return [];
+    const [was, is] = [released.split('|'), current.split('|')];
     const lost = was.filter((one) => !is.includes(one)).map((one) => `${path}: no longer ${one}`);
     // Whoever reads a value that was always there does not expect none.
     const isHole = is.includes('null') && !was.includes('null');
     return isHole ? [...lost, `${path}: may be null`] : lost;
   }
-  const fields = typeof now === 'string' ? {} : now;
-  return Object.entries(then).flatMap(([name, offer]) =>
-    missingFrom(Object.hasOwn(fields, name) ? fields[name] : undefined, offer, `${path}/${name}`),
+  const fields = typeof current === 'string' ? {} : current;
+  return Object.entries(released).flatMap(([name, contract]) =>
+    findMissing(
+      Object.hasOwn(fields, name) ? fields[name] : undefined,
+      contract,
+      `${path}/${name}`,
+    ),
   );
 }
