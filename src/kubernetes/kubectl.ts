@@ -2,7 +2,7 @@ import { type ChildProcess, type ChildProcessByStdio, execFile, spawn } from 'no
 import type { Readable } from 'node:stream';
 import { boundedBuffer } from '../collectors/bounded.ts';
 import { printable } from '../util/terminal.ts';
-import { objectsIn } from './objects.ts';
+import { parseObjectList } from './objects.ts';
 
 /** Why a call of kubectl gave nothing. */
 export type KubectlFailure =
@@ -33,7 +33,7 @@ interface CallLimits {
 }
 
 /** A port of a pod that is reachable on this machine until it is closed. */
-export interface Forward {
+export interface PortForward {
   readonly port: number;
   close(): void;
 }
@@ -42,7 +42,7 @@ export interface Forward {
 export interface Kubectl {
   run(args: readonly string[], limits: CallLimits): Promise<KubectlResult>;
   /** Resolves to the forwarded port, or to the reason why there is none, as one line. */
-  forward(pod: string, port: number, timeoutMs: number): Promise<Forward | string>;
+  forward(pod: string, port: number, timeoutMs: number): Promise<PortForward | string>;
   /** Ends whatever is still under way. */
   end(): void;
 }
@@ -62,7 +62,7 @@ export async function getObjects<T>(
   read: (objects: readonly unknown[]) => T[],
 ): Promise<{ readonly objects: T[]; readonly failure: GetFailure | null }> {
   const result = await kubectl.run(['get', ...words, '-o', 'json'], OBJECT_LIMITS);
-  const all = objectsIn(result.out);
+  const all = parseObjectList(result.out);
   const unread =
     all === null ? ({ why: 'failed', reason: 'the answer is not JSON' } as const) : null;
   return { objects: read(all ?? []), failure: result.kind === 'failed' ? result : unread };
@@ -74,27 +74,27 @@ interface KubectlOptions {
   /** Flags that go with every call: context, kubeconfig and namespace. */
   readonly flags: readonly string[];
   /** How many run at a time. */
-  readonly atOnce: number;
+  readonly concurrency: number;
 }
 
 /** Words on standard error are kept to this; the last line of them is what kubectl complains of. */
-const STDERR_BYTES = 65_536;
+const MAX_STDERR_BYTES = 65_536;
 
-export function createKubectl({ program, flags, atOnce }: KubectlOptions): Kubectl {
-  const turns = inTurns(atOnce);
+export function createKubectl({ program, flags, concurrency: atOnce }: KubectlOptions): Kubectl {
+  const schedule = limitConcurrency(atOnce);
   const children = new Set<ChildProcess>();
-  const started = (child: ChildProcess): void => {
+  const track = (child: ChildProcess): void => {
     children.add(child);
     child.on('close', () => children.delete(child));
   };
   return {
     run: ([verb = '', ...args], limits) =>
-      turns(() => call(program, [verb, ...flags, ...args], limits, started)),
+      schedule(() => runProcess(program, [verb, ...flags, ...args], limits, track)),
     forward(pod, port, timeoutMs) {
       const child = spawn(program, ['port-forward', ...flags, `pod/${pod}`, `:${port}`], {
         stdio: ['ignore', 'pipe', 'pipe'],
       });
-      started(child);
+      track(child);
       return forward(child, program, timeoutMs);
     },
     end() {
@@ -104,7 +104,7 @@ export function createKubectl({ program, flags, atOnce }: KubectlOptions): Kubec
 }
 
 /** Lets at most `atOnce` run at a time, the others in their order. */
-function inTurns(atOnce: number): <T>(work: () => Promise<T>) => Promise<T> {
+function limitConcurrency(atOnce: number): <T>(work: () => Promise<T>) => Promise<T> {
   let running = 0;
   const waiting: (() => void)[] = [];
   return async (work) => {
@@ -119,11 +119,11 @@ function inTurns(atOnce: number): <T>(work: () => Promise<T>) => Promise<T> {
   };
 }
 
-function call(
+function runProcess(
   program: string,
   args: readonly string[],
   { timeoutMs, maxBytes }: CallLimits,
-  started: (child: ChildProcess) => void,
+  track: (child: ChildProcess) => void,
 ): Promise<KubectlResult> {
   const limits = { timeout: timeoutMs, maxBuffer: maxBytes, killSignal: 'SIGKILL' } as const;
   return new Promise((resolve) => {
@@ -138,34 +138,37 @@ function call(
         else if (error.code === 'ERR_CHILD_PROCESS_STDIO_MAXBUFFER') {
           fail('too-long', `the answer is longer than ${maxBytes} bytes`);
         } else if (typeof error.code === 'string') {
-          fail(error.code === 'ENOENT' ? 'no-kubectl' : 'failed', notStarted(program, error.code));
+          fail(
+            error.code === 'ENOENT' ? 'no-kubectl' : 'failed',
+            describeSpawnError(program, error.code),
+          );
         } else if (error.killed === true) fail('timeout', `no answer within ${timeoutMs / 1000} s`);
-        else resolve(failed(words.toString(), error.code ?? null, out));
+        else resolve(parseKubectlError(words.toString(), error.code ?? null, out));
       },
     );
     child.stdin?.end();
-    started(child);
+    track(child);
   });
 }
 
-function notStarted(program: string, code: string | undefined): string {
+function describeSpawnError(program: string, code: string | undefined): string {
   return `${program} cannot be started (${code ?? 'for no known reason'})`;
 }
 
 /** What a call that ended with another code than 0 comes to, by its words on standard error. */
-export function failed(words: string, code: number | null, out: Buffer): Failed {
+export function parseKubectlError(words: string, code: number | null, out: Buffer): Failed {
   const lines = words.split('\n').filter((line) => line.trim() !== '');
-  const said = lines.filter(
+  const messages = lines.filter(
     (line) => !/^(?:W|I)\d{4} |^Defaulted container|^command terminated with/.test(line),
   );
-  const line = said.at(-1) ?? lines.at(-1) ?? `it ended with ${code ?? 'a signal'}`;
+  const line = messages.at(-1) ?? lines.at(-1) ?? `it ended with ${code ?? 'a signal'}`;
   const reason = printable(line.replace(/^(?:error|Error from server)(?: \(\w+\))?: /i, ''));
-  const why = SIGNS.find(([, sign]) => sign.test(words))?.[0] ?? 'failed';
+  const why = ERROR_PATTERNS.find(([, pattern]) => pattern.test(words))?.[0] ?? 'failed';
   return { kind: 'failed', why, reason, out };
 }
 
 /** By the words of kubectl and of the API server, which are in English whatever the locale. The first that fits counts. */
-const SIGNS: readonly (readonly [KubectlFailure, RegExp])[] = [
+const ERROR_PATTERNS: readonly (readonly [KubectlFailure, RegExp])[] = [
   ['forbidden', /\(Forbidden\)|is forbidden|\(Unauthorized\)|must be logged in/i],
   ['no-such-kind', /doesn't have a resource type|could not find the requested resource/i],
   ['no-container', /container not found|container .* is not running|current phase is/i],
@@ -184,9 +187,9 @@ function forward(
   child: ChildProcessByStdio<null, Readable, Readable>,
   program: string,
   timeoutMs: number,
-): Promise<Forward | string> {
+): Promise<PortForward | string> {
   return new Promise((resolve) => {
-    const [printed, words] = [boundedBuffer(STDERR_BYTES), boundedBuffer(STDERR_BYTES)];
+    const [printed, words] = [boundedBuffer(MAX_STDERR_BYTES), boundedBuffer(MAX_STDERR_BYTES)];
     const close = (): void => void child.kill('SIGKILL');
     const fail = (reason: string): void => {
       clearTimeout(deadline);
@@ -205,7 +208,9 @@ function forward(
       resolve({ port: Number(port), close });
     });
     child.stderr.on('data', (chunk: Buffer) => words.add(chunk));
-    child.on('error', ({ code }: NodeJS.ErrnoException) => fail(notStarted(program, code)));
-    child.on('close', (code) => fail(failed(words.text(), code, Buffer.alloc(0)).reason));
+    child.on('error', ({ code }: NodeJS.ErrnoException) => fail(describeSpawnError(program, code)));
+    child.on('close', (code) =>
+      fail(parseKubectlError(words.text(), code, Buffer.alloc(0)).reason),
+    );
   });
 }

@@ -112,7 +112,7 @@ const statefulSet = z.looseObject({
 });
 
 /** As people write it: with containers, which patches of one lack. */
-const writtenSet = statefulSet.extend({
+const statefulSetManifest = statefulSet.extend({
   apiVersion: z.string().startsWith('apps/'),
   spec: statefulSet.shape.spec.extend({
     template: z.looseObject({
@@ -144,7 +144,7 @@ const configMap = z.looseObject({ kind: z.literal('ConfigMap'), metadata, data: 
 
 export type PodObject = z.infer<typeof pod>;
 export type StatefulSetObject = z.infer<typeof statefulSet>;
-export type WrittenSet = z.infer<typeof writtenSet>;
+export type StatefulSetManifest = z.infer<typeof statefulSetManifest>;
 export type ServiceObject = z.infer<typeof service>;
 export type DisruptionBudgetObject = z.infer<typeof disruptionBudget>;
 export type EndpointSliceObject = z.infer<typeof endpointSlice>;
@@ -152,7 +152,7 @@ export type ConfigMapObject = z.infer<typeof configMap>;
 export type ContainerObject = z.infer<typeof container>;
 
 /** The value of a text in JSON; `null` where it is none. */
-export function jsonIn(text: string): unknown {
+export function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
@@ -163,8 +163,8 @@ export function jsonIn(text: string): unknown {
 const listOfAny = z.looseObject({ items: z.array(z.unknown()) });
 
 /** What `kubectl get … -o json` printed, as single objects; `null` where that is no JSON. */
-export function objectsIn(json: Buffer): readonly unknown[] | null {
-  const value = jsonIn(json.toString('utf8'));
+export function parseObjectList(json: Buffer): readonly unknown[] | null {
+  const value = tryParseJson(json.toString('utf8'));
   return value === null ? null : (listOfAny.safeParse(value).data?.items ?? [value]);
 }
 
@@ -175,7 +175,7 @@ const peerAuthentication = z.looseObject({
 });
 export type PeerAuthenticationObject = z.infer<typeof peerAuthentication>;
 
-const reader =
+const createSelector =
   <Type extends z.ZodType>(type: Type) =>
   (objects: readonly unknown[]): z.infer<Type>[] =>
     objects.flatMap((one) => {
@@ -184,18 +184,22 @@ const reader =
     });
 
 /** Each gives the objects of its kind and leaves out all others. */
-export const podsIn = reader(pod);
-export const statefulSetsIn = reader(statefulSet);
-export const writtenSetsIn = reader(writtenSet);
-export const servicesIn = reader(service);
-export const disruptionBudgetsIn = reader(disruptionBudget);
-export const endpointSlicesIn = reader(endpointSlice);
-export const configMapsIn = reader(configMap);
-export const peerAuthenticationsIn = reader(peerAuthentication);
-export const namespacesIn = reader(z.looseObject({ kind: z.literal('Namespace'), metadata }));
-export const envoyFiltersIn = reader(z.looseObject({ kind: z.literal('EnvoyFilter'), metadata }));
+export const selectPods = createSelector(pod);
+export const selectStatefulSets = createSelector(statefulSet);
+export const selectStatefulSetManifests = createSelector(statefulSetManifest);
+export const selectServices = createSelector(service);
+export const selectDisruptionBudgets = createSelector(disruptionBudget);
+export const selectEndpointSlices = createSelector(endpointSlice);
+export const selectConfigMaps = createSelector(configMap);
+export const selectPeerAuthentications = createSelector(peerAuthentication);
+export const selectNamespaces = createSelector(
+  z.looseObject({ kind: z.literal('Namespace'), metadata }),
+);
+export const selectEnvoyFilters = createSelector(
+  z.looseObject({ kind: z.literal('EnvoyFilter'), metadata }),
+);
 /** How many pods a resource lists that it owns. */
-export const podListsIn = reader(
+export const selectPodSetSizes = createSelector(
   z
     .looseObject({ spec: z.looseObject({ pods: z.array(z.unknown()).min(1) }) })
     .transform(({ spec }) => spec.pods.length),

@@ -4,57 +4,57 @@ import type { Setting } from '../profiles/from-settings.ts';
 import type { ConfigMapObject, ContainerObject } from './objects.ts';
 
 /** Java programs take settings as `-Dname=value`, some as `-Ename=value`. */
-function setting(name: string, value: string): Setting {
+function createSetting(name: string, value: string): Setting {
   const bare = name.replace(/^-[A-Z](?=[a-z])|^-+/, '');
   return { name, key: bare.replace(/[_-]/g, '.').toLowerCase(), value };
 }
 
 /** What of a container says how its server is set. */
-type Configured = Pick<ContainerObject, 'command' | 'args' | 'env' | 'envFrom'>;
+type ContainerConfig = Pick<ContainerObject, 'command' | 'args' | 'env' | 'envFrom'>;
 
 /**
  * The settings of containers that run the same: first those in variables, commands and arguments, which may take values
  * from `configMaps`; then those in the `files` that are mounted.
  */
-export function settingsOfServers(
-  servers: readonly Configured[],
+export function readServerSettings(
+  servers: readonly ContainerConfig[],
   configMaps: readonly ConfigMapObject[],
   files: readonly ConfigMapObject[],
 ): readonly [Setting[], Setting[]] {
-  const dataOf = (name: string | null | undefined) =>
+  const getConfigMapData = (name: string | null | undefined) =>
     configMaps.find((one) => one.metadata.name === name)?.data;
-  return [servers.flatMap((one) => settingsOfContainer(one, dataOf)), files.flatMap(settingsInMap)];
+  return [
+    servers.flatMap((one) => readContainerSettings(one, getConfigMapData)),
+    files.flatMap(parseConfigMap),
+  ];
 }
 
 /** Sets share their files, and each is asked for several times. */
-const settingsInMap = onceFor(({ data }: ConfigMapObject) =>
-  Object.values(data ?? {}).flatMap(settingsInFile),
+const parseConfigMap = onceFor(({ data }: ConfigMapObject) =>
+  Object.values(data ?? {}).flatMap(parseConfigFile),
 );
 
-function settingsOfContainer(
-  { command, args, env, envFrom }: Configured,
-  dataOf: (name: string | null | undefined) => ConfigMapObject['data'],
+function readContainerSettings(
+  { command, args, env, envFrom }: ContainerConfig,
+  getConfigMapData: (name: string | null | undefined) => ConfigMapObject['data'],
 ): Setting[] {
   const variables = [
     ...(envFrom ?? []).flatMap(({ configMapRef }) =>
-      Object.entries(dataOf(configMapRef?.name) ?? {}),
+      Object.entries(getConfigMapData(configMapRef?.name) ?? {}),
     ),
     ...(env ?? []).flatMap(({ name, value, valueFrom }) => {
       const ref = valueFrom?.configMapKeyRef;
-      const found = value ?? (ref ? dataOf(ref.name)?.[ref.key ?? ''] : undefined);
+      const found = value ?? (ref ? getConfigMapData(ref.name)?.[ref.key ?? ''] : undefined);
       // A variable without a value is empty; one that the kubelet fills in stands for itself.
       return [[name, found ?? (valueFrom ? `$(${name})` : '')] as const];
     }),
   ];
-  return [
-    ...settingsInVariables(variables),
-    ...settingsInCommand([...(command ?? []), ...(args ?? [])]),
-  ];
+  return [...parseVariables(variables), ...parseCommand([...(command ?? []), ...(args ?? [])])];
 }
 
 /** The settings in a container's command and arguments, in the lines of a script among them. */
-function settingsInCommand(words: readonly string[]): Setting[] {
-  const text = words.join('\n');
+function parseCommand(args: readonly string[]): Setting[] {
+  const text = args.join('\n');
   const value = String.raw`("[^"]*"|'[^']*'|[^\s"'\\]+)`;
   const all = [
     ...text.matchAll(new RegExp(String.raw`(?:^|[\s"';])(-{0,2}[A-Za-z][\w.-]*)=${value}`, 'g')),
@@ -63,40 +63,38 @@ function settingsInCommand(words: readonly string[]): Setting[] {
   return all.flatMap(([, name = '', found = '']) => {
     const bare = found.replace(/^["']|["']$/g, '');
     // Several settings may stand in one value, between semicolons.
-    const inner = bare !== found && bare.includes('=') ? settingsInCommand(bare.split(';')) : [];
-    return [setting(name, bare), ...inner];
+    const inner = bare !== found && bare.includes('=') ? parseCommand(bare.split(';')) : [];
+    return [createSetting(name, bare), ...inner];
   });
 }
 
-function settingsInVariables(
-  variables: readonly (readonly [name: string, value: string])[],
-): Setting[] {
+function parseVariables(variables: readonly (readonly [name: string, value: string])[]): Setting[] {
   const known = new Map(variables);
   return variables.flatMap(([name, written]) => {
     // As Kubernetes and shells put one variable into another.
     const value = written.replace(/\$[({](\w+)[)}]/g, (whole, other) => known.get(other) ?? whole);
     // Some images take a whole file, or further arguments, in one.
-    const inner = /^\s*(?:\{|[\w.-]+=)|\n|(?:^|\s)-D/.test(value) ? settingsInFile(value) : [];
-    return [setting(name, value), ...inner];
+    const inner = /^\s*(?:\{|[\w.-]+=)|\n|(?:^|\s)-D/.test(value) ? parseConfigFile(value) : [];
+    return [createSetting(name, value), ...inner];
   });
 }
 
 /** Configuration is short; scripts and certificates beside it need not be. */
-const LONGEST_FILE = 262_144;
+const MAX_FILE_LENGTH = 262_144;
 
 /**
  * The settings in a configuration file, whatever it is written in: YAML and JSON, lines of `key=value`, `key: value` or
  * `key value`, blocks in braces, elements of XML. Keys of what is nested are joined by dots.
  */
-function settingsInFile(whole: string): Setting[] {
-  const text = whole.slice(0, LONGEST_FILE);
-  const value = valueIn(text);
+function parseConfigFile(whole: string): Setting[] {
+  const text = whole.slice(0, MAX_FILE_LENGTH);
+  const value = tryParseYaml(text);
   return typeof value === 'object' && value !== null
-    ? flat(value, [])
-    : [...linesOf(text), ...settingsInCommand([text])];
+    ? flatten(value, [])
+    : [...parseLines(text), ...parseCommand([text])];
 }
 
-function valueIn(text: string): unknown {
+function tryParseYaml(text: string): unknown {
   try {
     return parse(text, { logLevel: 'error' });
   } catch {
@@ -104,18 +102,18 @@ function valueIn(text: string): unknown {
   }
 }
 
-function flat(value: unknown, path: readonly string[]): Setting[] {
+function flatten(value: unknown, path: readonly string[]): Setting[] {
   if (Array.isArray(value)) {
     return value.every((one) => typeof one !== 'object')
-      ? [setting(path.join('.'), value.join(','))]
-      : value.flatMap((one) => flat(one, path));
+      ? [createSetting(path.join('.'), value.join(','))]
+      : value.flatMap((one) => flatten(one, path));
   }
   if (typeof value !== 'object' || value === null)
-    return [setting(path.join('.'), String(value ?? ''))];
-  return Object.entries(value).flatMap(([key, inner]) => flat(inner, [...path, key]));
+    return [createSetting(path.join('.'), String(value ?? ''))];
+  return Object.entries(value).flatMap(([key, inner]) => flatten(inner, [...path, key]));
 }
 
-function linesOf(text: string): Setting[] {
+function parseLines(text: string): Setting[] {
   const path: string[] = [];
   const found: Setting[] = [];
   let last = '';
@@ -137,8 +135,8 @@ function linesOf(text: string): Setting[] {
     else if (line === '{') path.push(last);
     else if (line === '}') path.pop();
     else if (value !== '')
-      found.push(setting([...path, key].join('.'), value.replace(/^["']|["']$/g, '')));
-    else if (/^[\w.:-]+$/.test(line)) found.push(setting(path.join('.'), line));
+      found.push(createSetting([...path, key].join('.'), value.replace(/^["']|["']$/g, '')));
+    else if (/^[\w.:-]+$/.test(line)) found.push(createSetting(path.join('.'), line));
     last = key;
   }
   return found;

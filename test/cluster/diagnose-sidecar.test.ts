@@ -8,17 +8,17 @@ import type { EnsembleDiagnosis } from '../../src/commands/diagnose/analyze/sche
 import { toolPath } from '../support/tools.ts';
 import { type Breaker, startBreaker } from './breaker.ts';
 import { clusterCase } from './case.ts';
-import { FAULTS, healthy } from './diagnosed-faults.ts';
+import { FAULTS, waitUntilHealthy } from './diagnosed-faults.ts';
 import {
-  diagnosis,
+  createKubeconfig,
   FORWARD,
   folder,
   HEALTHY,
   PODS,
   START_MS,
   STATEFUL_SETS,
-  shows,
-  userWith,
+  waitForFirstLine,
+  waitForHealthyDiagnosis,
 } from './diagnosing.ts';
 import { IMAGES } from './images.ts';
 import { kubectlIn } from './kubernetes.ts';
@@ -41,9 +41,9 @@ before(async () => {
 });
 
 clusterCase('whole', 'diagnose with the sidecar hears its probes and a proxy too', async () => {
-  const shown = await healthy({ namespace, breaker });
+  const shown = await waitUntilHealthy({ namespace, breaker });
   // Nothing is without an answer, which a busy machine may need more than once for.
-  const { members } = await diagnosis(namespace, [], ({ gaps }) => gaps.length === 0);
+  const { members } = await waitForHealthyDiagnosis(namespace, [], ({ gaps }) => gaps.length === 0);
   for (const { probe, report, container } of members) {
     assert.equal(container, 'zookeeper');
     assert.equal(probe?.inQuorum, true);
@@ -54,9 +54,9 @@ clusterCase('whole', 'diagnose with the sidecar hears its probes and a proxy too
 });
 
 clusterCase('whole', 'without the right to exec the probes are heard', async () => {
-  const config = await userWith(namespace, 'no-exec', [PODS, STATEFUL_SETS, FORWARD]);
+  const config = await createKubeconfig(namespace, 'no-exec', [PODS, STATEFUL_SETS, FORWARD]);
   const line = /^UNKNOWN {2}3 of 3 members are in the quorum by their own probes/;
-  return await shows(namespace, { line, code: 2, words: ['--kubeconfig', config] });
+  return await waitForFirstLine(namespace, { line, code: 2, args: ['--kubeconfig', config] });
 });
 
 for (const [title, play] of FAULTS) {
@@ -73,8 +73,8 @@ clusterCase('whole', 'a probe that speaks TLS is heard', async () => {
   await kubectlIn(own, ['create', 'secret', 'generic', 'web', `--from-file=web.yaml=${file}`]);
   const observed = { components: ['components/observe'], statefulSet: WITH_TLS };
   await apply(own, await renderExample(observed));
-  const shown = await shows(own, { line: HEALTHY, code: 0, withinMs: START_MS });
-  const { members } = await diagnosis(own, [], isHeard);
+  const shown = await waitForFirstLine(own, { line: HEALTHY, code: 0, withinMs: START_MS });
+  const { members } = await waitForHealthyDiagnosis(own, [], isHeard);
   assert.equal(members.length, 3);
   await dropNamespace(own);
   return shown;
@@ -86,13 +86,13 @@ clusterCase('whole', 'servers without a cat are read by the Node.js of the probe
   await apply(own, JSON.stringify(objects.service));
   await apply(own, await renderWith(objects.statefulSet, component));
   const target = 'statefulset/etcd';
-  const shown = await shows(own, {
+  const shown = await waitForFirstLine(own, {
     ...{ line: /^HEALTHY/, code: 0, withinMs: START_MS, target },
     text: /^etcd-0 .* quorum-probe /m,
   });
   const heal = await breaker.cut(own, 'etcd-1');
   const line = /etcd-1 is partitioned from both/;
-  const cut = await shows(own, { line, code: 1, target });
+  const cut = await waitForFirstLine(own, { line, code: 1, target });
   await heal();
   await dropNamespace(own);
   return `${shown}; ${cut}`;

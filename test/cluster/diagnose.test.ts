@@ -1,22 +1,22 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { before } from 'node:test';
-import { runWith } from '../commands/diagnose/collect/recorded.ts';
+import { runDiagnoseWith } from '../commands/diagnose/fake-cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { type Breaker, startBreaker } from './breaker.ts';
 import { clusterCase } from './case.ts';
-import { FAULTS, healthy } from './diagnosed-faults.ts';
+import { FAULTS, waitUntilHealthy } from './diagnosed-faults.ts';
 import {
+  createKubeconfig,
   diagnose,
-  diagnosis,
   EXEC,
   folder,
   HEALTHY,
   PODS,
   START_MS,
   STATEFUL_SETS,
-  shows,
-  userWith,
+  waitForFirstLine,
+  waitForHealthyDiagnosis,
   ZOOKEEPER,
 } from './diagnosing.ts';
 import { IMAGES } from './images.ts';
@@ -36,13 +36,13 @@ before(async () => {
 });
 
 clusterCase('whole', 'diagnose says that an ensemble without a probe is healthy', () =>
-  healthy({ namespace, breaker }),
+  waitUntilHealthy({ namespace, breaker }),
 );
 
 clusterCase('whole', 'a saved folder gives the same diagnosis without the cluster', async () => {
   const saved = join(folder, 'saved');
   const live = await diagnose(namespace, ['--save', saved]);
-  const again = await runWith(['--from', saved]);
+  const again = await runDiagnoseWith(['--from', saved]);
   assert.equal(again.out, live.out);
   assert.equal(again.code, live.code);
   return `exit code ${again.code}`;
@@ -70,10 +70,10 @@ clusterCase('whole', 'kubectl quorum is diagnose, once and until it is stopped',
 });
 
 clusterCase('whole', 'diagnose without the right to exec cannot tell', async () => {
-  const config = await userWith(namespace, 'reader', [PODS]);
+  const config = await createKubeconfig(namespace, 'reader', [PODS]);
   const words = ['--kubeconfig', config];
   const line = /^UNKNOWN .*kubectl exec is forbidden/;
-  const shown = await shows(namespace, { line, code: 2, words });
+  const shown = await waitForFirstLine(namespace, { line, code: 2, args: words });
   const { out } = await diagnose(namespace, words);
   assert.match(out, /pods\/exec/);
   assert.match(out, /- the StatefulSet cannot be read/);
@@ -81,13 +81,13 @@ clusterCase('whole', 'diagnose without the right to exec cannot tell', async () 
 });
 
 clusterCase('whole', 'pods and exec are the rights that diagnose needs', async () => {
-  const config = await userWith(namespace, 'exec-only', [PODS, EXEC]);
+  const config = await createKubeconfig(namespace, 'exec-only', [PODS, EXEC]);
   const words = ['--kubeconfig', config];
   const unsized = /^UNKNOWN .*the number of members is unknown/;
-  const alone = await shows(namespace, { line: unsized, code: 2, words });
+  const alone = await waitForFirstLine(namespace, { line: unsized, code: 2, args: words });
   const sized = [...words, '--ensemble-size=3'];
-  const told = await shows(namespace, { line: HEALTHY, code: 0, words: sized });
-  const { gaps } = await diagnosis(namespace, sized);
+  const told = await waitForFirstLine(namespace, { line: HEALTHY, code: 0, args: sized });
+  const { gaps } = await waitForHealthyDiagnosis(namespace, sized);
   for (const kind of ['services', 'endpointslices', 'poddisruptionbudgets', 'configmaps']) {
     assert.ok(
       gaps.some((gap) => gap.startsWith(`${kind} cannot be read: `)),
@@ -104,14 +104,16 @@ clusterCase('whole', 'pods and exec are the rights that diagnose needs', async (
 
 clusterCase('whole', 'an ephemeral container of the project is read where exec works', async () => {
   const words = ['--debug-image', IMAGES.probe];
-  const config = await userWith(namespace, 'no-debug', [PODS, EXEC, STATEFUL_SETS]);
-  const refused = await shows(namespace, {
+  const config = await createKubeconfig(namespace, 'no-debug', [PODS, EXEC, STATEFUL_SETS]);
+  const refused = await waitForFirstLine(namespace, {
     ...{ line: /^UNKNOWN .*pods\/ephemeralcontainers/, code: 2 },
-    words: [...words, '--kubeconfig', config],
+    args: [...words, '--kubeconfig', config],
   });
-  const added = await shows(namespace, { line: HEALTHY, code: 0, words });
+  const added = await waitForFirstLine(namespace, { line: HEALTHY, code: 0, args: words });
   const read = async () =>
-    (await diagnosis(namespace, words)).members.map(({ container }) => container ?? '');
+    (await waitForHealthyDiagnosis(namespace, words)).members.map(
+      ({ container }) => container ?? '',
+    );
   const containers = await read();
   for (const one of containers) assert.match(one, /^quorum-probe-reader-node-/);
   assert.deepEqual(await read(), containers);
@@ -136,7 +138,7 @@ clusterCase(
     for (const [name, zooCfg, line] of faults) {
       const own = await makeNamespace(`diagnose-${name}`);
       await apply(own, await renderExample({ ...NOTHING_INSTALLED, zooCfg }));
-      lines.push(await shows(own, { line, code: 1, withinMs: START_MS }));
+      lines.push(await waitForFirstLine(own, { line, code: 1, withinMs: START_MS }));
       await dropNamespace(own);
     }
     return lines.join('; ');

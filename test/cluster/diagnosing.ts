@@ -5,7 +5,11 @@ import { join } from 'node:path';
 import { after } from 'node:test';
 import type { EnsembleDiagnosis } from '../../src/commands/diagnose/analyze/schema.ts';
 import { diagnosisSchema } from '../../src/commands/diagnose/analyze/schema.ts';
-import { type Ran, runWith, withProgram } from '../commands/diagnose/collect/recorded.ts';
+import {
+  createProcessDependencies,
+  type DiagnoseResult,
+  runDiagnoseWith,
+} from '../commands/diagnose/fake-cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { seconds } from './case.ts';
 import { kubectl, kubectlIn } from './kubernetes.ts';
@@ -20,37 +24,37 @@ export const HEALTHY = /^HEALTHY {2}3 of 3 voters in quorum/;
 /** Until a new ensemble serves. */
 export const START_MS = 240_000;
 /** A silent peer is given up after the sync limit, and its name kept by the JVM for half a minute. */
-export const SHOWN_MS = 180_000;
+export const DETECTION_TIMEOUT_MS = 180_000;
 
-export interface Timed extends Omit<Ran, 'calls'> {
+export interface Timed extends Omit<DiagnoseResult, 'calls'> {
   readonly ms: number;
 }
 
 /** Diagnoses a StatefulSet of a namespace with the kubectl on the PATH. */
 export async function diagnose(
   namespace: string,
-  words: readonly string[] = [],
+  args: readonly string[] = [],
   target = ZOOKEEPER,
 ): Promise<Timed> {
   const startMs = performance.now();
-  const ran = await runWith([target, '-n', namespace, ...words], (flags) => ({
-    ...withProgram('kubectl', flags),
+  const ran = await runDiagnoseWith([target, '-n', namespace, ...args], (flags) => ({
+    ...createProcessDependencies('kubectl', flags),
     delay: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
   }));
   return { ...ran, ms: performance.now() - startMs };
 }
 
 /** Diagnoses until all is well and as wanted, and gives what a program reads. */
-export function diagnosis(
+export function waitForHealthyDiagnosis(
   namespace: string,
-  words: readonly string[] = [],
+  args: readonly string[] = [],
   isWanted: (diagnosed: EnsembleDiagnosis) => boolean = () => true,
 ): Promise<EnsembleDiagnosis> {
   return eventually({
     what: 'the diagnosis is the wanted one',
-    withinMs: SHOWN_MS,
+    withinMs: DETECTION_TIMEOUT_MS,
     async ask() {
-      const { out, error, ms } = await diagnose(namespace, [...words, '--json']);
+      const { out, error, ms } = await diagnose(namespace, [...args, '--json']);
       assert.equal(error, '');
       const diagnosed = diagnosisSchema.parse(JSON.parse(out));
       const { health, summary, gaps } = diagnosed;
@@ -65,7 +69,7 @@ export interface Expected {
   readonly line: RegExp;
   readonly code: number;
   readonly withinMs?: number;
-  readonly words?: readonly string[];
+  readonly args?: readonly string[];
   readonly target?: string;
   /** What else stands in the text. */
   readonly text?: RegExp;
@@ -74,9 +78,17 @@ export interface Expected {
 }
 
 /** Diagnoses until the first line is the expected one, and gives what the table is to show. */
-export async function shows(
+export async function waitForFirstLine(
   namespace: string,
-  { line, code, withinMs = SHOWN_MS, words = [], target = ZOOKEEPER, text, first }: Expected,
+  {
+    line,
+    code,
+    withinMs = DETECTION_TIMEOUT_MS,
+    args = [],
+    target = ZOOKEEPER,
+    text,
+    first,
+  }: Expected,
 ): Promise<string> {
   let last = '';
   const ran = await eventually({
@@ -84,7 +96,7 @@ export async function shows(
     withinMs,
     async ask() {
       await first?.();
-      const one = await diagnose(namespace, words, target);
+      const one = await diagnose(namespace, args, target);
       if (one.first !== last) console.log(`  ${seconds(one.ms / 1_000)}: ${one.first}${one.error}`);
       last = one.first;
       return line.test(one.first) ? one : null;
@@ -97,20 +109,20 @@ export async function shows(
 }
 
 /** One rule of a Role. */
-export interface Right {
+export interface PolicyRule {
   readonly groups?: readonly string[];
   readonly resources: readonly string[];
   readonly verbs: readonly string[];
 }
 
 /** The path of a kubeconfig that acts as a user with these rights in a namespace, and no others anywhere. */
-export async function userWith(
+export async function createKubeconfig(
   namespace: string,
   name: string,
-  rights: readonly Right[],
+  permissions: readonly PolicyRule[],
 ): Promise<string> {
   const metadata = { name };
-  const rules = rights.map(({ groups = [''], resources, verbs }) => ({
+  const rules = permissions.map(({ groups = [''], resources, verbs }) => ({
     apiGroups: groups,
     resources,
     verbs,
@@ -136,11 +148,11 @@ export async function userWith(
   return path;
 }
 
-export const PODS: Right = { resources: ['pods'], verbs: ['get', 'list'] };
-export const EXEC: Right = { resources: ['pods/exec'], verbs: ['create'] };
-export const STATEFUL_SETS: Right = {
+export const PODS: PolicyRule = { resources: ['pods'], verbs: ['get', 'list'] };
+export const EXEC: PolicyRule = { resources: ['pods/exec'], verbs: ['create'] };
+export const STATEFUL_SETS: PolicyRule = {
   groups: ['apps'],
   resources: ['statefulsets'],
   verbs: ['get'],
 };
-export const FORWARD: Right = { resources: ['pods/portforward'], verbs: ['get', 'create'] };
+export const FORWARD: PolicyRule = { resources: ['pods/portforward'], verbs: ['get', 'create'] };

@@ -3,7 +3,7 @@ import { injected } from '../commands/inject/fixtures.ts';
 import { eventually } from '../support/eventually.ts';
 import { startBreaker } from './breaker.ts';
 import { clusterCase, seconds } from './case.ts';
-import { HEALTHY, START_MS, shows } from './diagnosing.ts';
+import { HEALTHY, START_MS, waitForFirstLine } from './diagnosing.ts';
 import { isReady, podOf } from './ensemble.ts';
 import { IMAGES } from './images.ts';
 import { makeNamespace } from './namespace.ts';
@@ -42,13 +42,13 @@ clusterCase(
       .replaceAll('3888', '13888');
     await apply(namespace, injected(text, '--gate', `--image=${IMAGES.probe}`).text);
     const began = await ready(3, START_MS);
-    await shows(namespace, { line: HEALTHY, code: 0 });
+    await waitForFirstLine(namespace, { line: HEALTHY, code: 0 });
     const heal = [
       await breaker.cut(namespace, 'zookeeper-1'),
       await breaker.cut(namespace, 'zookeeper-2'),
     ];
     const lost = await ready(0, 60_000);
-    const said = await shows(namespace, { line: /^NOT HEALTHY/, code: 1 });
+    const said = await waitForFirstLine(namespace, { line: /^NOT HEALTHY/, code: 1 });
     for (const one of heal) await one();
     return `ready after ${began}; nobody ready ${lost} after two were cut off, and ${said}; all back after ${await ready(3, START_MS)}`;
   },

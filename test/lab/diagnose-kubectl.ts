@@ -1,9 +1,19 @@
 import { spawn } from 'node:child_process';
 import { createServer } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { CollectEdges } from '../../src/commands/diagnose/collect/read-pod.ts';
-import { type Forward, failed, type KubectlResult } from '../../src/kubernetes/kubectl.ts';
-import { budget, get, pod, service, statefulSet } from '../commands/diagnose/collect/recorded.ts';
+import type { CollectDependencies } from '../../src/commands/diagnose/collect/read-pod.ts';
+import {
+  type KubectlResult,
+  type PortForward,
+  parseKubectlError,
+} from '../../src/kubernetes/kubectl.ts';
+import {
+  createDisruptionBudget,
+  createService,
+  createStatefulSet,
+  fakeKubectlGet,
+  pod,
+} from '../commands/diagnose/fake-cluster.ts';
 import type { Fabric } from './fabric.ts';
 
 /** The names of the pods as Kubernetes would have them. */
@@ -12,17 +22,17 @@ export function formatPodName(index: number): string {
 }
 
 /** A stand-in for kubectl whose pods are the lab's namespaces: what it reads and forwards is real. */
-export function createLabKubectl(fabric: Fabric, configMap: string | null): CollectEdges {
+export function createLabKubectl(fabric: Fabric, configMap: string | null): CollectDependencies {
   const names = fabric.pods.map(({ index }) => formatPodName(index));
   const mounts = { volumes: [{ configMap: { name: 'zookeeper' } }] };
   const spec = { containers: [{ name: 'zookeeper', image: 'zookeeper:3.8' }], ...mounts };
   const objects = {
-    statefulset: [statefulSet(names.length)],
+    statefulset: [createStatefulSet(names.length)],
     pods: fabric.pods.map(({ index, address }) =>
       pod(formatPodName(index), address, configMap === null ? {} : { spec }),
     ),
-    services: [service()],
-    poddisruptionbudgets: [budget()],
+    services: [createService()],
+    poddisruptionbudgets: [createDisruptionBudget()],
     configmaps: [
       { kind: 'ConfigMap', metadata: { name: 'zookeeper' }, data: { 'zoo.cfg': configMap ?? '' } },
     ],
@@ -32,7 +42,7 @@ export function createLabKubectl(fabric: Fabric, configMap: string | null): Coll
   return {
     kubectl: {
       async run([verb = '', ...words]) {
-        if (verb === 'get') return get({ objects }, words);
+        if (verb === 'get') return fakeKubectlGet({ objects }, words);
         const [name = '', , , , ...command] = words;
         return await runInNamespace(findNamespace(name), command);
       },
@@ -57,13 +67,13 @@ function runInNamespace(namespace: string, command: readonly string[]): Promise<
     });
     child.on('close', (code) => {
       const printed = Buffer.concat(out);
-      resolve(code === 0 ? { kind: 'ok', out: printed } : failed(words, code, printed));
+      resolve(code === 0 ? { kind: 'ok', out: printed } : parseKubectlError(words, code, printed));
     });
   });
 }
 
 /** Each connection is carried into the namespace by a shell of its own, as the kubelet carries it into the pod. */
-async function forward(namespace: string, port: number): Promise<Forward> {
+async function forward(namespace: string, port: number): Promise<PortForward> {
   // A background command of a shell gets no input unless it is told to.
   const relay = `exec 3<>/dev/tcp/127.0.0.1/${port} 4<&0 && { cat <&4 >&3 & cat <&3; }`;
   const server = createServer((socket) => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
-import { runWith } from '../commands/diagnose/collect/recorded.ts';
+import { runDiagnoseWith } from '../commands/diagnose/fake-cluster.ts';
 import { createLabKubectl, formatPodName } from './diagnose-kubectl.ts';
 import { createEnsemble, type Ensemble, type Member } from './ensemble.ts';
 import { checkRequirements, NEEDS } from './requirements.ts';
@@ -44,7 +44,7 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
 
   const diagnose = async (configMap: string | null) => {
     const startMs = performance.now();
-    const ran = await runWith(['statefulset/zookeeper'], () =>
+    const ran = await runDiagnoseWith(['statefulset/zookeeper'], () =>
       createLabKubectl(ensemble.fabric, configMap),
     );
     return { ...ran, ms: performance.now() - startMs };

@@ -23,7 +23,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
     'http',
     {
       paths: [
-        'commands/diagnose/collect/ask-probe.test.ts',
+        'commands/diagnose/collect/query-probe.test.ts',
         'collectors/envoy/admin.test.ts',
         'collectors/peers.test.ts',
         'collectors/zookeeper/srvr.test.ts',

@@ -10,7 +10,7 @@ import type { PortOverride } from '../../profiles/index.ts';
 export interface DiagnoseSettings {
   readonly source: ClusterSource | { readonly kind: 'folder'; readonly path: string };
   readonly output: 'table' | 'json' | 'short';
-  readonly given: GivenByHand;
+  readonly overrides: Overrides;
 }
 
 export interface ClusterSource {
@@ -24,7 +24,7 @@ export interface ClusterSource {
 }
 
 /** What would else be found out. */
-export interface GivenByHand {
+export interface Overrides {
   readonly profile: Profile | null;
   /** Whether the ports that listen in the pods may show the system where Kubernetes' own words do not. */
   readonly auto: boolean;
@@ -36,14 +36,14 @@ export interface GivenByHand {
 }
 
 /** What only a cluster can be asked with. */
-const ASKING = [
+const CLUSTER_OPTIONS = [
   ...[OPTIONS.selector, OPTIONS.namespace, OPTIONS.context, OPTIONS.kubeconfig],
   ...[OPTIONS.debugImage, OPTIONS.save, OPTIONS.watch],
 ];
 
 /** Reads the words after `diagnose`; throws a Problem that says what to write instead. */
-export function readDiagnoseArguments(words: readonly string[]): DiagnoseSettings {
-  const { given: written, others: targets } = readWords(words, 'diagnose');
+export function readDiagnoseArguments(args: readonly string[]): DiagnoseSettings {
+  const { given: written, others: targets } = readWords(args, 'diagnose');
   const options = valuesIn(written, OPTIONS);
   const { from, save, watch, debugImage, output, profile } = options;
   if (options.json && output !== null && output !== 'json') {
@@ -51,7 +51,7 @@ export function readDiagnoseArguments(words: readonly string[]): DiagnoseSetting
   }
   const settings = {
     output: options.json ? 'json' : (output ?? 'table'),
-    given: {
+    overrides: {
       profile: profile === AUTO_PROFILE ? null : profile,
       auto: profile === AUTO_PROFILE,
       ports: options.ports,
@@ -62,7 +62,7 @@ export function readDiagnoseArguments(words: readonly string[]): DiagnoseSetting
     },
   } as const;
   if (from !== null) {
-    const other = ASKING.find(({ name }) => written.has(name));
+    const other = CLUSTER_OPTIONS.find(({ name }) => written.has(name));
     if (other !== undefined) {
       throw new Problem(
         `--${other.name} has no effect with --from, which asks no cluster; leave it out`,
@@ -76,7 +76,7 @@ export function readDiagnoseArguments(words: readonly string[]): DiagnoseSetting
   if (watch && save !== null) {
     throw new Problem('--save and --watch exclude each other; give one of them');
   }
-  const target = targetFrom(targets, options.selector);
+  const target = parseTarget(targets, options.selector);
   const flags = (['context', 'kubeconfig', 'namespace'] as const).flatMap((name) =>
     options[name] === null ? [] : [`--${name}=${options[name]}`],
   );
@@ -90,16 +90,16 @@ export type Target =
   | { readonly kind: 'pods'; readonly names: readonly string[] };
 
 /** An object as kubectl takes it, with Kubernetes' own rule for names (RFC 1123 subdomain). */
-const OBJECT =
+const OBJECT_REFERENCE =
   /^(?:(sts|statefulsets?)(?:\.apps)?\/|(?:po|pods?)\/)?([a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?)$/;
 
 /** Reads the words that name the target, and the selector; throws a Problem that says what to write. */
-function targetFrom(words: readonly string[], selector: string | null): Target {
-  const objects = words.map((word) => {
-    const [, set, name] = OBJECT.exec(word) ?? [];
+function parseTarget(args: readonly string[], selector: string | null): Target {
+  const objects = args.map((arg) => {
+    const [, set, name] = OBJECT_REFERENCE.exec(arg) ?? [];
     if (name !== undefined) return { name, isSet: set !== undefined };
     throw new Problem(
-      `${quote(word)} is neither a StatefulSet nor a pod; write statefulset/NAME or a pod's name`,
+      `${quote(arg)} is neither a StatefulSet nor a pod; write statefulset/NAME or a pod's name`,
     );
   });
   const [first, second] = objects;
@@ -123,7 +123,7 @@ function targetFrom(words: readonly string[], selector: string | null): Target {
 }
 
 /** As a person wrote it, for headings. */
-export function targetText(target: Target): string {
+export function formatTarget(target: Target): string {
   switch (target.kind) {
     case 'statefulset':
       return `statefulset/${target.name}`;

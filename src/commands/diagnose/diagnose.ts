@@ -2,15 +2,15 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { Problem } from '../../config/problem.ts';
 import { createKubectl } from '../../kubernetes/kubectl.ts';
 import type { Printing } from '../../util/terminal.ts';
-import { diagnoseEnsemble } from './analyze/analyze.ts';
+import { analyzeEnsemble } from './analyze/analyze.ts';
 import type { Health } from './analyze/schema.ts';
-import { type DiagnoseSettings, type GivenByHand, readDiagnoseArguments } from './arguments.ts';
+import { type DiagnoseSettings, type Overrides, readDiagnoseArguments } from './arguments.ts';
 import { collect } from './collect/collect.ts';
 import type { Collection } from './collect/collection.ts';
+import { decodeCollection } from './collect/decode.ts';
 import { readCollection, saveCollection } from './collect/folder.ts';
-import { evidenceOf } from './collect/observe.ts';
-import type { CollectEdges } from './collect/read-pod.ts';
-import { diagnosisText, shortText } from './text.ts';
+import type { CollectDependencies } from './collect/read-pod.ts';
+import { formatDiagnosis, formatFirstLine } from './format.ts';
 
 interface DiagnoseIo extends Printing {
   /** Resolves when a stop signal comes, which ends `--watch`. */
@@ -18,7 +18,7 @@ interface DiagnoseIo extends Printing {
   /** Is given one line of progress, to be written over the one before; `null` where nobody watches. */
   readonly progress?: ((line: string) => void) | null;
   /** How the cluster is reached; by the kubectl on the PATH unless given. */
-  readonly edges?: (flags: readonly string[]) => CollectEdges;
+  readonly createDependencies?: (flags: readonly string[]) => CollectDependencies;
 }
 
 const EXIT_CODES: Readonly<Record<Health, number>> = { healthy: 0, 'not-healthy': 1, unknown: 2 };
@@ -36,47 +36,54 @@ const WATCH_MS = 5_000;
  * Asks all pods of an ensemble, or reads a saved folder, and prints what they show together. Resolves to 0
  * when healthy, 1 when not, 2 when it cannot be told or for bad usage.
  */
-export async function diagnose(words: readonly string[], io: DiagnoseIo): Promise<number> {
+export async function diagnose(args: readonly string[], io: DiagnoseIo): Promise<number> {
   try {
-    const settings = readDiagnoseArguments(words);
-    const { source, given } = settings;
+    const settings = readDiagnoseArguments(args);
+    const { source, overrides: given } = settings;
     if (source.kind === 'folder') {
-      return tell(withGiven(await readCollection(source.path), given), settings, io);
+      return printDiagnosis(applyOverrides(await readCollection(source.path), given), settings, io);
     }
-    const edges = io.edges?.(source.flags) ?? edgesOf(source.flags, io);
+    const dependencies =
+      io.createDependencies?.(source.flags) ?? createDependencies(source.flags, io);
     const once = async (): Promise<number> => {
-      const collection = withGiven(await collect(source, given, edges), given);
+      const collection = applyOverrides(await collect(source, given, dependencies), given);
       io.progress?.('');
       if (source.save !== null) {
         await saveCollection(source.save, collection);
         io.error(`quorum-probe: what was read is in ${source.save}\n`);
       }
-      return tell(collection, settings, io);
+      return printDiagnosis(collection, settings, io);
     };
     const stopped = io.stopSignal().then(() => 'stopped' as const);
     try {
       let code = await Promise.race([once(), stopped]);
       if (code === 'stopped') return INTERRUPTED;
-      while (source.watch && (await Promise.race([edges.delay(WATCH_MS), stopped])) !== 'stopped') {
+      while (
+        source.watch &&
+        (await Promise.race([dependencies.delay(WATCH_MS), stopped])) !== 'stopped'
+      ) {
         io.out('\n');
         // A target that cannot be found at all was refused; later the cluster may be away for a while.
-        const next = once().catch((error: unknown) => complaint(error, io));
+        const next = once().catch((error: unknown) => reportProblem(error, io));
         const ended = await Promise.race([next, stopped]);
         if (ended === 'stopped') break;
         code = ended;
       }
       return code;
     } finally {
-      edges.kubectl.end();
+      dependencies.kubectl.end();
     }
   } catch (error) {
-    return complaint(error, io);
+    return reportProblem(error, io);
   }
 }
 
-function edgesOf(flags: readonly string[], { progress }: DiagnoseIo): CollectEdges {
+function createDependencies(
+  flags: readonly string[],
+  { progress }: DiagnoseIo,
+): CollectDependencies {
   return {
-    kubectl: createKubectl({ program: 'kubectl', flags, atOnce: AT_ONCE }),
+    kubectl: createKubectl({ program: 'kubectl', flags, concurrency: AT_ONCE }),
     clock: () => performance.now(),
     wallClock: () => new Date(),
     delay: (ms) => delay(ms),
@@ -85,7 +92,7 @@ function edgesOf(flags: readonly string[], { progress }: DiagnoseIo): CollectEdg
 }
 
 /** Says in one line why there is no diagnosis; whatever is not the user's or the cluster's fault is thrown again. */
-function complaint(error: unknown, { error: say, progress }: DiagnoseIo): number {
+function reportProblem(error: unknown, { error: say, progress }: DiagnoseIo): number {
   if (!(error instanceof Problem)) throw error;
   progress?.('');
   say(`quorum-probe: ${error.message}\n`);
@@ -93,7 +100,7 @@ function complaint(error: unknown, { error: say, progress }: DiagnoseIo): number
 }
 
 /** The collection with what was given in the place of what was found. */
-function withGiven(collection: Collection, { profile, size }: GivenByHand): Collection {
+function applyOverrides(collection: Collection, { profile, size }: Overrides): Collection {
   const found = collection.profile;
   const same = found.kind === 'known' && found.name === profile?.name ? found : {};
   return {
@@ -106,10 +113,14 @@ function withGiven(collection: Collection, { profile, size }: GivenByHand): Coll
 }
 
 /** Judges a collection and prints the diagnosis; gives the exit code. */
-function tell(collection: Collection, { given, output }: DiagnoseSettings, io: DiagnoseIo): number {
-  const diagnosis = diagnoseEnsemble(evidenceOf(collection, given));
+function printDiagnosis(
+  collection: Collection,
+  { overrides: given, output }: DiagnoseSettings,
+  io: DiagnoseIo,
+): number {
+  const diagnosis = analyzeEnsemble(decodeCollection(collection, given));
   if (output === 'json') io.out(`${JSON.stringify(diagnosis, null, 2)}\n`);
-  else if (output === 'short') io.out(shortText(diagnosis, io));
-  else io.out(diagnosisText(diagnosis, io));
+  else if (output === 'short') io.out(formatFirstLine(diagnosis, io));
+  else io.out(formatDiagnosis(diagnosis, io));
   return EXIT_CODES[diagnosis.health];
 }

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { type ContainerObject, servicesIn } from '../../kubernetes/objects.ts';
+import { type ContainerObject, selectServices } from '../../kubernetes/objects.ts';
 import { needsMajority } from '../../model/profile.ts';
 import { PROFILES } from '../../profiles/index.ts';
 import { isParallel, waitsForHands } from './gate.ts';
@@ -47,7 +47,7 @@ function aboutService(
   if (!serviceName) {
     return ['it has no serviceName, so its pods have no DNS names: set it to a headless Service'];
   }
-  const service = servicesIn(objects).find(
+  const service = selectServices(objects).find(
     (one) => one.metadata.name === serviceName && sameNamespace(one, set),
   );
   const why = `without it the other members cannot find one that is not ready${gate ? ', and with the gate none becomes ready' : ''}`;

@@ -15,7 +15,7 @@ import {
   type YAMLSeq,
 } from 'yaml';
 import * as z from 'zod';
-import { jsonIn } from '../../kubernetes/objects.ts';
+import { tryParseJson } from '../../kubernetes/objects.ts';
 import { GATE_PATHS } from './gate.ts';
 import {
   CONTAINER_NAME,
@@ -163,7 +163,7 @@ function replace(pair: Pair<unknown, unknown>, value: Node): void {
 
 /** Takes out of a set what `addParts` of this release or an earlier one put there. */
 export function removeParts({ root, refusal }: EditedSet): void {
-  const { data: trace } = traceSchema.safeParse(jsonIn(String(root.getIn(MARK))));
+  const { data: trace } = traceSchema.safeParse(tryParseJson(String(root.getIn(MARK))));
   if (trace === undefined)
     throw refusal(
       `its annotation ${ANNOTATION}`,
@@ -196,7 +196,7 @@ export function removeParts({ root, refusal }: EditedSet): void {
 
 /** The variables that an injection took from the manifest, by its annotation. */
 export function saidBefore(mark: unknown): Readonly<Record<string, string>> {
-  return traceSchema.safeParse(jsonIn(String(mark))).data?.said ?? {};
+  return traceSchema.safeParse(tryParseJson(String(mark))).data?.said ?? {};
 }
 
 function nodeAt(root: Node, path: Path): unknown {

@@ -2,18 +2,18 @@ import * as z from 'zod';
 import {
   type ContainerObject,
   type ServiceObject,
-  type WrittenSet,
-  writtenSetsIn,
+  type StatefulSetManifest,
+  selectStatefulSetManifests,
 } from '../../kubernetes/objects.ts';
 import { showsSystem } from '../../profiles/recognise.ts';
-import { isProbeContainer, serverContainer } from '../diagnose/collect/pods.ts';
+import { isProbeContainer, summarizeContainer } from '../diagnose/collect/pods.ts';
 
 /** A StatefulSet that has containers. */
-export type StatefulSet = WrittenSet;
+export type StatefulSet = StatefulSetManifest;
 
 /** `null` for anything else, patches of one among it. */
 export function asStatefulSet(value: unknown): StatefulSet | null {
-  return writtenSetsIn([value])[0] ?? null;
+  return selectStatefulSetManifests([value])[0] ?? null;
 }
 
 const uncounted = z.object({
@@ -62,7 +62,7 @@ export function probeContainers({ spec: { template } }: StatefulSet): ContainerO
 /** The container that runs the system of a profile: the first that shows it, else the first of all. */
 export function serverAmong(set: StatefulSet, profile: string): ContainerObject | null {
   const containers = serverContainers(set);
-  const shows = (one: ContainerObject) => showsSystem(profile, serverContainer(one));
+  const shows = (one: ContainerObject) => showsSystem(profile, summarizeContainer(one));
   return containers.find(shows) ?? containers[0] ?? null;
 }
 

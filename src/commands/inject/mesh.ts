@@ -1,6 +1,6 @@
 import { Problem } from '../../config/problem.ts';
 import { portOverride } from '../../config/values.ts';
-import { envoyFiltersIn, namespacesIn } from '../../kubernetes/objects.ts';
+import { selectEnvoyFilters, selectNamespaces } from '../../kubernetes/objects.ts';
 import { PROFILES, withPorts } from '../../profiles/index.ts';
 import { buildConnectRetryFilter } from '../../report/findings/mesh-remedies.ts';
 import { type StatefulSet, sameNamespace, titleOf } from './manifest.ts';
@@ -27,7 +27,7 @@ export function isInMesh(set: StatefulSet, objects: readonly unknown[]): boolean
 }
 
 function isInjectedInto({ metadata }: StatefulSet, objects: readonly unknown[]): boolean {
-  return namespacesIn(objects).some(
+  return selectNamespaces(objects).some(
     ({ metadata: { name, labels } }) =>
       name === (metadata.namespace ?? name) &&
       (labels?.['istio-injection'] === 'enabled' || labels?.['istio.io/rev'] !== undefined),
@@ -64,7 +64,7 @@ export function aboutMesh(
   const ports = withPorts(profile, text === undefined ? new Map() : portOverride.parse(text))
     .ports.filter(({ listens }) => listens === 'leader')
     .flatMap((spec) => spec.ports);
-  const isThere = envoyFiltersIn(objects).some(
+  const isThere = selectEnvoyFilters(objects).some(
     (one) => sameNamespace(one, set) && JSON.stringify(one).includes('"backoff_options"'),
   );
   if (ports.length === 0 || isThere) return null;

@@ -5,7 +5,7 @@ import { isProven } from '../../model/profile.ts';
 import type { Asked } from '../../model/settings.ts';
 import { PROFILES } from '../../profiles/index.ts';
 import { recogniseContainers } from '../../profiles/recognise.ts';
-import { serverContainer } from '../diagnose/collect/pods.ts';
+import { summarizeContainer } from '../diagnose/collect/pods.ts';
 import type { Adding } from './arguments.ts';
 import { ANNOTATION, POD, saidBefore } from './edit.ts';
 import { gateFields } from './gate.ts';
@@ -81,7 +81,7 @@ export function chooseFor(
   }
   if (profile !== null) return { kind: 'add', profile, by: '--profile' };
   if (earlier?.profile) return { kind: 'add', profile: earlier.profile, by: 'as before' };
-  const direct = recogniseContainers(serverContainers(set).map(serverContainer));
+  const direct = recogniseContainers(serverContainers(set).map(summarizeContainer));
   const byFiles = direct.kind === 'unknown' ? recogniseContainers(withFiles(set, stream)) : direct;
   // Files speak of other systems too: without the server's own image they show nothing.
   const found = byFiles.kind === 'known' && byFiles.by.startsWith('image ') ? byFiles : direct;

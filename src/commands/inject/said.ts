@@ -1,15 +1,20 @@
 import {
   type ConfigMapObject,
   type ContainerObject,
-  configMapsIn,
   type ServiceObject,
-  servicesIn,
+  selectConfigMaps,
+  selectServices,
 } from '../../kubernetes/objects.ts';
-import { settingsOfServers } from '../../kubernetes/server-settings.ts';
+import { readServerSettings } from '../../kubernetes/server-settings.ts';
 import { type Setting, saidPorts, votersSaid, withoutVote } from '../../profiles/from-settings.ts';
 import { PROFILES, portsText } from '../../profiles/index.ts';
 import { type ShownContainer, showsSystem } from '../../profiles/recognise.ts';
-import { configMapsOf, declaredPorts, picks, serverContainer } from '../diagnose/collect/pods.ts';
+import {
+  listConfigMapNames,
+  listDeclaredPorts,
+  matchesSelector,
+  summarizeContainer,
+} from '../diagnose/collect/pods.ts';
 import { type StatefulSet, sameNamespace, serverAmong, serverContainers } from './manifest.ts';
 import type { Given } from './sidecar.ts';
 
@@ -39,7 +44,12 @@ export interface Stream {
 }
 
 export function streamOf(sets: readonly StatefulSet[], objects: readonly unknown[]): Stream {
-  return { sets, objects, services: servicesIn(objects), configMaps: configMapsIn(objects) };
+  return {
+    sets,
+    objects,
+    services: selectServices(objects),
+    configMaps: selectConfigMaps(objects),
+  };
 }
 
 export function saidOf(set: StatefulSet, profileName: string, stream: Stream): Said {
@@ -49,7 +59,11 @@ export function saidOf(set: StatefulSet, profileName: string, stream: Stream): S
     return { ports: NOTHING_SAID, members: NOTHING_SAID, namesPorts: false };
   }
   const settings = settingsOf(set, server, stream);
-  const { ports, unclear, unfilled, isSaid } = saidPorts(profile, settings, declaredPorts(server));
+  const { ports, unclear, unfilled, isSaid } = saidPorts(
+    profile,
+    settings,
+    listDeclaredPorts(server),
+  );
   const text = portsText(ports);
   const roles = profile.ports.map(({ role }) => `${role}=PORT`).join(',');
   const whose = `container ${server.name}`;
@@ -80,15 +94,15 @@ function settingsOf(
   { sets, configMaps }: Stream,
 ): readonly [Setting[], Setting[]] {
   const maps = configMaps.filter((one) => sameNamespace(one, set));
-  const named = configMapsOf(set.spec.template);
+  const named = listConfigMapNames(set.spec.template);
   const elsewhere = sets
     .filter((one) => one !== set)
-    .flatMap((one) => configMapsOf(one.spec.template));
+    .flatMap((one) => listConfigMapNames(one.spec.template));
   // Mounts may be left out of an example, or made by a tool: what nobody else names is for this one.
   const files = maps.filter(({ metadata: { name } }) =>
     named.length > 0 ? named.includes(name) : !elsewhere.includes(name),
   );
-  return settingsOfServers([server], maps, files);
+  return readServerSettings([server], maps, files);
 }
 
 interface Member {
@@ -132,7 +146,7 @@ function podsNamed(host: string, set: StatefulSet, { sets, services }: Stream): 
   return pods.filter(({ name, set: { spec } }) => {
     const own = { 'statefulset.kubernetes.io/pod-name': labelOf(name) };
     return selector
-      ? picks(selector, { ...spec.template.metadata?.labels, ...own })
+      ? matchesSelector(selector, { ...spec.template.metadata?.labels, ...own })
       : spec.serviceName === label;
   });
 }
@@ -226,7 +240,7 @@ function votersBeside(set: StatefulSet, profile: string, stream: Stream): Pod[] 
     .filter(
       (one) =>
         sameNamespace(one, set) &&
-        serverContainers(one).some((server) => showsSystem(profile, serverContainer(server))) &&
+        serverContainers(one).some((server) => showsSystem(profile, summarizeContainer(server))) &&
         voteless(one, profile, stream) === null,
     )
     .flatMap(podsOf);
@@ -247,7 +261,7 @@ function absentPod(listed: readonly Listed[], set: StatefulSet, { sets }: Stream
 /** The containers of a set with their configuration files, by which some images show a system. */
 export function withFiles(set: StatefulSet, stream: Stream): ShownContainer[] {
   return serverContainers(set).map((server) => {
-    const shown = serverContainer(server);
+    const shown = summarizeContainer(server);
     const files = settingsOf(set, server, stream)[1].map(({ name, value }) => `${name}=${value}`);
     return { ...shown, text: [shown.text, ...files].join('\n') };
   });

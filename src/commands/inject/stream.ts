@@ -2,7 +2,7 @@ import { type Document, Lexer, parseDocument, type Tags } from 'yaml';
 import * as z from 'zod';
 import { pastedFault } from '../../config/config-file.ts';
 import { Problem } from '../../config/problem.ts';
-import { jsonIn } from '../../kubernetes/objects.ts';
+import { tryParseJson } from '../../kubernetes/objects.ts';
 import { messageOf } from '../../model/words.ts';
 import { asStatefulSet, type StatefulSet } from './manifest.ts';
 
@@ -116,7 +116,7 @@ export function parsePiece(text: string): Document {
 /** A changed document in the manner of the text that it was: its indentation, padding and line breaks. */
 export function printPiece(document: Document, before: string): string {
   const indent = /^( +)\S/m.exec(before)?.[1]?.length;
-  if (/^\s*\{/.test(before) && jsonIn(before) !== null) {
+  if (/^\s*\{/.test(before) && tryParseJson(before) !== null) {
     return JSON.stringify(document.toJS(), null, indent) + (/\s*$/.exec(before)?.[0] ?? '');
   }
   const text = document.toString({

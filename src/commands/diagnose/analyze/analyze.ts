@@ -5,11 +5,11 @@ import type { JudgeSettings } from '../../../model/settings.ts';
 import { viewEnsemble, wholeReport } from '../../../report/ensemble/ensemble.ts';
 import { reportEnsemble } from '../../../report/ensemble/report-ensemble.ts';
 import type { Collection } from '../collect/collection.ts';
-import { causesOf } from './causes.ts';
-import { isDown, type JudgedMember, judgeMember, type ObservedMember } from './members.ts';
-import { pathsBetween } from './paths.ts';
+import { findCauses } from './causes.ts';
+import { type EvaluatedMember, evaluateMember, isDown, type ObservedMember } from './members.ts';
+import { analyzeNetworkPaths } from './paths.ts';
 import type { Cause, DiagnosedMember, EnsembleDiagnosis, Health } from './schema.ts';
-import { summaryOf } from './summary.ts';
+import { summarizeDiagnosis } from './summary.ts';
 
 /** All that the judging of an ensemble needs. */
 export interface EnsembleEvidence
@@ -26,26 +26,26 @@ export interface EnsembleEvidence
 }
 
 /** Judges all members of an ensemble together. Pure: the same collection always gives the same diagnosis. */
-export function diagnoseEnsemble(evidence: EnsembleEvidence): EnsembleDiagnosis {
+export function analyzeEnsemble(evidence: EnsembleEvidence): EnsembleDiagnosis {
   const { at, target, namespace, size, surroundings, settings } = evidence;
   const { profile } = settings;
-  const members = judgeAll(evidence.members, settings);
-  const paths = pathsBetween(
+  const members = evaluateMembers(evidence.members, settings);
+  const paths = analyzeNetworkPaths(
     members.flatMap(({ name, addresses, hostNetwork, reads: [first, second], report }) =>
       first && second && report
         ? [{ name, addresses, hostNetwork, mesh: report.mesh.kind, reads: [first, second] }]
         : [],
     ),
   );
-  const ensemble = ensembleOf(members, evidence);
+  const ensemble = buildEnsembleDocument(members, evidence);
   const hasQuorum = ensemble?.verdict === 'healthy' || ensemble?.verdict === 'degraded';
-  const causes = causesOf({ members, paths, surroundings, profile, hasQuorum });
-  const health = healthOf(evidence, members, ensemble, causes);
+  const causes = findCauses({ members, paths, surroundings, profile, hasQuorum });
+  const health = determineHealth(evidence, members, ensemble, causes);
   const kinds = members.flatMap(({ report }) => report?.mesh.kind ?? []);
   return {
     schemaVersion: 1,
     ...{ at, target, namespace, health },
-    summary: summaryOf({ ...evidence, members, ensemble, causes, health }),
+    summary: summarizeDiagnosis({ ...evidence, members, ensemble, causes, health }),
     profile: { name: profile.name, by: evidence.profileBy },
     size:
       size.kind === 'known'
@@ -53,39 +53,42 @@ export function diagnoseEnsemble(evidence: EnsembleEvidence): EnsembleDiagnosis 
         : { members: null, by: size.reason },
     mesh: kinds.find((kind) => kind !== 'none' && kind !== 'unknown') ?? kinds[0] ?? 'unknown',
     causes,
-    members: members.map(diagnosed),
+    members: members.map(toDiagnosedMember),
     paths,
     ensemble,
-    gaps: [...evidence.damage, ...gapsOf(evidence, members)],
+    gaps: [...evidence.damage, ...listGaps(evidence, members)],
   };
 }
 
 /** Those in a mesh are judged once more where others are not: what their proxies do follows from it. */
-function judgeAll(observed: readonly ObservedMember[], settings: JudgeSettings): JudgedMember[] {
-  const members = observed.map((member) => judgeMember(member, settings));
-  const bare = members.filter(({ report }) => report?.mesh.kind === 'none');
-  if (bare.length === 0 || bare.length === members.length) return members;
-  const answers = new Map(bare.map((member) => [member.name, answerOf(member)]));
+function evaluateMembers(
+  observed: readonly ObservedMember[],
+  settings: JudgeSettings,
+): EvaluatedMember[] {
+  const members = observed.map((member) => evaluateMember(member, settings));
+  const unmeshed = members.filter(({ report }) => report?.mesh.kind === 'none');
+  if (unmeshed.length === 0 || unmeshed.length === members.length) return members;
+  const answers = new Map(unmeshed.map((member) => [member.name, toPeerResponse(member)]));
   const peers = { answer: { answers, history: new Map(), sights: new Map() }, atMs: 0 };
   return members.map((member) =>
-    bare.includes(member) ? member : judgeMember(member, settings, { peers }),
+    unmeshed.includes(member) ? member : evaluateMember(member, settings, { peers }),
   );
 }
 
 /** The same value that the probes and the page show, from the first member that was seen. */
-function ensembleOf(
-  members: readonly JudgedMember[],
+function buildEnsembleDocument(
+  members: readonly EvaluatedMember[],
   { settings: { profile, ensemble }, at }: EnsembleEvidence,
 ): EnsembleDocument | null {
   const own = members.find(({ report }) => report !== null && report.verdict !== 'unknown');
   if (own === undefined || own.report === null) return null;
   const others = members.filter(({ name }) => name !== own.name);
   const answers = new Map(
-    others.map((member): [string, PeerAnswer] => [member.name, answerOf(member)]),
+    others.map((member): [string, PeerAnswer] => [member.name, toPeerResponse(member)]),
   );
   const configured = ensemble.kind === 'members' ? ensemble.members : [];
   const view = viewEnsemble({
-    own: withPeers(own.report, others),
+    own: addDiscoveredPeers(own.report, others),
     answers,
     profile,
     observers: new Set(configured.filter(({ observer }) => observer).map(({ name }) => name)),
@@ -95,7 +98,7 @@ function ensembleOf(
 }
 
 /** Where the size is not known, the members that were found stand for those that are configured. */
-function withPeers(report: Report, others: readonly JudgedMember[]): Report {
+function addDiscoveredPeers(report: Report, others: readonly EvaluatedMember[]): Report {
   if (report.peers.length > 0) return report;
   const unknown = { status: 'unknown', reach: 'unknown', vitals: null } as const;
   return {
@@ -104,17 +107,17 @@ function withPeers(report: Report, others: readonly JudgedMember[]): Report {
   };
 }
 
-function answerOf(member: JudgedMember): PeerAnswer {
+function toPeerResponse(member: EvaluatedMember): PeerAnswer {
   const { report, probe, unread } = member;
-  const said =
-    report === null ? (isDown(member) ? absentReport(member) : probe) : wholeReport(report);
-  return said === null
+  const memberReport =
+    report === null ? (isDown(member) ? createAbsentReport(member) : probe) : wholeReport(report);
+  return memberReport === null
     ? { kind: 'not-asked', reason: unread ?? 'it was not read' }
-    : { kind: 'answered', rttMs: 0, report: said };
+    : { kind: 'answered', rttMs: 0, report: memberReport };
 }
 
 /** What a probe would report of a member of which nothing runs, by Kubernetes' own word. */
-function absentReport({ name, addresses }: JudgedMember): MemberReport {
+function createAbsentReport({ name, addresses }: EvaluatedMember): MemberReport {
   return {
     ...{ schema: 'same', at: null, member: { name, addresses } },
     ...{ role: 'absent', inQuorum: false, ready: false, verdict: 'broken', stopping: null },
@@ -125,7 +128,7 @@ function absentReport({ name, addresses }: JudgedMember): MemberReport {
   };
 }
 
-function diagnosed(member: JudgedMember): DiagnosedMember {
+function toDiagnosedMember(member: EvaluatedMember): DiagnosedMember {
   const { hostNetwork: _, failure: __, reads: ___, probe, ...rest } = member;
   return {
     ...rest,
@@ -134,7 +137,7 @@ function diagnosed(member: JudgedMember): DiagnosedMember {
   };
 }
 
-function gapsOf({ size, gaps }: EnsembleEvidence, members: readonly JudgedMember[]): string[] {
+function listGaps({ size, gaps }: EnsembleEvidence, members: readonly EvaluatedMember[]): string[] {
   return [
     ...(size.kind === 'known'
       ? []
@@ -152,9 +155,9 @@ function gapsOf({ size, gaps }: EnsembleEvidence, members: readonly JudgedMember
  * `not-healthy` where something that was seen is wrong, `healthy` only where every member was read twice and
  * is well, and everything else cannot be told.
  */
-function healthOf(
+function determineHealth(
   { size, damage }: EnsembleEvidence,
-  members: readonly JudgedMember[],
+  members: readonly EvaluatedMember[],
   ensemble: EnsembleDocument | null,
   causes: readonly Cause[],
 ): Health {

@@ -2,27 +2,34 @@ import { SYMPTOM_CODES } from '../../../model/findings.ts';
 import { groupBy } from '../../../model/indexes.ts';
 import { formatSockets } from '../../../report/format.ts';
 import { joined } from '../../../util/terminal.ts';
-import { causeOf, hangingRows, isDown, type Judged, type JudgedMember } from './members.ts';
-import { networkCauses } from './network-causes.ts';
+import {
+  type AnalysisContext,
+  createCause,
+  type EvaluatedMember,
+  findHungSockets,
+  isDown,
+} from './members.ts';
+import { findNetworkCauses } from './network-causes.ts';
 import type { Cause } from './schema.ts';
 
 /** Every cause, the one to read first in front. */
-export function causesOf(judged: Judged): Cause[] {
-  const namesIn = (causes: readonly Cause[]) => new Set(causes.flatMap(({ members }) => members));
+export function findCauses(context: AnalysisContext): Cause[] {
+  const collectMembers = (causes: readonly Cause[]) =>
+    new Set(causes.flatMap(({ members }) => members));
   const isSerious = ({ severity }: Cause): boolean => severity !== 'info';
   const isConsequence = ({ code }: Cause): boolean => SYMPTOM_CODES.has(code);
-  const down = downCauses(judged);
-  const hung = hungCauses(judged);
-  const found = findingCauses(judged, namesIn(down));
-  const around = judged.surroundings.map((one) =>
-    causeOf({ ...one, certainty: 'suspected', members: [] }),
+  const down = findDownMembers(context);
+  const hung = findHungMembers(context);
+  const found = groupMemberFindings(context, collectMembers(down));
+  const around = context.surroundings.map((one) =>
+    createCause({ ...one, certainty: 'suspected', members: [] }),
   );
   // While a quorum stands, what Kubernetes' objects say is not why it is lost.
-  const suspects = judged.hasQuorum ? [] : around.filter(isSerious);
+  const suspects = context.hasQuorum ? [] : around.filter(isSerious);
   const first = [
     // Servers that do not find each other open some of their ports late or never.
     ...suspects.filter(({ code }) => MISNAMED.has(code)),
-    ...[...down, ...hung, ...networkCauses(judged, namesIn([...down, ...hung]))],
+    ...[...down, ...hung, ...findNetworkCauses(context, collectMembers([...down, ...hung]))],
     ...found.filter((cause) => isSerious(cause) && !isConsequence(cause)),
     ...suspects.filter(({ code }) => !MISNAMED.has(code)),
   ];
@@ -31,7 +38,7 @@ export function causesOf(judged: Judged): Cause[] {
   const rest = [...found, ...around].filter((cause) => ![...first, ...after].includes(cause));
   return [
     ...shown,
-    ...probeCauses(judged.members, namesIn(shown)),
+    ...findBrokenProbeReports(context.members, collectMembers(shown)),
     ...rest.filter(isSerious),
     ...rest.filter((cause) => !isSerious(cause)),
   ];
@@ -41,12 +48,12 @@ export function causesOf(judged: Judged): Cause[] {
 const MISNAMED: ReadonlySet<string> = new Set(['service-missing', 'names-of-no-pod']);
 
 /** Members of which nothing runs, by their sockets or by Kubernetes' own word. */
-function downCauses({ members, profile }: Judged): Cause[] {
+function findDownMembers({ members, profile }: AnalysisContext): Cause[] {
   const down = members.filter(isDown);
   if (down.length === 0) return [];
   const names = down.map(({ name }) => name);
   return [
-    causeOf({
+    createCause({
       code: 'member-down',
       members: names,
       headline: `${joined(names)} ${names.length === 1 ? 'does' : 'do'} not run`,
@@ -62,13 +69,13 @@ function downCauses({ members, profile }: Judged): Cause[] {
   ];
 }
 
-function hungCauses({ members, profile }: Judged): Cause[] {
+function findHungMembers({ members, profile }: AnalysisContext): Cause[] {
   return members.flatMap((member): Cause[] => {
-    const rows = hangingRows(member, profile);
+    const rows = findHungSockets(member, profile);
     if (rows.length === 0) return [];
     const { name } = member;
     return [
-      causeOf({
+      createCause({
         code: 'hung',
         members: [name],
         headline: `${name} hangs`,
@@ -84,8 +91,8 @@ function hungCauses({ members, profile }: Judged): Cause[] {
 
 /** Findings whose codes are not plain enough for a first line. */
 const HEADLINES: ReadonlyMap<string, (who: string, cause: string) => string> = new Map([
-  ['quorum-at-risk', (_, cause) => firstSentence(cause)],
-  ['mesh-refuses-peers', (_, cause) => `the mesh refuses the members: ${firstSentence(cause)}`],
+  ['quorum-at-risk', (_, cause) => getFirstSentence(cause)],
+  ['mesh-refuses-peers', (_, cause) => `the mesh refuses the members: ${getFirstSentence(cause)}`],
   ['mesh-loopback-delivery', (who) => `the mesh delivers peer traffic to loopback on ${who}`],
   ['loopback-only-listener', (who) => `a port that peers need listens only on loopback on ${who}`],
   ['client-port-closed', (who) => `the client port is closed on ${who}`],
@@ -97,13 +104,13 @@ const HEADLINES: ReadonlyMap<string, (who: string, cause: string) => string> = n
   ['peer-missing', (who) => `a peer is missing to ${who}`],
 ]);
 
-function firstSentence(text: string): string {
+function getFirstSentence(text: string): string {
   const [first = text] = text.split(/\.(?: |$)/);
   return first.replace(/^(?:The|No|A) /, (word) => word.toLowerCase());
 }
 
 /** The members' findings, one cause for each code with all members that have it. */
-function findingCauses({ members }: Judged, down: ReadonlySet<string>): Cause[] {
+function groupMemberFindings({ members }: AnalysisContext, down: ReadonlySet<string>): Cause[] {
   const all = members
     .filter(({ name }) => !down.has(name))
     .flatMap(({ name, report }) => (report?.findings ?? []).map((finding) => ({ finding, name })));
@@ -113,7 +120,7 @@ function findingCauses({ members }: Judged, down: ReadonlySet<string>): Cause[] 
     const names = found.map(({ name }) => name);
     const { severity, summary, cause, remedy } = first.finding;
     return [
-      causeOf({
+      createCause({
         ...{ code, severity, cause, remedy, members: names },
         certainty: found.every(({ finding }) => finding.certainty === 'confirmed')
           ? 'confirmed'
@@ -132,7 +139,10 @@ function findingCauses({ members }: Judged, down: ReadonlySet<string>): Cause[] 
  * Members that their own probes report as broken, where nothing else says why: a probe remembers what it saw
  * before, and two reads do not. `explained` are the members of other causes.
  */
-function probeCauses(members: readonly JudgedMember[], explained: ReadonlySet<string>): Cause[] {
+function findBrokenProbeReports(
+  members: readonly EvaluatedMember[],
+  explained: ReadonlySet<string>,
+): Cause[] {
   const found = members.filter(
     ({ name, probe }) => probe?.verdict === 'broken' && !explained.has(name),
   );
@@ -141,7 +151,7 @@ function probeCauses(members: readonly JudgedMember[], explained: ReadonlySet<st
   const names = found.map(({ name }) => name);
   const headline = `the probe of ${joined(names)} reports its member as broken`;
   return [
-    causeOf({
+    createCause({
       code: 'reported-broken',
       certainty: 'suspected',
       members: names,

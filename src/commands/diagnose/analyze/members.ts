@@ -7,12 +7,12 @@ import type { JudgeSettings } from '../../../model/settings.ts';
 import { fourTuple, type Socket } from '../../../model/socket.ts';
 import { EMPTY_MEMORY } from '../../../quorum/memory.ts';
 import { assess } from '../../../report/assess.ts';
-import type { PodFacts, ReadFailure, Surrounding } from '../collect/collection.ts';
-import type { EndRead } from './paths.ts';
-import type { Cause, MemberPath } from './schema.ts';
+import type { PodFacts, ReadFailure, ResourceFinding } from '../collect/collection.ts';
+import type { TimedSocketTable } from './paths.ts';
+import type { Cause, NetworkPath } from './schema.ts';
 
 /** One read of a member, ready to be judged. */
-export interface ObservedRead extends EndRead {
+export interface ObservedRead extends TimedSocketTable {
   readonly observation: Observation;
 }
 
@@ -31,17 +31,17 @@ export interface ObservedMember extends PodFacts {
 }
 
 /** A member with what was made of it. */
-export interface JudgedMember extends ObservedMember {
+export interface EvaluatedMember extends ObservedMember {
   /** `null` where its tables were not read. */
   readonly report: Report | null;
 }
 
 /** Judges one member by the same function as one look at it, with the counters of the first read in mind. */
-export function judgeMember(
+export function evaluateMember(
   member: ObservedMember,
   settings: JudgeSettings,
   asked: Partial<AskedEvidence> = {},
-): JudgedMember {
+): EvaluatedMember {
   const own = { ...settings, podName: member.name };
   let memory = EMPTY_MEMORY;
   let report: Report | null = null;
@@ -56,19 +56,19 @@ export function judgeMember(
 }
 
 /** Whether nothing of a member runs, by its sockets or by Kubernetes' own word. */
-export function isDown({ report, failure }: JudgedMember): boolean {
+export function isDown({ report, failure }: EvaluatedMember): boolean {
   return report === null ? failure === 'not-running' : report.role === 'absent';
 }
 
 /** Rows that show a process which stands still; empty where nothing does. */
-export function hangingRows({ reads }: JudgedMember, profile: Profile): readonly Socket[] {
+export function findHungSockets({ reads }: EvaluatedMember, profile: Profile): readonly Socket[] {
   const [first, second] = reads.map(({ table }) => table);
   if (!first || !second) return [];
   const before = new Map(
     [...first.listeners, ...first.connections].map((row) => [fourTuple(row), row.rxQueueBytes]),
   );
   // Something was unread or not accepted in both reads, and not less at the second.
-  const waits = (row: Socket): boolean => {
+  const isQueued = (row: Socket): boolean => {
     const level = before.get(fourTuple(row)) ?? 0;
     return level > 0 && row.rxQueueBytes >= level;
   };
@@ -77,34 +77,37 @@ export function hangingRows({ reads }: JudgedMember, profile: Profile): readonly
     row.state === 'close_wait' || row.rxQueueBytes > (before.get(fourTuple(row)) ?? 0);
   const watched = profile.ports.flatMap((spec) => spec.ports);
   // Their links always carry something while a member is in a quorum.
-  const carrying = quorumPort(profile)?.ports ?? [];
+  const quorumPorts = quorumPort(profile)?.ports ?? [];
   const links = second.connections.filter(
     ({ state, local, remote }) =>
       (state === 'established' || state === 'close_wait') &&
-      (carrying.includes(local.port) || carrying.includes(remote.port)),
+      (quorumPorts.includes(local.port) || quorumPorts.includes(remote.port)),
   );
-  const unread = links.filter(waits);
-  const backlogs = second.listeners.filter((row) => watched.includes(row.local.port) && waits(row));
-  const peers = (rows: readonly Socket[]) => new Set(rows.map(({ remote }) => remote.address)).size;
-  const readsNobody = unread.length > 0 && peers(unread) === peers(links);
+  const unread = links.filter(isQueued);
+  const backlogs = second.listeners.filter(
+    (row) => watched.includes(row.local.port) && isQueued(row),
+  );
+  const countPeers = (rows: readonly Socket[]) =>
+    new Set(rows.map(({ remote }) => remote.address)).size;
+  const readsFromNoPeer = unread.length > 0 && countPeers(unread) === countPeers(links);
   // Connections that wait may be others at the second read: alone they say nothing.
-  return readsNobody && (backlogs.length > 0 || unread.some(isStale))
+  return readsFromNoPeer && (backlogs.length > 0 || unread.some(isStale))
     ? [...backlogs, ...unread]
     : [];
 }
 
 /** What the causes are drawn from. */
-export interface Judged {
-  readonly members: readonly JudgedMember[];
-  readonly paths: readonly MemberPath[];
-  readonly surroundings: readonly Surrounding[];
+export interface AnalysisContext {
+  readonly members: readonly EvaluatedMember[];
+  readonly paths: readonly NetworkPath[];
+  readonly surroundings: readonly ResourceFinding[];
   readonly profile: Profile;
   /** Whether a majority is known to be together. */
   readonly hasQuorum: boolean;
 }
 
 /** A cause with what most have in common: it is critical and certain, unless it says otherwise. */
-export function causeOf(
+export function createCause(
   one: Omit<Cause, 'severity' | 'certainty' | 'follows'> & Partial<Cause>,
 ): Cause {
   return { severity: 'critical', certainty: 'confirmed', follows: false, ...one };

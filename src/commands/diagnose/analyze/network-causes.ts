@@ -5,32 +5,37 @@ import {
 } from '../../../report/ensemble/partition.ts';
 import { explainPartition, PARTITION_REMEDY } from '../../../report/findings/ensemble.ts';
 import { joined, others } from '../../../util/terminal.ts';
-import { causeOf, type Judged } from './members.ts';
-import type { Cause, MemberPath } from './schema.ts';
+import { type AnalysisContext, createCause } from './members.ts';
+import type { Cause, NetworkPath } from './schema.ts';
 
 /** What is lost on the way between members; `explained` are those who would look the same for another reason. */
-export function networkCauses(judged: Judged, explained: ReadonlySet<string>): Cause[] {
-  const { members, paths } = judged;
+export function findNetworkCauses(
+  context: AnalysisContext,
+  explained: ReadonlySet<string>,
+): Cause[] {
+  const { members, paths } = context;
   const names = members
     .filter(({ name, report }) => report !== null && !explained.has(name))
     .map(({ name }) => name);
   const between = paths.filter((path) => path.between.every((name) => names.includes(name)));
-  const groups = cutGroups(names, between);
-  const partial = partialCause(between, judged);
-  const told = new Set([...groups.flatMap(({ lost }) => lost), ...partial.paths]);
+  const groups = findPartitionedGroups(names, between);
+  const partial = findPartialPartitionCause(between, context);
+  const reported = new Set([...groups.flatMap(({ lost }) => lost), ...partial.paths]);
   return [
-    ...groups.map(groupCause),
+    ...groups.map(describePartitionedGroup),
     ...partial.causes,
-    ...between.filter((path) => LOSING.has(path.kind) && !told.has(path)).map(pathCause),
+    ...between
+      .filter((path) => LOSSY_PATH_KINDS.has(path.kind) && !reported.has(path))
+      .map(describeLossyPath),
   ];
 }
 
 const NETWORK_REMEDY =
   'Check the network policies on both sides, the nodes with their links, routes and firewalls, and the MTU.';
 
-function groupCause({ members, others: rest, lost }: CutGroup): Cause {
+function describePartitionedGroup({ members, others: rest, lost }: PartitionedGroup): Cause {
   const [who, whom] = [joined(members), others(rest)];
-  return causeOf({
+  return createCause({
     code: 'partition',
     certainty: lost.some(({ kind }) => kind === 'one-way') ? 'suspected' : 'confirmed',
     members: [...members],
@@ -43,11 +48,11 @@ function groupCause({ members, others: rest, lost }: CutGroup): Cause {
   });
 }
 
-function pathCause(path: MemberPath): Cause {
+function describeLossyPath(path: NetworkPath): Cause {
   const { kind, between, lost, otherArrives, evidence } = path;
   const [a, b] = between;
   if (kind === 'half-open') {
-    return causeOf({
+    return createCause({
       code: 'half-open',
       severity: 'warning',
       members: [a, b],
@@ -62,10 +67,13 @@ function pathCause(path: MemberPath): Cause {
     });
   }
   if (lost === null) {
-    return { ...groupCause({ members: [a], others: [b], lost: [path] }), members: [a, b] };
+    return {
+      ...describePartitionedGroup({ members: [a], others: [b], lost: [path] }),
+      members: [a, b],
+    };
   }
   const shown = otherArrives ? '' : 'nothing shows whether ';
-  return causeOf({
+  return createCause({
     code: 'one-way-loss',
     certainty: otherArrives ? 'confirmed' : 'suspected',
     members: [a, b],
@@ -78,28 +86,31 @@ function pathCause(path: MemberPath): Cause {
 }
 
 /** Members that nothing connects with the others, though packets were sent. */
-interface CutGroup {
+interface PartitionedGroup {
   readonly members: readonly string[];
   readonly others: readonly string[];
   /** The ways between the two that lose packets. */
-  readonly lost: readonly MemberPath[];
+  readonly lost: readonly NetworkPath[];
 }
 
-const LOSING: ReadonlySet<MemberPath['kind']> = new Set(['cut', 'one-way', 'half-open']);
+const LOSSY_PATH_KINDS: ReadonlySet<NetworkPath['kind']> = new Set(['cut', 'one-way', 'half-open']);
 
 /**
  * The groups that are cut off from the largest one: no way between them is known to be connected, and one
  * at least loses packets. A way that is not known may connect, and joins its ends. What loses one direction alone, and
  * was seen to carry the other, is told way by way.
  */
-export function cutGroups(names: readonly string[], paths: readonly MemberPath[]): CutGroup[] {
-  const groups = groupsOf(names, paths);
+export function findPartitionedGroups(
+  names: readonly string[],
+  paths: readonly NetworkPath[],
+): PartitionedGroup[] {
+  const groups = groupConnectedMembers(names, paths);
   const [, ...rest] = [...groups].sort((a, b) => b.length - a.length);
   return rest.flatMap((members) => {
     const others = names.filter((name) => !members.includes(name));
     const lost = paths.filter(
       ({ kind, between }) =>
-        LOSING.has(kind) && between.filter((name) => members.includes(name)).length === 1,
+        LOSSY_PATH_KINDS.has(kind) && between.filter((name) => members.includes(name)).length === 1,
     );
     const isOneWay =
       lost.every(({ kind }) => kind === 'one-way') && lost.some(({ otherArrives }) => otherArrives);
@@ -107,7 +118,10 @@ export function cutGroups(names: readonly string[], paths: readonly MemberPath[]
   });
 }
 
-function groupsOf(names: readonly string[], paths: readonly MemberPath[]): string[][] {
+function groupConnectedMembers(
+  names: readonly string[],
+  paths: readonly NetworkPath[],
+): string[][] {
   let groups = names.map((name) => [name]);
   for (const { kind, between } of paths) {
     if (kind !== 'connected' && kind !== 'unknown') continue;
@@ -119,7 +133,7 @@ function groupsOf(names: readonly string[], paths: readonly MemberPath[]): strin
   return groups;
 }
 
-const WORDS: Readonly<Record<MemberPath['kind'], PairWord>> = {
+const REACHABILITY: Readonly<Record<NetworkPath['kind'], PairWord>> = {
   connected: 'meet',
   cut: 'cut',
   'one-way': 'cut-by-one',
@@ -129,13 +143,13 @@ const WORDS: Readonly<Record<MemberPath['kind'], PairWord>> = {
 };
 
 /** The cause of paths that are cut between members whom others reach, and those paths. */
-export function partialCause(
-  paths: readonly MemberPath[],
-  { profile, hasQuorum }: Pick<Judged, 'profile' | 'hasQuorum'>,
-): { readonly causes: readonly Cause[]; readonly paths: readonly MemberPath[] } {
+export function findPartialPartitionCause(
+  paths: readonly NetworkPath[],
+  { profile, hasQuorum }: Pick<AnalysisContext, 'profile' | 'hasQuorum'>,
+): { readonly causes: readonly Cause[]; readonly paths: readonly NetworkPath[] } {
   const pairs = paths.map(({ between, kind, otherArrives }) => ({
     between,
-    word: otherArrives ? 'unknown' : WORDS[kind],
+    word: otherArrives ? 'unknown' : REACHABILITY[kind],
   }));
   const partition = partialPartition(pairs);
   // What one end alone shows may be one direction: that is said path by path.
@@ -144,17 +158,17 @@ export function partialCause(
   }
   const cut = partition.pairs.map(({ between }) => between);
   const own = paths.filter(({ between }) => cut.includes(between));
-  const words = partitionWords(partition, (name) => name);
+  const description = partitionWords(partition, (name) => name);
   return {
     paths: own,
     causes: [
-      causeOf({
+      createCause({
         code: 'partial-partition',
         severity: hasQuorum ? 'warning' : 'critical',
         certainty: partition.certainty,
         members: [...new Set(cut.flat())],
-        headline: words,
-        summary: `${words}.`,
+        headline: description,
+        summary: `${description}.`,
         evidence: own.flatMap(({ evidence }) => evidence),
         cause: explainPartition(partition, profile, hasQuorum),
         remedy: PARTITION_REMEDY,

@@ -8,10 +8,10 @@ import {
   type SocketTable,
 } from '../../../model/socket.ts';
 import { formatSocket } from '../../../report/format.ts';
-import type { MemberPath } from './schema.ts';
+import type { NetworkPath } from './schema.ts';
 
 /** One read of one member, for the comparison of both ends of a connection. */
-export interface EndRead {
+export interface TimedSocketTable {
   readonly startMs: number;
   readonly endMs: number;
   readonly table: SocketTable;
@@ -20,33 +20,33 @@ export interface EndRead {
 }
 
 /** A member of whom both reads are there. */
-export interface PathEnd {
+export interface PathEndpoint {
   readonly name: string;
   readonly addresses: readonly Address[];
   readonly mesh: MeshKind;
   readonly hostNetwork: boolean;
-  readonly reads: readonly [EndRead, EndRead];
+  readonly reads: readonly [TimedSocketTable, TimedSocketTable];
 }
 
 /** How far apart two reads must be to show that a connection stays as it is. */
-export const APART_MS = 2_000;
+export const MIN_READ_INTERVAL_MS = 2_000;
 
-const EVIDENCE_ROWS = 6;
+const MAX_EVIDENCE_ROWS = 6;
 
 /** The ways between each two of the members whose tables were read twice. */
-export function pathsBetween(ends: readonly PathEnd[]): MemberPath[] {
+export function analyzeNetworkPaths(ends: readonly PathEndpoint[]): NetworkPath[] {
   const members = new Set(ends.flatMap(({ addresses }) => addresses));
-  return ends.flatMap((a, at) => ends.slice(at + 1).map((b) => pathBetween(a, b, members)));
+  return ends.flatMap((a, at) => ends.slice(at + 1).map((b) => analyzePath(a, b, members)));
 }
 
-function pathBetween(a: PathEnd, b: PathEnd, members: ReadonlySet<Address>): MemberPath {
+function analyzePath(a: PathEndpoint, b: PathEndpoint, members: ReadonlySet<Address>): NetworkPath {
   const between = [a.name, b.name] as const;
   const nothing = { between, lost: null, otherArrives: false, reason: '', evidence: [] };
-  const hidden = whyHidden(a, members) ?? whyHidden(b, members);
+  const hidden = explainIncomparable(a, members) ?? explainIncomparable(b, members);
   if (hidden !== null) return { ...nothing, kind: 'unknown', reason: hidden };
-  const [ab, ba] = [directed(a, b), directed(b, a)];
-  const evidence = [...new Set([...ab.rows, ...ba.rows])].slice(0, EVIDENCE_ROWS);
-  const oneWay = (from: PathEnd, to: PathEnd, otherArrives: boolean): MemberPath => ({
+  const [ab, ba] = [analyzeDirection(a, b), analyzeDirection(b, a)];
+  const evidence = [...new Set([...ab.rows, ...ba.rows])].slice(0, MAX_EVIDENCE_ROWS);
+  const oneWay = (from: PathEndpoint, to: PathEndpoint, otherArrives: boolean): NetworkPath => ({
     ...{ ...nothing, kind: 'one-way', evidence, otherArrives },
     lost: { from: from.name, to: to.name },
   });
@@ -61,12 +61,12 @@ function pathBetween(a: PathEnd, b: PathEnd, members: ReadonlySet<Address>): Mem
 }
 
 /** Why rows of this end cannot be matched with those of others; `null` where they can. */
-function whyHidden(end: PathEnd, members: ReadonlySet<Address>): string | null {
+function explainIncomparable(end: PathEndpoint, members: ReadonlySet<Address>): string | null {
   if (end.mesh !== 'none') return `${end.name} is behind a mesh proxy, which changes four-tuples`;
   if (end.hostNetwork) return `${end.name} is on its host's network and shares the host's table`;
   const [first, second] = end.reads;
-  if (second.startMs - first.endMs < APART_MS) {
-    return `the two reads of ${end.name} are less than ${APART_MS / 1000} s apart`;
+  if (second.startMs - first.endMs < MIN_READ_INTERVAL_MS) {
+    return `the two reads of ${end.name} are less than ${MIN_READ_INTERVAL_MS / 1000} s apart`;
   }
   if (second.table.coverage.kind !== 'whole' || first.table.coverage.kind !== 'whole') {
     return `not every row of ${end.name} was kept`;
@@ -82,7 +82,7 @@ function whyHidden(end: PathEnd, members: ReadonlySet<Address>): string | null {
 }
 
 /** One connection as both ends show it, now and at the first read. */
-interface BothEnds {
+interface MatchedConnection {
   readonly row: Socket;
   readonly before: Socket | undefined;
   readonly other: Socket | undefined;
@@ -90,9 +90,9 @@ interface BothEnds {
 }
 
 /** What the rows of both ends say of the packets from `here` to `there`, and of those that came back. */
-function directed(here: PathEnd, there: PathEnd) {
-  const connections = connectionsOf(here, there);
-  const losing = connections.filter(loses);
+function analyzeDirection(here: PathEndpoint, there: PathEndpoint) {
+  const connections = matchConnections(here, there);
+  const losing = connections.filter(isLosingPackets);
   const open = connections.filter(isHalfOpen);
   const repeats = here.reads[1].duplicates - here.reads[0].duplicates;
   const sentAgain = connections.some(
@@ -117,9 +117,11 @@ function directed(here: PathEnd, there: PathEnd) {
   };
 }
 
-function connectionsOf(here: PathEnd, there: PathEnd): BothEnds[] {
-  const [before, now] = here.reads.map(({ table }) => rowsTo(table, here, there));
-  const [otherBefore, otherNow] = there.reads.map(({ table }) => rowsTo(table, there, here));
+function matchConnections(here: PathEndpoint, there: PathEndpoint): MatchedConnection[] {
+  const [before, now] = here.reads.map(({ table }) => indexSocketsToPeer(table, here, there));
+  const [otherBefore, otherNow] = there.reads.map(({ table }) =>
+    indexSocketsToPeer(table, there, here),
+  );
   return [...(now ?? [])].map(([tuple, row]) => ({
     row,
     before: before?.get(tuple),
@@ -128,28 +130,28 @@ function connectionsOf(here: PathEnd, there: PathEnd): BothEnds[] {
   }));
 }
 
-function loses({ row, before, other, otherBefore }: BothEnds): boolean {
+function isLosingPackets({ row, before, other, otherBefore }: MatchedConnection): boolean {
   // The request came in, and the answer to it does not arrive.
   if (row.state === 'syn_recv') return other?.state === 'syn_sent';
   if (isUnansweredAttempt(row, before)) return other === undefined && otherBefore === undefined;
   return other !== undefined && isUnacknowledged(row, before);
 }
 
-function isHalfOpen({ row, before, other, otherBefore }: BothEnds): boolean {
+function isHalfOpen({ row, before, other, otherBefore }: MatchedConnection): boolean {
   const stays = row.state === 'established' && before?.state === 'established';
   return stays && other === undefined && otherBefore === undefined;
 }
 
-function isUpAtBothEnds({ row, other }: BothEnds): boolean {
+function isUpAtBothEnds({ row, other }: MatchedConnection): boolean {
   if (row.state !== 'established' || other?.state !== 'established') return false;
   return stallOf(row) === null && stallOf(other) === null;
 }
 
 /** Rows of one end towards the other by their four-tuple, those in TIME_WAIT too: it knows of them. */
-function rowsTo(
+function indexSocketsToPeer(
   { connections, timeWaits }: SocketTable,
-  own: PathEnd,
-  other: PathEnd,
+  own: PathEndpoint,
+  other: PathEndpoint,
 ): ReadonlyMap<string, Socket> {
   const here = new Set(own.addresses);
   const there = new Set(other.addresses);

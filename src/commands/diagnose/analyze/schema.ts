@@ -6,7 +6,7 @@ import { type Immutable, SEVERITIES } from '../../../model/vocabulary.ts';
 
 const text = z.string();
 const nullableText = text.nullable();
-const words = z.array(text);
+const texts = z.array(text);
 
 const cause = z.strictObject({
   code: text.describe(
@@ -14,23 +14,23 @@ const cause = z.strictObject({
   ),
   severity: z.enum(SEVERITIES).describe('`info` changes nothing.'),
   certainty: z.enum(['suspected', 'confirmed']).describe('Whether another explanation is left.'),
-  members: words.describe('The members that it concerns; empty for Kubernetes objects.'),
+  members: texts.describe('The members that it concerns; empty for Kubernetes objects.'),
   follows: z.boolean().describe('Whether it most likely follows from an earlier cause.'),
   headline: text.describe('A short phrase for the first line.'),
   summary: text.describe('What was seen.'),
   cause: text.describe('The most likely reason.'),
   remedy: text.describe('What to do.'),
-  evidence: words.describe('Socket rows and other facts, each with the name of its pod.'),
+  evidence: texts.describe('Socket rows and other facts, each with the name of its pod.'),
 });
 
 const member = z.strictObject({
   name: text.describe("The pod's name."),
-  addresses: words.describe("The pod's addresses."),
+  addresses: texts.describe("The pod's addresses."),
   node: nullableText.describe('Where it runs; null if unknown.'),
   phase: text.describe('As Kubernetes reports it; `Absent` if there is no such pod.'),
   ready: z.boolean().nullable().describe('As Kubernetes reports it; null if unknown.'),
   restarts: z.int().nonnegative().describe('Restarts of all its containers.'),
-  troubles: words.describe('Why containers are waiting or have ended.'),
+  troubles: texts.describe('Why containers are waiting or have ended.'),
   seenBy: z
     .enum(['tables', 'probe', 'nothing'])
     .describe('What it was judged by: its tables, its own probe, or nothing.'),
@@ -63,7 +63,7 @@ const path = z.strictObject({
     .boolean()
     .describe('Whether packets arrive in the other direction of a `one-way` path.'),
   reason: text.describe('Why it is unknown; empty otherwise.'),
-  evidence: words.describe('The rows of both ends that show it.'),
+  evidence: texts.describe('The rows of both ends that show it.'),
 });
 
 /** What `diagnose --json` prints. */
@@ -98,7 +98,7 @@ export const diagnosisSchema = z
     ensemble: ensembleDocumentSchema
       .nullable()
       .describe('The same as in `scan --ensemble`; null if no socket table could be read.'),
-    gaps: words.describe('What could not be read, one line each.'),
+    gaps: texts.describe('What could not be read, one line each.'),
   })
   .meta({ title: 'quorum-probe diagnosis of an ensemble' });
 
@@ -108,6 +108,6 @@ export type Health = EnsembleDiagnosis['health'];
 /** One member, as Kubernetes and its sockets show it. */
 export type DiagnosedMember = EnsembleDiagnosis['members'][number];
 /** The way between two members. */
-export type MemberPath = EnsembleDiagnosis['paths'][number];
+export type NetworkPath = EnsembleDiagnosis['paths'][number];
 /** One cause, of one member or of several. */
 export type Cause = EnsembleDiagnosis['causes'][number];

@@ -1,12 +1,12 @@
 import { type EnsembleDocument, ensembleLine } from '../../../model/ensemble.ts';
 import { joined } from '../../../util/terminal.ts';
 import type { Collection } from '../collect/collection.ts';
-import { isDown, type JudgedMember } from './members.ts';
+import { type EvaluatedMember, isDown } from './members.ts';
 import type { Cause, Health } from './schema.ts';
 
 /** What the first line is made of. */
-interface Judgement extends Pick<Collection, 'damage' | 'size'> {
-  readonly members: readonly JudgedMember[];
+interface SummaryInput extends Pick<Collection, 'damage' | 'size'> {
+  readonly members: readonly EvaluatedMember[];
   /** `null` where no table could be judged. */
   readonly ensemble: EnsembleDocument | null;
   readonly causes: readonly Cause[];
@@ -14,29 +14,29 @@ interface Judgement extends Pick<Collection, 'damage' | 'size'> {
 }
 
 /** The first line: the quorum, then the cause that explains it, or what is missing for an answer. */
-export function summaryOf(judgement: Judgement): string {
-  const { damage, ensemble, causes, health } = judgement;
+export function summarizeDiagnosis(input: SummaryInput): string {
+  const { damage, ensemble, causes, health } = input;
   const [damaged, ...more] = damage;
   if (damaged !== undefined) {
     return `${damaged}${more.length === 0 ? '' : `, and ${more.length} more ${more.length === 1 ? 'fault' : 'faults'}`}`;
   }
-  if (ensemble === null) return withoutTables(judgement);
+  if (ensemble === null) return summarizeWithoutSockets(input);
   const leading =
     health === 'healthy' ? [] : causes.filter(({ severity }) => severity !== 'info').slice(0, 2);
   // A second cause is worth its place in the first line only where it is of the same rank.
-  const arePrimary = leading.every(({ code }) => PRIMARY.has(code));
+  const arePrimary = leading.every(({ code }) => OUTAGE_CODES.has(code));
   const parts = [
     leading.length > 0 || health === 'unknown'
-      ? quorumWords(ensemble, leading)
+      ? describeQuorum(ensemble, leading)
       : ensembleLine(ensemble, Date.parse(ensemble.at)),
     ...leading.slice(0, arePrimary ? 2 : 1).map(({ headline }) => headline),
-    ...(health === 'unknown' ? missingFor(judgement) : []),
+    ...(health === 'unknown' ? describeMissingData(input) : []),
   ];
   return parts.join('; ');
 }
 
 /** Causes by which a member no longer takes part, whatever its connections still show. */
-const PRIMARY: ReadonlySet<string> = new Set([
+const OUTAGE_CODES: ReadonlySet<string> = new Set([
   'member-down',
   'hung',
   'partition',
@@ -45,21 +45,21 @@ const PRIMARY: ReadonlySet<string> = new Set([
 ]);
 
 /** Causes by which their members are lost to all others. */
-const LOSING: ReadonlySet<string> = new Set(['member-down', 'hung', 'partition']);
+const MEMBER_LOST_CODES: ReadonlySet<string> = new Set(['member-down', 'hung', 'partition']);
 
 /**
  * How the quorum stands. The servers notice a member that hangs or is cut off only after a while, and until then
  * count it: what they count is not what is left.
  */
-function quorumWords(ensemble: EnsembleDocument, leading: readonly Cause[]): string {
+function describeQuorum(ensemble: EnsembleDocument, leading: readonly Cause[]): string {
   const { summary, size, inQuorum, verdict, leaders, members, quorum } = ensemble;
   if (leading[0]?.code === 'quorum-at-risk') {
     return `${inQuorum} of ${size ?? '?'} voters are in a quorum that could not form anew`;
   }
-  const primary = leading.filter(({ code }) => PRIMARY.has(code));
+  const primary = leading.filter(({ code }) => OUTAGE_CODES.has(code));
   if (primary.length === 0 || size === null || verdict === 'broken') return summary;
   const lost = new Set(
-    primary.filter(({ code }) => LOSING.has(code)).flatMap((cause) => cause.members),
+    primary.filter(({ code }) => MEMBER_LOST_CODES.has(code)).flatMap((cause) => cause.members),
   );
   const left = size - members.filter(({ name, voter }) => voter && lost.has(name)).length;
   if (quorum.majority !== null && left < quorum.majority) {
@@ -74,7 +74,7 @@ function quorumWords(ensemble: EnsembleDocument, leading: readonly Cause[]): str
   return inQuorum === size ? `all ${size} voters are still counted in the quorum` : summary;
 }
 
-function missingFor({ size, members }: Judgement): string[] {
+function describeMissingData({ size, members }: SummaryInput): string[] {
   const unread = members.filter((one) => one.unread !== null);
   const isForbidden = unread.every(({ failure }) => failure === 'forbidden');
   const why = isForbidden ? `, as ${NO_EXEC}` : ` (${unread[0]?.unread})`;
@@ -89,7 +89,7 @@ function missingFor({ size, members }: Judgement): string[] {
 const NO_EXEC = 'kubectl exec is forbidden: ask for the right to create pods/exec';
 
 /** What can be said where no table could be judged. */
-function withoutTables({ members, causes }: Judgement): string {
+function summarizeWithoutSockets({ members, causes }: SummaryInput): string {
   const [unread] = members.filter((one) => !isDown(one));
   if (unread === undefined) {
     const [first] = members.map(({ name, phase, troubles }) => [`${name}: ${phase}`, ...troubles]);

@@ -5,21 +5,21 @@ import type { PodObject } from '../../../kubernetes/objects.ts';
 import type { EnvoyAnswer, MemberReport, PeerAnswer } from '../../../model/evidence.ts';
 import { clientPort, type Profile } from '../../../model/profile.ts';
 import { askProxy, askServer } from '../../scan/scan-sources.ts';
-import { APART_MS } from '../analyze/paths.ts';
-import { type ClusterSource, type GivenByHand, targetText } from '../arguments.ts';
+import { MIN_READ_INTERVAL_MS } from '../analyze/paths.ts';
+import { type ClusterSource, formatTarget, type Overrides } from '../arguments.ts';
 import type { CollectedPod, Collection } from './collection.ts';
-import { type Located, locate } from './locate.ts';
-import { ABSENT, factsOf } from './pods.ts';
-import { type CollectEdges, isRunning, readerOf } from './read-pod.ts';
-import { surroundingsOf } from './surroundings.ts';
 import {
+  detectProfileFromListeners,
+  detectProfileFromPods,
+  findMeshProxy,
+  findProbePort,
   type ProxyAdmin,
-  probePortOf,
-  profileFor,
-  proxyOf,
-  systemByListeners,
-  systemOf,
-} from './system.ts';
+  resolveProfile,
+} from './detect-profile.ts';
+import { type LocatedEnsemble, locateEnsemble } from './locate.ts';
+import { MISSING_POD_FACTS, readPodFacts } from './pods.ts';
+import { type CollectDependencies, createPodReader, isRunning } from './read-pod.ts';
+import { checkResources } from './resource-checks.ts';
 
 /**
  * Finds the ensemble in the cluster and asks every pod, side by side. Rejects with a Problem where the ensemble or its
@@ -27,31 +27,33 @@ import {
  */
 export async function collect(
   { target, debugImage }: ClusterSource,
-  given: GivenByHand,
-  edges: CollectEdges,
+  given: Overrides,
+  edges: CollectDependencies,
 ): Promise<Collection> {
   const { kubectl, onProgress, wallClock } = edges;
   const at = wallClock().toISOString();
-  onProgress(`looking for ${targetText(target)}`);
-  const located = await locate(kubectl, target);
+  onProgress(`looking for ${formatTarget(target)}`);
+  const located = await locateEnsemble(kubectl, target);
   const names = membersOf(located, given.members);
-  const shown = systemOf(located);
+  const shown = detectProfileFromPods(located);
   // Without a system there is nothing to read for, unless the sockets may show it.
-  if (!given.auto) profileFor(shown, given);
+  if (!given.auto) resolveProfile(shown, given);
   onProgress(`reading ${names.length} pods`);
   const members = await Promise.all(
     names.map(async (name) => {
       const pod = located.pods.find(({ metadata }) => metadata.name === name);
-      const read = await readerOf(edges, pod, debugImage);
+      const read = await createPodReader(edges, pod, debugImage);
       return { name, pod, read, first: await read() };
     }),
   );
   const firstReads = members.map(({ first }) => first);
   const found =
-    given.auto && shown.kind === 'unknown' ? systemByListeners(firstReads, given.ports) : shown;
-  const profile = profileFor(found, given);
+    given.auto && shown.kind === 'unknown'
+      ? detectProfileFromListeners(firstReads, given.ports)
+      : shown;
+  const profile = resolveProfile(found, given);
   const lastMs = Math.max(...firstReads.map((read) => (read.kind === 'read' ? read.endMs : 0)));
-  const isTime = edges.delay(Math.max(0, lastMs + APART_MS + SPARE_MS - edges.clock()));
+  const isTime = edges.delay(Math.max(0, lastMs + MIN_READ_INTERVAL_MS + SPARE_MS - edges.clock()));
   const [pods, around] = await Promise.all([
     Promise.all(
       members.map(async ({ name, pod, read, first }) => {
@@ -61,15 +63,15 @@ export async function collect(
           // What did not work once would only cost the same time again.
           isTime.then(() => (first.kind === 'failed' ? first : read())),
         ]);
-        const facts = pod === undefined ? { ...ABSENT, name } : factsOf(pod);
+        const facts = pod === undefined ? { ...MISSING_POD_FACTS, name } : readPodFacts(pod);
         return { gaps, collected: { facts, reads: [first, second] as const, ...answers } };
       }),
     ),
-    surroundingsOf(kubectl, located, profile),
+    checkResources(kubectl, located, profile),
   ]);
   return {
     at,
-    target: targetText(target),
+    target: formatTarget(target),
     namespace: located.namespace,
     profile: found,
     size:
@@ -89,7 +91,10 @@ const SPARE_MS = 50;
 const NOTHING_ASKED: Answers = { srvr: null, envoy: null, report: null, gaps: [] };
 
 /** The members that were given by name, each of which must be a pod that was found or that should be there. */
-function membersOf({ names, pods }: Located, given: readonly string[] | null): readonly string[] {
+function membersOf(
+  { names, pods }: LocatedEnsemble,
+  given: readonly string[] | null,
+): readonly string[] {
   if (given === null) return names;
   const known = [...names, ...pods.map(({ metadata }) => metadata.name)];
   const stranger = given.find((name) => !known.includes(name));
@@ -131,8 +136,10 @@ async function askPod(kubectl: Kubectl, pod: PodObject, profile: Profile): Promi
       forward.close();
     }
   };
-  const report = await ask('the probe', probePortOf(pod, profile), (port) => askProbe(name, port));
-  const proxy = proxyOf(pod);
+  const report = await ask('the probe', findProbePort(pod, profile), (port) =>
+    fetchProbeReport(name, port),
+  );
+  const proxy = findMeshProxy(pod);
   const envoy =
     (await askInside(kubectl, name, proxy, profile)) ??
     (await ask('the mesh proxy', proxy?.port ?? null, (port) => askProxy(profile, { port })));
@@ -183,7 +190,10 @@ const PROBE_MS = 3_000;
 const TLS: GetClient = { tls: { serverName: null, isUnverified: true }, authorization: null };
 
 /** Asks the probe for its report, in plain HTTP, and by TLS where it speaks that; a text says why there is none. */
-export async function askProbe(pod: string, localPort: number): Promise<MemberReport | string> {
+export async function fetchProbeReport(
+  pod: string,
+  localPort: number,
+): Promise<MemberReport | string> {
   const { askPeers, PEER_LIMITS } = await import('../../../collectors/peers.ts');
   const target = { name: pod, address: '127.0.0.1', port: localPort };
   const ask = async (client?: GetClient): Promise<PeerAnswer | undefined> =>

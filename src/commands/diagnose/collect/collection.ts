@@ -17,14 +17,14 @@ export const FOLDER_VERSION = 1;
 const podName = z.string().regex(/^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/);
 
 /** The files of one read, by their names below `/proc`. */
-export const READ_FILES = ['net/tcp', 'net/tcp6', 'net/snmp', 'net/netstat', 'version'] as const;
-export type ReadFile = (typeof READ_FILES)[number];
+export const PROC_FILES = ['net/tcp', 'net/tcp6', 'net/snmp', 'net/netstat', 'version'] as const;
+export type ProcFile = (typeof PROC_FILES)[number];
 
 const savedFile = z.strictObject({ bytes: count, sha256: z.string().regex(/^[0-9a-f]{64}$/) });
 export type SavedFile = z.infer<typeof savedFile>;
 
 /** Times are milliseconds of one steady clock. */
-const wholeRead = z.strictObject({
+const successfulRead = z.strictObject({
   kind: z.literal('read'),
   startMs: z.number().nonnegative(),
   endMs: z.number().nonnegative(),
@@ -32,7 +32,7 @@ const wholeRead = z.strictObject({
   at: z.iso.datetime(),
   /** The container in which it was read. */
   container: words,
-  files: z.partialRecord(z.enum(READ_FILES), savedFile),
+  files: z.partialRecord(z.enum(PROC_FILES), savedFile),
 });
 
 const failedRead = z.strictObject({
@@ -46,14 +46,14 @@ const failedRead = z.strictObject({
 type FailedRead = Immutable<z.infer<typeof failedRead>>;
 export type ReadFailure = FailedRead['why'];
 
-const read = z.discriminatedUnion('kind', [wholeRead, failedRead]);
+const read = z.discriminatedUnion('kind', [successfulRead, failedRead]);
 export type SavedRead = z.infer<typeof read>;
 
 /** What one read of a pod's network namespace brought. */
 export type PodRead =
-  | (Omit<Immutable<z.infer<typeof wholeRead>>, 'files'> & {
+  | (Omit<Immutable<z.infer<typeof successfulRead>>, 'files'> & {
       /** The texts as the kernel printed them; a file that could not be had is left out. */
-      readonly files: ReadonlyMap<ReadFile, Buffer>;
+      readonly files: ReadonlyMap<ProcFile, Buffer>;
     })
   | FailedRead;
 
@@ -87,7 +87,7 @@ export type CollectedPod = Omit<Immutable<z.infer<typeof pod>>, 'reads'> & {
 };
 
 /** Something of the surroundings that a person should know, and what to do. */
-const surrounding = z.strictObject({
+const resourceFinding = z.strictObject({
   code: words,
   severity: z.enum(SEVERITIES),
   /** A short phrase for the first line. */
@@ -97,7 +97,7 @@ const surrounding = z.strictObject({
   cause: words,
   remedy: words,
 });
-export type Surrounding = Immutable<z.infer<typeof surrounding>>;
+export type ResourceFinding = Immutable<z.infer<typeof resourceFinding>>;
 
 const unknown = z.strictObject({ kind: z.literal('unknown'), reason: words });
 
@@ -112,20 +112,20 @@ const system = z.discriminatedUnion('kind', [
   }),
   unknown,
 ]);
-export type KnownProfile = Immutable<z.infer<typeof system>>;
+export type DetectedProfile = Immutable<z.infer<typeof system>>;
 
 /** How many members there are, and who says so. */
 const size = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('known'), members: z.int().min(1).max(1_024), by: words }),
   unknown,
 ]);
-export type KnownSize = Immutable<z.infer<typeof size>>;
+export type EnsembleSize = Immutable<z.infer<typeof size>>;
 
 /** As much of `collection.json` as every release writes. */
-export const savedVersion = z.looseObject({ schemaVersion: z.int() });
+export const savedVersionSchema = z.looseObject({ schemaVersion: z.int() });
 
 /** Of all files of all reads: what a folder may make this program hold. */
-const MOST_BYTES = 512 * 1024 * 1024;
+const MAX_TOTAL_BYTES = 512 * 1024 * 1024;
 
 const pods = z
   .array(pod)
@@ -139,13 +139,13 @@ const pods = z
       const files = all.flatMap(({ reads }) =>
         reads.flatMap((one) => (one.kind === 'read' ? Object.values(one.files) : [])),
       );
-      return files.reduce((sum, { bytes }) => sum + bytes, 0) <= MOST_BYTES;
+      return files.reduce((sum, { bytes }) => sum + bytes, 0) <= MAX_TOTAL_BYTES;
     },
-    { error: `the reads hold more than ${MOST_BYTES} bytes` },
+    { error: `the reads hold more than ${MAX_TOTAL_BYTES} bytes` },
   );
 
 /** What `collection.json` of a saved folder holds. */
-export const savedCollection = z.strictObject({
+export const savedCollectionSchema = z.strictObject({
   schemaVersion: z.literal(FOLDER_VERSION),
   /** When it was begun. */
   at: z.iso.datetime(),
@@ -156,11 +156,11 @@ export const savedCollection = z.strictObject({
   size,
   /** The members in their order, those without a pod included. */
   pods,
-  surroundings: z.array(surrounding).max(64),
+  surroundings: z.array(resourceFinding).max(64),
   /** One line for each thing that could not be had: a failure or a missing right. */
   gaps: lines,
 });
-export type SavedCollection = z.infer<typeof savedCollection>;
+export type SavedCollection = z.infer<typeof savedCollectionSchema>;
 
 /** All that was got from a cluster about one ensemble, or read again from a folder. */
 export type Collection = Immutable<Omit<SavedCollection, 'schemaVersion' | 'pods'>> & {

@@ -10,20 +10,20 @@ import {
   type Collection,
   FOLDER_VERSION,
   type PodRead,
-  READ_FILES,
-  type ReadFile,
+  PROC_FILES,
+  type ProcFile,
   type SavedCollection,
   type SavedFile,
   type SavedRead,
-  savedCollection,
-  savedVersion,
+  savedCollectionSchema,
+  savedVersionSchema,
 } from './collection.ts';
 
 const INDEX = 'collection.json';
-const INDEX_BYTES = 8 * 1024 * 1024;
-const INDEX_VALUES = 400_000;
+const MAX_INDEX_BYTES = 8 * 1024 * 1024;
+const MAX_INDEX_VALUES = 400_000;
 
-const FILE_BYTES = 64 * 1024 * 1024;
+const MAX_FILE_BYTES = 64 * 1024 * 1024;
 
 /** Writes a collection so that it can be attached to a ticket and judged again; each read is a folder for `scan --proc`. */
 export async function saveCollection(folder: string, collection: Collection): Promise<void> {
@@ -38,44 +38,49 @@ export async function saveCollection(folder: string, collection: Collection): Pr
       for (const [at, read] of reads.entries()) {
         if (read.kind === 'failed') continue;
         for (const [file, bytes] of read.files) {
-          const path = join(folder, pathOf(facts.name, at, file));
+          const path = join(folder, buildFilePath(facts.name, at, file));
           await mkdir(dirname(path), { recursive: true });
           await writeFile(path, bytes);
         }
       }
     }
     // Last, so that a folder without it was not finished.
-    await writeFile(join(folder, INDEX), `${JSON.stringify(savedForm(collection), null, 2)}\n`);
+    await writeFile(
+      join(folder, INDEX),
+      `${JSON.stringify(serializeCollection(collection), null, 2)}\n`,
+    );
   } catch (error) {
     if (error instanceof Problem) throw error;
-    throw new Problem(`--save: cannot write to ${quote(folder)} (${codeOf(error)})`);
+    throw new Problem(`--save: cannot write to ${quote(folder)} (${describeFileError(error)})`);
   }
 }
 
-function pathOf(pod: string, read: number, file: ReadFile): string {
+function buildFilePath(pod: string, read: number, file: ProcFile): string {
   return `pods/${pod}/read-${read + 1}/${file}`;
 }
 
-function savedForm({ damage: _, ...collection }: Collection): unknown {
-  const savedRead = (read: PodRead): unknown =>
+function serializeCollection({ damage: _, ...collection }: Collection): unknown {
+  const serializeRead = (read: PodRead): unknown =>
     read.kind === 'failed'
       ? read
       : {
           ...read,
-          files: Object.fromEntries([...read.files].map(([name, text]) => [name, seal(text)])),
+          files: Object.fromEntries(
+            [...read.files].map(([name, text]) => [name, computeChecksum(text)]),
+          ),
         };
   return {
     schemaVersion: FOLDER_VERSION,
     ...collection,
     pods: collection.pods.map(({ reads, envoy, ...pod }) => ({
       ...pod,
-      reads: reads.map(savedRead),
+      reads: reads.map(serializeRead),
       envoy: envoy?.kind === 'answered' ? { ...envoy, ports: [...envoy.ports] } : envoy,
     })),
   };
 }
 
-function seal(bytes: Buffer): SavedFile {
+function computeChecksum(bytes: Buffer): SavedFile {
   return { bytes: bytes.length, sha256: createHash('sha256').update(bytes).digest('hex') };
 }
 
@@ -86,15 +91,15 @@ function seal(bytes: Buffer): SavedFile {
 export async function readCollection(folder: string): Promise<Collection> {
   const saved = await readIndex(folder);
   const damage: string[] = [];
-  const readRead = async (pod: string, at: number, read: SavedRead): Promise<PodRead> => {
+  const loadRead = async (pod: string, at: number, read: SavedRead): Promise<PodRead> => {
     if (read.kind === 'failed') return read;
-    const files = new Map<ReadFile, Buffer>();
+    const files = new Map<ProcFile, Buffer>();
     const faults: string[] = [];
-    for (const file of READ_FILES) {
-      const sealed = read.files[file];
-      if (sealed === undefined) continue;
-      const path = pathOf(pod, at, file);
-      const content = await readSealed(folder, path, sealed);
+    for (const file of PROC_FILES) {
+      const checksum = read.files[file];
+      if (checksum === undefined) continue;
+      const path = buildFilePath(pod, at, file);
+      const content = await readVerified(folder, path, checksum);
       if (typeof content === 'string') faults.push(`the folder is damaged: ${path} ${content}`);
       else files.set(file, content);
     }
@@ -106,32 +111,32 @@ export async function readCollection(folder: string): Promise<Collection> {
   for (const pod of saved.pods) {
     const { name } = pod.facts;
     const [first, second] = pod.reads;
-    pods.push({ ...pod, reads: [await readRead(name, 0, first), await readRead(name, 1, second)] });
+    pods.push({ ...pod, reads: [await loadRead(name, 0, first), await loadRead(name, 1, second)] });
   }
   return { ...saved, pods, damage: damage.slice(0, 64) };
 }
 
 async function readIndex(folder: string): Promise<SavedCollection> {
-  const text = await readWithin(folder, INDEX, INDEX_BYTES).catch((error: unknown) => {
+  const text = await readInsideFolder(folder, INDEX, MAX_INDEX_BYTES).catch((error: unknown) => {
     throw new Problem(
-      `--from: ${quote(folder)} has no ${INDEX} that can be read (${codeOf(error)}); give a folder that diagnose --save wrote`,
+      `--from: ${quote(folder)} has no ${INDEX} that can be read (${describeFileError(error)}); give a folder that diagnose --save wrote`,
     );
   });
   const index = `--from: ${INDEX} of ${quote(folder)}`;
-  const json = parseNarrowJson(text.toString('utf8'), INDEX_VALUES);
+  const json = parseNarrowJson(text.toString('utf8'), MAX_INDEX_VALUES);
   if (json.kind === 'refused') {
     const why = json.tooLarge
       ? 'holds more than a saved folder does'
       : 'is not JSON: it was cut or changed';
     throw new Problem(`${index} ${why}`);
   }
-  const version = savedVersion.safeParse(json.value).data?.schemaVersion;
+  const version = savedVersionSchema.safeParse(json.value).data?.schemaVersion;
   if (version !== undefined && version !== FOLDER_VERSION) {
     throw new Problem(
       `--from: ${quote(folder)} was saved by another release: its schemaVersion is ${version}, and this release reads ${FOLDER_VERSION}; use the release that saved it`,
     );
   }
-  const { data, error } = savedCollection.safeParse(json.value);
+  const { data, error } = savedCollectionSchema.safeParse(json.value);
   if (data !== undefined) return data;
   const [issue] = error.issues;
   const path = printable((issue?.path ?? []).join('.'));
@@ -141,32 +146,32 @@ async function readIndex(folder: string): Promise<SavedCollection> {
 }
 
 /** Reads a file of the folder; one that a symbolic link leads out of it to is none of what was saved. */
-async function readWithin(folder: string, path: string, mostBytes: number): Promise<Buffer> {
+async function readInsideFolder(folder: string, path: string, maxBytes: number): Promise<Buffer> {
   const [root, file] = await Promise.all([realpath(folder), realpath(join(folder, path))]);
   if (!file.startsWith(root.endsWith(sep) ? root : `${root}${sep}`)) {
     throw new Error('a symbolic link leads out of the folder');
   }
-  return await readBytes(file, mostBytes);
+  return await readBytes(file, maxBytes);
 }
 
 /** The file's bytes, or what is wrong with it. */
-async function readSealed(
+async function readVerified(
   folder: string,
   path: string,
   { bytes, sha256 }: SavedFile,
 ): Promise<Buffer | string> {
   try {
-    const content = await readWithin(folder, path, FILE_BYTES);
+    const content = await readInsideFolder(folder, path, MAX_FILE_BYTES);
     if (content.length < bytes) return `is cut: it has ${content.length} of ${bytes} bytes`;
-    return seal(content).sha256 === sha256 ? content : 'was changed after it was saved';
+    return computeChecksum(content).sha256 === sha256 ? content : 'was changed after it was saved';
   } catch (error) {
-    const code = codeOf(error);
+    const code = describeFileError(error);
     return code === 'ENOENT' || code === 'ENOTDIR' ? 'is missing' : `cannot be read (${code})`;
   }
 }
 
 /** The file system's errors are codes; those of a file that is none, or too long, say themselves what is wrong. */
-function codeOf(error: unknown): string {
+function describeFileError(error: unknown): string {
   if (error instanceof Error && 'code' in error) return String(error.code);
   return printable(messageOf(error));
 }

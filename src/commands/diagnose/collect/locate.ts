@@ -2,23 +2,23 @@ import { Problem } from '../../../config/problem.ts';
 import { type GetFailure, getObjects, type Kubectl } from '../../../kubernetes/kubectl.ts';
 import {
   type ConfigMapObject,
-  configMapsIn,
   type PodObject,
-  podListsIn,
-  podsIn,
   type StatefulSetObject,
-  statefulSetsIn,
+  selectConfigMaps,
+  selectPodSetSizes,
+  selectPods,
+  selectStatefulSets,
 } from '../../../kubernetes/objects.ts';
-import { type Target, targetText } from '../arguments.ts';
-import type { KnownSize } from './collection.ts';
-import { configMapsOf, ownerOf } from './pods.ts';
+import { formatTarget, type Target } from '../arguments.ts';
+import type { EnsembleSize } from './collection.ts';
+import { getOwningStatefulSet, listConfigMapNames } from './pods.ts';
 
 /** The members of an ensemble as Kubernetes knows them. */
-export interface Located {
+export interface LocatedEnsemble {
   readonly namespace: string | null;
   /** The one StatefulSet that owns them; `null` where there is none, several, or no right to read it. */
   readonly set: StatefulSetObject | null;
-  readonly size: KnownSize;
+  readonly size: EnsembleSize;
   /** All members, in their order, those without a pod included. */
   readonly names: readonly string[];
   readonly pods: readonly PodObject[];
@@ -28,65 +28,71 @@ export interface Located {
 }
 
 /** Members above this are not asked: each costs several calls. */
-const MOST_MEMBERS = 64;
+const MAX_MEMBERS = 64;
 
 /** Finds all members of a target's ensemble. Rejects with a Problem where nothing can be judged without them. */
-export async function locate(kubectl: Kubectl, target: Target): Promise<Located> {
-  const found = await find(kubectl, target);
+export async function locateEnsemble(kubectl: Kubectl, target: Target): Promise<LocatedEnsemble> {
+  const found = await findMembers(kubectl, target);
   const { names, pods, namespace } = found;
   if (names.length === 0) {
     const where = namespace === null ? '' : ` in namespace ${namespace}`;
-    throw new Problem(`${targetText(target)} has no pod${where}; see kubectl get pods`);
+    throw new Problem(`${formatTarget(target)} has no pod${where}; see kubectl get pods`);
   }
-  if (names.length > MOST_MEMBERS) {
+  if (names.length > MAX_MEMBERS) {
     throw new Problem(
-      `${targetText(target)} has ${names.length} pods; at most ${MOST_MEMBERS} are asked: name one ensemble`,
+      `${formatTarget(target)} has ${names.length} pods; at most ${MAX_MEMBERS} are asked: name one ensemble`,
     );
   }
-  const maps = [...new Set(pods.flatMap(configMapsOf))];
+  const maps = [...new Set(pods.flatMap(listConfigMapNames))];
   if (maps.length === 0) return { ...found, configMaps: [] };
-  const { objects, failure } = await getObjects(kubectl, ['configmaps', ...maps], configMapsIn);
+  const { objects, failure } = await getObjects(kubectl, ['configmaps', ...maps], selectConfigMaps);
   const gaps = failure === null ? [] : [`configmaps cannot be read: ${failure.reason}`];
   return { ...found, configMaps: objects, gaps: [...found.gaps, ...gaps] };
 }
 
-type Found = Omit<Located, 'configMaps'>;
+type FoundMembers = Omit<LocatedEnsemble, 'configMaps'>;
 
 /** By their StatefulSet, which says how many members there should be, also where pods were named. */
-async function find(kubectl: Kubectl, target: Target): Promise<Found> {
+async function findMembers(kubectl: Kubectl, target: Target): Promise<FoundMembers> {
   const named =
-    target.kind === 'statefulset' ? null : await podsBy(kubectl, target, wordsOf(target));
-  const owners = named === null ? [] : [...new Set(named.map(ownerOf))];
+    target.kind === 'statefulset'
+      ? null
+      : await getPods(kubectl, target, buildPodArguments(target));
+  const owners = named === null ? [] : [...new Set(named.map(getOwningStatefulSet))];
   const owner = target.kind === 'statefulset' ? target.name : owners.length === 1 && owners[0];
-  if (!owner) return withoutSet(named ?? [], await sizeByOwner(kubectl, named ?? []));
-  const { objects, failure } = await getObjects(kubectl, ['statefulset', owner], statefulSetsIn);
+  if (!owner) return listStandalonePods(named ?? [], await getSizeFromOwner(kubectl, named ?? []));
+  const { objects, failure } = await getObjects(
+    kubectl,
+    ['statefulset', owner],
+    selectStatefulSets,
+  );
   const [set] = objects;
   if (named === null && failure !== null && failure.why !== 'forbidden') {
-    throw fatal(target, failure);
+    throw createLookupError(target, failure);
   }
-  const ownPods = async (): Promise<PodObject[]> => {
+  const getOwnedPods = async (): Promise<PodObject[]> => {
     const labels = Object.entries(set?.spec.selector?.matchLabels ?? {});
     const selector = labels.map((pair) => pair.join('=')).join(',');
-    const all = await podsBy(kubectl, target, selector === '' ? [] : ['-l', selector]);
-    return all.filter((pod) => ownerOf(pod) === owner);
+    const all = await getPods(kubectl, target, selector === '' ? [] : ['-l', selector]);
+    return all.filter((pod) => getOwningStatefulSet(pod) === owner);
   };
-  if (set !== undefined) return ofSet(set, await ownPods());
+  if (set !== undefined) return listStatefulSetMembers(set, await getOwnedPods());
   const reason = 'no right to read the StatefulSet';
   return {
-    ...withoutSet(named ?? (await ownPods()), { kind: 'unknown', reason }),
+    ...listStandalonePods(named ?? (await getOwnedPods()), { kind: 'unknown', reason }),
     gaps: [`the StatefulSet cannot be read: ${failure?.reason ?? 'its answer is not understood'}`],
   };
 }
 
-function wordsOf(target: Exclude<Target, { kind: 'statefulset' }>): readonly string[] {
+function buildPodArguments(target: Exclude<Target, { kind: 'statefulset' }>): readonly string[] {
   return target.kind === 'selector' ? ['-l', target.selector] : target.names;
 }
 
-function ofSet(set: StatefulSetObject, pods: readonly PodObject[]): Found {
+function listStatefulSetMembers(set: StatefulSetObject, pods: readonly PodObject[]): FoundMembers {
   const { metadata, spec } = set;
   const members = spec.replicas ?? 1;
   const first = spec.ordinals?.start ?? 0;
-  const names = Array.from({ length: Math.min(members, MOST_MEMBERS + 1) }, (_, at) =>
+  const names = Array.from({ length: Math.min(members, MAX_MEMBERS + 1) }, (_, at) =>
     [metadata.name, first + at].join('-'),
   );
   const beyond = pods.filter((pod) => !names.includes(pod.metadata.name));
@@ -102,7 +108,7 @@ function ofSet(set: StatefulSetObject, pods: readonly PodObject[]): Found {
   };
 }
 
-function withoutSet(pods: readonly PodObject[], size: KnownSize): Found {
+function listStandalonePods(pods: readonly PodObject[], size: EnsembleSize): FoundMembers {
   const names = pods.map(({ metadata: { name } }) => name);
   return {
     namespace: pods[0]?.metadata.namespace ?? null,
@@ -115,7 +121,10 @@ function withoutSet(pods: readonly PodObject[], size: KnownSize): Found {
 }
 
 /** The number of members by the one resource of an operator that owns the pods and lists them, such as a StrimziPodSet. */
-async function sizeByOwner(kubectl: Kubectl, pods: readonly PodObject[]): Promise<KnownSize> {
+async function getSizeFromOwner(
+  kubectl: Kubectl,
+  pods: readonly PodObject[],
+): Promise<EnsembleSize> {
   const owners = pods.map(({ metadata }) => {
     const owner = metadata.ownerReferences?.find(({ controller }) => controller === true);
     return owner === undefined ? '' : `${owner.kind.toLowerCase()}/${owner.name}`;
@@ -123,7 +132,7 @@ async function sizeByOwner(kubectl: Kubectl, pods: readonly PodObject[]): Promis
   const [owner = ''] = owners;
   const isListed = owner.includes('podset/') && owners.every((one) => one === owner);
   const { objects } = isListed
-    ? await getObjects(kubectl, owner.split('/'), podListsIn)
+    ? await getObjects(kubectl, owner.split('/'), selectPodSetSizes)
     : { objects: [] };
   const [members] = objects;
   return members === undefined
@@ -131,17 +140,17 @@ async function sizeByOwner(kubectl: Kubectl, pods: readonly PodObject[]): Promis
     : { kind: 'known', members, by: `pods of ${owner}` };
 }
 
-async function podsBy(
+async function getPods(
   kubectl: Kubectl,
   target: Target,
   which: readonly string[],
 ): Promise<PodObject[]> {
-  const { objects, failure } = await getObjects(kubectl, ['pods', ...which], podsIn);
-  if (failure !== null) throw fatal(target, failure);
+  const { objects, failure } = await getObjects(kubectl, ['pods', ...which], selectPods);
+  if (failure !== null) throw createLookupError(target, failure);
   return objects;
 }
 
-function fatal(target: Target, { why, reason }: GetFailure): Problem {
+function createLookupError(target: Target, { why, reason }: GetFailure): Problem {
   if (why === 'no-kubectl') {
     return new Problem(`${reason}; install kubectl, or put it on the PATH`);
   }
@@ -152,5 +161,5 @@ function fatal(target: Target, { why, reason }: GetFailure): Problem {
       : why === 'not-found'
         ? 'see kubectl get statefulsets,pods, and give -n NAMESPACE'
         : 'check kubectl with the same --context and -n';
-  return new Problem(`${targetText(target)} cannot be found: ${what}; ${advice}`);
+  return new Problem(`${formatTarget(target)} cannot be found: ${what}; ${advice}`);
 }

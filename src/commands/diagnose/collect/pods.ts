@@ -6,7 +6,7 @@ import { CONTAINER_NAME } from '../../inject/sidecar.ts';
 import type { PodFacts } from './collection.ts';
 
 /** Containers that run as long as the pod does, native sidecars among them. */
-export function runningContainers({ spec }: PodObject): ContainerObject[] {
+export function listLongRunningContainers({ spec }: PodObject): ContainerObject[] {
   const sidecars = (spec.initContainers ?? []).filter(
     ({ restartPolicy }) => restartPolicy === 'Always',
   );
@@ -18,7 +18,7 @@ export function isProbeContainer({ name }: { readonly name: string }): boolean {
 }
 
 /** What of a container shows which system it runs. */
-export function serverContainer(container: ContainerObject): ShownContainer {
+export function summarizeContainer(container: ContainerObject): ShownContainer {
   const { name, image, command, args, env, ports } = container;
   const variables = (env ?? []).map((one) => `${one.name}=${one.value ?? ''}`);
   return {
@@ -30,7 +30,7 @@ export function serverContainer(container: ContainerObject): ShownContainer {
 }
 
 /** The ports of a container as it declares them. */
-export function declaredPorts({ ports }: ContainerObject): DeclaredPort[] {
+export function listDeclaredPorts({ ports }: ContainerObject): DeclaredPort[] {
   return (ports ?? []).map(({ name, containerPort }) => ({
     name: name ?? '',
     port: containerPort,
@@ -38,7 +38,7 @@ export function declaredPorts({ ports }: ContainerObject): DeclaredPort[] {
 }
 
 /** Names of the ConfigMaps that a pod mounts or reads variables from. */
-export function configMapsOf({ spec }: Pick<PodObject, 'spec'>): string[] {
+export function listConfigMapNames({ spec }: Pick<PodObject, 'spec'>): string[] {
   const volumes = (spec.volumes ?? []).flatMap(({ configMap: own, projected }) => [
     own?.name,
     ...(projected?.sources ?? []).map((source) => source.configMap?.name),
@@ -52,7 +52,7 @@ export function configMapsOf({ spec }: Pick<PodObject, 'spec'>): string[] {
 }
 
 /** What Kubernetes says of the pod, in the words that are shown. */
-export function factsOf({ metadata: { name }, spec, status }: PodObject): PodFacts {
+export function readPodFacts({ metadata: { name }, spec, status }: PodObject): PodFacts {
   const addresses = (status.podIPs ?? []).map(({ ip }) => ip);
   const statuses = status.containerStatuses ?? [];
   const ready = (status.conditions ?? []).find(({ type }) => type === 'Ready')?.status;
@@ -72,7 +72,7 @@ export function factsOf({ metadata: { name }, spec, status }: PodObject): PodFac
 }
 
 /** A member without a pod. */
-export const ABSENT: Omit<PodFacts, 'name'> = {
+export const MISSING_POD_FACTS: Omit<PodFacts, 'name'> = {
   addresses: [],
   node: null,
   hostNetwork: false,
@@ -83,7 +83,7 @@ export const ABSENT: Omit<PodFacts, 'name'> = {
 };
 
 /** Whether a selector of labels picks these; an empty one picks nothing here. */
-export function picks(
+export function matchesSelector(
   selector: Readonly<Record<string, string>> | null | undefined,
   own: Readonly<Record<string, unknown>> | null | undefined,
 ): boolean {
@@ -92,7 +92,7 @@ export function picks(
 }
 
 /** The StatefulSet that controls a pod. */
-export function ownerOf({ metadata: { ownerReferences } }: PodObject): string | null {
+export function getOwningStatefulSet({ metadata: { ownerReferences } }: PodObject): string | null {
   const owner = (ownerReferences ?? []).find(
     ({ kind, controller }) => kind === 'StatefulSet' && controller === true,
   );

@@ -6,19 +6,19 @@ import {
   type KubectlFailure,
   type KubectlResult,
 } from '../../../kubernetes/kubectl.ts';
-import { type PodObject, podsIn } from '../../../kubernetes/objects.ts';
+import { type PodObject, selectPods } from '../../../kubernetes/objects.ts';
 import type { SocketTable } from '../../../model/socket.ts';
 import { createTableScanner } from '../../../sockets/proc.ts';
 import type { WatchedPorts } from '../../../sockets/table.ts';
 import { printable } from '../../../util/terminal.ts';
-import { type PodRead, READ_FILES, type ReadFile } from './collection.ts';
-import { factsOf, isProbeContainer, runningContainers } from './pods.ts';
+import { type PodRead, PROC_FILES, type ProcFile } from './collection.ts';
+import { isProbeContainer, listLongRunningContainers, readPodFacts } from './pods.ts';
 
 /** For one read of a pod's tables; a table of a hundred thousand sockets has 15 MB, and a busy node takes its time. */
 const READ_LIMITS = { timeoutMs: 15_000, maxBytes: 64 * 1024 * 1024 };
 
 /** How the cluster is reached, and the clocks. */
-export interface CollectEdges {
+export interface CollectDependencies {
   readonly kubectl: Kubectl;
   /** Milliseconds of a clock that never steps back. */
   readonly clock: () => number;
@@ -29,9 +29,9 @@ export interface CollectEdges {
 }
 
 /** A container in which files can be printed, and the program of its image that does it. */
-export interface Reader {
+export interface ProcReader {
   readonly container: string;
-  readonly by: 'cat' | 'node';
+  readonly program: 'cat' | 'node';
 }
 
 /** Node.js of the project's own image, which has neither a shell nor a `cat`. */
@@ -50,11 +50,11 @@ for (const path of process.argv.slice(1)) {
 process.exit(code);`;
 
 /** A heap that its work needs: the container has a limit, and the probe in it needs most of that. */
-const SMALL = ['--max-old-space-size=16', '--max-semi-space-size=1'];
+const SMALL_HEAP_FLAGS = ['--max-old-space-size=16', '--max-semi-space-size=1'];
 
-const PRINTERS: Readonly<Record<Reader['by'], readonly string[]>> = {
+const CAT_COMMANDS: Readonly<Record<ProcReader['program'], readonly string[]>> = {
   cat: ['cat'],
-  node: [NODE, ...SMALL, '-e', CAT_IN_NODE],
+  node: [NODE, ...SMALL_HEAP_FLAGS, '-e', CAT_IN_NODE],
 };
 
 export function isRunning(pod: PodObject | undefined): pod is PodObject {
@@ -65,32 +65,32 @@ export function isRunning(pod: PodObject | undefined): pod is PodObject {
 const NOT_RUNNING: ReadonlySet<string> = new Set(['Pending', 'Failed', 'Succeeded']);
 
 /** What reads the tables of a pod each time that it is called. */
-export async function readerOf(
-  edges: CollectEdges,
+export async function createPodReader(
+  dependencies: CollectDependencies,
   pod: PodObject | undefined,
   debugImage: string | null,
 ): Promise<() => Promise<PodRead>> {
-  const never = (why: 'not-running' | 'unreadable', reason: string) => () =>
+  const alwaysFail = (why: 'not-running' | 'unreadable', reason: string) => () =>
     Promise.resolve<PodRead>({ kind: 'failed', why, reason });
-  if (pod === undefined) return never('not-running', 'there is no such pod');
-  const { name, phase, troubles } = factsOf(pod);
+  if (pod === undefined) return alwaysFail('not-running', 'there is no such pod');
+  const { name, phase, troubles } = readPodFacts(pod);
   if (!isRunning(pod)) {
     const why = NOT_RUNNING.has(phase) ? 'not-running' : 'unreadable';
-    return never(why, `its phase is ${[phase, ...troubles].join(', ')}`);
+    return alwaysFail(why, `its phase is ${[phase, ...troubles].join(', ')}`);
   }
-  if (debugImage === null) return () => readPod(edges, name, readersOf(pod));
-  const added = await debugContainer(edges, pod, debugImage);
+  if (debugImage === null) return () => readPod(dependencies, name, listReaders(pod));
+  const added = await startDebugContainer(dependencies, pod, debugImage);
   return typeof added === 'string'
-    ? never('unreadable', added)
-    : () => readPod(edges, name, [added]);
+    ? alwaysFail('unreadable', added)
+    : () => readPod(dependencies, name, [added]);
 }
 
 /** How the pod's tables are read: by the `cat` of a container, and where none has it by the probe's Node.js. */
-function readersOf(pod: PodObject): Reader[] {
-  const readers = runningContainers(pod).map(
-    (one): Reader => ({ container: one.name, by: isProbeContainer(one) ? 'node' : 'cat' }),
+function listReaders(pod: PodObject): ProcReader[] {
+  const readers = listLongRunningContainers(pod).map(
+    (one): ProcReader => ({ container: one.name, program: isProbeContainer(one) ? 'node' : 'cat' }),
   );
-  return readers.sort((a, b) => a.by.localeCompare(b.by));
+  return readers.sort((a, b) => a.program.localeCompare(b.program));
 }
 
 /**
@@ -98,24 +98,24 @@ function readersOf(pod: PodObject): Reader[] {
  * network namespace, so any of them shows the same rows.
  */
 async function readPod(
-  { kubectl, clock, wallClock }: CollectEdges,
+  { kubectl, clock, wallClock }: CollectDependencies,
   pod: string,
-  readers: readonly Reader[],
+  readers: readonly ProcReader[],
 ): Promise<PodRead> {
   const reasons: string[] = [];
   const failures: (KubectlFailure | null)[] = [];
-  for (const { container, by } of readers) {
+  for (const { container, program: by } of readers) {
     const startMs = clock();
-    const files = READ_FILES.map((file) => `/proc/${file}`);
-    const command = ['exec', pod, '-c', container, '--', ...PRINTERS[by], ...files];
+    const files = PROC_FILES.map((file) => `/proc/${file}`);
+    const command = ['exec', pod, '-c', container, '--', ...CAT_COMMANDS[by], ...files];
     const result = await kubectl.run(command, READ_LIMITS);
     const endMs = clock();
     const texts = splitFiles(result.out);
-    if (isWhole(result, texts)) {
+    if (isCompleteRead(result, texts)) {
       const at = wallClock().toISOString();
       return { kind: 'read', startMs, endMs, at, container, files: texts };
     }
-    reasons.push(`container ${container}: ${whyNot(result, by)}`);
+    reasons.push(`container ${container}: ${describeReadFailure(result, by)}`);
     failures.push(result.kind === 'failed' ? result.why : null);
     // The right is missing for all containers alike, and a pod that does not answer will not for another.
     if (result.kind === 'failed' && ['forbidden', 'timeout', 'not-found'].includes(result.why))
@@ -127,12 +127,12 @@ async function readPod(
 }
 
 /** `cat` fails where one file is missing, as `tcp6` without IPv6, and prints the others. */
-function isWhole(result: KubectlResult, files: ReadonlyMap<ReadFile, Buffer>): boolean {
+function isCompleteRead(result: KubectlResult, files: ReadonlyMap<ProcFile, Buffer>): boolean {
   if (!files.has('net/tcp')) return false;
   return result.kind === 'ok' || (result.why === 'failed' && files.has('net/snmp'));
 }
 
-function whyNot(result: KubectlResult, by: Reader['by']): string {
+function describeReadFailure(result: KubectlResult, by: ProcReader['program']): string {
   if (result.kind === 'ok') return 'it printed no socket table';
   return result.why === 'no-such-program' ? `it has no ${by}` : result.reason;
 }
@@ -147,48 +147,51 @@ const PREFIX = 'quorum-probe-reader-';
  * Adds an ephemeral container to a pod and waits until it runs, or takes one that was added before. A text says why
  * there is none. The project's own image has no `cat` and no `sleep`, and Node.js in their place.
  */
-export async function debugContainer(
-  edges: CollectEdges,
+export async function startDebugContainer(
+  dependencies: CollectDependencies,
   { metadata: { name: pod }, status }: PodObject,
   image: string,
-): Promise<Reader | string> {
+): Promise<ProcReader | string> {
   const before = (status.ephemeralContainerStatuses ?? []).find(
     ({ name, state }) => name.startsWith(PREFIX) && state?.running,
   );
   if (before !== undefined) {
-    return { container: before.name, by: before.name.startsWith(`${PREFIX}node`) ? 'node' : 'cat' };
+    return {
+      container: before.name,
+      program: before.name.startsWith(`${PREFIX}node`) ? 'node' : 'cat',
+    };
   }
   const isOwnImage = /(?:^|\/)quorum-probe(?:[:@]|$)/.test(image);
   const by = isOwnImage ? 'node' : 'cat';
   const idle = isOwnImage
-    ? [NODE, ...SMALL, '-e', `setTimeout(() => {}, ${SLEEP_SECONDS * 1_000})`]
+    ? [NODE, ...SMALL_HEAP_FLAGS, '-e', `setTimeout(() => {}, ${SLEEP_SECONDS * 1_000})`]
     : ['sleep', String(SLEEP_SECONDS)];
   const reasons = new Set<string>();
   // Under a policy of restricted pods only the first is admitted; an image that runs as root starts with the second alone.
   for (const profile of ['restricted', 'baseline']) {
     const container = `${PREFIX}${by}-${randomBytes(3).toString('hex')}`;
     const options = [`--image=${image}`, `--container=${container}`, `--profile=${profile}`];
-    const added = await edges.kubectl.run(
+    const added = await dependencies.kubectl.run(
       ['debug', pod, ...options, '--attach=false', '--quiet', '--', ...idle],
       CALL_LIMITS,
     );
     const reason =
-      added.kind === 'failed' ? added.reason : await whyNotRunning(edges, pod, container);
-    if (reason === null) return { container, by };
+      added.kind === 'failed' ? added.reason : await waitForContainer(dependencies, pod, container);
+    if (reason === null) return { container, program: by };
     reasons.add(reason);
   }
   return `no ephemeral container of ${printable(image)} could be started: ${[...reasons].join('; ')}`;
 }
 
 /** Waits until a container runs; resolves to `null` then, and else to why it does not. */
-async function whyNotRunning(
-  { kubectl, clock, delay }: CollectEdges,
+async function waitForContainer(
+  { kubectl, clock, delay }: CollectDependencies,
   pod: string,
   container: string,
 ): Promise<string | null> {
   const endMs = clock() + START_MS;
   for (;;) {
-    const { objects } = await getObjects(kubectl, ['pod', pod], podsIn);
+    const { objects } = await getObjects(kubectl, ['pod', pod], selectPods);
     const all = objects[0]?.status.ephemeralContainerStatuses ?? [];
     const state = all.find(({ name }) => name === container)?.state;
     if (state?.running) return null;
@@ -201,7 +204,7 @@ async function whyNotRunning(
 }
 
 /** How each file begins (`net/ipv4/tcp_ipv4.c`, `net/ipv6/tcp_ipv6.c`, `net/ipv4/proc.c`), as no line of another does. */
-const BEGINNINGS: Readonly<Record<ReadFile, string>> = {
+const FILE_HEADERS: Readonly<Record<ProcFile, string>> = {
   'net/tcp': '  sl  local_address rem_address',
   'net/tcp6': '  sl  local_address                         remote_address',
   'net/snmp': 'Ip: Forwarding',
@@ -210,8 +213,8 @@ const BEGINNINGS: Readonly<Record<ReadFile, string>> = {
 };
 
 /** Parts what `cat` printed of several files by how each begins. */
-function splitFiles(printed: Buffer): ReadonlyMap<ReadFile, Buffer> {
-  const starts = READ_FILES.map((file) => ({ file, at: printed.indexOf(BEGINNINGS[file]) }))
+function splitFiles(printed: Buffer): ReadonlyMap<ProcFile, Buffer> {
+  const starts = PROC_FILES.map((file) => ({ file, at: printed.indexOf(FILE_HEADERS[file]) }))
     .filter(({ at }) => at >= 0)
     .sort((a, b) => a.at - b.at);
   return new Map(
@@ -220,11 +223,14 @@ function splitFiles(printed: Buffer): ReadonlyMap<ReadFile, Buffer> {
 }
 
 /** The most rows kept of one pod's connections between members. */
-const ROW_CAP = 4_096;
+const MAX_ROWS = 4_096;
 
 /** The sockets that one read shows, as far as they are on these ports. */
-export function tableIn(files: ReadonlyMap<ReadFile, Buffer>, watched: WatchedPorts): SocketTable {
-  const scanner = createTableScanner({ watched, rowCap: ROW_CAP });
+export function parseSocketTable(
+  files: ReadonlyMap<ProcFile, Buffer>,
+  watched: WatchedPorts,
+): SocketTable {
+  const scanner = createTableScanner({ watched, rowCap: MAX_ROWS });
   for (const file of ['net/tcp', 'net/tcp6'] as const) {
     scanner.push(files.get(file) ?? Buffer.alloc(0));
     scanner.end();

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { cutGroups } from '../../../../src/commands/diagnose/analyze/network-causes.ts';
-import { type PathEnd, pathsBetween } from '../../../../src/commands/diagnose/analyze/paths.ts';
+import { findPartitionedGroups } from '../../../../src/commands/diagnose/analyze/network-causes.ts';
+import {
+  analyzeNetworkPaths,
+  type PathEndpoint,
+} from '../../../../src/commands/diagnose/analyze/paths.ts';
 import type { Socket, TcpState } from '../../../../src/model/socket.ts';
 import { createTableScanner } from '../../../../src/sockets/proc.ts';
 
@@ -36,11 +39,11 @@ interface Said {
   readonly first: readonly Row[];
   readonly second: readonly Row[];
   readonly duplicates?: readonly [number, number];
-  readonly mesh?: PathEnd['mesh'];
+  readonly mesh?: PathEndpoint['mesh'];
   readonly apartMs?: number;
 }
 
-function end(name: string, address: string, said: Said): PathEnd {
+function end(name: string, address: string, said: Said): PathEndpoint {
   const [before, now] = said.duplicates ?? [0, 0];
   const apartMs = said.apartMs ?? 2_000;
   const read = (rows: readonly Row[], startMs: number, duplicates: number) => ({
@@ -71,7 +74,7 @@ const again = (one: Row): Row => ({
 const state = (one: Row, name: TcpState): Row => ({ ...one, state: name });
 
 function between(a: Said, b: Said) {
-  const [path] = pathsBetween([end('a', A, a), end('b', B, b)]);
+  const [path] = analyzeNetworkPaths([end('a', A, a), end('b', B, b)]);
   assert.ok(path);
   return path;
 }
@@ -164,7 +167,7 @@ test('groups are parted by ways that lose packets, and joined by those that are 
     reason: '',
     evidence: [],
   });
-  const cut = cutGroups(
+  const cut = findPartitionedGroups(
     ['a', 'b', 'c'],
     [path('a', 'b', 'connected'), path('a', 'c', 'cut'), path('b', 'c', 'not-connected')],
   );
@@ -172,7 +175,7 @@ test('groups are parted by ways that lose packets, and joined by those that are 
     cut.map(({ members, others }) => ({ members, others })),
     [{ members: ['c'], others: ['a', 'b'] }],
   );
-  assert.deepEqual(cutGroups(['a', 'b'], [path('a', 'b', 'not-connected')]), []);
+  assert.deepEqual(findPartitionedGroups(['a', 'b'], [path('a', 'b', 'not-connected')]), []);
   const joined = [path('a', 'b', 'connected'), path('a', 'c', 'cut'), path('b', 'c', 'unknown')];
-  assert.deepEqual(cutGroups(['a', 'b', 'c'], joined), []);
+  assert.deepEqual(findPartitionedGroups(['a', 'b', 'c'], joined), []);
 });

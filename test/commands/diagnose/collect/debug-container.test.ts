@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { debugContainer, type Reader } from '../../../../src/commands/diagnose/collect/read-pod.ts';
-import { failed, type Kubectl } from '../../../../src/kubernetes/kubectl.ts';
-import { podsIn } from '../../../../src/kubernetes/objects.ts';
-import { pod } from './recorded.ts';
+import {
+  type ProcReader,
+  startDebugContainer,
+} from '../../../../src/commands/diagnose/collect/read-pod.ts';
+import { type Kubectl, parseKubectlError } from '../../../../src/kubernetes/kubectl.ts';
+import { selectPods } from '../../../../src/kubernetes/objects.ts';
+import { pod } from '../fake-cluster.ts';
 
 interface Added {
   readonly name: string;
@@ -42,7 +45,7 @@ function podWith(fate: Fate) {
       added.push(one);
       const state = fate(one);
       return typeof state === 'string'
-        ? failed(state, 1, Buffer.alloc(0))
+        ? parseKubectlError(state, 1, Buffer.alloc(0))
         : { kind: 'ok', out: Buffer.alloc(0) };
     },
     forward: () => Promise.resolve('none'),
@@ -57,9 +60,9 @@ function podWith(fate: Fate) {
       nowMs += ms;
     },
   };
-  const add = async (image: string): Promise<Reader | string> => {
-    const [known] = podsIn([now()]);
-    return await debugContainer(edges, known ?? assert.fail(), image);
+  const add = async (image: string): Promise<ProcReader | string> => {
+    const [known] = selectPods([now()]);
+    return await startDebugContainer(edges, known ?? assert.fail(), image);
   };
   return { added, add };
 }
@@ -67,7 +70,7 @@ function podWith(fate: Fate) {
 test('an image with a sleep is read by its cat, and the container is used again', async () => {
   const { added, add } = podWith(() => RUNNING);
   const first = await add('busybox');
-  assert.equal(typeof first === 'object' && first.by, 'cat');
+  assert.equal(typeof first === 'object' && first.program, 'cat');
   assert.deepEqual(
     added.map(({ program, profile }) => [program, profile]),
     [['sleep', 'restricted']],
@@ -84,7 +87,7 @@ test("the project's own image, under whatever registry, is read by its Node.js",
   ]) {
     const { added, add } = podWith(() => RUNNING);
     const first = await add(image);
-    assert.equal(typeof first === 'object' && first.by, 'node');
+    assert.equal(typeof first === 'object' && first.program, 'node');
     assert.deepEqual(
       added.map(({ program }) => program),
       ['/nodejs/bin/node'],

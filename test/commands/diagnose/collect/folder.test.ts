@@ -11,12 +11,17 @@ import {
 import { join } from 'node:path';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { captured, run, runWith, scratch } from './recorded.ts';
+import {
+  createTempFolder,
+  loadCapturedCluster,
+  runDiagnose,
+  runDiagnoseWith,
+} from '../fake-cluster.ts';
 
 /** A saved folder of a healthy ensemble. */
-async function saved(t: Parameters<typeof scratch>[0]): Promise<string> {
-  const folder = join(scratch(t), 'saved');
-  const { code } = await run(captured('none-basic', 'healthy', 'healthy'), [
+async function saved(t: Parameters<typeof createTempFolder>[0]): Promise<string> {
+  const folder = join(createTempFolder(t), 'saved');
+  const { code } = await runDiagnose(loadCapturedCluster('none-basic', 'healthy', 'healthy'), [
     'statefulset/zookeeper',
     '--save',
     folder,
@@ -95,7 +100,7 @@ for (const [title, damage, line] of DAMAGE) {
   test(`a folder of which ${title} is never judged as a whole`, async (t) => {
     const folder = await saved(t);
     damage(folder);
-    const { code, first, error } = await runWith(['--from', folder]);
+    const { code, first, error } = await runDiagnoseWith(['--from', folder]);
     assert.match(first, line);
     assert.equal(code, 2);
     assert.equal(error, '');
@@ -148,7 +153,7 @@ for (const [title, change, line] of INDEXES) {
     const after = change(before);
     assert.notEqual(after, before);
     writeFileSync(path, after);
-    const { code, out, error } = await runWith(['--from', folder]);
+    const { code, out, error } = await runDiagnoseWith(['--from', folder]);
     assert.equal(code, 2);
     assert.equal(out, '');
     assert.match(error.trimEnd(), line);
@@ -161,12 +166,12 @@ test('an index that is elsewhere, or huge, is refused in one line', async (t) =>
   const path = join(folder, 'collection.json');
   renameSync(path, `${folder}.json`);
   symlinkSync(`${folder}.json`, path);
-  const elsewhere = await runWith(['--from', folder]);
+  const elsewhere = await runDiagnoseWith(['--from', folder]);
   assert.match(elsewhere.error, /has no collection\.json that can be read \(a symbolic link leads/);
   rmSync(path);
   writeFileSync(path, '');
   truncateSync(path, 1_000_000_000_000);
-  const huge = await runWith(['--from', folder]);
+  const huge = await runDiagnoseWith(['--from', folder]);
   assert.match(huge.error, /has no collection\.json that can be read \(.*1000000000000 bytes/);
   for (const { code, out, error } of [elsewhere, huge]) {
     assert.equal(code, 2);
@@ -178,7 +183,7 @@ test('an index that is elsewhere, or huge, is refused in one line', async (t) =>
 test('a folder may be given by a symbolic link', async (t) => {
   const folder = await saved(t);
   symlinkSync(folder, `${folder}-link`);
-  const { code } = await runWith(['--from', `${folder}-link`]);
+  const { code } = await runDiagnoseWith(['--from', `${folder}-link`]);
   assert.equal(code, 0);
 });
 
@@ -187,7 +192,7 @@ test('a folder whose tables are of another system than it says is never judged',
   const path = join(folder, 'collection.json');
   const text = readFileSync(path, 'utf8');
   writeFileSync(path, text.replace('"name": "zookeeper",', '"name": "etcd",'));
-  const { code, first } = await runWith(['--from', folder]);
+  const { code, first } = await runDiagnoseWith(['--from', folder]);
   assert.equal(code, 2);
   assert.match(
     first,
@@ -196,7 +201,10 @@ test('a folder whose tables are of another system than it says is never judged',
 });
 
 test('a folder with a name that would steer the terminal is named plainly', async (t) => {
-  const { code, error } = await runWith(['--from', join(scratch(t), '\u001b[2J\nx')]);
+  const { code, error } = await runDiagnoseWith([
+    '--from',
+    join(createTempFolder(t), '\u001b[2J\nx'),
+  ]);
   assert.equal(code, 2);
   assert.match(error, /\\u001b\[2J\\nx" has no collection\.json/);
   assert.doesNotMatch(error.trimEnd(), /\p{C}/u);
@@ -210,7 +218,7 @@ test('an index without one of the pods is not healthy, as the StatefulSet has mo
     typeof index === 'object' && index !== null && 'pods' in index && Array.isArray(index.pods),
   );
   writeFileSync(path, JSON.stringify({ ...index, pods: index.pods.slice(0, 2) }));
-  const { code } = await runWith(['--from', folder]);
+  const { code } = await runDiagnoseWith(['--from', folder]);
   assert.equal(code, 2);
 });
 
@@ -222,7 +230,7 @@ test('words in a folder cannot steer the terminal', async (t) => {
     '"gaps": ["\\u001b[31mred\\u0007\\u202e"]',
   );
   writeFileSync(path, text);
-  const { out } = await runWith(['--from', folder]);
+  const { out } = await runDiagnoseWith(['--from', folder]);
   assert.match(out, /- \?\[31mred\?\?/);
   assert.doesNotMatch(out.replaceAll('\n', ''), /\p{C}/u);
 });
@@ -238,7 +246,7 @@ test('whatever is changed in the index, the answer is a diagnosis or one line', 
       fc.oneof(fc.string(), fc.constantFrom('-1', 'null', '{}', '1e999', '"', '[')),
       async (at, length, put) => {
         writeFileSync(path, before.slice(0, at) + put + before.slice(at + length));
-        const { code, out, error } = await runWith(['--from', folder, '-o', 'short']);
+        const { code, out, error } = await runDiagnoseWith(['--from', folder, '-o', 'short']);
         assert.ok([0, 1, 2].includes(code));
         assert.equal(`${out}${error}`.split('\n').length, 2);
       },

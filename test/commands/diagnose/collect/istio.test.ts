@@ -6,16 +6,16 @@ import { answerTo } from '../../../collectors/envoy/stand-in.ts';
 import { adminOfMember, momentsOf, tablesOf } from '../../../report/istio-captures.ts';
 import { CAPTURES } from '../../scan/captures.ts';
 import {
-  budget,
-  type Cluster,
+  createDisruptionBudget,
+  createService,
+  createStatefulSet,
+  createTempFolder,
+  type FakeCluster,
   pod,
   type RecordedPod,
-  run,
-  runWith,
-  scratch,
-  service,
-  statefulSet,
-} from './recorded.ts';
+  runDiagnose,
+  runDiagnoseWith,
+} from '../fake-cluster.ts';
 
 const SERVER = { name: 'zookeeper', image: 'zookeeper:3.9' };
 const PROXY = { name: 'istio-proxy', image: 'istio/proxyv2:1.31' };
@@ -29,20 +29,20 @@ function inIstio(
   situation: string,
   by: 'forward' | 'exec',
   excluded: Parameters<typeof adminOfMember>[1] = {},
-): Cluster {
+): FakeCluster {
   const [moment] = momentsOf(situation);
-  const folder = scratch(t);
+  const folder = createTempFolder(t);
   const members = moment?.members ?? [];
   return {
     objects: {
-      statefulset: [statefulSet(members.length)],
+      statefulset: [createStatefulSet(members.length)],
       pods: members.map(({ name, address, listeners }) =>
         pod(name, address, {
           spec: { containers: [SERVER, ...(listeners === undefined ? [] : [PROXY])] },
         }),
       ),
-      services: [service()],
-      poddisruptionbudgets: [budget()],
+      services: [createService()],
+      poddisruptionbudgets: [createDisruptionBudget()],
     },
     pods: Object.fromEntries(
       members.map((member): [string, RecordedPod] => {
@@ -99,14 +99,14 @@ for (const [situation, first, excluded = {}] of [
   ['healthy-strict', 'HEALTHY  3 of 3 voters in quorum; it survives one failure'],
 ] as const) {
   test(`the first line says what the mesh does: ${situation}`, async (t) => {
-    const ran = await run(inIstio(t, situation, 'forward', excluded), [TARGET]);
+    const ran = await runDiagnose(inIstio(t, situation, 'forward', excluded), [TARGET]);
     assert.ok(ran.first.startsWith(first), ran.first);
   });
 }
 
 test('a proxy is asked in its own container where there is no port-forward', async (t) => {
   const cluster = inIstio(t, 'latent-ports-named-http', 'exec');
-  const { first, calls, out } = await run(cluster, [TARGET]);
+  const { first, calls, out } = await runDiagnose(cluster, [TARGET]);
   assert.ok(first.startsWith(`${RISK}${BY_NAME}`), first);
   const asked = 'exec zookeeper-0 -c istio-proxy -- pilot-agent request GET server_info';
   assert.ok(calls.includes(asked), calls.join('\n'));
@@ -114,10 +114,10 @@ test('a proxy is asked in its own container where there is no port-forward', asy
 });
 
 test('what the proxies said is in a saved folder too', async (t) => {
-  const folder = join(scratch(t), 'saved');
+  const folder = join(createTempFolder(t), 'saved');
   const cluster = inIstio(t, 'latent-ports-named-http', 'exec');
-  const live = await run(cluster, [TARGET, '--json', '--save', folder]);
-  const again = await runWith(['--from', folder, '--json']);
+  const live = await runDiagnose(cluster, [TARGET, '--json', '--save', folder]);
+  const again = await runDiagnoseWith(['--from', folder, '--json']);
   assert.equal(again.out, live.out);
   assert.match(again.out, /"code": "quorum-at-risk"/);
 });

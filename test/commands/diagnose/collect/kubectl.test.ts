@@ -4,20 +4,20 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createKubectl } from '../../../../src/kubernetes/kubectl.ts';
-import { scratch } from './recorded.ts';
+import { createTempFolder } from '../fake-cluster.ts';
 
 const LIMITS = { timeoutMs: 20_000, maxBytes: 10_000 };
 
 /** A shell script in the place of kubectl. */
 function script(t: TestContext, text: string): string {
-  const path = join(scratch(t), 'kubectl');
+  const path = join(createTempFolder(t), 'kubectl');
   writeFileSync(path, `#!/bin/sh\n${text}\n`);
   chmodSync(path, 0o755);
   return path;
 }
 
 function kubectl(t: TestContext, text: string, flags: readonly string[] = []) {
-  const created = createKubectl({ program: script(t, text), flags, atOnce: 2 });
+  const created = createKubectl({ program: script(t, text), flags, concurrency: 2 });
   t.after(() => created.end());
   return created;
 }
@@ -90,7 +90,7 @@ test('words that would steer the terminal are made plain', async (t) => {
 });
 
 test('a port-forward gives the local port, and is ended when it is closed', async (t) => {
-  const pidFile = join(scratch(t), 'pid');
+  const pidFile = join(createTempFolder(t), 'pid');
   const text = [
     `echo $$ > ${pidFile}`,
     'echo "Forwarding from 127.0.0.1:40001 -> 2181"',

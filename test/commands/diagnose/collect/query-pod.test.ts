@@ -5,7 +5,13 @@ import type { Report } from '../../../../src/model/report.ts';
 import { envoyText } from '../../../collectors/envoy/fixture.ts';
 import { leaderReport } from '../../../http/sample-report.ts';
 import { ADDRESSES } from '../../scan/captures.ts';
-import { type Cluster, captured, pod, type RecordedPod, run } from './recorded.ts';
+import {
+  type FakeCluster,
+  loadCapturedCluster,
+  pod,
+  type RecordedPod,
+  runDiagnose,
+} from '../fake-cluster.ts';
 
 const TARGET = 'statefulset/zookeeper';
 const SERVER = { name: 'zookeeper', image: 'zookeeper:3.9' };
@@ -18,8 +24,8 @@ const FORBIDDEN =
 function beside(
   containers: readonly object[],
   change: (before: RecordedPod, name: string) => Partial<RecordedPod>,
-): Cluster {
-  const cluster = captured('none-basic', 'healthy', 'healthy');
+): FakeCluster {
+  const cluster = loadCapturedCluster('none-basic', 'healthy', 'healthy');
   const spec = { containers: [SERVER, ...containers] };
   const pods = Object.keys(cluster.pods).map((name, at) =>
     pod(name, ADDRESSES[at] ?? '', { spec }),
@@ -42,8 +48,8 @@ function reportOf(name: string, changes: Partial<Report> = {}): string {
   return JSON.stringify(leaderReport({ member, ...changes }));
 }
 
-async function parsed(cluster: Cluster, words: readonly string[] = []) {
-  const { out, error } = await run(cluster, [TARGET, '--json', ...words]);
+async function parsed(cluster: FakeCluster, words: readonly string[] = []) {
+  const { out, error } = await runDiagnose(cluster, [TARGET, '--json', ...words]);
   assert.equal(error, '');
   return diagnosisSchema.parse(JSON.parse(out));
 }
@@ -89,7 +95,7 @@ test('where no container may be entered, the probes are heard and nothing is cal
     exec: FORBIDDEN,
     forward: { ...forward, 4888: http(reportOf(name)) },
   }));
-  const { code, first, out } = await run(cluster, [TARGET]);
+  const { code, first, out } = await runDiagnose(cluster, [TARGET]);
   assert.equal(code, 2);
   assert.equal(
     first,
@@ -103,7 +109,7 @@ test('a probe that reports its member as broken is never overruled by well-looki
   const cluster = beside([PROBE], ({ forward }, name) => ({
     forward: { ...forward, 4888: http(reportOf(name, name === 'zookeeper-1' ? broken : {})) },
   }));
-  const { code, first, out } = await run(cluster, [TARGET]);
+  const { code, first, out } = await runDiagnose(cluster, [TARGET]);
   assert.equal(code, 1);
   assert.match(first, /; the probe of zookeeper-1 reports its member as broken$/);
   assert.match(out, /its probe reports the role looking, not in the quorum/);
@@ -117,7 +123,7 @@ test('where no container has a cat, the tables are read by the Node.js of the pr
   const { health, members } = await parsed(cluster);
   assert.equal(health, 'healthy');
   assert.ok(members.every(({ container }) => container === 'quorum-probe'));
-  const alone = await run(
+  const alone = await runDiagnose(
     beside([], () => ({ containers: [] })),
     [TARGET],
   );
@@ -147,6 +153,6 @@ test('the admin of the mesh proxy is asked through the port-forward', async () =
   );
   // The server is asked all the same, through another port-forward.
   assert.ok(without.members.every(({ report }) => report?.asked.srvr?.state === 'serving'));
-  const { calls } = await run(silent, [TARGET]);
+  const { calls } = await runDiagnose(silent, [TARGET]);
   assert.equal(calls.filter((line) => line.startsWith('port-forward zookeeper-0')).length, 2);
 });

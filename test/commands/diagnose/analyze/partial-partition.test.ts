@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { partialCause } from '../../../../src/commands/diagnose/analyze/network-causes.ts';
-import type { MemberPath } from '../../../../src/commands/diagnose/analyze/schema.ts';
+import { findPartialPartitionCause } from '../../../../src/commands/diagnose/analyze/network-causes.ts';
+import type { NetworkPath } from '../../../../src/commands/diagnose/analyze/schema.ts';
 import { zookeeper } from '../../../../src/profiles/zookeeper.ts';
 
 const around = { profile: zookeeper, hasQuorum: true };
 
-function path(a: string, b: string, kind: MemberPath['kind']): MemberPath {
+function path(a: string, b: string, kind: NetworkPath['kind']): NetworkPath {
   const lost = kind === 'one-way' ? { from: a, to: b } : null;
   const evidence = [`${a}: SYN_SENT`];
   return { between: [a, b], kind, lost, otherArrives: false, reason: '', evidence };
@@ -16,7 +16,7 @@ const HUB = [path('zk-0', 'zk-1', 'connected'), path('zk-0', 'zk-2', 'connected'
 const CUT = path('zk-1', 'zk-2', 'cut');
 
 test('a pair that is cut while a third member is connected with both names all three', () => {
-  const { causes, paths } = partialCause([...HUB, CUT], around);
+  const { causes, paths } = findPartialPartitionCause([...HUB, CUT], around);
   assert.deepEqual(paths, [CUT]);
   assert.deepEqual(
     causes.map(({ code, severity, certainty, members, headline }) => [
@@ -31,17 +31,17 @@ test('a pair that is cut while a third member is connected with both names all t
       ],
     ],
   );
-  const lost = partialCause([...HUB, CUT], { ...around, hasQuorum: false });
+  const lost = findPartialPartitionCause([...HUB, CUT], { ...around, hasQuorum: false });
   assert.equal(lost.causes[0]?.severity, 'critical');
 });
 
 test('no connection, a half-open one, or a direction alone is no partial partition', () => {
   for (const kind of ['not-connected', 'half-open', 'unknown', 'one-way'] as const) {
-    const { causes } = partialCause([...HUB, path('zk-1', 'zk-2', kind)], around);
+    const { causes } = findPartialPartitionCause([...HUB, path('zk-1', 'zk-2', kind)], around);
     assert.deepEqual(causes, [], kind);
   }
 });
 
 test('without a member that is connected with both it is a partition, which is said elsewhere', () => {
-  assert.deepEqual(partialCause([CUT, ...HUB.slice(1)], around).causes, []);
+  assert.deepEqual(findPartialPartitionCause([CUT, ...HUB.slice(1)], around).causes, []);
 });

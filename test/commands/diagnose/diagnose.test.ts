@@ -3,32 +3,32 @@ import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { test } from 'node:test';
 import * as z from 'zod';
-import { diagnosisSchema } from '../../../../src/commands/diagnose/analyze/schema.ts';
-import { ADDRESSES, CAPTURES } from '../../scan/captures.ts';
+import { diagnosisSchema } from '../../../src/commands/diagnose/analyze/schema.ts';
+import { ADDRESSES, CAPTURES } from '../scan/captures.ts';
 import {
-  type Cluster,
-  captured,
-  edgesOn,
+  createFakeDependencies,
+  createService,
+  createStatefulSet,
+  createTempFolder,
+  type FakeCluster,
+  loadCapturedCluster,
   pod,
   type RecordedPod,
-  run,
-  runWith,
-  scratch,
-  service,
-  statefulSet,
-} from './recorded.ts';
+  runDiagnose,
+  runDiagnoseWith,
+} from './fake-cluster.ts';
 
 const TARGET = 'statefulset/zookeeper';
-const healthy = (): Cluster => captured('none-basic', 'healthy', 'healthy');
+const healthy = (): FakeCluster => loadCapturedCluster('none-basic', 'healthy', 'healthy');
 
 /** The cluster with one pod's answers changed. */
-function withPod(cluster: Cluster, name: string, change: Partial<RecordedPod>): Cluster {
+function withPod(cluster: FakeCluster, name: string, change: Partial<RecordedPod>): FakeCluster {
   const before = cluster.pods[name];
   assert.ok(before);
   return { ...cluster, pods: { ...cluster.pods, [name]: { ...before, ...change } } };
 }
 
-function withObjects(cluster: Cluster, objects: Cluster['objects']): Cluster {
+function withObjects(cluster: FakeCluster, objects: FakeCluster['objects']): FakeCluster {
   return { ...cluster, objects: { ...cluster.objects, ...objects } };
 }
 
@@ -74,11 +74,14 @@ const FAULTS: readonly (readonly [string, string, string, string, number, RegExp
 
 for (const [title, scenario, first, second, code, line] of FAULTS) {
   test(`the first line is right for ${title}`, async () => {
-    const ran = await run(captured(scenario, first, second), [TARGET]);
+    const ran = await runDiagnose(loadCapturedCluster(scenario, first, second), [TARGET]);
     assert.match(ran.first, line);
     assert.equal(ran.code, code, ran.out);
     assert.equal(ran.error, '');
-    const { out } = await run(captured(scenario, first, second), [TARGET, '--json']);
+    const { out } = await runDiagnose(loadCapturedCluster(scenario, first, second), [
+      TARGET,
+      '--json',
+    ]);
     const { health, ensemble } = diagnosisSchema.parse(JSON.parse(out));
     assert.equal(health, code === 0 ? 'healthy' : 'not-healthy');
     assert.equal(ensemble?.members.length, 3);
@@ -94,7 +97,7 @@ test('behind a mesh the ends of connections are never compared', async () => {
     ['loopback-podip', '6s', '16s'],
   ];
   for (const moment of moments) {
-    const { out } = await run(captured(...moment), [TARGET, '--json']);
+    const { out } = await runDiagnose(loadCapturedCluster(...moment), [TARGET, '--json']);
     const { mesh, paths, causes } = diagnosisSchema.parse(JSON.parse(out));
     assert.equal(mesh, 'istio-sidecar');
     for (const { kind, reason } of paths) {
@@ -110,16 +113,16 @@ test('behind a mesh the ends of connections are never compared', async () => {
 });
 
 test('short output is the first line alone, and JSON holds the same words', async () => {
-  const cluster = captured('none-basic', 'two-down-3', 'two-down-12');
-  const short = await run(cluster, [TARGET, '-o', 'short']);
+  const cluster = loadCapturedCluster('none-basic', 'two-down-3', 'two-down-12');
+  const short = await runDiagnose(cluster, [TARGET, '-o', 'short']);
   assert.equal(short.out, `${short.first}\n`);
-  const { out } = await run(cluster, [TARGET, '--json']);
+  const { out } = await runDiagnose(cluster, [TARGET, '--json']);
   const parsed = diagnosisSchema.parse(JSON.parse(out));
   assert.equal(short.first, `NOT HEALTHY  ${parsed.summary}`);
 });
 
 test('flags for the cluster go with every call of kubectl', async () => {
-  const { calls } = await run(healthy(), [
+  const { calls } = await runDiagnose(healthy(), [
     TARGET,
     '-n',
     'zk',
@@ -139,7 +142,7 @@ test('pods by label and by name are the same ensemble, whose StatefulSet gives i
     ['zookeeper-0', 'pod/zookeeper-1', 'zookeeper-2'],
     ['zookeeper-1'],
   ]) {
-    const { code, first } = await run(healthy(), words);
+    const { code, first } = await runDiagnose(healthy(), words);
     assert.equal(code, 0, first);
   }
 });
@@ -147,9 +150,10 @@ test('pods by label and by name are the same ensemble, whose StatefulSet gives i
 test('a pod that cannot be read leaves a healthy ensemble untold', async () => {
   const forbidden =
     'Error from server (Forbidden): pods "zookeeper-1" is forbidden: User "x" cannot create resource "pods/exec"';
-  const { code, first, out } = await run(withPod(healthy(), 'zookeeper-1', { exec: forbidden }), [
-    TARGET,
-  ]);
+  const { code, first, out } = await runDiagnose(
+    withPod(healthy(), 'zookeeper-1', { exec: forbidden }),
+    [TARGET],
+  );
   assert.equal(code, 2);
   assert.match(
     first,
@@ -176,15 +180,15 @@ test('a container without cat is passed over for another one of the pod', async 
   const cluster = withPod(withObjects(healthy(), { pods }), 'zookeeper-1', {
     containers: ['metrics'],
   });
-  const { code, out } = await run(cluster, [TARGET]);
+  const { code, out } = await runDiagnose(cluster, [TARGET]);
   assert.equal(code, 0, out);
   assert.match(out, /zookeeper-1 .* metrics /);
 });
 
 test('a pod that Kubernetes does not have is down, and one that is expected and absent too', async () => {
-  const cluster = captured('none-basic', 'follower-down-3s', 'follower-down-3s');
+  const cluster = loadCapturedCluster('none-basic', 'follower-down-3s', 'follower-down-3s');
   const pods = [1, 2].map((at) => pod(`zookeeper-${at}`, ADDRESSES[at] ?? ''));
-  const { code, first } = await run(withObjects(cluster, { pods }), [TARGET]);
+  const { code, first } = await runDiagnose(withObjects(cluster, { pods }), [TARGET]);
   assert.equal(code, 1);
   assert.match(first, /; zookeeper-0 does not run$/);
 });
@@ -192,20 +196,20 @@ test('a pod that Kubernetes does not have is down, and one that is expected and 
 test('an ensemble whose size nobody says is never healthy, and --ensemble-size says it', async () => {
   const forbidden = 'Error from server (Forbidden): statefulsets.apps "zookeeper" is forbidden';
   const cluster = withObjects(healthy(), { statefulset: forbidden });
-  const unknown = await run(cluster, [TARGET]);
+  const unknown = await runDiagnose(cluster, [TARGET]);
   assert.equal(unknown.code, 2, unknown.out);
   assert.match(unknown.first, /^UNKNOWN .*the number of members is unknown; give --ensemble-size$/);
   assert.match(unknown.out, /- the StatefulSet cannot be read: .*forbidden/);
-  const told = await run(cluster, [TARGET, '--ensemble-size=3']);
+  const told = await runDiagnose(cluster, [TARGET, '--ensemble-size=3']);
   assert.equal(told.code, 0, told.out);
-  const fewer = await run(cluster, [TARGET, '--ensemble-size=5']);
+  const fewer = await runDiagnose(cluster, [TARGET, '--ensemble-size=5']);
   assert.notEqual(fewer.code, 0);
 });
 
 test('each missing right of the surroundings is one line, and changes nothing else', async () => {
   const forbidden = (kind: string) =>
     `Error from server (Forbidden): ${kind} is forbidden: User "x"`;
-  const { code, out } = await run(
+  const { code, out } = await runDiagnose(
     withObjects(healthy(), {
       services: forbidden('services'),
       poddisruptionbudgets: forbidden('poddisruptionbudgets.policy'),
@@ -218,20 +222,20 @@ test('each missing right of the surroundings is one line, and changes nothing el
 });
 
 test('names that no pod has are the cause where nobody is in a quorum', async () => {
-  const alone = captured('none-basic', 'two-down-12', 'two-down-12');
+  const alone = loadCapturedCluster('none-basic', 'two-down-12', 'two-down-12');
   // Three members of which each sees no other: the survivor of two, three times.
   const survivor = join(CAPTURES, 'none-basic/two-down-12/0');
   const names = { ZOO_SERVERS: 'server.1=zookeeper-0.zk-typo:2888:3888;2181' };
   const env = Object.entries(names).map(([name, value]) => ({ name, value }));
   const cluster = withObjects(alone, {
-    statefulset: [statefulSet(1)],
+    statefulset: [createStatefulSet(1)],
     pods: [
       pod('zookeeper-0', '10.96.8.10', {
         spec: { containers: [{ name: 'zookeeper', image: 'zookeeper:3.9', env }] },
       }),
     ],
   });
-  const { code, out } = await run(withPod(cluster, 'zookeeper-0', { reads: [survivor] }), [
+  const { code, out } = await runDiagnose(withPod(cluster, 'zookeeper-0', { reads: [survivor] }), [
     TARGET,
     '--ensemble-size=3',
   ]);
@@ -250,13 +254,13 @@ test('a service that does not publish a member is told', async () => {
     endpoints: [{ addresses }],
   });
   const two = withObjects(healthy(), { endpointslices: [slice(ADDRESSES.slice(0, 2))] });
-  const { code, first, out } = await run(two, [TARGET]);
+  const { code, first, out } = await runDiagnose(two, [TARGET]);
   assert.match(out, /zookeeper-2: 10\.96\.7\.10 is not an endpoint of zookeeper-headless/);
   // It is well all the same, and the first line says that alone.
   assert.equal(code, 0);
   assert.match(first, /^HEALTHY {2}3 of 3 voters in quorum; it survives one failure$/);
   const all = withObjects(healthy(), { endpointslices: [slice(ADDRESSES)] });
-  assert.doesNotMatch((await run(all, [TARGET])).out, /is not an endpoint/);
+  assert.doesNotMatch((await runDiagnose(all, [TARGET])).out, /is not an endpoint/);
 });
 
 test('a policy that refuses a member without a sidecar is told', async () => {
@@ -273,47 +277,49 @@ test('a policy that refuses a member without a sidecar is told', async () => {
     spec: { mtls: { mode: 'STRICT' } },
   };
   const mixed = withObjects(healthy(), { pods, peerauthentications: [strict] });
-  const { out } = await run(mixed, [TARGET]);
+  const { out } = await runDiagnose(mixed, [TARGET]);
   assert.match(out, /mesh refuses plain connections, and there is no sidecar in zookeeper-0/);
 });
 
 test('pods whose containers do not run are down, by the word of Kubernetes', async () => {
   const gone =
     'error: Internal error occurred: unable to upgrade connection: container not found ("zookeeper")';
-  const cluster = captured('none-basic', 'two-down-12', 'two-down-12');
+  const cluster = loadCapturedCluster('none-basic', 'two-down-12', 'two-down-12');
   const both = withPod(withPod(cluster, 'zookeeper-1', { exec: gone }), 'zookeeper-2', {
     exec: gone,
   });
-  const { code, first } = await run(both, [TARGET]);
+  const { code, first } = await runDiagnose(both, [TARGET]);
   assert.equal(code, 1);
   assert.match(first, /^NOT HEALTHY .*; zookeeper-1 and zookeeper-2 do not run$/);
 });
 
 test('a pod in which nothing has a socket is one whose server does not run', async (t) => {
-  const empty = scratch(t);
+  const empty = createTempFolder(t);
   mkdirSync(join(empty, 'net'));
   const heading = readFileSync(join(CAPTURES, 'none-basic/healthy/0/net/tcp'), 'utf8').split(
     '\n',
   )[0];
   writeFileSync(join(empty, 'net/tcp'), `${heading}\n`);
   cpSync(join(CAPTURES, 'none-basic/healthy/0/net/snmp'), join(empty, 'net/snmp'));
-  const cluster = captured('none-basic', 'follower-down-3s', 'follower-down-3s');
-  const { code, first } = await run(withPod(cluster, 'zookeeper-0', { reads: [empty] }), [TARGET]);
+  const cluster = loadCapturedCluster('none-basic', 'follower-down-3s', 'follower-down-3s');
+  const { code, first } = await runDiagnose(withPod(cluster, 'zookeeper-0', { reads: [empty] }), [
+    TARGET,
+  ]);
   assert.equal(code, 1);
   assert.match(first, /; zookeeper-0 does not run$/);
 });
 
 test('a service that does not exist is told', async () => {
-  const { out } = await run(withObjects(healthy(), { services: [] }), [TARGET]);
+  const { out } = await runDiagnose(withObjects(healthy(), { services: [] }), [TARGET]);
   assert.match(out, /names do not resolve: there is no service zookeeper-headless/);
   const hiding = withObjects(healthy(), {
-    services: [service({ publishNotReadyAddresses: false })],
+    services: [createService({ publishNotReadyAddresses: false })],
   });
-  assert.match((await run(hiding, [TARGET])).out, /service-hides-unready/);
+  assert.match((await runDiagnose(hiding, [TARGET])).out, /service-hides-unready/);
 });
 
 test('another system than the given one is told and never judged', async () => {
-  const { code, first } = await run(healthy(), [TARGET, '--profile=etcd']);
+  const { code, first } = await runDiagnose(healthy(), [TARGET, '--profile=etcd']);
   assert.equal(code, 2);
   assert.match(
     first,
@@ -322,7 +328,7 @@ test('another system than the given one is told and never judged', async () => {
 });
 
 test('another system is told too where several have its ports', async (t) => {
-  const folder = scratch(t);
+  const folder = createTempFolder(t);
   mkdirSync(join(folder, 'net'));
   const [heading] = readFileSync(join(CAPTURES, 'none-basic/healthy/0/net/tcp'), 'utf8').split(
     '\n',
@@ -337,7 +343,7 @@ test('another system is told too where several have its ports', async (t) => {
     (before, name) => withPod(before, name, { reads: [folder] }),
     healthy(),
   );
-  const { code, first } = await run(cluster, [TARGET]);
+  const { code, first } = await runDiagnose(cluster, [TARGET]);
   assert.equal(code, 2);
   assert.match(first, /^UNKNOWN .*those of Elasticsearch are open: give --profile elasticsearch$/);
 });
@@ -346,8 +352,8 @@ test('an unknown system is refused with what to do', async () => {
   const pods = [
     pod('zookeeper-0', '10.0.0.1', { spec: { containers: [{ name: 'a', image: 'b' }] } }),
   ];
-  const { code, error, out } = await run(
-    withObjects(healthy(), { statefulset: [statefulSet(1)], pods }),
+  const { code, error, out } = await runDiagnose(
+    withObjects(healthy(), { statefulset: [createStatefulSet(1)], pods }),
     [TARGET],
   );
   assert.equal(code, 2);
@@ -356,14 +362,14 @@ test('an unknown system is refused with what to do', async () => {
 });
 
 test('with --profile auto, the ports that listen show a system that no image or command names', async () => {
-  const cluster = captured('none-basic', 'healthy', 'healthy');
+  const cluster = loadCapturedCluster('none-basic', 'healthy', 'healthy');
   const unnamed = { containers: [{ name: 'zookeeper', image: 'registry.example.com/own:1' }] };
   const pods = ADDRESSES.slice(0, 3).map((address, at) =>
     pod(`zookeeper-${at}`, address, { spec: unnamed }),
   );
   const own = withObjects(cluster, { pods });
-  assert.equal((await run(own, [TARGET])).code, 2);
-  const { code, out } = await run(own, [TARGET, '--profile=auto', '--json']);
+  assert.equal((await runDiagnose(own, [TARGET])).code, 2);
+  const { code, out } = await runDiagnose(own, [TARGET, '--profile=auto', '--json']);
   assert.equal(code, 0, out);
   const diagnosis = diagnosisSchema.parse(JSON.parse(out));
   const by = 'ports 2181, 2888 and 3888 listen';
@@ -371,17 +377,17 @@ test('with --profile auto, the ports that listen show a system that no image or 
 });
 
 test('with --profile auto, what the images say comes first, and pods that cannot be read show nothing', async () => {
-  const { out } = await run(healthy(), [TARGET, '--profile=auto', '--json']);
+  const { out } = await runDiagnose(healthy(), [TARGET, '--profile=auto', '--json']);
   assert.match(out, /image docker\.io\/library\/zookeeper:3\.9/);
   const pods = [
     pod('zookeeper-0', '10.0.0.1', { spec: { containers: [{ name: 'a', image: 'b' }] } }),
   ];
   const blind = withPod(
-    withObjects(healthy(), { statefulset: [statefulSet(1)], pods }),
+    withObjects(healthy(), { statefulset: [createStatefulSet(1)], pods }),
     'zookeeper-0',
     { reads: [] },
   );
-  const { code, error } = await run(blind, [TARGET, '--profile=auto']);
+  const { code, error } = await runDiagnose(blind, [TARGET, '--profile=auto']);
   assert.equal(code, 2);
   assert.match(
     error,
@@ -403,7 +409,7 @@ test('bad usage is one line and exit code 2', async () => {
     [['-n'], /--namespace needs a value; write --namespace=NAME/],
   ];
   for (const [words, line] of cases) {
-    const { code, out, error } = await runWith(words);
+    const { code, out, error } = await runDiagnoseWith(words);
     assert.equal(code, 2);
     assert.equal(out, '');
     assert.match(error, line);
@@ -418,11 +424,11 @@ test('with --watch it diagnoses until it is stopped, also past a cluster that is
     stop = resolve;
   });
   const away = withObjects(healthy(), { statefulset: 'Unable to connect to the server: EOF' });
-  const ran = await runWith(
+  const ran = await runDiagnoseWith(
     [TARGET, '--watch', '-o', 'short'],
     (flags) => {
-      const here = edgesOn(healthy(), flags, []);
-      const gone = edgesOn(away, flags, []);
+      const here = createFakeDependencies(healthy(), flags, []);
+      const gone = createFakeDependencies(away, flags, []);
       return {
         ...here,
         kubectl: {
@@ -446,21 +452,21 @@ test('with --watch it diagnoses until it is stopped, also past a cluster that is
 });
 
 test('a machine without kubectl is told', async () => {
-  const { code, error } = await runWith([TARGET]);
+  const { code, error } = await runDiagnoseWith([TARGET]);
   assert.equal(code, 2);
   assert.match(error, /kubectl cannot be started \(ENOENT\); install kubectl/);
 });
 
 test('a saved folder gives the same diagnosis again, and its reads are folders for scan', async (t) => {
-  const folder = join(scratch(t), 'saved');
-  const cluster = captured('none-cut-follower', 'cut-8', 'cut-late');
-  const live = await run(cluster, [TARGET, '--save', folder]);
+  const folder = join(createTempFolder(t), 'saved');
+  const cluster = loadCapturedCluster('none-cut-follower', 'cut-8', 'cut-late');
+  const live = await runDiagnose(cluster, [TARGET, '--save', folder]);
   assert.match(live.error, /what was read is in /);
-  const again = await runWith(['--from', folder]);
+  const again = await runDiagnoseWith(['--from', folder]);
   assert.equal(again.out, live.out);
   assert.equal(again.code, 1);
   assert.ok(existsSync(join(folder, 'pods/zookeeper-0/read-2/net/tcp6')));
-  const twice = await run(cluster, [TARGET, '--save', folder]);
+  const twice = await runDiagnose(cluster, [TARGET, '--save', folder]);
   assert.equal(twice.code, 2);
   assert.match(twice.error, /is not empty; name a folder that is new or empty/);
 });
@@ -477,7 +483,7 @@ test('where nobody runs by the word of Kubernetes, that is the answer', async ()
       },
     }),
   );
-  const { code, first, out } = await run(withObjects(cluster, { pods }), [TARGET]);
+  const { code, first, out } = await runDiagnose(withObjects(cluster, { pods }), [TARGET]);
   assert.equal(code, 1);
   assert.equal(
     first,
@@ -492,7 +498,9 @@ test('one that runs and cannot be read does not hide those that do not run', asy
   const two = withPod(withPod(healthy(), 'zookeeper-1', { exec: gone }), 'zookeeper-2', {
     exec: gone,
   });
-  const { code, first } = await run(withPod(two, 'zookeeper-0', { exec: 'error: EOF' }), [TARGET]);
+  const { code, first } = await runDiagnose(withPod(two, 'zookeeper-0', { exec: 'error: EOF' }), [
+    TARGET,
+  ]);
   assert.equal(code, 1);
   assert.equal(
     first,
@@ -501,12 +509,12 @@ test('one that runs and cannot be read does not hide those that do not run', asy
 });
 
 test('where the leader is lost, or too many are, the first line does not count what is left as a quorum', async () => {
-  const cluster = captured('none-basic', 'healthy', 'healthy');
-  const { out } = await run(cluster, [TARGET, '--json']);
+  const cluster = loadCapturedCluster('none-basic', 'healthy', 'healthy');
+  const { out } = await runDiagnose(cluster, [TARGET, '--json']);
   const [leader = ''] = diagnosisSchema.parse(JSON.parse(out)).ensemble?.leaders ?? [];
   const gone =
     'error: Internal error occurred: unable to upgrade connection: container not found ("zookeeper")';
-  const without = await run(withPod(cluster, leader, { exec: gone }), [TARGET]);
+  const without = await runDiagnose(withPod(cluster, leader, { exec: gone }), [TARGET]);
   assert.match(
     without.first,
     new RegExp(
@@ -515,7 +523,7 @@ test('where the leader is lost, or too many are, the first line does not count w
   );
   const others = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'].filter((name) => name !== leader);
   const both = others.reduce((before, name) => withPod(before, name, { exec: gone }), cluster);
-  const alone = await run(both, [TARGET]);
+  const alone = await runDiagnose(both, [TARGET]);
   assert.match(
     alone.first,
     new RegExp(
@@ -531,7 +539,7 @@ test('what is missing of several members in the same way is one line', async () 
     (before, name) => withPod(before, name, { exec: forbidden.replace('NAME', name) }),
     healthy(),
   );
-  const { out } = await run(cluster, [TARGET]);
+  const { out } = await runDiagnose(cluster, [TARGET]);
   assert.match(
     out.replace(/\s+/g, ' '),
     /- zookeeper-0 could not be read: .* \(and likewise zookeeper-1 and zookeeper-2\)/,
@@ -540,12 +548,14 @@ test('what is missing of several members in the same way is one line', async () 
 });
 
 /** A healthy gated set with this in its `spec`, on this minor release of Kubernetes. */
-function gated(spec: object, minor: string): Cluster {
+function gated(spec: object, minor: string): FakeCluster {
   const whole = healthy();
   const pods = whole.objects['pods'];
   assert.ok(Array.isArray(pods));
   const probe = { name: 'quorum-probe', readinessProbe: { httpGet: { path: '/readyz' } } };
-  const { spec: own, ...set } = z.looseObject({ spec: z.looseObject({}) }).parse(statefulSet(3));
+  const { spec: own, ...set } = z
+    .looseObject({ spec: z.looseObject({}) })
+    .parse(createStatefulSet(3));
   return {
     ...withObjects(whole, {
       statefulset: [{ ...set, spec: { ...own, ...spec } }],
@@ -561,11 +571,11 @@ function gated(spec: object, minor: string): Cluster {
 const PARALLEL = { podManagementPolicy: 'Parallel' };
 
 test('a gated Parallel set is critical where a roll-out takes all members, and a warning before', async () => {
-  const newer = await run(gated(PARALLEL, '37+'), [TARGET]);
+  const newer = await runDiagnose(gated(PARALLEL, '37+'), [TARGET]);
   assert.equal(newer.code, 1);
   assert.match(newer.first, /the next roll-out of zookeeper can take the quorum/);
   assert.match(newer.out, /"type":"OnDelete"/);
-  const older = await run(gated(PARALLEL, '34'), [TARGET]);
+  const older = await runDiagnose(gated(PARALLEL, '34'), [TARGET]);
   assert.equal(older.code, 0);
   assert.match(older.out, /deletes a healthy member while another one is\s+out/);
 });
@@ -573,7 +583,7 @@ test('a gated Parallel set is critical where a roll-out takes all members, and a
 test('a set whose controller replaces nothing by itself, or one after the other, is in order', async () => {
   const held = { ...PARALLEL, updateStrategy: { type: 'OnDelete' } };
   for (const spec of [held, { podManagementPolicy: 'OrderedReady' }]) {
-    const { code, out } = await run(gated(spec, '37'), [TARGET]);
+    const { code, out } = await runDiagnose(gated(spec, '37'), [TARGET]);
     assert.equal(code, 0);
     assert.doesNotMatch(out, /roll-out/);
   }
@@ -581,6 +591,6 @@ test('a set whose controller replaces nothing by itself, or one after the other,
 
 test('a roll-out that may take several members at once is named', async () => {
   const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 2 } };
-  const { out } = await run(gated({ updateStrategy }, '37'), [TARGET]);
+  const { out } = await runDiagnose(gated({ updateStrategy }, '37'), [TARGET]);
   assert.match(out, /roll-out of zookeeper may take 2 members at once/);
 });

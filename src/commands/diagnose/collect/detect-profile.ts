@@ -2,7 +2,7 @@ import { Problem } from '../../../config/problem.ts';
 import { blaming } from '../../../config/sources.ts';
 import { builtIn, checkPorts, portOverride } from '../../../config/values.ts';
 import type { PodObject } from '../../../kubernetes/objects.ts';
-import { settingsOfServers } from '../../../kubernetes/server-settings.ts';
+import { readServerSettings } from '../../../kubernetes/server-settings.ts';
 import type { Profile } from '../../../model/profile.ts';
 import { saidPorts } from '../../../profiles/from-settings.ts';
 import { type PortOverride, portsText, withPorts } from '../../../profiles/index.ts';
@@ -13,23 +13,31 @@ import {
   showsSystem,
   TELLING_PORTS,
 } from '../../../profiles/recognise.ts';
-import type { GivenByHand } from '../arguments.ts';
-import type { KnownProfile, PodRead } from './collection.ts';
-import type { Located } from './locate.ts';
-import { declaredPorts, isProbeContainer, runningContainers, serverContainer } from './pods.ts';
-import { tableIn } from './read-pod.ts';
+import type { Overrides } from '../arguments.ts';
+import type { DetectedProfile, PodRead } from './collection.ts';
+import type { LocatedEnsemble } from './locate.ts';
+import {
+  isProbeContainer,
+  listDeclaredPorts,
+  listLongRunningContainers,
+  summarizeContainer,
+} from './pods.ts';
+import { parseSocketTable } from './read-pod.ts';
 
 /** The system of the pods, by their images, commands and ports. */
-export function systemOf({ pods, configMaps }: Pick<Located, 'pods' | 'configMaps'>): KnownProfile {
+export function detectProfileFromPods({
+  pods,
+  configMaps,
+}: Pick<LocatedEnsemble, 'pods' | 'configMaps'>): DetectedProfile {
   const containers = pods.flatMap((pod) =>
-    runningContainers(pod)
+    listLongRunningContainers(pod)
       .filter((one) => !isProbeContainer(one) && !MESH_CONTAINERS.has(one.name))
-      .map(serverContainer),
+      .map(summarizeContainer),
   );
   const found = recogniseContainers(containers);
   if (found.kind === 'known') {
     const { profile: name, by } = found;
-    return known(name, by, portsShown(pods, configMaps, name));
+    return createDetectedProfile(name, by, detectPorts(pods, configMaps, name));
   }
   const reason =
     found.kind === 'several'
@@ -38,41 +46,42 @@ export function systemOf({ pods, configMaps }: Pick<Located, 'pods' | 'configMap
   return { kind: 'unknown', reason };
 }
 
-function known(name: string, by: string, ports: PortOverride): KnownProfile {
+function createDetectedProfile(name: string, by: string, ports: PortOverride): DetectedProfile {
   const text = portsText(ports);
   return { kind: 'known', name, by, ...(text === null ? {} : { ports: text }) };
 }
 
 /** The ports that the settings and declared ports of the pods' servers say, where they are not the profile's. */
-function portsShown(
-  pods: Located['pods'],
-  configMaps: Located['configMaps'],
+function detectPorts(
+  pods: LocatedEnsemble['pods'],
+  configMaps: LocatedEnsemble['configMaps'],
   name: string,
 ): PortOverride {
   const profile = builtIn(name);
   const servers = pods
-    .flatMap(runningContainers)
-    .filter((one) => showsSystem(name, serverContainer(one)));
-  const [own, files] = settingsOfServers(servers, configMaps, configMaps);
-  return saidPorts(profile, [own, files], servers.flatMap(declaredPorts)).ports;
+    .flatMap(listLongRunningContainers)
+    .filter((one) => showsSystem(name, summarizeContainer(one)));
+  const [own, files] = readServerSettings(servers, configMaps, configMaps);
+  return saidPorts(profile, [own, files], servers.flatMap(listDeclaredPorts)).ports;
 }
 
 /** The system of the pods by the ports that listen in them. */
-export function systemByListeners(
+export function detectProfileFromListeners(
   reads: readonly PodRead[],
   ports: PortOverride | null,
-): KnownProfile {
+): DetectedProfile {
   const counted = [...TELLING_PORTS, ...[...(ports?.values() ?? [])].flat()];
   const watched = { counted, peer: [], capture: [], markers: [] };
   const hosts = reads.flatMap((read) =>
-    read.kind === 'read' ? [tableIn(read.files, watched).listeners] : [],
+    read.kind === 'read' ? [parseSocketTable(read.files, watched).listeners] : [],
   );
   if (hosts.length === 0) {
     const [why] = reads.flatMap((read) => (read.kind === 'failed' ? [read.reason] : []));
     return { kind: 'unknown', reason: `no pod's sockets can be read: ${why ?? 'there is none'}` };
   }
   const found = recogniseListeners(hosts, ports ?? undefined);
-  if (found.kind === 'known') return known(found.name, found.by, found.ports ?? new Map());
+  if (found.kind === 'known')
+    return createDetectedProfile(found.name, found.by, found.ports ?? new Map());
   const reason =
     found.kind === 'unclear'
       ? `in the pods ${found.why}: it may be ${found.profiles.join(' or ')}`
@@ -84,17 +93,17 @@ export function systemByListeners(
  * The profile that was given, or else the one of the system that the pods show, with the ports that they show and those
  * that were given. Throws a Problem where there is none.
  */
-export function profileFor(shown: KnownProfile, given: GivenByHand): Profile {
-  if (given.profile === null && shown.kind === 'unknown') {
-    throw new Problem(`the system is not known: ${shown.reason}; give --profile`);
+export function resolveProfile(detected: DetectedProfile, overrides: Overrides): Profile {
+  if (overrides.profile === null && detected.kind === 'unknown') {
+    throw new Problem(`the system is not known: ${detected.reason}; give --profile`);
   }
-  const profile = given.profile ?? builtIn(shown.kind === 'known' ? shown.name : '');
-  const isShown = shown.kind === 'known' && shown.name === profile.name;
+  const profile = overrides.profile ?? builtIn(detected.kind === 'known' ? detected.name : '');
+  const isDetected = detected.kind === 'known' && detected.name === profile.name;
   const own =
-    isShown && shown.ports !== undefined
-      ? withPorts(profile, portOverride.parse(shown.ports))
+    isDetected && detected.ports !== undefined
+      ? withPorts(profile, portOverride.parse(detected.ports))
       : profile;
-  const { ports } = given;
+  const { ports } = overrides;
   if (ports === null) return own;
   blaming('--ports', () => checkPorts(own, ports));
   return withPorts(own, ports);
@@ -106,8 +115,8 @@ export interface ProxyAdmin {
 }
 
 /** The container of the pod's mesh proxy and its admin port; `null` where there is none that is understood. */
-export function proxyOf(pod: PodObject): ProxyAdmin | null {
-  const [proxy] = runningContainers(pod).flatMap(({ name }) => {
+export function findMeshProxy(pod: PodObject): ProxyAdmin | null {
+  const [proxy] = listLongRunningContainers(pod).flatMap(({ name }) => {
     const port = MESH_CONTAINERS.get(name) ?? null;
     return port === null ? [] : [{ container: name, port }];
   });
@@ -118,15 +127,17 @@ export function proxyOf(pod: PodObject): ProxyAdmin | null {
  * Where the probe of the pod answers that watches this system, or that does not name one; `null` where there
  * is none.
  */
-export function probePortOf(pod: PodObject, profile: Profile): number | null {
-  const probes = runningContainers(pod).filter(isProbeContainer);
+export function findProbePort(pod: PodObject, profile: Profile): number | null {
+  const probes = listLongRunningContainers(pod).filter(isProbeContainer);
   const probe =
-    probes.find((one) => watchedSystem(one) === profile.name) ??
-    probes.find((one) => watchedSystem(one) === null);
+    probes.find((one) => getProbeProfileName(one) === profile.name) ??
+    probes.find((one) => getProbeProfileName(one) === null);
   return probe === undefined ? null : (probe.ports?.[0]?.containerPort ?? PROBE_PORT);
 }
 
-function watchedSystem({ env }: ReturnType<typeof runningContainers>[number]): string | null {
+function getProbeProfileName({
+  env,
+}: ReturnType<typeof listLongRunningContainers>[number]): string | null {
   return (env ?? []).find(({ name }) => name === 'QUORUM_PROBE_PROFILE')?.value ?? null;
 }
 

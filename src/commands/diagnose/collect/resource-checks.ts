@@ -2,25 +2,31 @@ import { isIP } from 'node:net';
 import { CALL_LIMITS, getObjects, type Kubectl } from '../../../kubernetes/kubectl.ts';
 import {
   type DisruptionBudgetObject,
-  disruptionBudgetsIn,
   type EndpointSliceObject,
-  endpointSlicesIn,
   type PeerAuthenticationObject,
   type PodObject,
-  peerAuthenticationsIn,
   type ServiceObject,
-  servicesIn,
+  selectDisruptionBudgets,
+  selectEndpointSlices,
+  selectPeerAuthentications,
+  selectServices,
 } from '../../../kubernetes/objects.ts';
 import { type Profile, peerPorts } from '../../../model/profile.ts';
 import { MESH_CONTAINERS } from '../../../profiles/recognise.ts';
 import { joined, printable } from '../../../util/terminal.ts';
 import { isParallel, waitsForHands } from '../../inject/gate.ts';
-import type { Surrounding } from './collection.ts';
-import type { Located } from './locate.ts';
-import { factsOf, isProbeContainer, picks, runningContainers, serverContainer } from './pods.ts';
+import type { ResourceFinding } from './collection.ts';
+import type { LocatedEnsemble } from './locate.ts';
+import {
+  isProbeContainer,
+  listLongRunningContainers,
+  matchesSelector,
+  readPodFacts,
+  summarizeContainer,
+} from './pods.ts';
 
 /** The ensemble and the objects around it; `null` for those that could not be read. */
-interface Around extends Located {
+interface ClusterResources extends LocatedEnsemble {
   readonly profile: Profile;
   readonly services: readonly ServiceObject[] | null;
   readonly slices: readonly EndpointSliceObject[] | null;
@@ -31,23 +37,26 @@ interface Around extends Located {
 }
 
 /** What is looked at, in the order in which it is told. */
-const CHECKS: readonly ((around: Around) => Surrounding | null)[] = [
-  parallelSet,
-  rollOutOfSeveral,
-  missingService,
-  hidingService,
-  unpublishedMembers,
-  refusingPolicy,
-  strangeNames,
-  disruptionBudget,
+const CHECKS: readonly ((resources: ClusterResources) => ResourceFinding | null)[] = [
+  checkParallelGatedSet,
+  checkMaxUnavailable,
+  checkServiceExists,
+  checkPublishNotReadyAddresses,
+  checkPublishedMembers,
+  checkStrictMtls,
+  checkConfiguredNames,
+  checkDisruptionBudget,
 ];
 
 /** What Services, ConfigMaps and disruption budgets say, as far as the rights go. Never rejects. */
-export async function surroundingsOf(
+export async function checkResources(
   kubectl: Kubectl,
-  located: Located,
+  located: LocatedEnsemble,
   profile: Profile,
-): Promise<{ readonly surroundings: readonly Surrounding[]; readonly gaps: readonly string[] }> {
+): Promise<{
+  readonly surroundings: readonly ResourceFinding[];
+  readonly gaps: readonly string[];
+}> {
   const gaps: string[] = [];
   const get = async <T>(kind: string, read: (objects: readonly unknown[]) => T[]) => {
     const { objects, failure } = await getObjects(kubectl, [kind], read);
@@ -56,35 +65,35 @@ export async function surroundingsOf(
     return null;
   };
   const [services, slices, budgets, policies, minor] = await Promise.all([
-    get('services', servicesIn),
-    get('endpointslices', endpointSlicesIn),
-    get('poddisruptionbudgets', disruptionBudgetsIn),
-    located.pods.some(hasSidecar) ? get('peerauthentications', peerAuthenticationsIn) : null,
-    minorRelease(kubectl),
+    get('services', selectServices),
+    get('endpointslices', selectEndpointSlices),
+    get('poddisruptionbudgets', selectDisruptionBudgets),
+    located.pods.some(hasSidecar) ? get('peerauthentications', selectPeerAuthentications) : null,
+    getKubernetesMinorVersion(kubectl),
   ]);
-  const around = { ...located, profile, services, slices, budgets, policies, minor };
-  return { surroundings: CHECKS.flatMap((check) => check(around) ?? []), gaps };
+  const resources = { ...located, profile, services, slices, budgets, policies, minor };
+  return { surroundings: CHECKS.flatMap((check) => check(resources) ?? []), gaps };
 }
 
 /** Some providers write `37+`. */
-async function minorRelease(kubectl: Kubectl): Promise<number | null> {
+async function getKubernetesMinorVersion(kubectl: Kubectl): Promise<number | null> {
   const { out } = await kubectl.run(['get', '--raw', '/version'], CALL_LIMITS);
   const [, minor] = /"minor":\s*"(\d+)/.exec(out.toString()) ?? [];
   return minor === undefined ? null : Number(minor);
 }
 
 /** A warning unless it says otherwise; its headline is its summary too. */
-function surrounding(
-  one: Omit<Surrounding, 'severity' | 'summary'> & Partial<Surrounding>,
-): Surrounding {
+function createResourceFinding(
+  one: Omit<ResourceFinding, 'severity' | 'summary'> & Partial<ResourceFinding>,
+): ResourceFinding {
   const [first = '', ...rest] = one.headline;
   return { severity: 'warning', summary: `${first.toUpperCase()}${rest.join('')}.`, ...one };
 }
 
 /** From this minor release of Kubernetes on, a roll-out of a Parallel set deletes every old pod that is not available. */
-const TAKES_ALL = 37;
+const FIRST_MINOR_THAT_DELETES_ALL = 37;
 
-function parallelSet({ set, pods, minor }: Around): Surrounding | null {
+function checkParallelGatedSet({ set, pods, minor }: ClusterResources): ResourceFinding | null {
   // Native sidecars stand among the init containers.
   const isGated = pods.some(({ spec: { containers, initContainers } }) =>
     [...(initContainers ?? []), ...containers].some(
@@ -93,41 +102,43 @@ function parallelSet({ set, pods, minor }: Around): Surrounding | null {
   );
   if (set === null || !isGated || !isParallel(set) || waitsForHands(set)) return null;
   const { name } = set.metadata;
-  const takesAll = minor !== null && minor >= TAKES_ALL;
-  return surrounding({
+  const deletesAll = minor !== null && minor >= FIRST_MINOR_THAT_DELETES_ALL;
+  return createResourceFinding({
     code: 'parallel-gated-set',
-    severity: takesAll ? 'critical' : 'warning',
+    severity: deletesAll ? 'critical' : 'warning',
     headline: `the next roll-out of ${name} can take the quorum`,
     summary: `StatefulSet ${name} is gated on its quorum and has podManagementPolicy: Parallel.`,
     evidence: [
       `statefulset/${name}: podManagementPolicy: Parallel`,
       `Kubernetes 1.${minor ?? '?'}`,
     ],
-    cause: takesAll
+    cause: deletesAll
       ? 'This release of Kubernetes deletes every old pod that is not available at once in a roll-out of such a set, also right after the last one.'
       : 'In a roll-out of such a set the controller deletes a healthy member while another one is out; from Kubernetes 1.37 on all members at once that are not available.',
     remedy: `Let the controller replace no pod by itself: kubectl patch statefulset ${name} -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'. Then move the set to OrderedReady, or replace its pods by hand: deploy/READINESS.md, "Parallel sets", has both.`,
   });
 }
 
-function rollOutOfSeveral({ set }: Around): Surrounding | null {
-  const many = set?.spec.updateStrategy?.rollingUpdate?.maxUnavailable ?? 1;
-  if (set === null || many === 1 || waitsForHands(set)) return null;
+function checkMaxUnavailable({ set }: ClusterResources): ResourceFinding | null {
+  const maxUnavailable = set?.spec.updateStrategy?.rollingUpdate?.maxUnavailable ?? 1;
+  if (set === null || maxUnavailable === 1 || waitsForHands(set)) return null;
   const { name } = set.metadata;
-  return surrounding({
+  return createResourceFinding({
     code: 'roll-out-takes-several',
-    headline: `a roll-out of ${name} may take ${many} members at once`,
-    evidence: [`statefulset/${name}: updateStrategy.rollingUpdate.maxUnavailable: ${many}`],
+    headline: `a roll-out of ${name} may take ${maxUnavailable} members at once`,
+    evidence: [
+      `statefulset/${name}: updateStrategy.rollingUpdate.maxUnavailable: ${maxUnavailable}`,
+    ],
     cause: 'With one more member out the quorum may be lost.',
     remedy: 'Set maxUnavailable: 1, or leave it out.',
   });
 }
 
 /** By the headless service that a StatefulSet names, its pods are found in DNS. */
-function missingService({ set, services }: Around): Surrounding | null {
+function checkServiceExists({ set, services }: ClusterResources): ResourceFinding | null {
   const name = set?.spec.serviceName;
   if (!name || !services || services.some(({ metadata }) => metadata.name === name)) return null;
-  return surrounding({
+  return createResourceFinding({
     code: 'service-missing',
     headline: `the members' names do not resolve: there is no service ${name}`,
     evidence: [`statefulset/${set.metadata.name}: serviceName: ${name}`],
@@ -137,11 +148,14 @@ function missingService({ set, services }: Around): Surrounding | null {
   });
 }
 
-function hidingService({ set, services }: Around): Surrounding | null {
+function checkPublishNotReadyAddresses({
+  set,
+  services,
+}: ClusterResources): ResourceFinding | null {
   const service = services?.find(({ metadata }) => metadata.name === set?.spec.serviceName);
   if (service === undefined || service.spec.publishNotReadyAddresses === true) return null;
   const { name } = service.metadata;
-  return surrounding({
+  return createResourceFinding({
     code: 'service-hides-unready',
     severity: 'info',
     headline: `the service ${name} hides members that are not ready`,
@@ -155,7 +169,7 @@ function hidingService({ set, services }: Around): Surrounding | null {
 const SERVICE_LABEL = 'kubernetes.io/service-name';
 
 /** Members whose address the headless service does not publish, though they run. */
-function unpublishedMembers({ set, pods, slices }: Around): Surrounding | null {
+function checkPublishedMembers({ set, pods, slices }: ClusterResources): ResourceFinding | null {
   const name = set?.spec.serviceName;
   const own = (slices ?? []).filter(({ metadata }) => metadata.labels?.[SERVICE_LABEL] === name);
   if (!name || own.length === 0) return null;
@@ -163,13 +177,13 @@ function unpublishedMembers({ set, pods, slices }: Around): Surrounding | null {
     (endpoints ?? []).flatMap(({ addresses }) => addresses ?? []),
   );
   const hidden = pods
-    .map(factsOf)
+    .map(readPodFacts)
     .filter(
       ({ addresses: [first, ...more] }) =>
         first && ![first, ...more].some((one) => published.includes(one)),
     );
   if (hidden.length === 0) return null;
-  return surrounding({
+  return createResourceFinding({
     code: 'service-without-member',
     headline: `the service ${name} does not publish ${joined(hidden.map((one) => one.name))}`,
     evidence: hidden.map(
@@ -182,22 +196,24 @@ function unpublishedMembers({ set, pods, slices }: Around): Surrounding | null {
 }
 
 function hasSidecar(pod: PodObject): boolean {
-  return runningContainers(pod).some(({ name }) => MESH_CONTAINERS.has(name));
+  return listLongRunningContainers(pod).some(({ name }) => MESH_CONTAINERS.has(name));
 }
 
 /** Pods without a sidecar beside a policy that refuses plain text, also where no proxy can be asked. */
-function refusingPolicy({ pods, policies }: Around): Surrounding | null {
+function checkStrictMtls({ pods, policies }: ClusterResources): ResourceFinding | null {
   const inside = pods.filter(hasSidecar);
   const outside = pods.filter((pod) => !hasSidecar(pod));
   const strict = policies?.find(
     ({ spec }) =>
       spec?.mtls?.mode === 'STRICT' &&
       (!spec.selector?.matchLabels ||
-        inside.some(({ metadata }) => picks(spec.selector?.matchLabels, metadata.labels))),
+        inside.some(({ metadata }) =>
+          matchesSelector(spec.selector?.matchLabels, metadata.labels),
+        )),
   );
   if (strict === undefined || outside.length === 0) return null;
   const names = joined(outside.map(({ metadata }) => metadata.name));
-  return surrounding({
+  return createResourceFinding({
     code: 'strict-mtls-without-sidecar',
     headline: `the mesh refuses plain connections, and there is no sidecar in ${names}`,
     evidence: [`peerauthentication/${strict.metadata.name}: mtls.mode: STRICT`],
@@ -206,14 +222,19 @@ function refusingPolicy({ pods, policies }: Around): Surrounding | null {
   });
 }
 
-function disruptionBudget({ set, pods, size, budgets }: Around): Surrounding | null {
+function checkDisruptionBudget({
+  set,
+  pods,
+  size,
+  budgets,
+}: ClusterResources): ResourceFinding | null {
   if (budgets === null) return null;
   const [pod] = pods;
   const budget = budgets.find(({ spec }) =>
-    picks(spec.selector?.matchLabels, pod?.metadata.labels),
+    matchesSelector(spec.selector?.matchLabels, pod?.metadata.labels),
   );
   if (budget === undefined) {
-    return surrounding({
+    return createResourceFinding({
       code: 'no-disruption-budget',
       severity: 'info',
       headline: `no PodDisruptionBudget selects the pods of ${set === null ? 'this ensemble' : `statefulset/${set.metadata.name}`}`,
@@ -223,11 +244,12 @@ function disruptionBudget({ set, pods, size, budgets }: Around): Surrounding | n
     });
   }
   const { metadata, spec } = budget;
-  const bearable = size.kind === 'known' ? Math.floor((size.members - 1) / 2) : Infinity;
-  if (typeof spec.maxUnavailable !== 'number' || spec.maxUnavailable <= bearable) return null;
-  return surrounding({
+  const toleratedFailures = size.kind === 'known' ? Math.floor((size.members - 1) / 2) : Infinity;
+  if (typeof spec.maxUnavailable !== 'number' || spec.maxUnavailable <= toleratedFailures)
+    return null;
+  return createResourceFinding({
     code: 'disruption-budget-too-wide',
-    headline: `the disruption budget ${metadata.name} allows ${spec.maxUnavailable} members to be evicted, and only ${bearable} may be lost`,
+    headline: `the disruption budget ${metadata.name} allows ${spec.maxUnavailable} members to be evicted, and only ${toleratedFailures} may be lost`,
     evidence: [`poddisruptionbudget/${metadata.name}: maxUnavailable: ${spec.maxUnavailable}`],
     cause: 'Draining a node may take the quorum with it.',
     remedy: 'Set maxUnavailable: 1.',
@@ -238,19 +260,19 @@ function disruptionBudget({ set, pods, size, budgets }: Around): Surrounding | n
 const HOST_AND_PORT = /(?<![\w.${}()[\]:-])([A-Za-z0-9][A-Za-z0-9_.-]{0,252}):(\d{1,5})(?!\d)/g;
 
 /** Texts are of this length at most; a ConfigMap has a megabyte for all its keys. */
-const LONGEST_TEXT = 1_048_576;
+const MAX_TEXT_LENGTH = 1_048_576;
 
-const NAMES_SHOWN = 3;
-const ROWS_SHOWN = 8;
+const MAX_NAMES_SHOWN = 3;
+const MAX_EVIDENCE_ROWS = 8;
 
 /** Hosts that are configured with a port between members, and that are no pod of the ensemble. */
-function strangeNames(around: Around): Surrounding | null {
-  const { pods, configMaps, set, names, profile } = around;
+function checkConfiguredNames(resources: ClusterResources): ResourceFinding | null {
+  const { pods, configMaps, set, names, profile } = resources;
   const texts = [
     ...pods.flatMap((pod) =>
-      runningContainers(pod).map((one) => ({
+      listLongRunningContainers(pod).map((one) => ({
         where: `container ${one.name} of ${pod.metadata.name}`,
-        text: serverContainer(one).text,
+        text: summarizeContainer(one).text,
       })),
     ),
     ...configMaps.flatMap(({ metadata, data }) =>
@@ -262,21 +284,22 @@ function strangeNames(around: Around): Surrounding | null {
   ];
   const ports = peerPorts(profile);
   const found = texts.flatMap(({ where, text }) =>
-    [...text.slice(0, LONGEST_TEXT).matchAll(HOST_AND_PORT)].flatMap(([, host = '', port]) => {
+    [...text.slice(0, MAX_TEXT_LENGTH).matchAll(HOST_AND_PORT)].flatMap(([, host = '', port]) => {
       const name = host.replace(/\.$/, '');
-      const why = ports.includes(Number(port)) ? whyStrange(name, around) : null;
+      const why = ports.includes(Number(port)) ? explainUnknownName(name, resources) : null;
       return why === null ? [] : [{ name, row: printable(`${where}: ${name}: ${why}`) }];
     }),
   );
-  const strange = [...new Set(found.map(({ name }) => printable(name)))];
-  if (strange.length === 0) return null;
-  const more = strange.length - NAMES_SHOWN;
-  const shown = strange.slice(0, NAMES_SHOWN).join(', ') + (more > 0 ? ` and ${more} more` : '');
+  const unknownNames = [...new Set(found.map(({ name }) => printable(name)))];
+  if (unknownNames.length === 0) return null;
+  const more = unknownNames.length - MAX_NAMES_SHOWN;
+  const shown =
+    unknownNames.slice(0, MAX_NAMES_SHOWN).join(', ') + (more > 0 ? ` and ${more} more` : '');
   const service = set?.spec.serviceName;
-  return surrounding({
+  return createResourceFinding({
     code: 'names-of-no-pod',
-    headline: `the configuration names ${shown}, which ${strange.length === 1 ? 'is not a member' : 'are not members'} here`,
-    evidence: [...new Set(found.map(({ row }) => row))].slice(0, ROWS_SHOWN),
+    headline: `the configuration names ${shown}, which ${unknownNames.length === 1 ? 'is not a member' : 'are not members'} here`,
+    evidence: [...new Set(found.map(({ row }) => row))].slice(0, MAX_EVIDENCE_ROWS),
     cause:
       'The names were written for another StatefulSet, service or namespace, or one of them was renamed: the servers look for each other under names that DNS does not have.',
     remedy: `Correct ${profile.advice.memberList}${service ? `; the first member is ${names[0]}.${service}` : ''}.`,
@@ -284,10 +307,13 @@ function strangeNames(around: Around): Surrounding | null {
 }
 
 /** Why a name is none of a member of this ensemble; `null` where it is one, or may be. */
-function whyStrange(name: string, { names, pods, set, services, namespace }: Around) {
+function explainUnknownName(
+  name: string,
+  { names, pods, set, services, namespace }: ClusterResources,
+) {
   if (name === 'localhost' || /^(?:0\.0\.0\.0|127\.)/.test(name)) return null;
   if (isIP(name) !== 0) {
-    const known = pods.flatMap((pod) => factsOf(pod).addresses);
+    const known = pods.flatMap((pod) => readPodFacts(pod).addresses);
     return known.length < names.length || known.includes(name) ? null : 'no pod has this address';
   }
   const service = set?.spec.serviceName ?? null;

@@ -10,15 +10,15 @@ import { PROFILES } from '../../../profiles/index.ts';
 import { namedValues, parseCounters } from '../../../sockets/counters.ts';
 import type { EnsembleEvidence } from '../analyze/analyze.ts';
 import type { ObservedMember, ObservedRead } from '../analyze/members.ts';
-import type { GivenByHand } from '../arguments.ts';
+import type { Overrides } from '../arguments.ts';
 import type { CollectedPod, Collection, PodRead } from './collection.ts';
-import { tableIn } from './read-pod.ts';
-import { profileFor } from './system.ts';
+import { resolveProfile } from './detect-profile.ts';
+import { parseSocketTable } from './read-pod.ts';
 
 /** Decodes what was collected, so that it can be judged. */
-export function evidenceOf(collection: Collection, given: GivenByHand): EnsembleEvidence {
+export function decodeCollection(collection: Collection, overrides: Overrides): EnsembleEvidence {
   const { pods, profile } = collection;
-  const settings = judgeSettings(collection, given);
+  const settings = buildEvaluationSettings(collection, overrides);
   const names: Names = new Map(
     pods.map(({ facts: { name, addresses } }) => [
       name,
@@ -27,39 +27,39 @@ export function evidenceOf(collection: Collection, given: GivenByHand): Ensemble
         : { kind: 'unpublished', addresses, atMs: 0, sinceMs: 0, deniedSinceMs: null },
     ]),
   );
-  const members = pods.map((pod) => observedMember(pod, settings.profile, names));
-  const misfit = otherSystem(members, settings.profile);
+  const members = pods.map((pod) => decodeMember(pod, settings.profile, names));
+  const mismatch = detectProfileMismatch(members, settings.profile);
   return {
     ...collection,
     profileBy: profile.kind === 'known' ? profile.by : profile.reason,
-    damage: misfit === null ? collection.damage : [...collection.damage, misfit],
+    damage: mismatch === null ? collection.damage : [...collection.damage, mismatch],
     settings,
     members,
   };
 }
 
 /** What the judging of one look needs, for each member of a collection. */
-function judgeSettings(collection: Collection, given: GivenByHand): JudgeSettings {
+function buildEvaluationSettings(collection: Collection, overrides: Overrides): JudgeSettings {
   return {
-    profile: profileFor(collection.profile, given),
-    ensemble: ensembleOf(collection, given.observers),
+    profile: resolveProfile(collection.profile, overrides),
+    ensemble: buildMemberList(collection, overrides.observers),
     podName: '',
     identity: UNKNOWN_POD,
     service: { from: 'none' },
     leaderServes: null,
-    mesh: given.mesh,
+    mesh: overrides.mesh,
     serverUids: [],
     ...ONE_LOOK,
   };
 }
 
 /** The members by name where all are known; else their number, or nothing. */
-function ensembleOf({ pods, size }: Collection, observers: readonly string[]): Ensemble {
+function buildMemberList({ pods, size }: Collection, observers: readonly string[]): Ensemble {
   const names = pods.map(({ facts }) => facts.name);
-  const stranger = observers.find((name) => !names.includes(name));
-  if (stranger !== undefined) {
+  const unknownName = observers.find((name) => !names.includes(name));
+  if (unknownName !== undefined) {
     throw new Problem(
-      `--observers: ${quote(stranger)} is not a member; the members are ${names.join(', ')}`,
+      `--observers: ${quote(unknownName)} is not a member; the members are ${names.join(', ')}`,
     );
   }
   if (observers.length >= names.length) {
@@ -79,9 +79,9 @@ function ensembleOf({ pods, size }: Collection, observers: readonly string[]): E
   };
 }
 
-function observedMember(pod: CollectedPod, profile: Profile, names: Names): ObservedMember {
+function decodeMember(pod: CollectedPod, profile: Profile, names: Names): ObservedMember {
   const [first, second] = pod.reads;
-  const readings = pod.reads.map((read) => observedRead(read, pod, profile, names));
+  const readings = pod.reads.map((read) => decodeRead(read, pod, profile, names));
   const read = [first, second].find(({ kind }) => kind === 'read');
   return {
     ...pod.facts,
@@ -94,7 +94,7 @@ function observedMember(pod: CollectedPod, profile: Profile, names: Names): Obse
 }
 
 /** One read as an observation, or why it is none. */
-function observedRead(
+function decodeRead(
   read: PodRead,
   pod: CollectedPod,
   profile: Profile,
@@ -104,7 +104,7 @@ function observedRead(
   const { files, startMs, endMs, at } = read;
   const tcp = files.get('net/tcp');
   if (tcp === undefined) return 'net/tcp is missing';
-  const table = tableIn(files, watchedBy(profile));
+  const table = parseSocketTable(files, watchedBy(profile));
   const lines = Object.values(table.malformed).reduce((sum, rows) => sum + rows, 0);
   // A table of the kernel without a single row, in a pod in which nothing listens, has its heading all the same.
   if (table.rowsRead === 0 && !/^ +sl /.test(tcp.toString('latin1', 0, 16))) {
@@ -121,14 +121,14 @@ function observedRead(
       ...{ names, nowMs: endMs, at, table },
       counters: parseCounters(text('net/snmp'), text('net/netstat')),
       podAddresses: pod.facts.addresses.length > 0 ? pod.facts.addresses : null,
-      asked: askedOf(pod, endMs),
+      asked: buildQueryResults(pod, endMs),
       kernel: kernelOf(text('version') ?? ''),
       scan: { ...figuresOf(table), at, durationMs: endMs - startMs },
     },
   };
 }
 
-function askedOf({ srvr, envoy }: CollectedPod, atMs: number): AskedEvidence {
+function buildQueryResults({ srvr, envoy }: CollectedPod, atMs: number): AskedEvidence {
   return {
     // A question that went through a port-forward may have failed for that alone.
     srvr: srvr === null || srvr.kind === 'failed' ? null : { answer: srvr, atMs },
@@ -141,7 +141,10 @@ function askedOf({ srvr, envoy }: CollectedPod, atMs: number): AskedEvidence {
  * What is wrong where every table that was read has the ports of another system and none of this one's: a
  * profile that was given or recognised wrongly must not make a healthy ensemble look dead. `null` elsewhere.
  */
-function otherSystem(members: readonly ObservedMember[], profile: Profile): string | null {
+function detectProfileMismatch(
+  members: readonly ObservedMember[],
+  profile: Profile,
+): string | null {
   const hosts = members.flatMap(({ reads }) =>
     reads.slice(-1).map(({ table }) => new Set(table.listeners.map(({ local }) => local.port))),
   );

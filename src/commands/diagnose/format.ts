@@ -6,45 +6,45 @@ import { linkMatrices } from '../scan/ensemble-table.ts';
 import { findingLines } from '../scan/scan-table.ts';
 import type { Cause, DiagnosedMember, EnsembleDiagnosis, Health } from './analyze/schema.ts';
 
-const WORDS: Readonly<Record<Health, readonly [string, Style]>> = {
+const HEALTH_LABELS: Readonly<Record<Health, readonly [string, Style]>> = {
   healthy: ['HEALTHY', 'green'],
   'not-healthy': ['NOT HEALTHY', 'red'],
   unknown: ['UNKNOWN', 'yellow'],
 };
 
 /** Rows of evidence of one cause that are printed; the others are in the JSON. */
-const EVIDENCE_ROWS = 8;
+const MAX_EVIDENCE_ROWS = 8;
 
 /** The first line: the word for health, and why. */
-export function shortText(
+export function formatFirstLine(
   { health, summary }: EnsembleDiagnosis,
   form: Pick<Form, 'colour'>,
 ): string {
-  const [word, colour] = WORDS[health];
-  return `${paint(word, form, 'bold', colour)}  ${plain(summary)}\n`;
+  const [label, colour] = HEALTH_LABELS[health];
+  return `${paint(label, form, 'bold', colour)}  ${sanitize(summary)}\n`;
 }
 
 /** A diagnosis as a person reads it: the verdict, causes and what to do, then the members by members. */
-export function diagnosisText(diagnosis: EnsembleDiagnosis, form: Form): string {
+export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: Form): string {
   const { width } = form;
   const { causes, ensemble, gaps, members } = diagnosis;
   const serious = causes.filter(({ severity }) => severity !== 'info');
-  const main = serious.filter(({ follows }) => !follows).slice(0, FULL_CAUSES);
+  const main = serious.filter(({ follows }) => !follows).slice(0, MAX_DETAILED_CAUSES);
   const rest = serious.filter((cause) => !main.includes(cause));
   const notes = causes.filter(({ severity }) => severity === 'info');
   const list = (title: string, items: readonly string[]): string[][] => {
-    const bullets = items.flatMap((item) => hanging('- ', '  ', plain(item), width));
+    const bullets = items.flatMap((item) => hanging('- ', '  ', sanitize(item), width));
     return items.length === 0 ? [] : [[title, ...bullets]];
   };
   const blocks = [
     // The first line is one line, however wide: people and programs take it alone.
-    [shortText(diagnosis, form).trimEnd(), ...headLines(diagnosis, width)],
-    ...main.map((cause) => causeLines(cause, form)),
+    [formatFirstLine(diagnosis, form).trimEnd(), ...formatHeader(diagnosis, width)],
+    ...main.map((cause) => formatCause(cause, form)),
     ...list(
       `${SYMPTOMS_HEADING}:`,
       rest.map(({ code, summary }) => `${code}: ${summary}`),
     ),
-    memberTable(members, form),
+    formatMemberTable(members, form),
     ...(ensemble === null ? [] : linkMatrices(ensemble, form).map((block) => block.split('\n'))),
     ...list(
       'For information:',
@@ -52,25 +52,25 @@ export function diagnosisText(diagnosis: EnsembleDiagnosis, form: Form): string 
         remedy.startsWith('None needed') ? `${code}: ${summary}` : `${code}: ${summary} ${remedy}`,
       ),
     ),
-    ...list('Not seen:', together(gaps, members)),
+    ...list('Not seen:', mergeSimilarGaps(gaps, members)),
   ];
   return `${blocks.map((block) => block.join('\n')).join('\n\n')}\n`;
 }
 
 /** Lines that differ in the member's name alone are one. */
-function together(gaps: readonly string[], members: readonly DiagnosedMember[]): string[] {
-  const memberIn = (gap: string): string =>
+function mergeSimilarGaps(gaps: readonly string[], members: readonly DiagnosedMember[]): string[] {
+  const findMember = (gap: string): string =>
     members.find(({ name }) => name === gap.split(/[: ]/, 1)[0])?.name ?? '';
-  const groups = groupBy(new Set(gaps), (gap) => gap.replaceAll(memberIn(gap), ''));
+  const groups = groupBy(new Set(gaps), (gap) => gap.replaceAll(findMember(gap), ''));
   return [...groups.values()].map(([gap = '', ...others]) =>
-    others.length === 0 ? gap : `${gap} (and likewise ${joined(others.map(memberIn))})`,
+    others.length === 0 ? gap : `${gap} (and likewise ${joined(others.map(findMember))})`,
   );
 }
 
 /** Causes that are printed whole. */
-const FULL_CAUSES = 3;
+const MAX_DETAILED_CAUSES = 3;
 
-function headLines(
+function formatHeader(
   { target, namespace, size, profile, mesh, at }: EnsembleDiagnosis,
   width: number,
 ): readonly string[] {
@@ -80,26 +80,26 @@ function headLines(
       ? `an unknown number of members (${size.by})`
       : `${size.members} members (${size.by})`;
   const text = `${target}${where}: ${members}, ${profile.name} (${profile.by}), mesh ${mesh}, read at ${at}`;
-  return wrap(plain(text), width);
+  return wrap(sanitize(text), width);
 }
 
-function causeLines(cause: Cause, form: Form): string[] {
+function formatCause(cause: Cause, form: Form): string[] {
   const texts = {
-    summary: plain(cause.summary),
-    cause: plain(cause.cause),
-    remedy: plain(cause.remedy),
+    summary: sanitize(cause.summary),
+    cause: sanitize(cause.cause),
+    remedy: sanitize(cause.remedy),
   };
-  const rows = cause.evidence.slice(0, EVIDENCE_ROWS);
+  const rows = cause.evidence.slice(0, MAX_EVIDENCE_ROWS);
   const more = cause.evidence.length - rows.length;
   return [
     ...findingLines({ ...cause, ...texts }, form),
-    ...rows.map((row) => paint(`  | ${plain(row)}`, form, 'dim')),
+    ...rows.map((row) => paint(`  | ${sanitize(row)}`, form, 'dim')),
     ...(more > 0 ? [paint(`  | and ${more} more`, form, 'dim')] : []),
   ];
 }
 
 /** How each member was seen, beside what Kubernetes says of its pod. */
-function memberTable(members: readonly DiagnosedMember[], form: Form): readonly string[] {
+function formatMemberTable(members: readonly DiagnosedMember[], form: Form): readonly string[] {
   const head = ['POD', 'ADDRESS', 'PHASE', 'READY', 'RESTARTS', 'READ IN', 'VERDICT', 'SERVER'];
   const rows = members.map((member) => [
     member.name,
@@ -109,25 +109,25 @@ function memberTable(members: readonly DiagnosedMember[], form: Form): readonly 
     String(member.restarts),
     member.container ?? (member.seenBy === 'probe' ? '(its probe)' : '-'),
     member.report?.verdict ?? member.probe?.verdict ?? '?',
-    serverWord(member),
+    formatServerStatus(member),
   ]);
   return textTable(
     head,
-    rows.map((row) => row.map(plain)),
+    rows.map((row) => row.map(sanitize)),
     form,
   );
 }
 
-function serverWord({ report }: DiagnosedMember): string {
+function formatServerStatus({ report }: DiagnosedMember): string {
   const server = report?.asked.srvr ?? null;
   if (server === null) return '-';
   return server.mode ?? (server.detail === '' ? server.state : `${server.state}: ${server.detail}`);
 }
 
 /** Names and rows may come from anywhere. */
-function plain(text: string): string {
-  return printable(text, MOST_CHARS);
+function sanitize(text: string): string {
+  return printable(text, MAX_TEXT_LENGTH);
 }
 
 /** Longer than any sentence of a cause or a remedy. */
-const MOST_CHARS = 2_000;
+const MAX_TEXT_LENGTH = 2_000;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { askProbe } from '../../../../src/commands/diagnose/collect/collect.ts';
+import { fetchProbeReport } from '../../../../src/commands/diagnose/collect/collect.ts';
 import { listen } from '../../../../src/http/server.ts';
 import { tlsServerMaker } from '../../../../src/http/tls.ts';
 import type { ClientAuthType } from '../../../../src/model/web-config.ts';
@@ -41,20 +41,20 @@ async function probe(
 test('a probe is asked in plain HTTP, and by TLS where it speaks that', { skip }, async (t) => {
   for (const clientAuth of [undefined, 'NoClientCert', 'RequestClientCert'] as const) {
     const port = await probe(t, clientAuth === undefined ? {} : { clientAuth });
-    const answer = await askProbe('zk-0', port);
+    const answer = await fetchProbeReport('zk-0', port);
     assert.equal(typeof answer === 'object' && answer.verdict, 'healthy', String(answer));
   }
 });
 
 test('what keeps diagnose out of a probe is named', { skip }, async (t) => {
   const locked = await probe(t, { clientAuth: 'RequireAndVerifyClientCert' });
-  const answer = await askProbe('zk-0', locked);
+  const answer = await fetchProbeReport('zk-0', locked);
   assert.match(String(answer), /^the probe wants a client's certificate \(/);
   for (const clientAuth of [undefined, 'NoClientCert'] as const) {
     const port = await probe(t, { status: 401, ...(clientAuth && { clientAuth }) });
-    const guarded = await askProbe('zk-0', port);
+    const guarded = await fetchProbeReport('zk-0', port);
     assert.equal(guarded, 'the probe wants a password (HTTP status 401)');
   }
-  const broken = await askProbe('zk-0', await probe(t, { status: 500 }));
+  const broken = await fetchProbeReport('zk-0', await probe(t, { status: 500 }));
   assert.equal(broken, 'the probe gave no report: HTTP status 500');
 });

@@ -1,10 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { probePortOf, systemOf } from '../../../../src/commands/diagnose/collect/system.ts';
-import { configMapsIn, objectsIn, podsIn } from '../../../../src/kubernetes/objects.ts';
+import {
+  detectProfileFromPods,
+  findProbePort,
+} from '../../../../src/commands/diagnose/collect/detect-profile.ts';
+import {
+  parseObjectList,
+  selectConfigMaps,
+  selectPods,
+} from '../../../../src/kubernetes/objects.ts';
 import type { Profile } from '../../../../src/model/profile.ts';
 import { PROFILES } from '../../../../src/profiles/index.ts';
-import { pod } from './recorded.ts';
+import { pod } from '../fake-cluster.ts';
 
 const PROBE_ENV = 'QUORUM_PROBE_PROFILE';
 
@@ -17,8 +24,8 @@ function portIn(containers: readonly object[], profile: string): number | null {
   const text = JSON.stringify(
     pod('any-0', '10.0.0.1', { spec: { containers: [server, ...containers] } }),
   );
-  const [read] = podsIn(objectsIn(Buffer.from(text)) ?? []);
-  return probePortOf(read ?? assert.fail(text), profileNamed(profile));
+  const [read] = selectPods(parseObjectList(Buffer.from(text)) ?? []);
+  return findProbePort(read ?? assert.fail(text), profileNamed(profile));
 }
 
 const probe = (name: string, port: number, profile: string | null): object => ({
@@ -46,10 +53,12 @@ test('a probe that names no profile may be of any system, and a pod without one 
 test('the ports of a server are those of its configuration, whatever its container declares', () => {
   const container = { name: 'zk', image: 'zookeeper:3.9', ports: [{ containerPort: 2181 }] };
   const volumes = [{ name: 'conf', configMap: { name: 'zk' } }];
-  const pods = podsIn([pod('zk-0', '10.0.0.1', { spec: { containers: [container], volumes } })]);
+  const pods = selectPods([
+    pod('zk-0', '10.0.0.1', { spec: { containers: [container], volumes } }),
+  ]);
   const data = { 'zoo.cfg': 'clientPort=12181\nserver.1=zk-0.zk:12888:13888\n' };
-  const configMaps = configMapsIn([{ kind: 'ConfigMap', metadata: { name: 'zk' }, data }]);
-  const known = systemOf({
+  const configMaps = selectConfigMaps([{ kind: 'ConfigMap', metadata: { name: 'zk' }, data }]);
+  const known = detectProfileFromPods({
     pods,
     configMaps,
   });

@@ -3,25 +3,25 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as z from 'zod';
-import type { CollectEdges } from '../../../../src/commands/diagnose/collect/read-pod.ts';
-import { diagnose } from '../../../../src/commands/diagnose/diagnose.ts';
+import type { CollectDependencies } from '../../../src/commands/diagnose/collect/read-pod.ts';
+import { diagnose } from '../../../src/commands/diagnose/diagnose.ts';
 import {
   createKubectl,
-  type Forward,
-  failed,
   type KubectlResult,
-} from '../../../../src/kubernetes/kubectl.ts';
-import { ADDRESSES, CAPTURES } from '../../scan/captures.ts';
+  type PortForward,
+  parseKubectlError,
+} from '../../../src/kubernetes/kubectl.ts';
+import { ADDRESSES, CAPTURES } from '../scan/captures.ts';
 
 /** What the stand-in for kubectl answers. */
-export interface Cluster {
+export interface FakeCluster {
   /** By kind as it is asked for; a text is what kubectl prints on standard error in its place. */
   readonly objects: Readonly<Record<string, readonly unknown[] | string>>;
   readonly pods: Readonly<Record<string, RecordedPod>>;
   readonly raw?: Readonly<Record<string, string>>;
 }
 
-type Answer = string | ((request: string) => string);
+type PortResponse = string | ((request: string) => string);
 
 export interface RecordedPod {
   /** Folders that stand for /proc, one for each read. */
@@ -33,33 +33,33 @@ export interface RecordedPod {
   /** What the proxy's own program prints for a path of its admin. */
   readonly admin?: (path: string) => string;
   /** What a forwarded port answers, by port, or by port and what it is asked; no port-forward unless given. */
-  readonly forward?: Readonly<Record<string, Answer>> | undefined;
+  readonly forward?: Readonly<Record<string, PortResponse>> | undefined;
 }
 
 const NAMES = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'] as const;
 
 /** A StatefulSet of three ZooKeeper pods whose tables are those of two captured moments. */
-export function captured(scenario: string, first: string, second: string): Cluster {
+export function loadCapturedCluster(scenario: string, first: string, second: string): FakeCluster {
   return {
     objects: {
-      statefulset: [statefulSet(NAMES.length)],
+      statefulset: [createStatefulSet(NAMES.length)],
       pods: NAMES.map((name, at) => pod(name, ADDRESSES[at] ?? '')),
-      services: [service()],
-      poddisruptionbudgets: [budget()],
+      services: [createService()],
+      poddisruptionbudgets: [createDisruptionBudget()],
     },
     pods: Object.fromEntries(
       NAMES.map((name, at) => [
         name,
         {
           reads: [first, second].map((moment) => join(CAPTURES, scenario, moment, String(at))),
-          forward: { 2181: srvrOf(join(CAPTURES, scenario, second, String(at))) },
+          forward: { 2181: readSrvrResponse(join(CAPTURES, scenario, second, String(at))) },
         },
       ]),
     ),
   };
 }
 
-function srvrOf(folder: string): string {
+function readSrvrResponse(folder: string): string {
   try {
     return readFileSync(join(folder, 'srvr'), 'utf8');
   } catch {
@@ -67,7 +67,7 @@ function srvrOf(folder: string): string {
   }
 }
 
-export function statefulSet(replicas: number): object {
+export function createStatefulSet(replicas: number): object {
   return {
     kind: 'StatefulSet',
     metadata: { name: 'zookeeper', namespace: 'zk' },
@@ -103,7 +103,7 @@ export function pod(name: string, address: string, more: object = {}): object {
   };
 }
 
-export function service(more: object = {}): object {
+export function createService(more: object = {}): object {
   return {
     kind: 'Service',
     metadata: { name: 'zookeeper-headless', namespace: 'zk' },
@@ -116,7 +116,7 @@ export function service(more: object = {}): object {
   };
 }
 
-export function budget(): object {
+export function createDisruptionBudget(): object {
   return {
     kind: 'PodDisruptionBudget',
     metadata: { name: 'zookeeper', namespace: 'zk' },
@@ -125,7 +125,7 @@ export function budget(): object {
 }
 
 /** What a run of `diagnose` came to. */
-export interface Ran {
+export interface DiagnoseResult {
   readonly code: number;
   readonly out: string;
   readonly error: string;
@@ -136,18 +136,24 @@ export interface Ran {
 }
 
 /** Runs `diagnose` in this process, with a kubectl that answers from `cluster` and a clock that waits for nobody. */
-export async function run(cluster: Cluster, words: readonly string[]): Promise<Ran> {
+export async function runDiagnose(
+  cluster: FakeCluster,
+  words: readonly string[],
+): Promise<DiagnoseResult> {
   const calls: string[] = [];
-  const ran = await runWith(words, (flags) => edgesOn(cluster, flags, calls));
+  const ran = await runDiagnoseWith(words, (flags) =>
+    createFakeDependencies(cluster, flags, calls),
+  );
   return { ...ran, calls };
 }
 
 /** Runs `diagnose` with these edges, or with a kubectl that is not there. */
-export async function runWith(
+export async function runDiagnoseWith(
   words: readonly string[],
-  edges: (flags: readonly string[]) => CollectEdges = () => withProgram('/nowhere/kubectl'),
+  createDependencies: (flags: readonly string[]) => CollectDependencies = () =>
+    createProcessDependencies('/nowhere/kubectl'),
   stopSignal: () => Promise<unknown> = () => new Promise(() => {}),
-): Promise<Omit<Ran, 'calls'>> {
+): Promise<Omit<DiagnoseResult, 'calls'>> {
   let out = '';
   let error = '';
   const code = await diagnose(words, {
@@ -160,15 +166,18 @@ export async function runWith(
     colour: false,
     width: 100,
     stopSignal,
-    edges,
+    createDependencies,
   });
   return { code, out, error, first: out.split('\n')[0] ?? '' };
 }
 
 /** The edges with a program of the test's in the place of kubectl. */
-export function withProgram(program: string, flags: readonly string[] = []): CollectEdges {
+export function createProcessDependencies(
+  program: string,
+  flags: readonly string[] = [],
+): CollectDependencies {
   return {
-    kubectl: createKubectl({ program, flags, atOnce: 12 }),
+    kubectl: createKubectl({ program, flags, concurrency: 12 }),
     clock: () => performance.now(),
     wallClock: () => new Date(),
     delay: () => Promise.resolve(),
@@ -176,15 +185,19 @@ export function withProgram(program: string, flags: readonly string[] = []): Col
   };
 }
 
-export function edgesOn(cluster: Cluster, flags: readonly string[], calls: string[]): CollectEdges {
+export function createFakeDependencies(
+  cluster: FakeCluster,
+  flags: readonly string[],
+  calls: string[],
+): CollectDependencies {
   let nowMs = 1_000;
   const reads = new Map<string, number>();
   const answer = (args: readonly string[]): KubectlResult => {
     calls.push([...args.slice(0, 1), ...flags, ...args.slice(1)].join(' '));
     nowMs += 1;
-    if (args[0] === 'get') return get(cluster, args.slice(1));
+    if (args[0] === 'get') return fakeKubectlGet(cluster, args.slice(1));
     if (args[0] === 'exec') return exec(cluster, args.slice(1), reads);
-    return failed(`error: unknown command "${args[0]}" for "kubectl"`, 1, NOTHING);
+    return parseKubectlError(`error: unknown command "${args[0]}" for "kubectl"`, 1, NOTHING);
   };
   return {
     kubectl: {
@@ -208,72 +221,80 @@ export function edgesOn(cluster: Cluster, flags: readonly string[], calls: strin
 const NOTHING = Buffer.alloc(0);
 
 /** What `kubectl get` prints of these objects. */
-export function get(
-  { objects, raw }: Pick<Cluster, 'objects' | 'raw'>,
+export function fakeKubectlGet(
+  { objects, raw }: Pick<FakeCluster, 'objects' | 'raw'>,
   [kind = '', ...words]: readonly string[],
 ): KubectlResult {
   if (kind === '--raw') {
     const text = raw?.[words[0] ?? ''];
     return text === undefined
-      ? failed('Error from server (NotFound): the server could not find it', 1, NOTHING)
+      ? parseKubectlError('Error from server (NotFound): the server could not find it', 1, NOTHING)
       : { kind: 'ok', out: Buffer.from(text) };
   }
   const names = words.filter(
     (word, at) => !word.startsWith('-') && !/^-[lo]$/.test(words[at - 1] ?? ''),
   );
   const found = objects[kind === 'pod' ? 'pods' : kind];
-  if (typeof found === 'string') return failed(found, 1, NOTHING);
+  if (typeof found === 'string') return parseKubectlError(found, 1, NOTHING);
   if (found === undefined) {
-    return failed(`error: the server doesn't have a resource type "${kind}"`, 1, NOTHING);
+    return parseKubectlError(
+      `error: the server doesn't have a resource type "${kind}"`,
+      1,
+      NOTHING,
+    );
   }
-  const items = names.length === 0 ? found : found.filter((one) => names.includes(nameOf(one)));
+  const items = names.length === 0 ? found : found.filter((one) => names.includes(getName(one)));
   const [first] = items;
   const json = Buffer.from(
     JSON.stringify(names.length === 1 && first !== undefined ? first : { kind: 'List', items }),
   );
-  const missing = names.find((name) => !items.some((one) => nameOf(one) === name));
+  const missing = names.find((name) => !items.some((one) => getName(one) === name));
   if (missing === undefined) return { kind: 'ok', out: json };
-  const words404 = `Error from server (NotFound): ${kind} "${missing}" not found`;
-  return failed(words404, 1, items.length === 0 ? NOTHING : json);
+  const notFound = `Error from server (NotFound): ${kind} "${missing}" not found`;
+  return parseKubectlError(notFound, 1, items.length === 0 ? NOTHING : json);
 }
 
-function nameOf(object: unknown): string {
+function getName(object: unknown): string {
   return z.object({ metadata: z.object({ name: z.string() }) }).parse(object).metadata.name;
 }
 
 function exec(
-  { pods }: Cluster,
+  { pods }: FakeCluster,
   [name = '', , container = '', , program = '', ...words]: readonly string[],
   reads: Map<string, number>,
 ): KubectlResult {
   const one = pods[name];
   if (one === undefined) {
-    return failed(`Error from server (NotFound): pods "${name}" not found`, 1, NOTHING);
+    return parseKubectlError(`Error from server (NotFound): pods "${name}" not found`, 1, NOTHING);
   }
-  if (one.exec !== undefined) return failed(one.exec, 1, NOTHING);
+  if (one.exec !== undefined) return parseKubectlError(one.exec, 1, NOTHING);
   if (program === 'pilot-agent' && one.admin !== undefined) {
     return { kind: 'ok', out: Buffer.from(one.admin(words.at(-1) ?? '')) };
   }
   const isProbe = container.startsWith('quorum-probe');
   const has = program === 'cat' ? (one.containers?.includes(container) ?? !isProbe) : isProbe;
-  if (!has) return failed(noProgram(program), 126, NOTHING);
+  if (!has) return parseKubectlError(formatMissingProgramError(program), 126, NOTHING);
   const files = words.filter((word) => word.startsWith('/proc/'));
   const read = reads.get(name) ?? 0;
   reads.set(name, read + 1);
   const root = one.reads[Math.min(read, one.reads.length - 1)] ?? '';
-  const texts = files.map((file) => textOf(join(root, file.replace(/^\/proc\//, ''))));
+  const texts = files.map((file) => tryReadFile(join(root, file.replace(/^\/proc\//, ''))));
   const out = Buffer.concat(texts.filter((text) => text !== null));
   // As cat does: what is there is printed, and what is missing makes it fail.
   return texts.includes(null)
-    ? failed('cat: No such file or directory\ncommand terminated with exit code 1', 1, out)
+    ? parseKubectlError(
+        'cat: No such file or directory\ncommand terminated with exit code 1',
+        1,
+        out,
+      )
     : { kind: 'ok', out };
 }
 
-function noProgram(program: string): string {
+function formatMissingProgramError(program: string): string {
   return `error: Internal error occurred: OCI runtime exec failed: exec failed: unable to start container process: exec: "${program}": executable file not found in $PATH: unknown`;
 }
 
-function textOf(path: string): Buffer | null {
+function tryReadFile(path: string): Buffer | null {
   try {
     return readFileSync(path);
   } catch {
@@ -281,13 +302,17 @@ function textOf(path: string): Buffer | null {
   }
 }
 
-async function forward({ pods }: Cluster, name: string, port: number): Promise<Forward | string> {
+async function forward(
+  { pods }: FakeCluster,
+  name: string,
+  port: number,
+): Promise<PortForward | string> {
   const answers = pods[name]?.forward;
   if (answers === undefined) return `pods "${name}" is forbidden: cannot create pods/portforward`;
-  return await serverOf(answers[port]);
+  return await startFakeServer(answers[port]);
 }
 
-function serverOf(answer: Answer | undefined): Promise<Forward> {
+function startFakeServer(answer: PortResponse | undefined): Promise<PortForward> {
   return new Promise((resolve) => {
     const server = createServer((socket) => {
       socket.on('error', () => {});
@@ -305,7 +330,7 @@ function serverOf(answer: Answer | undefined): Promise<Forward> {
 }
 
 /** A folder that is gone when the test is over. */
-export function scratch(t: { after(done: () => void): void }): string {
+export function createTempFolder(t: { after(done: () => void): void }): string {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-diagnose-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   mkdirSync(folder, { recursive: true });
