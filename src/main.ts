@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-// Types alone: loading takes a while, and a signal that comes before there is a handler is lost where
-// this is process 1 of a container. What Node itself needs before it runs this line cannot be helped.
+// This file imports only types, so that the signal handlers are installed before the slow module
+// loading. As PID 1 of a container, the process would lose a signal that arrives without a handler.
 import type { Heed } from './commands/process.ts';
 
 const [, , word = 'serve'] = process.argv;

@@ -19,46 +19,46 @@ import { watchedPorts } from '../sockets/table.ts';
 import type { Meter } from '../sockets/timing.ts';
 import type { TotalsKeeper } from './totals.ts';
 
-/** What an observation holds besides the pod's own tables, at one moment. */
+/** The parts of an observation that do not come from the socket table. */
 export type Around = Pick<
   Observation,
   'names' | 'podAddresses' | 'interfaces' | 'node' | 'asked' | 'certificate' | 'awakeSinceMs'
 >;
 
-/** Where the tables are all that there is of a pod. */
+/** The context of a capture or listing, for which only the socket table is available. */
 export const NOTHING_AROUND: Around = {
-  ...{ names: new Map(), podAddresses: null, interfaces: [], node: null },
-  ...{ asked: NOTHING_ASKED, certificate: null, awakeSinceMs: null },
+  names: new Map(),
+  podAddresses: null,
+  interfaces: [],
+  node: null,
+  asked: NOTHING_ASKED,
+  certificate: null,
+  awakeSinceMs: null,
 };
 
-/** What reading the pod's sockets takes from the outside. */
 interface ObserveEdges {
   readonly procRoot: string;
-  /** Where the socket table comes from. */
   readonly sockets: SocketSource;
-  /** Milliseconds of a clock that never steps back. */
+  /** A monotonic clock, in milliseconds. */
   readonly clock: () => number;
   readonly wallClock: () => Date;
   readonly pause: () => Promise<void>;
-  /** A new meter for what one reading costs. */
+  /** Creates a meter for the CPU time of one scan. */
   readonly meter: () => Meter;
   readonly kernel: Kernel;
 }
 
-/** What is known when a reading begins. */
 interface Known {
   readonly profile: Profile;
   readonly scan: ScanSettings;
-  /** `tick`: the known connections alone are asked after. */
+  /** `tick` refreshes only the known connections. Every other reason reads the whole table. */
   readonly reason: ScanReason;
   readonly counters: Counters;
-  /** The tables worth reading. */
   readonly files: readonly TableFile[];
   readonly matters: Mattering;
   readonly around: Around;
 }
 
-/** A scan that read nothing, for what fills in the rest. */
 export const NO_SCAN: ScanReport = {
   at: null,
   reason: 'start',
@@ -75,8 +75,8 @@ export const NO_SCAN: ScanReport = {
 };
 
 /**
- * Reads the pod's sockets once. A table that cannot be read is an observation too: of nothing. `moved` tells whether a
- * reading of the whole table would show more.
+ * Reads the pod's sockets once. If the table is unreadable, the observation holds the error instead
+ * of a table. `moved` is true if a refresh noticed a change that calls for a full scan.
  */
 export async function observe(
   edges: ObserveEdges,
@@ -97,27 +97,32 @@ export async function observe(
   }
   const spent = { durationMs: clock() - nowMs, cpuMs: meter.spentMs() };
   const observation: Observation = {
-    ...{ nowMs, at, counters, kernel, ...around },
+    nowMs,
+    at,
+    counters,
+    kernel,
+    ...around,
     table: error === null ? (reading?.table ?? null) : null,
     scan: {
       ...(reading === null ? NO_SCAN : figuresOf(reading.table)),
       ...(reading && { source: reading.source, longestHoldMs: reading.longestHoldMs }),
-      ...{ at, reason, error },
+      at,
+      reason,
+      error,
       ...spent,
     },
   };
   return { observation, moved: reading?.moved ?? false };
 }
 
-/** What a scan says of the table that it brought. */
 export function figuresOf(table: SocketTable): ScanReport {
   const { rowsRead: rows, malformed, duplicates, coverage } = table;
   return { ...NO_SCAN, rows, malformed, duplicates, truncated: coverage.kind === 'truncated' };
 }
 
 /**
- * A table without one readable row is not a quiet one: while the agent watches, its own listener stands in
- * it. Cut to its header or to nothing, it does not show that the server is gone.
+ * A table without readable rows is an error, because a real table contains at least the probe's own
+ * listener. It does not prove that the server is down.
  */
 function whyNoTable({ rowsRead, malformed }: SocketTable): string | null {
   if (rowsRead > 0) return null;
@@ -131,43 +136,49 @@ function countOf(malformed: SocketTable['malformed']): number {
   return Object.values(malformed).reduce((sum, rows) => sum + rows, 0);
 }
 
-/** The ports that matter for a profile, with those of whatever mesh proxy there may be. */
+/** Lists the profile's ports and those of all supported mesh proxies. */
 export function watchedBy(profile: Profile): WatchedPorts {
   return watchedPorts(profile, CAPTURE_PORTS, MARKER_PORTS);
 }
 
-/** An observation of nothing, for the report that stands until the first look is judged. */
+/** Creates the empty observation that is reported until the first scan has been evaluated. */
 export function beforeTheFirstLook(edges: ObserveEdges, around: Around): Observation {
   const { procRoot, clock, wallClock, kernel } = edges;
   return {
-    ...{ ...around, kernel, table: null, scan: NO_SCAN },
-    ...{ nowMs: clock(), at: wallClock().toISOString(), counters: readCounters(procRoot) },
+    ...around,
+    kernel,
+    table: null,
+    scan: NO_SCAN,
+    nowMs: clock(),
+    at: wallClock().toISOString(),
+    counters: readCounters(procRoot),
   };
 }
 
 export interface LookEdges extends ObserveEdges {
-  /** Whether its files are of one moment and vouch for each other; those of a copied folder do not. */
+  /**
+   * Whether `procRoot` is the live /proc. The files of a capture may be inconsistent with each
+   * other.
+   */
   readonly isLiveProc: boolean;
-  /** The probe's own HTTP connections, which move the same counters as everybody's. */
+  /** Counts the probe's own connections, which also change the kernel's TCP counters. */
   readonly ownConnections: () => { readonly accepted: number; readonly open: number };
-  /** Where readings and troubles are counted. */
   readonly totals: TotalsKeeper;
 }
 
-/** What is known when a look begins. */
 interface BeforeLook {
   readonly around: Around;
   readonly matters: Mattering;
-  /** Whether the last look left something open that this one may settle. */
+  /** Whether the last evaluation is waiting for a condition to persist or clear. */
   readonly expectsMore: boolean;
-  /** Whether this look decides if the last one is believed. */
+  /** Whether this poll has to confirm the previous result before it is published. */
   readonly confirms: boolean;
 }
 
 /**
- * Looks once; `null` where there is nothing new to judge. The whole table is read when connections were opened or
- * something moved, and now and then, and each such reading earns its own pause. In between the known connections alone
- * are asked after, where the source can.
+ * Creates a function that polls the sockets and returns `null` if there is nothing new to evaluate.
+ * It reads the whole table after a change and at a maximum interval, limited by a CPU budget. In
+ * between it refreshes only the known connections, if the source supports that.
  */
 export function createLook(
   profile: Profile,
@@ -176,7 +187,10 @@ export function createLook(
 ): (before: BeforeLook) => Promise<Observation | null> {
   const { clock, totals, procRoot, sockets, ownConnections } = edges;
   const isNews = createNews(profile);
-  /** When the whole table was last read, what had moved by then, and whether known connections moved since. */
+  /**
+   * The last full scan: its time, the counters at that time, and whether a connection has changed
+   * since.
+   */
   let last: { atMs: number; movement: string | null; moved: boolean } | null = null;
   let files = TABLE_FILES;
   let costsMs: readonly number[] = [0];
@@ -186,7 +200,7 @@ export function createLook(
     if (last === null) return 'start';
     const isChanged = last.moved || expectsMore || movement === null || movement !== last.movement;
     const isDue = clock() - last.atMs >= pauseMs(isChanged, costsMs, scan);
-    // A row that a walk has missed is known to nobody: another walk must look for it.
+    // A refresh cannot find a row that a full scan missed, so a full scan is confirmed by another.
     if (confirms && (isDue || wasWhole || !sockets.canRefresh())) return 'confirm';
     if (!isDue) return 'tick';
     return isChanged ? 'change' : 'max-age';
@@ -208,7 +222,7 @@ export function createLook(
     if (reason !== 'tick') {
       totals.scanned(reason);
       countTroubles(observation, totals);
-      // The first reading pays for compiling the code as well: what it costs says nothing of the next.
+      // The first scan includes compilation time, so its cost is not representative.
       if (reason !== 'start') costsMs = [...costsMs, observation.scan.cpuMs].slice(-2);
     }
     return isNews(observation, before) ? observation : null;
@@ -216,8 +230,8 @@ export function createLook(
 }
 
 /**
- * How long ago the last whole reading must be, so that it takes no more than its share of a core. The lower of two costs
- * counts: a hiccup of the machine must not delay the next.
+ * Returns the interval between full scans that keeps them within their CPU budget. It uses the
+ * lower of the last two costs, so that one outlier does not delay the next scan.
  */
 function pauseMs(isChanged: boolean, costsMs: readonly number[], scan: ScanSettings): number {
   const leastMs = isChanged ? scan.minIntervalMs : scan.maxIntervalMs;
@@ -226,8 +240,8 @@ function pauseMs(isChanged: boolean, costsMs: readonly number[], scan: ScanSetti
 }
 
 /**
- * What moves when the pod's socket table does, the probe's own connections taken out; `null` where no counter can be
- * read, so that every moment may have brought a change.
+ * Summarizes the counters that change with the socket table, excluding the probe's own connections.
+ * Returns `null` if the counters are unreadable, in which case every poll assumes a change.
  */
 function movementOf(
   { passiveOpens, currEstab, ...others }: Counters,
@@ -246,14 +260,17 @@ function countTroubles({ scan, counters }: Observation, totals: TotalsKeeper): v
   if (counters.attemptFails === null) totals.failed('counters-unreadable');
 }
 
-/** What follows from a change follows within the time in which it must last to count, 10 s for most. */
+/**
+ * Evaluation continues this long after a change, because most conditions must last 10 s to be
+ * reported.
+ */
 const FOLLOWS_MS = 15_000;
 
-/** Silence shorter than this is nobody's, and what is this many times as long as the system bears was judged often enough. */
+/** A silent connection is re-evaluated only between 500 ms and twice the server's timeout. */
 const LEAST_SILENCE_MS = 500;
 const BORNE_TIMES = 2;
 
-/** Tells whether judging would show more than what was judged last, of which only figures may have grown since. */
+/** Creates a function that decides whether an observation could change the last evaluation. */
 function createNews({ ports }: Profile): (seen: Observation, before: BeforeLook) => boolean {
   const heartbeats = ports.flatMap(({ heartbeat }) => heartbeat ?? []);
   const fromMs = Math.max(LEAST_SILENCE_MS, Math.min(...heartbeats.map(({ everyMs }) => everyMs)));
@@ -276,7 +293,7 @@ function createNews({ ports }: Profile): (seen: Observation, before: BeforeLook)
   };
 }
 
-/** What of a row tells more than that time has passed. */
+/** Summarizes the fields of a socket that do not change merely because time passes. */
 function textOf(row: Socket): string {
   const { state, txQueueBytes, rxQueueBytes, retransmits, unansweredProbes, owner } = row;
   const uid = owner.kind === 'uid' ? owner.uid : '';

@@ -8,23 +8,23 @@ import { assess } from '../report/assess.ts';
 import { buildUnobservableReport, markReportStale } from '../report/unobservable.ts';
 import { type Around, beforeTheFirstLook, createLook, type LookEdges } from './look.ts';
 
-/** What surrounds the sockets, and who the members are. */
+/** The collectors' latest results and the member list. */
 export interface Surroundings extends Omit<Around, 'awakeSinceMs'> {
-  /** The members as configured now; a file of them may change. */
+  /** The current member list, which changes if the members file does. */
   readonly ensemble: Ensemble;
 }
 
-/** What a scan showed that decides whom to ask, and what to look up, next. */
+/** The results of a scan that tell the collectors what to query next. */
 export interface Seen {
   /** The report that is published after the scan. */
   readonly report: Report;
-  /** Whether a link with a peer ends, as far as is seen, at the local proxy. */
+  /** Whether a peer connection can be traced only as far as the local mesh proxy. */
   readonly unattributed: boolean;
-  /** Addresses on peer ports that no member is known by. */
+  /** Remote addresses on peer ports that belong to no known member. */
   readonly strangers: readonly Address[];
 }
 
-/** The surroundings as the agent uses them: it reads them, and hands back what it saw. */
+/** The agent's interface to the collectors. */
 export interface SurroundingsWatch {
   now(): Surroundings;
   saw(seen: Seen): void;
@@ -32,37 +32,42 @@ export interface SurroundingsWatch {
 
 type ReportListener = (report: Report, previous: Report) => void;
 
-/** A dead loop shows in `/livez` after this time. */
+/** `/livez` fails if the loop has not run for this long. */
 const ALIVE_FOR_MS = 60_000;
 
-/** A look that comes so much later than it was due: this process stood still, and a peer's silence may be its own. */
+/**
+ * If a poll is this late, the probe was suspended, so it cannot blame its peers for their silence.
+ */
 const BREAK_MS = 1_500;
 
-/** How much sooner the next look comes where it tells more: a silent cut shows by a second of such looks earlier. */
+/**
+ * Polling speeds up by this factor while a fault is suspected, which detects a network partition
+ * about a second earlier.
+ */
 const SOONER = 4;
 
-/** What the agent takes from the outside, so that tests and demos can give their own. */
+/** The agent's I/O, which tests and the demo replace. */
 export interface AgentEdges extends LookEdges {
   readonly surroundings: SurroundingsWatch;
-  /** Is told of a fault of the probe itself. */
+  /** Called for an internal error of the probe. */
   readonly onFault: (error: unknown) => void;
   readonly schedule: (work: () => void, afterMs: number) => void;
 }
 
 export interface Agent extends AgentView {
-  /** Begins the loop; resolves after the first look. */
+  /** Starts the loop and resolves after the first poll. */
   start(): Promise<void>;
-  /** Refuses readiness from now on, and looks no more. */
+  /** Stops polling and reports not ready from now on. */
   stop(): void;
-  /** Puts a stop of the member's server into the report that stands, and into those that follow. */
+  /** Records a pending shutdown of the server in the current report and all later ones. */
   stoppingIs(stopping: StoppingReport): void;
-  /** Calls back with every report that is published; answers how to end that. */
+  /** Subscribes to published reports. Returns a function that unsubscribes. */
   onReport(listener: ReportListener): () => void;
 }
 
 /**
- * Looks at the pod's sockets at one interval, judges what it sees and publishes what that means. What is worse than
- * before must be seen twice.
+ * Polls the pod's sockets, evaluates them and publishes the report. A worse result is published
+ * only after a second scan confirms it.
  */
 export function createAgent(
   judgeSettings: JudgeSettings,
@@ -77,7 +82,7 @@ export function createAgent(
     judgeSettings,
   );
   let memory: Memory = EMPTY_MEMORY;
-  /** Whether the last look was not believed, so that the next decides. */
+  /** Whether the last result is withheld until the next scan confirms it. */
   let doubted = false;
   let more: FollowUp['more'] = 'none';
   let lookedMs = clock();
@@ -114,7 +119,9 @@ export function createAgent(
     for (const listener of listeners) listener(report, previous);
   }
 
-  /** A fault of our own must not end the loop; the report grows old and says so by itself. */
+  /**
+   * An internal error must not end the loop. If errors persist, the report is marked as outdated.
+   */
   async function lookOnce(): Promise<void> {
     try {
       await lookJudgePublish();
@@ -139,7 +146,7 @@ export function createAgent(
     stop() {
       stopping = true;
     },
-    // The report's age stays that of its scan.
+    // This update does not reset the report's age, because no scan took place.
     stoppingIs: (stop) => publish({ ...published, stopping: stop }),
     onReport(listener) {
       listeners.add(listener);
@@ -158,7 +165,7 @@ export function createAgent(
 
 const RANK: Readonly<Record<Verdict, number>> = { healthy: 0, degraded: 1, unknown: 2, broken: 3 };
 
-/** Whether a report says worse than the published one, so that one row's luck could mislead. */
+/** A worse report needs confirmation, because a scan can miss a row while the table changes. */
 function isWorse(next: Report, published: Report): boolean {
   return (published.ready && !next.ready) || RANK[next.verdict] > RANK[published.verdict];
 }

@@ -10,17 +10,24 @@ import type { Profile } from '../model/profile.ts';
 import type { Verdict } from '../model/report.ts';
 import type { Address } from '../model/socket.ts';
 
-/** As many addresses as one answer of the proxy holds; those shown longest ago go first. */
+/**
+ * Matches the limit for one Envoy response. The least recently reported address is evicted first.
+ */
 const MOST_ADDRESSES = 256;
 
-/** Keeps the counts that only grow. */
+/** Maintains the agent's cumulative counters. */
 export interface TotalsKeeper {
   scanned(reason: FullScanReason): void;
   failed(error: ScanError, times?: number): void;
-  /** The links there are now, key to port: what came and went since the last call is counted. */
+  /**
+   * Counts the connections opened and lost since the last call. `links` maps each connection's key
+   * to its port.
+   */
   linksAre(links: ReadonlyMap<string, number>): void;
   verdictIs(verdict: Verdict, previous: Verdict): void;
-  /** More connects of the mesh proxy to an address have failed; 0 says that it shows the address. */
+  /**
+   * Adds failed connects of the mesh proxy to an address. A count of 0 only registers the address.
+   */
   connectsFailed(address: Address, more: number): void;
   read(): AgentTotals;
 }

@@ -4,19 +4,22 @@ import type { Address } from '../model/socket.ts';
 import { http, loadHttps } from '../util/node-http.ts';
 import { boundedBuffer } from './bounded.ts';
 
-/** By what a server lets a question in. */
+/** TLS settings and credentials for an HTTP request. */
 export interface GetClient {
-  /** `null` for plain HTTP. Texts are PEM; without `ca` the runtime's own authorities count. */
+  /**
+   * PEM-encoded TLS material, or `null` for plain HTTP. Without `ca`, the default authorities
+   * apply.
+   */
   readonly tls: {
     readonly ca?: string | undefined;
     readonly cert?: string | undefined;
     readonly key?: string | undefined;
-    /** The name that the certificate must have; `null` for that of the server. */
+    /** The name that the certificate must have. `null` means the server's own name. */
     readonly serverName: string | null;
-    /** Whether any certificate is taken. */
+    /** Whether certificate verification is skipped. */
     readonly isUnverified: boolean;
   } | null;
-  /** The header of that name; `null` for none. */
+  /** The value of the Authorization header, if any. */
   readonly authorization: string | null;
 }
 
@@ -24,41 +27,43 @@ const PLAIN: GetClient = { tls: null, authorization: null };
 
 export interface BoundedGet {
   readonly host: string;
-  /** The server's own name, where it is not `host`. */
+  /** The server's host name, if `host` is an IP address. */
   readonly name?: string;
   readonly client?: GetClient | undefined;
   readonly port: number;
   readonly path: string;
-  /** For the whole exchange, connecting included. */
+  /** The timeout for the whole request, including the connect. */
   readonly timeoutMs: number;
-  /** Of the body. */
+  /** The size limit for the response body. */
   readonly maxBytes: number;
 }
 
-/** How a GET ended: the body of a 200, or the way in which there was none. */
+/** The body of a 200 response, or the reason why the request failed. */
 export type GetResult =
   | { readonly kind: 'body'; readonly text: string; readonly elapsedMs: number }
-  /** Not one byte of an answer came in time. */
+  /** No byte of the response arrived before the timeout. */
   | { readonly kind: 'timeout'; readonly reason: string }
   | { readonly kind: 'refused'; readonly reason: string }
   | { readonly kind: 'reset'; readonly reason: string }
-  /** Any status but 200, redirects included: they are not followed. */
+  /** The status was not 200. Redirects are not followed. */
   | { readonly kind: 'http-error'; readonly reason: string }
-  /** An answer of more than `maxBytes`. */
+  /** The response body exceeds `maxBytes`. */
   | { readonly kind: 'too-long'; readonly reason: string }
-  /** An answer that is incomplete in time, or no HTTP. */
+  /** The response is not valid HTTP, or was incomplete at the timeout. */
   | { readonly kind: 'invalid'; readonly reason: string }
-  /** No time-out of the other end's making: the name or the route is wanting, or this process stood still. */
+  /**
+   * The failure is local: the name did not resolve, there is no route, or this process was
+   * suspended.
+   */
   | { readonly kind: 'not-asked'; readonly reason: string };
 
 const MAX_HEADER_BYTES = 8192;
 
-/** A timer later than this says that the process had no time to see an answer. */
+/** If the timer fires this late, the process was suspended and may have missed the response. */
 const LATE_MS = 100;
 
 /**
- * One GET over a connection of its own. Never rejects, never waits longer than the time-out, never
- * holds more than the headers and `maxBytes`, always destroys its connection.
+ * Sends one GET request over a new connection, within the time and size limits. It never rejects.
  */
 export function boundedGet(question: BoundedGet): Promise<GetResult> {
   const { timeoutMs, maxBytes } = question;
@@ -79,7 +84,8 @@ export function boundedGet(question: BoundedGet): Promise<GetResult> {
     );
 
     outgoing.on('error', (error: NodeJS.ErrnoException) => settle(failureOf(error)));
-    // A peer's probe sends none, and without end they would keep this process busy.
+    // A probe never sends 1xx responses, and an endless stream of them would keep this process
+    // busy.
     outgoing.on('information', () =>
       settle({ kind: 'invalid', reason: 'an informational answer' }),
     );
@@ -87,7 +93,8 @@ export function boundedGet(question: BoundedGet): Promise<GetResult> {
       const unwanted = refusedAtOnce(response, maxBytes);
       if (unwanted !== null) return settle(unwanted);
       response.on('data', (chunk: Buffer) => {
-        // Chunks of one byte are six on the wire: those count too, or the work would have no bound.
+        // Chunk framing counts toward the limit, because a one-byte chunk takes six bytes on the
+        // wire.
         const overWire = (outgoing.socket?.bytesRead ?? 0) > maxBytes + MAX_HEADER_BYTES;
         if (overWire || !body.add(chunk)) settle(tooLong(maxBytes));
       });
@@ -102,7 +109,11 @@ export function boundedGet(question: BoundedGet): Promise<GetResult> {
 function requestOf({ host, port, path, name = host, client = PLAIN }: BoundedGet): ClientRequest {
   const { tls, authorization } = client;
   const options = {
-    ...({ host, port, path, method: 'GET', agent: false } as const),
+    host,
+    port,
+    path,
+    method: 'GET',
+    agent: false,
     maxHeaderSize: MAX_HEADER_BYTES,
     headers: {
       accept: 'application/json',
@@ -113,7 +124,8 @@ function requestOf({ host, port, path, name = host, client = PLAIN }: BoundedGet
   if (tls === null) return http.request(options);
   const { serverName, isUnverified, ...texts } = tls;
   const expected = serverName ?? name.replace(/\.$/, '');
-  // An address is no name to ask for (RFC 6066, section 3); the certificate must have it all the same.
+  // SNI must not contain an IP address (RFC 6066, section 3). The certificate is still checked
+  // against it.
   const servername = isIP(expected) === 0 ? { servername: expected } : {};
   return loadHttps().request({
     ...options,
@@ -123,7 +135,6 @@ function requestOf({ host, port, path, name = host, client = PLAIN }: BoundedGet
   });
 }
 
-/** What it means that the time is over. */
 function overdue(elapsedMs: number, timeoutMs: number, bytesRead: number): GetResult {
   if (elapsedMs > timeoutMs + LATE_MS) {
     return { kind: 'not-asked', reason: 'this process was suspended while it waited' };
@@ -133,7 +144,7 @@ function overdue(elapsedMs: number, timeoutMs: number, bytesRead: number): GetRe
     : { kind: 'timeout', reason: `no answer within ${timeoutMs} ms` };
 }
 
-/** Why an answer's body is not wanted, as far as its head says; `null` where it is. */
+/** Returns a failure if the status or the declared length makes the body unusable. */
 function refusedAtOnce(response: IncomingMessage, maxBytes: number): GetResult | null {
   if (response.statusCode !== 200) {
     return { kind: 'http-error', reason: `HTTP status ${response.statusCode}` };
@@ -146,7 +157,7 @@ function tooLong(maxBytes: number): GetResult {
   return { kind: 'too-long', reason: `the answer is longer than ${maxBytes} bytes` };
 }
 
-/** OpenSSL's words for certificates that do not hold, and Node's for a handshake that fails. */
+/** OpenSSL's error codes for invalid certificates, and Node's for failed handshakes. */
 const TLS_FAILURE =
   /^(ERR_TLS|ERR_SSL|EPROTO|CERT_|CRL_|SELF_SIGNED_|DEPTH_ZERO_|UNABLE_TO_|HOSTNAME_|INVALID_(CA|PURPOSE))/;
 
@@ -155,16 +166,16 @@ function failureOf(error: NodeJS.ErrnoException): GetResult {
   if (code === 'ECONNREFUSED') return { kind: 'refused', reason: code };
   if (code === 'ECONNRESET' || code === 'EPIPE') return { kind: 'reset', reason: code };
   if (code.startsWith('HPE_')) return { kind: 'invalid', reason: `not HTTP (${code})` };
-  // The other end is there, and is not one that is trusted, or does not speak TLS.
+  // The server is reachable, but it is not trusted or does not speak TLS.
   if (TLS_FAILURE.test(code)) return { kind: 'invalid', reason: `TLS: ${code}` };
-  // The kernel's own time-out of a connection attempt, where ours is longer.
+  // The kernel's connect timeout expired before ours.
   if (code === 'ETIMEDOUT') return { kind: 'timeout', reason: code };
   return { kind: 'not-asked', reason: code };
 }
 
 /**
- * Whether anything at all comes back from a port: an open connection, a refusal or a reset prove that
- * packets travel both ways; only silence says nothing. Sends no data. Never rejects.
+ * Checks whether a host responds on a port, without sending data. A refusal or a reset also counts,
+ * because it proves that packets travel in both directions.
  */
 export function isAnswered(address: Address, port: number, timeoutMs: number): Promise<boolean> {
   return new Promise((resolve) => {

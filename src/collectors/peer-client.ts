@@ -4,15 +4,15 @@ import type { GetClient } from './bounded-get.ts';
 import { followFiles, pemText, type ReadText } from './followed-file.ts';
 
 /**
- * How the other members' probes are asked, by a file in the words of Prometheus' HTTP client configuration that
- * is read again when it changes. Rejects with one line where it cannot be read or understood.
+ * Loads TLS settings and credentials from a file in Prometheus' HTTP client format, and reloads it
+ * when it changes. Rejects if the file is unreadable or invalid.
  */
 export function followPeerClient(path: string, onTrouble: (reason: string) => void) {
   const trouble = (reason: string) => onTrouble(`peer client configuration: ${reason}`);
   return followFiles((read) => readPeerClient(path, read), { change() {}, trouble });
 }
 
-/** The same, read once. */
+/** Reads a client configuration file and the certificates and password that it references. */
 export async function readPeerClient(
   path: string,
   read: ReadText = readRegular,

@@ -12,7 +12,7 @@ import { parseNarrowJson } from './bounded.ts';
 import { boundedGet, type GetClient } from './bounded-get.ts';
 import { field, listField } from './json-fields.ts';
 
-/** Another member's probe, by the member's configured name. */
+/** The address of another member's probe. */
 interface PeerTarget {
   readonly name: string;
   readonly address: Address;
@@ -20,15 +20,15 @@ interface PeerTarget {
 }
 
 export const PEER_LIMITS = {
-  /** For one peer's whole answer, connecting included. */
+  /** The timeout for one request, including the connect. */
   timeoutMs: 800,
-  /** Of one answer's body; longer ones are invalid. */
+  /** A larger response body is treated as invalid. */
   maxBytes: 262_144,
-  /** How many are asked at a time. */
+  /** Maximum number of concurrent requests. */
   atOnce: 8,
 };
 
-/** Asks each target for its report; the answers are by name. Never rejects. */
+/** Fetches each target's report and returns the results by member name. It never rejects. */
 export async function askPeers(
   targets: readonly PeerTarget[],
   limits = PEER_LIMITS,
@@ -54,11 +54,11 @@ async function askPeer(
   return got.kind === 'too-long' ? { kind: 'invalid', reason: got.reason } : got;
 }
 
-/** A report of hundreds of members and links stays far below both. */
+/** Even a report with hundreds of members and connections stays below these limits. */
 const REPORT_VALUES = 8_192;
 const REPORT_ENTRIES = 256;
 
-/** Reads the text that a probe answered with. */
+/** Parses the response body of a peer's probe. */
 export function readReport(text: string, rttMs: number): PeerAnswer {
   const json = parseNarrowJson(text, REPORT_VALUES);
   if (json.kind === 'refused') return { kind: 'invalid', reason: json.reason };
@@ -67,13 +67,17 @@ export function readReport(text: string, rttMs: number): PeerAnswer {
     case 'report':
       return { kind: 'answered', rttMs, report: read.report };
     case 'not-understood':
-      return { kind: 'not-understood', rttMs, reason: 'the report is of another release' };
+      return {
+        kind: 'not-understood',
+        rttMs,
+        reason: 'the report comes from an incompatible release',
+      };
     case 'none':
-      return { kind: 'invalid', reason: 'the answer is not a report: it has no schemaVersion' };
+      return { kind: 'invalid', reason: 'the response is not a report: it has no schemaVersion' };
   }
 }
 
-/** Host names have up to 253 characters; no more of a stranger's text is repeated anywhere. */
+/** Text from a peer is untrusted, so it is limited to the length of a host name. */
 const NAME_LENGTH = 253;
 const ADDRESS_LENGTH = 64;
 const TIME_LENGTH = 64;
@@ -81,14 +85,14 @@ const PRINTABLE = /^\P{Cc}*$/u;
 
 type ReadMemberReport =
   | { readonly kind: 'report'; readonly report: MemberReport }
-  /** The report of a probe, of which not one field is understood. */
+  /** The value is a probe's report, but this release understands none of its fields. */
   | { readonly kind: 'not-understood' }
-  /** Not what a probe answers. */
+  /** The value is not a probe's report. */
   | { readonly kind: 'none' };
 
 /**
- * Reads what another member's probe reports. During a roll-out probes of two releases ask each other:
- * each field is read by itself, and one that is missing, of another shape or a new word is unknown.
+ * Reads another probe's report. Probes of different releases query each other during a rollout, so
+ * each field is read separately, and a missing or unrecognized value becomes unknown.
  */
 export function readMemberReport(value: unknown): ReadMemberReport {
   const version = countOf(field(value, 'schemaVersion'));
@@ -128,7 +132,10 @@ function saysSomething({ role, inQuorum, ready, verdict, links, peers }: MemberR
   );
 }
 
-/** The entries that can be read; of another schema a list may leave out what ours would hold. */
+/**
+ * Reads the valid entries of a list. A list from another schema version is never assumed to be
+ * complete.
+ */
 function understood<Entry>(
   value: unknown,
   schema: MemberReport['schema'],

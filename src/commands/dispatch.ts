@@ -2,21 +2,24 @@ import type { SchemaName } from '../config/commands.ts';
 import { type Invocation, type InvocationInputs, invocationFrom } from '../config/invocation.ts';
 import { textWidth } from '../util/text-layout.ts';
 
-/** What the program reads and writes, apart from what its commands do themselves. */
+/** The process's I/O, which tests replace. */
 interface ProgramIo extends Omit<InvocationInputs, 'argv' | 'environment'> {
   readonly out: (text: string) => void;
   readonly error: (text: string) => void;
-  /** Takes stop signals over from then on: resolves to the first, and a second one ends the process. */
+  /**
+   * Takes over SIGTERM and SIGINT. Resolves on the first signal; a second signal terminates the
+   * process.
+   */
   readonly stopSignal: () => Promise<'SIGTERM' | 'SIGINT'>;
   /** Whether colours may be used on the output. */
   readonly colour: boolean;
-  /** How wide the terminal is that the output goes to; left out, or `undefined`, where it goes to none. */
+  /** Returns the terminal's width, or `undefined` if the output is not a terminal. */
   readonly columns?: () => number | undefined;
-  /** Writes one line of progress over the one before, for a person who waits; `null` where nobody does. */
+  /** Overwrites the progress line. It is `null` if standard error is not a terminal. */
   readonly progress?: ((line: string) => void) | null;
 }
 
-/** Chooses the command and runs it; each is loaded only when it runs. Resolves to the exit code. */
+/** Loads and runs the requested command. Resolves to the exit code. */
 export async function run(
   argv: readonly string[],
   environment: InvocationInputs['environment'],
@@ -54,7 +57,7 @@ export async function run(
   }
 }
 
-/** What is printed by a command that reads nothing. */
+/** Returns the output of the commands that only print static information. */
 async function textOf(
   invocation: Extract<
     Invocation,

@@ -8,12 +8,11 @@ import { run } from './dispatch.ts';
 
 export type Heed = (signal: 'SIGTERM' | 'SIGINT') => void;
 
-/** After a stop signal the agent ends by itself; where anything holds that up, it is ended. */
+/** The process is terminated if a graceful shutdown takes longer than this. */
 const STOP_MS = 7_000;
-/** How long the last words on standard error may take. */
 const LAST_WORDS_MS = 1_000;
 
-/** Runs the program to its end; `onSignal` says what stop signals are to do from then on. */
+/** Runs the command and exits. `onSignal` replaces the handler for SIGTERM and SIGINT. */
 export async function program(isAgent: boolean, onSignal: (heed: Heed) => void): Promise<never> {
   onSignal((signal) => (isAgent ? void end(0) : endBySignal(signal)));
   const out = outputTo(() => process.stdout);
@@ -37,7 +36,7 @@ export async function program(isAgent: boolean, onSignal: (heed: Heed) => void):
         });
       }),
   });
-  // A reader may take its time, as `less` does; an exit before that would cut the text.
+  // Exiting before a slow reader such as `less` has consumed the output would truncate it.
   const fault = await out.written();
   const cut = fault !== null && !isClosedPipe(fault);
   if (cut) error.write(`quorum-probe: cannot write to standard output: ${fault.message}\n`);
@@ -45,12 +44,12 @@ export async function program(isAgent: boolean, onSignal: (heed: Heed) => void):
   return await end(cut ? 2 : exitCode);
 }
 
-/** Whoever read the output has read enough, as `head` does. */
+/** Whether the reader closed the pipe early, as `head` does. */
 function isClosedPipe(fault: Error): boolean {
   return 'code' in fault && (fault.code === 'EPIPE' || fault.code === 'ERR_STREAM_DESTROYED');
 }
 
-/** Work that Node gives to a thread of its pool, as `process.getActiveResourcesInfo` names it. */
+/** Requests that run on the libuv thread pool, as `process.getActiveResourcesInfo` names them. */
 const POOL_WORK: ReadonlySet<string> = new Set([
   'FSReqCallback',
   'FSReqPromise',
@@ -63,8 +62,8 @@ const POOL_GRACE_MS = 200;
 const POOL_CHECK_MS = 10;
 
 /**
- * Ends the process. `process.exit` joins the threads of Node's pool, and one that waits for a DNS server
- * which does not answer holds it up for ten seconds and more: where work is left there, `endNow`.
+ * Exits the process. `process.exit` joins the thread pool, so a lookup against a silent DNS server
+ * can block it for over ten seconds. If the pool stays busy, the exit is forced.
  */
 export async function end(code: number): Promise<never> {
   for (let waitedMs = 0; waitedMs < POOL_GRACE_MS && isPoolBusy(); waitedMs += POOL_CHECK_MS) {
@@ -78,9 +77,9 @@ function isPoolBusy(): boolean {
 }
 
 /**
- * Ends the process without waiting for any thread. Node from 22.15 on can be replaced by a program that
- * ends with `code` at once. Before that a kill is left, which shows as 137; where this is process 1 of a
- * container, which the kernel does not let kill itself, an abort, which shows as 134 or 139.
+ * Exits without waiting for other threads. Since Node.js 22.15, `execve` can replace the process
+ * with one that exits with `code`. Older versions fall back to SIGKILL (exit code 137), or to an
+ * abort (134 or 139) as PID 1, which cannot kill itself.
  */
 export function endNow(code: number): never {
   try {
@@ -89,13 +88,16 @@ export function endNow(code: number): never {
       Reflect.apply(process.execve, process, [process.execPath, argv, {}]);
     }
   } catch {
-    // Not permitted here: what follows always works.
+    // `execve` is not permitted here, so the fallback below applies.
   }
   process.kill(process.pid, 'SIGKILL');
   process.abort();
 }
 
-/** Ends as if the signal had no handler; process 1, which the kernel then spares, with the code that shells give for it. */
+/**
+ * Re-raises the signal without a handler. PID 1 ignores that, so it exits with 128 plus the signal
+ * number.
+ */
 function endBySignal(signal: NodeJS.Signals): void {
   process.removeAllListeners(signal);
   process.kill(process.pid, signal);
@@ -105,17 +107,20 @@ function endBySignal(signal: NodeJS.Signals): void {
 /** One of the standard streams, opened when something is first written to it. */
 export interface Output {
   readonly write: (text: string) => void;
-  /** Resolves once all is written, to what went wrong with it or `null`; never rejects. */
+  /** Resolves after all writes have finished, to the first error or `null`. */
   written(): Promise<Error | null>;
 }
 
-/** `open` gives the stream: merely asking for `process.stdout` changes the descriptor's mode for all who share it. */
+/**
+ * Opens the stream lazily, because accessing `process.stdout` changes the descriptor's mode for all
+ * processes that share it.
+ */
 function outputTo(open: () => Writable): Output {
   let stream: Writable | null = null;
   let fault: Error | null = null;
   return {
     write(text) {
-      // Told by the callback of the write; without a listener it would end the program.
+      // The write callback reports errors. This listener only prevents an uncaught exception.
       stream ??= open().on('error', () => {});
       stream.write(text, (error) => {
         fault ??= error ?? null;
@@ -129,12 +134,12 @@ function outputTo(open: () => Writable): Output {
   };
 }
 
-/** A hosts file of thousands of lines; what is longer is nobody's, and is not read. */
+/** This limit allows a hosts file of several thousand lines. */
 const MOST_BYTES = 262_144;
 
 /**
- * The pod's hosts file, or `null` where it cannot be had whole: it is no regular file, too long, or not
- * to be read. Opening never waits, as it would for a pipe without a writer.
+ * Reads the pod's hosts file. Returns `null` if it is unreadable, too large, or not a regular file
+ * (opening a pipe could block).
  */
 export function readHostsFile(path = '/etc/hosts'): string | null {
   try {

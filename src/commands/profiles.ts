@@ -4,10 +4,10 @@ import { portsText } from '../profiles/index.ts';
 import { GAP, textTable } from '../util/terminal.ts';
 import { hanging } from '../util/text-layout.ts';
 
-/** Below this the sentence would stand word by word. */
+/** If the last column would be narrower, the profiles are printed as a list instead. */
 const LEAST_SENTENCE_WIDTH = 30;
 
-/** The profiles as a table for people: name, ports by role, what ready means. */
+/** Formats a table of the profiles with their ports and readiness conditions. */
 export function profilesTable(profiles: Iterable<Profile>, width: number): string {
   const rows = [...profiles].map((profile): readonly [string, string, string] => [
     profile.name,
@@ -26,11 +26,11 @@ export function profilesTable(profiles: Iterable<Profile>, width: number): strin
   return `${lines.join('\n')}\n`;
 }
 
-/** A profile as a file for `--profile-file`. */
+/** Formats a profile as a file for `--profile-file`. */
 export function profileYaml(profile: Profile): string {
   return [
-    `# The profile ${profile.name}, as --profile-file takes it.`,
-    '# "quorum-probe schema profile" says what each field may hold.',
+    `# The ${profile.name} profile, in the format of --profile-file.`,
+    '# Run "quorum-probe schema profile" for a description of each field.',
     stringify(profile, { lineWidth: 100, flowCollectionPadding: false }),
   ].join('\n');
 }

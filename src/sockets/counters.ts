@@ -1,6 +1,9 @@
 import type { Counters, InterfaceReport } from '../model/report.ts';
 
-/** `Tcp: names…` and `Tcp: values…` pairs, as in `snmp` and `netstat` (`net/ipv4/proc.c`). */
+/**
+ * Parses one group of `snmp` or `netstat`: a line of names followed by a line of values
+ * (`net/ipv4/proc.c`).
+ */
 export function namedValues(text: string, group: string): ReadonlyMap<string, number> {
   const [header = '', line = ''] = linesThatBegin(`\n${text}`, `\n${group}: `);
   const names = header.split(/\s+/);
@@ -14,7 +17,10 @@ export function namedValues(text: string, group: string): ReadonlyMap<string, nu
   return named;
 }
 
-/** The first two lines of `text` that begin with `prefix`, which has the line break before it; `snmp` is read often. */
+/**
+ * Returns the first two lines that begin with `prefix`, which must include the preceding newline.
+ * It avoids splitting the text because `snmp` is read on every poll.
+ */
 function linesThatBegin(text: string, prefix: string): readonly string[] {
   const lines: string[] = [];
   for (let at = text.indexOf(prefix); at >= 0 && lines.length < 2; ) {
@@ -25,7 +31,7 @@ function linesThatBegin(text: string, prefix: string): readonly string[] {
   return lines;
 }
 
-/** The kernel's TCP counters of this network namespace; `null` for what the texts do not say. */
+/** Parses the TCP counters of this network namespace. A missing counter is `null`. */
 export function parseCounters(snmp: string | null, netstat: string | null): Counters {
   const tcp = namedValues(snmp ?? '', 'Tcp');
   const ext = namedValues(netstat ?? '', 'TcpExt');
@@ -43,7 +49,10 @@ export function parseCounters(snmp: string | null, netstat: string | null): Coun
   };
 }
 
-/** Sockets in use, TIME_WAIT not among them, by `sockstat` (`TCP`) or `sockstat6` (`TCP6`). */
+/**
+ * Parses the number of sockets in use from `sockstat` or `sockstat6`. The kernel excludes
+ * TIME_WAIT.
+ */
 export function parseInUse(text: string, protocol: 'TCP' | 'TCP6'): number | null {
   const match = new RegExp(`^${protocol}: inuse (\\d+)`, 'm').exec(text);
   return match === null ? null : Number(match[1]);
@@ -51,14 +60,14 @@ export function parseInUse(text: string, protocol: 'TCP' | 'TCP6'): number | nul
 
 export type InterfaceCounters = Pick<InterfaceReport, 'receive' | 'transmit'>;
 
-/** Of `/proc/net/dev`: eight that count what was received, and eight what was sent. */
+/** `/proc/net/dev` has eight receive columns and eight transmit columns. */
 const COLUMNS = 16;
 
-/** `/proc/net/dev` by interface name (`net/core/net-procfs.c dev_seq_printf_stats`). */
+/** Parses `/proc/net/dev` (`net/core/net-procfs.c dev_seq_printf_stats`). */
 export function parseInterfaceCounters(text: string): ReadonlyMap<string, InterfaceCounters> {
   const interfaces = new Map<string, InterfaceCounters>();
   for (const line of text.split('\n')) {
-    // A name may hold colons itself, as that of an alias does.
+    // The name of an interface alias contains a colon too.
     const colon = line.lastIndexOf(':');
     const name = line.slice(0, Math.max(0, colon)).trim();
     const columns = line

@@ -15,19 +15,19 @@ const COUNTED = 1;
 const PEER = 2;
 const CAPTURE = 3;
 
-/** TIME_WAIT rows are evidence of what was tried lately; a few are enough. */
+/** TIME_WAIT rows only serve as evidence of recent connections, so a sample is enough. */
 const TIME_WAIT_CAP = 256;
 
-/** Attempts kept at clients' ports, to name what does not answer. */
+/** A sample of pending connects to client ports is enough to name the unreachable addresses. */
 const ATTEMPTS_CAP = 32;
 
-/** Builds one `SocketTable` from rows, by the same rules whoever reads them. */
+/** Builds a `SocketTable` of bounded size. The /proc and netlink readers share this builder. */
 export function createTableKeeper(options: KeepOptions) {
-  const { watched, rowCap, matters = ALL_MATTER } = options;
+  const { watched, rowCap, matters: rowFilter = ALL_MATTER } = options;
   const kindOfPort = kindsOf(watched);
   const ports = createPortCounter([...watched.counted, ...watched.peer, ...watched.capture]);
   const listeners = createListenerRoom(rowCap, watched);
-  const connections = createConnectionRoom(rowCap, matters);
+  const connections = createConnectionRoom(rowCap, rowFilter);
   const timeWaits = createFew(TIME_WAIT_CAP);
   const attempts = createFew(ATTEMPTS_CAP);
   const malformed: Record<string, number> = {};
@@ -52,7 +52,7 @@ export function createTableKeeper(options: KeepOptions) {
     if (local === COUNTED || remote === COUNTED) {
       const wrong = ports.countOwned(local === COUNTED ? row.localPort : row.remotePort, row);
       if (wrong !== null) return { unreadable: wrong };
-      // Only names what does not answer: the row was counted, readable or not.
+      // The result is ignored because the row is only a sample and has already been counted.
       if (remote === COUNTED && row.state === 'syn_sent') attempts.offer(row);
     }
     const onPeerPort = local === PEER || remote === PEER;
@@ -73,16 +73,16 @@ export function createTableKeeper(options: KeepOptions) {
       rowsRead,
       malformed,
       duplicates,
-      captureCrowd: connections.hasCrowd(),
+      captureCrowd: connections.isCaptureFlooded(),
       coverage:
-        connections.lacks() || listeners.lacks()
-          ? { kind: 'truncated', listenersMissing: listeners.lacks() }
+        connections.isTruncated() || listeners.isTruncated()
+          ? { kind: 'truncated', listenersMissing: listeners.isTruncated() }
           : WHOLE,
     }),
   };
 }
 
-/** The first rows that come, as many as `cap`; later ones are not even read. */
+/** Keeps the first `cap` rows and skips the rest without parsing them. */
 function createFew(cap: number) {
   const rows: Socket[] = [];
   return {
@@ -97,7 +97,7 @@ function createFew(cap: number) {
   };
 }
 
-/** For each port, how closely its rows are read. */
+/** Builds a lookup table from port number to COUNTED, PEER or CAPTURE. */
 function kindsOf({ counted, peer, capture }: WatchedPorts): Uint8Array {
   const kinds = new Uint8Array(65_536);
   for (const port of capture) kinds[port] = CAPTURE;
@@ -114,7 +114,7 @@ interface Counting {
   unackedBytes: number;
 }
 
-/** Counts rows by port, those of crowds too, of which none is kept. */
+/** Counts all rows by port, including the rows that are not kept. */
 function createPortCounter(ports: readonly number[]) {
   const counting = new Map(ports.map((port) => [port, newCounting()] as const));
 
@@ -138,7 +138,10 @@ function createPortCounter(ports: readonly number[]) {
       if (remotePort !== localPort && state !== 'listen') countOn(remotePort, state);
       if (state !== 'close') countPassthrough(row);
     },
-    /** Adds a row's owner and queues on the port; a text is the reason why it cannot be read. */
+    /**
+     * Adds the row's owner and queues to the port's totals. Returns an error if the row is
+     * malformed.
+     */
     countOwned(port: number, row: TableRow): string | null {
       const one = counting.get(port);
       const queues = row.queues();
@@ -165,13 +168,15 @@ function newCounting(): Counting {
   };
 }
 
-/** How a row was taken: one that cannot be read is not counted, and neither is a repetition. */
+/** The outcome of adding a row. Malformed and duplicate rows are not counted. */
 type Taken = 'counted' | 'repeated' | { readonly unreadable: string };
 
-/** Listeners kept of one port and owner: a server binds a few addresses, and a crowd is another's. */
+/**
+ * A server binds only a few addresses, so more listeners per port and owner are not the server's.
+ */
 const LISTENERS_OF_ONE = 32;
 
-/** Keeps `most` listeners of the watched ports, and as many of all others. */
+/** Keeps up to `maxRows` listeners on watched ports, and the same number on all other ports. */
 export function createListenerRoom(
   most: number,
   { counted, peer, capture, markers }: WatchedPorts,
@@ -180,7 +185,7 @@ export function createListenerRoom(
   const rows = new Map<string, Socket>();
   const ofHolder = new Map<string, number>();
   let others = 0;
-  let lacks = false;
+  let isTruncated = false;
 
   function hasRoomFor({ local: { port }, owner }: Socket): boolean {
     if (!watched.has(port)) {
@@ -191,7 +196,7 @@ export function createListenerRoom(
     const held = ofHolder.get(holder) ?? 0;
     const hasRoom = held < LISTENERS_OF_ONE && rows.size - others < most;
     if (hasRoom) ofHolder.set(holder, held + 1);
-    else lacks = true;
+    else isTruncated = true;
     return hasRoom;
   }
 
@@ -202,14 +207,14 @@ export function createListenerRoom(
       if (typeof socket === 'string') return { unreadable: socket };
       const key = fourTuple(socket);
       const twin = rows.get(key);
-      // Envoy's workers listen on one port with a socket each (SO_REUSEPORT): their queues add up.
+      // Envoy's workers share a port with one socket each (SO_REUSEPORT), so their queues are
+      // summed.
       if (twin !== undefined) rows.set(key, withQueueOf(twin, socket));
       else if (hasRoomFor(socket)) rows.set(key, socket);
       return 'counted';
     },
-    /** Whether one of a watched port had to be left out. */
-    lacks: () => lacks,
-    /** In the order in which they came. */
+    /** Whether a listener on a watched port was dropped. */
+    isTruncated: () => isTruncated,
     rows: () => [...rows.values()],
   };
 }
@@ -218,32 +223,32 @@ function withQueueOf(listener: Socket, twin: Socket): Socket {
   return { ...listener, rxQueueBytes: listener.rxQueueBytes + twin.rxQueueBytes };
 }
 
-/** Rows kept of owners that are not the server's, to name them. */
+/** Sockets of other users are only sampled, so that a finding can name them. */
 const FOREIGN_ROWS = 128;
-/** Rows kept of one member's address, behind which a crowd may be: the pod's own, or a proxy's. */
+/** Limits the rows of one member address, because a proxy can hide many clients behind it. */
 const ROWS_OF_ONE = 1_024;
-/** Capture rows kept of one remote address: a peer has one for each of its links and a few clients. */
+/** A peer needs one capture-port row for each of its connections, plus a few for clients. */
 const CAPTURE_ROWS_OF_ONE = 16;
 
-type Kind = 'member' | 'stranger' | 'foreign' | 'captured';
+type Kind = 'member' | 'unknown' | 'foreign' | 'captured';
 
 /**
- * Keeps connections, each kind in a room of its own, so that a crowd of one kind takes no place from another: with
- * members, with strangers, of other owners than the server, and of a mesh proxy.
+ * Keeps connections with a separate quota for members, unknown addresses, other users and the mesh
+ * proxy, so that a flood of one kind cannot displace the others.
  */
 function createConnectionRoom(most: number, { uids, isMember }: Mattering) {
   const strangers = isMember === null ? 0 : Math.floor(most / 4);
   const room: Record<Kind, number> = {
     member: most - strangers,
-    stranger: strangers,
+    unknown: strangers,
     foreign: FOREIGN_ROWS,
     captured: Math.floor(most / 2),
   };
   const rows = new Map<string, Socket>();
   const isOneOfMany = createRemotes(ROWS_OF_ONE);
   const isOfCrowd = createRemotes(CAPTURE_ROWS_OF_ONE);
-  let lacks = false;
-  let hasCrowd = false;
+  let isTruncated = false;
+  let isCaptureFlooded = false;
 
   function keep(row: TableRow, kindOf: (socket: Socket) => Kind): Taken {
     const socket = row.socket();
@@ -254,42 +259,41 @@ function createConnectionRoom(most: number, { uids, isMember }: Mattering) {
     if (room[kind] > 0 && !(kind === 'member' && isOneOfMany(row))) {
       room[kind] -= 1;
       rows.set(key, socket);
-    } else if (kind === 'member' || kind === 'captured') lacks = true;
+    } else if (kind === 'member' || kind === 'captured') isTruncated = true;
     return 'counted';
   }
 
-  /** Whether the server or its proxy holds the row, or nobody yet. */
+  /** Whether the socket belongs to the server or its proxy, or has not been accepted yet. */
   function isOwners(row: TableRow): boolean {
     const queues = row.queues();
     return typeof queues === 'string' || queues.uid < 0 || uids.has(queues.uid);
   }
 
   return {
-    /** Takes a row of a port between members. */
     offerBetween(row: TableRow): Taken {
       if (uids.size === 0 || isOwners(row)) {
         return keep(row, ({ remote }) =>
-          isMember === null || isMember(remote.address) ? 'member' : 'stranger',
+          isMember === null || isMember(remote.address) ? 'member' : 'unknown',
         );
       }
       return room.foreign > 0 ? keep(row, () => 'foreign') : 'counted';
     },
-    /** Takes a row of a mesh proxy's capture port. */
     offerCaptured(row: TableRow): Taken {
       if (!isOfCrowd(row)) return keep(row, () => 'captured');
-      hasCrowd = true;
+      isCaptureFlooded = true;
       return 'counted';
     },
-    /** Whether a row that may matter had to be left out. */
-    lacks: () => lacks,
-    /** Whether rows of a crowd on the capture ports were left out. */
-    hasCrowd: () => hasCrowd,
-    /** In the order in which they came. */
+    /** Whether a row that could affect the verdict was dropped. */
+    isTruncated: () => isTruncated,
+    /** Whether capture-port rows were dropped because one address had too many. */
+    isCaptureFlooded: () => isCaptureFlooded,
     rows: () => [...rows.values()],
   };
 }
 
-/** Tells of each further row whether there were `many` of its remote address already. */
+/**
+ * Returns a function that counts a row and reports whether its remote address exceeds the limit.
+ */
 function createRemotes(many: number): (row: TableRow) => boolean {
   const seen = new Map<number, number>();
   return (row) => {

@@ -15,40 +15,40 @@ import type { Slices } from './timing.ts';
 
 type Wanted = Omit<DumpRequest, 'sequence' | 'comparison'>;
 
-/** Rows may be missing, since the table changed meanwhile: to be read again. */
+/** The table changed during a dump, so rows may be missing and the caller should retry. */
 export const INTERRUPTED = new Error('the kernel interrupted a dump');
 
-/** A dump comes in pieces of at most 32 KiB (`net/netlink/af_netlink.c netlink_recvmsg`). */
+/** A dump arrives in chunks of at most 32 KiB (`net/netlink/af_netlink.c netlink_recvmsg`). */
 const BUFFER_BYTES = 64 * 1024;
 
-/** Half a gigabyte: a million rows. The kernel's own table has no limit. */
+/** Limits a dump to 512 MiB, about a million rows. The kernel's table itself is unbounded. */
 const MOST_PIECES = 16 * 1024;
 
-/** Answers to earlier questions that may be in the way of one to this. */
+/** Maximum number of responses to earlier requests that a lookup skips. */
 const MOST_LEFT_OVERS = 16;
 
-/** More of them than these in one go say that a crowd comes and goes. */
+/** Maximum number of destroy notifications that one poll reads. */
 const MOST_EVENTS = 64;
-/** The sequence number of messages that nobody asked for. */
+/** The kernel sends notifications with sequence number 0. */
 const UNASKED = 0;
 
 const EINVAL = 22;
 const ENOENT = 2;
-/** Another socket has these ends now (`net/core/sock_diag.c sock_diag_check_cookie`). */
+/** Another socket now uses the same four-tuple (`net/core/sock_diag.c sock_diag_check_cookie`). */
 const ESTALE = 116;
 const EAGAIN = 11;
 
 export type Exchange = ReturnType<typeof createExchange>;
 
 /**
- * Asks the kernel one question after the other. Fails with `INTERRUPTED`, or with the reason why the kernel refused or
- * its answer cannot be read.
+ * Sends sock_diag requests to the kernel, one at a time. The methods throw `DUMP_INTERRUPTED`, or an
+ * error if the kernel rejects the request or its response is malformed.
  */
 export function createExchange(netlink: Netlink, littleEndian: boolean) {
   const answers = createAnswerReader(littleEndian);
   const buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES);
   let comparison: PortComparison = 'equal';
-  /** The number of the last request, by which its answer is known; never 0. */
+  /** The sequence number matches a response to the last request. It is never 0. */
   let sequence = Math.floor(Math.random() * 2 ** 30);
 
   function nextSequence(): number {
@@ -76,7 +76,7 @@ export function createExchange(netlink: Netlink, littleEndian: boolean) {
     return { kind: 'garbled', reason: `more than ${MOST_PIECES} pieces` };
   }
 
-  /** The first row of the answer to the last request; `null` where there is no such socket. */
+  /** Reads the response to a lookup. Returns `null` if the socket no longer exists. */
   function receiveRow(): Socket | null {
     const found: (Socket | string)[] = [];
     const sink: RowSink = {
@@ -91,29 +91,29 @@ export function createExchange(netlink: Netlink, littleEndian: boolean) {
       if (isRefusedBy(end, ENOENT, ESTALE)) return null;
       if (end.kind === 'refused' || end.kind === 'garbled') throw failureOf(end);
       const [row] = found;
-      if (typeof row === 'string') throw garbled(`a row that is ${row}`);
+      if (typeof row === 'string') throw garbled(`a malformed row (${row})`);
       if (row !== undefined) return row;
       if (end.kind === 'done') throw garbled('an end without a row');
     }
-    throw garbled('no answer to a lookup');
+    throw garbled('no response to a lookup');
   }
 
   return {
-    /** Gives `sink` all rows that are wanted. */
+    /** Passes all matching rows to `sink`. */
     async dump(wanted: Wanted, sink: RowSink, slices: Slices): Promise<void> {
       let end = await dumpOnce(wanted, sink, slices);
       if (wanted.ports !== null && comparison === 'equal' && isRefusedBy(end, EINVAL)) {
-        // The filter of older kernels knows no equality, and is refused before a row has come.
+        // Older kernels reject the equality filter before they send any row, so a retry is safe.
         comparison = 'range';
         end = await dumpOnce(wanted, sink, slices);
       }
-      // A kernel without IPv6 has no handler for it.
+      // A kernel without IPv6 responds with ENOENT.
       const isAbsent = wanted.family === FAMILIES.tcp6 && isRefusedBy(end, ENOENT);
       if (end.kind !== 'done' && !isAbsent) throw failureOf(end);
     },
     /**
-     * The socket as it is now; `null` where it is closed, or rests in TIME_WAIT. Takes microseconds however many sockets
-     * there are, and never waits.
+     * Returns the socket's current state, or `null` if it is closed or in TIME_WAIT. The lookup
+     * never blocks and takes microseconds regardless of the table's size.
      */
     lookUp(socket: Socket): Socket | null {
       const { kernelId } = socket;
@@ -121,10 +121,13 @@ export function createExchange(netlink: Netlink, littleEndian: boolean) {
       const sent = netlink.send(lookupRequest(kernelId, nextSequence(), littleEndian));
       if (sent < 0) throw failureOf({ kind: 'refused', errno: -sent });
       const found = receiveRow();
-      // The kernel answers for an inbound connection that is gone with the listener of its port.
+      // If an inbound connection is gone, the kernel returns the port's listener instead.
       return found !== null && isSameSocket(found, socket) ? found : null;
     },
-    /** Gives `sink` sockets that were destroyed since the last call; says whether the kernel had to drop some. */
+    /**
+     * Passes the sockets destroyed since the last call to `sink`. Returns `some` if notifications
+     * were lost.
+     */
     drain(sink: RowSink): 'all' | 'some' {
       for (let pieces = 0; pieces < MOST_EVENTS; pieces += 1) {
         const length = netlink.receiveEvent(buffer);
@@ -143,7 +146,7 @@ function isRefusedBy(end: PieceEnd, ...errnos: readonly number[]): boolean {
 
 function failureOf(end: PieceEnd): Error {
   if (end.kind === 'refused') return new Error(`the kernel answered ${errorName(end.errno)}`);
-  return garbled(end.kind === 'garbled' ? end.reason : 'an end that is none');
+  return garbled(end.kind === 'garbled' ? end.reason : 'an incomplete response');
 }
 
 function garbled(reason: string): Error {

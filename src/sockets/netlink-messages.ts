@@ -2,24 +2,23 @@ import { TCP_STATES, type TcpState } from '../model/socket.ts';
 import { aligned, createRowReader, integersOf, SOCKID_AT } from './netlink-row.ts';
 import type { RowSink } from './table.ts';
 
-/** An address family, by its number. */
+/** The values of AF_INET and AF_INET6. */
 export const FAMILIES = { tcp: 2, tcp6: 10 } as const;
 
-/** How the kernel compares ports: `equal` since Linux 4.16 or so, `range` in every one. */
+/** How the filter compares ports. All kernels support `range`; `equal` needs about Linux 4.16. */
 export type PortComparison = 'equal' | 'range';
 
 export interface DumpRequest {
   readonly sequence: number;
   readonly family: number;
   readonly states: readonly TcpState[];
-  /** Rows whose local or remote port is one of these; `null` for all. */
+  /** Selects rows with one of these local or remote ports. `null` selects all rows. */
   readonly ports: readonly number[] | null;
   readonly comparison: PortComparison;
-  /** Whether each row brings its `tcp_info`. */
+  /** Whether each row includes its `tcp_info`. */
   readonly withInfo: boolean;
 }
 
-/** All states but `listen`: connections of every kind. */
 export const CONNECTION_STATES: readonly TcpState[] = TCP_STATES.filter(
   (state) => state !== 'listen',
 );
@@ -31,7 +30,7 @@ const NLM_F_REQUEST = 1;
 const NLM_F_DUMP = 0x300;
 const IPPROTO_TCP = 6;
 const INET_DIAG_REQ_BYTECODE = 1;
-/** Bit of INET_DIAG_INFO, attribute 2. */
+/** The bit that requests attribute 2, INET_DIAG_INFO. */
 const WITH_INFO = 1 << 1;
 
 /** Operations of `inet_diag_bc_run` (`net/ipv4/inet_diag.c`). */
@@ -39,7 +38,7 @@ const JMP = 1;
 const SOURCE = { equal: [11], range: [2, 3] };
 const DESTINATION = { equal: [12], range: [4, 5] };
 
-/** A request for all sockets of one family in some states. */
+/** Encodes a request for all sockets of one address family in the given states. */
 export function dumpRequest(request: DumpRequest, littleEndian: boolean): Uint8Array {
   const { ports, comparison } = request;
   const filter = ports === null ? [] : portFilter(ports, comparison, littleEndian);
@@ -53,7 +52,7 @@ export function dumpRequest(request: DumpRequest, littleEndian: boolean): Uint8A
   return bytes;
 }
 
-/** A request for one known socket with its `tcp_info`, in whatever state it is. */
+/** Encodes a request for one known socket and its `tcp_info`. */
 export function lookupRequest(
   kernelId: Uint8Array,
   sequence: number,
@@ -66,7 +65,7 @@ export function lookupRequest(
   return bytes;
 }
 
-/** `struct nlmsghdr` and `struct inet_diag_req_v2`, with room for what follows. */
+/** Encodes `struct nlmsghdr` and `struct inet_diag_req_v2`, and leaves space for attributes. */
 function requestOf(
   { sequence, family, states, withInfo }: Omit<DumpRequest, 'ports' | 'comparison'>,
   flags: number,
@@ -86,15 +85,15 @@ function requestOf(
   return { bytes, view };
 }
 
-/** States are numbered from 1 on. */
+/** The kernel numbers TCP states from 1. */
 function maskOf(states: readonly TcpState[]): number {
   return states.reduce((mask, state) => mask | (1 << (TCP_STATES.indexOf(state) + 1)), 0);
 }
 
 /**
- * Bytecode that accepts a socket whose local or remote port is one of `ports`. A condition takes two
- * operations of four bytes: `yes` is where to go on when it holds, and the port stands in the second. Where
- * all of them hold, a jump to the very end accepts; four bytes beyond the end rejects.
+ * Encodes filter bytecode that accepts a socket whose local or remote port is in `ports`. Each
+ * condition is two 4-byte operations: the first holds the jump offsets and the second the port. A
+ * jump to the end of the program accepts the socket; a jump four bytes past the end rejects it.
  */
 function portFilter(
   ports: readonly number[],
@@ -126,18 +125,18 @@ function portFilter(
   return bytes;
 }
 
-/** What one piece of the kernel's answer to a dump or lookup ends with. */
+/** The status of a response after one chunk has been parsed. */
 export type PieceEnd =
   | { readonly kind: 'more' }
   | { readonly kind: 'done' }
   /** The kernel's error number, positive (`include/uapi/asm-generic/errno.h`). */
   | { readonly kind: 'refused'; readonly errno: number }
-  /** Bytes that are no netlink messages. */
+  /** The bytes are not valid netlink messages. */
   | { readonly kind: 'garbled'; readonly reason: string };
 
 export interface Piece {
   readonly end: PieceEnd;
-  /** The kernel says that the table changed so that rows may be missing (NLM_F_DUMP_INTR). */
+  /** Whether the table changed during the dump, so that rows may be missing (NLM_F_DUMP_INTR). */
   readonly interrupted: boolean;
 }
 
@@ -152,13 +151,13 @@ const SOCK_DIAG_BY_FAMILY = 20;
 const MORE: PieceEnd = { kind: 'more' };
 const DONE: PieceEnd = { kind: 'done' };
 
-/** Reads answers of NETLINK_SOCK_DIAG piece by piece, as they come from the kernel. Never throws. */
+/** Parses NETLINK_SOCK_DIAG responses chunk by chunk. It never throws. */
 export function createAnswerReader(littleEndian: boolean) {
   const integers = integersOf(littleEndian);
   const rows = createRowReader(integers);
   const { u16, u32 } = integers;
 
-  /** What the message in `piece[from, to)` ends the answer with. */
+  /** Handles the message in `chunk[from, to)` and returns the status of the response. */
   function take(piece: Uint8Array, from: number, to: number, sink: RowSink): PieceEnd {
     const type = u16(piece, from + 4);
     switch (type) {
@@ -181,12 +180,12 @@ export function createAnswerReader(littleEndian: boolean) {
   }
 
   return {
-    /** Gives the rows of the answer to request `sequence` to `sink`; other messages are passed over. */
+    /** Passes the rows that respond to request `sequence` to `sink`, and skips other messages. */
     read(piece: Uint8Array, sequence: number, sink: RowSink): Piece {
       let interrupted = false;
       for (let from = 0; from < piece.length; ) {
         if (from + HEADER_BYTES > piece.length) {
-          return { end: garbled('a message cut short'), interrupted };
+          return { end: garbled('a truncated message'), interrupted };
         }
         const length = u32(piece, from);
         if (length < HEADER_BYTES || from + length > piece.length) {

@@ -4,17 +4,20 @@ import type { RowQueues, TableRow } from './table.ts';
 
 /** `struct inet_diag_msg` (`include/uapi/linux/inet_diag.h`). */
 const ROW_BYTES = 72;
-/** Its first bytes: the family, three that change, and `struct inet_diag_sockid`, which ends with the cookie. */
+/**
+ * The first 52 bytes identify a socket: the family, three bytes of changing state, and `struct
+ * inet_diag_sockid`, which ends with the cookie.
+ */
 const ID_BYTES = 52;
 export const SOCKID_AT = 4;
 const UID_AT = 64;
-/** 0 where nobody holds the socket: its uid then says nothing. */
+/** The inode is 0 if no process holds the socket. The uid is meaningless in that case. */
 const INODE_AT = 68;
 const INET_DIAG_INFO = 2;
 const AF_INET = 2;
 const AF_INET6 = 10;
 
-/** Stands on one row of an answer after the other. */
+/** Creates a reusable cursor over the rows of a response, which avoids an allocation per row. */
 export function createRowReader(integers: Integers) {
   const { u32 } = integers;
   let bytes: Uint8Array = new Uint8Array(0);
@@ -45,9 +48,10 @@ export function createRowReader(integers: Integers) {
   };
 
   return {
-    /** The row it stands on. */
     row,
-    /** Stands on the row in `piece[from, to)`; says why it cannot be read, if so. */
+    /**
+     * Moves the cursor to the row in `chunk[from, to)`. Returns an error if the row is malformed.
+     */
     standOn(piece: Uint8Array, from: number, to: number): string | null {
       if (to - from < ROW_BYTES) return 'short';
       const family = u8(piece, from);
@@ -63,12 +67,14 @@ export function createRowReader(integers: Integers) {
   };
 }
 
-/** Listeners are read all together, and nothing becomes of TIME_WAIT and of what is destroyed. */
+/**
+ * Listeners are always dumped together, and closed sockets no longer change, so neither needs a
+ * lookup.
+ */
 function isAskedAfter(state: TcpState): boolean {
   return state !== 'listen' && state !== 'time_wait' && state !== 'close';
 }
 
-/** Where a row stands, and its state. */
 interface Place {
   readonly bytes: Uint8Array;
   readonly at: number;
@@ -78,7 +84,8 @@ interface Place {
 
 function readSocket(place: Place, integers: Integers): Socket {
   const { bytes, at, state } = place;
-  // Linux 7.3 has a fifth, which runs for some milliseconds after data came in. None that is new may hide a link.
+  // Linux 7.3 has an additional timer that runs briefly after data arrives. An unknown timer must
+  // not make the row unreadable.
   const timer = TIMERS[u8(bytes, at + 2)] ?? 'none';
   const info = tcpInfo(place, integers);
   const pending = u8(bytes, at + 3);
@@ -91,11 +98,11 @@ function readSocket(place: Place, integers: Integers): Socket {
     txQueueBytes: queues.tx,
     rxQueueBytes: queues.rx,
     timer,
-    // The message's own field counts probes where one of their timers runs.
+    // The message's retransmit field counts probes while a keepalive or window-probe timer runs.
     retransmits: info?.retransmits ?? (timer === 'retransmit' ? pending : 0),
     unansweredProbes: info?.unansweredProbes ?? (probing ? pending : 0),
     ...holderOf(queues),
-    // A destroyed socket is CLOSE, and has its last figures.
+    // A destroyed socket is in state CLOSE and carries its final statistics.
     ...((state === 'established' || state === 'close') && info !== null
       ? { vitals: info.vitals }
       : {}),
@@ -106,14 +113,14 @@ function readSocket(place: Place, integers: Integers): Socket {
 
 function readQueues(bytes: Uint8Array, at: number, state: TcpState, { u32 }: Integers): RowQueues {
   return {
-    // Of a listener the field holds the limit of its queue, of which /proc says nothing.
+    // For a listener this field holds the backlog limit, whereas /proc prints 0.
     tx: state === 'listen' ? 0 : u32(bytes, at + 60),
     rx: u32(bytes, at + 56),
     uid: u32(bytes, at + INODE_AT) === 0 ? -1 : u32(bytes, at + UID_AT),
   };
 }
 
-/** One end of the row at `at`, whose address and port stand so far from there. */
+/** Reads one endpoint. `address` and `port` are offsets from the start of the row. */
 function endpoint(bytes: Uint8Array, at: number, address: number, port: number): Endpoint {
   const octets = u8(bytes, at) === AF_INET ? 4 : 16;
   return {
@@ -122,7 +129,7 @@ function endpoint(bytes: Uint8Array, at: number, address: number, port: number):
   };
 }
 
-/** `null` for rows without it: TIME_WAIT, requests, or where none was asked for. */
+/** Returns `null` for TIME_WAIT and request sockets, and if `tcp_info` was not requested. */
 function tcpInfo({ bytes, at, end }: Place, integers: Integers): TcpInfo | null {
   const { u16 } = integers;
   for (let attribute = at + ROW_BYTES; attribute + 4 <= end; ) {
@@ -136,15 +143,15 @@ function tcpInfo({ bytes, at, end }: Place, integers: Integers): TcpInfo | null 
   return null;
 }
 
-/** Whether two rows are of one socket: the same ends, and the same cookie, which the kernel gives once. */
+/** Whether two rows describe the same socket: their endpoints and unique kernel cookies match. */
 export function isSameSocket({ kernelId: a }: Socket, { kernelId: b }: Socket): boolean {
   if (a === undefined || b === undefined) return false;
   return a[0] === b[0] && a.every((byte, at) => at < SOCKID_AT || byte === b[at]);
 }
 
-/** What a row's `struct tcp_info` says (`include/uapi/linux/tcp.h`). */
+/** The fields used from `struct tcp_info` (`include/uapi/linux/tcp.h`). */
 interface TcpInfo {
-  /** Retransmission time-outs not yet answered (`icsk_retransmits`). */
+  /** Consecutive retransmission timeouts (`icsk_retransmits`). */
   readonly retransmits: number;
   /** Keepalive or window probes not yet answered (`icsk_probes_out`). */
   readonly unansweredProbes: number;
@@ -152,8 +159,8 @@ interface TcpInfo {
 }
 
 /**
- * Reads the `length` bytes of a `tcp_info` at `at`, which grew with the kernel; `null` where even its first word
- * is missing.
+ * Parses a `tcp_info`. Older kernels send a shorter struct, so missing fields are `null`. Returns
+ * `null` if the struct has fewer than four bytes.
  */
 function readTcpInfo(
   bytes: Uint8Array,
@@ -165,7 +172,7 @@ function readTcpInfo(
   if (end < 4) return null;
   const word = (field: number): number | null => (field + 4 <= end ? u32(bytes, at + field) : null);
   const long = (field: number): number | null => (field + 8 <= end ? u64(bytes, at + field) : null);
-  // Each field by where it begins, and by its name in the kernel.
+  // The numbers are byte offsets, and the comments give the kernel's field names.
   return {
     retransmits: u8(bytes, at + 2), // tcpi_retransmits
     unansweredProbes: u8(bytes, at + 3), // tcpi_probes
@@ -192,16 +199,16 @@ function millis(micros: number | null): number | null {
   return micros === null ? null : micros / 1000;
 }
 
-/** The kernel shows 0 for what it has not measured. */
+/** The kernel reports 0 for a value that it has not measured. */
 function measured(value: number | null): number | null {
   return value === 0 ? null : value;
 }
 
-/** Unsigned integers in the byte order of the machine that wrote `bytes`; 0 beyond their end. */
+/** Reads unsigned integers in a fixed byte order. Bytes past the end of the buffer read as 0. */
 export interface Integers {
   u16(bytes: Uint8Array, at: number): number;
   u32(bytes: Uint8Array, at: number): number;
-  /** Exact up to 2^53, which no counter of bytes reaches. */
+  /** The result is exact up to 2^53, which is enough for byte counters. */
   u64(bytes: Uint8Array, at: number): number;
 }
 
@@ -217,12 +224,11 @@ const BIG: Integers = {
   u64: (bytes, at) => BIG.u32(bytes, at) * 0x1_0000_0000 + BIG.u32(bytes, at + 4),
 };
 
-/** A byte; 0 beyond the end. */
 function u8(bytes: Uint8Array, at: number): number {
   return bytes[at] ?? 0;
 }
 
-/** Ports stand in network order on every machine. */
+/** Ports are in network byte order on every machine. */
 const networkU16 = BIG.u16;
 
 export function integersOf(littleEndian: boolean): Integers {

@@ -13,14 +13,14 @@ import { CONNECTION_STATES, FAMILIES } from './netlink-messages.ts';
 import type { ReadRequest, RowSink, SourceReading, TableRow, WatchedPorts } from './table.ts';
 import { createSlices, type ReadTiming, type Slices } from './timing.ts';
 
-/** A live table moves between one reading and the next, and may move again. */
+/** A dump is retried if the table changes while the kernel sends it. */
 const ATTEMPTS = 3;
 
 const LISTENERS = { states: ['listen'], ports: null, withInfo: false } as const;
 
 export type NetlinkTable = ReturnType<typeof createNetlinkTable>;
 
-/** The socket table of this network namespace, through one netlink socket. One call at a time. */
+/** Reads the socket table of this network namespace through netlink. Calls must not overlap. */
 export function createNetlinkTable(netlink: Netlink, littleEndian = endianness() === 'LE') {
   const exchange = createExchange(netlink, littleEndian);
   let known: SocketTable | null = null;
@@ -42,9 +42,8 @@ export function createNetlinkTable(netlink: Netlink, littleEndian = endianness()
   }
 
   return {
-    /** Whether there was a reading whose rows can be asked after. */
+    /** Whether an earlier scan provided connections that can be looked up individually. */
     canRefresh: () => known !== null,
-    /** Rejects with the reason why it cannot be read. */
     async read(request: ReadRequest, timing: ReadTiming): Promise<SourceReading> {
       for (let attempts = 0; attempts < ATTEMPTS; attempts += 1) {
         try {
@@ -61,7 +60,10 @@ export function createNetlinkTable(netlink: Netlink, littleEndian = endianness()
 
 type Seen = Pick<SourceReading, 'table' | 'moved'>;
 
-/** Walks through the kernel's table, and asks after the connections that are kept, whose figures a dump would make for all. */
+/**
+ * Dumps the whole table, then fetches `tcp_info` only for the connections that were kept.
+ * Requesting it in the dump would make the kernel compute it for every client.
+ */
 async function readWhole(
   exchange: Exchange,
   request: ReadRequest,
@@ -72,7 +74,7 @@ async function readWhole(
   const { counted, peer, capture } = request.watched;
   const keeper = createTableKeeper(request);
   const destroyed = createDestroyed(request.watched);
-  // What was destroyed before is not missed in what follows.
+  // Pending notifications are read first, because the dump already reflects them.
   exchange.drain(destroyed);
   for (const file of request.files) {
     const family = FAMILIES[file];
@@ -86,7 +88,7 @@ async function readWhole(
   return {
     table: {
       ...table,
-      // One that is gone by now stays as it was.
+      // A connection that closed after the dump keeps its dumped state.
       connections: table.connections.map((socket, at) => now[at] ?? socket),
       brief: withBrief(before?.brief ?? [], destroyed.between(), before?.connections ?? [], nowMs),
     },
@@ -95,8 +97,8 @@ async function readWhole(
 }
 
 /**
- * The listeners as they are now, and what became of the known connections, which takes microseconds however many
- * sockets the host has. Those that came since are missing, and what was only counted is as it was.
+ * Updates the listeners and the known connections, which takes microseconds regardless of the
+ * table's size. It does not discover new connections or update the per-port counts.
  */
 async function refresh(
   exchange: Exchange,
@@ -126,7 +128,7 @@ async function refresh(
   };
 }
 
-/** What became of each, in their order; `null` where it is gone. */
+/** Returns the current state of each socket in order, or `null` for a socket that is gone. */
 async function lookUpAll(
   exchange: Exchange,
   sockets: readonly Socket[],
@@ -140,7 +142,7 @@ async function lookUpAll(
   return now;
 }
 
-/** The counts of a table, with the bytes that wait on the ports between members as they are now. */
+/** Updates the queued-byte totals of the peer ports from the refreshed connections. */
 function withQueuesOf(
   { connections, ports }: SocketTable,
   now: readonly (Socket | null)[],
@@ -161,14 +163,14 @@ function withQueuesOf(
   return counts;
 }
 
-/** Sockets that one reading takes over: whoever opens connections makes as many as they like. */
+/** Limits the destroyed sockets per scan, because any client can create them at will. */
 const MOST_TAKEN = 64;
 
-/** Brief connections that are remembered, of the last minute. */
+/** Limits the history of short-lived connections. */
 const MOST_KEPT = 256;
 const KEPT_MS = 60_000;
 
-/** Takes the sockets that were destroyed since the last reading. */
+/** Collects the sockets that were destroyed since the last scan. */
 export function createDestroyed({ peer, capture }: Pick<WatchedPorts, 'peer' | 'capture'>) {
   const taken: Socket[] = [];
   let saw = false;
@@ -182,16 +184,16 @@ export function createDestroyed({ peer, capture }: Pick<WatchedPorts, 'peer' | '
       if (typeof socket !== 'string') taken.push(socket);
     },
     refuse() {},
-    /** Whether one of them was between members, or of a proxy through which members' connections go. */
+    /** Whether a destroyed socket was on a peer port or on a capture port of the mesh proxy. */
     sawWatched: () => saw,
-    /** Those on ports between members, some of many. */
+    /** A sample of the destroyed sockets on peer ports. */
     between: (): readonly Socket[] => taken,
   };
 }
 
 /**
- * Adds those of the destroyed sockets that no reading had shown and that carried something: an attempt that was
- * refused, and a bare look at whether a port is open, carry nothing.
+ * Records connections that opened and closed between two scans. Connections without data, such as
+ * refused connects and TCP health checks, are ignored.
  */
 export function withBrief(
   before: readonly BriefConnection[],
@@ -206,7 +208,7 @@ export function withBrief(
   return [...before.filter(({ goneMs }) => nowMs - goneMs < KEPT_MS), ...added].slice(-MOST_KEPT);
 }
 
-/** The end of a connection counts as one received byte. */
+/** The kernel counts a FIN as one received byte. */
 const FIN_BYTES = 1;
 
 function hasCarried({ vitals }: Socket): boolean {

@@ -2,17 +2,14 @@ import { endianness } from 'node:os';
 import { getSystemErrorName } from 'node:util';
 import { messageOf } from '../model/words.ts';
 
-/**
- * A socket of the kernel's NETLINK_SOCK_DIAG. Its calls never wait for an answer; they give the number of
- * bytes, or the negative error number as the kernel does.
- */
+/** A non-blocking NETLINK_SOCK_DIAG socket. Each call returns a byte count or a negative errno. */
 export interface Netlink {
   send(request: Uint8Array): number;
-  /** The length of the next message, which may exceed what `into` took of it. */
+  /** Returns the full length of the next message, even if it did not fit into the buffer. */
   receive(into: Uint8Array): number;
   /**
-   * As `receive`, of the sockets of this network namespace that were destroyed since: -EAGAIN where there is none,
-   * or where this kernel does not say, -ENOBUFS where some were lost.
+   * Receives a notification about a destroyed socket. Returns -EAGAIN if none is pending or the
+   * kernel does not send them, and -ENOBUFS if notifications were lost.
    */
   receiveEvent(into: Uint8Array): number;
   close(): void;
@@ -20,7 +17,7 @@ export interface Netlink {
 
 export type OpenedNetlink =
   | { readonly kind: 'open'; readonly netlink: Netlink }
-  /** What calls the kernel is not installed, which is no fault. */
+  /** The optional `koffi` package is not installed, which is not an error. */
   | { readonly kind: 'absent'; readonly reason: string }
   | { readonly kind: 'denied'; readonly reason: string };
 
@@ -39,8 +36,8 @@ const NO_GROUPS = 0;
 const EAGAIN = 11;
 
 /**
- * Opens a netlink socket by calling libc through koffi, an optional package that is loaded here alone. The
- * lengths given to libc are those of the buffers given with them, and nothing that was received is one.
+ * Opens a netlink socket by calling libc through the optional `koffi` package. For memory safety,
+ * every length passed to libc is that of its buffer and never comes from received data.
  */
 export async function openNetlink(): Promise<OpenedNetlink> {
   const loaded = await loadLibc();
@@ -61,7 +58,7 @@ function open(libc: Libc): OpenedNetlink {
   if (typeof opened === 'string') return { kind: 'denied', reason: opened };
   const { fd, receive } = opened;
   const { send, close, result } = calls;
-  // Without it, what is gone is seen by asking after it.
+  // Notifications are optional, because lookups also detect closed sockets.
   const events = openSocket(calls, DESTROYED_TCP);
   const netlink: Netlink = {
     send: (request) => result(send(fd, request, request.length, MSG_DONTWAIT)),
@@ -85,17 +82,19 @@ function callsOf({ libc, errno }: Libc) {
     send: libc.func('long send(int, const void *, size_t, int)'),
     recv: libc.func('long recv(int, void *, size_t, int)'),
     close: libc.func('int close(int)'),
-    /** What a call gave, or its negative error number. */
+    /** Converts a libc return value of -1 to the negative errno. */
     result: (value: unknown): number => (Number(value) < 0 ? -errno() : Number(value)),
   };
 }
 
-/** A socket that takes messages of the kernel alone, those of multicast `groups` too; or why there is none. */
+/**
+ * Opens a socket that subscribes to the multicast `groups`. Returns an error message on failure.
+ */
 function openSocket({ socket, bind, connect, recv, close, result }: Calls, groups: number) {
   const fd = result(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG));
   if (fd < 0) return `socket(AF_NETLINK): ${errorName(-fd)}`;
   const bound = groups === NO_GROUPS ? 0 : result(bind(fd, kernelAddress(groups), ADDRESS_BYTES));
-  // A connected socket takes messages of the kernel alone (`net/netlink/af_netlink.c`).
+  // A connected socket accepts messages only from the kernel (`net/netlink/af_netlink.c`).
   const done = bound < 0 ? bound : result(connect(fd, kernelAddress(NO_GROUPS), ADDRESS_BYTES));
   if (done < 0) {
     close(fd);
@@ -108,7 +107,7 @@ function openSocket({ socket, bind, connect, recv, close, result }: Calls, group
   };
 }
 
-/** The C library that this process runs with, whichever it is, or why it cannot be called. */
+/** Loads the C library of this process (glibc or musl). Returns an error message on failure. */
 async function loadLibc() {
   try {
     const { default: koffi } = await import('koffi');
@@ -119,7 +118,7 @@ async function loadLibc() {
   }
 }
 
-/** Port 0 is the kernel. */
+/** Encodes a `sockaddr_nl` with port ID 0, which addresses the kernel. */
 function kernelAddress(groups: number): Uint8Array {
   const littleEndian = endianness() === 'LE';
   const address = new Uint8Array(ADDRESS_BYTES);
@@ -129,7 +128,7 @@ function kernelAddress(groups: number): Uint8Array {
   return address;
 }
 
-/** As `EPERM`. */
+/** Returns the symbolic name of an errno, such as `EPERM`. */
 export function errorName(errno: number): string {
   try {
     return getSystemErrorName(-errno);

@@ -3,8 +3,9 @@ import ipaddr from 'ipaddr.js';
 import type { Address } from '../model/socket.ts';
 
 /**
- * An address as `ss` or `netstat -n` prints it, in the model's form: brackets and interface scope
- * dropped, IPv4-mapped addresses as plain IPv4, either wildcard as `*`. `null` for a name.
+ * Normalizes an address printed by `ss` or `netstat -n`. Brackets and the interface scope are
+ * removed, IPv4-mapped addresses become IPv4, and wildcards become `*`. Returns `null` for a host
+ * name.
  */
 export function parseAddress(text: string): Address | null {
   const bare = text.replace(/%[^\]]*/, '').replace(/^\[(.*)\]$/, '$1');

@@ -20,15 +20,17 @@ export type MalformedRow =
 const SPACE = 0x20;
 const COLON = 0x3a;
 
-/** By the value printed in the `st` column (`include/net/tcp_states.h`); 0 is no state. */
+/** TCP states, indexed by the value of the `st` column (`include/net/tcp_states.h`). */
 export const STATE_BY_NUMBER: readonly (TcpState | null)[] = [
   null,
   ...TCP_STATES,
-  // TCP_NEW_SYN_RECV: the seq file prints 3, other readers of the same table may not.
+  // TCP_NEW_SYN_RECV. /proc prints it as SYN_RECV, but other sources may report it unchanged.
   'syn_recv',
 ];
 
-/** `Documentation/networking/proc_net_tcp.rst`, the `tr` column. */
+/**
+ * Timers, indexed by the value of the `tr` column (`Documentation/networking/proc_net_tcp.rst`).
+ */
 export const TIMERS: readonly SocketTimer[] = [
   'none',
   'retransmit',
@@ -37,7 +39,7 @@ export const TIMERS: readonly SocketTimer[] = [
   'window-probe',
 ];
 
-/** The part of a row that the scanner needs to decide whether to read on. */
+/** The leading fields of a row, which decide whether the rest is worth parsing. */
 export interface RowHead {
   /** Hex digits of one address: 8 or 32. */
   digits: number;
@@ -48,14 +50,15 @@ export interface RowHead {
   state: TcpState;
 }
 
-/** Bytes from the start of the local address to the `tx_queue` column. */
+/** Returns the offset of the `tx_queue` column. */
 function queuesAt(head: RowHead): number {
   return head.at + 2 * (head.digits + 6) + 3;
 }
 
 /**
- * Reads ports and state of the row in `bytes[from, end)` into `head`. Columns are found from the row's
- * first colon: the slot number before it widens beyond 9999. Returns why the row cannot be read, if so.
+ * Parses the ports and state of the row in `bytes[from, end)` into `head`. Offsets are relative to
+ * the first colon, because the slot number before it widens above 9999. Returns an error if the row
+ * is malformed.
  */
 export function readHead(
   bytes: Uint8Array,
@@ -85,7 +88,7 @@ export function readHead(
   return null;
 }
 
-/** What the columns behind the head say of queues and owner (uid -1 where the row names none), or why they cannot be read. */
+/** Parses the queue sizes and the owner. The uid is -1 if no process holds the socket. */
 export function readQueues(
   bytes: Uint8Array,
   end: number,
@@ -103,11 +106,11 @@ export function readQueues(
   const tx = hexAt(bytes, queues, 8);
   const rx = hexAt(bytes, queues + 9, 8);
   if (uid < 0 || probes < 0 || inode < 0 || tx < 0 || rx < 0) return 'bad-number';
-  // Orphans, request and un-accepted sockets print a uid that is not their holder's.
+  // Orphaned, request and unaccepted sockets have inode 0 and a meaningless uid.
   return { tx, rx, uid: inode === 0 ? -1 : uid, probes };
 }
 
-/** A number that differs for nearly all different remote addresses of one file. */
+/** Hashes the remote address without allocating a string. */
 export function remoteHash(bytes: Uint8Array, head: RowHead): number {
   const end = head.at + 2 * head.digits + 6;
   const last = hexAt(bytes, end - 8, 8);
@@ -123,7 +126,6 @@ export function isPassthrough(bytes: Uint8Array, head: RowHead, littleEndian: bo
   return hexAt(bytes, head.at, 8) === (littleEndian ? PASSTHROUGH.little : PASSTHROUGH.big);
 }
 
-/** The whole row, or why it cannot be read. */
 export function readSocket(
   bytes: Uint8Array,
   end: number,
@@ -152,7 +154,7 @@ export function readSocket(
   };
 }
 
-/** Whoever holds a socket has accepted it. */
+/** Derives the owner fields. A socket that a process holds has been accepted. */
 export function holderOf({ uid }: RowQueues): Pick<Socket, 'owner' | 'accepted'> {
   return uid < 0
     ? { owner: { kind: 'unknown' }, accepted: false }
@@ -168,7 +170,7 @@ for (let value = 0; value < 16; value += 1) {
   DIGIT[value.toString(16).toUpperCase().charCodeAt(0)] = value;
 }
 
-/** The number in `length` hex digits at `from`, or -1 where one of them is no digit. */
+/** Parses `length` hex digits at `from`. Returns -1 for an invalid digit. */
 function hexAt(bytes: Uint8Array, from: number, length: number): number {
   let value = 0;
   for (let at = from; at < from + length; at += 1) {
@@ -180,10 +182,9 @@ function hexAt(bytes: Uint8Array, from: number, length: number): number {
 }
 
 /**
- * The address in `digits` (8 or 32) hex digits at `from`, or `null` where one is no digit.
- * The kernel prints each 32-bit word as a native integer of its network-order bytes
- * (`net/ipv4/tcp_ipv4.c get_tcp4_sock`, `net/ipv6/tcp_ipv6.c get_tcp6_sock`), so a little-endian
- * machine shows the bytes reversed.
+ * Parses an address of 8 or 32 hex digits, or returns `null` for an invalid digit. The kernel
+ * prints each 32-bit word as a native integer (`net/ipv4/tcp_ipv4.c get_tcp4_sock`,
+ * `net/ipv6/tcp_ipv6.c get_tcp6_sock`), so a little-endian machine shows the bytes reversed.
  */
 function addressAt(
   bytes: Uint8Array,
@@ -202,7 +203,7 @@ function addressAt(
   return addressOf(octets);
 }
 
-/** The address of 4 or 16 octets, the most significant first. */
+/** Formats 4 or 16 octets in network byte order as an address. */
 export function addressOf(octets: readonly number[]): Address {
   if (octets.every((octet) => octet === 0)) return '*';
   if (octets.length === 4) return octets.join('.');
@@ -214,7 +215,7 @@ export function addressOf(octets: readonly number[]): Address {
   return ipaddr.fromByteArray([...octets]).toString();
 }
 
-/** Where the column that begins at or after `from` ends; `end` where there is none. */
+/** Returns the offset at which the next column ends, or `end` if there is no further column. */
 function columnEnd(bytes: Uint8Array, from: number, end: number): number {
   let at = from;
   while (at < end && bytes[at] === SPACE) at += 1;
@@ -222,7 +223,7 @@ function columnEnd(bytes: Uint8Array, from: number, end: number): number {
   return at;
 }
 
-/** The decimal number that ends at `end`, spaces before it skipped; -1 where there is none. */
+/** Parses the space-padded decimal number in `bytes[from, end)`. Returns -1 if it is invalid. */
 function decimalBefore(bytes: Uint8Array, from: number, end: number): number {
   let at = from;
   while (at < end && bytes[at] === SPACE) at += 1;

@@ -22,26 +22,30 @@ import {
 import type { KeepOptions, TableFile, TableReading, TableRow } from './table.ts';
 import { createSlices, type ReadTiming, type Slices } from './timing.ts';
 
-/** Each read is used up before the next: `readFileSync` takes a new buffer for each file of /proc, whose size is unknown. */
+/**
+ * All reads share this buffer. `readFileSync` would allocate a new one for each /proc file, because
+ * their size is unknown.
+ */
 const buffer = Buffer.allocUnsafeSlow(64 * 1024);
 
-/** The longest copy of a table that is read: a million rows. The kernel's own has no limit. */
+/** Limits a captured table to about a million rows. The live table is read without a limit. */
 const TABLE_BYTES = 256 * 1024 * 1024;
 
-/** The longest text of counters that is read: `dev` of a host with ten thousand interfaces has a megabyte. */
+/** Limits a counter file. With 10,000 interfaces, `/proc/net/dev` has about 1 MB. */
 const COUNTERS_BYTES = 4 * 1024 * 1024;
 
 /**
- * `seq_read` fills one page of whole rows per call (`fs/seq_file.c`), so a read that leaves room for
- * several more rows was the last: asking again would walk the host-wide hash table once more for nothing.
+ * `seq_read` fills one page with whole rows per call (`fs/seq_file.c`), so a shorter read was the
+ * last. Another read would needlessly walk the host-wide hash table again.
  */
 const LAST_READ_BYTES = 3500;
 
 export const TABLE_FILES: readonly TableFile[] = ['tcp', 'tcp6'];
 
 /**
- * Reads the socket tables below `root` (`/proc`, or a capture of the same shape), in slices. Throws the file system's
- * error when a file cannot be read, except that `tcp6` may be missing where IPv6 is switched off.
+ * Reads the socket tables under `root` (`/proc` or a capture of it), yielding to the event loop
+ * regularly. Throws if a file is unreadable, except for a missing `tcp6`, which means that IPv6 is
+ * disabled.
  */
 export async function readTables(
   root: string,
@@ -75,7 +79,7 @@ async function readTable(
       scanner.push(buffer.subarray(0, length));
       last = length < LAST_READ_BYTES;
       bytes += length;
-      // A copy that grows while it is read would never end.
+      // The size check at open time does not cover a file that keeps growing.
       if (bytes > mostBytes) {
         throw tooLong(tablePath(root, file), `more than ${mostBytes}`, mostBytes);
       }
@@ -103,7 +107,10 @@ function isMissing(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'ENOENT';
 }
 
-/** The tables of a live `/proc` that have a row: a protocol without a socket in use is not worth a walk through the host-wide hash table. */
+/**
+ * Lists the tables that have sockets. Reading an empty table would still walk the host-wide hash
+ * table.
+ */
 export function filesInUse(root: string): readonly TableFile[] {
   return TABLE_FILES.filter((file) => {
     const isFirst = file === 'tcp';
@@ -112,17 +119,17 @@ export function filesInUse(root: string): readonly TableFile[] {
   });
 }
 
-/** The kernel's TCP counters; `null` for what cannot be read. Never throws. */
+/** Reads the kernel's TCP counters. Unreadable counters are `null`. */
 export function readCounters(root: string): Counters {
   return parseCounters(readText(root, 'snmp'), readText(root, 'netstat'));
 }
 
-/** Interface counters by name; empty where `dev` cannot be read. Never throws. */
+/** Reads the counters of each interface. The result is empty if `/proc/net/dev` is unreadable. */
 export function readInterfaceCounters(root: string): ReadonlyMap<string, InterfaceCounters> {
   return parseInterfaceCounters(readText(root, 'dev') ?? '');
 }
 
-/** The file's text, or `null` where it cannot be read, or is longer than any that is. */
+/** Returns the file's text, or `null` if it is unreadable or too large. */
 function readText(root: string, file: string): string | null {
   try {
     const { fd } = openRegular(join(root, 'net', file), COUNTERS_BYTES);
@@ -141,15 +148,14 @@ function readText(root: string, file: string): string | null {
   }
 }
 
-/** Fails with one line where the table cannot be opened, for the check at the start. */
+/** Throws if the socket table cannot be opened, so that a wrong path fails at startup. */
 export function assertReadable(root: string): void {
   closeSync(openRegular(tablePath(root, 'tcp'), TABLE_BYTES).fd);
 }
 
-/** No kernel's line is longer. */
 const VERSION_BYTES = 4_096;
 
-/** Which kernel the tables are of; a copied folder may not say. */
+/** Identifies the kernel from `/proc/version`, which a capture may lack. */
 export async function readKernel(root: string): Promise<Kernel> {
   try {
     return kernelOf(await readRegular(`${root}/version`, VERSION_BYTES));
@@ -167,7 +173,7 @@ type TableScanner = ReturnType<typeof createTableScanner>;
 
 const NEWLINE = 0x0a;
 
-/** Longer than any row: 150 bytes in tcp, about 180 in tcp6. */
+/** Real rows have 150 bytes in `tcp` and about 180 in `tcp6`. */
 const LONGEST_ROW_BYTES = 512;
 
 /** Builds one `SocketTable` from the bytes of `/proc/net/tcp` and `tcp6`. */
@@ -204,7 +210,7 @@ export function createTableScanner(options: TableOptions) {
   return { ...createLineSplitter(readRow, () => keeper.refuse('long')), table: keeper.table };
 }
 
-/** Cuts pieces of any size into lines; a line that a piece's end tore is put together again. */
+/** Splits chunks into lines, and reassembles a line that spans chunks. */
 function createLineSplitter(
   onLine: (bytes: Uint8Array, from: number, end: number) => void,
   onTooLong: () => void,
@@ -240,7 +246,7 @@ function createLineSplitter(
         from = newline + 1;
       }
     },
-    /** Ends the present file: a last line without newline is read, and the next file may begin. */
+    /** Ends the current file, and flushes a last line that has no newline. */
     end: readTorn,
   };
 }

@@ -14,17 +14,22 @@ import type {
 import { createMeter, type ReadTiming } from './timing.ts';
 
 interface AutoEdges {
-  /** Whether the first reading may wait for the comparison, or is of /proc. */
+  /**
+   * Whether the first scan waits until netlink is verified against /proc, or reads /proc at once.
+   */
   readonly first: 'compare' | 'proc';
   readonly open: () => Promise<OpenedNetlink>;
-  /** Milliseconds of a clock that never steps back. */
+  /** A monotonic clock, in milliseconds. */
   readonly clock: () => number;
   readonly onTrouble: (trouble: SourceTrouble, reason: string) => void;
-  /** Is told which way serves from now on, and why. */
+  /** Called when the active source changes. */
   readonly onChange: (source: SourceName, reason: string) => void;
 }
 
-/** Where an agent takes the socket table from. Rejects where netlink alone is wanted and cannot be had. */
+/**
+ * Opens the source that `--socket-source` selects. Rejects if `netlink` is required but
+ * unavailable.
+ */
 export async function openSource(
   name: SocketSourceName,
   root: string,
@@ -40,7 +45,7 @@ export async function openSource(
   }
 }
 
-/** The tables of `/proc`, or of a copy of it, at `root`. */
+/** Reads the tables from `/proc`, or from a capture of it, at `root`. */
 export function procSource(root: string): SocketSource {
   return {
     canRefresh: () => false,
@@ -51,7 +56,7 @@ export function procSource(root: string): SocketSource {
   };
 }
 
-/** Netlink alone. Rejects at once where it cannot be had. */
+/** Reads the tables through netlink only. Rejects immediately if netlink is unavailable. */
 export async function netlinkSource(open: AutoEdges['open']): Promise<SocketSource> {
   let table: NetlinkTable | null = null;
 
@@ -83,7 +88,7 @@ export async function netlinkSource(open: AutoEdges['open']): Promise<SocketSour
   return { canRefresh: () => table?.canRefresh() ?? false, read };
 }
 
-/** A filter for one port that hardly ever lets a row through: the kernel may refuse what a reading asks for. */
+/** A cheap request that checks whether the kernel accepts filtered dumps. */
 const TRIAL: ReadRequest = {
   files: TABLE_FILES,
   whole: true,
@@ -102,13 +107,13 @@ const AT_ONCE: ReadTiming = {
 const AGAIN_MS = 600_000;
 
 /**
- * Begins with `/proc` at `root`, and goes on with netlink once the two were seen to agree. Whatever goes wrong with
- * netlink, /proc is read in its place.
+ * Starts with /proc and switches to netlink once both have returned the same sockets. Falls back to
+ * /proc after any netlink failure.
  */
 export function autoSource(root: string, edges: AutoEdges): SocketSource {
   const proc = procSource(root);
   let netlink: NetlinkTable | null = null;
-  /** `null` before a first reading that must not wait for anything else. */
+  /** When to try netlink next. `null` postpones the attempt until after the first scan. */
   let tryAtMs = edges.first === 'proc' ? null : edges.clock();
 
   function giveUp(trouble: SourceTrouble, reason: string): void {
@@ -153,18 +158,18 @@ export function autoSource(root: string, edges: AutoEdges): SocketSource {
   };
 }
 
-/** Why netlink does not serve although it might. */
+/** The reason for falling back to /proc although netlink is installed. */
 type SourceTrouble = 'netlink-failed' | 'sources-differ';
 
-/** A live table moves between one reading and the next, and may move again. */
+/** The comparison is retried because a live table can change between reads. */
 const ATTEMPTS = 3;
 
-/** More rows than these say no more about a source, and would need the memory of a crowd. */
+/** A sample is enough to compare the sources, and it bounds the memory used. */
 const MOST_ROWS = 1_024;
 
 /**
- * In what netlink's table differs from those of /proc below `root` before and after it, or why it cannot be read;
- * `null` where it agrees. Rejects where /proc cannot be read.
+ * Compares a netlink dump with /proc tables read just before and after it. Returns `null` if they
+ * agree. Rejects if /proc is unreadable.
  */
 async function difference(
   root: string,
@@ -172,7 +177,7 @@ async function difference(
   { counted, peer, ...others }: WatchedPorts,
   timing: ReadTiming,
 ): Promise<{ readonly trouble: SourceTrouble; readonly reason: string } | null> {
-  // The rows of clients' ports are else only counted.
+  // Client ports are treated as peer ports here, so that their rows are kept for the comparison.
   const watched = { ...others, counted: [], peer: [...counted, ...peer] };
   const request = { watched, rowCap: MOST_ROWS, files: TABLE_FILES, whole: true };
   let reason: string | null = null;
@@ -187,9 +192,12 @@ async function difference(
   return reason === null ? null : { trouble: 'sources-differ', reason };
 }
 
-/** What was there both times must be in the table between, and each listener of that must have been there once. */
+/**
+ * A socket in both /proc tables must appear in the netlink dump, and each listener in the dump must
+ * appear in at least one /proc table.
+ */
 function whatDiffers(before: SocketTable, between: SocketTable, after: SocketTable): string | null {
-  // Of a crowd, each may have kept others.
+  // Truncated tables cannot be compared, because each source may have kept different rows.
   if (between.coverage.kind !== 'whole' || between.listeners.length >= MOST_ROWS) return null;
   const [was, is, stays] = [listenersIn(before), listenersIn(between), listenersIn(after)];
   const lacking = [...was].find((one) => stays.has(one) && !is.has(one));

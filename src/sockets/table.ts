@@ -2,7 +2,7 @@ import { isPeerPort, type Profile } from '../model/profile.ts';
 import type { Mattering, Socket, SocketTable, TcpState } from '../model/socket.ts';
 import type { ReadTiming } from './timing.ts';
 
-/** Queues of a row in bytes, and its owner's uid: -1 where the row names none. */
+/** A socket's queue sizes in bytes and its owner's uid, which is -1 if unknown. */
 export interface RowQueues {
   readonly tx: number;
   readonly rx: number;
@@ -10,14 +10,14 @@ export interface RowQueues {
 }
 
 /**
- * One row of the kernel's table in its reader's hands: ports and state are read, and the rest only where
- * it is wanted. A text is the reason why the row cannot be read.
+ * A lazily parsed row of the kernel's socket table. Only the ports and state are parsed up front.
+ * The methods return an error string if the rest of the row is malformed.
  */
 export interface TableRow {
   readonly state: TcpState;
   readonly localPort: number;
   readonly remotePort: number;
-  /** A number that differs for nearly all different remote addresses. */
+  /** Hashes the remote address without allocating a string. */
   remoteHash(): number;
   /** Whether the local address is 127.0.0.6, from which a mesh proxy dials the application. */
   isPassthrough(): boolean;
@@ -25,27 +25,26 @@ export interface TableRow {
   socket(): Socket | string;
 }
 
-/** Takes rows from whoever reads them. */
+/** Receives rows from the /proc or netlink reader. */
 export interface RowSink {
-  /** Takes a row while its reader stands on it. */
+  /** Receives a row. The row is valid only during this call. */
   keep(row: TableRow): void;
   /** Counts a row that cannot be read. */
   refuse(reason: string): void;
 }
 
-/** Which ports matter, and how closely their rows are read. */
+/** The ports to scan, grouped by how much of their rows is kept. */
 export interface WatchedPorts {
-  /** Ports of `clients` links: counted, no rows kept. */
+  /** Client ports, whose rows are counted but not kept. */
   readonly counted: readonly number[];
-  /** Ports between members: rows kept. */
+  /** Ports between members, whose rows are kept. */
   readonly peer: readonly number[];
-  /** A mesh proxy's capture ports: rows kept, at most half of the cap. */
+  /** A mesh proxy's capture ports, whose rows are kept up to half of `rowCap`. */
   readonly capture: readonly number[];
-  /** Further ports whose listeners tell which mesh there is. */
+  /** Ports whose listeners identify the service mesh. */
   readonly markers: readonly number[];
 }
 
-/** A profile's ports, and a mesh proxy's, by how closely their rows are read. */
 export function watchedPorts(
   profile: Profile,
   capture: readonly number[],
@@ -57,32 +56,31 @@ export function watchedPorts(
 }
 
 export interface ReadRequest extends KeepOptions {
-  /** The tables worth reading. */
   readonly files: readonly TableFile[];
   /**
-   * Whether all of them is wanted; else the listeners, and what became of the connections that the reading before
-   * showed, are enough.
+   * Whether to read the whole table. If false, the source may refresh only the listeners and the
+   * known connections.
    */
   readonly whole: boolean;
 }
 
 export interface SourceReading extends TableReading {
   readonly source: SourceName;
-  /** Whether something came, went or changed its state, so that a whole reading would show more. */
+  /** Whether a refresh noticed a change that calls for a full scan. */
   readonly moved: boolean;
 }
 
-/** Where the socket table comes from. One call at a time. */
+/** A source of the socket table. Calls must not overlap. */
 export interface SocketSource {
-  /** Whether it can read less than the whole table, at a cost that does not grow with the host. */
+  /** Whether the source can refresh known connections without walking the host's whole table. */
   canRefresh(): boolean;
-  /** Rejects where the table cannot be read. */
+  /** Rejects if the table cannot be read. */
   read(request: ReadRequest, timing: ReadTiming): Promise<SourceReading>;
 }
 
 export interface KeepOptions {
   readonly watched: WatchedPorts;
-  /** The most rows kept on the ports between members. */
+  /** Maximum number of rows kept for the ports between members. */
   readonly rowCap: number;
   readonly matters?: Mattering;
 }
@@ -91,9 +89,8 @@ export type TableFile = 'tcp' | 'tcp6';
 
 export interface TableReading {
   readonly table: SocketTable;
-  /** The longest the event loop was held in one piece. */
+  /** The longest time that the scan blocked the event loop. */
   readonly longestHoldMs: number;
 }
 
-/** The two ways to the kernel's socket table. */
 export type SourceName = 'proc' | 'netlink';

@@ -1,8 +1,8 @@
-/** Adds up the CPU time of a piece of work that others interrupt, without theirs. */
+/** Measures the CPU time of a task, excluding other tasks that run while it yields. */
 export interface Meter {
-  /** A part begins that holds the event loop. */
+  /** Starts or resumes the measurement. */
   begin(): void;
-  /** It ends: what runs until the next begins is others' work. */
+  /** Pauses the measurement. */
   end(): void;
   spentMs(): number;
 }
@@ -29,19 +29,18 @@ export function createMeter(cpuMs: () => number = cpuOfProcessMs): Meter {
 }
 
 export interface ReadTiming {
-  /** How long one slice of a reading may hold the event loop, beyond the call that it is in. */
+  /** How long a scan may block the event loop before it yields. */
   readonly sliceMs: number;
-  /** Milliseconds of a clock that never steps back. */
+  /** A monotonic clock, in milliseconds. */
   readonly clock: () => number;
-  /** Lets other work of the event loop run. */
+  /** Yields to the event loop. */
   readonly pause: () => Promise<void>;
-  /** Is charged with the reading, and with nothing that runs meanwhile. */
   readonly meter: Meter;
 }
 
 export type Slices = ReturnType<typeof createSlices>;
 
-/** A reading on the event loop, in slices. */
+/** Divides a scan into time slices, so that HTTP requests are served in between. */
 export function createSlices({ sliceMs, clock, pause, meter }: ReadTiming) {
   let longestHoldMs = 0;
   let beganMs = clock();
@@ -60,13 +59,13 @@ export function createSlices({ sliceMs, clock, pause, meter }: ReadTiming) {
   }
 
   return {
-    /** Makes room for others where the slice has lasted long enough. */
+    /** Yields to the event loop if the current time slice is used up. */
     breathe(): Promise<void> | null {
       const heldMs = clock() - beganMs;
       return heldMs >= sliceMs ? rest(heldMs) : null;
     },
     end: () => leave(clock() - beganMs),
-    /** The longest time for which it held the event loop. */
+    /** The longest time that one slice blocked the event loop. */
     longestHoldMs: () => longestHoldMs,
   };
 }

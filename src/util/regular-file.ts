@@ -3,21 +3,21 @@ import { open, stat } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 
-/** Opening a named pipe waits for its other end, and opening a terminal may adopt it, where these are not given. */
+/** These flags keep `open` from blocking on a named pipe or acquiring a controlling terminal. */
 const FLAGS = constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOCTTY;
 
-/** Texts that people and machines write as settings; a ConfigMap holds no more. */
+/** The size limit for configuration files equals that of a ConfigMap. */
 export const SETTINGS_BYTES = 1024 * 1024;
 
 export interface OpenFile {
   readonly fd: number;
-  /** How much may be read of it. The kernel gives files of /proc the length 0, and they have no limit. */
+  /** The read limit. Files in /proc, which report size 0, have no limit. */
   readonly mostBytes: number;
 }
 
 /**
- * Opens a regular file for reading, symbolic links followed, without waiting for anything. Throws one line
- * that names the path where it is something else, or longer than `mostBytes`.
+ * Opens a regular file without blocking, following symbolic links. Throws if the path is not a
+ * regular file or is larger than `maxBytes`.
  */
 export function openRegular(path: string, mostBytes: number): OpenFile {
   const fd = openSync(path, FLAGS);
@@ -31,17 +31,20 @@ export function openRegular(path: string, mostBytes: number): OpenFile {
   }
 }
 
-/** The text of a regular file, as `readBytes` reads it, or what a pipe gave to `readSettings`. */
+/**
+ * Reads a regular file as text. For a pipe that `readSettings` has consumed, returns the cached
+ * text.
+ */
 export async function readRegular(path: string, mostBytes: number): Promise<string> {
   return piped.get(path) ?? textIn(await readBytes(path, mostBytes));
 }
 
-/** How much of a text is looked at to tell its encoding. */
+/** Number of bytes inspected to detect the encoding. */
 const SAMPLE_BYTES = 4096;
 
 /**
- * The text in UTF-8 or, as PowerShell's `>` writes it, in UTF-16 of either byte order, without its byte order mark.
- * With `fatal`, throws a TypeError for what is neither.
+ * Decodes UTF-8, or UTF-16 as PowerShell's `>` writes it, and strips the byte order mark. With
+ * `fatal`, invalid input throws a TypeError.
  */
 export function textIn(bytes: Uint8Array, options: { readonly fatal?: boolean } = {}): string {
   return new TextDecoder(encodingOf(bytes), options).decode(bytes);
@@ -62,12 +65,12 @@ export function encodingOf(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be'
   return even > sample.length / 4 ? 'utf-16be' : 'utf-8';
 }
 
-/** What pipes gave: it is no longer in them, and may be asked for again. */
+/** Caches the text of pipes, because a pipe can be read only once. */
 const piped = new Map<string, string>();
-/** How long a pipe may say nothing, such as that of a `kubectl` that asks a cluster first. */
+/** The timeout is generous because the writer may be a `kubectl` that waits for a cluster. */
 const PIPE_SILENCE_MS = 30_000;
 
-/** The text of a file that a command is started with, which may come through a pipe, as in `--config <(…)`. */
+/** Reads a configuration file, which may be a pipe, as in `--config <(…)`. */
 export async function readSettings(path: string): Promise<string> {
   if (!piped.has(path) && (await stat(path)).isFIFO()) {
     const pipe = openPipe(path).setTimeout(PIPE_SILENCE_MS, () =>
@@ -80,12 +83,12 @@ export async function readSettings(path: string): Promise<string> {
   return await readRegular(path, SETTINGS_BYTES);
 }
 
-/** Waits for what somebody else writes without holding up anything, not even the end of the program. */
+/** Opens a pipe as a socket, because a blocked file read would prevent the process from exiting. */
 function openPipe(path: string): Socket {
   return new Socket({ fd: openSync(path, FLAGS), readable: true, writable: false });
 }
 
-/** A regular file of at most `mostBytes`, read without holding up anything else. Rejects with one line that names the path. */
+/** Reads a regular file of at most `maxBytes` asynchronously. Errors name the path. */
 export async function readBytes(path: string, mostBytes: number): Promise<Buffer> {
   const file = await open(path, FLAGS);
   try {
@@ -101,7 +104,7 @@ function refuse(path: string, stats: Stats, mostBytes: number): void {
   if (stats.size > mostBytes) throw tooLong(path, String(stats.size), mostBytes);
 }
 
-/** What a path leads to, in the words of a message. */
+/** Describes a file's type for an error message. */
 export function kindOf(stats: Stats): string {
   if (stats.isFIFO()) return 'a pipe';
   if (stats.isDirectory()) return 'a folder';
@@ -109,22 +112,21 @@ export function kindOf(stats: Stats): string {
   return stats.isFile() ? 'a regular file' : 'a device';
 }
 
-/** The error of a text of `bytes`, which is longer than `mostBytes`. */
 export function tooLong(path: string, bytes: string, mostBytes: number): Error {
   return new Error(`${path} has ${bytes} bytes; at most ${mostBytes} are read`);
 }
 
-/** The longest listing that is read: a million rows. */
+/** Limits a socket listing to about a million rows. */
 const INPUT_BYTES = 256 * 1024 * 1024;
 
 /**
- * The contents of a file, of a pipe or, for `-`, of standard input. Rejects with one line that names it where
- * it is something else, too long, or cannot be read.
+ * Reads a file, a pipe, or standard input for `-`. Rejects if the input is of another type, too
+ * large or unreadable.
  */
 export async function readInput(path: string): Promise<Uint8Array> {
   if (path === '-') return await readStream('standard input', process.stdin, INPUT_BYTES);
   const stats = await stat(path);
-  // A pipe gives what somebody else writes, as `--input <(kubectl exec …)` does: waiting for that is meant.
+  // There is no timeout, because `--input <(kubectl exec …)` may take any time.
   if (stats.isFIFO()) return await readStream(path, openPipe(path), INPUT_BYTES);
   if (!stats.isFile()) {
     throw new Error(`${path} is ${kindOf(stats)}; give a file, a pipe, or - for standard input`);

@@ -1,13 +1,12 @@
 import { hanging, wrap } from './text-layout.ts';
 
-/** How text is printed for a person. */
 export interface Form {
   readonly colour: boolean;
-  /** The most characters in a line. */
+  /** Maximum number of characters per line. */
   readonly width: number;
 }
 
-/** Where a command prints, and how. */
+/** A command's output streams and their format. */
 export interface Printing extends Form {
   readonly out: (text: string) => void;
   readonly error: (text: string) => void;
@@ -23,7 +22,7 @@ export function paint(text: string, { colour }: Pick<Form, 'colour'>, ...styles:
 
 const LONGEST_LINE = 300;
 
-/** A stranger's words as one line of bounded length that cannot steer a terminal. */
+/** Converts untrusted text to a single line of bounded length without control characters. */
 export function printable(text: string, mostChars = LONGEST_LINE): string {
   const line = text
     .slice(0, mostChars * 2)
@@ -33,13 +32,12 @@ export function printable(text: string, mostChars = LONGEST_LINE): string {
   return line.length > mostChars ? `${line.slice(0, mostChars)}…` : line;
 }
 
-/** Between the columns of a table. */
 export const GAP = '  ';
 
-/** A cell's text, and its colour where it has one. */
+/** A table cell's text and its optional style. */
 export type Cell = readonly [string, Style?];
 
-/** Rows with their cells below each other, as wide as they must be. */
+/** Pads the cells so that the columns line up. */
 export function aligned(rows: readonly (readonly Cell[])[], form: Pick<Form, 'colour'>): string[] {
   const widths = widthsOf(rows.map((row) => row.map(([text]) => text)));
   return rows.map((row) =>
@@ -57,14 +55,13 @@ function widthsOf(rows: readonly (readonly string[])[]): number[] {
   return (rows[0] ?? []).map((_, at) => Math.max(...rows.map((row) => row[at]?.length ?? 0)));
 }
 
-/** What the last column keeps of a terminal before the rows are written as records. */
+/** If less width remains for the last column, the rows are printed as records instead. */
 const LEAST_LAST = 20;
 
 /**
- * A table in lines of at most `width`: columns as wide as their widest cell, numbers to the right. Where that is
- * too wide its last column is broken into lines, and where even that does not help each row is a record: its first
- * two cells, then every other one after its title, without the empty ones (`-`). The first line is the head, but
- * records have none.
+ * Formats a table that fits the terminal, with numbers aligned right. If the table is too wide, its
+ * last column wraps. If that is not enough, each row becomes a record: the first two cells as a
+ * heading, then the non-empty cells with their column titles.
  */
 export function textTable(
   head: readonly string[],
@@ -79,7 +76,7 @@ export function textTable(
     return rows.flatMap((row) => record(head, row, width));
   }
   const isNumeric = head.map((_, at) => rows.every((row) => /^[\d.-]+m?s?$/.test(row[at] ?? '')));
-  const joined = (cells: readonly string[]): string =>
+  const joinCells = (cells: readonly string[]): string =>
     cells
       .map((cell, at) => {
         const wide = widths[at] ?? 0;
@@ -87,25 +84,30 @@ export function textTable(
       })
       .join(GAP);
   const line = (cells: readonly string[]): readonly string[] => {
-    const text = joined(cells).trimEnd();
+    const text = joinCells(cells).trimEnd();
     if (text.length <= width) return [text];
-    return hanging(joined(cells.slice(0, -1)) + GAP, ' '.repeat(before), cells.at(-1) ?? '', width);
+    return hanging(
+      joinCells(cells.slice(0, -1)) + GAP,
+      ' '.repeat(before),
+      cells.at(-1) ?? '',
+      width,
+    );
   };
-  return [paint(joined(head).trimEnd(), form, 'dim'), ...rows.flatMap(line)];
+  return [paint(joinCells(head).trimEnd(), form, 'dim'), ...rows.flatMap(line)];
 }
 
 const RECORD_INDENT = '  ';
 
 function record(
   head: readonly string[],
-  [first = '', second = '', ...others]: readonly string[],
+  [first = '', second = '', ...rest]: readonly string[],
   width: number,
 ): readonly string[] {
-  const known = others.flatMap((cell, at) => {
+  const known = rest.flatMap((cell, at) => {
     const title = head[at + 2] ?? '';
     return cell === '-' ? [] : [title === '' ? cell : `${title} ${cell}`];
   });
-  // A title stays with its value: a space that must not break is put in for the length of the wrapping.
+  // Non-breaking spaces keep each title on the same line as its value.
   const text = known.map((part) => part.replaceAll(' ', NO_BREAK)).join(', ');
   return [
     `${first} ${second}`.trimEnd(),
@@ -117,13 +119,13 @@ function record(
 
 const NO_BREAK = '\u00a0';
 
-/** Names in a sentence: `a`, `a and b`, `a, b and c`. */
+/** Joins names for a sentence: `a`, `a and b`, `a, b and c`. */
 export function joined(names: readonly string[]): string {
   if (names.length < 2) return names[0] ?? '';
   return `${names.slice(0, -1).join(', ')} and ${names.at(-1) ?? ''}`;
 }
 
-/** The other members as one group, by their number where there are several. */
+/** Describes the other members: a single name, "both others" or "all 4 others". */
 export function others(names: readonly string[]): string {
   if (names.length < 2) return joined(names);
   return names.length === 2 ? 'both others' : `all ${names.length} others`;

@@ -1,20 +1,22 @@
-/** The width that text is laid out for where there is no terminal, and the most that is used of one. */
+/** The maximum line width, which also applies if the output is not a terminal. */
 export const WIDTH = 100;
-/** The least that text is laid out for, however narrow the terminal is. */
 export const LEAST_WIDTH = 50;
-/** Below this, text beside a column of names would stand word by word. */
+/** Below this width, two columns no longer fit side by side. */
 const NARROW = 80;
 
-/** The width to lay text out for: `COLUMNS` of the environment, else the terminal's, within bounds. */
-export function textWidth(columns: string | undefined, terminal: number | undefined): number {
-  const given = /^[1-9]\d{0,5}$/.test(columns ?? '') ? Number(columns) : (terminal ?? WIDTH);
+/** Chooses the line width from `COLUMNS` or the terminal's width, within the limits above. */
+export function textWidth(variable: string | undefined, terminal: number | undefined): number {
+  const given = /^[1-9]\d{0,5}$/.test(variable ?? '') ? Number(variable) : (terminal ?? WIDTH);
   return Math.min(Math.max(given, LEAST_WIDTH), WIDTH);
 }
 
 const LEFT_WIDTH = 30;
 const NARROW_INDENT = '      ';
 
-/** Two aligned columns; a left part too wide for its column gets a line of its own, and so do all where it is narrow. */
+/**
+ * Formats two aligned columns. The left cell gets its own line if it is too wide or the terminal is
+ * narrow.
+ */
 export function columns(
   rows: readonly (readonly [string, string])[],
   width: number,
@@ -40,7 +42,7 @@ function stacked(rows: readonly (readonly [string, string])[], width: number): r
   ]);
 }
 
-/** Lines of at most `width`, broken between words; a longer word keeps a line of its own. */
+/** Wraps text at spaces. A word longer than `width` gets its own line. */
 export function wrap(text: string, width: number): readonly string[] {
   const lines: string[] = [];
   let line = '';
@@ -55,7 +57,7 @@ export function wrap(text: string, width: number): readonly string[] {
   return [...lines, line];
 }
 
-/** `first` and then the text in lines of at most `width`, all but the first after `rest`. */
+/** Wraps text with the prefix `first` on the first line and `rest` on the following lines. */
 export function hanging(
   first: string,
   rest: string,

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 
-/** The package's version, from the package.json that ships beside the program. */
+/** Reads the version from the installed package.json. */
 export function packageVersion(): string {
   const file = new URL('../../package.json', import.meta.url);
   const content: unknown = JSON.parse(readFileSync(file, 'utf8'));

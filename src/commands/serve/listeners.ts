@@ -12,28 +12,27 @@ import { listCheckNames } from '../../report/checks.ts';
 import { packageVersion } from '../../util/version.ts';
 import type { WatchedSurroundings } from './surroundings.ts';
 
-/** What is served. */
 interface Apps {
   /** Serves everything, health included, on `--listen`. */
   readonly app: RequestListener;
-  /** Serves health alone, on `--listen-health`. */
+  /** Serves only the health endpoints, on `--listen-health`. */
   readonly healthApp: RequestListener;
 }
 
 interface ListenersOptions {
-  /** Is told of a connection that could not be accepted. */
+  /** Called if a connection cannot be accepted. */
   readonly onError: (error: Error) => void;
-  /** Makes the server of `--listen`; `null` for plain HTTP. */
+  /** Creates the TLS server for `--listen`. It is `null` for plain HTTP. */
   readonly by: ServerMaker | null;
 }
 
-/** The one or two listeners of the agent, taken together. */
+/** The main listener and the optional health listener, managed as one server. */
 export interface Listeners extends HttpServer {
-  /** The port of `--listen-health`; `null` without it. */
+  /** The port of `--listen-health`, or `null` if that option is not set. */
   readonly healthPort: number | null;
 }
 
-/** Opens what the settings name. Rejects with one clear line, and listens nowhere, where one cannot be had. */
+/** Opens the configured listeners. If one fails, closes the other and rejects. */
 export async function openListeners(
   { listen: mainPlace, listenHealth: healthPlace }: Pick<ServeCommand, 'listen' | 'listenHealth'>,
   { app, healthApp }: Apps,
@@ -61,7 +60,6 @@ export async function openListeners(
   };
 }
 
-/** What the outputs show, and whom they ask. */
 interface OutputSources
   extends Pick<AppOptions, 'stops' | 'authenticate' | 'logLinesDropped' | 'onError'>,
     Pick<PageSources, 'profile' | 'runbookUrl' | 'probePort' | 'stopSignal'> {
@@ -70,7 +68,7 @@ interface OutputSources
   readonly surroundings: Pick<WatchedSurroundings, 'asked' | 'otherMembers' | 'observers'>;
 }
 
-/** What is served: everything, and health alone. */
+/** Creates the request handlers for the main listener and the health listener. */
 export function outputsOf(sources: OutputSources): Apps {
   const { agent, chronicle, surroundings, profile, stopSignal } = sources;
   const { asked, observers } = surroundings;
@@ -88,7 +86,8 @@ export function outputsOf(sources: OutputSources): Apps {
     asked().peers === null ? null : ensembleDocument(agent.report(), ensembleOf(shown));
   return {
     app: createApp(agent, {
-      ...{ ...sources, watched },
+      ...sources,
+      watched,
       build: { version: packageVersion(), node: process.version },
       evidence: evidenceRouter({ transitions, onTransition, stopSignal, ensemble }),
       page: lazily(async () => (await import('../../http/page/router.ts')).pageRouter(page)),
@@ -97,7 +96,7 @@ export function outputsOf(sources: OutputSources): Apps {
   };
 }
 
-/** A router that is loaded by its first request: a pod whose page nobody opens does not pay for it. */
+/** Loads a router on its first request, so that an unused status page costs no memory. */
 function lazily(load: () => Promise<Router>): Router {
   const router = Router();
   let loaded: Promise<Router> | null = null;

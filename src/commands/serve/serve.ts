@@ -15,21 +15,20 @@ import { type AgentLog, createChangeWarner, createLog, type Log, logTransitions 
 import { watchSurroundings, withFilePorts } from './surroundings.ts';
 import { openWebAccess } from './web-access.ts';
 
-/** How long `/readyz` says no before the listener closes, so that who asks learns it. */
+/** On shutdown, `/readyz` returns 503 for this long before the listener closes. */
 const LAME_MS = 1_000;
-/** How long answers under way may take after that. */
+/** How long in-flight responses may take after the listener closes. */
 const DRAIN_MS = 5_000;
-/** How long the last lines of the log may take. */
 const LAST_LINES_MS = 500;
 
 interface ServeIo {
   readonly error: (text: string) => void;
-  /** Takes stop signals over; resolves to the first. */
+  /** Takes over SIGTERM and SIGINT, and resolves on the first signal. */
   readonly stopSignal: () => Promise<string>;
 }
 
 interface Running {
-  /** Refuses readiness, ends what is under way and stops. */
+  /** Reports not ready, drains in-flight requests and stops. */
   stop(signal: string): Promise<void>;
 }
 
@@ -38,7 +37,7 @@ export async function serve(command: ServeCommand, io: ServeIo): Promise<number>
   const signalled = io.stopSignal();
   const log = createLog(command.logLevel);
   try {
-    // Nothing is to be drained yet where the signal comes before the first scan is done.
+    // If the signal arrives before the first scan has finished, there is nothing to drain.
     const running = await Promise.race([start(command, log), signalled]);
     if (typeof running !== 'string') await running.stop(await signalled);
     return 0;
@@ -65,12 +64,16 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
 
   assertReadable(procRoot);
   const sockets = await openSource(command.socketSource, procRoot, {
-    ...{ first: 'proc', clock },
+    first: 'proc',
+    clock,
     onTrouble: (error, reason) => onTrouble(error, 'netlink', reason),
     onChange: (source, reason) => log.info({ source, reason }, 'socket source'),
   });
   const surroundings = await watchSurroundings(command, {
-    ...{ clock, onTrouble, onFault, onFailedConnects: totals.connectsFailed },
+    clock,
+    onTrouble,
+    onFault,
+    onFailedConnects: totals.connectsFailed,
   });
   const access = await openWebAccess(command, {
     onTrouble: (reason) => onTrouble('web-config-unreadable', 'web configuration', reason),
@@ -79,7 +82,12 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
   });
   let listeners: Listeners | null = null;
   const agent = createAgent(judge, command.scan, {
-    ...{ procRoot, sockets, clock, surroundings, totals, onFault },
+    procRoot,
+    sockets,
+    clock,
+    surroundings,
+    totals,
+    onFault,
     isLiveProc: isLive(procRoot),
     kernel: await readKernel(procRoot),
     wallClock: () => new Date(),
@@ -94,7 +102,11 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
   );
   const { asked, observers, otherMembers } = surroundings;
   const stops = createStopRequests({
-    ...{ asked, otherMembers, clock, report: agent.report, onReport: agent.onReport },
+    asked,
+    otherMembers,
+    clock,
+    report: agent.report,
+    onReport: agent.onReport,
     isVoter: () => !observers().has(judge.podName),
     publish: agent.stoppingIs,
     wallClock: () => new Date(),
@@ -105,7 +117,11 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
   });
   const stopping = new AbortController();
   const apps = outputsOf({
-    ...{ agent, chronicle, surroundings, stops, profile: judge.profile },
+    agent,
+    chronicle,
+    surroundings,
+    stops,
+    profile: judge.profile,
     authenticate: access.authenticate,
     runbookUrl: command.runbookUrl,
     probePort: () => listeners?.port ?? command.listen.port,
@@ -146,7 +162,7 @@ function sayWatching(log: Log, { port, healthPort }: Listeners, judge: JudgeSett
   log.info({ port, healthPort: healthPort ?? undefined, ...fields }, 'watching');
 }
 
-/** The command with what its members file says, read when nobody writes it any more. */
+/** Waits until the members file has stopped changing, then applies its settings to the command. */
 async function withRestedFile(command: ServeCommand): Promise<ServeCommand> {
   if (command.membersFile === null) return command;
   await untilRested(command.membersFile, {

@@ -7,32 +7,31 @@ import type { TlsServerConfig, WebConfig } from '../../model/web-config.ts';
 import { messageOf } from '../../model/words.ts';
 import { SETTINGS_BYTES } from '../../util/regular-file.ts';
 
-/** How often it is looked for other certificates and passwords. */
+/** How often the files are checked for new certificates and passwords. */
 const POLL_MS = 2_000;
 
-/** The settings that decide who may get in. */
 type Listening = Pick<ServeCommand, 'webConfig' | 'ask' | 'peerClientConfig' | 'listenHealth'>;
 
 interface WebAccessEdges {
-  /** Is told why a change is not followed. */
+  /** Called if a changed configuration cannot be applied. */
   readonly onTrouble: (reason: string) => void;
   readonly onChange: () => void;
-  /** Is told of a fault of the probe itself. */
+  /** Called for an internal error of the probe. */
   readonly onError: (error: unknown) => void;
 }
 
-/** Who gets in at `--listen`, and how. */
+/** TLS and authentication for the `--listen` port. */
 export interface WebAccess {
   /** `null` for plain HTTP. */
   readonly maker: TlsServerMaker | null;
-  /** `null` where everybody is let in. */
+  /** `null` if authentication is disabled. */
   readonly authenticate: RequestHandler | null;
   stop(): void;
 }
 
 const OPEN: WebAccess = { maker: null, authenticate: null, stop() {} };
 
-/** Follows the file of `--web-config`. Rejects with one clear line where it cannot be obeyed. */
+/** Loads the `--web-config` file and watches it for changes. Rejects if it is invalid. */
 export async function openWebAccess(
   command: Listening,
   { onTrouble, onChange, onError }: WebAccessEdges,
@@ -66,7 +65,7 @@ export async function openWebAccess(
   };
 }
 
-/** Refuses what would keep the kubelet or the other members out for good. */
+/** Rejects a configuration that would lock out the kubelet or the other members' probes. */
 function refuseLockedOut(
   { ask, peerClientConfig, listenHealth }: Listening,
   path: string,
@@ -76,7 +75,7 @@ function refuseLockedOut(
     tls?.clientAuth === 'RequireAnyClientCert' || tls?.clientAuth === 'RequireAndVerifyClientCert';
   if (requires && listenHealth === null) {
     throw new Problem(
-      `${path}: tls_server_config.client_auth_type ${tls.clientAuth} would lock out the kubelet, which has no certificate; add --listen-health=4889, and let its probes and hooks ask there`,
+      `${path}: tls_server_config.client_auth_type ${tls.clientAuth} would lock out the kubelet, which has no certificate; add --listen-health=4889, and point the container's probes and hooks at that port`,
     );
   }
   const isPlain = tls === null && users.size === 0;
@@ -87,7 +86,7 @@ function refuseLockedOut(
   }
 }
 
-/** A listener is made once. */
+/** The TLS mode of a running listener cannot be changed. */
 function refuseOtherKind(path: string, { tls }: WebMaterial, next: WebMaterial): void {
   const kindOf = (one: WebMaterial['tls']) => one?.config.clientAuth ?? 'plain HTTP';
   if (kindOf(tls) === kindOf(next.tls)) return;
@@ -112,13 +111,15 @@ async function authentication(
   return basicAuth(users, checks);
 }
 
-/** A web configuration with the texts of the files that it names. */
+/** A web configuration together with the contents of the files that it references. */
 interface WebMaterial {
   readonly config: WebConfig;
   readonly tls: TlsMaterial | null;
 }
 
-/** Reads the file and all that it names. Rejects with one line where anything is missing or does not fit. */
+/**
+ * Reads the configuration and the files that it references. Rejects if any is missing or invalid.
+ */
 async function readWebMaterial(path: string, read: ReadText): Promise<WebMaterial> {
   const { readWebConfig } = await import('../../config/web-config.ts');
   const config = readWebConfig(path, await read(path, SETTINGS_BYTES));
