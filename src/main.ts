@@ -1,16 +1,17 @@
 #!/usr/bin/env node
 // This file imports only types, so that the signal handlers are installed before the slow module
 // loading. As PID 1 of a container, the process would lose a signal that arrives without a handler.
-import type { Heed } from './commands/process.ts';
+import type { SignalHandler } from './commands/process.ts';
 
-const [, , word = 'serve'] = process.argv;
-const isAgent = word === 'serve' || word.startsWith('-');
+const [, , command = 'serve'] = process.argv;
+const isAgent = command === 'serve' || command.startsWith('-');
 
-let heed: Heed = (signal) => process.exit(isAgent ? 0 : signal === 'SIGINT' ? 130 : 143);
-process.on('SIGTERM', () => heed('SIGTERM'));
-process.on('SIGINT', () => heed('SIGINT'));
+let handleSignal: SignalHandler = (signal) =>
+  process.exit(isAgent ? 0 : signal === 'SIGINT' ? 130 : 143);
+process.on('SIGTERM', () => handleSignal('SIGTERM'));
+process.on('SIGINT', () => handleSignal('SIGINT'));
 
-const { program } = await import('./commands/process.ts');
-await program(isAgent, (next) => {
-  heed = next;
+const { runProcess } = await import('./commands/process.ts');
+await runProcess(isAgent, (next) => {
+  handleSignal = next;
 });

@@ -10,7 +10,7 @@ import { CAPTURES } from './support/captures.ts';
 const built = buildProgram();
 
 function program(...argv: readonly string[]) {
-  return built.runs(argv);
+  return built.run(argv);
 }
 
 test('bad usage is one line on stderr, an empty stdout and exit code 2', () => {

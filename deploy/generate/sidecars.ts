@@ -15,11 +15,11 @@ import {
   type SidecarPlan,
   sidecarContainer,
 } from '../../src/commands/inject/sidecar.ts';
-import { packageVersion } from '../../src/util/version.ts';
+import { readPackageVersion } from '../../src/util/version.ts';
 
 /** The container of a component; the component's replacements put the members in. */
 const OBSERVE: SidecarPlan = {
-  image: `quorum-probe:${packageVersion()}`,
+  image: `quorum-probe:${readPackageVersion()}`,
   profile: 'zookeeper',
   service: 'service',
   replicas: 1,

@@ -1,6 +1,6 @@
 import { SERVER_LIMITS } from '../collectors/bounded.ts';
-import type { isAnswered } from '../collectors/bounded-get.ts';
-import type { askPeers } from '../collectors/peers.ts';
+import type { isReachable } from '../collectors/bounded-get.ts';
+import type { queryPeers } from '../collectors/peers.ts';
 import type { askSrvr } from '../collectors/zookeeper/srvr.ts';
 import {
   type AskedEvidence,
@@ -25,9 +25,9 @@ export interface AskingEdges extends Omit<ProxyAskingEdges, 'questions' | 'take'
   /** The ways to ask; `null` where a source is not to be asked. */
   readonly srvr: typeof askSrvr | null;
   readonly envoy: ProxyQuestions | null;
-  readonly peers: typeof askPeers | null;
+  readonly peers: typeof queryPeers | null;
   /** Whether anything comes back from a port. */
-  readonly isAnswered: typeof isAnswered;
+  readonly isAnswered: typeof isReachable;
   /** The clients' port, which answers `srvr`; `null` where the system has none. */
   readonly clientPort: number | null;
   /** The other members, as far as their addresses are known. */
@@ -68,7 +68,7 @@ export function createAsking(edges: AskingEdges): Asking {
   };
 
   const askMembersAt =
-    (probePort: number, question: typeof askPeers): Ask =>
+    (probePort: number, question: typeof queryPeers): Ask =>
     async () => {
       const answer = await askMembers(edges, question, probePort, evidence.peers?.answer ?? null);
       evidence = { ...evidence, peers: { answer, atMs: clock() } };
@@ -112,7 +112,7 @@ type MemberEdges = Pick<AskingEdges, 'clock' | 'isAnswered' | 'clientPort' | 'me
 /** Asks the probes of all other members once; `before` is what they said last, `null` the first time. */
 export async function askMembers(
   edges: MemberEdges,
-  question: typeof askPeers,
+  question: typeof queryPeers,
   port: number,
   before: AskedPeers | null,
 ): Promise<AskedPeers> {

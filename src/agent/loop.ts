@@ -6,28 +6,33 @@ import type { FollowUp } from '../quorum/judge.ts';
 import { EMPTY_MEMORY, type Memory, matteringRows, withoutLosses } from '../quorum/memory.ts';
 import { assess } from '../report/assess.ts';
 import { buildUnobservableReport, markReportStale } from '../report/unobservable.ts';
-import { type Around, beforeTheFirstLook, createLook, type LookEdges } from './look.ts';
+import {
+  createInitialObservation,
+  createSocketPoller,
+  type ObservationContext,
+  type PollerDependencies,
+} from './socket-poller.ts';
 
 /** The collectors' latest results and the member list. */
-export interface Surroundings extends Omit<Around, 'awakeSinceMs'> {
+export interface PodContext extends Omit<ObservationContext, 'awakeSinceMs'> {
   /** The current member list, which changes if the members file does. */
   readonly ensemble: Ensemble;
 }
 
 /** The results of a scan that tell the collectors what to query next. */
-export interface Seen {
+export interface ScanFeedback {
   /** The report that is published after the scan. */
   readonly report: Report;
   /** Whether a peer connection can be traced only as far as the local mesh proxy. */
   readonly unattributed: boolean;
   /** Remote addresses on peer ports that belong to no known member. */
-  readonly strangers: readonly Address[];
+  readonly unknownAddresses: readonly Address[];
 }
 
 /** The agent's interface to the collectors. */
-export interface SurroundingsWatch {
-  now(): Surroundings;
-  saw(seen: Seen): void;
+export interface PodContextSource {
+  now(): PodContext;
+  onScan(observation: ScanFeedback): void;
 }
 
 type ReportListener = (report: Report, previous: Report) => void;
@@ -38,17 +43,17 @@ const ALIVE_FOR_MS = 60_000;
 /**
  * If a poll is this late, the probe was suspended, so it cannot blame its peers for their silence.
  */
-const BREAK_MS = 1_500;
+const SUSPENSION_THRESHOLD_MS = 1_500;
 
 /**
  * Polling speeds up by this factor while a fault is suspected, which detects a network partition
  * about a second earlier.
  */
-const SOONER = 4;
+const FAST_POLL_FACTOR = 4;
 
 /** The agent's I/O, which tests and the demo replace. */
-export interface AgentEdges extends LookEdges {
-  readonly surroundings: SurroundingsWatch;
+export interface AgentDependencies extends PollerDependencies {
+  readonly podContext: PodContextSource;
   /** Called for an internal error of the probe. */
   readonly onFault: (error: unknown) => void;
   readonly schedule: (work: () => void, afterMs: number) => void;
@@ -60,7 +65,7 @@ export interface Agent extends AgentView {
   /** Stops polling and reports not ready from now on. */
   stop(): void;
   /** Records a pending shutdown of the server in the current report and all later ones. */
-  stoppingIs(stopping: StoppingReport): void;
+  setStopping(stopping: StoppingReport): void;
   /** Subscribes to published reports. Returns a function that unsubscribes. */
   onReport(listener: ReportListener): () => void;
 }
@@ -70,45 +75,50 @@ export interface Agent extends AgentView {
  * only after a second scan confirms it.
  */
 export function createAgent(
-  judgeSettings: JudgeSettings,
+  initialSettings: JudgeSettings,
   scan: ScanSettings,
-  edges: AgentEdges,
+  deps: AgentDependencies,
 ): Agent {
-  const { clock, surroundings, totals } = edges;
-  const look = createLook(judgeSettings.profile, scan, edges);
+  const { clock, podContext, totals } = deps;
+  const pollSockets = createSocketPoller(initialSettings.profile, scan, deps);
   const listeners = new Set<ReportListener>();
   let published = buildUnobservableReport(
-    beforeTheFirstLook(edges, { ...surroundings.now(), awakeSinceMs: null }),
-    judgeSettings,
+    createInitialObservation(deps, { ...podContext.now(), awakeSinceMs: null }),
+    initialSettings,
   );
   let memory: Memory = EMPTY_MEMORY;
   /** Whether the last result is withheld until the next scan confirms it. */
-  let doubted = false;
+  let needsConfirmation = false;
   let more: FollowUp['more'] = 'none';
-  let lookedMs = clock();
-  let [publishedMs, awakeSinceMs] = [lookedMs, lookedMs];
+  let polledMs = clock();
+  let [publishedMs, awakeSinceMs] = [polledMs, polledMs];
   let stopping = false;
 
-  async function lookJudgePublish(): Promise<void> {
+  async function pollAndPublish(): Promise<void> {
     const nowMs = clock();
-    if (nowMs - lookedMs > scan.hintIntervalMs + BREAK_MS) awakeSinceMs = nowMs;
-    lookedMs = nowMs;
-    const around = { ...surroundings.now(), awakeSinceMs };
-    const settings = { ...judgeSettings, ensemble: around.ensemble };
-    const matters = matteringRows(settings, around.names, memory);
-    const seen = await look({ around, matters, expectsMore: more !== 'none', confirms: doubted });
-    if (seen === null) return;
-    const judged = assess(seen, memory, settings);
-    const isFirst = seen.scan.reason === 'start';
-    doubted = !doubted && (isFirst || isWorse(judged.report, published));
-    ({ more } = judged);
-    memory = doubted ? withoutLosses(memory, judged.memory) : judged.memory;
-    const report = doubted ? published : judged.report;
-    const { unattributed, strangers } = judged;
-    surroundings.saw({ report, unattributed, strangers });
-    if (doubted) return;
-    if (seen.table !== null) totals.linksAre(judged.links);
-    totals.verdictIs(report.verdict, published.verdict);
+    if (nowMs - polledMs > scan.hintIntervalMs + SUSPENSION_THRESHOLD_MS) awakeSinceMs = nowMs;
+    polledMs = nowMs;
+    const context = { ...podContext.now(), awakeSinceMs };
+    const settings = { ...initialSettings, ensemble: context.ensemble };
+    const rowFilter = matteringRows(settings, context.names, memory);
+    const observation = await pollSockets({
+      context,
+      rowFilter,
+      expectsMore: more !== 'none',
+      confirms: needsConfirmation,
+    });
+    if (observation === null) return;
+    const assessment = assess(observation, memory, settings);
+    const isFirst = observation.scan.reason === 'start';
+    needsConfirmation = !needsConfirmation && (isFirst || isWorse(assessment.report, published));
+    ({ more } = assessment);
+    memory = needsConfirmation ? withoutLosses(memory, assessment.memory) : assessment.memory;
+    const report = needsConfirmation ? published : assessment.report;
+    const { unattributed, strangers: unknownAddresses } = assessment;
+    podContext.onScan({ report, unattributed, unknownAddresses });
+    if (needsConfirmation) return;
+    if (observation.table !== null) totals.recordLinks(assessment.links);
+    totals.recordVerdict(report.verdict, published.verdict);
     publishedMs = clock();
     publish({ ...report, stopping: published.stopping });
   }
@@ -122,32 +132,33 @@ export function createAgent(
   /**
    * An internal error must not end the loop. If errors persist, the report is marked as outdated.
    */
-  async function lookOnce(): Promise<void> {
+  async function pollOnce(): Promise<void> {
     try {
-      await lookJudgePublish();
+      await pollAndPublish();
     } catch (error) {
-      totals.failed('judging-failed');
-      edges.onFault(error);
+      totals.countError('judging-failed');
+      deps.onFault(error);
     }
   }
 
-  function rearm(): void {
+  function scheduleNextPoll(): void {
     if (stopping) return;
-    const calmMs = more === 'soon' ? scan.hintIntervalMs / SOONER : scan.hintIntervalMs;
-    const afterMs = doubted ? scan.confirmDelayMs : calmMs;
-    edges.schedule(() => void lookOnce().finally(rearm), afterMs);
+    const intervalMs =
+      more === 'soon' ? scan.hintIntervalMs / FAST_POLL_FACTOR : scan.hintIntervalMs;
+    const afterMs = needsConfirmation ? scan.confirmDelayMs : intervalMs;
+    deps.schedule(() => void pollOnce().finally(scheduleNextPoll), afterMs);
   }
 
   return {
     async start() {
-      await lookOnce();
-      rearm();
+      await pollOnce();
+      scheduleNextPoll();
     },
     stop() {
       stopping = true;
     },
     // This update does not reset the report's age, because no scan took place.
-    stoppingIs: (stop) => publish({ ...published, stopping: stop }),
+    setStopping: (stop) => publish({ ...published, stopping: stop }),
     onReport(listener) {
       listeners.add(listener);
       return () => listeners.delete(listener);
@@ -157,9 +168,9 @@ export function createAgent(
       return ageMs > 2 * scan.intervalCapMs ? markReportStale(published, ageMs) : published;
     },
     totals: totals.read,
-    alive: () => clock() - lookedMs < ALIVE_FOR_MS,
+    alive: () => clock() - polledMs < ALIVE_FOR_MS,
     stopping: () => stopping,
-    countError: (error) => totals.failed(error),
+    countError: (error) => totals.countError(error),
   };
 }
 

@@ -13,26 +13,26 @@ import type { Address } from '../model/socket.ts';
 /**
  * Matches the limit for one Envoy response. The least recently reported address is evicted first.
  */
-const MOST_ADDRESSES = 256;
+const MAX_ADDRESSES = 256;
 
 /** Maintains the agent's cumulative counters. */
-export interface TotalsKeeper {
-  scanned(reason: FullScanReason): void;
-  failed(error: ScanError, times?: number): void;
+export interface TotalsRecorder {
+  countScan(reason: FullScanReason): void;
+  countError(error: ScanError, times?: number): void;
   /**
    * Counts the connections opened and lost since the last call. `links` maps each connection's key
    * to its port.
    */
-  linksAre(links: ReadonlyMap<string, number>): void;
-  verdictIs(verdict: Verdict, previous: Verdict): void;
+  recordLinks(links: ReadonlyMap<string, number>): void;
+  recordVerdict(verdict: Verdict, previous: Verdict): void;
   /**
    * Adds failed connects of the mesh proxy to an address. A count of 0 only registers the address.
    */
-  connectsFailed(address: Address, more: number): void;
+  countFailedConnects(address: Address, more: number): void;
   read(): AgentTotals;
 }
 
-export function createTotals(profile: Profile): TotalsKeeper {
+export function createTotals(profile: Profile): TotalsRecorder {
   const ports = profile.ports.flatMap((spec) => spec.ports);
   const scans = { start: 0, change: 0, 'max-age': 0, confirm: 0 };
   const scanErrors = zeros(SCAN_ERRORS);
@@ -43,28 +43,28 @@ export function createTotals(profile: Profile): TotalsKeeper {
   let known: ReadonlyMap<string, number> = new Map();
 
   return {
-    scanned(reason) {
+    countScan(reason) {
       scans[reason] += 1;
     },
-    failed(error, times = 1) {
+    countError(error, times = 1) {
       scanErrors[error] += times;
     },
-    linksAre(links) {
+    recordLinks(links) {
       countMissing(links, known, linksOpened);
       countMissing(known, links, linksLost);
       known = links;
     },
-    verdictIs(verdict, previous) {
+    recordVerdict(verdict, previous) {
       if (verdict === previous) return;
       const change = verdictChange(previous, verdict);
       verdictChanges.set(change, (verdictChanges.get(change) ?? 0) + 1);
     },
-    connectsFailed(address, more) {
+    countFailedConnects(address, more) {
       const total = (failedConnects.get(address) ?? 0) + more;
       failedConnects.delete(address);
       failedConnects.set(address, total);
       const [oldest] = failedConnects.keys();
-      if (failedConnects.size > MOST_ADDRESSES && oldest !== undefined)
+      if (failedConnects.size > MAX_ADDRESSES && oldest !== undefined)
         failedConnects.delete(oldest);
     },
     read: () => ({ scans, scanErrors, linksOpened, linksLost, verdictChanges, failedConnects }),

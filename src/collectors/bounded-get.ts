@@ -5,7 +5,7 @@ import { http, loadHttps } from '../util/node-http.ts';
 import { boundedBuffer } from './bounded.ts';
 
 /** TLS settings and credentials for an HTTP request. */
-export interface GetClient {
+export interface HttpClientConfig {
   /**
    * PEM-encoded TLS material, or `null` for plain HTTP. Without `ca`, the default authorities
    * apply.
@@ -23,13 +23,13 @@ export interface GetClient {
   readonly authorization: string | null;
 }
 
-const PLAIN: GetClient = { tls: null, authorization: null };
+const PLAIN: HttpClientConfig = { tls: null, authorization: null };
 
 export interface BoundedGet {
   readonly host: string;
   /** The server's host name, if `host` is an IP address. */
   readonly name?: string;
-  readonly client?: GetClient | undefined;
+  readonly client?: HttpClientConfig | undefined;
   readonly port: number;
   readonly path: string;
   /** The timeout for the whole request, including the connect. */
@@ -65,12 +65,12 @@ const LATE_MS = 100;
 /**
  * Sends one GET request over a new connection, within the time and size limits. It never rejects.
  */
-export function boundedGet(question: BoundedGet): Promise<GetResult> {
-  const { timeoutMs, maxBytes } = question;
+export function boundedGet(request: BoundedGet): Promise<GetResult> {
+  const { timeoutMs, maxBytes } = request;
   return new Promise((resolve) => {
     const startedMs = performance.now();
     const body = boundedBuffer(maxBytes);
-    const outgoing = requestOf(question);
+    const outgoing = createRequest(request);
     const settle = (result: GetResult): void => {
       clearTimeout(deadline);
       outgoing.destroy();
@@ -79,26 +79,26 @@ export function boundedGet(question: BoundedGet): Promise<GetResult> {
     const elapsedMs = (): number => performance.now() - startedMs;
 
     const deadline = setTimeout(
-      () => settle(overdue(elapsedMs(), timeoutMs, outgoing.socket?.bytesRead ?? 0)),
+      () => settle(classifyTimeout(elapsedMs(), timeoutMs, outgoing.socket?.bytesRead ?? 0)),
       timeoutMs,
     );
 
-    outgoing.on('error', (error: NodeJS.ErrnoException) => settle(failureOf(error)));
+    outgoing.on('error', (error: NodeJS.ErrnoException) => settle(classifyError(error)));
     // A probe never sends 1xx responses, and an endless stream of them would keep this process
     // busy.
     outgoing.on('information', () =>
       settle({ kind: 'invalid', reason: 'an informational answer' }),
     );
     outgoing.on('response', (response) => {
-      const unwanted = refusedAtOnce(response, maxBytes);
+      const unwanted = checkResponseHead(response, maxBytes);
       if (unwanted !== null) return settle(unwanted);
       response.on('data', (chunk: Buffer) => {
         // Chunk framing counts toward the limit, because a one-byte chunk takes six bytes on the
         // wire.
         const overWire = (outgoing.socket?.bytesRead ?? 0) > maxBytes + MAX_HEADER_BYTES;
-        if (overWire || !body.add(chunk)) settle(tooLong(maxBytes));
+        if (overWire || !body.add(chunk)) settle(createTooLongResult(maxBytes));
       });
-      response.on('error', (error: NodeJS.ErrnoException) => settle(failureOf(error)));
+      response.on('error', (error: NodeJS.ErrnoException) => settle(classifyError(error)));
       response.on('end', () => settle({ kind: 'body', text: body.text(), elapsedMs: elapsedMs() }));
     });
     outgoing.on('close', () => settle({ kind: 'reset', reason: 'closed without an answer' }));
@@ -106,7 +106,13 @@ export function boundedGet(question: BoundedGet): Promise<GetResult> {
   });
 }
 
-function requestOf({ host, port, path, name = host, client = PLAIN }: BoundedGet): ClientRequest {
+function createRequest({
+  host,
+  port,
+  path,
+  name = host,
+  client = PLAIN,
+}: BoundedGet): ClientRequest {
   const { tls, authorization } = client;
   const options = {
     host,
@@ -135,7 +141,7 @@ function requestOf({ host, port, path, name = host, client = PLAIN }: BoundedGet
   });
 }
 
-function overdue(elapsedMs: number, timeoutMs: number, bytesRead: number): GetResult {
+function classifyTimeout(elapsedMs: number, timeoutMs: number, bytesRead: number): GetResult {
   if (elapsedMs > timeoutMs + LATE_MS) {
     return { kind: 'not-asked', reason: 'this process was suspended while it waited' };
   }
@@ -145,15 +151,15 @@ function overdue(elapsedMs: number, timeoutMs: number, bytesRead: number): GetRe
 }
 
 /** Returns a failure if the status or the declared length makes the body unusable. */
-function refusedAtOnce(response: IncomingMessage, maxBytes: number): GetResult | null {
+function checkResponseHead(response: IncomingMessage, maxBytes: number): GetResult | null {
   if (response.statusCode !== 200) {
     return { kind: 'http-error', reason: `HTTP status ${response.statusCode}` };
   }
   const announced = Number(response.headers['content-length'] ?? 0);
-  return announced > maxBytes ? tooLong(maxBytes) : null;
+  return announced > maxBytes ? createTooLongResult(maxBytes) : null;
 }
 
-function tooLong(maxBytes: number): GetResult {
+function createTooLongResult(maxBytes: number): GetResult {
   return { kind: 'too-long', reason: `the answer is longer than ${maxBytes} bytes` };
 }
 
@@ -161,7 +167,7 @@ function tooLong(maxBytes: number): GetResult {
 const TLS_FAILURE =
   /^(ERR_TLS|ERR_SSL|EPROTO|CERT_|CRL_|SELF_SIGNED_|DEPTH_ZERO_|UNABLE_TO_|HOSTNAME_|INVALID_(CA|PURPOSE))/;
 
-function failureOf(error: NodeJS.ErrnoException): GetResult {
+function classifyError(error: NodeJS.ErrnoException): GetResult {
   const code = error.code ?? error.name;
   if (code === 'ECONNREFUSED') return { kind: 'refused', reason: code };
   if (code === 'ECONNRESET' || code === 'EPIPE') return { kind: 'reset', reason: code };
@@ -177,7 +183,7 @@ function failureOf(error: NodeJS.ErrnoException): GetResult {
  * Checks whether a host responds on a port, without sending data. A refusal or a reset also counts,
  * because it proves that packets travel in both directions.
  */
-export function isAnswered(address: Address, port: number, timeoutMs: number): Promise<boolean> {
+export function isReachable(address: Address, port: number, timeoutMs: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host: address, port });
     const end = (answered: boolean): void => {

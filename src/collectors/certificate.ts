@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { Certificate } from '../model/report.ts';
 import { messageOf } from '../model/words.ts';
-import { readRegular, SETTINGS_BYTES } from '../util/regular-file.ts';
+import { MAX_CONFIG_BYTES, readRegularFile } from '../util/regular-file.ts';
 
 /** A Secret that is renewed shows in its pods after a minute or two. */
 const EVERY_MS = 60_000;
@@ -22,7 +22,7 @@ export interface CertificateEdges {
  * line that names the file where there is none, and where the file holds a private key, which is nothing to be given away.
  */
 export async function readCertificate(path: string): Promise<Certificate> {
-  const text = await readRegular(path, SETTINGS_BYTES).catch((error: unknown) => {
+  const text = await readRegularFile(path, MAX_CONFIG_BYTES).catch((error: unknown) => {
     const reason = messageOf(error);
     throw new Error(
       `certificate file ${path} cannot be read: ${reason}; is it mounted in this container?`,

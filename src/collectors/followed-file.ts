@@ -1,10 +1,10 @@
 import { stat } from 'node:fs/promises';
 import type { Pem } from '../model/web-config.ts';
 import { messageOf } from '../model/words.ts';
-import { readRegular } from '../util/regular-file.ts';
+import { readRegularFile } from '../util/regular-file.ts';
 
 /** Reads the text of a regular file of at most `mostBytes`. Rejects with one line that names it. */
-export type ReadText = typeof readRegular;
+export type ReadText = typeof readRegularFile;
 
 /**
  * Follows a settings file and the files that it names: all that `read` reads with the function it is given. Rejects
@@ -30,7 +30,7 @@ export async function followFiles<Value>(
       const stamp = stamps.get(path) ?? stampOf(path);
       stamps.set(path, stamp);
       await stamp;
-      return await readRegular(path, mostBytes);
+      return await readRegularFile(path, mostBytes);
     });
   }
 

@@ -9,7 +9,7 @@ import {
   VERDICTS,
 } from '../model/vocabulary.ts';
 import { parseNarrowJson } from './bounded.ts';
-import { boundedGet, type GetClient } from './bounded-get.ts';
+import { boundedGet, type HttpClientConfig } from './bounded-get.ts';
 import { field, listField } from './json-fields.ts';
 
 /** The address of another member's probe. */
@@ -29,24 +29,24 @@ export const PEER_LIMITS = {
 };
 
 /** Fetches each target's report and returns the results by member name. It never rejects. */
-export async function askPeers(
+export async function queryPeers(
   targets: readonly PeerTarget[],
   limits = PEER_LIMITS,
-  client?: GetClient,
+  client?: HttpClientConfig,
 ): Promise<ReadonlyMap<string, PeerAnswer>> {
   const answers = new Map<string, PeerAnswer>();
   const waiting = targets.values();
-  const asker = async (): Promise<void> => {
-    for (const target of waiting) answers.set(target.name, await askPeer(target, limits, client));
+  const runWorker = async (): Promise<void> => {
+    for (const target of waiting) answers.set(target.name, await queryPeer(target, limits, client));
   };
-  await Promise.all(Array.from({ length: Math.min(limits.atOnce, targets.length) }, asker));
+  await Promise.all(Array.from({ length: Math.min(limits.atOnce, targets.length) }, runWorker));
   return answers;
 }
 
-async function askPeer(
+async function queryPeer(
   { name, address: host, port }: PeerTarget,
   { timeoutMs, maxBytes }: typeof PEER_LIMITS,
-  client: GetClient | undefined,
+  client: HttpClientConfig | undefined,
 ): Promise<PeerAnswer> {
   const path = '/api/v1/report';
   const got = await boundedGet({ host, name, port, path, client, timeoutMs, maxBytes });
@@ -55,12 +55,12 @@ async function askPeer(
 }
 
 /** Even a report with hundreds of members and connections stays below these limits. */
-const REPORT_VALUES = 8_192;
-const REPORT_ENTRIES = 256;
+const MAX_REPORT_VALUES = 8_192;
+const MAX_REPORT_ENTRIES = 256;
 
 /** Parses the response body of a peer's probe. */
 export function readReport(text: string, rttMs: number): PeerAnswer {
-  const json = parseNarrowJson(text, REPORT_VALUES);
+  const json = parseNarrowJson(text, MAX_REPORT_VALUES);
   if (json.kind === 'refused') return { kind: 'invalid', reason: json.reason };
   const read = readMemberReport(json.value);
   switch (read.kind) {
@@ -78,9 +78,9 @@ export function readReport(text: string, rttMs: number): PeerAnswer {
 }
 
 /** Text from a peer is untrusted, so it is limited to the length of a host name. */
-const NAME_LENGTH = 253;
-const ADDRESS_LENGTH = 64;
-const TIME_LENGTH = 64;
+const MAX_NAME_LENGTH = 253;
+const MAX_ADDRESS_LENGTH = 64;
+const MAX_TIME_LENGTH = 64;
 const PRINTABLE = /^\P{Cc}*$/u;
 
 type ReadMemberReport =
@@ -95,33 +95,33 @@ type ReadMemberReport =
  * each field is read separately, and a missing or unrecognized value becomes unknown.
  */
 export function readMemberReport(value: unknown): ReadMemberReport {
-  const version = countOf(field(value, 'schemaVersion'));
+  const version = readCount(field(value, 'schemaVersion'));
   if (version === null) return { kind: 'none' };
   const schema = version === SCHEMA_VERSION ? 'same' : 'other';
   const report: MemberReport = {
     schema,
-    at: plainText(field(value, 'at'), TIME_LENGTH),
+    at: readText(field(value, 'at'), MAX_TIME_LENGTH),
     member: {
-      name: plainText(field(value, 'member', 'name'), NAME_LENGTH),
-      addresses: addressesIn(field(value, 'member')),
+      name: readText(field(value, 'member', 'name'), MAX_NAME_LENGTH),
+      addresses: readAddresses(field(value, 'member')),
     },
-    role: wordOf(field(value, 'role'), MEMBER_ROLES) ?? 'unknown',
-    inQuorum: flagOf(field(value, 'inQuorum')),
-    ready: flagOf(field(value, 'ready')),
-    verdict: wordOf(field(value, 'verdict'), VERDICTS) ?? 'unknown',
-    stopping: wordOf(field(value, 'stopping', 'state'), STOP_STATES),
+    role: readEnum(field(value, 'role'), MEMBER_ROLES) ?? 'unknown',
+    inQuorum: readBoolean(field(value, 'inQuorum')),
+    ready: readBoolean(field(value, 'ready')),
+    verdict: readEnum(field(value, 'verdict'), VERDICTS) ?? 'unknown',
+    stopping: readEnum(field(value, 'stopping', 'state'), STOP_STATES),
     quorum: {
-      size: countOf(field(value, 'quorum', 'size')),
-      votes: countOf(field(value, 'quorum', 'votes')),
+      size: readCount(field(value, 'quorum', 'size')),
+      votes: readCount(field(value, 'quorum', 'votes')),
     },
-    mesh: wordOf(field(value, 'mesh', 'kind'), MESH_KINDS),
-    links: understood(field(value, 'links'), schema, linkOf),
-    peers: understood(field(value, 'peers'), schema, peerOf),
+    mesh: readEnum(field(value, 'mesh', 'kind'), MESH_KINDS),
+    links: readList(field(value, 'links'), schema, readLink),
+    peers: readList(field(value, 'peers'), schema, readPeer),
   };
-  return saysSomething(report) ? { kind: 'report', report } : { kind: 'not-understood' };
+  return hasKnownField(report) ? { kind: 'report', report } : { kind: 'not-understood' };
 }
 
-function saysSomething({ role, inQuorum, ready, verdict, links, peers }: MemberReport): boolean {
+function hasKnownField({ role, inQuorum, ready, verdict, links, peers }: MemberReport): boolean {
   return (
     role !== 'unknown' ||
     inQuorum !== null ||
@@ -136,54 +136,54 @@ function saysSomething({ role, inQuorum, ready, verdict, links, peers }: MemberR
  * Reads the valid entries of a list. A list from another schema version is never assumed to be
  * complete.
  */
-function understood<Entry>(
+function readList<Entry>(
   value: unknown,
   schema: MemberReport['schema'],
   read: (value: unknown) => Entry | null,
 ): Understood<Entry> {
   const given: readonly unknown[] = Array.isArray(value) ? value : [];
   const entries = given
-    .slice(0, REPORT_ENTRIES)
+    .slice(0, MAX_REPORT_ENTRIES)
     .map(read)
     .filter((entry) => entry !== null);
   const isWhole = schema === 'same' && Array.isArray(value) && entries.length === given.length;
   return { entries, isWhole };
 }
 
-function linkOf(value: unknown): MemberReport['links']['entries'][number] | null {
-  const role = plainText(field(value, 'role'), NAME_LENGTH);
+function readLink(value: unknown): MemberReport['links']['entries'][number] | null {
+  const role = readText(field(value, 'role'), MAX_NAME_LENGTH);
   if (role === null) return null;
-  const state = wordOf(field(value, 'state'), LINK_STATES) ?? 'unknown';
-  return { role, peer: plainText(field(value, 'peer'), NAME_LENGTH), state };
+  const state = readEnum(field(value, 'state'), LINK_STATES) ?? 'unknown';
+  return { role, peer: readText(field(value, 'peer'), MAX_NAME_LENGTH), state };
 }
 
-function peerOf(value: unknown): MemberReport['peers']['entries'][number] | null {
-  const name = plainText(field(value, 'name'), NAME_LENGTH);
+function readPeer(value: unknown): MemberReport['peers']['entries'][number] | null {
+  const name = readText(field(value, 'name'), MAX_NAME_LENGTH);
   return name === null
     ? null
-    : { name, addresses: addressesIn(value), reach: wordOf(field(value, 'reach'), REACHES) };
+    : { name, addresses: readAddresses(value), reach: readEnum(field(value, 'reach'), REACHES) };
 }
 
-function addressesIn(value: unknown): string[] {
+function readAddresses(value: unknown): string[] {
   return listField(value, 'addresses')
-    .map((address) => plainText(address, ADDRESS_LENGTH))
+    .map((address) => readText(address, MAX_ADDRESS_LENGTH))
     .filter((address) => address !== null);
 }
 
-function plainText(found: unknown, longest: number): string | null {
-  return typeof found === 'string' && found.length <= longest && PRINTABLE.test(found)
+function readText(found: unknown, maxLength: number): string | null {
+  return typeof found === 'string' && found.length <= maxLength && PRINTABLE.test(found)
     ? found
     : null;
 }
 
-function countOf(found: unknown): number | null {
+function readCount(found: unknown): number | null {
   return typeof found === 'number' && Number.isSafeInteger(found) && found >= 0 ? found : null;
 }
 
-function flagOf(found: unknown): boolean | null {
+function readBoolean(found: unknown): boolean | null {
   return typeof found === 'boolean' ? found : null;
 }
 
-function wordOf<Word extends string>(found: unknown, words: readonly Word[]): Word | null {
-  return words.find((word) => word === found) ?? null;
+function readEnum<Word extends string>(found: unknown, allowed: readonly Word[]): Word | null {
+  return allowed.find((word) => word === found) ?? null;
 }

@@ -1,6 +1,6 @@
 import type { SchemaName } from '../config/commands.ts';
 import { type Invocation, type InvocationInputs, invocationFrom } from '../config/invocation.ts';
-import { textWidth } from '../util/text-layout.ts';
+import { chooseLineWidth } from '../util/text-layout.ts';
 
 /** The process's I/O, which tests replace. */
 interface ProgramIo extends Omit<InvocationInputs, 'argv' | 'environment'> {
@@ -26,7 +26,7 @@ export async function run(
   io: ProgramIo,
 ): Promise<number> {
   const invocation = await invocationFrom({ argv, environment, ...io });
-  const width = () => textWidth(environment['COLUMNS'], io.columns?.());
+  const width = () => chooseLineWidth(environment['COLUMNS'], io.columns?.());
   switch (invocation.kind) {
     case 'serve': {
       const { serve } = await import('./serve/serve.ts');
@@ -52,13 +52,13 @@ export async function run(
       io.error(`quorum-probe: ${invocation.problem}\n`);
       return 2;
     default:
-      io.out(await textOf(invocation, width()));
+      io.out(await renderStaticOutput(invocation, width()));
       return 0;
   }
 }
 
 /** Returns the output of the commands that only print static information. */
-async function textOf(
+async function renderStaticOutput(
   invocation: Extract<
     Invocation,
     { kind: 'profiles' | 'schema' | 'help' | 'completion' | 'version' }
@@ -67,22 +67,22 @@ async function textOf(
 ): Promise<string> {
   switch (invocation.kind) {
     case 'profiles': {
-      const { profilesTable, profileYaml } = await import('./profiles.ts');
-      if (invocation.show !== null) return profileYaml(invocation.show);
-      return profilesTable((await import('../profiles/index.ts')).PROFILES.values(), width);
+      const { formatProfilesTable, formatProfileYaml } = await import('./profiles.ts');
+      if (invocation.show !== null) return formatProfileYaml(invocation.show);
+      return formatProfilesTable((await import('../profiles/index.ts')).PROFILES.values(), width);
     }
     case 'schema':
-      return `${JSON.stringify(await schemaOf(invocation.of), null, 2)}\n`;
+      return `${JSON.stringify(await loadSchema(invocation.of), null, 2)}\n`;
     case 'help':
       return (await import('./help.ts')).helpText(invocation.command, width);
     case 'completion':
       return (await import('./help.ts')).completionScript(invocation.shell);
     case 'version':
-      return `${(await import('../util/version.ts')).packageVersion()}\n`;
+      return `${(await import('../util/version.ts')).readPackageVersion()}\n`;
   }
 }
 
-async function schemaOf(name: SchemaName): Promise<unknown> {
+async function loadSchema(name: SchemaName): Promise<unknown> {
   const { hostsReportSchema, publishedSchema, reportSchema } = await import(
     '../model/report-schema.ts'
   );

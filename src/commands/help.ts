@@ -10,7 +10,7 @@ import {
 } from '../config/options.ts';
 import { AUTO_PROFILE } from '../config/values.ts';
 import { PROFILES } from '../profiles/index.ts';
-import { columns, hanging, wrap } from '../util/text-layout.ts';
+import { formatTwoColumns, wrap, wrapWithIndent } from '../util/text-layout.ts';
 
 /** What `--help` prints: of one command, or of the whole program, in lines of at most `width` but for commands to paste. */
 export function helpText(command: Command | null, width: number): string {
@@ -26,10 +26,10 @@ function overview(width: number): readonly string[] {
     ),
     section(
       'Usage',
-      Object.values(ABOUT).flatMap(({ usage }) => hanging('  ', '      ', usage, width)),
+      Object.values(ABOUT).flatMap(({ usage }) => wrapWithIndent('  ', '      ', usage, width)),
     ),
     section('Commands', [
-      ...columns(
+      ...formatTwoColumns(
         [
           ...COMMANDS.map((command) => [command, ABOUT[command].purpose] as const),
           ['help', 'Print this help; "help COMMAND" prints the help of that command.'],
@@ -38,7 +38,7 @@ function overview(width: number): readonly string[] {
         width,
       ),
       '',
-      ...hanging(
+      ...wrapWithIndent(
         '  ',
         '  ',
         'Without a command: serve. "quorum-probe help COMMAND" has examples.',
@@ -57,12 +57,12 @@ const SETTINGS_NOTE =
 function commandHelp(command: Command, width: number): readonly string[] {
   const { purpose, usage, examples, exitCodes } = ABOUT[command];
   const lines = examples.flatMap(([does, type]) => [
-    ...hanging('  # ', '  # ', does, width),
+    ...wrapWithIndent('  # ', '  # ', does, width),
     ...type.split('\n').map((line) => `  ${line}`),
   ]);
   return [
     prose(purpose, width),
-    hanging('Usage: ', '    ', usage, width).join('\n'),
+    wrapWithIndent('Usage: ', '    ', usage, width).join('\n'),
     section('Examples', lines),
     ...optionParts(command, width),
     ...optionSections(GENERAL, width),
@@ -98,7 +98,7 @@ function optionSections(
     const rows = options
       .filter(isMeant)
       .map((one) => [flagsWithValue(one), one.help + defaultNote(one) + note(one)] as const);
-    return rows.length === 0 ? [] : [section(title, columns(rows, width))];
+    return rows.length === 0 ? [] : [section(title, formatTwoColumns(rows, width))];
   });
 }
 

@@ -6,17 +6,20 @@ import { isatty } from 'node:tty';
 import { readSettings } from '../util/regular-file.ts';
 import { run } from './dispatch.ts';
 
-export type Heed = (signal: 'SIGTERM' | 'SIGINT') => void;
+export type SignalHandler = (signal: 'SIGTERM' | 'SIGINT') => void;
 
 /** The process is terminated if a graceful shutdown takes longer than this. */
-const STOP_MS = 7_000;
-const LAST_WORDS_MS = 1_000;
+const SHUTDOWN_TIMEOUT_MS = 7_000;
+const STDERR_FLUSH_TIMEOUT_MS = 1_000;
 
 /** Runs the command and exits. `onSignal` replaces the handler for SIGTERM and SIGINT. */
-export async function program(isAgent: boolean, onSignal: (heed: Heed) => void): Promise<never> {
-  onSignal((signal) => (isAgent ? void end(0) : endBySignal(signal)));
-  const out = outputTo(() => process.stdout);
-  const error = outputTo(() => process.stderr);
+export async function runProcess(
+  isAgent: boolean,
+  onSignal: (handler: SignalHandler) => void,
+): Promise<never> {
+  onSignal((signal) => (isAgent ? void exitProcess(0) : exitWithSignal(signal)));
+  const out = createOutput(() => process.stdout);
+  const error = createOutput(() => process.stderr);
   const exitCode = await run(process.argv.slice(2), process.env, {
     hostname: hostname(),
     hostsFile: () => readHostsFile(),
@@ -30,18 +33,18 @@ export async function program(isAgent: boolean, onSignal: (heed: Heed) => void):
     stopSignal: () =>
       new Promise((resolve) => {
         onSignal((signal) => {
-          onSignal(endBySignal);
-          setTimeout(() => endNow(0), STOP_MS);
+          onSignal(exitWithSignal);
+          setTimeout(() => forceExit(0), SHUTDOWN_TIMEOUT_MS);
           resolve(signal);
         });
       }),
   });
   // Exiting before a slow reader such as `less` has consumed the output would truncate it.
   const fault = await out.written();
-  const cut = fault !== null && !isClosedPipe(fault);
-  if (cut) error.write(`quorum-probe: cannot write to standard output: ${fault.message}\n`);
-  await Promise.race([error.written(), delay(LAST_WORDS_MS)]);
-  return await end(cut ? 2 : exitCode);
+  const isTruncated = fault !== null && !isClosedPipe(fault);
+  if (isTruncated) error.write(`quorum-probe: cannot write to standard output: ${fault.message}\n`);
+  await Promise.race([error.written(), delay(STDERR_FLUSH_TIMEOUT_MS)]);
+  return await exitProcess(isTruncated ? 2 : exitCode);
 }
 
 /** Whether the reader closed the pipe early, as `head` does. */
@@ -65,11 +68,11 @@ const POOL_CHECK_MS = 10;
  * Exits the process. `process.exit` joins the thread pool, so a lookup against a silent DNS server
  * can block it for over ten seconds. If the pool stays busy, the exit is forced.
  */
-export async function end(code: number): Promise<never> {
+export async function exitProcess(code: number): Promise<never> {
   for (let waitedMs = 0; waitedMs < POOL_GRACE_MS && isPoolBusy(); waitedMs += POOL_CHECK_MS) {
     await delay(POOL_CHECK_MS);
   }
-  return isPoolBusy() ? endNow(code) : process.exit(code);
+  return isPoolBusy() ? forceExit(code) : process.exit(code);
 }
 
 function isPoolBusy(): boolean {
@@ -81,7 +84,7 @@ function isPoolBusy(): boolean {
  * with one that exits with `code`. Older versions fall back to SIGKILL (exit code 137), or to an
  * abort (134 or 139) as PID 1, which cannot kill itself.
  */
-export function endNow(code: number): never {
+export function forceExit(code: number): never {
   try {
     if ('execve' in process && typeof process.execve === 'function') {
       const argv = [process.execPath, '-e', `process.exit(${code})`];
@@ -98,10 +101,10 @@ export function endNow(code: number): never {
  * Re-raises the signal without a handler. PID 1 ignores that, so it exits with 128 plus the signal
  * number.
  */
-function endBySignal(signal: NodeJS.Signals): void {
+function exitWithSignal(signal: NodeJS.Signals): void {
   process.removeAllListeners(signal);
   process.kill(process.pid, signal);
-  void end(128 + constants.signals[signal]);
+  void exitProcess(128 + constants.signals[signal]);
 }
 
 /** One of the standard streams, opened when something is first written to it. */
@@ -115,7 +118,7 @@ export interface Output {
  * Opens the stream lazily, because accessing `process.stdout` changes the descriptor's mode for all
  * processes that share it.
  */
-function outputTo(open: () => Writable): Output {
+function createOutput(open: () => Writable): Output {
   let stream: Writable | null = null;
   let fault: Error | null = null;
   return {
@@ -135,7 +138,7 @@ function outputTo(open: () => Writable): Output {
 }
 
 /** This limit allows a hosts file of several thousand lines. */
-const MOST_BYTES = 262_144;
+const MAX_HOSTS_FILE_BYTES = 262_144;
 
 /**
  * Reads the pod's hosts file. Returns `null` if it is unreadable, too large, or not a regular file
@@ -144,7 +147,7 @@ const MOST_BYTES = 262_144;
 export function readHostsFile(path = '/etc/hosts'): string | null {
   try {
     const file = statSync(path);
-    return file.isFile() && file.size <= MOST_BYTES ? readFileSync(path, 'utf8') : null;
+    return file.isFile() && file.size <= MAX_HOSTS_FILE_BYTES ? readFileSync(path, 'utf8') : null;
   } catch {
     return null;
   }

@@ -1,14 +1,14 @@
 import { stringify } from 'yaml';
 import { isProven, type Profile } from '../model/profile.ts';
 import { portsText } from '../profiles/index.ts';
-import { GAP, textTable } from '../util/terminal.ts';
-import { hanging } from '../util/text-layout.ts';
+import { COLUMN_GAP, formatTable } from '../util/terminal.ts';
+import { wrapWithIndent } from '../util/text-layout.ts';
 
 /** If the last column would be narrower, the profiles are printed as a list instead. */
-const LEAST_SENTENCE_WIDTH = 30;
+const MIN_DESCRIPTION_WIDTH = 30;
 
 /** Formats a table of the profiles with their ports and readiness conditions. */
-export function profilesTable(profiles: Iterable<Profile>, width: number): string {
+export function formatProfilesTable(profiles: Iterable<Profile>, width: number): string {
   const rows = [...profiles].map((profile): readonly [string, string, string] => [
     profile.name,
     portsText(new Map(profile.ports.map(({ role, ports }) => [role, ports]))) ?? '',
@@ -16,18 +16,18 @@ export function profilesTable(profiles: Iterable<Profile>, width: number): strin
   ]);
   const widest = (column: 0 | 1) => Math.max(...rows.map((row) => row[column].length));
   const lines =
-    width - widest(0) - widest(1) - 2 * GAP.length < LEAST_SENTENCE_WIDTH
+    width - widest(0) - widest(1) - 2 * COLUMN_GAP.length < MIN_DESCRIPTION_WIDTH
       ? rows.flatMap(([name, ports, ready]) => [
           name,
-          ...hanging('  ', '  ', ports.replaceAll(',', ', '), width),
-          ...hanging('  ', '  ', ready, width),
+          ...wrapWithIndent('  ', '  ', ports.replaceAll(',', ', '), width),
+          ...wrapWithIndent('  ', '  ', ready, width),
         ])
-      : textTable(['PROFILE', 'PORTS', 'READY WHEN'], rows, { colour: false, width });
+      : formatTable(['PROFILE', 'PORTS', 'READY WHEN'], rows, { colour: false, width });
   return `${lines.join('\n')}\n`;
 }
 
 /** Formats a profile as a file for `--profile-file`. */
-export function profileYaml(profile: Profile): string {
+export function formatProfileYaml(profile: Profile): string {
   return [
     `# The ${profile.name} profile, in the format of --profile-file.`,
     '# Run "quorum-probe schema profile" for a description of each field.',

@@ -1,7 +1,7 @@
 import { type ChildProcess, type ChildProcessByStdio, execFile, spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import { boundedBuffer } from '../collectors/bounded.ts';
-import { printable } from '../util/terminal.ts';
+import { sanitizeLine } from '../util/terminal.ts';
 import { parseObjectList } from './objects.ts';
 
 /** Why a call of kubectl gave nothing. */
@@ -162,7 +162,7 @@ export function parseKubectlError(words: string, code: number | null, out: Buffe
     (line) => !/^(?:W|I)\d{4} |^Defaulted container|^command terminated with/.test(line),
   );
   const line = messages.at(-1) ?? lines.at(-1) ?? `it ended with ${code ?? 'a signal'}`;
-  const reason = printable(line.replace(/^(?:error|Error from server)(?: \(\w+\))?: /i, ''));
+  const reason = sanitizeLine(line.replace(/^(?:error|Error from server)(?: \(\w+\))?: /i, ''));
   const why = ERROR_PATTERNS.find(([, pattern]) => pattern.test(words))?.[0] ?? 'failed';
   return { kind: 'failed', why, reason, out };
 }

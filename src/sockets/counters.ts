@@ -4,8 +4,8 @@ import type { Counters, InterfaceReport } from '../model/report.ts';
  * Parses one group of `snmp` or `netstat`: a line of names followed by a line of values
  * (`net/ipv4/proc.c`).
  */
-export function namedValues(text: string, group: string): ReadonlyMap<string, number> {
-  const [header = '', line = ''] = linesThatBegin(`\n${text}`, `\n${group}: `);
+export function parseCounterGroup(text: string, group: string): ReadonlyMap<string, number> {
+  const [header = '', line = ''] = findLinesWithPrefix(`\n${text}`, `\n${group}: `);
   const names = header.split(/\s+/);
   const values = line.split(/\s+/);
   const named = new Map<string, number>();
@@ -21,7 +21,7 @@ export function namedValues(text: string, group: string): ReadonlyMap<string, nu
  * Returns the first two lines that begin with `prefix`, which must include the preceding newline.
  * It avoids splitting the text because `snmp` is read on every poll.
  */
-function linesThatBegin(text: string, prefix: string): readonly string[] {
+function findLinesWithPrefix(text: string, prefix: string): readonly string[] {
   const lines: string[] = [];
   for (let at = text.indexOf(prefix); at >= 0 && lines.length < 2; ) {
     const end = text.indexOf('\n', at + 1);
@@ -33,8 +33,8 @@ function linesThatBegin(text: string, prefix: string): readonly string[] {
 
 /** Parses the TCP counters of this network namespace. A missing counter is `null`. */
 export function parseCounters(snmp: string | null, netstat: string | null): Counters {
-  const tcp = namedValues(snmp ?? '', 'Tcp');
-  const ext = namedValues(netstat ?? '', 'TcpExt');
+  const tcp = parseCounterGroup(snmp ?? '', 'Tcp');
+  const ext = parseCounterGroup(netstat ?? '', 'TcpExt');
   return {
     activeOpens: tcp.get('ActiveOpens') ?? null,
     passiveOpens: tcp.get('PassiveOpens') ?? null,

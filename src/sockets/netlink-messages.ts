@@ -1,9 +1,9 @@
 import { TCP_STATES, type TcpState } from '../model/socket.ts';
-import { aligned, createRowReader, integersOf, SOCKID_AT } from './netlink-row.ts';
+import { alignToFourBytes, createRowReader, getIntegerReader, SOCKID_AT } from './netlink-row.ts';
 import type { RowSink } from './table.ts';
 
 /** The values of AF_INET and AF_INET6. */
-export const FAMILIES = { tcp: 2, tcp6: 10 } as const;
+export const ADDRESS_FAMILIES = { tcp: 2, tcp6: 10 } as const;
 
 /** How the filter compares ports. All kernels support `range`; `equal` needs about Linux 4.16. */
 export type PortComparison = 'equal' | 'range';
@@ -39,11 +39,11 @@ const SOURCE = { equal: [11], range: [2, 3] };
 const DESTINATION = { equal: [12], range: [4, 5] };
 
 /** Encodes a request for all sockets of one address family in the given states. */
-export function dumpRequest(request: DumpRequest, littleEndian: boolean): Uint8Array {
+export function encodeDumpRequest(request: DumpRequest, littleEndian: boolean): Uint8Array {
   const { ports, comparison } = request;
-  const filter = ports === null ? [] : portFilter(ports, comparison, littleEndian);
+  const filter = ports === null ? [] : encodePortFilter(ports, comparison, littleEndian);
   const attributeBytes = filter.length === 0 ? 0 : ATTRIBUTE_HEADER_BYTES + filter.length;
-  const { bytes, view } = requestOf(request, NLM_F_DUMP, attributeBytes, littleEndian);
+  const { bytes, view } = encodeRequest(request, NLM_F_DUMP, attributeBytes, littleEndian);
   if (attributeBytes > 0) {
     view.setUint16(72, attributeBytes, littleEndian);
     view.setUint16(74, INET_DIAG_REQ_BYTECODE, littleEndian);
@@ -53,20 +53,20 @@ export function dumpRequest(request: DumpRequest, littleEndian: boolean): Uint8A
 }
 
 /** Encodes a request for one known socket and its `tcp_info`. */
-export function lookupRequest(
+export function encodeLookupRequest(
   kernelId: Uint8Array,
   sequence: number,
   littleEndian: boolean,
 ): Uint8Array {
   const family = kernelId[0] ?? 0;
   const wanted = { sequence, family, states: TCP_STATES, withInfo: true };
-  const { bytes } = requestOf(wanted, 0, 0, littleEndian);
+  const { bytes } = encodeRequest(wanted, 0, 0, littleEndian);
   bytes.set(kernelId.subarray(SOCKID_AT), 24);
   return bytes;
 }
 
 /** Encodes `struct nlmsghdr` and `struct inet_diag_req_v2`, and leaves space for attributes. */
-function requestOf(
+function encodeRequest(
   { sequence, family, states, withInfo }: Omit<DumpRequest, 'ports' | 'comparison'>,
   flags: number,
   attributeBytes: number,
@@ -81,12 +81,12 @@ function requestOf(
   bytes[16] = family;
   bytes[17] = IPPROTO_TCP;
   bytes[18] = withInfo ? WITH_INFO : 0;
-  view.setUint32(20, maskOf(states), littleEndian);
+  view.setUint32(20, encodeStateMask(states), littleEndian);
   return { bytes, view };
 }
 
 /** The kernel numbers TCP states from 1. */
-function maskOf(states: readonly TcpState[]): number {
+function encodeStateMask(states: readonly TcpState[]): number {
   return states.reduce((mask, state) => mask | (1 << (TCP_STATES.indexOf(state) + 1)), 0);
 }
 
@@ -95,7 +95,7 @@ function maskOf(states: readonly TcpState[]): number {
  * condition is two 4-byte operations: the first holds the jump offsets and the second the port. A
  * jump to the end of the program accepts the socket; a jump four bytes past the end rejects it.
  */
-function portFilter(
+function encodePortFilter(
   ports: readonly number[],
   comparison: PortComparison,
   littleEndian: boolean,
@@ -126,7 +126,7 @@ function portFilter(
 }
 
 /** The status of a response after one chunk has been parsed. */
-export type PieceEnd =
+export type ResponseStatus =
   | { readonly kind: 'more' }
   | { readonly kind: 'done' }
   /** The kernel's error number, positive (`include/uapi/asm-generic/errno.h`). */
@@ -134,8 +134,8 @@ export type PieceEnd =
   /** The bytes are not valid netlink messages. */
   | { readonly kind: 'garbled'; readonly reason: string };
 
-export interface Piece {
-  readonly end: PieceEnd;
+export interface ParsedChunk {
+  readonly end: ResponseStatus;
   /** Whether the table changed during the dump, so that rows may be missing (NLM_F_DUMP_INTR). */
   readonly interrupted: boolean;
 }
@@ -148,55 +148,60 @@ const NLM_F_DUMP_INTR = 0x10;
 /** `SOCK_DIAG_BY_FAMILY` (`include/uapi/linux/sock_diag.h`). */
 const SOCK_DIAG_BY_FAMILY = 20;
 
-const MORE: PieceEnd = { kind: 'more' };
-const DONE: PieceEnd = { kind: 'done' };
+const MORE: ResponseStatus = { kind: 'more' };
+const DONE: ResponseStatus = { kind: 'done' };
 
 /** Parses NETLINK_SOCK_DIAG responses chunk by chunk. It never throws. */
-export function createAnswerReader(littleEndian: boolean) {
-  const integers = integersOf(littleEndian);
+export function createResponseReader(littleEndian: boolean) {
+  const integers = getIntegerReader(littleEndian);
   const rows = createRowReader(integers);
   const { u16, u32 } = integers;
 
   /** Handles the message in `chunk[from, to)` and returns the status of the response. */
-  function take(piece: Uint8Array, from: number, to: number, sink: RowSink): PieceEnd {
-    const type = u16(piece, from + 4);
+  function handleMessage(
+    chunk: Uint8Array,
+    from: number,
+    to: number,
+    sink: RowSink,
+  ): ResponseStatus {
+    const type = u16(chunk, from + 4);
     switch (type) {
       case NLMSG_NOOP:
         return MORE;
       case NLMSG_DONE:
-        return to - from >= HEADER_BYTES + 4 ? endedWith(u32(piece, from + HEADER_BYTES)) : DONE;
+        return to - from >= HEADER_BYTES + 4 ? decodeStatus(u32(chunk, from + HEADER_BYTES)) : DONE;
       case NLMSG_ERROR:
-        if (to - from < HEADER_BYTES + 4) return garbled('an error without its number');
-        return endedWith(u32(piece, from + HEADER_BYTES));
+        if (to - from < HEADER_BYTES + 4) return markMalformed('an error without its number');
+        return decodeStatus(u32(chunk, from + HEADER_BYTES));
       case SOCK_DIAG_BY_FAMILY: {
-        const wrong = rows.standOn(piece, from + HEADER_BYTES, to);
-        if (wrong === null) sink.keep(rows.row);
-        else sink.refuse(wrong);
+        const error = rows.moveTo(chunk, from + HEADER_BYTES, to);
+        if (error === null) sink.keep(rows.row);
+        else sink.refuse(error);
         return MORE;
       }
       default:
-        return garbled(`a message of type ${type}`);
+        return markMalformed(`a message of type ${type}`);
     }
   }
 
   return {
     /** Passes the rows that respond to request `sequence` to `sink`, and skips other messages. */
-    read(piece: Uint8Array, sequence: number, sink: RowSink): Piece {
+    read(chunk: Uint8Array, sequence: number, sink: RowSink): ParsedChunk {
       let interrupted = false;
-      for (let from = 0; from < piece.length; ) {
-        if (from + HEADER_BYTES > piece.length) {
-          return { end: garbled('a truncated message'), interrupted };
+      for (let from = 0; from < chunk.length; ) {
+        if (from + HEADER_BYTES > chunk.length) {
+          return { end: markMalformed('a truncated message'), interrupted };
         }
-        const length = u32(piece, from);
-        if (length < HEADER_BYTES || from + length > piece.length) {
-          return { end: garbled(`a message of ${length} bytes`), interrupted };
+        const length = u32(chunk, from);
+        if (length < HEADER_BYTES || from + length > chunk.length) {
+          return { end: markMalformed(`a message of ${length} bytes`), interrupted };
         }
-        if (u32(piece, from + 8) === sequence) {
-          if ((u16(piece, from + 6) & NLM_F_DUMP_INTR) !== 0) interrupted = true;
-          const end = take(piece, from, from + length, sink);
+        if (u32(chunk, from + 8) === sequence) {
+          if ((u16(chunk, from + 6) & NLM_F_DUMP_INTR) !== 0) interrupted = true;
+          const end = handleMessage(chunk, from, from + length, sink);
           if (end.kind !== 'more') return { end, interrupted };
         }
-        from += aligned(length);
+        from += alignToFourBytes(length);
       }
       return { end: MORE, interrupted };
     },
@@ -204,15 +209,15 @@ export function createAnswerReader(littleEndian: boolean) {
 }
 
 /** An error number is a negative C int; 0 is success. */
-function endedWith(number: number): PieceEnd {
+function decodeStatus(number: number): ResponseStatus {
   const errno = 2 ** 32 - number;
   return number === 0
     ? DONE
     : errno > 4095
-      ? garbled(`error ${number}`)
+      ? markMalformed(`error ${number}`)
       : { kind: 'refused', errno };
 }
 
-function garbled(reason: string): PieceEnd {
+function markMalformed(reason: string): ResponseStatus {
   return { kind: 'garbled', reason };
 }

@@ -1,5 +1,5 @@
 import type { Endpoint, Socket, TcpState, Vitals } from '../model/socket.ts';
-import { addressOf, holderOf, STATE_BY_NUMBER, TIMERS } from './proc-row.ts';
+import { formatAddress, getSocketOwner, STATE_BY_NUMBER, TIMER_BY_NUMBER } from './proc-row.ts';
 import type { RowQueues, TableRow } from './table.ts';
 
 /** `struct inet_diag_msg` (`include/uapi/linux/inet_diag.h`). */
@@ -18,7 +18,7 @@ const AF_INET = 2;
 const AF_INET6 = 10;
 
 /** Creates a reusable cursor over the rows of a response, which avoids an allocation per row. */
-export function createRowReader(integers: Integers) {
+export function createRowReader(integers: IntegerReader) {
   const { u32 } = integers;
   let bytes: Uint8Array = new Uint8Array(0);
   let at = 0;
@@ -52,13 +52,13 @@ export function createRowReader(integers: Integers) {
     /**
      * Moves the cursor to the row in `chunk[from, to)`. Returns an error if the row is malformed.
      */
-    standOn(piece: Uint8Array, from: number, to: number): string | null {
+    moveTo(chunk: Uint8Array, from: number, to: number): string | null {
       if (to - from < ROW_BYTES) return 'short';
-      const family = u8(piece, from);
+      const family = u8(chunk, from);
       if (family !== AF_INET && family !== AF_INET6) return 'bad-address';
-      const name = STATE_BY_NUMBER[u8(piece, from + 1)];
+      const name = STATE_BY_NUMBER[u8(chunk, from + 1)];
       if (name === undefined || name === null) return 'bad-state';
-      bytes = piece;
+      bytes = chunk;
       at = from;
       end = to;
       state = name;
@@ -71,29 +71,29 @@ export function createRowReader(integers: Integers) {
  * Listeners are always dumped together, and closed sockets no longer change, so neither needs a
  * lookup.
  */
-function isAskedAfter(state: TcpState): boolean {
+function needsLookup(state: TcpState): boolean {
   return state !== 'listen' && state !== 'time_wait' && state !== 'close';
 }
 
-interface Place {
+interface RowPosition {
   readonly bytes: Uint8Array;
   readonly at: number;
   readonly end: number;
   readonly state: TcpState;
 }
 
-function readSocket(place: Place, integers: Integers): Socket {
-  const { bytes, at, state } = place;
+function readSocket(position: RowPosition, integers: IntegerReader): Socket {
+  const { bytes, at, state } = position;
   // Linux 7.3 has an additional timer that runs briefly after data arrives. An unknown timer must
   // not make the row unreadable.
-  const timer = TIMERS[u8(bytes, at + 2)] ?? 'none';
-  const info = tcpInfo(place, integers);
+  const timer = TIMER_BY_NUMBER[u8(bytes, at + 2)] ?? 'none';
+  const info = findTcpInfo(position, integers);
   const pending = u8(bytes, at + 3);
   const probing = timer === 'keepalive' || timer === 'window-probe';
   const queues = readQueues(bytes, at, state, integers);
   return {
-    local: endpoint(bytes, at, 8, 4),
-    remote: endpoint(bytes, at, 24, 6),
+    local: readEndpoint(bytes, at, 8, 4),
+    remote: readEndpoint(bytes, at, 24, 6),
     state,
     txQueueBytes: queues.tx,
     rxQueueBytes: queues.rx,
@@ -101,17 +101,22 @@ function readSocket(place: Place, integers: Integers): Socket {
     // The message's retransmit field counts probes while a keepalive or window-probe timer runs.
     retransmits: info?.retransmits ?? (timer === 'retransmit' ? pending : 0),
     unansweredProbes: info?.unansweredProbes ?? (probing ? pending : 0),
-    ...holderOf(queues),
+    ...getSocketOwner(queues),
     // A destroyed socket is in state CLOSE and carries its final statistics.
     ...((state === 'established' || state === 'close') && info !== null
       ? { vitals: info.vitals }
       : {}),
     ...(state === 'listen' ? { acceptQueueLimit: integers.u32(bytes, at + 60) } : {}),
-    ...(isAskedAfter(state) ? { kernelId: new Uint8Array(bytes.subarray(at, at + ID_BYTES)) } : {}),
+    ...(needsLookup(state) ? { kernelId: new Uint8Array(bytes.subarray(at, at + ID_BYTES)) } : {}),
   };
 }
 
-function readQueues(bytes: Uint8Array, at: number, state: TcpState, { u32 }: Integers): RowQueues {
+function readQueues(
+  bytes: Uint8Array,
+  at: number,
+  state: TcpState,
+  { u32 }: IntegerReader,
+): RowQueues {
   return {
     // For a listener this field holds the backlog limit, whereas /proc prints 0.
     tx: state === 'listen' ? 0 : u32(bytes, at + 60),
@@ -121,16 +126,19 @@ function readQueues(bytes: Uint8Array, at: number, state: TcpState, { u32 }: Int
 }
 
 /** Reads one endpoint. `address` and `port` are offsets from the start of the row. */
-function endpoint(bytes: Uint8Array, at: number, address: number, port: number): Endpoint {
+function readEndpoint(bytes: Uint8Array, at: number, address: number, port: number): Endpoint {
   const octets = u8(bytes, at) === AF_INET ? 4 : 16;
   return {
-    address: addressOf([...bytes.subarray(at + address, at + address + octets)]),
+    address: formatAddress([...bytes.subarray(at + address, at + address + octets)]),
     port: networkU16(bytes, at + port),
   };
 }
 
 /** Returns `null` for TIME_WAIT and request sockets, and if `tcp_info` was not requested. */
-function tcpInfo({ bytes, at, end }: Place, integers: Integers): TcpInfo | null {
+function findTcpInfo(
+  { bytes, at, end }: RowPosition,
+  integers: IntegerReader,
+): ParsedTcpInfo | null {
   const { u16 } = integers;
   for (let attribute = at + ROW_BYTES; attribute + 4 <= end; ) {
     const length = u16(bytes, attribute);
@@ -138,7 +146,7 @@ function tcpInfo({ bytes, at, end }: Place, integers: Integers): TcpInfo | null 
     if (u16(bytes, attribute + 2) === INET_DIAG_INFO) {
       return readTcpInfo(bytes, attribute + 4, length - 4, integers);
     }
-    attribute += aligned(length);
+    attribute += alignToFourBytes(length);
   }
   return null;
 }
@@ -150,7 +158,7 @@ export function isSameSocket({ kernelId: a }: Socket, { kernelId: b }: Socket): 
 }
 
 /** The fields used from `struct tcp_info` (`include/uapi/linux/tcp.h`). */
-interface TcpInfo {
+interface ParsedTcpInfo {
   /** Consecutive retransmission timeouts (`icsk_retransmits`). */
   readonly retransmits: number;
   /** Keepalive or window probes not yet answered (`icsk_probes_out`). */
@@ -166,8 +174,8 @@ function readTcpInfo(
   bytes: Uint8Array,
   at: number,
   length: number,
-  { u32, u64 }: Integers,
-): TcpInfo | null {
+  { u32, u64 }: IntegerReader,
+): ParsedTcpInfo | null {
   const end = Math.min(length, bytes.length - at);
   if (end < 4) return null;
   const word = (field: number): number | null => (field + 4 <= end ? u32(bytes, at + field) : null);
@@ -179,46 +187,46 @@ function readTcpInfo(
     vitals: {
       lastHeardMs: word(52), // tcpi_last_data_recv
       lastSentMs: word(44), // tcpi_last_data_sent
-      rttMs: millis(measured(word(68))), // tcpi_rtt
+      rttMs: toMillis(discardZero(word(68))), // tcpi_rtt
       receivedBytes: long(128), // tcpi_bytes_received
       sentBytes: long(200), // tcpi_bytes_sent
       retransmittedBytes: long(208), // tcpi_bytes_retrans
-      pathMtuBytes: measured(word(60)), // tcpi_pmtu
+      pathMtuBytes: discardZero(word(60)), // tcpi_pmtu
       lastAckMs: word(56), // tcpi_last_ack_recv
       sentSegments: word(156), // tcpi_data_segs_out
       retransmittedSegments: word(100), // tcpi_total_retrans
       sackedSegments: word(28), // tcpi_sacked
-      segmentBytes: measured(word(16)), // tcpi_snd_mss
-      windowLimitedMs: millis(long(176)), // tcpi_rwnd_limited
-      bufferLimitedMs: millis(long(184)), // tcpi_sndbuf_limited
+      segmentBytes: discardZero(word(16)), // tcpi_snd_mss
+      windowLimitedMs: toMillis(long(176)), // tcpi_rwnd_limited
+      bufferLimitedMs: toMillis(long(184)), // tcpi_sndbuf_limited
     },
   };
 }
 
-function millis(micros: number | null): number | null {
+function toMillis(micros: number | null): number | null {
   return micros === null ? null : micros / 1000;
 }
 
 /** The kernel reports 0 for a value that it has not measured. */
-function measured(value: number | null): number | null {
+function discardZero(value: number | null): number | null {
   return value === 0 ? null : value;
 }
 
 /** Reads unsigned integers in a fixed byte order. Bytes past the end of the buffer read as 0. */
-export interface Integers {
+export interface IntegerReader {
   u16(bytes: Uint8Array, at: number): number;
   u32(bytes: Uint8Array, at: number): number;
   /** The result is exact up to 2^53, which is enough for byte counters. */
   u64(bytes: Uint8Array, at: number): number;
 }
 
-const LITTLE: Integers = {
+const LITTLE: IntegerReader = {
   u16: (bytes, at) => u8(bytes, at) + u8(bytes, at + 1) * 0x100,
   u32: (bytes, at) => LITTLE.u16(bytes, at) + LITTLE.u16(bytes, at + 2) * 0x1_0000,
   u64: (bytes, at) => LITTLE.u32(bytes, at) + LITTLE.u32(bytes, at + 4) * 0x1_0000_0000,
 };
 
-const BIG: Integers = {
+const BIG: IntegerReader = {
   u16: (bytes, at) => u8(bytes, at) * 0x100 + u8(bytes, at + 1),
   u32: (bytes, at) => BIG.u16(bytes, at) * 0x1_0000 + BIG.u16(bytes, at + 2),
   u64: (bytes, at) => BIG.u32(bytes, at) * 0x1_0000_0000 + BIG.u32(bytes, at + 4),
@@ -231,11 +239,11 @@ function u8(bytes: Uint8Array, at: number): number {
 /** Ports are in network byte order on every machine. */
 const networkU16 = BIG.u16;
 
-export function integersOf(littleEndian: boolean): Integers {
+export function getIntegerReader(littleEndian: boolean): IntegerReader {
   return littleEndian ? LITTLE : BIG;
 }
 
 /** Messages and attributes begin at multiples of four bytes. */
-export function aligned(length: number): number {
+export function alignToFourBytes(length: number): number {
   return Math.ceil(length / 4) * 4;
 }

@@ -6,15 +6,15 @@ import {
   type Socket,
   type SocketTable,
 } from '../model/socket.ts';
-import { createListenerRoom, createTableKeeper } from './keep.ts';
 import type { Netlink } from './netlink.ts';
-import { createExchange, type Exchange, INTERRUPTED } from './netlink-exchange.ts';
-import { CONNECTION_STATES, FAMILIES } from './netlink-messages.ts';
+import { createNetlinkClient, DUMP_INTERRUPTED, type NetlinkClient } from './netlink-client.ts';
+import { ADDRESS_FAMILIES, CONNECTION_STATES } from './netlink-messages.ts';
 import type { ReadRequest, RowSink, SourceReading, TableRow, WatchedPorts } from './table.ts';
-import { createSlices, type ReadTiming, type Slices } from './timing.ts';
+import { createListenerStore, createTableBuilder } from './table-builder.ts';
+import { createTimeSlicer, type ReadTiming, type TimeSlicer } from './timing.ts';
 
 /** A dump is retried if the table changes while the kernel sends it. */
-const ATTEMPTS = 3;
+const MAX_ATTEMPTS = 3;
 
 const LISTENERS = { states: ['listen'], ports: null, withInfo: false } as const;
 
@@ -22,75 +22,80 @@ export type NetlinkTable = ReturnType<typeof createNetlinkTable>;
 
 /** Reads the socket table of this network namespace through netlink. Calls must not overlap. */
 export function createNetlinkTable(netlink: Netlink, littleEndian = endianness() === 'LE') {
-  const exchange = createExchange(netlink, littleEndian);
+  const client = createNetlinkClient(netlink, littleEndian);
   let known: SocketTable | null = null;
 
   async function attempt(request: ReadRequest, timing: ReadTiming): Promise<SourceReading> {
-    const slices = createSlices(timing);
+    const slices = createTimeSlicer(timing);
     const nowMs = timing.clock();
-    let seen: Seen;
+    let result: ScanResult;
     try {
-      seen =
+      result =
         known === null || request.whole
-          ? await readWhole(exchange, request, known, slices, nowMs)
-          : await refresh(exchange, request, known, slices, nowMs);
+          ? await readWhole(client, request, known, slices, nowMs)
+          : await refresh(client, request, known, slices, nowMs);
     } finally {
       slices.end();
     }
-    known = seen.table;
-    return { ...seen, longestHoldMs: slices.longestHoldMs(), source: 'netlink' };
+    known = result.table;
+    return { ...result, longestHoldMs: slices.longestHoldMs(), source: 'netlink' };
   }
 
   return {
     /** Whether an earlier scan provided connections that can be looked up individually. */
     canRefresh: () => known !== null,
     async read(request: ReadRequest, timing: ReadTiming): Promise<SourceReading> {
-      for (let attempts = 0; attempts < ATTEMPTS; attempts += 1) {
+      for (let attempts = 0; attempts < MAX_ATTEMPTS; attempts += 1) {
         try {
           return await attempt(request, timing);
         } catch (error) {
-          if (error !== INTERRUPTED) throw error;
+          if (error !== DUMP_INTERRUPTED) throw error;
         }
       }
-      throw new Error(`the kernel interrupted ${ATTEMPTS} dumps in a row`);
+      throw new Error(`the kernel interrupted ${MAX_ATTEMPTS} dumps in a row`);
     },
     close: netlink.close,
   };
 }
 
-type Seen = Pick<SourceReading, 'table' | 'moved'>;
+type ScanResult = Pick<SourceReading, 'table' | 'moved'>;
 
 /**
  * Dumps the whole table, then fetches `tcp_info` only for the connections that were kept.
  * Requesting it in the dump would make the kernel compute it for every client.
  */
 async function readWhole(
-  exchange: Exchange,
+  client: NetlinkClient,
   request: ReadRequest,
   before: SocketTable | null,
-  slices: Slices,
+  slices: TimeSlicer,
   nowMs: number,
-): Promise<Seen> {
+): Promise<ScanResult> {
   const { counted, peer, capture } = request.watched;
-  const keeper = createTableKeeper(request);
-  const destroyed = createDestroyed(request.watched);
+  const builder = createTableBuilder(request);
+  const destroyed = createDestroyedSocketSink(request.watched);
   // Pending notifications are read first, because the dump already reflects them.
-  exchange.drain(destroyed);
+  client.drain(destroyed);
   for (const file of request.files) {
-    const family = FAMILIES[file];
-    await exchange.dump({ ...LISTENERS, family }, keeper, slices);
+    const family = ADDRESS_FAMILIES[file];
+    await client.dump({ ...LISTENERS, family }, builder, slices);
     const ports = [...counted, ...peer, ...capture];
     const connections = { states: CONNECTION_STATES, ports, withInfo: false, family };
-    await exchange.dump(connections, keeper, slices);
+    await client.dump(connections, builder, slices);
   }
-  const table = keeper.table();
-  const now = await lookUpAll(exchange, table.connections, slices);
+  const table = builder.table();
+  const now = await lookUpAll(client, table.connections, slices);
   return {
     table: {
       ...table,
       // A connection that closed after the dump keeps its dumped state.
       connections: table.connections.map((socket, at) => now[at] ?? socket),
-      brief: withBrief(before?.brief ?? [], destroyed.between(), before?.connections ?? [], nowMs),
+      brief: recordShortLivedConnections(
+        before?.brief ?? [],
+        destroyed.between(),
+        before?.connections ?? [],
+        nowMs,
+      ),
     },
     moved: false,
   };
@@ -101,28 +106,33 @@ async function readWhole(
  * table's size. It does not discover new connections or update the per-port counts.
  */
 async function refresh(
-  exchange: Exchange,
+  client: NetlinkClient,
   { files, watched, rowCap }: ReadRequest,
   before: SocketTable,
-  slices: Slices,
+  slices: TimeSlicer,
   nowMs: number,
-): Promise<Seen> {
-  const destroyed = createDestroyed(watched);
-  const missedSome = exchange.drain(destroyed) === 'some';
-  const listeners = createListenerRoom(rowCap, watched);
+): Promise<ScanResult> {
+  const destroyed = createDestroyedSocketSink(watched);
+  const missedSome = client.drain(destroyed) === 'some';
+  const listeners = createListenerStore(rowCap, watched);
   const sink: RowSink = { keep: (row) => void listeners.offer(row), refuse() {} };
   for (const file of files) {
-    await exchange.dump({ ...LISTENERS, family: FAMILIES[file] }, sink, slices);
+    await client.dump({ ...LISTENERS, family: ADDRESS_FAMILIES[file] }, sink, slices);
   }
-  const now = await lookUpAll(exchange, before.connections, slices);
+  const now = await lookUpAll(client, before.connections, slices);
   const changed = before.connections.some(({ state }, at) => now[at]?.state !== state);
   return {
     table: {
       ...before,
       listeners: listeners.rows(),
       connections: now.filter((socket) => socket !== null),
-      ports: withQueuesOf(before, now, watched.peer),
-      brief: withBrief(before.brief ?? [], destroyed.between(), before.connections, nowMs),
+      ports: updateQueueTotals(before, now, watched.peer),
+      brief: recordShortLivedConnections(
+        before.brief ?? [],
+        destroyed.between(),
+        before.connections,
+        nowMs,
+      ),
     },
     moved: changed || missedSome || destroyed.sawWatched(),
   };
@@ -130,20 +140,20 @@ async function refresh(
 
 /** Returns the current state of each socket in order, or `null` for a socket that is gone. */
 async function lookUpAll(
-  exchange: Exchange,
+  client: NetlinkClient,
   sockets: readonly Socket[],
-  slices: Slices,
+  slices: TimeSlicer,
 ): Promise<readonly (Socket | null)[]> {
   const now: (Socket | null)[] = [];
   for (const socket of sockets) {
-    await slices.breathe();
-    now.push(exchange.lookUp(socket));
+    await slices.yieldIfDue();
+    now.push(client.lookUp(socket));
   }
   return now;
 }
 
 /** Updates the queued-byte totals of the peer ports from the refreshed connections. */
-function withQueuesOf(
+function updateQueueTotals(
   { connections, ports }: SocketTable,
   now: readonly (Socket | null)[],
   peerPorts: readonly number[],
@@ -164,14 +174,17 @@ function withQueuesOf(
 }
 
 /** Limits the destroyed sockets per scan, because any client can create them at will. */
-const MOST_TAKEN = 64;
+const MAX_DESTROYED_PER_SCAN = 64;
 
 /** Limits the history of short-lived connections. */
-const MOST_KEPT = 256;
-const KEPT_MS = 60_000;
+const MAX_SHORT_LIVED = 256;
+const SHORT_LIVED_RETENTION_MS = 60_000;
 
 /** Collects the sockets that were destroyed since the last scan. */
-export function createDestroyed({ peer, capture }: Pick<WatchedPorts, 'peer' | 'capture'>) {
+export function createDestroyedSocketSink({
+  peer,
+  capture,
+}: Pick<WatchedPorts, 'peer' | 'capture'>) {
   const taken: Socket[] = [];
   let saw = false;
   return {
@@ -179,7 +192,7 @@ export function createDestroyed({ peer, capture }: Pick<WatchedPorts, 'peer' | '
       const isOn = (ports: readonly number[]): boolean =>
         ports.includes(row.localPort) || ports.includes(row.remotePort);
       saw ||= isOn(peer) || isOn(capture);
-      if (!isOn(peer) || taken.length >= MOST_TAKEN) return;
+      if (!isOn(peer) || taken.length >= MAX_DESTROYED_PER_SCAN) return;
       const socket = row.socket();
       if (typeof socket !== 'string') taken.push(socket);
     },
@@ -195,7 +208,7 @@ export function createDestroyed({ peer, capture }: Pick<WatchedPorts, 'peer' | '
  * Records connections that opened and closed between two scans. Connections without data, such as
  * refused connects and TCP health checks, are ignored.
  */
-export function withBrief(
+export function recordShortLivedConnections(
   before: readonly BriefConnection[],
   destroyed: readonly Socket[],
   shown: readonly Socket[],
@@ -203,14 +216,17 @@ export function withBrief(
 ): readonly BriefConnection[] {
   const known = new Set(destroyed.length === 0 ? [] : shown.map(fourTuple));
   const added = destroyed
-    .filter((socket) => hasCarried(socket) && !known.has(fourTuple(socket)))
+    .filter((socket) => hasTransferredData(socket) && !known.has(fourTuple(socket)))
     .map(({ local, remote }): BriefConnection => ({ local, remote, goneMs: nowMs }));
-  return [...before.filter(({ goneMs }) => nowMs - goneMs < KEPT_MS), ...added].slice(-MOST_KEPT);
+  return [
+    ...before.filter(({ goneMs }) => nowMs - goneMs < SHORT_LIVED_RETENTION_MS),
+    ...added,
+  ].slice(-MAX_SHORT_LIVED);
 }
 
 /** The kernel counts a FIN as one received byte. */
 const FIN_BYTES = 1;
 
-function hasCarried({ vitals }: Socket): boolean {
+function hasTransferredData({ vitals }: Socket): boolean {
   return (vitals?.sentBytes ?? 0) > 0 || (vitals?.receivedBytes ?? 0) > FIN_BYTES;
 }

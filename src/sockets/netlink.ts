@@ -53,7 +53,7 @@ export async function openNetlink(): Promise<OpenedNetlink> {
 type Libc = Exclude<Awaited<ReturnType<typeof loadLibc>>, string>;
 
 function open(libc: Libc): OpenedNetlink {
-  const calls = callsOf(libc);
+  const calls = bindLibcCalls(libc);
   const opened = openSocket(calls, NO_GROUPS);
   if (typeof opened === 'string') return { kind: 'denied', reason: opened };
   const { fd, receive } = opened;
@@ -72,9 +72,9 @@ function open(libc: Libc): OpenedNetlink {
   return { kind: 'open', netlink };
 }
 
-type Calls = ReturnType<typeof callsOf>;
+type Calls = ReturnType<typeof bindLibcCalls>;
 
-function callsOf({ libc, errno }: Libc) {
+function bindLibcCalls({ libc, errno }: Libc) {
   return {
     socket: libc.func('int socket(int, int, int)'),
     bind: libc.func('int bind(int, const void *, unsigned int)'),
@@ -92,13 +92,15 @@ function callsOf({ libc, errno }: Libc) {
  */
 function openSocket({ socket, bind, connect, recv, close, result }: Calls, groups: number) {
   const fd = result(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG));
-  if (fd < 0) return `socket(AF_NETLINK): ${errorName(-fd)}`;
-  const bound = groups === NO_GROUPS ? 0 : result(bind(fd, kernelAddress(groups), ADDRESS_BYTES));
+  if (fd < 0) return `socket(AF_NETLINK): ${getErrnoName(-fd)}`;
+  const bound =
+    groups === NO_GROUPS ? 0 : result(bind(fd, encodeKernelAddress(groups), ADDRESS_BYTES));
   // A connected socket accepts messages only from the kernel (`net/netlink/af_netlink.c`).
-  const done = bound < 0 ? bound : result(connect(fd, kernelAddress(NO_GROUPS), ADDRESS_BYTES));
+  const done =
+    bound < 0 ? bound : result(connect(fd, encodeKernelAddress(NO_GROUPS), ADDRESS_BYTES));
   if (done < 0) {
     close(fd);
-    return `${bound < 0 ? 'bind' : 'connect'}(AF_NETLINK): ${errorName(-done)}`;
+    return `${bound < 0 ? 'bind' : 'connect'}(AF_NETLINK): ${getErrnoName(-done)}`;
   }
   return {
     fd,
@@ -119,7 +121,7 @@ async function loadLibc() {
 }
 
 /** Encodes a `sockaddr_nl` with port ID 0, which addresses the kernel. */
-function kernelAddress(groups: number): Uint8Array {
+function encodeKernelAddress(groups: number): Uint8Array {
   const littleEndian = endianness() === 'LE';
   const address = new Uint8Array(ADDRESS_BYTES);
   const view = new DataView(address.buffer);
@@ -129,7 +131,7 @@ function kernelAddress(groups: number): Uint8Array {
 }
 
 /** Returns the symbolic name of an errno, such as `EPERM`. */
-export function errorName(errno: number): string {
+export function getErrnoName(errno: number): string {
   try {
     return getSystemErrorName(-errno);
   } catch {

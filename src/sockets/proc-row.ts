@@ -31,7 +31,7 @@ export const STATE_BY_NUMBER: readonly (TcpState | null)[] = [
 /**
  * Timers, indexed by the value of the `tr` column (`Documentation/networking/proc_net_tcp.rst`).
  */
-export const TIMERS: readonly SocketTimer[] = [
+export const TIMER_BY_NUMBER: readonly SocketTimer[] = [
   'none',
   'retransmit',
   'keepalive',
@@ -51,7 +51,7 @@ export interface RowHead {
 }
 
 /** Returns the offset of the `tx_queue` column. */
-function queuesAt(head: RowHead): number {
+function getQueuesOffset(head: RowHead): number {
   return head.at + 2 * (head.digits + 6) + 3;
 }
 
@@ -75,10 +75,10 @@ export function readHead(
   const state = remote + digits + 6;
   if (state + 2 > end) return 'short';
   if (bytes[at + digits] !== COLON || bytes[remote + digits] !== COLON) return 'bad-address';
-  const localPort = hexAt(bytes, at + digits + 1, 4);
-  const remotePort = hexAt(bytes, remote + digits + 1, 4);
+  const localPort = parseHex(bytes, at + digits + 1, 4);
+  const remotePort = parseHex(bytes, remote + digits + 1, 4);
   if (localPort < 0 || remotePort < 0) return 'bad-address';
-  const name = STATE_BY_NUMBER[hexAt(bytes, state, 2)];
+  const name = STATE_BY_NUMBER[parseHex(bytes, state, 2)];
   if (name === undefined || name === null) return 'bad-state';
   head.digits = digits;
   head.at = at;
@@ -94,36 +94,40 @@ export function readQueues(
   end: number,
   head: RowHead,
 ): (RowQueues & { readonly probes: number }) | MalformedRow {
-  const queues = queuesAt(head);
-  const uidEnd = columnEnd(bytes, queues + 38, end);
-  const timeoutEnd = columnEnd(bytes, uidEnd, end);
-  const inodeEnd = columnEnd(bytes, timeoutEnd, end);
-  const uid = decimalBefore(bytes, queues + 38, uidEnd);
+  const queues = getQueuesOffset(head);
+  const uidEnd = findColumnEnd(bytes, queues + 38, end);
+  const timeoutEnd = findColumnEnd(bytes, uidEnd, end);
+  const inodeEnd = findColumnEnd(bytes, timeoutEnd, end);
+  const uid = parseDecimal(bytes, queues + 38, uidEnd);
   // The column is named `timeout`, and holds `icsk_probes_out` (`net/ipv4/tcp_ipv4.c`).
-  const probes = decimalBefore(bytes, uidEnd, timeoutEnd);
-  const inode = decimalBefore(bytes, timeoutEnd, inodeEnd);
+  const probes = parseDecimal(bytes, uidEnd, timeoutEnd);
+  const inode = parseDecimal(bytes, timeoutEnd, inodeEnd);
   if (inodeEnd >= end && inode < 0) return 'short';
-  const tx = hexAt(bytes, queues, 8);
-  const rx = hexAt(bytes, queues + 9, 8);
+  const tx = parseHex(bytes, queues, 8);
+  const rx = parseHex(bytes, queues + 9, 8);
   if (uid < 0 || probes < 0 || inode < 0 || tx < 0 || rx < 0) return 'bad-number';
   // Orphaned, request and unaccepted sockets have inode 0 and a meaningless uid.
   return { tx, rx, uid: inode === 0 ? -1 : uid, probes };
 }
 
 /** Hashes the remote address without allocating a string. */
-export function remoteHash(bytes: Uint8Array, head: RowHead): number {
+export function hashRemoteAddress(bytes: Uint8Array, head: RowHead): number {
   const end = head.at + 2 * head.digits + 6;
-  const last = hexAt(bytes, end - 8, 8);
-  return head.digits === 8 ? last : (hexAt(bytes, end - 16, 8) % 2 ** 21) * 2 ** 32 + last;
+  const last = parseHex(bytes, end - 8, 8);
+  return head.digits === 8 ? last : (parseHex(bytes, end - 16, 8) % 2 ** 21) * 2 ** 32 + last;
 }
 
 /** 127.0.0.6 as the kernel prints it on machines of either byte order. */
 const PASSTHROUGH = { little: 0x0600_007f, big: 0x7f00_0006 } as const;
 
 /** Whether the local address is 127.0.0.6, from which Istio and Kuma dial the application. */
-export function isPassthrough(bytes: Uint8Array, head: RowHead, littleEndian: boolean): boolean {
+export function isFromMeshPassthrough(
+  bytes: Uint8Array,
+  head: RowHead,
+  littleEndian: boolean,
+): boolean {
   if (head.digits !== 8) return false;
-  return hexAt(bytes, head.at, 8) === (littleEndian ? PASSTHROUGH.little : PASSTHROUGH.big);
+  return parseHex(bytes, head.at, 8) === (littleEndian ? PASSTHROUGH.little : PASSTHROUGH.big);
 }
 
 export function readSocket(
@@ -133,13 +137,13 @@ export function readSocket(
   littleEndian: boolean,
 ): Socket | MalformedRow {
   const { digits, localPort, remotePort, state } = head;
-  const local = addressAt(bytes, head.at, digits, littleEndian);
-  const remote = addressAt(bytes, head.at + digits + 6, digits, littleEndian);
+  const local = parseHexAddress(bytes, head.at, digits, littleEndian);
+  const remote = parseHexAddress(bytes, head.at + digits + 6, digits, littleEndian);
   if (local === null || remote === null) return 'bad-address';
   const queues = readQueues(bytes, end, head);
   if (typeof queues === 'string') return queues;
-  const timer = TIMERS[hexAt(bytes, queuesAt(head) + 18, 2)];
-  const retransmits = hexAt(bytes, queuesAt(head) + 30, 8);
+  const timer = TIMER_BY_NUMBER[parseHex(bytes, getQueuesOffset(head) + 18, 2)];
+  const retransmits = parseHex(bytes, getQueuesOffset(head) + 30, 8);
   if (timer === undefined || retransmits < 0) return 'bad-number';
   return {
     local: { address: local, port: localPort },
@@ -150,12 +154,12 @@ export function readSocket(
     timer,
     retransmits,
     unansweredProbes: queues.probes,
-    ...holderOf(queues),
+    ...getSocketOwner(queues),
   };
 }
 
 /** Derives the owner fields. A socket that a process holds has been accepted. */
-export function holderOf({ uid }: RowQueues): Pick<Socket, 'owner' | 'accepted'> {
+export function getSocketOwner({ uid }: RowQueues): Pick<Socket, 'owner' | 'accepted'> {
   return uid < 0
     ? { owner: { kind: 'unknown' }, accepted: false }
     : { owner: { kind: 'uid', uid }, accepted: true };
@@ -171,7 +175,7 @@ for (let value = 0; value < 16; value += 1) {
 }
 
 /** Parses `length` hex digits at `from`. Returns -1 for an invalid digit. */
-function hexAt(bytes: Uint8Array, from: number, length: number): number {
+function parseHex(bytes: Uint8Array, from: number, length: number): number {
   let value = 0;
   for (let at = from; at < from + length; at += 1) {
     const digit = DIGIT[bytes[at] ?? 0] ?? INVALID;
@@ -186,7 +190,7 @@ function hexAt(bytes: Uint8Array, from: number, length: number): number {
  * prints each 32-bit word as a native integer (`net/ipv4/tcp_ipv4.c get_tcp4_sock`,
  * `net/ipv6/tcp_ipv6.c get_tcp6_sock`), so a little-endian machine shows the bytes reversed.
  */
-function addressAt(
+function parseHexAddress(
   bytes: Uint8Array,
   from: number,
   digits: number,
@@ -195,16 +199,16 @@ function addressAt(
   const octets: number[] = [];
   for (let word = from; word < from + digits; word += 8) {
     for (let octet = 0; octet < 4; octet += 1) {
-      const value = hexAt(bytes, word + (littleEndian ? 6 - octet * 2 : octet * 2), 2);
+      const value = parseHex(bytes, word + (littleEndian ? 6 - octet * 2 : octet * 2), 2);
       if (value < 0) return null;
       octets.push(value);
     }
   }
-  return addressOf(octets);
+  return formatAddress(octets);
 }
 
 /** Formats 4 or 16 octets in network byte order as an address. */
-export function addressOf(octets: readonly number[]): Address {
+export function formatAddress(octets: readonly number[]): Address {
   if (octets.every((octet) => octet === 0)) return '*';
   if (octets.length === 4) return octets.join('.');
   const mapped = octets.slice(0, 10).every((octet) => octet === 0);
@@ -216,7 +220,7 @@ export function addressOf(octets: readonly number[]): Address {
 }
 
 /** Returns the offset at which the next column ends, or `end` if there is no further column. */
-function columnEnd(bytes: Uint8Array, from: number, end: number): number {
+function findColumnEnd(bytes: Uint8Array, from: number, end: number): number {
   let at = from;
   while (at < end && bytes[at] === SPACE) at += 1;
   while (at < end && bytes[at] !== SPACE) at += 1;
@@ -224,7 +228,7 @@ function columnEnd(bytes: Uint8Array, from: number, end: number): number {
 }
 
 /** Parses the space-padded decimal number in `bytes[from, end)`. Returns -1 if it is invalid. */
-function decimalBefore(bytes: Uint8Array, from: number, end: number): number {
+function parseDecimal(bytes: Uint8Array, from: number, end: number): number {
   let at = from;
   while (at < end && bytes[at] === SPACE) at += 1;
   if (at === end) return -1;

@@ -3,24 +3,29 @@ import { endianness } from 'node:os';
 import { join } from 'node:path';
 import type { Counters } from '../model/report.ts';
 import { type Kernel, kernelOf } from '../model/socket.ts';
-import { type OpenFile, openRegular, readRegular, tooLong } from '../util/regular-file.ts';
+import {
+  createTooLargeError,
+  type OpenFile,
+  openRegularFile,
+  readRegularFile,
+} from '../util/regular-file.ts';
 import {
   type InterfaceCounters,
   parseCounters,
   parseInterfaceCounters,
   parseInUse,
 } from './counters.ts';
-import { createTableKeeper } from './keep.ts';
 import {
-  isPassthrough,
+  hashRemoteAddress,
+  isFromMeshPassthrough,
   type RowHead,
   readHead,
   readQueues,
   readSocket,
-  remoteHash,
 } from './proc-row.ts';
-import type { KeepOptions, TableFile, TableReading, TableRow } from './table.ts';
-import { createSlices, type ReadTiming, type Slices } from './timing.ts';
+import type { TableBuilderOptions, TableFile, TableReading, TableRow } from './table.ts';
+import { createTableBuilder } from './table-builder.ts';
+import { createTimeSlicer, type ReadTiming, type TimeSlicer } from './timing.ts';
 
 /**
  * All reads share this buffer. `readFileSync` would allocate a new one for each /proc file, because
@@ -29,10 +34,10 @@ import { createSlices, type ReadTiming, type Slices } from './timing.ts';
 const buffer = Buffer.allocUnsafeSlow(64 * 1024);
 
 /** Limits a captured table to about a million rows. The live table is read without a limit. */
-const TABLE_BYTES = 256 * 1024 * 1024;
+const MAX_TABLE_BYTES = 256 * 1024 * 1024;
 
 /** Limits a counter file. With 10,000 interfaces, `/proc/net/dev` has about 1 MB. */
-const COUNTERS_BYTES = 4 * 1024 * 1024;
+const MAX_COUNTERS_BYTES = 4 * 1024 * 1024;
 
 /**
  * `seq_read` fills one page with whole rows per call (`fs/seq_file.c`), so a shorter read was the
@@ -54,7 +59,7 @@ export async function readTables(
   timing: ReadTiming,
 ): Promise<TableReading> {
   const scanner = createTableScanner(options);
-  const slices = createSlices(timing);
+  const slices = createTimeSlicer(timing);
   try {
     for (const file of files) await readTable(root, file, scanner, slices);
   } finally {
@@ -67,21 +72,21 @@ async function readTable(
   root: string,
   file: TableFile,
   scanner: TableScanner,
-  slices: Slices,
+  slices: TimeSlicer,
 ): Promise<void> {
   const open = openTable(root, file);
   if (open === null) return;
-  const { fd, mostBytes } = open;
+  const { fd, maxBytes } = open;
   try {
     for (let bytes = 0, last = false; !last; ) {
-      await slices.breathe();
+      await slices.yieldIfDue();
       const length = readSync(fd, buffer, 0, buffer.length, null);
       scanner.push(buffer.subarray(0, length));
       last = length < LAST_READ_BYTES;
       bytes += length;
       // The size check at open time does not cover a file that keeps growing.
-      if (bytes > mostBytes) {
-        throw tooLong(tablePath(root, file), `more than ${mostBytes}`, mostBytes);
+      if (bytes > maxBytes) {
+        throw createTooLargeError(getTablePath(root, file), `more than ${maxBytes}`, maxBytes);
       }
     }
     scanner.end();
@@ -90,13 +95,13 @@ async function readTable(
   }
 }
 
-function tablePath(root: string, file: TableFile): string {
+function getTablePath(root: string, file: TableFile): string {
   return join(root, 'net', file);
 }
 
 function openTable(root: string, file: TableFile): OpenFile | null {
   try {
-    return openRegular(tablePath(root, file), TABLE_BYTES);
+    return openRegularFile(getTablePath(root, file), MAX_TABLE_BYTES);
   } catch (error) {
     if (file === 'tcp6' && isMissing(error)) return null;
     throw error;
@@ -111,7 +116,7 @@ function isMissing(error: unknown): boolean {
  * Lists the tables that have sockets. Reading an empty table would still walk the host-wide hash
  * table.
  */
-export function filesInUse(root: string): readonly TableFile[] {
+export function listTablesInUse(root: string): readonly TableFile[] {
   return TABLE_FILES.filter((file) => {
     const isFirst = file === 'tcp';
     const text = readText(root, isFirst ? 'sockstat' : 'sockstat6');
@@ -132,9 +137,9 @@ export function readInterfaceCounters(root: string): ReadonlyMap<string, Interfa
 /** Returns the file's text, or `null` if it is unreadable or too large. */
 function readText(root: string, file: string): string | null {
   try {
-    const { fd } = openRegular(join(root, 'net', file), COUNTERS_BYTES);
+    const { fd } = openRegularFile(join(root, 'net', file), MAX_COUNTERS_BYTES);
     try {
-      for (let text = ''; text.length <= COUNTERS_BYTES; ) {
+      for (let text = ''; text.length <= MAX_COUNTERS_BYTES; ) {
         const bytes = readSync(fd, buffer, 0, buffer.length, null);
         if (bytes === 0) return text;
         text += buffer.toString('latin1', 0, bytes);
@@ -150,21 +155,21 @@ function readText(root: string, file: string): string | null {
 
 /** Throws if the socket table cannot be opened, so that a wrong path fails at startup. */
 export function assertReadable(root: string): void {
-  closeSync(openRegular(tablePath(root, 'tcp'), TABLE_BYTES).fd);
+  closeSync(openRegularFile(getTablePath(root, 'tcp'), MAX_TABLE_BYTES).fd);
 }
 
-const VERSION_BYTES = 4_096;
+const MAX_VERSION_BYTES = 4_096;
 
 /** Identifies the kernel from `/proc/version`, which a capture may lack. */
 export async function readKernel(root: string): Promise<Kernel> {
   try {
-    return kernelOf(await readRegular(`${root}/version`, VERSION_BYTES));
+    return kernelOf(await readRegularFile(`${root}/version`, MAX_VERSION_BYTES));
   } catch {
     return 'unknown';
   }
 }
 
-export interface TableOptions extends KeepOptions {
+export interface TableOptions extends TableBuilderOptions {
   /** Byte order of the machine that wrote the table. */
   readonly littleEndian?: boolean;
 }
@@ -174,12 +179,12 @@ type TableScanner = ReturnType<typeof createTableScanner>;
 const NEWLINE = 0x0a;
 
 /** Real rows have 150 bytes in `tcp` and about 180 in `tcp6`. */
-const LONGEST_ROW_BYTES = 512;
+const MAX_ROW_BYTES = 512;
 
 /** Builds one `SocketTable` from the bytes of `/proc/net/tcp` and `tcp6`. */
 export function createTableScanner(options: TableOptions) {
   const { littleEndian = endianness() === 'LE' } = options;
-  const keeper = createTableKeeper(options);
+  const builder = createTableBuilder(options);
   const head: RowHead = { digits: 8, at: 0, localPort: 0, remotePort: 0, state: 'close' };
   let rowBytes: Uint8Array = Buffer.alloc(0);
   let rowEnd = 0;
@@ -193,21 +198,21 @@ export function createTableScanner(options: TableOptions) {
     get remotePort() {
       return head.remotePort;
     },
-    remoteHash: () => remoteHash(rowBytes, head),
-    isPassthrough: () => isPassthrough(rowBytes, head, littleEndian),
+    remoteHash: () => hashRemoteAddress(rowBytes, head),
+    isPassthrough: () => isFromMeshPassthrough(rowBytes, head, littleEndian),
     queues: () => readQueues(rowBytes, rowEnd, head),
     socket: () => readSocket(rowBytes, rowEnd, head, littleEndian),
   };
   function readRow(bytes: Uint8Array, from: number, end: number): void {
     if (isBlankOrHeader(bytes, from, end)) return;
-    const wrong = end - from > LONGEST_ROW_BYTES ? 'long' : readHead(bytes, from, end, head);
+    const error = end - from > MAX_ROW_BYTES ? 'long' : readHead(bytes, from, end, head);
     rowBytes = bytes;
     rowEnd = end;
-    if (wrong === null) keeper.keep(row);
-    else keeper.refuse(wrong);
+    if (error === null) builder.keep(row);
+    else builder.refuse(error);
   }
 
-  return { ...createLineSplitter(readRow, () => keeper.refuse('long')), table: keeper.table };
+  return { ...createLineSplitter(readRow, () => builder.refuse('long')), table: builder.table };
 }
 
 /** Splits chunks into lines, and reassembles a line that spans chunks. */
@@ -215,22 +220,22 @@ function createLineSplitter(
   onLine: (bytes: Uint8Array, from: number, end: number) => void,
   onTooLong: () => void,
 ) {
-  const torn = Buffer.alloc(LONGEST_ROW_BYTES);
-  let tornBytes = 0;
-  let tornTooLong = false;
+  const partial = Buffer.alloc(MAX_ROW_BYTES);
+  let partialBytes = 0;
+  let isPartialTooLong = false;
 
-  function keepTorn(bytes: Uint8Array, from: number, end: number): void {
-    const room = Math.min(end - from, LONGEST_ROW_BYTES - tornBytes);
-    torn.set(bytes.subarray(from, from + room), tornBytes);
-    tornBytes += room;
-    if (room < end - from) tornTooLong = true;
+  function appendPartial(bytes: Uint8Array, from: number, end: number): void {
+    const room = Math.min(end - from, MAX_ROW_BYTES - partialBytes);
+    partial.set(bytes.subarray(from, from + room), partialBytes);
+    partialBytes += room;
+    if (room < end - from) isPartialTooLong = true;
   }
 
-  function readTorn(): void {
-    if (tornTooLong) onTooLong();
-    else if (tornBytes > 0) onLine(torn, 0, tornBytes);
-    tornBytes = 0;
-    tornTooLong = false;
+  function flushPartial(): void {
+    if (isPartialTooLong) onTooLong();
+    else if (partialBytes > 0) onLine(partial, 0, partialBytes);
+    partialBytes = 0;
+    isPartialTooLong = false;
   }
 
   return {
@@ -239,15 +244,15 @@ function createLineSplitter(
       while (from < bytes.length) {
         const newline = bytes.indexOf(NEWLINE, from);
         const end = newline < 0 ? bytes.length : newline;
-        if (newline < 0 || tornBytes > 0) keepTorn(bytes, from, end);
+        if (newline < 0 || partialBytes > 0) appendPartial(bytes, from, end);
         else onLine(bytes, from, end);
         if (newline < 0) return;
-        if (tornBytes > 0) readTorn();
+        if (partialBytes > 0) flushPartial();
         from = newline + 1;
       }
     },
     /** Ends the current file, and flushes a last line that has no newline. */
-    end: readTorn,
+    end: flushPartial,
   };
 }
 

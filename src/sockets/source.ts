@@ -11,9 +11,9 @@ import type {
   SourceReading,
   WatchedPorts,
 } from './table.ts';
-import { createMeter, type ReadTiming } from './timing.ts';
+import { createCpuMeter, type ReadTiming } from './timing.ts';
 
-interface AutoEdges {
+interface SourceDependencies {
   /**
    * Whether the first scan waits until netlink is verified against /proc, or reads /proc at once.
    */
@@ -21,7 +21,7 @@ interface AutoEdges {
   readonly open: () => Promise<OpenedNetlink>;
   /** A monotonic clock, in milliseconds. */
   readonly clock: () => number;
-  readonly onTrouble: (trouble: SourceTrouble, reason: string) => void;
+  readonly onError: (code: SourceError, reason: string) => void;
   /** Called when the active source changes. */
   readonly onChange: (source: SourceName, reason: string) => void;
 }
@@ -33,20 +33,20 @@ interface AutoEdges {
 export async function openSource(
   name: SocketSourceName,
   root: string,
-  edges: Omit<AutoEdges, 'open'>,
+  deps: Omit<SourceDependencies, 'open'>,
 ): Promise<SocketSource> {
   switch (name) {
     case 'proc':
-      return procSource(root);
+      return createProcSource(root);
     case 'netlink':
-      return netlinkSource(openNetlink);
+      return openNetlinkSource(openNetlink);
     case 'auto':
-      return autoSource(root, { ...edges, open: openNetlink });
+      return createAutoSource(root, { ...deps, open: openNetlink });
   }
 }
 
 /** Reads the tables from `/proc`, or from a capture of it, at `root`. */
-export function procSource(root: string): SocketSource {
+export function createProcSource(root: string): SocketSource {
   return {
     canRefresh: () => false,
     async read(request, timing) {
@@ -57,7 +57,7 @@ export function procSource(root: string): SocketSource {
 }
 
 /** Reads the tables through netlink only. Rejects immediately if netlink is unavailable. */
-export async function netlinkSource(open: AutoEdges['open']): Promise<SocketSource> {
+export async function openNetlinkSource(open: SourceDependencies['open']): Promise<SocketSource> {
   let table: NetlinkTable | null = null;
 
   function close(): void {
@@ -80,7 +80,7 @@ export async function netlinkSource(open: AutoEdges['open']): Promise<SocketSour
   }
 
   try {
-    await read(TRIAL, AT_ONCE);
+    await read(TRIAL, TRIAL_TIMING);
   } catch (error) {
     throw new Error(`${messageOf(error)}; use --socket-source auto or proc`);
   }
@@ -96,62 +96,62 @@ const TRIAL: ReadRequest = {
   rowCap: 1,
 };
 
-const AT_ONCE: ReadTiming = {
+const TRIAL_TIMING: ReadTiming = {
   sliceMs: 4,
   clock: () => performance.now(),
   pause: () => new Promise((resolve) => setImmediate(resolve)),
-  meter: createMeter(),
+  meter: createCpuMeter(),
 };
 
 /** How long after a failure netlink is tried again. */
-const AGAIN_MS = 600_000;
+const NETLINK_RETRY_MS = 600_000;
 
 /**
  * Starts with /proc and switches to netlink once both have returned the same sockets. Falls back to
  * /proc after any netlink failure.
  */
-export function autoSource(root: string, edges: AutoEdges): SocketSource {
-  const proc = procSource(root);
+export function createAutoSource(root: string, deps: SourceDependencies): SocketSource {
+  const proc = createProcSource(root);
   let netlink: NetlinkTable | null = null;
   /** When to try netlink next. `null` postpones the attempt until after the first scan. */
-  let tryAtMs = edges.first === 'proc' ? null : edges.clock();
+  let tryAtMs = deps.first === 'proc' ? null : deps.clock();
 
-  function giveUp(trouble: SourceTrouble, reason: string): void {
-    if (netlink !== null) edges.onChange('proc', reason);
+  function fallBackToProc(code: SourceError, reason: string): void {
+    if (netlink !== null) deps.onChange('proc', reason);
     netlink?.close();
     netlink = null;
-    tryAtMs = edges.clock() + AGAIN_MS;
-    edges.onTrouble(trouble, reason);
+    tryAtMs = deps.clock() + NETLINK_RETRY_MS;
+    deps.onError(code, reason);
   }
 
   async function tryNetlink(watched: WatchedPorts, timing: ReadTiming): Promise<void> {
-    const opened = await edges.open();
+    const opened = await deps.open();
     if (opened.kind === 'absent') {
       tryAtMs = Number.POSITIVE_INFINITY;
-      return edges.onChange('proc', opened.reason);
+      return deps.onChange('proc', opened.reason);
     }
-    if (opened.kind === 'denied') return giveUp('netlink-failed', opened.reason);
+    if (opened.kind === 'denied') return fallBackToProc('netlink-failed', opened.reason);
     const table = createNetlinkTable(opened.netlink);
-    const found = await difference(root, table, watched, timing);
+    const found = await compareSources(root, table, watched, timing);
     if (found === null) {
       netlink = table;
-      return edges.onChange('netlink', 'it agrees with /proc');
+      return deps.onChange('netlink', 'it agrees with /proc');
     }
     table.close();
-    giveUp(found.trouble, found.reason);
+    fallBackToProc(found.code, found.reason);
   }
 
   return {
     canRefresh: () => netlink?.canRefresh() ?? false,
     async read(request, timing) {
-      if (tryAtMs === null) tryAtMs = edges.clock();
-      else if (netlink === null && edges.clock() >= tryAtMs) {
+      if (tryAtMs === null) tryAtMs = deps.clock();
+      else if (netlink === null && deps.clock() >= tryAtMs) {
         await tryNetlink(request.watched, timing);
       }
       try {
         if (netlink !== null) return await netlink.read(request, timing);
       } catch (error) {
-        giveUp('netlink-failed', messageOf(error));
+        fallBackToProc('netlink-failed', messageOf(error));
       }
       return proc.read(request, timing);
     },
@@ -159,57 +159,62 @@ export function autoSource(root: string, edges: AutoEdges): SocketSource {
 }
 
 /** The reason for falling back to /proc although netlink is installed. */
-type SourceTrouble = 'netlink-failed' | 'sources-differ';
+type SourceError = 'netlink-failed' | 'sources-differ';
 
 /** The comparison is retried because a live table can change between reads. */
-const ATTEMPTS = 3;
+const MAX_ATTEMPTS = 3;
 
 /** A sample is enough to compare the sources, and it bounds the memory used. */
-const MOST_ROWS = 1_024;
+const MAX_COMPARED_ROWS = 1_024;
 
 /**
  * Compares a netlink dump with /proc tables read just before and after it. Returns `null` if they
  * agree. Rejects if /proc is unreadable.
  */
-async function difference(
+async function compareSources(
   root: string,
   netlink: NetlinkTable,
   { counted, peer, ...others }: WatchedPorts,
   timing: ReadTiming,
-): Promise<{ readonly trouble: SourceTrouble; readonly reason: string } | null> {
+): Promise<{ readonly code: SourceError; readonly reason: string } | null> {
   // Client ports are treated as peer ports here, so that their rows are kept for the comparison.
   const watched = { ...others, counted: [], peer: [...counted, ...peer] };
-  const request = { watched, rowCap: MOST_ROWS, files: TABLE_FILES, whole: true };
+  const request = { watched, rowCap: MAX_COMPARED_ROWS, files: TABLE_FILES, whole: true };
   let reason: string | null = null;
-  for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
     const before = await readTables(root, TABLE_FILES, request, timing);
     const between = await netlink.read(request, timing).catch((error: Error) => error.message);
-    if (typeof between === 'string') return { trouble: 'netlink-failed', reason: between };
+    if (typeof between === 'string') return { code: 'netlink-failed', reason: between };
     const after = await readTables(root, TABLE_FILES, request, timing);
-    reason = whatDiffers(before.table, between.table, after.table);
+    reason = findDifference(before.table, between.table, after.table);
     if (reason === null) return null;
   }
-  return reason === null ? null : { trouble: 'sources-differ', reason };
+  return reason === null ? null : { code: 'sources-differ', reason };
 }
 
 /**
  * A socket in both /proc tables must appear in the netlink dump, and each listener in the dump must
  * appear in at least one /proc table.
  */
-function whatDiffers(before: SocketTable, between: SocketTable, after: SocketTable): string | null {
+function findDifference(
+  before: SocketTable,
+  between: SocketTable,
+  after: SocketTable,
+): string | null {
   // Truncated tables cannot be compared, because each source may have kept different rows.
-  if (between.coverage.kind !== 'whole' || between.listeners.length >= MOST_ROWS) return null;
-  const [was, is, stays] = [listenersIn(before), listenersIn(between), listenersIn(after)];
+  if (between.coverage.kind !== 'whole' || between.listeners.length >= MAX_COMPARED_ROWS)
+    return null;
+  const [was, is, stays] = [listListeners(before), listListeners(between), listListeners(after)];
   const lacking = [...was].find((one) => stays.has(one) && !is.has(one));
   if (lacking !== undefined) return `netlink lacks a listener that /proc has: ${lacking}`;
   const more = [...is].find((one) => !was.has(one) && !stays.has(one));
   if (more !== undefined) return `netlink has a listener that /proc lacks: ${more}`;
-  const [linked, stillLinked] = [linksIn(between), linksIn(after)];
-  const lost = [...linksIn(before)].find((one) => stillLinked.has(one) && !linked.has(one));
+  const [linked, stillLinked] = [listConnections(between), listConnections(after)];
+  const lost = [...listConnections(before)].find((one) => stillLinked.has(one) && !linked.has(one));
   return lost === undefined ? null : `netlink lacks a connection that /proc has: ${lost}`;
 }
 
-function listenersIn({ listeners }: SocketTable): ReadonlySet<string> {
+function listListeners({ listeners }: SocketTable): ReadonlySet<string> {
   return new Set(
     listeners.map(({ local: { address, port }, owner }) => {
       const uid = owner.kind === 'uid' ? owner.uid : 'unknown';
@@ -218,6 +223,6 @@ function listenersIn({ listeners }: SocketTable): ReadonlySet<string> {
   );
 }
 
-function linksIn({ connections }: SocketTable): ReadonlySet<string> {
+function listConnections({ connections }: SocketTable): ReadonlySet<string> {
   return new Set(connections.filter(({ state }) => state === 'established').map(fourTuple));
 }

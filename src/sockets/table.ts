@@ -45,17 +45,17 @@ export interface WatchedPorts {
   readonly markers: readonly number[];
 }
 
-export function watchedPorts(
+export function groupWatchedPorts(
   profile: Profile,
   capture: readonly number[],
   markers: readonly number[],
 ): WatchedPorts {
-  const portsOf = (clients: boolean): number[] =>
+  const listPorts = (clients: boolean): number[] =>
     profile.ports.filter((spec) => isPeerPort(spec) !== clients).flatMap((spec) => spec.ports);
-  return { counted: portsOf(true), peer: portsOf(false), capture, markers };
+  return { counted: listPorts(true), peer: listPorts(false), capture, markers };
 }
 
-export interface ReadRequest extends KeepOptions {
+export interface ReadRequest extends TableBuilderOptions {
   readonly files: readonly TableFile[];
   /**
    * Whether to read the whole table. If false, the source may refresh only the listeners and the
@@ -78,11 +78,11 @@ export interface SocketSource {
   read(request: ReadRequest, timing: ReadTiming): Promise<SourceReading>;
 }
 
-export interface KeepOptions {
+export interface TableBuilderOptions {
   readonly watched: WatchedPorts;
   /** Maximum number of rows kept for the ports between members. */
   readonly rowCap: number;
-  readonly matters?: Mattering;
+  readonly rowFilter?: Mattering;
 }
 
 export type TableFile = 'tcp' | 'tcp6';

@@ -1,5 +1,5 @@
 /** Measures the CPU time of a task, excluding other tasks that run while it yields. */
-export interface Meter {
+export interface CpuMeter {
   /** Starts or resumes the measurement. */
   begin(): void;
   /** Pauses the measurement. */
@@ -8,12 +8,12 @@ export interface Meter {
 }
 
 /** CPU time of this process so far, in milliseconds. */
-function cpuOfProcessMs(): number {
+function readProcessCpuMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1_000;
 }
 
-export function createMeter(cpuMs: () => number = cpuOfProcessMs): Meter {
+export function createCpuMeter(cpuMs: () => number = readProcessCpuMs): CpuMeter {
   let spentMs = 0;
   let begunMs: number | null = null;
   return {
@@ -35,24 +35,24 @@ export interface ReadTiming {
   readonly clock: () => number;
   /** Yields to the event loop. */
   readonly pause: () => Promise<void>;
-  readonly meter: Meter;
+  readonly meter: CpuMeter;
 }
 
-export type Slices = ReturnType<typeof createSlices>;
+export type TimeSlicer = ReturnType<typeof createTimeSlicer>;
 
 /** Divides a scan into time slices, so that HTTP requests are served in between. */
-export function createSlices({ sliceMs, clock, pause, meter }: ReadTiming) {
+export function createTimeSlicer({ sliceMs, clock, pause, meter }: ReadTiming) {
   let longestHoldMs = 0;
   let beganMs = clock();
   meter.begin();
 
-  function leave(heldMs: number): void {
+  function endSlice(heldMs: number): void {
     longestHoldMs = Math.max(longestHoldMs, heldMs);
     meter.end();
   }
 
-  async function rest(heldMs: number): Promise<void> {
-    leave(heldMs);
+  async function yieldNow(heldMs: number): Promise<void> {
+    endSlice(heldMs);
     await pause();
     beganMs = clock();
     meter.begin();
@@ -60,11 +60,11 @@ export function createSlices({ sliceMs, clock, pause, meter }: ReadTiming) {
 
   return {
     /** Yields to the event loop if the current time slice is used up. */
-    breathe(): Promise<void> | null {
+    yieldIfDue(): Promise<void> | null {
       const heldMs = clock() - beganMs;
-      return heldMs >= sliceMs ? rest(heldMs) : null;
+      return heldMs >= sliceMs ? yieldNow(heldMs) : null;
     },
-    end: () => leave(clock() - beganMs),
+    end: () => endSlice(clock() - beganMs),
     /** The longest time that one slice blocked the event loop. */
     longestHoldMs: () => longestHoldMs,
   };

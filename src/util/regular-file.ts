@@ -7,24 +7,24 @@ import type { Readable } from 'node:stream';
 const FLAGS = constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOCTTY;
 
 /** The size limit for configuration files equals that of a ConfigMap. */
-export const SETTINGS_BYTES = 1024 * 1024;
+export const MAX_CONFIG_BYTES = 1024 * 1024;
 
 export interface OpenFile {
   readonly fd: number;
   /** The read limit. Files in /proc, which report size 0, have no limit. */
-  readonly mostBytes: number;
+  readonly maxBytes: number;
 }
 
 /**
  * Opens a regular file without blocking, following symbolic links. Throws if the path is not a
  * regular file or is larger than `maxBytes`.
  */
-export function openRegular(path: string, mostBytes: number): OpenFile {
+export function openRegularFile(path: string, maxBytes: number): OpenFile {
   const fd = openSync(path, FLAGS);
   try {
     const stats = fstatSync(fd);
-    refuse(path, stats, mostBytes);
-    return { fd, mostBytes: stats.size === 0 ? Number.POSITIVE_INFINITY : mostBytes };
+    assertRegularFile(path, stats, maxBytes);
+    return { fd, maxBytes: stats.size === 0 ? Number.POSITIVE_INFINITY : maxBytes };
   } catch (error) {
     closeSync(fd);
     throw error;
@@ -35,8 +35,8 @@ export function openRegular(path: string, mostBytes: number): OpenFile {
  * Reads a regular file as text. For a pipe that `readSettings` has consumed, returns the cached
  * text.
  */
-export async function readRegular(path: string, mostBytes: number): Promise<string> {
-  return piped.get(path) ?? textIn(await readBytes(path, mostBytes));
+export async function readRegularFile(path: string, maxBytes: number): Promise<string> {
+  return piped.get(path) ?? decodeText(await readBytes(path, maxBytes));
 }
 
 /** Number of bytes inspected to detect the encoding. */
@@ -46,11 +46,11 @@ const SAMPLE_BYTES = 4096;
  * Decodes UTF-8, or UTF-16 as PowerShell's `>` writes it, and strips the byte order mark. With
  * `fatal`, invalid input throws a TypeError.
  */
-export function textIn(bytes: Uint8Array, options: { readonly fatal?: boolean } = {}): string {
-  return new TextDecoder(encodingOf(bytes), options).decode(bytes);
+export function decodeText(bytes: Uint8Array, options: { readonly fatal?: boolean } = {}): string {
+  return new TextDecoder(detectEncoding(bytes), options).decode(bytes);
 }
 
-export function encodingOf(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
+export function detectEncoding(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
   const [first, second] = bytes;
   if (first === 0xff && second === 0xfe) return 'utf-16le';
   if (first === 0xfe && second === 0xff) return 'utf-16be';
@@ -68,19 +68,19 @@ export function encodingOf(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be'
 /** Caches the text of pipes, because a pipe can be read only once. */
 const piped = new Map<string, string>();
 /** The timeout is generous because the writer may be a `kubectl` that waits for a cluster. */
-const PIPE_SILENCE_MS = 30_000;
+const PIPE_TIMEOUT_MS = 30_000;
 
 /** Reads a configuration file, which may be a pipe, as in `--config <(…)`. */
 export async function readSettings(path: string): Promise<string> {
   if (!piped.has(path) && (await stat(path)).isFIFO()) {
-    const pipe = openPipe(path).setTimeout(PIPE_SILENCE_MS, () =>
+    const pipe = openPipe(path).setTimeout(PIPE_TIMEOUT_MS, () =>
       pipe.destroy(
-        new Error(`${path} is a pipe to which nobody has written for ${PIPE_SILENCE_MS / 1000} s`),
+        new Error(`${path} is a pipe to which nobody has written for ${PIPE_TIMEOUT_MS / 1000} s`),
       ),
     );
-    piped.set(path, textIn(await readStream(path, pipe, SETTINGS_BYTES)));
+    piped.set(path, decodeText(await readStream(path, pipe, MAX_CONFIG_BYTES)));
   }
-  return await readRegular(path, SETTINGS_BYTES);
+  return await readRegularFile(path, MAX_CONFIG_BYTES);
 }
 
 /** Opens a pipe as a socket, because a blocked file read would prevent the process from exiting. */
@@ -89,58 +89,61 @@ function openPipe(path: string): Socket {
 }
 
 /** Reads a regular file of at most `maxBytes` asynchronously. Errors name the path. */
-export async function readBytes(path: string, mostBytes: number): Promise<Buffer> {
+export async function readBytes(path: string, maxBytes: number): Promise<Buffer> {
   const file = await open(path, FLAGS);
   try {
-    refuse(path, await file.stat(), mostBytes);
-    return await readStream(path, file.createReadStream({ autoClose: false }), mostBytes);
+    assertRegularFile(path, await file.stat(), maxBytes);
+    return await readStream(path, file.createReadStream({ autoClose: false }), maxBytes);
   } finally {
     await file.close();
   }
 }
 
-function refuse(path: string, stats: Stats, mostBytes: number): void {
-  if (!stats.isFile()) throw new Error(`${path} is ${kindOf(stats)}; give a regular file`);
-  if (stats.size > mostBytes) throw tooLong(path, String(stats.size), mostBytes);
+function assertRegularFile(path: string, stats: Stats, maxBytes: number): void {
+  if (!stats.isFile())
+    throw new Error(`${path} is ${describeFileType(stats)}; give a regular file`);
+  if (stats.size > maxBytes) throw createTooLargeError(path, String(stats.size), maxBytes);
 }
 
 /** Describes a file's type for an error message. */
-export function kindOf(stats: Stats): string {
+export function describeFileType(stats: Stats): string {
   if (stats.isFIFO()) return 'a pipe';
   if (stats.isDirectory()) return 'a folder';
   if (stats.isSocket()) return 'a socket';
   return stats.isFile() ? 'a regular file' : 'a device';
 }
 
-export function tooLong(path: string, bytes: string, mostBytes: number): Error {
-  return new Error(`${path} has ${bytes} bytes; at most ${mostBytes} are read`);
+export function createTooLargeError(path: string, bytes: string, maxBytes: number): Error {
+  return new Error(`${path} has ${bytes} bytes; at most ${maxBytes} are read`);
 }
 
 /** Limits a socket listing to about a million rows. */
-const INPUT_BYTES = 256 * 1024 * 1024;
+const MAX_INPUT_BYTES = 256 * 1024 * 1024;
 
 /**
  * Reads a file, a pipe, or standard input for `-`. Rejects if the input is of another type, too
  * large or unreadable.
  */
 export async function readInput(path: string): Promise<Uint8Array> {
-  if (path === '-') return await readStream('standard input', process.stdin, INPUT_BYTES);
+  if (path === '-') return await readStream('standard input', process.stdin, MAX_INPUT_BYTES);
   const stats = await stat(path);
   // There is no timeout, because `--input <(kubectl exec …)` may take any time.
-  if (stats.isFIFO()) return await readStream(path, openPipe(path), INPUT_BYTES);
+  if (stats.isFIFO()) return await readStream(path, openPipe(path), MAX_INPUT_BYTES);
   if (!stats.isFile()) {
-    throw new Error(`${path} is ${kindOf(stats)}; give a file, a pipe, or - for standard input`);
+    throw new Error(
+      `${path} is ${describeFileType(stats)}; give a file, a pipe, or - for standard input`,
+    );
   }
-  return await readBytes(path, INPUT_BYTES);
+  return await readBytes(path, MAX_INPUT_BYTES);
 }
 
-async function readStream(name: string, stream: Readable, mostBytes: number): Promise<Buffer> {
+async function readStream(name: string, stream: Readable, maxBytes: number): Promise<Buffer> {
   const pieces: Buffer[] = [];
   let bytes = 0;
   for await (const piece of stream) {
     pieces.push(piece);
     bytes += piece.length;
-    if (bytes > mostBytes) throw tooLong(name, `more than ${mostBytes}`, mostBytes);
+    if (bytes > maxBytes) throw createTooLargeError(name, `more than ${maxBytes}`, maxBytes);
   }
   return Buffer.concat(pieces);
 }

@@ -1,13 +1,13 @@
-import { hanging, wrap } from './text-layout.ts';
+import { wrap, wrapWithIndent } from './text-layout.ts';
 
-export interface Form {
+export interface TerminalFormat {
   readonly colour: boolean;
   /** Maximum number of characters per line. */
   readonly width: number;
 }
 
 /** A command's output streams and their format. */
-export interface Printing extends Form {
+export interface TerminalOutput extends TerminalFormat {
   readonly out: (text: string) => void;
   readonly error: (text: string) => void;
 }
@@ -15,65 +15,72 @@ export interface Printing extends Form {
 const STYLES = { bold: '1', dim: '2', red: '31', green: '32', yellow: '33' } as const;
 export type Style = keyof typeof STYLES;
 
-export function paint(text: string, { colour }: Pick<Form, 'colour'>, ...styles: Style[]): string {
+export function applyStyle(
+  text: string,
+  { colour }: Pick<TerminalFormat, 'colour'>,
+  ...styles: Style[]
+): string {
   if (!colour || styles.length === 0) return text;
   return `\u001b[${styles.map((style) => STYLES[style]).join(';')}m${text}\u001b[0m`;
 }
 
-const LONGEST_LINE = 300;
+const MAX_LINE_CHARS = 300;
 
 /** Converts untrusted text to a single line of bounded length without control characters. */
-export function printable(text: string, mostChars = LONGEST_LINE): string {
+export function sanitizeLine(text: string, maxChars = MAX_LINE_CHARS): string {
   const line = text
-    .slice(0, mostChars * 2)
+    .slice(0, maxChars * 2)
     .replace(/\s+/g, ' ')
     .replace(/[^\P{C}]/gu, '?')
     .trim();
-  return line.length > mostChars ? `${line.slice(0, mostChars)}…` : line;
+  return line.length > maxChars ? `${line.slice(0, maxChars)}…` : line;
 }
 
-export const GAP = '  ';
+export const COLUMN_GAP = '  ';
 
 /** A table cell's text and its optional style. */
 export type Cell = readonly [string, Style?];
 
 /** Pads the cells so that the columns line up. */
-export function aligned(rows: readonly (readonly Cell[])[], form: Pick<Form, 'colour'>): string[] {
-  const widths = widthsOf(rows.map((row) => row.map(([text]) => text)));
+export function alignColumns(
+  rows: readonly (readonly Cell[])[],
+  form: Pick<TerminalFormat, 'colour'>,
+): string[] {
+  const widths = measureColumns(rows.map((row) => row.map(([text]) => text)));
   return rows.map((row) =>
     row
       .map(([text, style], at) => {
         const room = at === row.length - 1 ? '' : ' '.repeat((widths[at] ?? 0) - text.length);
-        return paint(text, form, ...(style === undefined ? [] : [style])) + room;
+        return applyStyle(text, form, ...(style === undefined ? [] : [style])) + room;
       })
-      .join(GAP)
+      .join(COLUMN_GAP)
       .trimEnd(),
   );
 }
 
-function widthsOf(rows: readonly (readonly string[])[]): number[] {
+function measureColumns(rows: readonly (readonly string[])[]): number[] {
   return (rows[0] ?? []).map((_, at) => Math.max(...rows.map((row) => row[at]?.length ?? 0)));
 }
 
 /** If less width remains for the last column, the rows are printed as records instead. */
-const LEAST_LAST = 20;
+const MIN_LAST_COLUMN_WIDTH = 20;
 
 /**
  * Formats a table that fits the terminal, with numbers aligned right. If the table is too wide, its
  * last column wraps. If that is not enough, each row becomes a record: the first two cells as a
  * heading, then the non-empty cells with their column titles.
  */
-export function textTable(
+export function formatTable(
   head: readonly string[],
   rows: readonly (readonly string[])[],
-  form: Form,
+  form: TerminalFormat,
 ): readonly string[] {
   const { width } = form;
-  const widths = widthsOf([head, ...rows]);
-  const before = widths.slice(0, -1).reduce((sum, one) => sum + one + GAP.length, 0);
+  const widths = measureColumns([head, ...rows]);
+  const before = widths.slice(0, -1).reduce((sum, one) => sum + one + COLUMN_GAP.length, 0);
   const last = widths.at(-1) ?? 0;
-  if (before + last > width && width - before < LEAST_LAST) {
-    return rows.flatMap((row) => record(head, row, width));
+  if (before + last > width && width - before < MIN_LAST_COLUMN_WIDTH) {
+    return rows.flatMap((row) => formatRecord(head, row, width));
   }
   const isNumeric = head.map((_, at) => rows.every((row) => /^[\d.-]+m?s?$/.test(row[at] ?? '')));
   const joinCells = (cells: readonly string[]): string =>
@@ -82,23 +89,23 @@ export function textTable(
         const wide = widths[at] ?? 0;
         return isNumeric[at] === true ? cell.padStart(wide) : cell.padEnd(wide);
       })
-      .join(GAP);
+      .join(COLUMN_GAP);
   const line = (cells: readonly string[]): readonly string[] => {
     const text = joinCells(cells).trimEnd();
     if (text.length <= width) return [text];
-    return hanging(
-      joinCells(cells.slice(0, -1)) + GAP,
+    return wrapWithIndent(
+      joinCells(cells.slice(0, -1)) + COLUMN_GAP,
       ' '.repeat(before),
       cells.at(-1) ?? '',
       width,
     );
   };
-  return [paint(joinCells(head).trimEnd(), form, 'dim'), ...rows.flatMap(line)];
+  return [applyStyle(joinCells(head).trimEnd(), form, 'dim'), ...rows.flatMap(line)];
 }
 
 const RECORD_INDENT = '  ';
 
-function record(
+function formatRecord(
   head: readonly string[],
   [first = '', second = '', ...rest]: readonly string[],
   width: number,
@@ -120,13 +127,13 @@ function record(
 const NO_BREAK = '\u00a0';
 
 /** Joins names for a sentence: `a`, `a and b`, `a, b and c`. */
-export function joined(names: readonly string[]): string {
+export function joinWithAnd(names: readonly string[]): string {
   if (names.length < 2) return names[0] ?? '';
   return `${names.slice(0, -1).join(', ')} and ${names.at(-1) ?? ''}`;
 }
 
 /** Describes the other members: a single name, "both others" or "all 4 others". */
-export function others(names: readonly string[]): string {
-  if (names.length < 2) return joined(names);
+export function describeOtherMembers(names: readonly string[]): string {
+  if (names.length < 2) return joinWithAnd(names);
   return names.length === 2 ? 'both others' : `all ${names.length} others`;
 }

@@ -1,13 +1,18 @@
 /** The maximum line width, which also applies if the output is not a terminal. */
-export const WIDTH = 100;
-export const LEAST_WIDTH = 50;
+export const MAX_LINE_WIDTH = 100;
+export const MIN_LINE_WIDTH = 50;
 /** Below this width, two columns no longer fit side by side. */
 const NARROW = 80;
 
 /** Chooses the line width from `COLUMNS` or the terminal's width, within the limits above. */
-export function textWidth(variable: string | undefined, terminal: number | undefined): number {
-  const given = /^[1-9]\d{0,5}$/.test(variable ?? '') ? Number(variable) : (terminal ?? WIDTH);
-  return Math.min(Math.max(given, LEAST_WIDTH), WIDTH);
+export function chooseLineWidth(
+  variable: string | undefined,
+  terminal: number | undefined,
+): number {
+  const given = /^[1-9]\d{0,5}$/.test(variable ?? '')
+    ? Number(variable)
+    : (terminal ?? MAX_LINE_WIDTH);
+  return Math.min(Math.max(given, MIN_LINE_WIDTH), MAX_LINE_WIDTH);
 }
 
 const LEFT_WIDTH = 30;
@@ -17,14 +22,17 @@ const NARROW_INDENT = '      ';
  * Formats two aligned columns. The left cell gets its own line if it is too wide or the terminal is
  * narrow.
  */
-export function columns(
+export function formatTwoColumns(
   rows: readonly (readonly [string, string])[],
   width: number,
 ): readonly string[] {
-  return width < NARROW ? stacked(rows, width) : beside(rows, width);
+  return width < NARROW ? formatStacked(rows, width) : formatSideBySide(rows, width);
 }
 
-function beside(rows: readonly (readonly [string, string])[], width: number): readonly string[] {
+function formatSideBySide(
+  rows: readonly (readonly [string, string])[],
+  width: number,
+): readonly string[] {
   const indent = ' '.repeat(LEFT_WIDTH);
   return rows.flatMap(([left, right]) => {
     const [first = '', ...rest] = wrap(right, width - LEFT_WIDTH);
@@ -35,7 +43,10 @@ function beside(rows: readonly (readonly [string, string])[], width: number): re
   });
 }
 
-function stacked(rows: readonly (readonly [string, string])[], width: number): readonly string[] {
+function formatStacked(
+  rows: readonly (readonly [string, string])[],
+  width: number,
+): readonly string[] {
   return rows.flatMap(([left, right]) => [
     `  ${left}`,
     ...wrap(right, width - NARROW_INDENT.length).map((line) => NARROW_INDENT + line),
@@ -58,7 +69,7 @@ export function wrap(text: string, width: number): readonly string[] {
 }
 
 /** Wraps text with the prefix `first` on the first line and `rest` on the following lines. */
-export function hanging(
+export function wrapWithIndent(
   first: string,
   rest: string,
   text: string,

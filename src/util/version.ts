@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 
 /** Reads the version from the installed package.json. */
-export function packageVersion(): string {
+export function readPackageVersion(): string {
   const file = new URL('../../package.json', import.meta.url);
   const content: unknown = JSON.parse(readFileSync(file, 'utf8'));
   if (typeof content === 'object' && content !== null && 'version' in content) {

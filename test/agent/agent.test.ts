@@ -343,7 +343,8 @@ test('an address that no name has is handed back until the names are looked up a
     }),
   });
   await watching.agent.start();
-  const strange = () => watching.seen.filter(({ strangers }) => strangers.length > 0).length;
+  const strange = () =>
+    watching.seen.filter(({ unknownAddresses: strangers }) => strangers.length > 0).length;
   assert.equal(strange(), 1);
   answeredMs = 100;
   await watching.pass(30_000);

@@ -13,7 +13,7 @@ import { judgeIsolation } from '../../src/quorum/asked.ts';
 import { wholeReport } from '../../src/report/ensemble/ensemble.ts';
 import { leaderReport } from '../http/sample-report.ts';
 import { AS_EVER } from '../quorum/asked-evidence.ts';
-import { type HandTime, handSource, handTime } from './hand-driven.ts';
+import { createFakeClock, createFakeSource, type FakeClock } from './fakes.ts';
 
 const SERVING: ServingAnswer = {
   kind: 'serving',
@@ -62,7 +62,7 @@ function proxy(all: ProxyQuestions['all']): ProxyQuestions {
   return { all, failures: () => assert.fail('asked for failures') };
 }
 
-function asking(time: HandTime, sources: Partial<AskingEdges>): Asking {
+function asking(time: FakeClock, sources: Partial<AskingEdges>): Asking {
   return createAsking({
     onFault(error) {
       throw error;
@@ -85,7 +85,7 @@ function asking(time: HandTime, sources: Partial<AskingEdges>): Asking {
 }
 
 test('what is not opted into is never asked', async () => {
-  const time = handTime();
+  const time = createFakeClock();
   const nothing = asking(time, {
     isAnswered: () => assert.fail('tried'),
     members: () => assert.fail('looked for members'),
@@ -97,10 +97,10 @@ test('what is not opted into is never asked', async () => {
 });
 
 test('each source has its own pace: server 5 s, proxy 15 s, peers 1 s', async () => {
-  const time = handTime();
-  const srvr = handSource<SrvrAnswer>(time, SERVING);
-  const envoy = handSource<EnvoyAnswer>(time, proxyDelivering('unknown'));
-  const peers = handSource(time, both(answered()));
+  const time = createFakeClock();
+  const srvr = createFakeSource<SrvrAnswer>(time, SERVING);
+  const envoy = createFakeSource<EnvoyAnswer>(time, proxyDelivering('unknown'));
+  const peers = createFakeSource(time, both(answered()));
   asking(time, { srvr: srvr.ask, envoy: proxy(envoy.ask), peers: peers.ask }).start(4888);
   await time.pass(30_000);
   assert.deepEqual(srvr.askedAtMs, [0, 5_000, 10_000, 15_000, 20_000, 25_000, 30_000]);
@@ -112,10 +112,10 @@ test('each source has its own pace: server 5 s, proxy 15 s, peers 1 s', async ()
 });
 
 test('a source that does not answer is not asked again meanwhile, and holds up no other', async () => {
-  const time = handTime();
-  const srvr = handSource<SrvrAnswer>(time, null);
-  const envoy = handSource<EnvoyAnswer>(time, null);
-  const peers = handSource<ReadonlyMap<string, PeerAnswer>>(time, null);
+  const time = createFakeClock();
+  const srvr = createFakeSource<SrvrAnswer>(time, null);
+  const envoy = createFakeSource<EnvoyAnswer>(time, null);
+  const peers = createFakeSource<ReadonlyMap<string, PeerAnswer>>(time, null);
   const asked = asking(time, { srvr: srvr.ask, envoy: proxy(envoy.ask), peers: peers.ask });
   asked.start(4888);
   for (let second = 0; second < 60; second += 1) {
@@ -131,8 +131,8 @@ test('a source that does not answer is not asked again meanwhile, and holds up n
 });
 
 test('another role is asked about at once', async () => {
-  const time = handTime();
-  const srvr = handSource<SrvrAnswer>(time, SERVING);
+  const time = createFakeClock();
+  const srvr = createFakeSource<SrvrAnswer>(time, SERVING);
   const asked = asking(time, { srvr: srvr.ask });
   asked.start(4888);
   await time.pass(1_234);
@@ -143,8 +143,8 @@ test('another role is asked about at once', async () => {
 });
 
 test('another role during a question is asked about once that is answered', async () => {
-  const time = handTime();
-  const srvr = handSource<SrvrAnswer>(time, null);
+  const time = createFakeClock();
+  const srvr = createFakeSource<SrvrAnswer>(time, null);
   const asked = asking(time, { srvr: srvr.ask });
   asked.start(4888);
   await time.pass(500);
@@ -157,8 +157,8 @@ test('another role during a question is asked about once that is answered', asyn
 });
 
 test('each answer is taken with its time, one that says that it failed too', async () => {
-  const time = handTime();
-  const srvr = handSource<SrvrAnswer>(time, SERVING);
+  const time = createFakeClock();
+  const srvr = createFakeSource<SrvrAnswer>(time, SERVING);
   const asked = asking(time, { srvr: srvr.ask });
   asked.start(4888);
   await time.pass(0);
@@ -170,8 +170,8 @@ test('each answer is taken with its time, one that says that it failed too', asy
 });
 
 test('peers fall silent: asked again at once, and isolated with the second time-out', async () => {
-  const time = handTime();
-  const peers = handSource(time, both(answered()));
+  const time = createFakeClock();
+  const peers = createFakeSource(time, both(answered()));
   const attempts: string[] = [];
   const asked = asking(time, {
     peers: peers.ask,
@@ -195,8 +195,8 @@ test('peers fall silent: asked again at once, and isolated with the second time-
 });
 
 test('without a client port nobody is tried, and no server is asked', async () => {
-  const time = handTime();
-  const peers = handSource(time, both(TIMEOUT));
+  const time = createFakeClock();
+  const peers = createFakeSource(time, both(TIMEOUT));
   const asked = asking(time, {
     clientPort: null,
     peers: peers.ask,
@@ -211,8 +211,8 @@ test('without a client port nobody is tried, and no server is asked', async () =
 });
 
 test('silence means nothing any more 30 s after the last answer', async () => {
-  const time = handTime();
-  const peers = handSource(time, both(answered()));
+  const time = createFakeClock();
+  const peers = createFakeSource(time, both(answered()));
   const asked = asking(time, { peers: peers.ask });
   asked.start(4888);
   await time.pass(0);
@@ -224,8 +224,8 @@ test('silence means nothing any more 30 s after the last answer', async () => {
 });
 
 test("a policy that drops what goes to the probe's port isolates nobody: the client port answers", async () => {
-  const time = handTime();
-  const peers = handSource(time, both(answered()));
+  const time = createFakeClock();
+  const peers = createFakeSource(time, both(answered()));
   const asked = asking(time, { peers: peers.ask, isAnswered: async () => true });
   asked.start(4888);
   await time.pass(2_000);
@@ -237,8 +237,8 @@ test("a policy that drops what goes to the probe's port isolates nobody: the cli
 });
 
 test('one peer whose client port answers is enough of three members not to be isolated', async () => {
-  const time = handTime();
-  const peers = handSource(time, both(answered()));
+  const time = createFakeClock();
+  const peers = createFakeSource(time, both(answered()));
   const isAnswered = async (address: string): Promise<boolean> => address === '10.96.7.10';
   const asked = asking(time, { peers: peers.ask, isAnswered });
   asked.start(4888);
@@ -249,8 +249,8 @@ test('one peer whose client port answers is enough of three members not to be is
 });
 
 test('observers are asked, but their silence cuts nobody off', async () => {
-  const time = handTime();
-  const peers = handSource(time, both(answered()));
+  const time = createFakeClock();
+  const peers = createFakeSource(time, both(answered()));
   const members = MEMBERS.map((member) => ({ ...member, voter: false }));
   const asked = asking(time, { peers: peers.ask, members: () => members });
   asked.start(4888);
@@ -262,7 +262,7 @@ test('observers are asked, but their silence cuts nobody off', async () => {
 });
 
 test('only members with an address are asked, at their first and at the port of the probe', async () => {
-  const time = handTime();
+  const time = createFakeClock();
   const asked: string[] = [];
   const members: readonly AskedMember[] = [
     { name: 'zk-1', addresses: ['10.96.6.11', 'fd00::1'], voter: true },
@@ -280,10 +280,10 @@ test('only members with an address are asked, at their first and at the port of 
 });
 
 test('after the stop nothing is asked any more', async () => {
-  const time = handTime();
-  const srvr = handSource<SrvrAnswer>(time, SERVING);
-  const envoy = handSource<EnvoyAnswer>(time, proxyDelivering('unknown'));
-  const peers = handSource(time, both(answered()));
+  const time = createFakeClock();
+  const srvr = createFakeSource<SrvrAnswer>(time, SERVING);
+  const envoy = createFakeSource<EnvoyAnswer>(time, proxyDelivering('unknown'));
+  const peers = createFakeSource(time, both(answered()));
   const asked = asking(time, { srvr: srvr.ask, envoy: proxy(envoy.ask), peers: peers.ask });
   asked.start(4888);
   await time.pass(1_500);
@@ -295,7 +295,7 @@ test('after the stop nothing is asked any more', async () => {
   assert.deepEqual(peers.askedAtMs, [0, 1_000]);
 });
 
-function isolation(asked: Asking, time: HandTime): string {
+function isolation(asked: Asking, time: FakeClock): string {
   const history = asked.evidence().peers?.answer.history;
   assert.ok(history);
   return judgeIsolation(history, time.clock(), 'hub', null).kind;

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { createProxyAsking, type ProxyQuestions } from '../../src/agent/proxy-asking.ts';
 import type { EnvoyQuestion, FailuresAnswer } from '../../src/collectors/envoy/admin.ts';
 import type { Asked, ConnectFailures, EnvoyAnswer, EnvoyPart } from '../../src/model/evidence.ts';
-import { handTime } from './hand-driven.ts';
+import { createFakeClock } from './fakes.ts';
 
 const PEER = { address: '10.96.0.12', port: 2888 };
 const OTHER = { address: '10.96.0.13', port: 3888 };
@@ -40,7 +40,7 @@ function answered(
 
 /** A proxy asked by hand-driven time. */
 function proxy(): Proxy {
-  const time = handTime();
+  const time = createFakeClock();
   const one: Proxy = {
     matters: false,
     all: answered([]),

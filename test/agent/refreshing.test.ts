@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import type { Socket } from '../../src/model/socket.ts';
-import { netlinkSource } from '../../src/sockets/source.ts';
+import { openNetlinkSource } from '../../src/sockets/source.ts';
 import { member, PEERS, POD, row, unanswered } from '../links/rows.ts';
 import { VITALS } from '../links/vitals.ts';
 import { answering, fakeNetlink } from '../sockets/fake-kernel.ts';
@@ -19,7 +19,7 @@ const LEARNER = [...LISTENERS, TO_LEADER, ...ELECTION];
 async function refreshing(t: TestContext, rows: readonly Socket[] = LEARNER) {
   let now = rows;
   const { netlink } = fakeNetlink((request, writing) => answering(now)(request, writing));
-  const sockets = await netlinkSource(async () => ({ kind: 'open', netlink }));
+  const sockets = await openNetlinkSource(async () => ({ kind: 'open', netlink }));
   const pod = podFolder(t, rows);
   return {
     watching: watch(pod, { sockets }),

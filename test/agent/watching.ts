@@ -1,15 +1,15 @@
 import {
   type Agent,
-  type AgentEdges,
+  type AgentDependencies,
   createAgent,
-  type Seen,
-  type Surroundings,
+  type PodContext,
+  type ScanFeedback,
 } from '../../src/agent/loop.ts';
 import { createTotals } from '../../src/agent/totals.ts';
 import { NOTHING_ASKED } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { JudgeSettings, ScanSettings } from '../../src/model/settings.ts';
-import { procSource } from '../../src/sockets/source.ts';
+import { createProcSource } from '../../src/sockets/source.ts';
 import { POD } from '../links/rows.ts';
 import { AGENT } from '../quorum/judging.ts';
 import type { PodFolder } from './pod.ts';
@@ -33,7 +33,7 @@ export interface Watching {
   /** When each scan began, and why. */
   readonly scans: readonly string[];
   /** What the agent handed back after each scan. */
-  readonly seen: readonly Seen[];
+  readonly seen: readonly ScanFeedback[];
   nowMs(): number;
   /** Lets time pass, the agent's timers firing as they fall due. */
   pass(ms: number): Promise<void>;
@@ -48,9 +48,9 @@ export interface Watching {
 /** An agent on a folder, with a clock and timers of the test's own. */
 export function watch(
   pod: PodFolder,
-  changes: Partial<AgentEdges> & {
+  changes: Partial<AgentDependencies> & {
     readonly judge?: Partial<JudgeSettings>;
-    readonly around?: () => Partial<Surroundings>;
+    readonly around?: () => Partial<PodContext>;
     readonly scan?: Partial<ScanSettings>;
   } = {},
 ): Watching {
@@ -62,11 +62,11 @@ export function watch(
   let rearmed: () => void = () => {};
   const published: { atMs: number; report: Report }[] = [];
   const scans: string[] = [];
-  const seen: Seen[] = [];
+  const seen: ScanFeedback[] = [];
   const scanning = { ...SCAN, ...scan };
   const agent = createAgent(settings, scanning, {
     procRoot: pod.root,
-    sockets: procSource(pod.root),
+    sockets: createProcSource(pod.root),
     isLiveProc: true,
     clock: () => nowMs,
     wallClock: () => new Date(Date.UTC(2026, 0, 1) + nowMs),
@@ -74,7 +74,7 @@ export function watch(
     pause: () => Promise.resolve(),
     kernel: 'linux',
     ownConnections: () => ({ accepted: 0, open: 0 }),
-    surroundings: {
+    podContext: {
       now: () => ({
         ensemble: settings.ensemble,
         names: new Map(),
@@ -85,7 +85,7 @@ export function watch(
         asked: NOTHING_ASKED,
         ...around(),
       }),
-      saw: (one) => seen.push(one),
+      onScan: (one) => seen.push(one),
     },
     totals: createTotals(settings.profile),
     onFault(error) {

@@ -1,6 +1,6 @@
 import { networkConnections } from 'systeminformation';
 import { isInstalled } from '../support/tools.ts';
-import { type Cost, weigh, weighProgram } from './cost.ts';
+import { type Cost, measureCost, measureProgramCost } from './cost.ts';
 import { readBare } from './floor.ts';
 import { scanByNetlink, scanOnce, scanOthersByNetlink } from './ours.ts';
 
@@ -17,21 +17,21 @@ export const OURS = 'quorum-probe, full scan';
 export const FLOOR = 'bare `readSync` loop';
 
 export const CONTENDERS: readonly Contender[] = [
-  { name: OURS, needs: [], run: () => weigh(scanOnce) },
-  { name: `${OURS}, by netlink`, needs: [], run: () => weigh(scanByNetlink) },
+  { name: OURS, needs: [], run: () => measureCost(scanOnce) },
+  { name: `${OURS}, by netlink`, needs: [], run: () => measureCost(scanByNetlink) },
   {
     name: `${OURS}, by netlink, the crowd on no watched port`,
     needs: [],
-    run: () => weigh(scanOthersByNetlink),
+    run: () => measureCost(scanOthersByNetlink),
   },
-  { name: FLOOR, needs: [], run: () => weigh(readBare) },
+  { name: FLOOR, needs: [], run: () => measureCost(readBare) },
   program('cat /proc/net/tcp /proc/net/tcp6'),
   program('ss -tan'),
   program('netstat -tan'),
   {
     name: 'systeminformation `networkConnections()`',
     needs: ['netstat'],
-    run: () => weigh(() => networkConnections()),
+    run: () => measureCost(() => networkConnections()),
   },
 ];
 
@@ -45,6 +45,6 @@ function program(command: string): Contender {
   return {
     name: `\`${command}\``,
     needs: ['bash', tool],
-    run: () => weighProgram(command),
+    run: () => measureProgramCost(command),
   };
 }

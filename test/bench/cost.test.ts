@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { cpuMsOf, parseTimes, weigh } from './cost.ts';
+import { measureCost, parseTimes, readCpuMs } from './cost.ts';
 
 /** By the process's own CPU time: of the time that passes, a busy machine may give it little. */
 function spin(forMs: number): void {
@@ -20,15 +20,15 @@ test("bash's times are read from the last line", () => {
 });
 
 test('work is weighed in CPU time of this process and of the children it waits for', async () => {
-  const own = await weigh(() => spin(50));
+  const own = await measureCost(() => spin(50));
   assert.ok(own.wallMs > 5 && own.cpuMs > 5, JSON.stringify(own));
   const child = 'while (process.cpuUsage().user < 100_000);';
-  const others = await weigh(() => execFileSync(process.execPath, ['-e', child]));
+  const others = await measureCost(() => execFileSync(process.execPath, ['-e', child]));
   assert.ok(others.wallMs > 20 && others.cpuMs > 20, JSON.stringify(others));
 });
 
 test('a running process is weighed over all its threads', () => {
-  const before = cpuMsOf(process.pid);
+  const before = readCpuMs(process.pid);
   spin(50);
-  assert.ok(cpuMsOf(process.pid) - before > 5);
+  assert.ok(readCpuMs(process.pid) - before > 5);
 });

@@ -11,7 +11,7 @@ export interface Cost {
 }
 
 /** Runs `work` in this process and weighs it, with the child processes that it waits for. */
-export async function weigh(work: () => unknown): Promise<Cost> {
+export async function measureCost(work: () => unknown): Promise<Cost> {
   const childrenBeforeMs = childrenCpuMs();
   const cpuBefore = process.cpuUsage();
   const startedAt = performance.now();
@@ -22,7 +22,7 @@ export async function weigh(work: () => unknown): Promise<Cost> {
 }
 
 /** Runs a program with its output thrown away; bash's `time` has getrusage's figures to 1 ms. */
-export async function weighProgram(command: string): Promise<Cost> {
+export async function measureProgramCost(command: string): Promise<Cost> {
   const timed = `TIMEFORMAT='%R %U %S'; time ${command} > /dev/null`;
   const { stderr } = await run('bash', ['-c', timed], { env: { ...process.env, LC_ALL: 'C' } });
   return parseTimes(stderr);
@@ -39,7 +39,7 @@ export function parseTimes(text: string): Cost {
 }
 
 /** CPU time of a running process over all its threads, from the scheduler's own nanoseconds. */
-export function cpuMsOf(pid: number): number {
+export function readCpuMs(pid: number): number {
   const tasks = `/proc/${pid}/task`;
   return readdirSync(tasks)
     .map((task) => readFileSync(`${tasks}/${task}/schedstat`, 'latin1').split(' ')[0])

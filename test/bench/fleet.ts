@@ -2,10 +2,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ruleFile } from '../../deploy/generate/prometheus/rules.ts';
 import { DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
 import { keepList } from '../../deploy/generate/scraping.ts';
-import { type Fleet, pretendedFleet } from '../fleet/fleet.ts';
+import { createFakeFleet, type Fleet } from '../fleet/fleet.ts';
 import { serveTargets } from '../fleet/targets.ts';
 import { type LocalPrometheus, startPrometheus } from '../support/prometheus.ts';
-import { cpuMsOf } from './cost.ts';
+import { readCpuMs } from './cost.ts';
 import { statusMiB } from './memory.ts';
 import { figure, markdown, median } from './table.ts';
 
@@ -70,7 +70,7 @@ export async function benchFleet(plans: readonly FleetPlan[]): Promise<string> {
 export async function measureFleet(
   plan: FleetPlan,
 ): Promise<{ readonly healthy: FleetCost; readonly lost: FleetCost }> {
-  const fleet = await pretendedFleet(plan.pods);
+  const fleet = await createFakeFleet(plan.pods);
   const targets = await serveTargets(fleet.answer);
   try {
     const prometheus = await startPrometheus({
@@ -127,12 +127,12 @@ async function cost(prometheus: LocalPrometheus, plan: FleetPlan): Promise<Fleet
   for (let round = 0; round < plan.rounds; round++) {
     await sleep(plan.intervalSeconds * 1000);
     residentMiB = Math.max(residentMiB, statusMiB(prometheus.pid, 'VmRSS'));
-    if (round === UNMEASURED - 1) cpuBeforeMs = cpuMsOf(prometheus.pid);
+    if (round === UNMEASURED - 1) cpuBeforeMs = readCpuMs(prometheus.pid);
     if (round < UNMEASURED) continue;
     const groups = await prometheus.groups();
     seconds.push(groups.reduce((sum, { evaluationTime }) => sum + evaluationTime, 0));
   }
-  const cpuMs = (cpuMsOf(prometheus.pid) - cpuBeforeMs) / (plan.rounds - UNMEASURED);
+  const cpuMs = (readCpuMs(prometheus.pid) - cpuBeforeMs) / (plan.rounds - UNMEASURED);
   const alerts = await prometheus.alerts();
   return {
     series: await prometheus.headSeries(),

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { IMAGE_FLAGS } from '../demo/agent.ts';
 import { ownProgram, startProgram } from '../support/programs.ts';
-import { cpuMsOf } from './cost.ts';
+import { readCpuMs } from './cost.ts';
 import { joinNamespaces, openNamespace } from './network.ts';
 import { agentCommand, openPod, PORT, type Pod } from './pod.ts';
 import { figure, markdown } from './table.ts';
@@ -45,10 +45,10 @@ export async function openIdlePods(): Promise<IdlePods> {
   return {
     async measure(label, warmUpMs, ms) {
       await sleep(warmUpMs);
-      const before = new Map([...pods].map(([name, pod]) => [name, cpuMsOf(pod.pid)]));
+      const before = new Map([...pods].map(([name, pod]) => [name, readCpuMs(pod.pid)]));
       await sleep(ms);
       for (const [name, pod] of pods) {
-        const usedMs = cpuMsOf(pod.pid) - (before.get(name) ?? Number.NaN);
+        const usedMs = readCpuMs(pod.pid) - (before.get(name) ?? Number.NaN);
         rates.get(name)?.push(usedMs / (ms / 1_000));
       }
       labels.push(label);

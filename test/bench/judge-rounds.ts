@@ -4,8 +4,8 @@
  */
 import { PROFILES } from '../../src/profiles/index.ts';
 import { CROWDS } from '../hostile/crowds.ts';
-import { judgingOf, type Membership } from '../hostile/judging.ts';
-import { weigh } from './cost.ts';
+import { createEvaluator, type Membership } from '../hostile/judging.ts';
+import { measureCost } from './cost.ts';
 import { median } from './table.ts';
 
 /** What one profile's judging took, medians in milliseconds of CPU time. */
@@ -27,11 +27,11 @@ for (const profile of PROFILES.values()) {
   const costs: { readonly crowd: string; readonly cpuMs: number }[] = [];
   for (const [at, crowd] of CROWDS.entries()) {
     if (at % Number(every) > 0) continue;
-    const judging = judgingOf(profile, crowd, ROWS, { membership: membershipOf(membership) });
+    const judging = createEvaluator(profile, crowd, ROWS, { membership: membershipOf(membership) });
     for (let run = 0; run < WARM_UP; run += 1) judging.once();
     const all: number[] = [];
     for (let run = 0; run < Number(rounds); run += 1) {
-      all.push((await weigh(() => judging.once())).cpuMs);
+      all.push((await measureCost(() => judging.once())).cpuMs);
     }
     costs.push({ crowd: crowd.name, cpuMs: median(all) });
   }

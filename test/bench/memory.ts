@@ -4,7 +4,7 @@ import { BUILT_PROGRAM } from '../demo/agent.ts';
 import { LIVE_HEAP, liveHeapMiB, WORST_ORIGIN, worstArguments } from '../load/worst-case.ts';
 import { HEAP_LIMIT_MIB, IMAGE_FLAGS } from '../support/image-flags.ts';
 import { ownProgram, startProgram } from '../support/programs.ts';
-import { cpuMsOf } from './cost.ts';
+import { readCpuMs } from './cost.ts';
 import { type FreshNode, freshNode } from './fresh-node.ts';
 import { type MemoryCgroup, openMemoryCgroup } from './memory-cgroup.ts';
 import type { NodeRelease } from './node-release.ts';
@@ -103,10 +103,10 @@ async function inQuietPod(
     await scrape(pod, 1);
     await sleep(SETTLE_MS);
     const idle = figuresOf(pod, cgroup);
-    const cpuBeforeMs = cpuMsOf(pod.pid);
+    const cpuBeforeMs = readCpuMs(pod.pid);
     const answered = await scrape(pod, scrapes);
     if (answered < scrapes) return [...idle, `died after ${answered}`, '–', '–'];
-    const perScrapeMs = (cpuMsOf(pod.pid) - cpuBeforeMs) / scrapes;
+    const perScrapeMs = (readCpuMs(pod.pid) - cpuBeforeMs) / scrapes;
     return [...idle, ...figuresOf(pod, cgroup), figure(perScrapeMs)];
   } finally {
     await pod.close();

@@ -3,16 +3,23 @@ import { CAPTURE_PORTS, MARKER_PORTS } from '../../src/links/mesh.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { openNetlink } from '../../src/sockets/netlink.ts';
 import { readTables, TABLE_FILES } from '../../src/sockets/proc.ts';
-import { netlinkSource } from '../../src/sockets/source.ts';
-import { type SocketSource, type TableReading, watchedPorts } from '../../src/sockets/table.ts';
-import { createMeter } from '../../src/sockets/timing.ts';
+import { openNetlinkSource } from '../../src/sockets/source.ts';
+import {
+  groupWatchedPorts,
+  type SocketSource,
+  type TableReading,
+} from '../../src/sockets/table.ts';
+import { createCpuMeter } from '../../src/sockets/timing.ts';
 
-const OPTIONS = { watched: watchedPorts(zookeeper, CAPTURE_PORTS, MARKER_PORTS), rowCap: 4_096 };
+const OPTIONS = {
+  watched: groupWatchedPorts(zookeeper, CAPTURE_PORTS, MARKER_PORTS),
+  rowCap: 4_096,
+};
 const TIMING = {
   sliceMs: 4,
   clock: () => performance.now(),
   pause: () => pause(),
-  meter: createMeter(),
+  meter: createCpuMeter(),
 };
 
 const WHOLE = { files: TABLE_FILES, whole: true };
@@ -22,19 +29,19 @@ let netlink: Promise<SocketSource> | null = null;
 
 /** The same by netlink. */
 export async function scanByNetlink(): Promise<TableReading> {
-  netlink ??= netlinkSource(openNetlink);
+  netlink ??= openNetlinkSource(openNetlink);
   return (await netlink).read({ ...OPTIONS, ...WHOLE }, TIMING);
 }
 
 /** By netlink without the crowd's port, as where the crowd belongs to another container: the kernel filters it. */
 export async function scanOthersByNetlink(): Promise<TableReading> {
-  netlink ??= netlinkSource(openNetlink);
+  netlink ??= openNetlinkSource(openNetlink);
   return (await netlink).read({ ...NO_CLIENTS, ...WHOLE }, TIMING);
 }
 
 /** A tick: the listeners, and what became of the connections of the last scan by netlink. */
 export async function watchKnown(): Promise<unknown> {
-  netlink ??= netlinkSource(openNetlink);
+  netlink ??= openNetlinkSource(openNetlink);
   return (await netlink).read({ ...OPTIONS, ...WHOLE, whole: false }, TIMING);
 }
 

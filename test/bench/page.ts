@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ownProgram, startProgram } from '../support/programs.ts';
-import { cpuMsOf } from './cost.ts';
+import { readCpuMs } from './cost.ts';
 import { statusMiB } from './memory.ts';
 import { agentCommand, openPod, PORT, type Pod } from './pod.ts';
 import { figure, markdown } from './table.ts';
@@ -32,8 +32,8 @@ export async function benchPage(warmUpMs: number, idleMs: number): Promise<strin
 }
 
 async function measure(pod: Pod, forMs: number): Promise<string[]> {
-  const beforeMs = cpuMsOf(pod.pid);
+  const beforeMs = readCpuMs(pod.pid);
   await sleep(forMs);
-  const perSecond = (cpuMsOf(pod.pid) - beforeMs) / (forMs / 1_000);
+  const perSecond = (readCpuMs(pod.pid) - beforeMs) / (forMs / 1_000);
   return [figure(perSecond), statusMiB(pod.pid, 'VmRSS').toFixed(1)];
 }

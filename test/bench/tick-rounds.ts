@@ -3,7 +3,7 @@
  * where netlink serves; says the results as one JSON line.
  */
 import { startStandIn } from '../demo/stand-in.ts';
-import { type Cost, weigh } from './cost.ts';
+import { type Cost, measureCost } from './cost.ts';
 import { scanByNetlink, watchKnown } from './ours.ts';
 import { ENSEMBLE } from './pod.ts';
 
@@ -23,7 +23,7 @@ const { table } = await scanByNetlink();
 await tick(WARM_UP);
 const costs: Cost[] = [];
 for (let round = 0; round < rounds; round += 1) {
-  const { wallMs, cpuMs } = await weigh(() => tick(TICKS));
+  const { wallMs, cpuMs } = await measureCost(() => tick(TICKS));
   costs.push({ wallMs: wallMs / TICKS, cpuMs: cpuMs / TICKS });
 }
 const result: TickRounds = { links: table.connections.length, costs };

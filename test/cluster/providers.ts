@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { exitOf, run } from '../support/programs.ts';
+import { run, waitForExit } from '../support/programs.ts';
 import { isInstalled, toolPath } from '../support/tools.ts';
 import { cacheFolder } from './cache.ts';
 import { IMAGES } from './images.ts';
@@ -98,6 +98,6 @@ function kindProvider(): Provider {
 async function nothing(): Promise<void> {}
 
 async function visibly(command: string, ...args: readonly string[]): Promise<void> {
-  const code = await exitOf(spawn(command, args, { stdio: ['ignore', 'inherit', 'inherit'] }));
+  const code = await waitForExit(spawn(command, args, { stdio: ['ignore', 'inherit', 'inherit'] }));
   if (code !== 0) throw new Error(`${command} ended with ${code}`);
 }

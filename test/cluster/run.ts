@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { fetchTools } from '../deploy/tools.ts';
-import { exitOf } from '../support/programs.ts';
+import { waitForExit } from '../support/programs.ts';
 import { cacheFolder } from './cache.ts';
 import type { CaseResult } from './case.ts';
 import { type Extra, PROVIDERS, type Provider, providerOf } from './providers.ts';
@@ -120,7 +120,7 @@ async function passes({ within }: Provider, file: string, results: string): Prom
         QUORUM_CLUSTER_CRDS: join(cacheFolder, 'crds'),
       },
     });
-    if ((await exitOf(running)) === 0) return true;
+    if ((await waitForExit(running)) === 0) return true;
   }
   return false;
 }

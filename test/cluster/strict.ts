@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { exitOf } from '../support/programs.ts';
+import { waitForExit } from '../support/programs.ts';
 import { afterwards } from './afterwards.ts';
 import { kubectl } from './kubernetes.ts';
 
@@ -18,7 +18,7 @@ export async function dryRun(namespace: string, manifests: readonly object[]): P
   // A rendered object may name the namespace that it is for, which does not exist here.
   const here = manifests.map((one) => ({ ...one, metadata: { ...metadataOf(one), namespace } }));
   child.stdin.end(JSON.stringify({ apiVersion: 'v1', kind: 'List', items: here }));
-  const code = await exitOf(child);
+  const code = await waitForExit(child);
   return code === 0 ? said : `exit ${code}: ${said}`;
 }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { type TestContext, test } from 'node:test';
-import { askPeers, PEER_LIMITS } from '../../src/collectors/peers.ts';
+import { PEER_LIMITS, queryPeers } from '../../src/collectors/peers.ts';
 import type { PeerAnswer } from '../../src/model/evidence.ts';
 import { leaderReport } from '../http/sample-report.ts';
 import { allClosed, drip, flood, type HostileServer, hostileServer } from './hostile-server.ts';
@@ -20,7 +20,7 @@ async function serve(t: TestContext, behave: (socket: Socket) => void): Promise<
 
 async function ask(port: number, timeoutMs = 2000): Promise<PeerAnswer> {
   const target = { name: 'zk-1.zk', address: '127.0.0.1', port };
-  const answers = await askPeers([target], { ...PEER_LIMITS, timeoutMs });
+  const answers = await queryPeers([target], { ...PEER_LIMITS, timeoutMs });
   const answer = answers.get('zk-1.zk');
   assert.ok(answer);
   return answer;
@@ -200,7 +200,7 @@ test('a closed port is a refusal, never a time-out', async () => {
 
 test('a name in place of an address that nobody has is no time-out of a peer', async () => {
   const target = { name: 'zk-1.zk', address: 'no-such-host.invalid', port: 4888 };
-  const answers = await askPeers([target], { ...PEER_LIMITS, timeoutMs: 5000 });
+  const answers = await queryPeers([target], { ...PEER_LIMITS, timeoutMs: 5000 });
   assert.equal(answers.get('zk-1.zk')?.kind, 'not-asked');
 });
 
@@ -229,7 +229,7 @@ test('peers are asked side by side, but no more at a time than allowed', async (
     address: '127.0.0.1',
     port: server.port,
   }));
-  const answers = await askPeers(targets, { ...PEER_LIMITS, timeoutMs: 5000, atOnce: 3 });
+  const answers = await queryPeers(targets, { ...PEER_LIMITS, timeoutMs: 5000, atOnce: 3 });
   assert.equal(answers.size, 9);
   assert.ok([...answers.values()].every(({ kind }) => kind === 'answered'));
   assert.equal(most, 3);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { Ajv2020 } from 'ajv/dist/2020.js';
-import { profileYaml } from '../../src/commands/profiles.ts';
+import { formatProfileYaml } from '../../src/commands/profiles.ts';
 import { Problem } from '../../src/config/problem.ts';
 import { readProfileFile } from '../../src/config/profile-file.ts';
 import { profileJsonSchema } from '../../src/model/profile-schema.ts';
@@ -13,7 +13,7 @@ const validate = new Ajv2020({ allErrors: true }).compile(profileJsonSchema() as
 
 for (const [name, profile] of PROFILES) {
   test(`${name}, printed and read again, is the same profile`, () => {
-    const text = profileYaml(profile);
+    const text = formatProfileYaml(profile);
     assert.deepEqual(readProfileFile('own.yaml', text), profile);
     assert.match(text, /--profile-file/);
   });
@@ -78,7 +78,7 @@ test('a profile without ownWord is of a system that reports nothing on itself', 
 });
 
 test('a server without a client port cannot be asked', () => {
-  const text = profileYaml({
+  const text = formatProfileYaml({
     ...(PROFILES.get('rabbitmq') ?? assert.fail('no rabbitmq')),
     ownWord: 'srvr',
   }).replace('kind: clients', 'kind: short-lived');
@@ -90,8 +90,8 @@ test('a server without a client port cannot be asked', () => {
   );
 });
 
-const ETCD = profileYaml(PROFILES.get('etcd') ?? assert.fail('no etcd'));
-const ZOOKEEPER = profileYaml(PROFILES.get('zookeeper') ?? assert.fail('no zookeeper'));
+const ETCD = formatProfileYaml(PROFILES.get('etcd') ?? assert.fail('no etcd'));
+const ZOOKEEPER = formatProfileYaml(PROFILES.get('zookeeper') ?? assert.fail('no zookeeper'));
 
 /** A change to a good file, and the one line that it is refused with. */
 const REFUSALS: readonly (readonly [string, string | RegExp, string, string])[] = [

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BLOCKS, readPage, withBlock } from '../../deploy/generate/docs/blocks.ts';
+import { GENERATED_BLOCKS, readPage, replaceBlock } from '../../deploy/generate/docs/blocks.ts';
 
-for (const block of BLOCKS) {
+for (const block of GENERATED_BLOCKS) {
   test(`${block.page} has the ${block.name} as the code has them ("npm run docs" writes them)`, () => {
     const page = readPage(block.page);
-    assert.equal(page, withBlock(page, block));
+    assert.equal(page, replaceBlock(page, block));
   });
 }
 
@@ -13,8 +13,8 @@ test('a block is replaced whole, and a page without it is told', () => {
   const block = { page: '', name: 'figures', text: 'new\n' };
   const page = 'a\n<!-- begin figures -->\nold\n<!-- end figures -->\nb\n';
   const written = 'a\n<!-- begin figures -->\n\nnew\n\n<!-- end figures -->\nb\n';
-  assert.equal(withBlock(page, block), written);
-  assert.equal(withBlock(written, block), written);
-  assert.throws(() => withBlock('a\n', block), /no block "<!-- begin figures -->"/);
-  assert.throws(() => withBlock(page + page, block), /twice/);
+  assert.equal(replaceBlock(page, block), written);
+  assert.equal(replaceBlock(written, block), written);
+  assert.throws(() => replaceBlock('a\n', block), /no block "<!-- begin figures -->"/);
+  assert.throws(() => replaceBlock(page + page, block), /twice/);
 });

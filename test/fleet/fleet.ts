@@ -27,7 +27,7 @@ const PLACES: Growing = {
 const RATES = { scans: 0.2, cpuSeconds: 0.002 };
 
 /** Of so many pods; what their metrics look like is written once, for each state and place in an ensemble. */
-export async function pretendedFleet(count: number): Promise<Fleet> {
+export async function createFakeFleet(count: number): Promise<Fleet> {
   const startedMs = Date.now();
   const healthy = await writtenOnce((index) =>
     index === 0 ? { role: 'leader', inQuorum: true } : { role: 'learner', inQuorum: true },

@@ -8,7 +8,7 @@ import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { EMPTY_MEMORY, type Memory, matteringRows } from '../../src/quorum/memory.ts';
 import { assess } from '../../src/report/assess.ts';
 import { createTableScanner } from '../../src/sockets/proc.ts';
-import { watchedPorts } from '../../src/sockets/table.ts';
+import { groupWatchedPorts } from '../../src/sockets/table.ts';
 import { listens, PEERS, POD, row } from '../links/rows.ts';
 import { AGENT, at, ofSize } from '../quorum/judging.ts';
 import { observe } from '../quorum/observation.ts';
@@ -34,8 +34,13 @@ function watch(rows: readonly Socket[], before: readonly Socket[], ensemble: Ens
 }
 
 function scanned(rows: readonly Socket[], matters: ReturnType<typeof matteringRows>): SocketTable {
-  const watched = watchedPorts(zookeeper, CAPTURE_PORTS, MARKER_PORTS);
-  const scanner = createTableScanner({ watched, rowCap: 4_096, littleEndian: true, matters });
+  const watched = groupWatchedPorts(zookeeper, CAPTURE_PORTS, MARKER_PORTS);
+  const scanner = createTableScanner({
+    watched,
+    rowCap: 4_096,
+    littleEndian: true,
+    rowFilter: matters,
+  });
   for (const family of ['tcp', 'tcp6'] as const) {
     scanner.push(Buffer.from(fileText(rows.filter((one) => familyOf(one) === family))));
     scanner.end();

@@ -5,13 +5,13 @@ import { CAPTURE_PORTS, MARKER_PORTS } from '../../src/links/mesh.ts';
 import type { SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { createTableScanner } from '../../src/sockets/proc.ts';
-import { watchedPorts } from '../../src/sockets/table.ts';
+import { groupWatchedPorts } from '../../src/sockets/table.ts';
 import { familyOf, fileText } from '../sockets/kernel-text.ts';
 import { anyRows } from './any-rows.ts';
 import { iterations } from './iterations.ts';
 import { referenceTable } from './reference-table.ts';
 
-const WATCHED = watchedPorts(zookeeper, CAPTURE_PORTS, MARKER_PORTS);
+const WATCHED = groupWatchedPorts(zookeeper, CAPTURE_PORTS, MARKER_PORTS);
 /** Few enough that no cap of the scanner drops any. */
 const ROWS = 12;
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { CROWDS } from './crowds.ts';
-import { MEMBERSHIPS, outgrowth } from './judging.ts';
+import { findExcessGrowth, MEMBERSHIPS } from './judging.ts';
 
 const ROWS = 2048;
 
@@ -31,7 +31,9 @@ for (const [shape, profile] of [...SHAPES.values()].entries()) {
       if (!isMet(at, shape)) return [];
       const membership = MEMBERSHIPS[at % MEMBERSHIPS.length] ?? 'literal';
       const pace = at % 3 === 0 ? 'look-once' : 'agent';
-      return outgrowth(profile, crowd, ROWS, { membership, pace, knowsPod: at % 5 > 0 }) ?? [];
+      return (
+        findExcessGrowth(profile, crowd, ROWS, { membership, pace, knowsPod: at % 5 > 0 }) ?? []
+      );
     });
     assert.deepEqual(outgrown, []);
   });

@@ -14,7 +14,7 @@ export type Membership = 'literal' | 'named' | 'counted' | 'thousands';
 export const MEMBERSHIPS: readonly Membership[] = ['literal', 'named', 'counted', 'thousands'];
 
 /** A judging of one crowd, ready to be done again and again. */
-export interface Judging {
+export interface Evaluator {
   /** One look, 5 s after the one before, as the agent judges it. */
   once(): Report;
 }
@@ -23,12 +23,12 @@ export interface Judging {
 export type Pace = 'agent' | 'look-once';
 
 /** `knowsPod`: the pod's own addresses are told, not guessed from the rows. */
-export function judgingOf(
+export function createEvaluator(
   profile: Profile,
   crowd: Crowd,
   count: number,
   given: { membership?: Membership; pace?: Pace; knowsPod?: boolean; members?: number } = {},
-): Judging {
+): Evaluator {
   const { membership = 'literal', pace = 'agent', knowsPod = true, members = 5_000 } = given;
   const settings: JudgeSettings = {
     profile,
@@ -99,11 +99,11 @@ const RUNS = 3;
  * where it does not. Eight times the rows take 8 times as long where time is linear, and 64 times where it
  * is quadratic.
  */
-export function outgrowth(
+export function findExcessGrowth(
   profile: Profile,
   crowd: Crowd,
   count: number,
-  given: Parameters<typeof judgingOf>[3] = {},
+  given: Parameters<typeof createEvaluator>[3] = {},
 ): string | null {
   const few = costMs(profile, crowd, count / MORE, given);
   const allowedMs = Math.max(few, LEAST_MS) * LONGER;
@@ -121,16 +121,16 @@ function costMs(
   profile: Profile,
   crowd: Crowd,
   count: number,
-  given: Parameters<typeof judgingOf>[3],
+  given: Parameters<typeof createEvaluator>[3],
 ): number {
-  const judging = judgingOf(profile, crowd, count, { members: count, ...given });
+  const judging = createEvaluator(profile, crowd, count, { members: count, ...given });
   // The first scan begins what the others carry on.
   judging.once();
-  return bestMs(() => judging.once(), RUNS);
+  return measureBestMs(() => judging.once(), RUNS);
 }
 
 /** The least CPU time of some runs, in milliseconds. */
-export function bestMs(work: () => unknown, runs: number): number {
+export function measureBestMs(work: () => unknown, runs: number): number {
   let best = Number.POSITIVE_INFINITY;
   for (let run = 0; run < runs; run += 1) {
     const beganCpuMs = cpuMs();

@@ -7,7 +7,7 @@ import { connect, type TLSSocket } from 'node:tls';
 import { type HttpServer, keepOpen, LIMITS, type Limits, listen } from '../../src/http/server.ts';
 import { type TlsMaterial, type TlsServerMaker, tlsServerMaker } from '../../src/http/tls.ts';
 import type { ClientAuthType } from '../../src/model/web-config.ts';
-import { type Authority, authority, type Pair } from '../support/certificates.ts';
+import { type Authority, authority, type KeyPair } from '../support/certificates.ts';
 import { skipWithout } from '../support/tools.ts';
 import { rawClient, requestText } from './raw-client.ts';
 import { until } from './serving.ts';
@@ -21,7 +21,7 @@ interface Secured {
   readonly by: Authority;
   readonly material: TlsMaterial;
   /** Answers the status, or how the connection failed. */
-  get(path: string, client?: Pair, ca?: string): Promise<number | string>;
+  get(path: string, client?: KeyPair, ca?: string): Promise<number | string>;
 }
 
 async function secured(
@@ -53,7 +53,7 @@ async function secured(
     },
   );
   t.after(() => server.stop(0));
-  const get = (path: string, client?: Pair, ca = by.textOf(by.ca)) =>
+  const get = (path: string, client?: KeyPair, ca = by.textOf(by.ca)) =>
     new Promise<number | string>((resolve) => {
       const certificate =
         client === undefined ? {} : { cert: by.textOf(client.cert), key: by.textOf(client.key) };

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { exitOf } from '../support/programs.ts';
+import { waitForExit } from '../support/programs.ts';
 import type { Fabric } from './fabric.ts';
 
 /**
@@ -19,7 +19,7 @@ export function startInFabric(
   const child = spawn('ip', ['netns', 'exec', fabric.namespace, ...command], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  const ended = exitOf(child);
+  const ended = waitForExit(child);
   createInterface({ input: child.stdout }).on('line', onLine);
   return {
     async stop() {

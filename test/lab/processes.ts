@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
-import { exitOf } from '../support/programs.ts';
+import { waitForExit } from '../support/programs.ts';
 
 /** The uids of a pod's containers; the proxy's is Istio's. */
 export const UIDS = { application: 1001, agent: 1002, proxy: 1337, tools: 65534 } as const;
@@ -42,7 +42,7 @@ export function start(options: ProcessOptions): RunningProcess {
     stdio: ['ignore', log, log],
   });
   closeSync(log);
-  const ended = exitOf(child);
+  const ended = waitForExit(child);
   const { pid } = child;
   if (pid === undefined) throw new Error(`cannot start ${options.command[0]}`);
   const signal = (name: NodeJS.Signals): void => {

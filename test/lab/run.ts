@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { exitOf } from '../support/programs.ts';
+import { waitForExit } from '../support/programs.ts';
 import { formatOutcomes, readResults } from './results.ts';
 
 const { values: options, positionals: wanted } = parseArgs({
@@ -89,7 +89,7 @@ async function passes(name: string): Promise<boolean> {
       printed += text;
     });
   }
-  const code = await exitOf(child);
+  const code = await waitForExit(child);
   children.delete(child);
   console.log(`\n== ${name}\n${printed.trimEnd()}`);
   return code === 0;

@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { exitOf, run } from '../support/programs.ts';
+import { run, waitForExit } from '../support/programs.ts';
 import { checkRequirements, NEEDS } from './requirements.ts';
 import { getWorkspace } from './workspace.ts';
 
@@ -42,7 +42,7 @@ async function leaveOpen(signal: NodeJS.Signals): Promise<Left> {
   const child = spawn(process.execPath, ['--import', 'tsx', program], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  const ended = exitOf(child);
+  const ended = waitForExit(child);
   const line = await new Promise<string>((resolve) => {
     createInterface({ input: child.stdout }).once('line', resolve);
   });

@@ -7,7 +7,7 @@ import type { Folded, Link } from '../../src/model/link.ts';
 import type { Socket, SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { createTableScanner } from '../../src/sockets/proc.ts';
-import { watchedPorts } from '../../src/sockets/table.ts';
+import { groupWatchedPorts } from '../../src/sockets/table.ts';
 import {
   APP,
   istioSidecar,
@@ -55,7 +55,7 @@ function captured({ capturedPeers }: Folded): string[] {
 /** A table of the rows captured in the namespaces of two pods, 10.96.8.10 (A) and 10.96.8.11 (B). */
 function capture(name: string): SocketTable {
   const scanner = createTableScanner({
-    watched: watchedPorts(zookeeper, CAPTURE_PORTS, MARKER_PORTS),
+    watched: groupWatchedPorts(zookeeper, CAPTURE_PORTS, MARKER_PORTS),
     rowCap: 4096,
     littleEndian: true,
   });

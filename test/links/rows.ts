@@ -3,7 +3,7 @@ import type { Profile } from '../../src/model/profile.ts';
 import type { Owner, Socket, SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { createTableScanner } from '../../src/sockets/proc.ts';
-import { watchedPorts } from '../../src/sockets/table.ts';
+import { groupWatchedPorts } from '../../src/sockets/table.ts';
 import { familyOf, fileText } from '../sockets/kernel-text.ts';
 
 /** The pod of most examples, and its two peers. */
@@ -75,7 +75,7 @@ export function tableOf(
   rowCap = 4096,
   profile: Profile = zookeeper,
 ): SocketTable {
-  const watched = watchedPorts(profile, CAPTURE_PORTS, MARKER_PORTS);
+  const watched = groupWatchedPorts(profile, CAPTURE_PORTS, MARKER_PORTS);
   const scanner = createTableScanner({ watched, rowCap, littleEndian: true });
   for (const family of ['tcp', 'tcp6'] as const) {
     scanner.push(Buffer.from(fileText(rows.filter((one) => familyOf(one) === family))));

@@ -8,8 +8,8 @@ import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { EMPTY_MEMORY, type Memory } from '../../src/quorum/memory.ts';
 import { type Assessment, assess } from '../../src/report/assess.ts';
 import { readCounters, readTables } from '../../src/sockets/proc.ts';
-import { watchedPorts } from '../../src/sockets/table.ts';
-import { createMeter } from '../../src/sockets/timing.ts';
+import { groupWatchedPorts } from '../../src/sockets/table.ts';
+import { createCpuMeter } from '../../src/sockets/timing.ts';
 import { PEERS, POD } from '../links/rows.ts';
 import { observe, type Seen } from './observation.ts';
 
@@ -78,7 +78,7 @@ export async function lookAt(
     root,
     ['tcp', 'tcp6'],
     {
-      watched: watchedPorts(profile, CAPTURE_PORTS, MARKER_PORTS),
+      watched: groupWatchedPorts(profile, CAPTURE_PORTS, MARKER_PORTS),
       rowCap: 4096,
       littleEndian: true,
     },
@@ -86,7 +86,7 @@ export async function lookAt(
       sliceMs: 4,
       clock: () => performance.now(),
       pause: () => new Promise(setImmediate),
-      meter: createMeter(),
+      meter: createCpuMeter(),
     },
   );
   return reportOf(table, changes, {

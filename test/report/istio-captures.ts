@@ -6,7 +6,7 @@ import { peerPorts } from '../../src/model/profile.ts';
 import type { SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { createTableScanner } from '../../src/sockets/proc.ts';
-import { watchedPorts } from '../../src/sockets/table.ts';
+import { groupWatchedPorts } from '../../src/sockets/table.ts';
 import { type Closing, envoyStandIn, type StandIn } from '../collectors/envoy/stand-in.ts';
 
 export type { Closing };
@@ -97,7 +97,7 @@ export function tablesOf({ tcp, tcp6 }: CapturedMember): readonly string[] {
 }
 
 export function tableOfMember(member: CapturedMember): SocketTable {
-  const watched = watchedPorts(zookeeper, CAPTURE_PORTS, MARKER_PORTS);
+  const watched = groupWatchedPorts(zookeeper, CAPTURE_PORTS, MARKER_PORTS);
   const scanner = createTableScanner({ watched, rowCap: 4_096, littleEndian: true });
   for (const text of tablesOf(member)) {
     scanner.push(Buffer.from(text));

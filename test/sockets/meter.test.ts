@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createMeter } from '../../src/sockets/timing.ts';
+import { createCpuMeter } from '../../src/sockets/timing.ts';
 
 test('what others use between two parts is not charged', () => {
   let cpuMs = 100;
-  const meter = createMeter(() => cpuMs);
+  const meter = createCpuMeter(() => cpuMs);
   meter.begin();
   cpuMs += 2;
   meter.end();

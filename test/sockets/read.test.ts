@@ -6,12 +6,12 @@ import { type TestContext, test } from 'node:test';
 import { parseCounters } from '../../src/sockets/counters.ts';
 import {
   assertReadable,
-  filesInUse,
+  listTablesInUse,
   readCounters,
   readInterfaceCounters,
   readTables,
 } from '../../src/sockets/proc.ts';
-import { createMeter, type ReadTiming } from '../../src/sockets/timing.ts';
+import { createCpuMeter, type ReadTiming } from '../../src/sockets/timing.ts';
 import { listens, row } from '../links/rows.ts';
 import { CAPTURES } from '../support/captures.ts';
 import { makeFifo } from '../support/pipe.ts';
@@ -45,7 +45,7 @@ function timing(sliceMs: number, stepMs: number): ReadTiming & { pauses(): numbe
       pauses += 1;
       return Promise.resolve();
     },
-    meter: createMeter(),
+    meter: createCpuMeter(),
     pauses: () => pauses,
   };
 }
@@ -107,7 +107,7 @@ test('counters that are no file, or too long, are not known, and are waited for 
     }
     assert.deepEqual(readCounters(root), parseCounters(null, null));
     assert.equal(readInterfaceCounters(root).size, 0);
-    assert.deepEqual(filesInUse(root), ['tcp', 'tcp6']);
+    assert.deepEqual(listTablesInUse(root), ['tcp', 'tcp6']);
   }
 });
 
@@ -142,11 +142,11 @@ test('a slice that is not used up is not given back', async (t) => {
 });
 
 test('hints, counters and interfaces of a capture are read, and of an empty folder are null', (t) => {
-  assert.deepEqual(filesInUse(CAPTURE), ['tcp6']);
+  assert.deepEqual(listTablesInUse(CAPTURE), ['tcp6']);
   assert.notEqual(readCounters(CAPTURE).activeOpens, null);
   assert.notEqual(readCounters(CAPTURE).listenDrops, null);
   const empty = folder(t, {});
-  assert.deepEqual(filesInUse(empty), ['tcp', 'tcp6']);
+  assert.deepEqual(listTablesInUse(empty), ['tcp', 'tcp6']);
   assert.ok(Object.values(readCounters(empty)).every((value) => value === null));
   assert.equal(readInterfaceCounters(empty).size, 0);
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import type { Socket } from '../../src/model/socket.ts';
 import { TABLE_FILES } from '../../src/sockets/proc.ts';
-import { autoSource, netlinkSource, procSource } from '../../src/sockets/source.ts';
+import { createAutoSource, createProcSource, openNetlinkSource } from '../../src/sockets/source.ts';
 import type { ReadTiming } from '../../src/sockets/timing.ts';
 import { podFolder } from '../agent/pod.ts';
 import { listens, row } from '../links/rows.ts';
@@ -35,7 +35,7 @@ async function watching(rows: readonly Socket[] = ROWS) {
   const { netlink, requests, destroys } = fakeNetlink((request, writing) =>
     answer(request, writing),
   );
-  const source = await netlinkSource(async () => ({ kind: 'open', netlink }));
+  const source = await openNetlinkSource(async () => ({ kind: 'open', netlink }));
   await source.read(OPTIONS, TIMING);
   return {
     requests,
@@ -179,8 +179,8 @@ test('events that the kernel lost, or more than a refresh takes, are a reason fo
 test('before the first reading, and by /proc, there is nothing to refresh: all is read', async (t) => {
   const { netlink } = fakeNetlink(answering(ROWS));
   for (const source of [
-    await netlinkSource(async () => ({ kind: 'open', netlink })),
-    procSource(podFolder(t, ROWS).root),
+    await openNetlinkSource(async () => ({ kind: 'open', netlink })),
+    createProcSource(podFolder(t, ROWS).root),
   ]) {
     assert.equal(source.canRefresh(), false);
     const { table } = await source.read(KNOWN, TIMING);
@@ -192,14 +192,14 @@ test('before the first reading, and by /proc, there is nothing to refresh: all i
 async function served(t: TestContext, then: Answer) {
   const said: string[] = [];
   let answer: Answer = answering(ROWS);
-  const source = autoSource(podFolder(t, ROWS).root, {
+  const source = createAutoSource(podFolder(t, ROWS).root, {
     first: 'compare',
     async open() {
       const { netlink } = fakeNetlink((request, writing) => answer(request, writing));
       return { kind: 'open', netlink };
     },
     clock: () => 0,
-    onTrouble: (trouble) => void said.push(trouble),
+    onError: (trouble) => void said.push(trouble),
     onChange: (name) => void said.push(`now ${name}`),
   });
   assert.equal((await source.read(OPTIONS, TIMING)).source, 'netlink');

@@ -175,7 +175,7 @@ test('where netlink alone is wanted and denied, nothing starts, and one line say
 });
 
 test('one scan by netlink says so', () => {
-  const { stdout } = built.runs(['scan', '--json', '--socket-source=netlink']);
+  const { stdout } = built.run(['scan', '--json', '--socket-source=netlink']);
   const report: Report = JSON.parse(stdout);
   assert.equal(report.scan.source, 'netlink');
   assert.equal(report.scan.error, null);

@@ -3,7 +3,7 @@ import { type TestContext, test } from 'node:test';
 import type { Socket } from '../../src/model/socket.ts';
 import type { OpenedNetlink } from '../../src/sockets/netlink.ts';
 import { TABLE_FILES } from '../../src/sockets/proc.ts';
-import { autoSource, netlinkSource, procSource } from '../../src/sockets/source.ts';
+import { createAutoSource, createProcSource, openNetlinkSource } from '../../src/sockets/source.ts';
 import { podFolder } from '../agent/pod.ts';
 import { listens, row } from '../links/rows.ts';
 import { type Answer, answering, fakeNetlink } from './fake-kernel.ts';
@@ -32,7 +32,7 @@ function auto(t: TestContext, first: 'compare' | 'proc' = 'proc') {
   let answer: Answer = answering(rows);
   let opened: (() => OpenedNetlink) | null = null;
   let opens = 0;
-  const source = autoSource(pod.root, {
+  const source = createAutoSource(pod.root, {
     first,
     async open() {
       opens += 1;
@@ -41,7 +41,7 @@ function auto(t: TestContext, first: 'compare' | 'proc' = 'proc') {
       return { kind: 'open', netlink };
     },
     clock: () => nowMs,
-    onTrouble: (trouble) => void said.push(trouble),
+    onError: (trouble) => void said.push(trouble),
     onChange: (name) => void said.push(`now ${name}`),
   });
   return {
@@ -188,13 +188,13 @@ test('a call of the C library that fails costs no reading either', async (t) => 
 test('netlink alone is refused at the start where it cannot be had, with what to do', async () => {
   const open = () =>
     Promise.resolve({ kind: 'denied', reason: 'socket(AF_NETLINK): EPERM' } as const);
-  await assert.rejects(netlinkSource(open), /EPERM; use --socket-source auto or proc/);
+  await assert.rejects(openNetlinkSource(open), /EPERM; use --socket-source auto or proc/);
 });
 
 test('netlink alone is asked once at the start, and a kernel without sock_diag is refused there', async () => {
   const { netlink } = fakeNetlink((_request, writing) => [errorMessage(2, writing)]);
   await assert.rejects(
-    netlinkSource(async () => ({ kind: 'open', netlink })),
+    openNetlinkSource(async () => ({ kind: 'open', netlink })),
     /ENOENT/,
   );
 });
@@ -202,13 +202,13 @@ test('netlink alone is asked once at the start, and a kernel without sock_diag i
 test('netlink alone fails with a reading that the kernel refuses, and goes on with the next', async (t) => {
   let answer: Answer = answering(ROWS);
   const closed: (() => boolean)[] = [];
-  const source = await netlinkSource(async () => {
+  const source = await openNetlinkSource(async () => {
     const { netlink, isClosed } = fakeNetlink((request, writing) => answer(request, writing));
     closed.push(isClosed);
     return { kind: 'open', netlink };
   });
   const read = () => source.read(OPTIONS, TIMING);
-  const proc = procSource(podFolder(t, ROWS).root);
+  const proc = createProcSource(podFolder(t, ROWS).root);
   const { table } = await proc.read(OPTIONS, TIMING);
   assert.deepEqual(portable((await read()).table), portable(table));
   answer = (_request, writing) => [errorMessage(1, writing)];

@@ -13,7 +13,7 @@ import type { Socket } from '../../src/model/socket.ts';
 import { type Netlink, openNetlink } from '../../src/sockets/netlink.ts';
 import { createNetlinkTable } from '../../src/sockets/netlink-table.ts';
 import { readTables } from '../../src/sockets/proc.ts';
-import { createMeter } from '../../src/sockets/timing.ts';
+import { createCpuMeter } from '../../src/sockets/timing.ts';
 import { type Exchange, portable, type Recording, WATCHED } from './recording.ts';
 
 const OPTIONS = { watched: WATCHED, rowCap: 1000 };
@@ -145,7 +145,7 @@ function timing() {
     sliceMs: 4,
     clock: () => performance.now(),
     pause: () => pause(),
-    meter: createMeter(),
+    meter: createCpuMeter(),
   };
 }
 

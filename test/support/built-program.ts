@@ -32,7 +32,7 @@ const MADE_FROM = [
 
 export type Environment = Readonly<Record<string, string>>;
 
-export interface Ran {
+export interface ProgramResult {
   readonly status: number | null;
   readonly stdout: string;
   readonly stderr: string;
@@ -42,9 +42,9 @@ export interface Ran {
 export interface BuiltProgram {
   readonly path: string;
   /** Runs it to its end. */
-  runs(argv: readonly string[], environment?: Environment): Ran;
+  run(argv: readonly string[], environment?: Environment): ProgramResult;
   /** Starts it and lets it run. */
-  starts(argv: readonly string[], environment?: Environment): ChildProcess;
+  start(argv: readonly string[], environment?: Environment): ChildProcess;
 }
 
 /** Compiles the program, unless these very sources were compiled before. */
@@ -54,14 +54,14 @@ export function buildProgram(): BuiltProgram {
   const path = join(home, 'dist', 'main.js');
   return {
     path,
-    runs(argv, environment = {}) {
+    run(argv, environment = {}) {
       const { status, stdout, stderr } = spawnSync(process.execPath, [path, ...argv], {
         encoding: 'utf8',
         env: environment,
       });
       return { status, stdout, stderr };
     },
-    starts: (argv, environment = {}) =>
+    start: (argv, environment = {}) =>
       spawn(process.execPath, [path, ...argv], {
         env: environment,
         stdio: ['ignore', 'pipe', 'pipe'],

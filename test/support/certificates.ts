@@ -6,7 +6,7 @@ import type { TestContext } from 'node:test';
 import { toolPath } from './tools.ts';
 
 /** A certificate and its key, as files in PEM. */
-export interface Pair {
+export interface KeyPair {
   readonly cert: string;
   readonly key: string;
 }
@@ -17,7 +17,7 @@ export interface Authority {
   /** Its own certificate. */
   readonly ca: string;
   /** Issues a certificate for a server or a client with these names, such as `IP:127.0.0.1`. */
-  issue(name: string, ...alternatives: readonly string[]): Pair;
+  issue(name: string, ...alternatives: readonly string[]): KeyPair;
   textOf(path: string): string;
 }
 

@@ -19,13 +19,13 @@ export async function run(command: string, args: readonly string[], input = ''):
   });
   // A command that ends without reading its input breaks the pipe; its exit code tells the rest.
   child.stdin.on('error', () => {}).end(input);
-  const code = await exitOf(child);
+  const code = await waitForExit(child);
   if (code === 0) return stdout;
   throw new Error(`${command} ${args.join(' ')} ended with ${code}: ${stderr.trim()}`);
 }
 
 /** The exit code of a child, or the name of the signal that ended it. */
-export function exitOf(child: ChildProcess): Promise<number | string> {
+export function waitForExit(child: ChildProcess): Promise<number | string> {
   return new Promise((resolve, reject) => {
     child.once('error', reject);
     child.once('close', (code, signal) => resolve(code ?? signal ?? 'nothing'));

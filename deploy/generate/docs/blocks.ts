@@ -1,37 +1,37 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { renderUpgradeNotes } from '../../../test/released/breaks.ts';
-import { findingsMarkdown } from './findings-markdown.ts';
-import { listingsMarkdown } from './listings-markdown.ts';
-import { metricsMarkdown } from './metrics-markdown.ts';
-import { optionsMarkdown } from './options-markdown.ts';
+import { renderFindings } from './findings-markdown.ts';
+import { renderListingFormats } from './listings-markdown.ts';
+import { renderMetrics } from './metrics-markdown.ts';
+import { renderOptions } from './options-markdown.ts';
 import {
-  distributionsMarkdown,
-  operatorsMarkdown,
-  systemsMarkdown,
-  withoutQuorumMarkdown,
+  renderDistributions,
+  renderOperators,
+  renderSystems,
+  renderSystemsWithoutQuorum,
 } from './systems-markdown.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 
 /** The part of a page between `<!-- begin NAME -->` and `<!-- end NAME -->`, made from the code. */
-export interface Block {
+export interface GeneratedBlock {
   /** The page's path in the repository. */
   readonly page: string;
   readonly name: string;
   readonly text: string;
 }
 
-export const BLOCKS: readonly Block[] = [
+export const GENERATED_BLOCKS: readonly GeneratedBlock[] = [
   { page: 'CHANGELOG.md', name: 'upgrading', text: renderUpgradeNotes() },
-  { page: 'deploy/PROFILES.md', name: 'systems', text: systemsMarkdown() },
-  { page: 'deploy/PROFILES.md', name: 'distributions', text: distributionsMarkdown() },
-  { page: 'deploy/REFERENCE.md', name: 'operators', text: operatorsMarkdown() },
-  { page: 'deploy/REFERENCE.md', name: 'listings', text: listingsMarkdown() },
-  { page: 'deploy/REFERENCE.md', name: 'options', text: optionsMarkdown() },
-  { page: 'deploy/REFERENCE.md', name: 'metrics', text: metricsMarkdown() },
-  { page: 'deploy/RUNBOOK.md', name: 'findings', text: findingsMarkdown() },
-  { page: 'deploy/RUNBOOK.md', name: 'without-quorum', text: withoutQuorumMarkdown() },
+  { page: 'deploy/PROFILES.md', name: 'systems', text: renderSystems() },
+  { page: 'deploy/PROFILES.md', name: 'distributions', text: renderDistributions() },
+  { page: 'deploy/REFERENCE.md', name: 'operators', text: renderOperators() },
+  { page: 'deploy/REFERENCE.md', name: 'listings', text: renderListingFormats() },
+  { page: 'deploy/REFERENCE.md', name: 'options', text: renderOptions() },
+  { page: 'deploy/REFERENCE.md', name: 'metrics', text: renderMetrics() },
+  { page: 'deploy/RUNBOOK.md', name: 'findings', text: renderFindings() },
+  { page: 'deploy/RUNBOOK.md', name: 'without-quorum', text: renderSystemsWithoutQuorum() },
 ];
 
 export function readPage(page: string): string {
@@ -39,7 +39,7 @@ export function readPage(page: string): string {
 }
 
 /** The page's text with the block as the code has it now. */
-export function withBlock(page: string, { name, text }: Block): string {
+export function replaceBlock(page: string, { name, text }: GeneratedBlock): string {
   const begin = `<!-- begin ${name} -->`;
   const end = `<!-- end ${name} -->`;
   const [before, rest, ...more] = page.split(begin);

@@ -1,10 +1,10 @@
 import { FINDING_CODES } from '../../../src/model/findings.ts';
-import { code, markdownTable } from './markdown-table.ts';
+import { code, renderTable } from './markdown-table.ts';
 
 /** The findings by severity, each a link to its section of the runbook. */
-export function findingsMarkdown(): string {
+export function renderFindings(): string {
   const severities = [...new Set(FINDING_CODES.map(({ severity }) => severity))];
-  return markdownTable(
+  return renderTable(
     ['Severity', 'Findings'],
     severities.map((severity) => [
       severity,

@@ -1,9 +1,9 @@
 import { flagsWithValue } from '../../../src/commands/help.ts';
 import { ALL_OPTIONS } from '../../../src/config/options.ts';
-import { code, markdownTable } from './markdown-table.ts';
+import { code, renderTable } from './markdown-table.ts';
 
 /** The options that can also be set in the environment and in a file, by the commands that take them. */
-export function optionsMarkdown(): string {
+export function renderOptions(): string {
   return ([undefined, 'serve', 'scan'] as const)
     .map((only) => {
       const own = ALL_OPTIONS.filter((option) => option.only === only);
@@ -12,7 +12,7 @@ export function optionsMarkdown(): string {
         option.type.form === null || option.default === undefined ? '' : code(option.default),
         option.help,
       ]);
-      return `For ${only ?? 'serve and scan'}:\n\n${markdownTable(['Option', 'Default', 'Meaning'], rows)}`;
+      return `For ${only ?? 'serve and scan'}:\n\n${renderTable(['Option', 'Default', 'Meaning'], rows)}`;
     })
     .join('\n');
 }

@@ -1,10 +1,10 @@
 import { PROFILES, SIGNS } from '../../../src/profiles/index.ts';
 import { OPERATORS } from '../../../src/profiles/operators.ts';
-import { code, markdownTable } from './markdown-table.ts';
+import { code, renderTable } from './markdown-table.ts';
 
 /** The systems of the built-in profiles, and how each profile was checked. */
-export function systemsMarkdown(): string {
-  return markdownTable(
+export function renderSystems(): string {
+  return renderTable(
     ['System', 'Profile', 'Ports by role', 'Ready when', 'Checked against'],
     [...PROFILES.values()].map(({ name, title, ports, ready, checkedAgainst }) => {
       const byRole = ports.map(
@@ -23,8 +23,8 @@ export function systemsMarkdown(): string {
 }
 
 /** The ports of distributions that give a system others than its own. */
-export function distributionsMarkdown(): string {
-  return markdownTable(
+export function renderDistributions(): string {
+  return renderTable(
     ['Distribution', 'Profile', 'Ports by role'],
     [...SIGNS].flatMap(([profile, { distributions = [] }]) =>
       distributions.map(({ name, ports }) => [
@@ -39,8 +39,8 @@ export function distributionsMarkdown(): string {
 }
 
 /** The resources from which operators make pods, and what \`inject --policy\` takes from them. */
-export function operatorsMarkdown(): string {
-  return markdownTable(
+export function renderOperators(): string {
+  return renderTable(
     ['Operator', 'Resource', 'Profile', 'Pods that get the probe'],
     OPERATORS.map(({ operator, group, kind, profile, labels }) => [
       operator,
@@ -56,8 +56,8 @@ export function operatorsMarkdown(): string {
 }
 
 /** What a lost quorum means in each system. */
-export function withoutQuorumMarkdown(): string {
-  return markdownTable(
+export function renderSystemsWithoutQuorum(): string {
+  return renderTable(
     ['System', 'Without a quorum', 'A server without a majority gives up'],
     [...PROFILES.values()].map(({ name, title, advice }) => [
       `[${title}](#${name})`,

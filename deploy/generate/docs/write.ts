@@ -1,11 +1,11 @@
 /** `npm run docs`: writes into the pages what is made from the code. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { BLOCKS, readPage, withBlock } from './blocks.ts';
+import { GENERATED_BLOCKS, readPage, replaceBlock } from './blocks.ts';
 
-for (const block of BLOCKS) {
+for (const block of GENERATED_BLOCKS) {
   const before = readPage(block.page);
-  const after = withBlock(before, block);
+  const after = replaceBlock(before, block);
   if (after === before) continue;
   writeFileSync(join(import.meta.dirname, '../../..', block.page), after);
   process.stdout.write(`${block.page}: ${block.name} written\n`);

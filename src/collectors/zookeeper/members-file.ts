@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import type { Profile } from '../../model/profile.ts';
 import type { Ensemble } from '../../model/settings.ts';
 import { messageOf } from '../../model/words.ts';
-import { readRegular, SETTINGS_BYTES } from '../../util/regular-file.ts';
+import { MAX_CONFIG_BYTES, readRegularFile } from '../../util/regular-file.ts';
 import { oneAtATime, stampOf } from '../followed-file.ts';
 import { parseMembersFile, unwatchedPort } from './read-members-file.ts';
 
@@ -29,7 +29,7 @@ interface MembersFileEdges {
 export async function readMembersFile(
   path: string,
   podName: string,
-  read = (file: string) => readRegular(file, SETTINGS_BYTES),
+  read = (file: string) => readRegularFile(file, MAX_CONFIG_BYTES),
 ) {
   const text = await read(path);
   const file = parseMembersFile(text, podName);

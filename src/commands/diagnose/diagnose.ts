@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { Problem } from '../../config/problem.ts';
 import { createKubectl } from '../../kubernetes/kubectl.ts';
-import type { Printing } from '../../util/terminal.ts';
+import type { TerminalOutput } from '../../util/terminal.ts';
 import { analyzeEnsemble } from './analyze/analyze.ts';
 import type { Health } from './analyze/schema.ts';
 import { type DiagnoseSettings, type Overrides, readDiagnoseArguments } from './arguments.ts';
@@ -12,7 +12,7 @@ import { readCollection, saveCollection } from './collect/folder.ts';
 import type { CollectDependencies } from './collect/read-pod.ts';
 import { formatDiagnosis, formatFirstLine } from './format.ts';
 
-interface DiagnoseIo extends Printing {
+interface DiagnoseIo extends TerminalOutput {
   /** Resolves when a stop signal comes, which ends `--watch`. */
   readonly stopSignal: () => Promise<unknown>;
   /** Is given one line of progress, to be written over the one before; `null` where nobody watches. */

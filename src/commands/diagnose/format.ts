@@ -1,7 +1,14 @@
 import { SYMPTOMS_HEADING } from '../../model/findings.ts';
 import { groupBy } from '../../model/indexes.ts';
-import { type Form, joined, paint, printable, type Style, textTable } from '../../util/terminal.ts';
-import { hanging, wrap } from '../../util/text-layout.ts';
+import {
+  applyStyle,
+  formatTable,
+  joinWithAnd,
+  type Style,
+  sanitizeLine,
+  type TerminalFormat,
+} from '../../util/terminal.ts';
+import { wrap, wrapWithIndent } from '../../util/text-layout.ts';
 import { linkMatrices } from '../scan/ensemble-table.ts';
 import { findingLines } from '../scan/scan-table.ts';
 import type { Cause, DiagnosedMember, EnsembleDiagnosis, Health } from './analyze/schema.ts';
@@ -18,14 +25,14 @@ const MAX_EVIDENCE_ROWS = 8;
 /** The first line: the word for health, and why. */
 export function formatFirstLine(
   { health, summary }: EnsembleDiagnosis,
-  form: Pick<Form, 'colour'>,
+  form: Pick<TerminalFormat, 'colour'>,
 ): string {
   const [label, colour] = HEALTH_LABELS[health];
-  return `${paint(label, form, 'bold', colour)}  ${sanitize(summary)}\n`;
+  return `${applyStyle(label, form, 'bold', colour)}  ${sanitize(summary)}\n`;
 }
 
 /** A diagnosis as a person reads it: the verdict, causes and what to do, then the members by members. */
-export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: Form): string {
+export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalFormat): string {
   const { width } = form;
   const { causes, ensemble, gaps, members } = diagnosis;
   const serious = causes.filter(({ severity }) => severity !== 'info');
@@ -33,7 +40,7 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: Form): strin
   const rest = serious.filter((cause) => !main.includes(cause));
   const notes = causes.filter(({ severity }) => severity === 'info');
   const list = (title: string, items: readonly string[]): string[][] => {
-    const bullets = items.flatMap((item) => hanging('- ', '  ', sanitize(item), width));
+    const bullets = items.flatMap((item) => wrapWithIndent('- ', '  ', sanitize(item), width));
     return items.length === 0 ? [] : [[title, ...bullets]];
   };
   const blocks = [
@@ -63,7 +70,7 @@ function mergeSimilarGaps(gaps: readonly string[], members: readonly DiagnosedMe
     members.find(({ name }) => name === gap.split(/[: ]/, 1)[0])?.name ?? '';
   const groups = groupBy(new Set(gaps), (gap) => gap.replaceAll(findMember(gap), ''));
   return [...groups.values()].map(([gap = '', ...others]) =>
-    others.length === 0 ? gap : `${gap} (and likewise ${joined(others.map(findMember))})`,
+    others.length === 0 ? gap : `${gap} (and likewise ${joinWithAnd(others.map(findMember))})`,
   );
 }
 
@@ -83,7 +90,7 @@ function formatHeader(
   return wrap(sanitize(text), width);
 }
 
-function formatCause(cause: Cause, form: Form): string[] {
+function formatCause(cause: Cause, form: TerminalFormat): string[] {
   const texts = {
     summary: sanitize(cause.summary),
     cause: sanitize(cause.cause),
@@ -93,13 +100,16 @@ function formatCause(cause: Cause, form: Form): string[] {
   const more = cause.evidence.length - rows.length;
   return [
     ...findingLines({ ...cause, ...texts }, form),
-    ...rows.map((row) => paint(`  | ${sanitize(row)}`, form, 'dim')),
-    ...(more > 0 ? [paint(`  | and ${more} more`, form, 'dim')] : []),
+    ...rows.map((row) => applyStyle(`  | ${sanitize(row)}`, form, 'dim')),
+    ...(more > 0 ? [applyStyle(`  | and ${more} more`, form, 'dim')] : []),
   ];
 }
 
 /** How each member was seen, beside what Kubernetes says of its pod. */
-function formatMemberTable(members: readonly DiagnosedMember[], form: Form): readonly string[] {
+function formatMemberTable(
+  members: readonly DiagnosedMember[],
+  form: TerminalFormat,
+): readonly string[] {
   const head = ['POD', 'ADDRESS', 'PHASE', 'READY', 'RESTARTS', 'READ IN', 'VERDICT', 'SERVER'];
   const rows = members.map((member) => [
     member.name,
@@ -111,7 +121,7 @@ function formatMemberTable(members: readonly DiagnosedMember[], form: Form): rea
     member.report?.verdict ?? member.probe?.verdict ?? '?',
     formatServerStatus(member),
   ]);
-  return textTable(
+  return formatTable(
     head,
     rows.map((row) => row.map(sanitize)),
     form,
@@ -126,7 +136,7 @@ function formatServerStatus({ report }: DiagnosedMember): string {
 
 /** Names and rows may come from anywhere. */
 function sanitize(text: string): string {
-  return printable(text, MAX_TEXT_LENGTH);
+  return sanitizeLine(text, MAX_TEXT_LENGTH);
 }
 
 /** Longer than any sentence of a cause or a remedy. */

@@ -3,8 +3,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { getHeapStatistics } from 'node:v8';
 import { type Document, isMap, parse } from 'yaml';
 import { Problem, reasonOf } from '../../config/problem.ts';
-import { encodingOf, readInput, textIn } from '../../util/regular-file.ts';
-import { packageVersion } from '../../util/version.ts';
+import { decodeText, detectEncoding, readInput } from '../../util/regular-file.ts';
+import { readPackageVersion } from '../../util/version.ts';
 import { adviceFor } from './advice.ts';
 import { type Adding, type InjectSettings, readInjectArguments } from './arguments.ts';
 import { addParts, type EditedSet, removeParts } from './edit.ts';
@@ -40,7 +40,7 @@ const KUSTOMIZATIONS = ['kustomization.yaml', 'kustomization.yml', 'Kustomizatio
  */
 export async function inject(words: readonly string[], io: InjectIo): Promise<number> {
   try {
-    const settings = readInjectArguments(words, packageVersion());
+    const settings = readInjectArguments(words, readPackageVersion());
     const { file } = settings;
     const source = file === '-' ? 'standard input' : file;
     const read = io.readBytes ?? readInput;
@@ -64,9 +64,9 @@ export async function inject(words: readonly string[], io: InjectIo): Promise<nu
 /** UTF-8 stays byte for byte, its byte order mark included; UTF-16 is given back in UTF-8, which kubectl reads. */
 function decode(bytes: Uint8Array, source: string): string {
   try {
-    return encodingOf(bytes) === 'utf-8'
+    return detectEncoding(bytes) === 'utf-8'
       ? new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
-      : textIn(bytes, { fatal: true });
+      : decodeText(bytes, { fatal: true });
   } catch {
     throw new Problem(`${source} is neither UTF-8 nor UTF-16; convert it first`);
   }

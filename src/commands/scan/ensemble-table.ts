@@ -9,21 +9,21 @@ import {
 import { roleWord } from '../../model/vocabulary.ts';
 import { memberNames, type ShortName } from '../../model/words.ts';
 import {
-  aligned,
+  alignColumns,
+  applyStyle,
   type Cell,
-  type Form,
-  paint,
-  printable,
   type Style,
+  sanitizeLine,
+  type TerminalFormat,
 } from '../../util/terminal.ts';
 import { wrap } from '../../util/text-layout.ts';
 
 /** The ensemble: its verdict, its members, then for each port role who is linked with whom. */
-export function ensembleTable(document: EnsembleDocument, form: Form): string {
+export function ensembleTable(document: EnsembleDocument, form: TerminalFormat): string {
   const called = calling(document);
   const blocks = [
     headline(document, called, form),
-    aligned(
+    alignColumns(
       [
         [['MEMBER'], ['ROLE'], ['QUORUM'], ['READY'], ['PROBE']],
         ...document.members.map((member) => memberRow(member, called)),
@@ -36,7 +36,7 @@ export function ensembleTable(document: EnsembleDocument, form: Form): string {
 }
 
 /** For each port role who is linked with whom, with what there is to say of it and what the words mean. */
-export function linkMatrices(document: EnsembleDocument, form: Form): readonly string[] {
+export function linkMatrices(document: EnsembleDocument, form: TerminalFormat): readonly string[] {
   const called = calling(document);
   return [
     ...document.roles.map((role) => matrix(role, document, called, form)),
@@ -47,7 +47,7 @@ export function linkMatrices(document: EnsembleDocument, form: Form): readonly s
 
 function calling({ members }: EnsembleDocument): ShortName {
   const short = memberNames(members);
-  return (name) => printable(short(name)).replaceAll(' ', '?').slice(0, 64);
+  return (name) => sanitizeLine(short(name)).replaceAll(' ', '?').slice(0, 64);
 }
 
 const VERDICT_COLOURS: Readonly<Record<EnsembleDocument['verdict'], Style>> = {
@@ -57,12 +57,12 @@ const VERDICT_COLOURS: Readonly<Record<EnsembleDocument['verdict'], Style>> = {
   unknown: 'yellow',
 };
 
-function headline(document: EnsembleDocument, called: ShortName, form: Form): string {
+function headline(document: EnsembleDocument, called: ShortName, form: TerminalFormat): string {
   const { verdict, members } = document;
   const answered = members.filter(({ report }) => report !== null).length;
-  const word = paint(verdict.toUpperCase(), form, VERDICT_COLOURS[verdict]);
+  const word = applyStyle(verdict.toUpperCase(), form, VERDICT_COLOURS[verdict]);
   return [
-    `${word}  ${printable(ensembleLine(document, Date.parse(document.at)))}`,
+    `${word}  ${sanitizeLine(ensembleLine(document, Date.parse(document.at)))}`,
     `${leaderWords(document, called)}; ${answered} of ${members.length} members report`,
   ].join('\n');
 }
@@ -76,7 +76,7 @@ function leaderWords({ leaders }: EnsembleView, called: ShortName): string {
 const LEGEND =
   'Row: observer. Column: observed. up: linked. missing: needed, but not there. troubled: stalled, opening or closing. one-sided: only one end sees it. -: not needed. ?: unknown. *: this member.';
 
-function legend({ roles }: EnsembleView, { width }: Form): string {
+function legend({ roles }: EnsembleView, { width }: TerminalFormat): string {
   return roles.length === 0 ? '*: this member.' : wrap(LEGEND, width).join('\n');
 }
 
@@ -107,7 +107,7 @@ const SIGNS: Readonly<Record<LinkSign, Cell>> = {
 };
 
 /** Each row is what that member sees of the others. */
-function matrix(role: string, view: EnsembleView, called: ShortName, form: Form): string {
+function matrix(role: string, view: EnsembleView, called: ShortName, form: TerminalFormat): string {
   const names = view.members.map(({ name }) => name);
   const rows = names.map((from): readonly Cell[] => [
     [called(from)],
@@ -119,7 +119,7 @@ function matrix(role: string, view: EnsembleView, called: ShortName, form: Form)
     [role.toUpperCase()],
     ...names.map((name): Cell => [called(name)]),
   ];
-  return aligned([head, ...rows], form).join('\n');
+  return alignColumns([head, ...rows], form).join('\n');
 }
 
 function noteLines(

@@ -1,4 +1,4 @@
-import { figuresOf, NOTHING_AROUND, watchedBy } from '../../agent/look.ts';
+import { EMPTY_CONTEXT, getWatchedPorts, summarizeScan } from '../../agent/socket-poller.ts';
 import type { ScanCommand } from '../../config/settings.ts';
 import type { Observation } from '../../model/observation.ts';
 import {
@@ -8,9 +8,9 @@ import {
   type SocketTable,
 } from '../../model/socket.ts';
 import { parseCounters } from '../../sockets/counters.ts';
-import { createTableKeeper } from '../../sockets/keep.ts';
 import type { WatchedPorts } from '../../sockets/table.ts';
-import { textIn } from '../../util/regular-file.ts';
+import { createTableBuilder } from '../../sockets/table-builder.ts';
+import { decodeText } from '../../util/regular-file.ts';
 import { isForwarded } from './listings/contradictions.ts';
 import { coverageOf } from './listings/coverage.ts';
 import { refusal } from './listings/formats.ts';
@@ -52,7 +52,7 @@ function hostsIn(path: string, bytes: Uint8Array): readonly HostListing[] {
   if (binary !== null) {
     throw new Error(`${where} is ${binary}, which cannot be read; paste the text of the listing`);
   }
-  const text = textIn(bytes);
+  const text = decodeText(bytes);
   const hosts = hostsOf(parseListing(text));
   if (hosts.every(({ sockets }) => sockets.length === 0)) {
     throw new Error(`${where} ${whyNothing(hosts, text)}`);
@@ -76,18 +76,18 @@ function observe(
   { judge, podAddresses }: ScanCommand,
   startMs: number,
 ): Observation {
-  const watched = watchedBy(judge.profile);
+  const watched = getWatchedPorts(judge.profile);
   const votersKnown = judge.ensemble.kind === 'members';
   const reading = coverageOf(host, judge.profile, watched.capture, votersKnown);
   const table = tableOfHost(host, watched, reading.coverage);
   const at = new Date().toISOString();
   return {
-    ...NOTHING_AROUND,
+    ...EMPTY_CONTEXT,
     ...{ podAddresses, nowMs: startMs, at, table },
     counters: parseCounters(null, null),
     kernel: 'unknown',
     scan: {
-      ...figuresOf(table),
+      ...summarizeScan(table),
       ...{ at, source: 'listing' },
       durationMs: performance.now() - startMs,
       truncated: reading.gaps.has('cut'),
@@ -103,7 +103,7 @@ export function tableOfHost(
   coverage: Coverage,
 ): SocketTable {
   const { duplicates, sockets, sections } = host;
-  const keeper = createTableKeeper({ watched, rowCap: sockets.length });
+  const keeper = createTableBuilder({ watched, rowCap: sockets.length });
   const numbers = new Map<string, number>();
   for (const socket of sockets.filter((row) => !isForwarded(row))) {
     const { local, remote, state, owner, txQueueBytes: tx, rxQueueBytes: rx } = socket;

@@ -1,7 +1,7 @@
 import { askMembers } from '../../agent/asking.ts';
-import { NOTHING_AROUND, observe } from '../../agent/look.ts';
+import { EMPTY_CONTEXT, observeSockets } from '../../agent/socket-poller.ts';
 import { PROXY_LIMITS, SERVER_LIMITS } from '../../collectors/bounded.ts';
-import type { GetClient } from '../../collectors/bounded-get.ts';
+import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
 import type { EnvoyQuestion } from '../../collectors/envoy/admin.ts';
 import { readNodeLoad, watchInterfaces } from '../../collectors/interfaces.ts';
 import { clusterLookup, watchNames } from '../../collectors/names.ts';
@@ -15,7 +15,7 @@ import { namesToLookUp } from '../../quorum/members.ts';
 import { EMPTY_MEMORY, matteringRows } from '../../quorum/memory.ts';
 import { assertReadable, readCounters, readKernel, TABLE_FILES } from '../../sockets/proc.ts';
 import { openSource } from '../../sockets/source.ts';
-import { createMeter } from '../../sockets/timing.ts';
+import { createCpuMeter } from '../../sockets/timing.ts';
 import { otherMembers } from '../serve/surroundings.ts';
 
 /** How long one scan waits for the members' names. */
@@ -32,15 +32,15 @@ export async function observeProc(
   assertReadable(source.root);
   const clock = () => performance.now();
   const sockets = await openSource(command.socketSource, source.root, {
-    ...{ first: 'compare', clock, onTrouble() {}, onChange() {} },
+    ...{ first: 'compare', clock, onError() {}, onChange() {} },
   });
   const interfaces = watchInterfaces(source.root);
   const podAddresses = command.podAddresses ?? (source.live ? interfaces.addresses() : null);
   const names = source.live ? await lookUpOnce(judge) : new Map();
-  const { observation } = await observe(
+  const { observation } = await observeSockets(
     {
       ...{ procRoot: source.root, sockets, clock },
-      meter: createMeter,
+      meter: createCpuMeter,
       wallClock: () => new Date(),
       pause: () => new Promise((resolve) => setImmediate(resolve)),
       kernel: await readKernel(source.root),
@@ -49,9 +49,9 @@ export async function observeProc(
       ...{ profile: judge.profile, scan: command.scan, reason: 'start' },
       counters: readCounters(source.root),
       files: TABLE_FILES,
-      matters: matteringRows(judge, names, EMPTY_MEMORY),
-      around: {
-        ...{ ...NOTHING_AROUND, names, podAddresses },
+      rowFilter: matteringRows(judge, names, EMPTY_MEMORY),
+      context: {
+        ...{ ...EMPTY_CONTEXT, names, podAddresses },
         interfaces: source.live ? interfaces.interfaces() : [],
         node: source.live ? await readNodeLoad() : null,
       },
@@ -116,7 +116,7 @@ async function askProbes(
   port: number,
   peerClientConfig: string | null,
 ): Promise<AskedPeers> {
-  const { askPeers, PEER_LIMITS } = await import('../../collectors/peers.ts');
+  const { queryPeers: askPeers, PEER_LIMITS } = await import('../../collectors/peers.ts');
   const client = peerClientConfig === null ? undefined : await clientOf(peerClientConfig);
   return await askMembers(
     {
@@ -132,7 +132,7 @@ async function askProbes(
   );
 }
 
-async function clientOf(path: string): Promise<GetClient> {
-  const { readPeerClient } = await import('../../collectors/peer-client.ts');
+async function clientOf(path: string): Promise<HttpClientConfig> {
+  const { loadClientConfig: readPeerClient } = await import('../../collectors/peer-client.ts');
   return await readPeerClient(path);
 }

@@ -1,11 +1,11 @@
 import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../model/findings.ts';
 import type { Finding, Report } from '../../model/report.ts';
 import { roleWord } from '../../model/vocabulary.ts';
-import { type Form, paint, type Style, textTable } from '../../util/terminal.ts';
-import { hanging, wrap } from '../../util/text-layout.ts';
+import { applyStyle, formatTable, type Style, type TerminalFormat } from '../../util/terminal.ts';
+import { wrap, wrapWithIndent } from '../../util/text-layout.ts';
 
 /** A report as a person reads it: the verdict, what is wrong and what to do, then ports and links. */
-export function scanTable(report: Report, form: Form): string {
+export function scanTable(report: Report, form: TerminalFormat): string {
   const lines = [
     ...headline(report, form),
     // What shows the system, where nobody chose it.
@@ -18,7 +18,7 @@ export function scanTable(report: Report, form: Form): string {
     ...portLines(report, form),
     ...linkLines(report, form),
     '',
-    ...textTable(
+    ...formatTable(
       ['CHECK', 'STATUS', 'REASON'],
       report.checks.map((check) => [check.name, check.status, check.reason]),
       form,
@@ -27,7 +27,7 @@ export function scanTable(report: Report, form: Form): string {
   return `${lines.join('\n')}\n`;
 }
 
-function headline(report: Report, form: Form): readonly string[] {
+function headline(report: Report, form: TerminalFormat): readonly string[] {
   const [state, style]: [string, Style] = report.ready
     ? ['READY', 'green']
     : [report.readiness.state === 'unknown' ? 'UNKNOWN' : 'NOT READY', 'red'];
@@ -48,27 +48,30 @@ function headline(report: Report, form: Form): readonly string[] {
 function labelled(
   label: string,
   text: string,
-  form: Form,
+  form: TerminalFormat,
   ...styles: readonly Style[]
 ): readonly string[] {
-  const [first = '', ...rest] = hanging(`${label}  `, '  ', text, form.width);
-  return [paint(label, form, 'bold', ...styles) + first.slice(label.length), ...rest];
+  const [first = '', ...rest] = wrapWithIndent(`${label}  `, '  ', text, form.width);
+  return [applyStyle(label, form, 'bold', ...styles) + first.slice(label.length), ...rest];
 }
 
 /** What a pasted listing shows and what it does not, before anything is made of it. */
-function listingLines({ scan: { listing } }: Report, form: Form): readonly string[] {
+function listingLines({ scan: { listing } }: Report, form: TerminalFormat): readonly string[] {
   if (listing === null) return [];
   const unread = listing.unread === 0 ? '' : `, ${listing.unread} not read`;
   const read = `${listing.rows} ${listing.rows === 1 ? 'row' : 'rows'} read${unread}: ${listing.formats.join(', ')}`;
-  const notes = listing.notes.flatMap((note) => hanging('  - ', '    ', note, form.width));
-  return [...labelled('listing', read, form), ...notes.map((line) => paint(line, form, 'yellow'))];
+  const notes = listing.notes.flatMap((note) => wrapWithIndent('  - ', '    ', note, form.width));
+  return [
+    ...labelled('listing', read, form),
+    ...notes.map((line) => applyStyle(line, form, 'yellow')),
+  ];
 }
 
 /** Each finding whole, but for those that follow from the first, which stand under it. */
-function allFindings({ findings }: Report, form: Form): readonly string[] {
+function allFindings({ findings }: Report, form: TerminalFormat): readonly string[] {
   const { first, following } = groupFindingsByCause(findings);
   const also = following.flatMap(({ code, summary }) =>
-    hanging('  - ', '    ', `${code}: ${summary}`, form.width),
+    wrapWithIndent('  - ', '    ', `${code}: ${summary}`, form.width),
   );
   return findings
     .filter((finding) => !following.includes(finding))
@@ -76,7 +79,9 @@ function allFindings({ findings }: Report, form: Form): readonly string[] {
       '',
       ...findingLines(finding, form),
       ...finding.evidence.flatMap((row) =>
-        hanging('  | ', '  |   ', row, form.width).map((line) => paint(line, form, 'dim')),
+        wrapWithIndent('  | ', '  |   ', row, form.width).map((line) =>
+          applyStyle(line, form, 'dim'),
+        ),
       ),
       ...(finding === first && also.length > 0 ? [`  ${SYMPTOMS_HEADING}:`, ...also] : []),
     ]);
@@ -94,24 +99,24 @@ const NARROW = 70;
 /** What was found, why it is so and what to do. */
 export function findingLines(
   finding: Omit<Finding, 'code' | 'evidence'> & { readonly code: string },
-  form: Form,
+  form: TerminalFormat,
 ): readonly string[] {
   const style = SEVERITY_STYLE[finding.severity];
   const sure = finding.certainty === 'suspected' ? ', suspected' : '';
   const text = (label: string, body: string): readonly string[] =>
     form.width < NARROW
-      ? hanging(`  ${label}: `, '    ', body, form.width)
-      : hanging(`  ${label.padEnd(8)}`, ' '.repeat(10), body, form.width);
+      ? wrapWithIndent(`  ${label}: `, '    ', body, form.width)
+      : wrapWithIndent(`  ${label.padEnd(8)}`, ' '.repeat(10), body, form.width);
   return [
-    paint(`${finding.code} (${finding.severity}${sure})`, form, 'bold', style),
+    applyStyle(`${finding.code} (${finding.severity}${sure})`, form, 'bold', style),
     ...wrap(finding.summary, form.width - 2).map((line) => `  ${line}`),
     ...(finding.severity === 'info' ? [] : text('cause', finding.cause)),
     ...text('do', finding.remedy),
   ];
 }
 
-function portLines(report: Report, form: Form): readonly string[] {
-  return textTable(
+function portLines(report: Report, form: TerminalFormat): readonly string[] {
+  return formatTable(
     ['PORT', 'ROLE', 'LISTEN', 'WAITING', 'IN', 'OUT', 'EXPECTED', 'STALLED', 'UNREAD', 'UNACKED'],
     report.ports.map(({ port, role, listener, links, unreadBytes, unackedBytes }) => [
       String(port),
@@ -131,7 +136,7 @@ function portLines(report: Report, form: Form): readonly string[] {
   );
 }
 
-function linkLines(report: Report, form: Form): readonly string[] {
+function linkLines(report: Report, form: TerminalFormat): readonly string[] {
   if (report.links.length === 0) return [];
   const showsVitals = report.links.some(({ vitals }) => vitals !== null);
   const rows = report.links.map((link) => [
@@ -144,7 +149,7 @@ function linkLines(report: Report, form: Form): readonly string[] {
     ...(showsVitals ? vitalCells(link.vitals) : []),
   ]);
   const head = ['LINK', '', 'PEER', 'STATE', 'UNACKED', 'STALLED'];
-  return ['', ...textTable(showsVitals ? [...head, 'HEARD', 'RTT'] : head, rows, form)];
+  return ['', ...formatTable(showsVitals ? [...head, 'HEARD', 'RTT'] : head, rows, form)];
 }
 
 /** How long ago the peer was heard, and how far it is. */

@@ -16,9 +16,9 @@ import { EMPTY_MEMORY } from '../../quorum/memory.ts';
 import { assess } from '../../report/assess.ts';
 import { viewEnsemble } from '../../report/ensemble/ensemble.ts';
 import { assertReadable, readTables, TABLE_FILES } from '../../sockets/proc.ts';
-import { createMeter } from '../../sockets/timing.ts';
+import { createCpuMeter } from '../../sockets/timing.ts';
 import { readInput } from '../../util/regular-file.ts';
-import type { Form, Printing } from '../../util/terminal.ts';
+import type { TerminalFormat, TerminalOutput } from '../../util/terminal.ts';
 import { observersOf, withFilePorts } from '../serve/surroundings.ts';
 import { ensembleTable } from './ensemble-table.ts';
 import type { ObservedHost } from './observe-listing.ts';
@@ -29,7 +29,11 @@ import { scanTable } from './scan-table.ts';
  * Scans once and prints what it saw. Resolves to 0 when ready, 1 when not, 2 when that is not known; of several
  * hosts, 1 when one of them is not ready, and 0 only when all are; with `--ensemble`, by the whole ensemble.
  */
-export async function scan(given: ScanCommand, io: Printing, read = readInput): Promise<number> {
+export async function scan(
+  given: ScanCommand,
+  io: TerminalOutput,
+  read = readInput,
+): Promise<number> {
   let command: ScanCommand;
   let hosts: readonly ObservedHost[];
   try {
@@ -48,7 +52,7 @@ export async function scan(given: ScanCommand, io: Printing, read = readInput): 
   const [first] = reports;
   const [own] = hosts;
   if (first === undefined || own === undefined) return 2;
-  const form: Form = {
+  const form: TerminalFormat = {
     colour: command.color === 'auto' ? io.colour : command.color === 'always',
     width: io.width,
   };
@@ -77,7 +81,7 @@ async function observedHosts(
 function reportsText(
   output: ScanCommand['output'],
   hosts: readonly HostReport[],
-  form: Form,
+  form: TerminalFormat,
 ): string {
   const [only, another] = hosts;
   const isOne = another === undefined;
@@ -116,7 +120,7 @@ function ensembleText(
   { judge, allowDegraded, output }: ScanCommand,
   { asked, names, podAddresses }: Observation,
   own: Report,
-  form: Form,
+  form: TerminalFormat,
 ): string {
   const { ensemble, podName, profile } = judge;
   const answers = asked.peers?.answer.answers ?? null;
@@ -154,7 +158,7 @@ export function ensembleCode(
  * Scans as `scan` does, by the profile of the system whose ports listen. Resolves to 2, with one line and nothing
  * printed, where they do not show one system.
  */
-export async function scanAuto(auto: AutoScan, io: Printing): Promise<number> {
+export async function scanAuto(auto: AutoScan, io: TerminalOutput): Promise<number> {
   let command: ScanCommand;
   let bytes: Uint8Array | null;
   try {
@@ -216,7 +220,7 @@ async function readListeners({ source, ports }: AutoScan): Promise<ReadListeners
       sliceMs: 5,
       clock: () => performance.now(),
       pause: () => new Promise((resolve) => setImmediate(resolve)),
-      meter: createMeter(),
+      meter: createCpuMeter(),
     },
   );
   return { hosts: [table.listeners], bytes: null };

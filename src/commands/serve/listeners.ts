@@ -9,7 +9,7 @@ import { ensembleOf, type PageSources, pageView } from '../../http/page/view.ts'
 import { type HttpServer, listen, type ServerMaker } from '../../http/server.ts';
 import { ensembleDocument } from '../../model/ensemble.ts';
 import { listCheckNames } from '../../report/checks.ts';
-import { packageVersion } from '../../util/version.ts';
+import { readPackageVersion } from '../../util/version.ts';
 import type { WatchedSurroundings } from './surroundings.ts';
 
 interface Apps {
@@ -60,26 +60,26 @@ export async function openListeners(
   };
 }
 
-interface OutputSources
+interface AppDependencies
   extends Pick<AppOptions, 'stops' | 'authenticate' | 'logLinesDropped' | 'onError'>,
     Pick<PageSources, 'profile' | 'runbookUrl' | 'probePort' | 'stopSignal'> {
   readonly agent: Agent;
-  readonly chronicle: TransitionHistory;
-  readonly surroundings: Pick<WatchedSurroundings, 'asked' | 'otherMembers' | 'observers'>;
+  readonly history: TransitionHistory;
+  readonly podContext: Pick<WatchedSurroundings, 'asked' | 'otherMembers' | 'observers'>;
 }
 
 /** Creates the request handlers for the main listener and the health listener. */
-export function outputsOf(sources: OutputSources): Apps {
-  const { agent, chronicle, surroundings, profile, stopSignal } = sources;
-  const { asked, observers } = surroundings;
-  const { transitions, onTransition } = chronicle;
+export function createApps(sources: AppDependencies): Apps {
+  const { agent, history, podContext, profile, stopSignal } = sources;
+  const { asked, observers } = podContext;
+  const { transitions, onTransition } = history;
   const shown = { ...sources, view: agent, transitions, asked, observers };
   const page = pageView({ ...shown, onReport: agent.onReport });
   const watched = {
     ports: profile.ports.flatMap(({ role, ports }) => ports.map((port) => ({ port, role }))),
     checks: listCheckNames(profile),
     get peers() {
-      return surroundings.otherMembers().map(({ name }) => name);
+      return podContext.otherMembers().map(({ name }) => name);
     },
   };
   const ensemble = () =>
@@ -88,16 +88,18 @@ export function outputsOf(sources: OutputSources): Apps {
     app: createApp(agent, {
       ...sources,
       watched,
-      build: { version: packageVersion(), node: process.version },
+      build: { version: readPackageVersion(), node: process.version },
       evidence: evidenceRouter({ transitions, onTransition, stopSignal, ensemble }),
-      page: lazily(async () => (await import('../../http/page/router.ts')).pageRouter(page)),
+      page: createLazyRouter(async () =>
+        (await import('../../http/page/router.ts')).pageRouter(page),
+      ),
     }),
     healthApp: createHealthApp(agent, { ...sources, watched }),
   };
 }
 
 /** Loads a router on its first request, so that an unused status page costs no memory. */
-function lazily(load: () => Promise<Router>): Router {
+function createLazyRouter(load: () => Promise<Router>): Router {
   const router = Router();
   let loaded: Promise<Router> | null = null;
   router.get(['/', '/api/v1/stream', '/runbook/:code'], async (request, response, next) => {

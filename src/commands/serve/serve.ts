@@ -9,17 +9,17 @@ import type { JudgeSettings } from '../../model/settings.ts';
 import { messageOf } from '../../model/words.ts';
 import { assertReadable, readKernel } from '../../sockets/proc.ts';
 import { openSource } from '../../sockets/source.ts';
-import { createMeter } from '../../sockets/timing.ts';
-import { type Listeners, openListeners, outputsOf } from './listeners.ts';
+import { createCpuMeter } from '../../sockets/timing.ts';
+import { createApps, type Listeners, openListeners } from './listeners.ts';
 import { type AgentLog, createChangeWarner, createLog, type Log, logTransitions } from './log.ts';
 import { watchSurroundings, withFilePorts } from './surroundings.ts';
 import { openWebAccess } from './web-access.ts';
 
 /** On shutdown, `/readyz` returns 503 for this long before the listener closes. */
-const LAME_MS = 1_000;
+const LAME_DUCK_MS = 1_000;
 /** How long in-flight responses may take after the listener closes. */
 const DRAIN_MS = 5_000;
-const LAST_LINES_MS = 500;
+const LOG_FLUSH_TIMEOUT_MS = 500;
 
 interface ServeIo {
   readonly error: (text: string) => void;
@@ -45,38 +45,38 @@ export async function serve(command: ServeCommand, io: ServeIo): Promise<number>
     io.error(`quorum-probe: ${messageOf(error)}\n`);
     return 2;
   } finally {
-    await log.flush(LAST_LINES_MS);
+    await log.flush(LOG_FLUSH_TIMEOUT_MS);
   }
 }
 
 async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<Running> {
-  const command = await withRestedFile(given);
+  const command = await loadMembersFile(given);
   const { judge, procRoot } = command;
   const clock = (): number => performance.now();
   const totals = createTotals(judge.profile);
-  const trouble = createChangeWarner(log);
-  const onTrouble = (error: ScanError, what: string, reason: string): void => {
-    totals.failed(error);
-    trouble(what, reason);
+  const logError = createChangeWarner(log);
+  const onError = (error: ScanError, what: string, reason: string): void => {
+    totals.countError(error);
+    logError(what, reason);
   };
   const onFault = (error: unknown): void =>
-    trouble('judging', error instanceof Error ? (error.stack ?? error.message) : String(error));
+    logError('judging', error instanceof Error ? (error.stack ?? error.message) : String(error));
 
   assertReadable(procRoot);
   const sockets = await openSource(command.socketSource, procRoot, {
     first: 'proc',
     clock,
-    onTrouble: (error, reason) => onTrouble(error, 'netlink', reason),
+    onError: (error, reason) => onError(error, 'netlink', reason),
     onChange: (source, reason) => log.info({ source, reason }, 'socket source'),
   });
-  const surroundings = await watchSurroundings(command, {
+  const podContext = await watchSurroundings(command, {
     clock,
-    onTrouble,
+    onTrouble: onError,
     onFault,
-    onFailedConnects: totals.connectsFailed,
+    onFailedConnects: totals.countFailedConnects,
   });
   const access = await openWebAccess(command, {
-    onTrouble: (reason) => onTrouble('web-config-unreadable', 'web configuration', reason),
+    onReloadError: (reason) => onError('web-config-unreadable', 'web configuration', reason),
     onChange: () => log.info({}, 'web configuration read again'),
     onError: (error) => log.error({ err: error }, 'a password could not be checked'),
   });
@@ -85,22 +85,20 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
     procRoot,
     sockets,
     clock,
-    surroundings,
+    podContext,
     totals,
     onFault,
     isLiveProc: isLive(procRoot),
     kernel: await readKernel(procRoot),
     wallClock: () => new Date(),
-    meter: createMeter,
+    meter: createCpuMeter,
     pause: () => new Promise((resolve) => setImmediate(resolve)),
     ownConnections: () => listeners?.connections() ?? { accepted: 0, open: 0 },
     schedule: (work, afterMs) => void setTimeout(work, afterMs),
   });
-  const chronicle = trackTransitions(agent, clock);
-  logTransitions(chronicle, agent.report, log, (work, afterMs) =>
-    setTimeout(work, afterMs).unref(),
-  );
-  const { asked, observers, otherMembers } = surroundings;
+  const history = trackTransitions(agent, clock);
+  logTransitions(history, agent.report, log, (work, afterMs) => setTimeout(work, afterMs).unref());
+  const { asked, observers, otherMembers } = podContext;
   const stops = createStopRequests({
     asked,
     otherMembers,
@@ -108,7 +106,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
     report: agent.report,
     onReport: agent.onReport,
     isVoter: () => !observers().has(judge.podName),
-    publish: agent.stoppingIs,
+    publish: agent.setStopping,
     wallClock: () => new Date(),
     every(ms, work) {
       const timer = setInterval(work, ms).unref();
@@ -116,10 +114,10 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
     },
   });
   const stopping = new AbortController();
-  const apps = outputsOf({
+  const apps = createApps({
     agent,
-    chronicle,
-    surroundings,
+    history,
+    podContext,
     stops,
     profile: judge.profile,
     authenticate: access.authenticate,
@@ -132,30 +130,30 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
   });
   const opened = await openListeners(command, apps, {
     by: access.maker,
-    onError: (error) => trouble('listener', error.message),
+    onError: (error) => logError('listener', error.message),
   });
   listeners = opened;
-  sayWatching(log, opened, judge);
+  logStartup(log, opened, judge);
   for (const reason of command.ignored) log.warn({}, reason);
-  surroundings.start();
+  podContext.start();
   await agent.start();
-  surroundings.startAsking(opened.port);
+  podContext.startAsking(opened.port);
 
   return {
     async stop(signal) {
       log.info({ signal }, 'stopping');
       stops.stop();
       agent.stop();
-      surroundings.stop();
+      podContext.stop();
       access.stop();
-      await new Promise((resolve) => setTimeout(resolve, LAME_MS));
+      await new Promise((resolve) => setTimeout(resolve, LAME_DUCK_MS));
       stopping.abort();
       await opened.stop(DRAIN_MS);
     },
   };
 }
 
-function sayWatching(log: Log, { port, healthPort }: Listeners, judge: JudgeSettings): void {
+function logStartup(log: Log, { port, healthPort }: Listeners, judge: JudgeSettings): void {
   const { profile, podName: member, service } = judge;
   const name = service.from === 'none' ? null : service.name;
   const fields = { profile: profile.name, member, service: name, serviceFrom: service.from };
@@ -163,7 +161,7 @@ function sayWatching(log: Log, { port, healthPort }: Listeners, judge: JudgeSett
 }
 
 /** Waits until the members file has stopped changing, then applies its settings to the command. */
-async function withRestedFile(command: ServeCommand): Promise<ServeCommand> {
+async function loadMembersFile(command: ServeCommand): Promise<ServeCommand> {
   if (command.membersFile === null) return command;
   await untilRested(command.membersFile, {
     wallMs: () => Date.now(),

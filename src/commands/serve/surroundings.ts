@@ -1,11 +1,11 @@
 import { type AskingEdges, createAsking } from '../../agent/asking.ts';
-import type { Seen, Surroundings, SurroundingsWatch } from '../../agent/loop.ts';
+import type { PodContext, PodContextSource, ScanFeedback } from '../../agent/loop.ts';
 import type { ProxyQuestions } from '../../agent/proxy-asking.ts';
-import { isAnswered } from '../../collectors/bounded-get.ts';
+import { isReachable } from '../../collectors/bounded-get.ts';
 import type { CertificateEdges } from '../../collectors/certificate.ts';
 import { readNodeLoad, watchInterfaces } from '../../collectors/interfaces.ts';
 import { clusterDenial, clusterLookup, watchNames } from '../../collectors/names.ts';
-import type { askPeers as askPeersPlainly } from '../../collectors/peers.ts';
+import type { queryPeers as askPeersPlainly } from '../../collectors/peers.ts';
 import { readMembersFile, watchMembersFile } from '../../collectors/zookeeper/members-file.ts';
 import { portsFromFile } from '../../collectors/zookeeper/read-members-file.ts';
 import type { ServeCommand, Settings } from '../../config/settings.ts';
@@ -31,7 +31,7 @@ interface SurroundingsEdges {
 }
 
 /** What is watched beside the pod's sockets: members, names, interfaces, and what was asked. */
-export interface WatchedSurroundings extends SurroundingsWatch {
+export interface WatchedSurroundings extends PodContextSource {
   asked(): AskedEvidence;
   otherMembers(): AskedMember[];
   /** Names of the members without a vote. */
@@ -72,11 +72,11 @@ export async function watchSurroundings(
   });
   const interfaces = watchInterfaces(command.procRoot);
   let node: NodeLoad | null = null;
-  let last: Seen | null = null;
+  let last: ScanFeedback | null = null;
   let isUrgent = false;
   let timers: readonly NodeJS.Timeout[] = [];
 
-  const known = (): Pick<Surroundings, 'ensemble' | 'names' | 'podAddresses'> => ({
+  const known = (): Pick<PodContext, 'ensemble' | 'names' | 'podAddresses'> => ({
     ensemble: members.ensemble(),
     names: names.answers(),
     podAddresses: command.podAddresses ?? interfaces.addresses(),
@@ -90,7 +90,7 @@ export async function watchSurroundings(
     // Behind a mesh the local proxy accepts for everybody: an open connection proves nothing there. Until a scan has
     // shown that there is none, a proxy may be there.
     isAnswered: async (...where) =>
-      last?.report.mesh.kind === 'none' && (await isAnswered(...where)),
+      last?.report.mesh.kind === 'none' && (await isReachable(...where)),
     clientPort: clientPort(profile),
     watchedPorts: profile.ports.flatMap((spec) => spec.ports),
     peerPorts: peerPorts(profile),
@@ -123,8 +123,8 @@ export async function watchSurroundings(
       asked: asking.evidence(),
       certificate: certificate.certificate(),
     }),
-    saw(seen) {
-      if (seen.strangers.length > 0) isUrgent = true;
+    onScan(seen) {
+      if (seen.unknownAddresses.length > 0) isUrgent = true;
       if (last !== null && last.report.role !== seen.report.role) asking.roleChanged();
       last = seen;
     },
@@ -145,12 +145,12 @@ export async function watchSurroundings(
 }
 
 /** Whether a mesh proxy's failed connects may explain what was seen. */
-function failuresMatter({ report: { inQuorum, mesh }, unattributed }: Seen): boolean {
+function failuresMatter({ report: { inQuorum, mesh }, unattributed }: ScanFeedback): boolean {
   return unattributed || (inQuorum === false && mesh.kind !== 'none');
 }
 
 /** Whether names are looked up often: who is ready without a settled quorum waits for its peers all the same. */
-function isWaiting({ report: { ready, inQuorum, bootstrap } }: Seen): boolean {
+function isWaiting({ report: { ready, inQuorum, bootstrap } }: ScanFeedback): boolean {
   return !ready || bootstrap || inQuorum !== true;
 }
 
@@ -207,9 +207,9 @@ async function peersQuestion(
   peerClientConfig: string | null,
   onTrouble: (reason: string) => void,
 ): Promise<typeof askPeersPlainly> {
-  const { askPeers, PEER_LIMITS } = await import('../../collectors/peers.ts');
+  const { queryPeers: askPeers, PEER_LIMITS } = await import('../../collectors/peers.ts');
   if (peerClientConfig === null) return askPeers;
-  const { followPeerClient } = await import('../../collectors/peer-client.ts');
+  const { watchClientConfig: followPeerClient } = await import('../../collectors/peer-client.ts');
   const client = await followPeerClient(peerClientConfig, onTrouble);
   return async (targets, limits = PEER_LIMITS) => {
     await client.poll();
@@ -225,7 +225,7 @@ async function proxyQuestions(): Promise<ProxyQuestions> {
 /** The members without a vote, by the names that this member's report has for them. */
 export function observersOf(
   podName: string,
-  { ensemble, names, podAddresses }: Pick<Surroundings, 'ensemble' | 'names' | 'podAddresses'>,
+  { ensemble, names, podAddresses }: Pick<PodContext, 'ensemble' | 'names' | 'podAddresses'>,
 ): ReadonlySet<string> {
   return observerNames(resolveMembers(ensemble, names, podName, podAddresses ?? []), podName);
 }
@@ -233,7 +233,7 @@ export function observersOf(
 /** Only configured members are ever asked. */
 export function otherMembers(
   podName: string,
-  { ensemble, names, podAddresses }: Pick<Surroundings, 'ensemble' | 'names' | 'podAddresses'>,
+  { ensemble, names, podAddresses }: Pick<PodContext, 'ensemble' | 'names' | 'podAddresses'>,
 ): AskedMember[] {
   return resolveMembers(ensemble, names, podName, podAddresses ?? [])
     .filter(({ self }) => !self)

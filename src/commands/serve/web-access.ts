@@ -5,16 +5,16 @@ import type { ServeCommand } from '../../config/settings.ts';
 import type { TlsMaterial, TlsServerMaker } from '../../http/tls.ts';
 import type { TlsServerConfig, WebConfig } from '../../model/web-config.ts';
 import { messageOf } from '../../model/words.ts';
-import { SETTINGS_BYTES } from '../../util/regular-file.ts';
+import { MAX_CONFIG_BYTES } from '../../util/regular-file.ts';
 
 /** How often the files are checked for new certificates and passwords. */
 const POLL_MS = 2_000;
 
-type Listening = Pick<ServeCommand, 'webConfig' | 'ask' | 'peerClientConfig' | 'listenHealth'>;
+type AccessSettings = Pick<ServeCommand, 'webConfig' | 'ask' | 'peerClientConfig' | 'listenHealth'>;
 
-interface WebAccessEdges {
+interface WebAccessCallbacks {
   /** Called if a changed configuration cannot be applied. */
-  readonly onTrouble: (reason: string) => void;
+  readonly onReloadError: (reason: string) => void;
   readonly onChange: () => void;
   /** Called for an internal error of the probe. */
   readonly onError: (error: unknown) => void;
@@ -33,8 +33,8 @@ const OPEN: WebAccess = { maker: null, authenticate: null, stop() {} };
 
 /** Loads the `--web-config` file and watches it for changes. Rejects if it is invalid. */
 export async function openWebAccess(
-  command: Listening,
-  { onTrouble, onChange, onError }: WebAccessEdges,
+  command: AccessSettings,
+  { onReloadError, onChange, onError }: WebAccessCallbacks,
 ): Promise<WebAccess> {
   const { webConfig: path } = command;
   if (path === null) return OPEN;
@@ -42,8 +42,8 @@ export async function openWebAccess(
   let maker: TlsServerMaker | null = null;
   const read = async (text: ReadText) => {
     const got = await readWebMaterial(path, text);
-    refuseLockedOut(command, path, got.config);
-    if (first !== null) refuseOtherKind(path, first, got);
+    rejectLockout(command, path, got.config);
+    if (first !== null) rejectTlsModeChange(path, first, got);
     return got;
   };
   const change = ({ tls }: WebMaterial): void => {
@@ -53,21 +53,21 @@ export async function openWebAccess(
   const file = await followFiles(read, {
     change,
     trouble: (reason) =>
-      onTrouble(`web configuration: ${reason}; the last good one stays in force`),
+      onReloadError(`web configuration: ${reason}; the last good one stays in force`),
   });
   first = file.value();
   if (first.tls !== null) maker = (await import('../../http/tls.ts')).tlsServerMaker(first.tls);
   const timer = setInterval(() => void file.poll(), POLL_MS).unref();
   return {
     maker,
-    authenticate: await authentication(() => file.value().config.users, onError),
+    authenticate: await createAuthenticator(() => file.value().config.users, onError),
     stop: () => clearInterval(timer),
   };
 }
 
 /** Rejects a configuration that would lock out the kubelet or the other members' probes. */
-function refuseLockedOut(
-  { ask, peerClientConfig, listenHealth }: Listening,
+function rejectLockout(
+  { ask, peerClientConfig, listenHealth }: AccessSettings,
   path: string,
   { tls, users }: WebConfig,
 ): void {
@@ -87,15 +87,15 @@ function refuseLockedOut(
 }
 
 /** The TLS mode of a running listener cannot be changed. */
-function refuseOtherKind(path: string, { tls }: WebMaterial, next: WebMaterial): void {
-  const kindOf = (one: WebMaterial['tls']) => one?.config.clientAuth ?? 'plain HTTP';
-  if (kindOf(tls) === kindOf(next.tls)) return;
+function rejectTlsModeChange(path: string, { tls }: WebMaterial, next: WebMaterial): void {
+  const describeMode = (one: WebMaterial['tls']) => one?.config.clientAuth ?? 'plain HTTP';
+  if (describeMode(tls) === describeMode(next.tls)) return;
   throw new Problem(
-    `${path}: changes from ${kindOf(tls)} to ${kindOf(next.tls)}, which needs a restart of the probe`,
+    `${path}: changes from ${describeMode(tls)} to ${describeMode(next.tls)}, which needs a restart of the probe`,
   );
 }
 
-async function authentication(
+async function createAuthenticator(
   users: () => ReadonlyMap<string, string>,
   onError: (error: unknown) => void,
 ): Promise<RequestHandler> {
@@ -122,14 +122,14 @@ interface WebMaterial {
  */
 async function readWebMaterial(path: string, read: ReadText): Promise<WebMaterial> {
   const { readWebConfig } = await import('../../config/web-config.ts');
-  const config = readWebConfig(path, await read(path, SETTINGS_BYTES));
+  const config = readWebConfig(path, await read(path, MAX_CONFIG_BYTES));
   return {
     config,
-    tls: config.tls === null ? null : await tlsMaterial(path, config.tls, read),
+    tls: config.tls === null ? null : await readTlsMaterial(path, config.tls, read),
   };
 }
 
-async function tlsMaterial(
+async function readTlsMaterial(
   path: string,
   config: TlsServerConfig,
   read: ReadText,

@@ -50,14 +50,14 @@ function kustomized(folder: string, statefulSet: string, more: string): string {
 }
 
 test('a bad manifest leaves standard output empty, with exit code 2', () => {
-  const { status, stdout, stderr } = buildProgram().runs(['inject', '/dev/null', '--gated']);
+  const { status, stdout, stderr } = buildProgram().run(['inject', '/dev/null', '--gated']);
   assert.deepEqual([status, stdout], [2, '']);
   assert.match(stderr, /did you mean --gate/);
 });
 
 test('a file is read and printed with the probe', () => {
   const file = join(deployFolder, 'examples/zookeeper/statefulset.yaml');
-  const { status, stdout, stderr } = buildProgram().runs(['inject', file]);
+  const { status, stdout, stderr } = buildProgram().run(['inject', file]);
   assert.equal(status, 0);
   assert.match(stderr, /StatefulSet zookeeper: added the probe beside zookeeper/);
   assert.ok(containerNamed(statefulSetOf(manifestsIn(stdout)), 'quorum-probe'));
@@ -191,7 +191,7 @@ test('what inject adds is what the components add', {
     const file = join(folder, 'full.yaml');
     // Of a set in a mesh inject asks the proxy too, unless it is told what to ask.
     const words = ['--gate', '--profile=zookeeper', '--ask=srvr,peers'];
-    const { stdout } = buildProgram().runs(['inject', file, ...words]);
+    const { stdout } = buildProgram().run(['inject', file, ...words]);
     const injected = statefulSetOf(manifestsIn(stdout));
     const sorted = (set: typeof full) => {
       const { env, ...rest } = containerNamed(set, 'quorum-probe');

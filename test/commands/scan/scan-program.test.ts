@@ -16,16 +16,16 @@ function reportIn(text: string): Report {
 test('the built program reads a ready and an unready capture', () => {
   const healthy = ROWS.find(([, moment]) => moment === 'healthy') ?? [];
   const origin = ROWS.find(([scenario]) => scenario === 'loopback-podip') ?? [];
-  const ready = built.runs(['scan', ...captureArguments(healthy)]);
+  const ready = built.run(['scan', ...captureArguments(healthy)]);
   assert.deepEqual([ready.status, ready.stderr], [0, '']);
   assert.equal(reportIn(ready.stdout).ready, true);
-  const unready = built.runs(['scan', ...captureArguments(origin)]);
+  const unready = built.run(['scan', ...captureArguments(origin)]);
   assert.deepEqual([unready.status, unready.stderr], [1, '']);
   assert.equal(reportIn(unready.stdout).findings[0]?.code, 'mesh-loopback-delivery');
 });
 
 test('no table is exit code 2, one line and an empty stdout', () => {
-  const { status, stdout, stderr } = built.runs([
+  const { status, stdout, stderr } = built.run([
     'scan',
     '--json',
     '--proc',

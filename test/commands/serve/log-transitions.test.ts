@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { logTransitions } from '../../../src/commands/serve/log.ts';
 import type { Transition } from '../../../src/model/words.ts';
-import { handTime } from '../../agent/hand-driven.ts';
+import { createFakeClock } from '../../agent/fakes.ts';
 import { leaderReport } from '../../http/sample-report.ts';
 
 /** What is logged of transitions that a test makes. */
 function logging() {
-  const time = handTime();
+  const time = createFakeClock();
   const lines: string[] = [];
   let tell: (transition: Transition) => void = () => {};
   const line =

@@ -139,7 +139,7 @@ test('hostile answers from peers, server and proxy change no verdict, hold nothi
   // Looking: neither leader nor linked with one, which no answer may change.
   const pod = podFolder(t, [listens(`*:${server.port}`), listens(`${POD}:3888`)]);
 
-  const child = built.starts([
+  const child = built.start([
     'serve',
     `--proc=${pod.root}`,
     `--listen=${POD}:${first.port}`,

@@ -11,7 +11,7 @@ import { podFolder } from '../../agent/pod.ts';
 import { member, PEERS, POD, row } from '../../links/rows.ts';
 import { followLog } from '../../support/agent-log.ts';
 import { buildProgram } from '../../support/built-program.ts';
-import { type Authority, authority, type Pair } from '../../support/certificates.ts';
+import { type Authority, authority, type KeyPair } from '../../support/certificates.ts';
 import { startPrometheus } from '../../support/prometheus.ts';
 import { skipWithout, toolPath } from '../../support/tools.ts';
 
@@ -31,7 +31,7 @@ interface Agent {
 
 interface Site {
   readonly by: Authority;
-  readonly server: Pair;
+  readonly server: KeyPair;
   file(name: string, text: string): string;
 }
 
@@ -50,7 +50,7 @@ function site(t: TestContext): Site {
   };
 }
 
-const tlsOf = ({ cert, key }: Pair, more = '') =>
+const tlsOf = ({ cert, key }: KeyPair, more = '') =>
   `tls_server_config:\n  cert_file: ${cert}\n  key_file: ${key}\n${more}`;
 
 async function starts(
@@ -61,7 +61,7 @@ async function starts(
   members: readonly string[] = [POD, ...PEERS],
 ): Promise<Agent> {
   const { root } = podFolder(t, LEARNER);
-  const child = built.starts([
+  const child = built.start([
     ...['serve', '--proc', root, '--members', members.join(), '--settle', '0s'],
     ...['--pod-ip', members[0] === POD ? POD : host, '--listen', `${host}:${port}`],
     ...['--listen-health', `${host}:0`, ...words],
@@ -267,7 +267,7 @@ test('what cannot be used is refused in one line, with exit code 2', { skip }, (
   const argv = ['serve', '--proc', root, '--members', POD, '--listen', '127.0.0.1:0'];
   const files = site(t);
   for (const [what, words, message] of REFUSED) {
-    const { status, stderr } = built.runs([...argv, ...words(files)]);
+    const { status, stderr } = built.run([...argv, ...words(files)]);
     assert.match(stderr, message, what);
     assert.equal(stderr.trimEnd().split('\n').length, 1, stderr);
     assert.equal(status, 2, what);

@@ -25,7 +25,7 @@ interface Agent {
 
 async function starts(t: TestContext, root: string): Promise<Agent> {
   const members = [POD, ...PEERS].slice(0, 3).join();
-  const child = built.starts([
+  const child = built.start([
     ...['serve', '--proc', root, '--members', members, '--pod-ip', POD],
     ...['--settle', '0s', '--listen', '127.0.0.1:0'],
   ]);

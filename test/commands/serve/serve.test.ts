@@ -45,7 +45,7 @@ async function starts(
   argv: readonly string[],
   environment?: Environment,
 ): Promise<Agent> {
-  const child = built.starts(argv, environment);
+  const child = built.start(argv, environment);
   t.after(() => child.kill('SIGKILL'));
   const log = followLog(child);
   const { port } = await log.watching();
@@ -172,7 +172,7 @@ test('the variables that Kubernetes injects for a service of that name do no har
 });
 
 function refused(argv: readonly string[], environment?: Environment): string {
-  const { status, stdout, stderr } = built.runs(argv, environment);
+  const { status, stdout, stderr } = built.run(argv, environment);
   assert.deepEqual([status, stdout], [2, ''], stderr);
   assert.match(stderr, /^quorum-probe: [^\n]+\n$/);
   return stderr;

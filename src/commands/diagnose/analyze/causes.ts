@@ -1,7 +1,7 @@
 import { SYMPTOM_CODES } from '../../../model/findings.ts';
 import { groupBy } from '../../../model/indexes.ts';
 import { formatSockets } from '../../../report/format.ts';
-import { joined } from '../../../util/terminal.ts';
+import { joinWithAnd } from '../../../util/terminal.ts';
 import {
   type AnalysisContext,
   createCause,
@@ -56,8 +56,8 @@ function findDownMembers({ members, profile }: AnalysisContext): Cause[] {
     createCause({
       code: 'member-down',
       members: names,
-      headline: `${joined(names)} ${names.length === 1 ? 'does' : 'do'} not run`,
-      summary: `${profile.title} is not running in ${joined(names)}.`,
+      headline: `${joinWithAnd(names)} ${names.length === 1 ? 'does' : 'do'} not run`,
+      summary: `${profile.title} is not running in ${joinWithAnd(names)}.`,
       evidence: down.map(({ name, phase, troubles, restarts, report }) => {
         const seen = report === null ? 'its tables could not be read' : 'none of its ports listens';
         return `${name}: ${seen}; Kubernetes says ${[phase, ...troubles].join(', ')}, ${restarts} restarts`;
@@ -125,8 +125,9 @@ function groupMemberFindings({ members }: AnalysisContext, down: ReadonlySet<str
         certainty: found.every(({ finding }) => finding.certainty === 'confirmed')
           ? 'confirmed'
           : 'suspected',
-        headline: HEADLINES.get(code)?.(joined(names), cause) ?? `${code} on ${joined(names)}`,
-        summary: `${first.name}: ${summary}${names.length === 1 ? '' : ` The same on ${joined(names.slice(1))}.`}`,
+        headline:
+          HEADLINES.get(code)?.(joinWithAnd(names), cause) ?? `${code} on ${joinWithAnd(names)}`,
+        summary: `${first.name}: ${summary}${names.length === 1 ? '' : ` The same on ${joinWithAnd(names.slice(1))}.`}`,
         evidence: found.flatMap(({ finding, name }) =>
           finding.evidence.map((row) => `${name}: ${row}`),
         ),
@@ -149,7 +150,7 @@ function findBrokenProbeReports(
   const [first] = found;
   if (first === undefined) return [];
   const names = found.map(({ name }) => name);
-  const headline = `the probe of ${joined(names)} reports its member as broken`;
+  const headline = `the probe of ${joinWithAnd(names)} reports its member as broken`;
   return [
     createCause({
       code: 'reported-broken',

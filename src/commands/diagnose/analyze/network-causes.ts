@@ -4,7 +4,7 @@ import {
   partitionWords,
 } from '../../../report/ensemble/partition.ts';
 import { explainPartition, PARTITION_REMEDY } from '../../../report/findings/ensemble.ts';
-import { joined, others } from '../../../util/terminal.ts';
+import { describeOtherMembers, joinWithAnd } from '../../../util/terminal.ts';
 import { type AnalysisContext, createCause } from './members.ts';
 import type { Cause, NetworkPath } from './schema.ts';
 
@@ -34,7 +34,7 @@ const NETWORK_REMEDY =
   'Check the network policies on both sides, the nodes with their links, routes and firewalls, and the MTU.';
 
 function describePartitionedGroup({ members, others: rest, lost }: PartitionedGroup): Cause {
-  const [who, whom] = [joined(members), others(rest)];
+  const [who, whom] = [joinWithAnd(members), describeOtherMembers(rest)];
   return createCause({
     code: 'partition',
     certainty: lost.some(({ kind }) => kind === 'one-way') ? 'suspected' : 'confirmed',

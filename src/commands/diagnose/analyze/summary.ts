@@ -1,5 +1,5 @@
 import { type EnsembleDocument, ensembleLine } from '../../../model/ensemble.ts';
-import { joined } from '../../../util/terminal.ts';
+import { joinWithAnd } from '../../../util/terminal.ts';
 import type { Collection } from '../collect/collection.ts';
 import { type EvaluatedMember, isDown } from './members.ts';
 import type { Cause, Health } from './schema.ts';
@@ -81,7 +81,7 @@ function describeMissingData({ size, members }: SummaryInput): string[] {
   return [
     ...(unread.length === 0
       ? []
-      : [`${joined(unread.map(({ name }) => name))} could not be read${why}`]),
+      : [`${joinWithAnd(unread.map(({ name }) => name))} could not be read${why}`]),
     ...(size.kind === 'unknown' ? ['the number of members is unknown; give --ensemble-size'] : []),
   ];
 }

@@ -1,4 +1,4 @@
-import type { GetClient } from '../../../collectors/bounded-get.ts';
+import type { HttpClientConfig } from '../../../collectors/bounded-get.ts';
 import { Problem, quote } from '../../../config/problem.ts';
 import type { Kubectl } from '../../../kubernetes/kubectl.ts';
 import type { PodObject } from '../../../kubernetes/objects.ts';
@@ -187,16 +187,19 @@ async function askInside(
 const PROBE_MS = 3_000;
 
 /** Its certificate is not verified: nothing secret is sent, and kubectl has shown which pod the way leads to. */
-const TLS: GetClient = { tls: { serverName: null, isUnverified: true }, authorization: null };
+const TLS: HttpClientConfig = {
+  tls: { serverName: null, isUnverified: true },
+  authorization: null,
+};
 
 /** Asks the probe for its report, in plain HTTP, and by TLS where it speaks that; a text says why there is none. */
 export async function fetchProbeReport(
   pod: string,
   localPort: number,
 ): Promise<MemberReport | string> {
-  const { askPeers, PEER_LIMITS } = await import('../../../collectors/peers.ts');
+  const { queryPeers: askPeers, PEER_LIMITS } = await import('../../../collectors/peers.ts');
   const target = { name: pod, address: '127.0.0.1', port: localPort };
-  const ask = async (client?: GetClient): Promise<PeerAnswer | undefined> =>
+  const ask = async (client?: HttpClientConfig): Promise<PeerAnswer | undefined> =>
     (await askPeers([target], { ...PEER_LIMITS, timeoutMs: PROBE_MS }, client)).get(pod);
   const plain = await ask();
   // What the probe's port answers to plain HTTP where it speaks TLS (`http/tls.ts`).

@@ -1,4 +1,4 @@
-import { figuresOf, NOTHING_AROUND, watchedBy } from '../../../agent/look.ts';
+import { EMPTY_CONTEXT, getWatchedPorts, summarizeScan } from '../../../agent/socket-poller.ts';
 import { Problem, quote } from '../../../config/problem.ts';
 import type { AskedEvidence } from '../../../model/evidence.ts';
 import { type Names, UNKNOWN_POD } from '../../../model/names.ts';
@@ -7,7 +7,7 @@ import type { Ensemble, JudgeSettings } from '../../../model/settings.ts';
 import { ONE_LOOK } from '../../../model/settings.ts';
 import { kernelOf } from '../../../model/socket.ts';
 import { PROFILES } from '../../../profiles/index.ts';
-import { namedValues, parseCounters } from '../../../sockets/counters.ts';
+import { parseCounterGroup, parseCounters } from '../../../sockets/counters.ts';
 import type { EnsembleEvidence } from '../analyze/analyze.ts';
 import type { ObservedMember, ObservedRead } from '../analyze/members.ts';
 import type { Overrides } from '../arguments.ts';
@@ -104,7 +104,7 @@ function decodeRead(
   const { files, startMs, endMs, at } = read;
   const tcp = files.get('net/tcp');
   if (tcp === undefined) return 'net/tcp is missing';
-  const table = parseSocketTable(files, watchedBy(profile));
+  const table = parseSocketTable(files, getWatchedPorts(profile));
   const lines = Object.values(table.malformed).reduce((sum, rows) => sum + rows, 0);
   // A table of the kernel without a single row, in a pod in which nothing listens, has its heading all the same.
   if (table.rowsRead === 0 && !/^ +sl /.test(tcp.toString('latin1', 0, 16))) {
@@ -115,15 +115,15 @@ function decodeRead(
     files.get(file)?.toString('latin1') ?? null;
   return {
     ...{ startMs, endMs, table },
-    duplicates: namedValues(text('net/netstat') ?? '', 'TcpExt').get('TCPDSACKOldSent') ?? 0,
+    duplicates: parseCounterGroup(text('net/netstat') ?? '', 'TcpExt').get('TCPDSACKOldSent') ?? 0,
     observation: {
-      ...NOTHING_AROUND,
+      ...EMPTY_CONTEXT,
       ...{ names, nowMs: endMs, at, table },
       counters: parseCounters(text('net/snmp'), text('net/netstat')),
       podAddresses: pod.facts.addresses.length > 0 ? pod.facts.addresses : null,
       asked: buildQueryResults(pod, endMs),
       kernel: kernelOf(text('version') ?? ''),
-      scan: { ...figuresOf(table), at, durationMs: endMs - startMs },
+      scan: { ...summarizeScan(table), at, durationMs: endMs - startMs },
     },
   };
 }

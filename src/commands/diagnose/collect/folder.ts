@@ -5,7 +5,7 @@ import { parseNarrowJson } from '../../../collectors/bounded.ts';
 import { Problem, quote } from '../../../config/problem.ts';
 import { messageOf } from '../../../model/words.ts';
 import { readBytes } from '../../../util/regular-file.ts';
-import { printable } from '../../../util/terminal.ts';
+import { sanitizeLine } from '../../../util/terminal.ts';
 import {
   type Collection,
   FOLDER_VERSION,
@@ -139,9 +139,9 @@ async function readIndex(folder: string): Promise<SavedCollection> {
   const { data, error } = savedCollectionSchema.safeParse(json.value);
   if (data !== undefined) return data;
   const [issue] = error.issues;
-  const path = printable((issue?.path ?? []).join('.'));
+  const path = sanitizeLine((issue?.path ?? []).join('.'));
   throw new Problem(
-    `${index} is not what diagnose --save of this release writes${path === '' ? '' : `, at ${path}`}: ${printable(issue?.message ?? '')}`,
+    `${index} is not what diagnose --save of this release writes${path === '' ? '' : `, at ${path}`}: ${sanitizeLine(issue?.message ?? '')}`,
   );
 }
 
@@ -173,5 +173,5 @@ async function readVerified(
 /** The file system's errors are codes; those of a file that is none, or too long, say themselves what is wrong. */
 function describeFileError(error: unknown): string {
   if (error instanceof Error && 'code' in error) return String(error.code);
-  return printable(messageOf(error));
+  return sanitizeLine(messageOf(error));
 }

@@ -1,7 +1,7 @@
 import type { ContainerObject, PodObject } from '../../../kubernetes/objects.ts';
 import type { DeclaredPort } from '../../../profiles/from-settings.ts';
 import type { ShownContainer } from '../../../profiles/recognise.ts';
-import { printable } from '../../../util/terminal.ts';
+import { sanitizeLine } from '../../../util/terminal.ts';
 import { CONTAINER_NAME } from '../../inject/sidecar.ts';
 import type { PodFacts } from './collection.ts';
 
@@ -61,11 +61,11 @@ export function readPodFacts({ metadata: { name }, spec, status }: PodObject): P
     addresses: addresses.length > 0 ? addresses : status.podIP ? [status.podIP] : [],
     node: spec.nodeName ?? null,
     hostNetwork: spec.hostNetwork === true,
-    phase: printable(status.phase),
+    phase: sanitizeLine(status.phase),
     ready: ready === undefined ? null : ready === 'True',
     troubles: statuses.flatMap(({ name: own, state }) => {
       const reason = state?.waiting?.reason ?? state?.terminated?.reason;
-      return reason ? [printable(`${own}: ${reason}`)] : [];
+      return reason ? [sanitizeLine(`${own}: ${reason}`)] : [];
     }),
     restarts: statuses.reduce((sum, { restartCount }) => sum + restartCount, 0),
   };

@@ -10,7 +10,7 @@ import { type PodObject, selectPods } from '../../../kubernetes/objects.ts';
 import type { SocketTable } from '../../../model/socket.ts';
 import { createTableScanner } from '../../../sockets/proc.ts';
 import type { WatchedPorts } from '../../../sockets/table.ts';
-import { printable } from '../../../util/terminal.ts';
+import { sanitizeLine } from '../../../util/terminal.ts';
 import { type PodRead, PROC_FILES, type ProcFile } from './collection.ts';
 import { isProbeContainer, listLongRunningContainers, readPodFacts } from './pods.ts';
 
@@ -180,7 +180,7 @@ export async function startDebugContainer(
     if (reason === null) return { container, program: by };
     reasons.add(reason);
   }
-  return `no ephemeral container of ${printable(image)} could be started: ${[...reasons].join('; ')}`;
+  return `no ephemeral container of ${sanitizeLine(image)} could be started: ${[...reasons].join('; ')}`;
 }
 
 /** Waits until a container runs; resolves to `null` then, and else to why it does not. */
@@ -196,7 +196,7 @@ async function waitForContainer(
     const state = all.find(({ name }) => name === container)?.state;
     if (state?.running) return null;
     if (state?.terminated) return 'it ended at once: give an image that has sleep and cat';
-    const reason = printable(state?.waiting?.reason ?? 'no status');
+    const reason = sanitizeLine(state?.waiting?.reason ?? 'no status');
     if (/Config|ErrImage|BackOff|InvalidImage/.test(reason)) return reason;
     if (clock() > endMs) return `it does not run after ${START_MS / 1000} s (${reason})`;
     await delay(POLL_MS);

@@ -13,7 +13,7 @@ import {
 } from '../../../kubernetes/objects.ts';
 import { type Profile, peerPorts } from '../../../model/profile.ts';
 import { MESH_CONTAINERS } from '../../../profiles/recognise.ts';
-import { joined, printable } from '../../../util/terminal.ts';
+import { joinWithAnd, sanitizeLine } from '../../../util/terminal.ts';
 import { isParallel, waitsForHands } from '../../inject/gate.ts';
 import type { ResourceFinding } from './collection.ts';
 import type { LocatedEnsemble } from './locate.ts';
@@ -185,7 +185,7 @@ function checkPublishedMembers({ set, pods, slices }: ClusterResources): Resourc
   if (hidden.length === 0) return null;
   return createResourceFinding({
     code: 'service-without-member',
-    headline: `the service ${name} does not publish ${joined(hidden.map((one) => one.name))}`,
+    headline: `the service ${name} does not publish ${joinWithAnd(hidden.map((one) => one.name))}`,
     evidence: hidden.map(
       (one) => `${one.name}: ${one.addresses.join(', ')} is not an endpoint of ${name}`,
     ),
@@ -212,7 +212,7 @@ function checkStrictMtls({ pods, policies }: ClusterResources): ResourceFinding 
         )),
   );
   if (strict === undefined || outside.length === 0) return null;
-  const names = joined(outside.map(({ metadata }) => metadata.name));
+  const names = joinWithAnd(outside.map(({ metadata }) => metadata.name));
   return createResourceFinding({
     code: 'strict-mtls-without-sidecar',
     headline: `the mesh refuses plain connections, and there is no sidecar in ${names}`,
@@ -287,10 +287,10 @@ function checkConfiguredNames(resources: ClusterResources): ResourceFinding | nu
     [...text.slice(0, MAX_TEXT_LENGTH).matchAll(HOST_AND_PORT)].flatMap(([, host = '', port]) => {
       const name = host.replace(/\.$/, '');
       const why = ports.includes(Number(port)) ? explainUnknownName(name, resources) : null;
-      return why === null ? [] : [{ name, row: printable(`${where}: ${name}: ${why}`) }];
+      return why === null ? [] : [{ name, row: sanitizeLine(`${where}: ${name}: ${why}`) }];
     }),
   );
-  const unknownNames = [...new Set(found.map(({ name }) => printable(name)))];
+  const unknownNames = [...new Set(found.map(({ name }) => sanitizeLine(name)))];
   if (unknownNames.length === 0) return null;
   const more = unknownNames.length - MAX_NAMES_SHOWN;
   const shown =

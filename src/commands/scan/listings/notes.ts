@@ -2,7 +2,7 @@ import { commonestOf } from '../../../model/indexes.ts';
 import { isPeerPort, type Profile } from '../../../model/profile.ts';
 import type { ListingReport } from '../../../model/report.ts';
 import type { Coverage } from '../../../model/socket.ts';
-import { joined } from '../../../util/terminal.ts';
+import { joinWithAnd } from '../../../util/terminal.ts';
 import { forwardersOf, type Gap, movedPorts, portsOf } from './contradictions.ts';
 import type { CoverageReading } from './coverage.ts';
 import { READ_FORMATS, type Tool } from './formats.ts';
@@ -120,5 +120,5 @@ function hidden(profile: Profile, filtered: readonly number[]): string {
 }
 
 function list(items: readonly (string | number)[]): string {
-  return joined(items.map(String));
+  return joinWithAnd(items.map(String));
 }

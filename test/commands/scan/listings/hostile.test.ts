@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { filtersOf } from '../../../../src/commands/scan/listings/filters.ts';
 import { refusal } from '../../../../src/commands/scan/listings/formats.ts';
 import { PROFILES } from '../../../../src/profiles/index.ts';
-import { textIn } from '../../../../src/util/regular-file.ts';
+import { decodeText } from '../../../../src/util/regular-file.ts';
 import { readings } from './covers.ts';
 import { read } from './reading.ts';
 
@@ -82,7 +82,7 @@ test('no bytes and no text make the readers throw, for any profile', () => {
     }),
     { numRuns: 500 },
   );
-  fc.assert(fc.property(fc.uint8Array(), (bytes) => void textIn(bytes)));
+  fc.assert(fc.property(fc.uint8Array(), (bytes) => void decodeText(bytes)));
 });
 
 test('patterns that could run long are not run', () => {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { binaryIn } from '../../../../src/commands/scan/listings/lines.ts';
 import type { Socket } from '../../../../src/model/socket.ts';
-import { textIn } from '../../../../src/util/regular-file.ts';
+import { decodeText } from '../../../../src/util/regular-file.ts';
 import { read } from './reading.ts';
 
 const LINES = [
@@ -73,7 +73,7 @@ test('UTF-16 is read in either byte order, with its mark and without', () => {
     Buffer.concat([Buffer.from([0xef, 0xbb, 0xbf]), Buffer.from(TEXT)]),
   ]) {
     assert.equal(binaryIn(bytes), null);
-    assert.deepEqual(read(textIn(bytes)).sockets.map(shape), EXPECTED);
+    assert.deepEqual(read(decodeText(bytes)).sockets.map(shape), EXPECTED);
   }
 });
 

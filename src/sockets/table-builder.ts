@@ -9,27 +9,27 @@ import {
   type TcpState,
   WHOLE,
 } from '../model/socket.ts';
-import type { KeepOptions, TableRow, WatchedPorts } from './table.ts';
+import type { TableBuilderOptions, TableRow, WatchedPorts } from './table.ts';
 
 const COUNTED = 1;
 const PEER = 2;
 const CAPTURE = 3;
 
 /** TIME_WAIT rows only serve as evidence of recent connections, so a sample is enough. */
-const TIME_WAIT_CAP = 256;
+const MAX_TIME_WAIT_ROWS = 256;
 
 /** A sample of pending connects to client ports is enough to name the unreachable addresses. */
-const ATTEMPTS_CAP = 32;
+const MAX_PENDING_CONNECTS = 32;
 
 /** Builds a `SocketTable` of bounded size. The /proc and netlink readers share this builder. */
-export function createTableKeeper(options: KeepOptions) {
-  const { watched, rowCap, matters: rowFilter = ALL_MATTER } = options;
-  const kindOfPort = kindsOf(watched);
+export function createTableBuilder(options: TableBuilderOptions) {
+  const { watched, rowCap, rowFilter: rowFilter = ALL_MATTER } = options;
+  const kindOfPort = classifyPorts(watched);
   const ports = createPortCounter([...watched.counted, ...watched.peer, ...watched.capture]);
-  const listeners = createListenerRoom(rowCap, watched);
-  const connections = createConnectionRoom(rowCap, rowFilter);
-  const timeWaits = createFew(TIME_WAIT_CAP);
-  const attempts = createFew(ATTEMPTS_CAP);
+  const listeners = createListenerStore(rowCap, watched);
+  const connections = createConnectionStore(rowCap, rowFilter);
+  const timeWaits = createSample(MAX_TIME_WAIT_ROWS);
+  const attempts = createSample(MAX_PENDING_CONNECTS);
   const malformed: Record<string, number> = {};
   let rowsRead = 0;
   let duplicates = 0;
@@ -39,26 +39,26 @@ export function createTableKeeper(options: KeepOptions) {
   }
 
   function keep(row: TableRow): void {
-    const taken = row.state === 'listen' ? listeners.offer(row) : takeConnection(row);
-    if (typeof taken === 'string') rowsRead += 1;
-    else refuse(taken.unreadable);
-    if (taken === 'counted') ports.count(row);
-    if (taken === 'repeated') duplicates += 1;
+    const result = row.state === 'listen' ? listeners.offer(row) : addConnection(row);
+    if (typeof result === 'string') rowsRead += 1;
+    else refuse(result.unreadable);
+    if (result === 'counted') ports.count(row);
+    if (result === 'repeated') duplicates += 1;
   }
 
-  function takeConnection(row: TableRow): Taken {
+  function addConnection(row: TableRow): AddResult {
     const local = kindOfPort[row.localPort] ?? 0;
     const remote = kindOfPort[row.remotePort] ?? 0;
     if (local === COUNTED || remote === COUNTED) {
-      const wrong = ports.countOwned(local === COUNTED ? row.localPort : row.remotePort, row);
-      if (wrong !== null) return { unreadable: wrong };
+      const error = ports.countOwned(local === COUNTED ? row.localPort : row.remotePort, row);
+      if (error !== null) return { unreadable: error };
       // The result is ignored because the row is only a sample and has already been counted.
       if (remote === COUNTED && row.state === 'syn_sent') attempts.offer(row);
     }
     const onPeerPort = local === PEER || remote === PEER;
     if (!onPeerPort && local !== CAPTURE && remote !== CAPTURE) return 'counted';
     if (row.state === 'time_wait') return onPeerPort ? timeWaits.offer(row) : 'counted';
-    return onPeerPort ? connections.offerBetween(row) : connections.offerCaptured(row);
+    return onPeerPort ? connections.offerPeerRow(row) : connections.offerCaptureRow(row);
   }
 
   return {
@@ -83,11 +83,11 @@ export function createTableKeeper(options: KeepOptions) {
 }
 
 /** Keeps the first `cap` rows and skips the rest without parsing them. */
-function createFew(cap: number) {
+function createSample(cap: number) {
   const rows: Socket[] = [];
   return {
     rows,
-    offer(row: TableRow): Taken {
+    offer(row: TableRow): AddResult {
       if (rows.length >= cap) return 'counted';
       const socket = row.socket();
       if (typeof socket === 'string') return { unreadable: socket };
@@ -98,7 +98,7 @@ function createFew(cap: number) {
 }
 
 /** Builds a lookup table from port number to COUNTED, PEER or CAPTURE. */
-function kindsOf({ counted, peer, capture }: WatchedPorts): Uint8Array {
+function classifyPorts({ counted, peer, capture }: WatchedPorts): Uint8Array {
   const kinds = new Uint8Array(65_536);
   for (const port of capture) kinds[port] = CAPTURE;
   for (const port of counted) kinds[port] = COUNTED;
@@ -106,7 +106,7 @@ function kindsOf({ counted, peer, capture }: WatchedPorts): Uint8Array {
   return kinds;
 }
 
-interface Counting {
+interface MutablePortCounts {
   readonly states: Record<TcpState, number>;
   readonly inboundByUid: Map<number, number>;
   readonly passthrough: { open: number; timeWait: number };
@@ -116,7 +116,7 @@ interface Counting {
 
 /** Counts all rows by port, including the rows that are not kept. */
 function createPortCounter(ports: readonly number[]) {
-  const counting = new Map(ports.map((port) => [port, newCounting()] as const));
+  const counting = new Map(ports.map((port) => [port, createPortCounts()] as const));
 
   function countOn(port: number, state: TcpState): void {
     const one = counting.get(port);
@@ -158,7 +158,7 @@ function createPortCounter(ports: readonly number[]) {
   };
 }
 
-function newCounting(): Counting {
+function createPortCounts(): MutablePortCounts {
   return {
     states: countsByState(),
     inboundByUid: new Map(),
@@ -169,21 +169,21 @@ function newCounting(): Counting {
 }
 
 /** The outcome of adding a row. Malformed and duplicate rows are not counted. */
-type Taken = 'counted' | 'repeated' | { readonly unreadable: string };
+type AddResult = 'counted' | 'repeated' | { readonly unreadable: string };
 
 /**
  * A server binds only a few addresses, so more listeners per port and owner are not the server's.
  */
-const LISTENERS_OF_ONE = 32;
+const MAX_LISTENERS_PER_OWNER = 32;
 
 /** Keeps up to `maxRows` listeners on watched ports, and the same number on all other ports. */
-export function createListenerRoom(
-  most: number,
+export function createListenerStore(
+  maxRows: number,
   { counted, peer, capture, markers }: WatchedPorts,
 ) {
   const watched = new Set([...counted, ...peer, ...capture, ...markers]);
   const rows = new Map<string, Socket>();
-  const ofHolder = new Map<string, number>();
+  const countByOwner = new Map<string, number>();
   let others = 0;
   let isTruncated = false;
 
@@ -193,23 +193,23 @@ export function createListenerRoom(
       return true;
     }
     const holder = `${port} ${owner.kind === 'uid' ? owner.uid : ''}`;
-    const held = ofHolder.get(holder) ?? 0;
-    const hasRoom = held < LISTENERS_OF_ONE && rows.size - others < most;
-    if (hasRoom) ofHolder.set(holder, held + 1);
+    const held = countByOwner.get(holder) ?? 0;
+    const hasRoom = held < MAX_LISTENERS_PER_OWNER && rows.size - others < maxRows;
+    if (hasRoom) countByOwner.set(holder, held + 1);
     else isTruncated = true;
     return hasRoom;
   }
 
   return {
-    offer(row: TableRow): Taken {
-      if (others >= most && !watched.has(row.localPort)) return 'counted';
+    offer(row: TableRow): AddResult {
+      if (others >= maxRows && !watched.has(row.localPort)) return 'counted';
       const socket = row.socket();
       if (typeof socket === 'string') return { unreadable: socket };
       const key = fourTuple(socket);
       const twin = rows.get(key);
       // Envoy's workers share a port with one socket each (SO_REUSEPORT), so their queues are
       // summed.
-      if (twin !== undefined) rows.set(key, withQueueOf(twin, socket));
+      if (twin !== undefined) rows.set(key, addAcceptQueue(twin, socket));
       else if (hasRoomFor(socket)) rows.set(key, socket);
       return 'counted';
     },
@@ -219,16 +219,16 @@ export function createListenerRoom(
   };
 }
 
-function withQueueOf(listener: Socket, twin: Socket): Socket {
+function addAcceptQueue(listener: Socket, twin: Socket): Socket {
   return { ...listener, rxQueueBytes: listener.rxQueueBytes + twin.rxQueueBytes };
 }
 
 /** Sockets of other users are only sampled, so that a finding can name them. */
-const FOREIGN_ROWS = 128;
+const MAX_FOREIGN_ROWS = 128;
 /** Limits the rows of one member address, because a proxy can hide many clients behind it. */
-const ROWS_OF_ONE = 1_024;
+const MAX_ROWS_PER_MEMBER = 1_024;
 /** A peer needs one capture-port row for each of its connections, plus a few for clients. */
-const CAPTURE_ROWS_OF_ONE = 16;
+const MAX_CAPTURE_ROWS_PER_ADDRESS = 16;
 
 type Kind = 'member' | 'unknown' | 'foreign' | 'captured';
 
@@ -236,50 +236,50 @@ type Kind = 'member' | 'unknown' | 'foreign' | 'captured';
  * Keeps connections with a separate quota for members, unknown addresses, other users and the mesh
  * proxy, so that a flood of one kind cannot displace the others.
  */
-function createConnectionRoom(most: number, { uids, isMember }: Mattering) {
-  const strangers = isMember === null ? 0 : Math.floor(most / 4);
-  const room: Record<Kind, number> = {
-    member: most - strangers,
-    unknown: strangers,
-    foreign: FOREIGN_ROWS,
-    captured: Math.floor(most / 2),
+function createConnectionStore(maxRows: number, { uids, isMember }: Mattering) {
+  const unknownQuota = isMember === null ? 0 : Math.floor(maxRows / 4);
+  const quota: Record<Kind, number> = {
+    member: maxRows - unknownQuota,
+    unknown: unknownQuota,
+    foreign: MAX_FOREIGN_ROWS,
+    captured: Math.floor(maxRows / 2),
   };
   const rows = new Map<string, Socket>();
-  const isOneOfMany = createRemotes(ROWS_OF_ONE);
-  const isOfCrowd = createRemotes(CAPTURE_ROWS_OF_ONE);
+  const exceedsMemberLimit = createAddressLimiter(MAX_ROWS_PER_MEMBER);
+  const exceedsCaptureLimit = createAddressLimiter(MAX_CAPTURE_ROWS_PER_ADDRESS);
   let isTruncated = false;
   let isCaptureFlooded = false;
 
-  function keep(row: TableRow, kindOf: (socket: Socket) => Kind): Taken {
+  function keep(row: TableRow, classify: (socket: Socket) => Kind): AddResult {
     const socket = row.socket();
     if (typeof socket === 'string') return { unreadable: socket };
     const key = fourTuple(socket);
     if (rows.has(key)) return 'repeated';
-    const kind = kindOf(socket);
-    if (room[kind] > 0 && !(kind === 'member' && isOneOfMany(row))) {
-      room[kind] -= 1;
+    const kind = classify(socket);
+    if (quota[kind] > 0 && !(kind === 'member' && exceedsMemberLimit(row))) {
+      quota[kind] -= 1;
       rows.set(key, socket);
     } else if (kind === 'member' || kind === 'captured') isTruncated = true;
     return 'counted';
   }
 
   /** Whether the socket belongs to the server or its proxy, or has not been accepted yet. */
-  function isOwners(row: TableRow): boolean {
+  function isOwnedByServer(row: TableRow): boolean {
     const queues = row.queues();
     return typeof queues === 'string' || queues.uid < 0 || uids.has(queues.uid);
   }
 
   return {
-    offerBetween(row: TableRow): Taken {
-      if (uids.size === 0 || isOwners(row)) {
+    offerPeerRow(row: TableRow): AddResult {
+      if (uids.size === 0 || isOwnedByServer(row)) {
         return keep(row, ({ remote }) =>
           isMember === null || isMember(remote.address) ? 'member' : 'unknown',
         );
       }
-      return room.foreign > 0 ? keep(row, () => 'foreign') : 'counted';
+      return quota.foreign > 0 ? keep(row, () => 'foreign') : 'counted';
     },
-    offerCaptured(row: TableRow): Taken {
-      if (!isOfCrowd(row)) return keep(row, () => 'captured');
+    offerCaptureRow(row: TableRow): AddResult {
+      if (!exceedsCaptureLimit(row)) return keep(row, () => 'captured');
       isCaptureFlooded = true;
       return 'counted';
     },
@@ -294,12 +294,12 @@ function createConnectionRoom(most: number, { uids, isMember }: Mattering) {
 /**
  * Returns a function that counts a row and reports whether its remote address exceeds the limit.
  */
-function createRemotes(many: number): (row: TableRow) => boolean {
+function createAddressLimiter(limit: number): (row: TableRow) => boolean {
   const seen = new Map<number, number>();
   return (row) => {
     const remote = row.remoteHash();
     const before = seen.get(remote) ?? 0;
     seen.set(remote, before + 1);
-    return before >= many;
+    return before >= limit;
   };
 }

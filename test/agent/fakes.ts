@@ -1,14 +1,14 @@
 import { setImmediate as turn } from 'node:timers/promises';
 
 /** A clock and timers that move when the test lets them. */
-export interface HandTime {
+export interface FakeClock {
   readonly clock: () => number;
   readonly schedule: (work: () => void, afterMs: number) => void;
   /** Lets time pass, timers firing as they fall due and answers arriving in between. */
   pass(ms: number): Promise<void>;
 }
 
-export function handTime(): HandTime {
+export function createFakeClock(): FakeClock {
   let nowMs = 0;
   let due: { readonly work: () => void; readonly atMs: number }[] = [];
   return {
@@ -36,7 +36,7 @@ async function settle(): Promise<void> {
 }
 
 /** A source that gives the answer it was told to, or keeps who asks waiting while it was told none. */
-export interface HandSource<Answer> {
+export interface FakeSource<Answer> {
   readonly askedAtMs: readonly number[];
   /** The most questions that were ever under way at once. */
   most(): number;
@@ -44,7 +44,10 @@ export interface HandSource<Answer> {
   ask(): Promise<Answer>;
 }
 
-export function handSource<Answer>(time: HandTime, first: Answer | null): HandSource<Answer> {
+export function createFakeSource<Answer>(
+  time: FakeClock,
+  first: Answer | null,
+): FakeSource<Answer> {
   const askedAtMs: number[] = [];
   let held = first;
   let open = 0;

@@ -13,20 +13,20 @@ import {
   type SocketTable,
 } from '../model/socket.ts';
 import { messageOf } from '../model/words.ts';
-import { filesInUse, readCounters, TABLE_FILES } from '../sockets/proc.ts';
+import { listTablesInUse, readCounters, TABLE_FILES } from '../sockets/proc.ts';
 import type { SocketSource, SourceReading, TableFile, WatchedPorts } from '../sockets/table.ts';
-import { watchedPorts } from '../sockets/table.ts';
-import type { Meter } from '../sockets/timing.ts';
-import type { TotalsKeeper } from './totals.ts';
+import { groupWatchedPorts } from '../sockets/table.ts';
+import type { CpuMeter } from '../sockets/timing.ts';
+import type { TotalsRecorder } from './totals.ts';
 
 /** The parts of an observation that do not come from the socket table. */
-export type Around = Pick<
+export type ObservationContext = Pick<
   Observation,
   'names' | 'podAddresses' | 'interfaces' | 'node' | 'asked' | 'certificate' | 'awakeSinceMs'
 >;
 
 /** The context of a capture or listing, for which only the socket table is available. */
-export const NOTHING_AROUND: Around = {
+export const EMPTY_CONTEXT: ObservationContext = {
   names: new Map(),
   podAddresses: null,
   interfaces: [],
@@ -36,7 +36,7 @@ export const NOTHING_AROUND: Around = {
   awakeSinceMs: null,
 };
 
-interface ObserveEdges {
+interface ObserveDependencies {
   readonly procRoot: string;
   readonly sockets: SocketSource;
   /** A monotonic clock, in milliseconds. */
@@ -44,22 +44,22 @@ interface ObserveEdges {
   readonly wallClock: () => Date;
   readonly pause: () => Promise<void>;
   /** Creates a meter for the CPU time of one scan. */
-  readonly meter: () => Meter;
+  readonly meter: () => CpuMeter;
   readonly kernel: Kernel;
 }
 
-interface Known {
+interface ScanRequest {
   readonly profile: Profile;
   readonly scan: ScanSettings;
   /** `tick` refreshes only the known connections. Every other reason reads the whole table. */
   readonly reason: ScanReason;
   readonly counters: Counters;
   readonly files: readonly TableFile[];
-  readonly matters: Mattering;
-  readonly around: Around;
+  readonly rowFilter: Mattering;
+  readonly context: ObservationContext;
 }
 
-export const NO_SCAN: ScanReport = {
+export const EMPTY_SCAN_REPORT: ScanReport = {
   at: null,
   reason: 'start',
   source: 'proc',
@@ -78,20 +78,20 @@ export const NO_SCAN: ScanReport = {
  * Reads the pod's sockets once. If the table is unreadable, the observation holds the error instead
  * of a table. `moved` is true if a refresh noticed a change that calls for a full scan.
  */
-export async function observe(
-  edges: ObserveEdges,
-  { profile, scan, reason, counters, files, matters, around }: Known,
+export async function observeSockets(
+  deps: ObserveDependencies,
+  { profile, scan, reason, counters, files, rowFilter, context }: ScanRequest,
 ): Promise<{ readonly observation: Observation; readonly moved: boolean }> {
-  const { sockets, clock, pause, kernel } = edges;
-  const [nowMs, at, meter] = [clock(), edges.wallClock().toISOString(), edges.meter()];
+  const { sockets, clock, pause, kernel } = deps;
+  const [nowMs, at, meter] = [clock(), deps.wallClock().toISOString(), deps.meter()];
   const { rowCap, sliceMs } = scan;
   const whole = reason !== 'tick';
-  const wanted = { files, matters, watched: watchedBy(profile), rowCap, whole };
+  const wanted = { files, matters: rowFilter, watched: getWatchedPorts(profile), rowCap, whole };
   let reading: SourceReading | null = null;
   let error: string | null = null;
   try {
     reading = await sockets.read(wanted, { sliceMs, clock, pause, meter });
-    error = whyNoTable(reading.table);
+    error = validateTable(reading.table);
   } catch (cause) {
     error = messageOf(cause);
   }
@@ -101,10 +101,10 @@ export async function observe(
     at,
     counters,
     kernel,
-    ...around,
+    ...context,
     table: error === null ? (reading?.table ?? null) : null,
     scan: {
-      ...(reading === null ? NO_SCAN : figuresOf(reading.table)),
+      ...(reading === null ? EMPTY_SCAN_REPORT : summarizeScan(reading.table)),
       ...(reading && { source: reading.source, longestHoldMs: reading.longestHoldMs }),
       at,
       reason,
@@ -115,47 +115,56 @@ export async function observe(
   return { observation, moved: reading?.moved ?? false };
 }
 
-export function figuresOf(table: SocketTable): ScanReport {
+export function summarizeScan(table: SocketTable): ScanReport {
   const { rowsRead: rows, malformed, duplicates, coverage } = table;
-  return { ...NO_SCAN, rows, malformed, duplicates, truncated: coverage.kind === 'truncated' };
+  return {
+    ...EMPTY_SCAN_REPORT,
+    rows,
+    malformed,
+    duplicates,
+    truncated: coverage.kind === 'truncated',
+  };
 }
 
 /**
  * A table without readable rows is an error, because a real table contains at least the probe's own
  * listener. It does not prove that the server is down.
  */
-function whyNoTable({ rowsRead, malformed }: SocketTable): string | null {
+function validateTable({ rowsRead, malformed }: SocketTable): string | null {
   if (rowsRead > 0) return null;
-  const lines = countOf(malformed);
+  const lines = countMalformedRows(malformed);
   return lines > 0
     ? `none of the ${lines} rows of the socket table could be read`
     : 'the socket table has no rows: net/tcp and net/tcp6 are empty or only a header';
 }
 
-function countOf(malformed: SocketTable['malformed']): number {
+function countMalformedRows(malformed: SocketTable['malformed']): number {
   return Object.values(malformed).reduce((sum, rows) => sum + rows, 0);
 }
 
 /** Lists the profile's ports and those of all supported mesh proxies. */
-export function watchedBy(profile: Profile): WatchedPorts {
-  return watchedPorts(profile, CAPTURE_PORTS, MARKER_PORTS);
+export function getWatchedPorts(profile: Profile): WatchedPorts {
+  return groupWatchedPorts(profile, CAPTURE_PORTS, MARKER_PORTS);
 }
 
 /** Creates the empty observation that is reported until the first scan has been evaluated. */
-export function beforeTheFirstLook(edges: ObserveEdges, around: Around): Observation {
-  const { procRoot, clock, wallClock, kernel } = edges;
+export function createInitialObservation(
+  deps: ObserveDependencies,
+  context: ObservationContext,
+): Observation {
+  const { procRoot, clock, wallClock, kernel } = deps;
   return {
-    ...around,
+    ...context,
     kernel,
     table: null,
-    scan: NO_SCAN,
+    scan: EMPTY_SCAN_REPORT,
     nowMs: clock(),
     at: wallClock().toISOString(),
     counters: readCounters(procRoot),
   };
 }
 
-export interface LookEdges extends ObserveEdges {
+export interface PollerDependencies extends ObserveDependencies {
   /**
    * Whether `procRoot` is the live /proc. The files of a capture may be inconsistent with each
    * other.
@@ -163,12 +172,12 @@ export interface LookEdges extends ObserveEdges {
   readonly isLiveProc: boolean;
   /** Counts the probe's own connections, which also change the kernel's TCP counters. */
   readonly ownConnections: () => { readonly accepted: number; readonly open: number };
-  readonly totals: TotalsKeeper;
+  readonly totals: TotalsRecorder;
 }
 
-interface BeforeLook {
-  readonly around: Around;
-  readonly matters: Mattering;
+interface PollRequest {
+  readonly context: ObservationContext;
+  readonly rowFilter: Mattering;
   /** Whether the last evaluation is waiting for a condition to persist or clear. */
   readonly expectsMore: boolean;
   /** Whether this poll has to confirm the previous result before it is published. */
@@ -180,26 +189,30 @@ interface BeforeLook {
  * It reads the whole table after a change and at a maximum interval, limited by a CPU budget. In
  * between it refreshes only the known connections, if the source supports that.
  */
-export function createLook(
+export function createSocketPoller(
   profile: Profile,
   scan: ScanSettings,
-  edges: LookEdges,
-): (before: BeforeLook) => Promise<Observation | null> {
-  const { clock, totals, procRoot, sockets, ownConnections } = edges;
-  const isNews = createNews(profile);
+  deps: PollerDependencies,
+): (before: PollRequest) => Promise<Observation | null> {
+  const { clock, totals, procRoot, sockets, ownConnections } = deps;
+  const needsEvaluation = createChangeDetector(profile);
   /**
    * The last full scan: its time, the counters at that time, and whether a connection has changed
    * since.
    */
-  let last: { atMs: number; movement: string | null; moved: boolean } | null = null;
+  let last: { atMs: number; fingerprint: string | null; moved: boolean } | null = null;
   let files = TABLE_FILES;
   let costsMs: readonly number[] = [0];
   let wasWhole = true;
 
-  function reasonFor({ confirms, expectsMore }: BeforeLook, movement: string | null): ScanReason {
+  function chooseScanReason(
+    { confirms, expectsMore }: PollRequest,
+    fingerprint: string | null,
+  ): ScanReason {
     if (last === null) return 'start';
-    const isChanged = last.moved || expectsMore || movement === null || movement !== last.movement;
-    const isDue = clock() - last.atMs >= pauseMs(isChanged, costsMs, scan);
+    const isChanged =
+      last.moved || expectsMore || fingerprint === null || fingerprint !== last.fingerprint;
+    const isDue = clock() - last.atMs >= computeScanIntervalMs(isChanged, costsMs, scan);
     // A refresh cannot find a row that a full scan missed, so a full scan is confirmed by another.
     if (confirms && (isDue || wasWhole || !sockets.canRefresh())) return 'confirm';
     if (!isDue) return 'tick';
@@ -208,24 +221,24 @@ export function createLook(
 
   return async (before) => {
     const counters = readCounters(procRoot);
-    const movement = movementOf(counters, ownConnections());
-    const reason = reasonFor(before, movement);
+    const fingerprint = fingerprintCounters(counters, ownConnections());
+    const reason = chooseScanReason(before, fingerprint);
     wasWhole = reason !== 'tick';
     if (!wasWhole && !sockets.canRefresh()) return null;
     if (last === null || wasWhole) {
-      last = { atMs: clock(), movement, moved: false };
-      if (edges.isLiveProc) files = filesInUse(procRoot);
+      last = { atMs: clock(), fingerprint, moved: false };
+      if (deps.isLiveProc) files = listTablesInUse(procRoot);
     }
-    const known = { profile, scan, reason, counters, files, ...before };
-    const { observation, moved } = await observe(edges, known);
+    const request = { profile, scan, reason, counters, files, ...before };
+    const { observation, moved } = await observeSockets(deps, request);
     last.moved ||= moved;
     if (reason !== 'tick') {
-      totals.scanned(reason);
-      countTroubles(observation, totals);
+      totals.countScan(reason);
+      countScanErrors(observation, totals);
       // The first scan includes compilation time, so its cost is not representative.
       if (reason !== 'start') costsMs = [...costsMs, observation.scan.cpuMs].slice(-2);
     }
-    return isNews(observation, before) ? observation : null;
+    return needsEvaluation(observation, before) ? observation : null;
   };
 }
 
@@ -233,19 +246,23 @@ export function createLook(
  * Returns the interval between full scans that keeps them within their CPU budget. It uses the
  * lower of the last two costs, so that one outlier does not delay the next scan.
  */
-function pauseMs(isChanged: boolean, costsMs: readonly number[], scan: ScanSettings): number {
-  const leastMs = isChanged ? scan.minIntervalMs : scan.maxIntervalMs;
+function computeScanIntervalMs(
+  isChanged: boolean,
+  costsMs: readonly number[],
+  scan: ScanSettings,
+): number {
+  const minMs = isChanged ? scan.minIntervalMs : scan.maxIntervalMs;
   const share = isChanged ? scan.busyShare : scan.idleShare;
-  return Math.min(scan.intervalCapMs, Math.max(leastMs, Math.min(...costsMs) / share));
+  return Math.min(scan.intervalCapMs, Math.max(minMs, Math.min(...costsMs) / share));
 }
 
 /**
  * Summarizes the counters that change with the socket table, excluding the probe's own connections.
  * Returns `null` if the counters are unreadable, in which case every poll assumes a change.
  */
-function movementOf(
+function fingerprintCounters(
   { passiveOpens, currEstab, ...others }: Counters,
-  own: ReturnType<LookEdges['ownConnections']>,
+  own: ReturnType<PollerDependencies['ownConnections']>,
 ): string | null {
   if (passiveOpens === null || currEstab === null) return null;
   const { activeOpens, attemptFails, estabResets, retransSegs, outRsts } = others;
@@ -253,28 +270,30 @@ function movementOf(
   return [...opened, activeOpens, attemptFails, estabResets, retransSegs, outRsts].join(' ');
 }
 
-function countTroubles({ scan, counters }: Observation, totals: TotalsKeeper): void {
-  if (scan.error !== null) totals.failed('table-unreadable');
-  if (scan.truncated) totals.failed('table-truncated');
-  totals.failed('table-malformed', countOf(scan.malformed));
-  if (counters.attemptFails === null) totals.failed('counters-unreadable');
+function countScanErrors({ scan, counters }: Observation, totals: TotalsRecorder): void {
+  if (scan.error !== null) totals.countError('table-unreadable');
+  if (scan.truncated) totals.countError('table-truncated');
+  totals.countError('table-malformed', countMalformedRows(scan.malformed));
+  if (counters.attemptFails === null) totals.countError('counters-unreadable');
 }
 
 /**
  * Evaluation continues this long after a change, because most conditions must last 10 s to be
  * reported.
  */
-const FOLLOWS_MS = 15_000;
+const EVALUATE_AFTER_CHANGE_MS = 15_000;
 
 /** A silent connection is re-evaluated only between 500 ms and twice the server's timeout. */
-const LEAST_SILENCE_MS = 500;
-const BORNE_TIMES = 2;
+const MIN_SILENCE_MS = 500;
+const TIMEOUT_FACTOR = 2;
 
 /** Creates a function that decides whether an observation could change the last evaluation. */
-function createNews({ ports }: Profile): (seen: Observation, before: BeforeLook) => boolean {
+function createChangeDetector({
+  ports,
+}: Profile): (seen: Observation, before: PollRequest) => boolean {
   const heartbeats = ports.flatMap(({ heartbeat }) => heartbeat ?? []);
-  const fromMs = Math.max(LEAST_SILENCE_MS, Math.min(...heartbeats.map(({ everyMs }) => everyMs)));
-  const untilMs = BORNE_TIMES * Math.max(...heartbeats.map(({ bearsMs }) => bearsMs));
+  const fromMs = Math.max(MIN_SILENCE_MS, Math.min(...heartbeats.map(({ everyMs }) => everyMs)));
+  const untilMs = TIMEOUT_FACTOR * Math.max(...heartbeats.map(({ bearsMs }) => bearsMs));
   const isSilent = ({ vitals }: Socket): boolean => {
     const ageMs = vitals?.lastHeardMs ?? 0;
     return ageMs >= fromMs && ageMs < untilMs;
@@ -283,18 +302,22 @@ function createNews({ ports }: Profile): (seen: Observation, before: BeforeLook)
   let changedMs = 0;
   let answers: Observation['asked'] | null = null;
   return ({ table, asked, nowMs, scan }, { expectsMore, confirms }) => {
-    const rowsNow = [...(table?.listeners ?? []), ...(table?.connections ?? [])].map(textOf).join();
+    const rowsNow = [...(table?.listeners ?? []), ...(table?.connections ?? [])]
+      .map(fingerprintSocket)
+      .join();
     if (rowsNow !== rows) changedMs = nowMs;
     rows = rowsNow;
     const isAnswered = asked !== answers;
     answers = asked;
     if (scan.reason !== 'tick' || expectsMore || confirms || isAnswered) return true;
-    return nowMs - changedMs < FOLLOWS_MS || (table?.connections.some(isSilent) ?? true);
+    return (
+      nowMs - changedMs < EVALUATE_AFTER_CHANGE_MS || (table?.connections.some(isSilent) ?? true)
+    );
   };
 }
 
 /** Summarizes the fields of a socket that do not change merely because time passes. */
-function textOf(row: Socket): string {
+function fingerprintSocket(row: Socket): string {
   const { state, txQueueBytes, rxQueueBytes, retransmits, unansweredProbes, owner } = row;
   const uid = owner.kind === 'uid' ? owner.uid : '';
   return `${fourTuple(row)} ${state} ${txQueueBytes} ${rxQueueBytes} ${retransmits} ${unansweredProbes} ${uid}`;
