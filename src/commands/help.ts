@@ -12,7 +12,10 @@ import { AUTO_PROFILE } from '../config/values.ts';
 import { PROFILES } from '../profiles/index.ts';
 import { formatTwoColumns, wrap, wrapWithIndent } from '../util/text-layout.ts';
 
-/** What `--help` prints: of one command, or of the whole program, in lines of at most `width` but for commands to paste. */
+/**
+ * Formats the help of one command or of the whole program. Lines are wrapped at `width`, except for
+ * example commands.
+ */
 export function helpText(command: Command | null, width: number): string {
   const parts = command === null ? overview(width) : commandHelp(command, width);
   return `${parts.join('\n\n')}\n`;
@@ -41,7 +44,7 @@ function overview(width: number): readonly string[] {
       ...wrapWithIndent(
         '  ',
         '  ',
-        'Without a command: serve. "quorum-probe help COMMAND" has examples.',
+        'The default command is serve. "quorum-probe help COMMAND" shows examples.',
         width,
       ),
     ]),
@@ -102,7 +105,7 @@ function optionSections(
   });
 }
 
-/** An option as it is written on the command line, with the letter that stands for it and what stands for its value. */
+/** Formats an option with its alias and placeholder, such as `-n, --namespace NAME`. */
 export function flagsWithValue({ name, short, type: { form } }: Option): string {
   return `${short === undefined ? '' : `-${short}, `}--${name}${form === null ? '' : ` ${form}`}`;
 }
@@ -119,7 +122,7 @@ function section(title: string, lines: readonly string[]): string {
   return [`${title}:`, ...lines].join('\n');
 }
 
-/** A script that completes the program's commands, options and the words that an option takes. */
+/** Generates a shell script that completes commands, options and option values. */
 export function completionScript(shell: Shell): string {
   const bash = bashScript();
   // zsh runs bash's completions itself: https://zsh.sourceforge.io/Doc/Release/Completion-System.html
@@ -130,7 +133,7 @@ function bashScript(): string {
   const words = [...COMMANDS, 'help', 'version'];
   return `_quorum_probe() {
   local cur=\${COMP_WORDS[COMP_CWORD]} prev=\${COMP_WORDS[COMP_CWORD-1]} command=serve word words=
-  # bash takes the = of --name=value for a word of its own.
+  # bash splits --name=value into three words.
   if [[ $cur == = ]]; then cur=; elif [[ $prev == = ]]; then prev=\${COMP_WORDS[COMP_CWORD-2]}; fi
   for word in "\${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
     case $word in
@@ -150,7 +153,7 @@ complete -o default -F _quorum_probe quorum-probe
 `;
 }
 
-/** What may follow an option that takes one of some words. */
+/** Generates the `case` branches that complete the values of options with fixed choices. */
 function valueCases(): string {
   const cases = COMMANDS.flatMap((command) =>
     optionsOf(command).flatMap((option) => {

@@ -1,22 +1,22 @@
 import type { Command } from './options.ts';
 
-/** What the program prints schemas of. */
+/** The documents for which the `schema` command prints a JSON Schema. */
 export const SCHEMAS = ['report', 'profile', 'hosts', 'ensemble', 'diagnosis'] as const;
 export type SchemaName = (typeof SCHEMAS)[number];
 
-/** The shells that `completion` writes for. */
+/** The shells that the `completion` command supports. */
 export const SHELLS = ['bash', 'zsh'] as const;
 export type Shell = (typeof SHELLS)[number];
 
-/** What help says of a command. */
+/** The help text of a command. */
 interface About {
   readonly purpose: string;
   readonly usage: string;
   readonly exitCodes: string;
-  /** What it does to reach that. */
+  /** Explains how the command works. */
   readonly note?: string;
-  /** What a command line does, and the line to paste. */
-  readonly examples: readonly (readonly [does: string, type: string])[];
+  /** Pairs of a description and a command line that the user can paste. */
+  readonly examples: readonly (readonly [description: string, commandLine: string])[];
 }
 
 export const ABOUT: Readonly<Record<Command, About>> = {
@@ -25,49 +25,49 @@ export const ABOUT: Readonly<Record<Command, About>> = {
     usage: 'quorum-probe [serve] [options]',
     exitCodes: '0 stopped, 1 crashed, 2 could not start or bad usage',
     examples: [
-      ['Watch this pod, one of three members.', 'quorum-probe --replicas 3'],
+      ['Watch this pod, which is one of three members.', 'quorum-probe --replicas 3'],
       [
-        'Another system, whose members are asked too.',
+        'Watch another system, and query the probes of the other members too.',
         'quorum-probe --profile NAME --replicas 3 --ask peers',
       ],
       ['Take all settings from a file.', 'quorum-probe --config probe.yaml'],
     ],
   },
   scan: {
-    purpose: 'Scan once and print what was found.',
+    purpose: 'Scan the socket table once and print the report.',
     usage: 'quorum-probe scan [-o table|json|short] [--proc DIR | --input FILE|-] [options]',
     exitCodes: '0 ready, 1 not ready, 2 unknown (with a report) or bad usage (without one)',
     examples: [
-      ['This pod, or this host.', 'quorum-probe scan'],
+      ['Scan this pod or host.', 'quorum-probe scan'],
       [
-        'A pod without the probe.',
+        'Scan a pod that has no probe.',
         'kubectl exec POD -- cat /proc/net/tcp /proc/net/tcp6 |\n  quorum-probe scan --input - --ensemble-size 3',
       ],
-      ['Output of ss, netstat or lsof.', 'quorum-probe scan --input listing.txt --profile NAME'],
-      ['Only the critical problems.', "quorum-probe scan -o short | grep ': critical: '"],
-      ['Every member, as its own probe sees it.', 'quorum-probe scan --ensemble --replicas 3'],
+      ['Scan saved output of ss, netstat or lsof.', 'quorum-probe scan --input listing.txt --profile NAME'],
+      ['Show only the critical problems.', "quorum-probe scan -o short | grep ': critical: '"],
+      ['Show the state that each member\'s probe reports.', 'quorum-probe scan --ensemble --replicas 3'],
     ],
   },
   diagnose: {
-    purpose: 'Read all pods of an ensemble by kubectl, or a saved folder, and judge them together.',
+    purpose: 'Inspect all pods of an ensemble through kubectl, or a saved folder, and explain its state.',
     usage: 'quorum-probe diagnose statefulset/NAME | POD... | -l SELECTOR | --from DIR [options]',
     exitCodes: '0 healthy, 1 not healthy, 2 unknown (with a diagnosis) or bad usage (without one)',
-    note: 'Uses the kubectl on the PATH with your own rights: kubectl exec … cat /proc/net/… in each pod, twice; kubectl port-forward for what the servers report about themselves; and kubectl get for Services, endpoints and the like. Nothing is installed, and nothing is changed unless --debug-image is given.',
+    note: 'The command uses the kubectl on the PATH, with your own RBAC permissions. It runs kubectl exec … cat /proc/net/… twice in each pod, kubectl port-forward to query the status of the servers, and kubectl get for Services, endpoints and related objects. It installs nothing, and it changes nothing unless you set --debug-image.',
     examples: [
-      ['All pods of a StatefulSet.', 'quorum-probe diagnose statefulset/NAME -n NAMESPACE'],
+      ['Diagnose all pods of a StatefulSet.', 'quorum-probe diagnose statefulset/NAME -n NAMESPACE'],
       [
-        'Keep what was read for a ticket, and judge it again without a cluster.',
+        'Save the collected data for a ticket, and analyze it again without a cluster.',
         'quorum-probe diagnose -l app=NAME --save folder\nquorum-probe diagnose --from folder',
       ],
-      ['Containers without cat.', 'quorum-probe diagnose statefulset/NAME --debug-image busybox'],
+      ['Diagnose pods whose containers have no cat.', 'quorum-probe diagnose statefulset/NAME --debug-image busybox'],
     ],
   },
   inject: {
-    purpose: 'Add the probe to the StatefulSets of manifests, or remove it.',
+    purpose: 'Add the probe to the StatefulSets in a manifest, or remove it.',
     usage: 'quorum-probe inject [FILE|-] [options]',
     exitCodes:
-      '0 done, 2 bad usage or input that was not understood (with nothing on standard output)',
-    note: 'Reads YAML or JSON from FILE or standard input and prints it with the changes. Comments and order stay, and documents without a change stay byte for byte. Standard error says what was changed, and what else you should change.',
+      '0 done, 2 bad usage or invalid input (with nothing on standard output)',
+    note: 'The command reads YAML or JSON from FILE or standard input and prints it with the changes. It preserves comments and formatting. Standard error lists what was changed and what else you should change.',
     examples: [
       [
         'Add the probe and apply.',
@@ -85,9 +85,9 @@ export const ABOUT: Readonly<Record<Command, About>> = {
     usage: 'quorum-probe profiles [--show NAME]',
     exitCodes: '0, or 2 for bad usage',
     examples: [
-      ['All built-in profiles.', 'quorum-probe profiles'],
+      ['List all built-in profiles.', 'quorum-probe profiles'],
       [
-        'A start for a profile of your own.',
+        'Write a custom profile, starting from a built-in one.',
         'quorum-probe profiles --show NAME > own.yaml\nquorum-probe scan --profile-file own.yaml',
       ],
     ],
@@ -97,7 +97,7 @@ export const ABOUT: Readonly<Record<Command, About>> = {
       'Print the JSON Schema of a report, a profile, a listing of several hosts, an ensemble or a diagnosis.',
     usage: `quorum-probe schema [${SCHEMAS.join('|')}]`,
     exitCodes: '0, or 2 for bad usage',
-    examples: [['The schema of the report.', 'quorum-probe schema > report.schema.json']],
+    examples: [['Save the schema of the report.', 'quorum-probe schema > report.schema.json']],
   },
   completion: {
     purpose: 'Print a script that completes commands and options in a shell.',

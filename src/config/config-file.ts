@@ -3,14 +3,14 @@ import { ALL_OPTIONS } from './options.ts';
 import { didYouMean, Problem, quote } from './problem.ts';
 import type { Given, GivenSettings } from './sources.ts';
 
-/** How a file may write a value, by its shape. */
+/** The accepted YAML forms of each kind of value, for error messages. */
 const WRITTEN = {
   scalar: 'one value',
   list: 'a list, or text with commas',
   ports: 'a mapping of roles to ports, or text such as client=2181+2281',
 };
 
-/** A value as its flag takes it; `null` where it has another shape. */
+/** Converts a YAML value to command-line syntax. Returns `null` if it has the wrong form. */
 function flagText(value: unknown, shape: keyof typeof WRITTEN): string | null {
   const isPlain = (one: unknown): boolean => typeof one !== 'object';
   if (isPlain(value)) return String(value);
@@ -22,7 +22,10 @@ function flagText(value: unknown, shape: keyof typeof WRITTEN): string | null {
     : null;
 }
 
-/** The settings in a YAML configuration file, each as the text that its flag would take. A key without a value is not set. */
+/**
+ * Reads a YAML configuration file and returns its values in command-line syntax. A key without a
+ * value counts as not set.
+ */
 export function readConfigFile(file: string, text: string): GivenSettings {
   const root = yamlDocument(file, text) ?? {};
   if (!isRecord(root)) {
@@ -34,7 +37,7 @@ export function readConfigFile(file: string, text: string): GivenSettings {
   for (const [key, value] of Object.entries(root)) {
     const option = ALL_OPTIONS.find(({ name }) => name === key);
     if (key === 'config') {
-      throw new Problem(`${file}: a file cannot name another with "config"; remove that key`);
+      throw new Problem(`${file}: a configuration file cannot include another file; remove the key "config"`);
     }
     if (option === undefined) {
       const names = ALL_OPTIONS.map(({ name }) => name).filter((name) => name !== 'config');
@@ -56,15 +59,15 @@ export function isRecord(value: unknown): value is Readonly<Record<string, unkno
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** The document in a YAML file; throws a Problem that names the file. */
+/** Parses a YAML file. Throws a UsageError that names the file if it is invalid. */
 export function yamlDocument(file: string, text: string): unknown {
   refuseDeep(file, text);
   const lines = new LineCounter();
-  // The parser's own messages show the place of each error, which takes seconds where all is wrong.
+  // Pretty errors quote the source of every error, which takes seconds if a file has many.
   const document = parseDocument(text, {
     prettyErrors: false,
     lineCounter: lines,
-    // It would warn of keys that are no text.
+    // Suppresses the parser's warning about keys that are not strings.
     logLevel: 'error',
   });
   const [error] = document.errors;
@@ -77,31 +80,37 @@ export function yamlDocument(file: string, text: string): unknown {
   try {
     return document.toJS();
   } catch {
-    throw new Problem(`${file}: has aliases that cannot be followed; write out the values`);
+    throw new Problem(`${file}: has YAML aliases that cannot be resolved; replace them with their values`);
   }
 }
 
-/** What makes text from a web page or a chat no YAML, which the parser puts down to something else; `null` where it is clean. */
+/**
+ * Detects code fences and no-break spaces in YAML that was pasted from a web page or a chat,
+ * because the parser's own error for them is misleading. Returns `null` if there are none.
+ */
 export function pastedFault(text: string): string | null {
   const lines = text.split(/\r?\n/);
   const lineOf = (sign: RegExp) => lines.findIndex((line) => sign.test(line)) + 1;
   const fence = lineOf(/^\s*(?:```|~~~)/);
-  if (fence > 0) return `line ${fence} is the mark of a code block; leave such lines out`;
+  if (fence > 0) return `line ${fence} is a Markdown code fence; remove it`;
   const space = lineOf(/\u00A0/);
   return space > 0
-    ? `line ${space} has a no-break space, as pages have them; write plain ones`
+    ? `line ${space} has a no-break space, probably copied from a web page; replace it with a normal space`
     : null;
 }
 
-/** No option and no profile has a fifth of it. The parser goes down by a call a level, and V8 ends the process where an expression is compiled at the end of the stack. */
+/**
+ * Limits nesting because the YAML parser is recursive, and V8 aborts the process if it compiles a
+ * regular expression while the stack is nearly full. Real files have fewer than six levels.
+ */
 const DEEPEST = 30;
 
-/** Columns of indentation; each level needs one at least. */
+/** Limits block nesting, because each level needs at least one column of indentation. */
 const WIDEST = 200;
 
 const OPENING = new Set(['[', '{']);
 const CLOSING = new Set([']', '}']);
-/** Each begins a level of its own in one line. */
+/** Each of these indicators opens a nesting level within a line. */
 const BLOCK = new Set(['-', '?', ':']);
 
 function refuseDeep(file: string, text: string): void {

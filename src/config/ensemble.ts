@@ -19,7 +19,7 @@ const WAYS: readonly Option[] = [
   ENSEMBLE.ensembleSize,
 ];
 
-/** Who the ensemble is, by the one way of four in which it was given. */
+/** Resolves the ensemble from whichever of the four membership options is set. */
 export function ensembleFrom(
   all: GivenSettings,
   podName: string,
@@ -45,7 +45,7 @@ export function ensembleFrom(
   return { ensemble: { kind: 'unset' }, membersFile, service };
 }
 
-/** The service as given or, where only the number of replicas is, the one that the kubelet names. */
+/** Returns `--service`, or the Service from /etc/hosts if only `--replicas` is set. */
 function serviceName(
   settings: GivenSettings,
   way: Option | undefined,
@@ -59,14 +59,14 @@ function serviceName(
     : { from: 'none' };
 }
 
-/** `--replicas` and `--first-ordinal` mean nothing without a service. */
+/** Rejects `--replicas` and `--first-ordinal` when no Service is known. */
 function refuseStrays(settings: GivenSettings, way: Option | undefined): void {
   for (const option of [ENSEMBLE.replicas, ENSEMBLE.firstOrdinal]) {
     if (way === undefined ? settings.has(option.name) : standsBeside(settings, option, way)) {
       throw new Problem(
         way === undefined && option === ENSEMBLE.replicas
           ? `${whereOf(settings, option)}: requires --service here: /etc/hosts does not name the service of this pod (as with hostNetwork)`
-          : `${whereOf(settings, option)}: requires --service; add that, or leave this out`,
+          : `${whereOf(settings, option)}: requires --service; add --service or remove this option`,
       );
     }
   }
@@ -79,12 +79,12 @@ function refuseObservers(settings: GivenSettings, way: Option | undefined): void
   }
   if (standsBeside(settings, ENSEMBLE.observers, way)) {
     throw new Problem(
-      `${where}: is not allowed with ${whereOf(settings, way)}, whose lines say who is an observer; leave it out`,
+      `${where}: is not allowed with ${whereOf(settings, way)}, because that file marks the observers itself; remove the option`,
     );
   }
 }
 
-/** The stable names that a StatefulSet's pods have under their service. */
+/** Returns the stable DNS names of a StatefulSet's pods under its headless Service. */
 function serviceHosts(
   settings: GivenSettings,
   podName: string,
@@ -127,7 +127,7 @@ function named(settings: GivenSettings, hosts: readonly HostName[]): readonly Me
 
 const NO_VOTER = 'leaves no member with a vote; name only the observers';
 
-/** The member that an observer's name means: the same name, or the only one that begins with its labels. */
+/** Finds the member that an `--observers` entry refers to, by full name or unique DNS prefix. */
 function memberFor(observer: HostName, hosts: readonly HostName[]): HostName {
   const key = hostKey(observer.name);
   const same = hosts.find((host) => hostKey(host.name) === key);
@@ -155,15 +155,17 @@ function counted(settings: GivenSettings, size: number): Ensemble {
   return { kind: 'size', voters: size - observers, observers };
 }
 
-/** What begins every hosts file that the kubelet writes (`managedHostsHeader` of its kubelet_pods.go). */
+/**
+ * The first line of a hosts file that the kubelet writes (`managedHostsHeader` in kubelet_pods.go).
+ */
 const HEADER = /^# Kubernetes-managed hosts file\.\s*$/;
-/** What follows is the pod's author's own (`hostAliases`), and says nothing of who the pod is. */
+/** Entries after this line come from `hostAliases` and do not identify the pod. */
 const ALIASES = /^# Entries added by HostAliases\./;
 
 /**
- * Who the pod is, by the line `10.244.0.3 zk-0.zk.default.svc.cluster.local zk-0` of its /etc/hosts.
- * Unknown where the file is not the kubelet's for a pod of its own network, or has no such line for the
- * pod of that name, or several that disagree.
+ * Reads the pod's DNS identity from a line of /etc/hosts such as `10.244.0.3
+ * zk-0.zk.default.svc.cluster.local zk-0`. The identity is unknown if the kubelet did not write the
+ * file, if the pod uses the host network, or if the pod's line is missing or ambiguous.
  */
 export function podIdentityIn(hostsFile: string, podName: string): PodIdentity {
   const lines = hostsFile.split(/\r?\n/);
@@ -177,7 +179,7 @@ export function podIdentityIn(hostsFile: string, podName: string): PodIdentity {
   return others.every((other) => fullNameOf(other) === fullNameOf(first)) ? first : UNKNOWN_POD;
 }
 
-/** `ADDRESS POD.SERVICE.NAMESPACE.svc.DOMAIN POD`, each field once. */
+/** Matches `ADDRESS POD.SERVICE.NAMESPACE.svc.DOMAIN POD`. */
 const OWN_LINE =
   /^[\da-f.:]+\s+([\w-]+)\.([\w-]+)\.([\w-]+)\.svc\.([\w-]+(?:\.[\w-]+)*)\s+([\w-]+)\s*$/;
 

@@ -4,9 +4,9 @@ import type { Address } from '../model/socket.ts';
 import { Problem, quote } from './problem.ts';
 
 /**
- * An address in its shortest form, IPv4-mapped ones as plain IPv4; `null` where the text is none.
- * IPv6 may stand in brackets. Only the dotted-decimal form of IPv4 counts: what else the C library
- * takes (`10.1`, `010.0.0.1`) means another address than it seems to.
+ * Returns the canonical form of an IP address, or `null` if the text is not an address. IPv4-mapped
+ * addresses become IPv4, and IPv6 may be in brackets. IPv4 must be dotted decimal, because the
+ * other forms that libc accepts (`10.1`, `010.0.0.1`) are easy to misread.
  */
 export function normalAddress(text: string): Address | null {
   if (ipaddr.IPv4.isValidFourPartDecimal(text)) return text;
@@ -19,24 +19,24 @@ export function isWildcard(address: Address): boolean {
   return address === '0.0.0.0' || address === '::';
 }
 
-/** One of the pod's own addresses. */
+/** Parses one entry of `--pod-ip`. */
 export function parsePodAddress(text: string): Address {
   const address = normalAddress(text);
   if (address === null) {
     throw new Problem(`${quote(text)} is not an IP address; write it as 10.0.0.7 or fd00::7`);
   }
   if (isWildcard(address)) {
-    throw new Problem(`${quote(text)} means every address; write the pod's own`);
+    throw new Problem(`${quote(text)} is a wildcard address; use the pod's own address`);
   }
   return address;
 }
 
-/** A host by name or address, as one entry of a member list. */
+/** Parses one entry of a member list: a host name or an IP address. */
 export function parseHost(text: string): HostName {
   const address = normalAddress(text);
   if (address !== null) {
     if (isWildcard(address)) {
-      throw new Problem(`${quote(text)} means every address; write the member's own`);
+      throw new Problem(`${quote(text)} is a wildcard address; use the member's own address`);
     }
     return { name: address, literal: true };
   }
@@ -44,7 +44,7 @@ export function parseHost(text: string): HostName {
   throw new Problem(whatIsWrong(text));
 }
 
-/** A Kubernetes service, alone or with its namespace and domain. */
+/** Parses the name of a Service, optionally followed by its namespace and domain. */
 export function parseServiceName(text: string): string {
   if (isHostName(text)) return hostKey(text);
   throw new Problem(
@@ -52,14 +52,14 @@ export function parseServiceName(text: string): string {
   );
 }
 
-/** A name of 254 characters with two ports, or with a third by mistake. */
+/** Long enough for a host name of 254 characters followed by several ports. */
 const LONGEST_WITH_PORTS = 300;
 
 function whatIsWrong(text: string): string {
   if (/^server\.\d+\s*=/i.test(text)) {
     return `${quote(text)} is a line of zoo.cfg; write only the name, or name the file with --members-file`;
   }
-  // Of what could be a host at all: the expression tries each colon of a longer text.
+  // The text is truncated because the regular expression backtracks at every colon.
   const withPort = /^(.*?):\d+(?::\d+)*$/.exec(text.slice(0, LONGEST_WITH_PORTS))?.[1];
   if (withPort !== undefined && (normalAddress(withPort) !== null || isHostName(withPort))) {
     return `${quote(text)} has a port; write ${quote(withPort)}, and set other ports with --ports`;
@@ -71,8 +71,8 @@ function whatIsWrong(text: string): string {
 }
 
 /**
- * RFC 1123 names, underscores allowed as Docker's resolver knows them, with or without the root's dot.
- * The last label is never all digits: such text is a mistyped address.
+ * Accepts RFC 1123 host names, with an optional trailing dot. Underscores are allowed because
+ * Docker's resolver accepts them. A numeric last label is rejected as a mistyped IP address.
  */
 export function isHostName(text: string): boolean {
   const labels = text.replace(/\.$/, '').split('.');
@@ -83,18 +83,18 @@ export function isHostName(text: string): boolean {
   );
 }
 
-/** What two spellings of one host have in common: case and the root's dot do not count. */
+/** Normalizes a host name for comparison: lower case, without a trailing dot. */
 export function hostKey(name: string): string {
   return name.replace(/\.$/, '').toLowerCase();
 }
 
-/** An address with a port; a `host` of `null` is every address of both families, or loopback of either. */
+/** A host and port. A `null` host means all addresses for a listener, and loopback for a client. */
 interface HostPort {
   readonly host: string | null;
   readonly port: number;
 }
 
-/** `[HOST:]PORT`: without a host, or with `*` for it: every address of both families. Port 0 takes a free one. */
+/** Parses `[HOST:]PORT`. An empty host or `*` means all addresses, and port 0 picks a free port. */
 export function parseListen(text: string): HostPort {
   const [, host = '', digits] = /^(?:(.*):)?(\d{1,5})$/.exec(text) ?? [];
   if (digits === undefined) {
@@ -121,8 +121,9 @@ function listenHost(host: string, text: string): string | null {
 }
 
 /**
- * Where a mesh proxy's admin is, as `15000` or `[::1]:15000`. It has no authentication: whatever is not
- * the pod's own loopback is not asked, since an admin that is no longer there would be another's.
+ * Parses the address of Envoy's admin interface, such as `15000` or `[::1]:15000`. Only loopback is
+ * accepted, because the interface has no authentication and any other address could belong to
+ * another pod's proxy.
  */
 export function parseEnvoyAdmin(text: string): HostPort {
   const [, host = 'localhost', digits = ''] = /^(?:(.*):)?(\d{1,5})$/.exec(text) ?? [];

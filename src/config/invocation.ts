@@ -31,32 +31,35 @@ import {
 } from './sources.ts';
 import { AUTO_PROFILE } from './values.ts';
 
-/** What the program is to do, with every setting settled. */
+/** The command to run, with all its settings resolved. */
 export type Invocation =
   | { readonly kind: 'help'; readonly command: Command | null }
   | { readonly kind: 'version' }
-  /** `show` is the profile to print whole, or `null` for the list of them. */
+  /** `show` is the profile to print, or `null` to list all profiles. */
   | { readonly kind: 'profiles'; readonly show: Profile | null }
   | { readonly kind: 'schema'; readonly of: SchemaName }
   | { readonly kind: 'completion'; readonly shell: Shell }
-  /** The words after the command, which it reads itself. */
+  /** These commands parse their own arguments. */
   | { readonly kind: 'diagnose' | 'inject'; readonly words: readonly string[] }
   | { readonly kind: 'serve'; readonly settings: ServeCommand }
   | { readonly kind: 'scan'; readonly settings: ScanCommand }
   | { readonly kind: 'scan-auto'; readonly settings: AutoScan }
-  /** Bad usage: one line that names what is at fault and says what to do. */
+  /** A usage error, with a one-line message that names the mistake and the fix. */
   | { readonly kind: 'refused'; readonly problem: string };
 
-/** All that an invocation depends on. */
+/** Everything that is needed to resolve an invocation. */
 export interface InvocationInputs extends Place {
-  /** The words after the program's name. */
+  /** The arguments after the program's name. */
   readonly argv: readonly string[];
   readonly environment: Environment;
-  /** Gives a file's text; called for `--config` and `--profile-file` alone. */
+  /** Reads a text file. It is only called for `--config` and `--profile-file`. */
   readonly readText: (path: string) => Promise<string>;
 }
 
-/** Settles what to do from the command line, the environment and the configuration file; never rejects for what the user wrote. */
+/**
+ * Resolves the command and its settings from the command line, the environment and the
+ * configuration file. A usage error is returned as a `refused` invocation instead of being thrown.
+ */
 export async function invocationFrom(inputs: InvocationInputs): Promise<Invocation> {
   try {
     return await invocationOf(inputs);
@@ -79,13 +82,15 @@ async function invocationOf(inputs: InvocationInputs): Promise<Invocation> {
   const [word, argument, ...more] = others;
   checkCommand(word);
   if (asks === 'help') return { kind: 'help', command: word === command ? command : null };
-  // After the options: the value of a mistyped one stands here as a word.
+  // Options are checked first, because the value of a mistyped option looks like an extra argument.
   const takesArgument = command === 'schema' || command === 'completion';
   const [extra] = takesArgument ? more : [argument];
   if (extra !== undefined) {
-    throw new Problem(
-      `unexpected argument ${quote(extra)}; write options after the command, as --name=value`,
-    );
+    const remedy =
+      command === 'scan'
+        ? 'to scan a saved listing, use --input FILE; write other options as --name=value'
+        : 'write options after the command, as --name=value';
+    throw new Problem(`unexpected argument ${quote(extra)}; ${remedy}`);
   }
   if (asks === 'version' || word === 'version') return { kind: 'version' };
   switch (command) {
@@ -94,7 +99,7 @@ async function invocationOf(inputs: InvocationInputs): Promise<Invocation> {
       return await runWith(command, given, inputs);
     case 'diagnose':
     case 'inject':
-      throw new Problem(`${command} comes first; write its options after it`);
+      throw new Problem(`${command} must be the first argument; write its options after it`);
     case 'profiles':
       return { kind: 'profiles', show: valueIn(given, SHOW) };
     case 'schema':
@@ -111,7 +116,7 @@ async function runWith(
 ): Promise<Invocation> {
   const environment = readEnvironment(inputs.environment);
   const outside = new Map([...environment, ...flags]);
-  // The YAML parser costs memory for good: only those who give a file pay for it.
+  // The YAML parser is loaded on demand, because its memory is never released.
   const inFile = await readFileOf(outside, SOURCE.config, inputs, async (path, text) =>
     (await import('./config-file.ts')).readConfigFile(path, text),
   );
@@ -123,7 +128,7 @@ async function runWith(
   if (system === AUTO_PROFILE) {
     if (command === 'scan') return { kind: 'scan-auto', settings: autoScan(settings, inputs) };
     throw new Problem(
-      `${whereOf(settings, ENSEMBLE.profile)}: auto is for scan, diagnose and inject; the agent's series must exist before anything listens: give the name of a profile, such as ${DEFAULT_PROFILE}`,
+      `${whereOf(settings, ENSEMBLE.profile)}: auto is for scan, diagnose and inject, because the sidecar must export its metrics before the server listens; give the name of a profile, such as ${DEFAULT_PROFILE}`,
     );
   }
   const ownProfile = await readFileOf(settings, ENSEMBLE.profileFile, inputs, async (path, text) =>
@@ -164,7 +169,7 @@ function shellNamed(word: string | undefined): Shell {
   throw new Problem(`completion: ${problem}; write completion ${SHELLS.join(' or completion ')}`);
 }
 
-/** What the file says that an option names; `null` where the option is not given. */
+/** Reads and parses the file that an option names. Returns `null` if the option is not set. */
 async function readFileOf<Read>(
   settings: GivenSettings,
   option: Option<string>,
@@ -179,7 +184,10 @@ async function readFileOf<Read>(
   return await read(path, text);
 }
 
-/** The file system's errors are codes; those of a file that is none, or too long, say themselves what is wrong. */
+/**
+ * Describes a read error. Errors without a system code, such as "too large", already have a
+ * message.
+ */
 function unreadable(path: string, error: unknown): string {
   if (error instanceof Error && !('code' in error)) return error.message;
   const code = error instanceof Error && 'code' in error ? String(error.code) : 'unknown error';

@@ -41,22 +41,22 @@ export const COMMANDS = [
 ] as const;
 export type Command = (typeof COMMANDS)[number];
 
-/** The commands that run with settings of the agent's. */
+/** The commands that take the agent's settings. */
 export type RunCommand = 'serve' | 'scan';
 
-/** One option: help, parsing, completion and the documentation all come from it. */
+/** A command-line option. Help, parsing, completion and documentation are generated from it. */
 export interface Option<T = unknown> extends About {
   readonly name: string;
   readonly type: ValueType<T>;
-  /** The one command of `serve` and `scan` on which it has an effect; absent where it has one on both. */
+  /** Set if the option affects only `serve` or only `scan`. */
   readonly only?: RunCommand;
 }
 
 interface About {
   readonly help: string;
-  /** As text, in the way that a user would write it. */
+  /** The default value, written as a user would write it. */
   readonly default?: string;
-  /** The letter that stands for it. */
+  /** The single-letter alias. */
   readonly short?: string;
 }
 
@@ -72,7 +72,7 @@ function forScan<T, More extends About>(name: string, type: ValueType<T>, more: 
   return { ...option(name, type, more), only: 'scan' as const };
 }
 
-/** One that is set by being there. */
+/** Defines a boolean option that takes no value. */
 function toggle(name: string, more: Omit<About, 'default'>) {
   return option(name, flag, { ...more, default: 'false' });
 }
@@ -84,7 +84,7 @@ const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
 
 const YES_OR_NO = scalar((given) => oneOf(['yes', 'no'])(given) === 'yes', 'yes|no');
 const HOSTS = list(parseHost, (host) => hostKey(host.name));
-/** More members than any of these systems is run with; it bounds what is kept and served per member. */
+/** The maximum exceeds any real ensemble. It limits the per-member state and metrics. */
 const MEMBERS = count(1, 1000);
 const POD_NAME = scalar((name) => parseHost(name).name, 'NAME');
 const UID = count(0, 4_294_967_294);
@@ -94,7 +94,7 @@ export const OUTPUT = {
   output: forScan('output', word(['table', 'json', 'short']), {
     short: 'o',
     default: 'table',
-    help: 'What to print: a table for people, the report as JSON, or one line for each problem.',
+    help: 'The output format: a table, the report as JSON, or one line for each problem.',
   }),
   json: forScan('json', flag, { default: 'false', help: 'The same as --output json.' }),
   color: forScan('color', word(['auto', 'always', 'never']), {
@@ -103,7 +103,7 @@ export const OUTPUT = {
   }),
   ensemble: forScan('ensemble', flag, {
     default: 'false',
-    help: "Ask the other members' probes too, and show the state of the ensemble and every link. The exit code is 0 only if the ensemble is whole.",
+    help: 'Query the other members\' probes too, and show the state of the ensemble and every link. The exit code is 0 only if no member or link is missing.',
   }),
   allowDegraded: forScan('allow-degraded', flag, {
     default: 'false',
@@ -114,14 +114,14 @@ export const OUTPUT = {
 export const SOURCE = {
   proc: option('proc', text('DIR'), {
     default: '/proc',
-    help: 'The proc file system, or for scan a copy of it that has net/tcp. With a copy, nothing of this host is used and nothing is asked.',
+    help: 'The proc file system. scan also accepts a copy that contains net/tcp; it then uses no data from this host and sends no requests.',
   }),
   socketSource: option('socket-source', word(SOCKET_SOURCES), {
     default: 'auto',
-    help: 'How the socket table is read. auto begins with /proc and changes to netlink, which is cheaper and has more data for each link, once both agree. A copied table is never read by netlink.',
+    help: 'How the socket table is read. auto starts with /proc and switches to netlink once both give the same result. Netlink uses less CPU and has more data for each connection. The option does not apply to a copied table.',
   }),
   input: forScan('input', text('FILE|-'), {
-    help: 'Scan a listing of netstat, ss, lsof or /proc/net/tcp instead; - is standard input.',
+    help: 'Scan saved output of netstat, ss, lsof or /proc/net/tcp instead of this host; - is standard input.',
   }),
   config: option('config', text('FILE'), {
     help: 'A YAML file with any of these options as keys.',
@@ -131,7 +131,7 @@ export const SOURCE = {
 export const ENSEMBLE = {
   profile: option('profile', profileOrAuto, {
     default: DEFAULT_PROFILE,
-    help: 'The clustered system; "quorum-probe profiles" lists them. For scan also auto: by the ports that listen, and an error if they do not show it.',
+    help: 'The clustered system; "quorum-probe profiles" lists them. scan also accepts auto, which detects the system from the listening ports and fails if they are ambiguous.',
   }),
   profileFile: option('profile-file', text('FILE'), {
     help: 'Your own profile, in YAML; "quorum-probe profiles --show NAME" prints one to start from.',
@@ -140,17 +140,17 @@ export const ENSEMBLE = {
     help: 'The whole ensemble, including this member and observers, as names or addresses.',
   }),
   membersFile: option('members-file', text('FILE'), {
-    help: 'Take the ensemble from the server.N= lines of zoo.cfg or its dynamic file, which is read again when it changes.',
+    help: 'Read the members from the server.N= lines of zoo.cfg or its dynamic configuration file. The file is reloaded when it changes.',
   }),
   service: option('service', scalar(parseServiceName, 'NAME'), {
-    help: "The StatefulSet's headless service; with --replicas it gives the members' names. By default the one in the pod's /etc/hosts.",
+    help: 'The StatefulSet\'s headless Service. The members\' names are derived from it and --replicas. By default it is read from the pod\'s /etc/hosts.',
   }),
   replicas: option('replicas', MEMBERS, {
-    help: "The StatefulSet's replicas, including observers; with the service they give the members' names.",
+    help: 'The StatefulSet\'s number of replicas, including observers. The members\' names are derived from it and --service.',
   }),
   firstOrdinal: option('first-ordinal', count(0, 2_147_483_647, 'K'), {
     default: '0',
-    help: "The first pod's number: ordinals.start of the StatefulSet.",
+    help: 'The ordinal of the first pod (ordinals.start of the StatefulSet).',
   }),
   ensembleSize: option('ensemble-size', MEMBERS, {
     help: 'The number of members, including observers, if their names are not known.',
@@ -163,7 +163,7 @@ export const POD = {
     help: 'The uids that the server runs as; by default the owner of its listeners. Sockets of other users on the watched ports are ignored.',
   }),
   podName: option('pod-name', POD_NAME, {
-    help: "This pod's name, to find it among the members; by default the host name.",
+    help: 'This pod\'s name, which identifies it in the member list; by default the host name.',
   }),
   podAddresses: option('pod-ip', list(parsePodAddress, String), {
     help: "The pod's addresses; by default those of its interfaces, or those in a captured table.",
@@ -173,81 +173,81 @@ export const POD = {
   }),
   mesh: option('mesh', word<'auto' | MeshKind>(['auto', ...KNOWN_MESHES], 'auto|none|KIND'), {
     default: 'auto',
-    help: `The service mesh, if its listeners do not show it: ${KNOWN_MESHES.slice(1).join(', ')}.`,
+    help: `The service mesh, if the probe cannot detect it from the proxy's listeners: ${KNOWN_MESHES.slice(1).join(', ')}.`,
   }),
   certificateFile: forServe('certificate', text('FILE'), {
-    help: "The server's certificate with its chain in PEM form, such as a Secret's tls.crt, never a key: when it expires is a metric, and a finding ahead of it.",
+    help: 'The server\'s certificate chain in PEM format, such as a Secret\'s tls.crt, without the private key. The probe exports the expiry time as a metric and warns before the certificate expires.',
   }),
 };
 
 export const JUDGING = {
   settleMs: forServe('settle', duration('0s', '60m'), {
     default: '5s',
-    help: 'How long the quorum link must hold before the member is reported as ready.',
+    help: 'How long the quorum connection must be stable before the member is reported as ready.',
   }),
   bootstrap: forServe('bootstrap', trueOrFalse, {
     default: 'true',
-    help: 'For a headless service that hides unready pods: report ready without a quorum, before the first one and for at most ten minutes, while waiting for peers would be a deadlock. With false, for one that publishes them: report ready without a quorum while a pod of the StatefulSet does not exist.',
+    help: 'Chooses how a new StatefulSet gets past its first pod, which cannot have a quorum. Use true if the headless Service hides unready pods: the probe then waives the quorum until the first one forms, for at most ten minutes. Use false if the Service has publishNotReadyAddresses: the probe then waives the quorum only if DNS shows that a pod of the StatefulSet is missing.',
   }),
   leaderServes: option('leader-serves', YES_OR_NO, {
-    help: 'Whether a leader serves clients, as in leaderServes of zoo.cfg; with no, a leader is ready although it says that it does not serve. By default as in the members file, or yes.',
+    help: 'Whether the leader serves clients (leaderServes in zoo.cfg). With no, a leader is ready even though it reports that it is not serving. The default comes from the members file, and is otherwise yes.',
   }),
 };
 
 export const ASKING = {
   ask: option('ask', list(oneOf(ASKED), String), {
-    help: `What to ask over the network: ${ASKED.join(', ')}. By default nothing.`,
+    help: `The sources to query over the network: ${ASKED.join(', ')}. By default the probe queries none.`,
   }),
   envoyAdmin: option('envoy-admin', scalar(parseEnvoyAdmin, '[HOST:]PORT'), {
     default: '15000',
     help: "The mesh proxy's admin interface, for --ask envoy: Istio's proxyAdminPort, on 127.0.0.1 or ::1.",
   }),
   peerClientConfig: option('peer-client-config', text('FILE'), {
-    help: "How the other members' probes are asked: tls_config and basic_auth, as Prometheus has them for a scrape.",
+    help: 'TLS settings and credentials for requests to the other members\' probes: a YAML file with tls_config and basic_auth, as in a Prometheus scrape configuration.',
   }),
 };
 
 export const SERVING = {
   listen: forServe('listen', scalar(parseListen, '[HOST:]PORT'), {
     default: '4888',
-    help: 'Where to serve; on all addresses if there is no host.',
+    help: 'The address to listen on. Without a host, the probe listens on all addresses.',
   }),
   listenHealth: forServe('listen-health', scalar(parseListen, '[HOST:]PORT'), {
-    help: 'Where to serve what the kubelet asks as well: /livez, /readyz, /healthz and /stop-allowed, on a listener of their own.',
+    help: 'The address of a second listener that serves only the kubelet\'s endpoints: /livez, /readyz, /healthz and /stop-allowed.',
   }),
   webConfig: forServe('web-config', text('FILE'), {
-    help: 'TLS and basic authentication on --listen, in the format of Prometheus exporters, read again when it changes.',
+    help: 'Enables TLS and basic authentication on --listen. The file has the web configuration format of Prometheus exporters and is reloaded when it changes.',
   }),
   logLevel: forServe('log-level', word(LOG_LEVELS, 'LEVEL'), {
     default: 'info',
     help: `The least severe level to log: ${LOG_LEVELS.join(', ')}.`,
   }),
   runbookUrl: forServe('runbook-url', scalar(parseRunbookUrl, 'URL'), {
-    help: 'Where your copy of the runbook is: findings on the status page link to URL#code.',
+    help: 'The URL of your copy of the runbook. Findings on the status page link to URL#code.',
   }),
 };
 
 export const SCANNING = {
   hintIntervalMs: forServe('scan-hint-interval', INTERVAL, {
     default: '1s',
-    help: 'How often the agent looks at the known connections, and for signs of new ones.',
+    help: 'How often the probe polls the known connections and checks the kernel\'s counters for new ones.',
   }),
   minIntervalMs: forServe('scan-min-interval', INTERVAL, {
     default: '1s',
-    help: 'The shortest time between scans of the whole table while things change.',
+    help: 'The minimum time between scans of the whole socket table while connections are changing.',
   }),
   maxIntervalMs: forServe('scan-max-interval', INTERVAL, {
     default: '5s',
-    help: 'The longest time between scans of the whole table while nothing changes.',
+    help: 'The maximum time between scans of the whole socket table while connections are stable.',
   }),
-  // Liveness wants a scan in every 60 s, so that the slowest must still fit twice.
+  // Liveness requires a scan every 60 s. The maximum of 30 s leaves room for two.
   intervalCapMs: forServe('scan-interval-cap', INTERVAL, {
     default: '15s',
-    help: 'The longest time between scans, however expensive they are; a report twice as old is stale.',
+    help: 'The maximum time between scans, even if they exceed their CPU share. A report that is twice as old is stale.',
   }),
   confirmDelayMs: forServe('scan-confirm-delay', INTERVAL, {
     default: '200ms',
-    help: 'How soon a second look confirms one that makes the verdict worse.',
+    help: 'The delay before a second scan confirms that the verdict has become worse.',
   }),
   sliceMs: option('scan-slice', duration('0.1ms', '1s'), {
     default: '4ms',
@@ -255,11 +255,11 @@ export const SCANNING = {
   }),
   busyShare: forServe('scan-busy-share', share, {
     default: '2%',
-    help: 'The share of one core that scans may use while things change.',
+    help: 'The share of one core that scans may use while connections are changing.',
   }),
   idleShare: forServe('scan-idle-share', share, {
     default: '0.4%',
-    help: 'The share of one core that scans may use while nothing changes.',
+    help: 'The share of one core that scans may use while connections are stable.',
   }),
   rowCap: option('scan-row-cap', count(1, 50_000), {
     default: '4096',
@@ -270,7 +270,7 @@ export const SCANNING = {
 export const DIAGNOSE_OPTIONS = {
   selector: option('selector', text('SELECTOR'), {
     short: 'l',
-    help: 'The pods with these labels, instead of a named target.',
+    help: 'Select the pods by label instead of by name.',
   }),
   namespace: option('namespace', text('NAME'), {
     short: 'n',
@@ -279,7 +279,7 @@ export const DIAGNOSE_OPTIONS = {
   context: option('context', text('NAME'), { help: 'The kubectl context.' }),
   kubeconfig: option('kubeconfig', text('FILE'), { help: 'The kubectl configuration file.' }),
   profile: option('profile', profileOrAuto, {
-    help: 'The clustered system; by default it is recognized by images, commands and ports. With auto, also by the ports that listen in the pods.',
+    help: 'The clustered system. By default it is detected from images, commands and declared ports. auto also uses the ports that the pods listen on.',
   }),
   ports: POD.ports,
   members: option('members', HOSTS, {
@@ -291,15 +291,15 @@ export const DIAGNOSE_OPTIONS = {
   }),
   mesh: POD.mesh,
   debugImage: option('debug-image', text('IMAGE'), {
-    help: 'Add an ephemeral container of this image to each pod and read there: an image with cat and sleep, such as busybox, or that of quorum-probe. It stays until the pod is replaced.',
+    help: 'Read the sockets through an ephemeral container with this image: either the quorum-probe image, or one that has cat and sleep, such as busybox. The container stays until the pod is replaced.',
   }),
   save: option('save', text('DIR'), {
-    help: 'Write everything that was read to this new folder, for a ticket.',
+    help: 'Save the collected data to this new folder, for example to attach it to a ticket.',
   }),
-  from: option('from', text('DIR'), { help: 'Judge a saved folder without asking a cluster.' }),
+  from: option('from', text('DIR'), { help: 'Analyze a folder that --save wrote, without contacting a cluster.' }),
   output: option('output', OUTPUT.output.type, {
     short: 'o',
-    help: 'What to print: table (the default), json, or short, which is the first line only.',
+    help: 'The output format: table (the default), json, or short, which prints only the first line.',
   }),
   json: toggle('json', { help: 'The same as -o json.' }),
   watch: toggle('watch', {
@@ -310,41 +310,41 @@ export const DIAGNOSE_OPTIONS = {
 
 export const INJECT_OPTIONS = {
   statefulset: option('statefulset', list(String, String, 'NAME[,NAME]'), {
-    help: 'Only the StatefulSets with these names; a name that is not in the input is an error. By default every StatefulSet of a known system.',
+    help: 'Change only the StatefulSets with these names; a name that is not in the input is an error. By default, every StatefulSet that runs a known system is changed.',
   }),
   profile: option('profile', profileOrAuto, {
-    help: 'The clustered system, if image, command and ports do not show it. With several StatefulSets in the input, also set --statefulset. With auto, it is an error if they show several systems.',
+    help: 'The clustered system, if it cannot be detected from image, command and ports. If the input has several StatefulSets, also set --statefulset. With auto, an ambiguous detection is an error.',
   }),
   image: option('image', scalar(parseImage, 'IMAGE'), {
-    help: "The probe's image, as you pushed it; by default quorum-probe with this version.",
+    help: 'The probe\'s image in your registry. The default is quorum-probe, tagged with this version.',
   }),
   gate: toggle('gate', {
-    help: "Make the pod's readiness depend on the quorum. By default the probe only watches.",
+    help: 'Add a readinessProbe that makes the pod\'s readiness depend on the quorum. By default the probe only watches.',
   }),
   hold: toggle('hold', {
-    help: 'Delay a stop of the server, by a preStop hook of its container, until the ensemble can spare the member. By default the probe then asks peers.',
+    help: 'Add a preStop hook that delays stopping the server until the other members can keep the quorum. The probe then queries its peers by default.',
   }),
   nativeSidecar: toggle('native-sidecar', {
     help: 'Add the probe as a native sidecar (Kubernetes 1.29 and newer).',
   }),
   ask: option('ask', ASKING.ask.type, {
-    help: 'What the probe asks over the network: srvr, envoy, peers. By default nothing, or with --gate the server itself, if its system answers, and the other members.',
+    help: `The sources that the probe queries over the network: ${ASKED.join(', ')}. By default it queries none. With --gate it queries its peers and, if the profile supports it, the server.`,
   }),
   listenHealth: option('listen-health', scalar(parsePort, 'PORT'), {
-    help: 'The port for the probes of the kubelet and the hook of --hold; it serves only health and never requires TLS or a password.',
+    help: 'A separate port for the kubelet\'s probes and the preStop hook of --hold. It serves only health endpoints and never requires TLS or a password.',
   }),
   webConfigSecret: option('web-config-secret', scalar(parseSecretName, 'NAME'), {
-    help: "Mount this Secret of the pod's namespace and secure the probe with its web.yaml, the file of --web-config; if peers are asked, also with its peers.yaml, the file of --peer-client-config. The kubelet then uses --listen-health, by default 4889.",
+    help: 'Secure the probe with this Secret from the pod\'s namespace. Its key web.yaml is used as --web-config and, if peers are queried, peers.yaml as --peer-client-config. The kubelet then uses --listen-health, by default 4889.',
   }),
   ports: option('ports', portOverride, {
-    help: "The server's ports by role, such as client=2281,quorum=2889, where the manifest does not show that they differ from the profile's.",
+    help: 'The server\'s ports by role, such as client=2281,quorum=2889. Set this if the ports differ from the profile\'s and cannot be read from the manifest.',
   }),
   members: option('members', HOSTS, {
-    help: "The whole ensemble, as names or addresses, where the manifest does not show that it is more or less than the StatefulSet's pods.",
+    help: 'The whole ensemble, as names or addresses. Set this if the members differ from the StatefulSet\'s pods and cannot be read from the manifest.',
   }),
   observers: ENSEMBLE.observers,
   policy: toggle('policy', {
-    help: 'Print a MutatingAdmissionPolicy that adds the probe to the pods that an operator makes from the resources in the input (Kubernetes 1.36 and newer).',
+    help: 'Print a MutatingAdmissionPolicy that adds the probe to the pods that an operator creates for the custom resources in the input (Kubernetes 1.36 and newer).',
   }),
   remove: toggle('remove', { help: 'Remove what inject added.' }),
 };
@@ -353,13 +353,13 @@ export const SHOW = option('show', scalar(builtIn, 'NAME'), {
   help: 'Print this profile as YAML.',
 });
 
-/** Options by the headings under which help has them. */
+/** Options, grouped by their heading in the help text. */
 export type Groups = Readonly<Record<string, readonly Option[]>>;
 
-/** What every command takes. */
+/** The options that every command accepts. */
 export const GENERAL: Groups = {
   General: [
-    toggle('help', { short: 'h', help: 'Print this help, or that of the command before it.' }),
+    toggle('help', { short: 'h', help: 'Print the help of the program or of a command.' }),
     toggle('version', { short: 'v', help: 'Print the version.' }),
   ],
 };
@@ -370,8 +370,8 @@ export const SETTINGS: Groups = {
   Source: Object.values(SOURCE),
   Ensemble: Object.values(ENSEMBLE),
   'This pod': Object.values(POD),
-  Judging: Object.values(JUDGING),
-  Asking: Object.values(ASKING),
+  Readiness: Object.values(JUDGING),
+  Queries: Object.values(ASKING),
   Serving: Object.values(SERVING),
   Scanning: Object.values(SCANNING),
 };
@@ -379,8 +379,8 @@ export const SETTINGS: Groups = {
 export const ALL_OPTIONS = Object.values(SETTINGS).flat();
 
 /**
- * What a command takes. `scan` takes the agent's options too, though some have no effect on one look: a container's
- * arguments can be used for it as they stand.
+ * Returns the options that a command accepts. `scan` also accepts options that only affect `serve`,
+ * so that a sidecar's arguments can be passed to it unchanged.
  */
 export function optionsOf(command: Command): readonly Option[] {
   switch (command) {

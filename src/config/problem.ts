@@ -1,9 +1,9 @@
-/** A mistake in what the user gave: one line that says where, what is wrong and what to do. */
+/** A mistake in the user's input. The one-line message says where it is and how to fix it. */
 export class Problem extends Error {}
 
 const LONGEST_QUOTE = 80;
 
-/** The user's own text for an error line: in quotes, cut when long, everything unprintable escaped. */
+/** Quotes user input for an error message, truncating it and escaping unprintable characters. */
 export function quote(text: string): string {
   const cut = text.length > LONGEST_QUOTE ? `${text.slice(0, LONGEST_QUOTE)}…` : text;
   return JSON.stringify(cut).replace(
@@ -12,14 +12,14 @@ export function quote(text: string): string {
   );
 }
 
-/** Errors of the file system name the path and a code. */
+/** Describes an error. For a file system error, the result names the path and the cause. */
 export function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   if (!('code' in error) || !('path' in error)) return error.message;
   return `cannot read ${quote(String(error.path))}: ${whyUnreadable(String(error.code))}`;
 }
 
-/** Why a file could not be read, in words where the system's code is a common one. */
+/** Translates common file system error codes to English, and returns other codes unchanged. */
 export function whyUnreadable(code: string): string {
   switch (code) {
     case 'ENOENT':
@@ -34,18 +34,19 @@ export function whyUnreadable(code: string): string {
   }
 }
 
-/** The end of an error line: `did you mean --members?` where a candidate is near to `word`, else `otherwise`. */
+/** Returns a hint such as `did you mean --members?`, or `otherwise` if no candidate is similar. */
 export function didYouMean(word: string, candidates: readonly string[], otherwise: string): string {
   const closest = nearest(word, candidates);
   return closest === null ? otherwise : `did you mean ${closest}?`;
 }
 
-/** A word that is part of many others says nothing: `on` is in `json`. */
+/** Shorter prefixes and suffixes match by chance: `on` is a suffix of `json`. */
 const LEAST_PART = 3;
 
 /**
- * The candidate that `word` was probably meant to be, or `null` where none is near: at most a third of the
- * letters differ, or one of the two holds the other. Of several it takes the fewest edits, of equals the first.
+ * Returns the candidate most similar to `word`, or `null` if none is similar. Two words are similar
+ * if at most a third of their letters differ, or if one is a prefix or suffix of the other. The
+ * first candidate wins a tie.
  */
 export function nearest(word: string, candidates: readonly string[]): string | null {
   const near = candidates.flatMap((candidate) => {
@@ -60,15 +61,15 @@ export function nearest(word: string, candidates: readonly string[]): string | n
   return near.find(({ edits }) => edits === fewest)?.candidate ?? null;
 }
 
-/** Without the dashes of an option, which all options have. */
+/** Removes leading dashes, which would make all options look similar. */
 function bare(word: string): string {
   return word.slice(0, LONGEST_WORD).replace(/^-+/, '').toLowerCase();
 }
 
-/** Longer words are typed by no one, and would make the comparison slow. */
+/** Longer input is truncated because the comparison takes quadratic time. */
 const LONGEST_WORD = 100;
 
-/** Insertions, deletions, replacements and swaps of neighbours (optimal string alignment). */
+/** Counts insertions, deletions, substitutions and adjacent swaps (optimal string alignment). */
 export function editDistance(from: string, to: string): number {
   const a = from.slice(0, LONGEST_WORD);
   const b = to.slice(0, LONGEST_WORD);

@@ -4,7 +4,7 @@ import { isRecord, yamlDocument } from './config-file.ts';
 import { didYouMean, Problem, quote } from './problem.ts';
 import { checkPorts } from './values.ts';
 
-/** The profile in a YAML file; throws a Problem that names the file, the field and what to write. */
+/** Parses and validates a custom profile. Throws a UsageError that names the file and the field. */
 export function readProfileFile(file: string, text: string): Profile {
   const parsed = profileSchema.safeParse(fromOldForm(yamlDocument(file, text)));
   if (!parsed.success) {
@@ -33,12 +33,14 @@ function complaint(issue: Issue): string {
   return `${field === '' ? 'the profile' : field}: ${issue.message}`;
 }
 
-/** What the shape alone does not say: that roles are distinct and that rules name ports that fit them. */
+/**
+ * Checks what the schema cannot: port roles are unique, and the quorum rule names suitable ports.
+ */
 function checkConsistency(profile: Profile): void {
   const roles = profile.ports.map(({ role }) => role);
   const twice = roles.find((role, index) => roles.indexOf(role) !== index);
   if (twice !== undefined)
-    throw new Problem(`ports: two have the role ${quote(twice)}; rename one`);
+    throw new Problem(`ports: two entries have the role ${quote(twice)}; rename one`);
   checkPorts(profile, new Map());
   if (profile.ownWord !== null && clientPort(profile) === null) {
     throw new Problem(
@@ -60,7 +62,9 @@ function checkConsistency(profile: Profile): void {
   }
 }
 
-/** The ports that a rule names, and how their links must look for it. */
+/**
+ * Lists the port roles that a quorum rule refers to, with the link topology that each must have.
+ */
 function portsOfRule(rule: QuorumRule) {
   if (rule.kind === 'none') return [];
   const shape = rule.kind === 'hub' || rule.kind === 'star' ? 'hub' : 'pairwise';
@@ -70,15 +74,15 @@ function portsOfRule(rule: QuorumRule) {
     : [port];
 }
 
-/** The words of the form of before, and what they are called now. */
+/** Maps the legacy names of pairwise links to the value of `bothWays`. */
 const PAIRWISE = new Map([
   ['mesh', false],
   ['mesh-both-ways', true],
 ]);
 
 /**
- * A profile in the form of before, in which `links` was one word beside `perPair` and the word for links
- * between all pairs was `mesh`, in the form of now. Whatever else the value is, it comes back as it was.
+ * Converts a profile from the legacy format, in which `links` was a string next to `perPair` and
+ * pairwise links were called `mesh`. Any other value is returned unchanged.
  */
 function fromOldForm(profile: unknown): unknown {
   if (!isRecord(profile)) return profile;
@@ -87,7 +91,7 @@ function fromOldForm(profile: unknown): unknown {
     Array.isArray(ports) &&
     ports.some((port) => isRecord(port) && typeof port['links'] === 'string');
   return {
-    // The first release asked any server. One profile had this rule, and its server answers.
+    // The legacy format had no `ownWord`. Its only profile with a hub quorum supported `srvr`.
     ...(isOld && isRecord(quorum) && quorum['kind'] === 'hub' ? { ownWord: 'srvr' } : {}),
     ...profile,
     ...(Array.isArray(ports) ? { ports: ports.map(portFromOldForm) } : {}),

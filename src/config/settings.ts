@@ -28,28 +28,28 @@ import {
 } from './sources.ts';
 import { checkPorts } from './values.ts';
 
-/** What `serve` and `scan` run with alike. */
+/** The settings that `serve` and `scan` share. */
 export interface Settings extends Values<typeof ASKING & typeof SERVING> {
   readonly judge: JudgeSettings;
   /** The pod's own addresses, or `null` to take them from its interfaces. */
   readonly podAddresses: readonly string[] | null;
-  /** A file that gives the members and is read again when it changes; the ensemble is `unset` until then. */
+  /** The file that lists the members. The ensemble is `unset` until the file has been read. */
   readonly membersFile: string | null;
-  /** The port roles that `--ports` gave, which the members file does not change. */
+  /** The port roles set by `--ports`. The members file does not override them. */
   readonly givenPorts: readonly string[];
   readonly scan: ScanSettings;
-  /** `proc` where the table is that of a copied folder or a listing. */
+  /** Always `proc` for a copied folder or a listing. */
   readonly socketSource: SocketSourceName;
-  /** Evidence to ask for over the network; nothing by default. */
+  /** The sources to query over the network. Empty by default. */
   readonly ask: readonly Asked[];
-  /** What was set and has no effect here, in a line each. */
+  /** One warning for each setting that has no effect. */
   readonly ignored: readonly string[];
 }
 
 export interface ServeCommand extends Settings {
   /** The root of the proc file system, `/proc` outside of tests. */
   readonly procRoot: string;
-  /** A PEM file with the server's certificates, never with a key; `null` for none. */
+  /** The PEM file with the server's certificate chain, or `null` if none is configured. */
   readonly certificateFile: string | null;
 }
 
@@ -57,27 +57,33 @@ export interface ScanCommand extends Settings, Values<typeof OUTPUT> {
   readonly source: ScanSource;
 }
 
-/** Where one look takes its rows from: a proc file system or a copy of one, or a listing (`-` for standard input). */
+/**
+ * The source of a one-shot scan: a proc file system, a copy of one, or a listing (`-` is standard
+ * input).
+ */
 export type ScanSource =
   | {
       readonly kind: 'proc';
       readonly root: string;
-      /** True where it is this host's own `/proc`; of any other place nothing of this host applies, and nothing is asked. */
+      /**
+       * True for this host's own `/proc`. A scan of a copy uses no local data and sends no
+       * requests.
+       */
       readonly live: boolean;
     }
   | { readonly kind: 'input'; readonly path: string };
 
-/** How long the agent lets a queue, unread bytes or a missing peer stand before it counts. */
+/** How long a full queue, unread bytes or a missing peer must last before the agent reports it. */
 const PERSIST_MS = 10_000;
 
-/** What is known of the place where the program runs. */
+/** Information about the host that the program runs on. */
 export interface Place {
   readonly hostname: string;
-  /** The text of the pod's /etc/hosts, or `null` where it cannot be had. */
+  /** Returns the contents of /etc/hosts, or `null` if the file cannot be read. */
   readonly hostsFile: () => string | null;
 }
 
-/** What `serve` runs with; throws a Problem for values that are wrong or contradict each other. */
+/** Resolves the settings of `serve`. Throws a UsageError for invalid or conflicting values. */
 export function serveCommand(
   settings: GivenSettings,
   place: Place,
@@ -87,7 +93,7 @@ export function serveCommand(
   const shared = sharedSettings(settings, place, profile, true);
   if (!isLive(procRoot) && shared.socketSource === 'netlink') {
     throw new Problem(
-      `${whereOf(settings, SOURCE.socketSource)} reads this host's own table, but --proc ${procRoot} is another one; leave out one of them`,
+      `${whereOf(settings, SOURCE.socketSource)} reads this host's socket table, but --proc ${procRoot} names a different table; remove one of the two options`,
     );
   }
   return {
@@ -98,14 +104,14 @@ export function serveCommand(
   };
 }
 
-/** What `scan` runs with. */
+/** Resolves the settings of `scan`. Throws a UsageError for invalid or conflicting values. */
 export function scanCommand(settings: GivenSettings, place: Place, profile: Profile): ScanCommand {
   const source = scanSource(settings);
   const live = source.kind === 'proc' && source.live;
   const shared = sharedSettings(settings, place, profile, live);
   const command = { ...shared, ...outputFrom(settings, live), source };
   if (live) return { ...command, judge: { ...shared.judge, ...ONE_LOOK } };
-  // A capture is of another host: this one's name says nothing of it, and nobody there can be asked.
+  // A capture comes from another host, so the local host name and network do not apply.
   const podName = valueIn(settings, POD.podName) ?? 'captured';
   return {
     ...command,
@@ -126,7 +132,7 @@ function outputFrom(given: GivenSettings, live: boolean): Values<typeof OUTPUT> 
   }
   if (values.ensemble && !live) {
     throw new Problem(
-      `${whereOf(settings, OUTPUT.ensemble)} asks the members' probes, which is not possible with a capture; leave out --proc and --input`,
+      `${whereOf(settings, OUTPUT.ensemble)} queries the members' probes, which is not possible with a capture; leave out --proc and --input`,
     );
   }
   if (values.allowDegraded && !values.ensemble) {
@@ -135,18 +141,20 @@ function outputFrom(given: GivenSettings, live: boolean): Values<typeof OUTPUT> 
   return values.json ? { ...values, output: 'json' } : values;
 }
 
-/** What `scan` runs with where the system is yet to be found out. */
+/** The settings of `scan --profile auto` before the system has been detected. */
 export interface AutoScan {
-  /** Where the profile was left open, as an error line names it. */
+  /** The flag, variable or file key that set `auto`, for error messages. */
   readonly where: string;
   readonly source: ScanSource;
   /** Ports by role that differ from the profile's. */
   readonly ports: PortOverride;
-  /** The settings for a system, and what shows that it is this one; throws a Problem where they do not fit it. */
+  /** Completes the settings for the detected profile. `by` describes how it was detected. */
   readonly settle: (profile: Profile, by: string) => ScanCommand;
 }
 
-/** Settles what does not depend on the system; throws a Problem for what is wrong there. */
+/**
+ * Resolves the settings that do not depend on the profile. Throws a UsageError if they are invalid.
+ */
 export function autoScan(settings: GivenSettings, place: Place): AutoScan {
   return {
     where: whereOf(settings, ENSEMBLE.profile),
@@ -159,7 +167,7 @@ export function autoScan(settings: GivenSettings, place: Place): AutoScan {
   };
 }
 
-/** `live` is false for a capture, of which this host's files say nothing. */
+/** `live` is false for a capture, to which this host's /etc/hosts does not apply. */
 function sharedSettings(
   settings: GivenSettings,
   place: Place,
@@ -210,7 +218,9 @@ function servingSettings(settings: GivenSettings): Values<typeof SERVING> {
   );
 }
 
-/** Leaves out a question to the server that its system does not know: released gates set it for every profile. */
+/**
+ * Drops `srvr` if the profile does not support it, because released gate components always set it.
+ */
 function askingSettings(settings: GivenSettings, { name, ownWord }: Profile) {
   const values = valuesIn(settings, ASKING);
   const given = values.ask ?? [];
@@ -228,15 +238,17 @@ function scanSettings(settings: GivenSettings): ScanSettings {
   const isGiven = settings.has(hintIntervalMs.name);
   inOrder(settings, [
     ...(isGiven ? [hintIntervalMs] : []),
-    ...[minIntervalMs, maxIntervalMs, intervalCapMs],
+    minIntervalMs,
+    maxIntervalMs,
+    intervalCapMs,
   ]);
   inOrder(settings, [SCANNING.idleShare, SCANNING.busyShare]);
   const values = valuesIn(settings, SCANNING);
-  // A shorter least interval, given alone, asks for looks as often.
+  // Lowering only --scan-min-interval also lowers the polling interval.
   return { ...values, hintIntervalMs: Math.min(values.hintIntervalMs, values.minIntervalMs) };
 }
 
-/** Refuses figures of which an earlier one exceeds the next. */
+/** Throws a UsageError unless the values of the options are in ascending order. */
 function inOrder(settings: GivenSettings, options: readonly Figure[]): void {
   options.slice(1).forEach((larger, index) => {
     const smaller = options[index];
@@ -252,11 +264,10 @@ type Figure = Option<number> & { readonly default: string };
 function figure(settings: GivenSettings, option: Figure): string {
   const given = settings.get(option.name);
   return given === undefined
-    ? `--${option.name} (${option.default} unless given)`
+    ? `--${option.name} (${option.default} by default)`
     : `${given.where} (${given.text.trim()})`;
 }
 
-/** What a scan reads. */
 function scanSource(given: GivenSettings): ScanSource {
   const settings = keepStrongest(given, [SOURCE.proc, SOURCE.input]);
   const input = valueIn(settings, SOURCE.input);

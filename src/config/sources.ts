@@ -10,28 +10,30 @@ import {
 } from './options.ts';
 import { didYouMean, nearest, Problem, quote } from './problem.ts';
 
-/** Where a setting was given, the strongest first. */
+/** The sources of settings, highest precedence first. */
 const SOURCES = ['flag', 'environment', 'file'] as const;
 
 /** A setting as the user wrote it. */
 export interface Given {
   readonly text: string;
   readonly source: (typeof SOURCES)[number];
-  /** How an error line names it: `--settle`, `QUORUM_PROBE_SETTLE` or `settle in FILE`. */
+  /**
+   * The setting's name in error messages: `--settle`, `QUORUM_PROBE_SETTLE` or `settle in FILE`.
+   */
   readonly where: string;
 }
 
 /** Settings by option name. */
 export type GivenSettings = ReadonlyMap<string, Given>;
 
-/** What an option comes to: `null` where it may be left out and has no default. */
+/** The parsed type of an option. It includes `null` if the option has no default. */
 type ValueOf<One> =
   One extends Option<infer T> ? (One extends { readonly default: string } ? T : T | null) : never;
 
-/** What a part of the table comes to, by the same keys. */
+/** The parsed values of a group of options, under the same keys. */
 export type Values<Part> = { readonly [Key in keyof Part]: ValueOf<Part[Key]> };
 
-/** The value of an option: as given, else its default. Throws a Problem that says where it was given. */
+/** Parses an option's value or its default. Throws a UsageError that names the value's source. */
 export function valueIn<One extends Option>(settings: GivenSettings, option: One): ValueOf<One>;
 export function valueIn(settings: GivenSettings, { name, type, default: byDefault }: Option) {
   const given = settings.get(name);
@@ -39,7 +41,7 @@ export function valueIn(settings: GivenSettings, { name, type, default: byDefaul
   return byDefault === undefined ? null : type.parse(byDefault);
 }
 
-/** The values of all options in a part of the table. */
+/** Parses the values of all options in a group. */
 export function valuesIn<Part extends Readonly<Record<string, Option>>>(
   settings: GivenSettings,
   part: Part,
@@ -50,7 +52,7 @@ export function valuesIn(settings: GivenSettings, part: Readonly<Record<string, 
   );
 }
 
-/** Runs `check`; a Problem in it is put down to `where`. */
+/** Runs `check` and prefixes the message of any UsageError with `where`. */
 export function blaming<T>(where: string, check: () => T): T {
   try {
     return check();
@@ -59,14 +61,14 @@ export function blaming<T>(where: string, check: () => T): T {
   }
 }
 
-/** How an error line names an option: as it was given, or as a flag. */
+/** Returns the flag, variable or file key that set an option, for use in an error message. */
 export function whereOf(settings: GivenSettings, option: Option): string {
   return settings.get(option.name)?.where ?? `--${option.name}`;
 }
 
 /**
- * Of options that exclude each other keeps the one from the strongest source, so that a flag replaces
- * another choice of the environment's. Two from one source contradict each other.
+ * Among mutually exclusive options, keeps the one whose source has the highest precedence, so that
+ * a flag overrides an environment variable. Throws a UsageError if two come from the same source.
  */
 export function keepStrongest(settings: GivenSettings, rivals: readonly Option[]): GivenSettings {
   const given = rivals.filter(({ name }) => settings.has(name));
@@ -81,7 +83,7 @@ export function keepStrongest(settings: GivenSettings, rivals: readonly Option[]
   return new Map([...settings].filter(([name]) => !dropped.has(name)));
 }
 
-/** Whether an option is given, and not merely left over from a weaker source than `other`'s. */
+/** Whether `option` is set by a source with at least the precedence of the source of `other`. */
 export function standsBeside(settings: GivenSettings, option: Option, other: Option): boolean {
   return settings.has(option.name) && rankOf(settings, option) <= rankOf(settings, other);
 }
@@ -93,10 +95,13 @@ function rankOf(settings: GivenSettings, option: Option): number {
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** The settings in the environment; an empty variable counts as not set, as manifests leave it. */
+/**
+ * Reads settings from the environment. An empty variable counts as not set, because templates often
+ * leave them empty.
+ */
 export function readEnvironment(environment: Environment): GivenSettings {
   const optionByVariable = new Map(ALL_OPTIONS.map((option) => [variableOf(option), option]));
-  // The prefix, which all have, says nothing about what was meant.
+  // The common prefix is removed, because it would make all variables look similar.
   const bare = (variable: string) => variable.slice(VARIABLE_PREFIX.length);
   const settings = new Map<string, Given>();
   for (const [variable, text] of Object.entries(environment)) {
@@ -128,17 +133,17 @@ function isInjected(variable: string, text: string): boolean {
   );
 }
 
-/** What the words of a command line are, before any value is looked at. */
+/** A command line, split into options and positional arguments. The values are not parsed yet. */
 export interface Words {
   readonly command: Command;
   readonly given: GivenSettings;
-  /** Those that are neither options nor their values. */
+  /** The positional arguments. */
   readonly others: readonly string[];
-  /** What was asked for instead of running the command. */
+  /** Set if `--help` or `--version` was given. */
   readonly asks: 'help' | 'version' | null;
 }
 
-/** Which options take a value is the same for every command that has them. */
+/** The option table for `parseArgs`. An option takes a value in all commands or in none. */
 const KINDS = Object.fromEntries(
   COMMANDS.flatMap(optionsOf).map(({ name, short, type }) => [
     name,
@@ -150,8 +155,9 @@ const KINDS = Object.fromEntries(
 );
 
 /**
- * Tells options and other words apart. The command is `of`, or the first of the other words. Throws a Problem for an
- * option that the command does not have, one without its value, and one that is given twice.
+ * Splits a command line into options and positional arguments. Unless the caller names the command,
+ * it is the first positional argument. Throws a UsageError for an unknown option, a missing value
+ * or a repeated option.
  */
 export function readWords(words: readonly string[], of?: Command): Words {
   const { tokens } = parseArgs({
@@ -184,7 +190,7 @@ export function readWords(words: readonly string[], of?: Command): Words {
   return { command, given, others, asks };
 }
 
-/** `word` gave the option. */
+/** Builds the error for an option that the command does not accept. */
 function notTaken(command: Command, word: string): Problem {
   const written = word.split('=', 1)[0] ?? '';
   const owners = COMMANDS.filter((one) =>

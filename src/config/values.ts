@@ -2,11 +2,11 @@ import type { Profile } from '../model/profile.ts';
 import { type PortOverride, PROFILES } from '../profiles/index.ts';
 import { didYouMean, Problem, quote } from './problem.ts';
 
-/** How an option's text becomes its value; `parse` throws a Problem that says what to write instead. */
+/** The type of an option's value. `parse` throws a UsageError that says what to write instead. */
 export interface ValueType<T> {
-  /** What stands for the value in help; `null` for a flag that is set by being there. */
+  /** The value's placeholder in the help text, or `null` for a flag that takes no value. */
   readonly form: string | null;
-  /** How a configuration file may write it besides as text. */
+  /** The YAML structure that a configuration file may use instead of a string. */
   readonly shape: 'scalar' | 'list' | 'ports';
   readonly parse: (text: string) => T;
 }
@@ -15,7 +15,10 @@ export function scalar<T>(parse: (text: string) => T, form: string): ValueType<T
   return { form, shape: 'scalar', parse: (text) => parse(text.trim()) };
 }
 
-/** Entries between commas, each once; `key` says which spellings mean the same. */
+/**
+ * A comma-separated list without duplicates. Two entries are duplicates if they have the same
+ * `key`.
+ */
 export function list<T>(
   item: (text: string) => T,
   key: (value: T) => string,
@@ -47,10 +50,10 @@ export const trueOrFalse = scalar((text) => {
   throw new Problem(`${quote(text)} is neither true nor false`);
 }, 'true|false');
 
-/** Set by being there; variables and files say `true`. */
+/** A flag without a value. In the environment and in files it is written as `true` or `false`. */
 export const flag: ValueType<boolean> = { ...trueOrFalse, form: null };
 
-/** One of some words. */
+/** A value from a fixed list of choices. */
 export function word<const T extends string>(words: readonly T[], form = words.join('|')) {
   return scalar(oneOf(words), form);
 }
@@ -80,7 +83,9 @@ const MS_PER_UNIT = new Map([
   ['m', 60_000],
 ]);
 
-/** A duration such as `500ms`, `5s` or `1m`, in milliseconds, within bounds that are durations themselves. */
+/**
+ * A duration such as `500ms`, `5s` or `1m`, parsed to milliseconds. The bounds use the same syntax.
+ */
 export function duration(least: string, most: string): ValueType<number> {
   const leastMs = durationMs(least);
   const mostMs = durationMs(most);
@@ -99,7 +104,7 @@ function durationMs(text: string): number {
   return Number(figure ?? Number.NaN) * (MS_PER_UNIT.get(unit ?? '') ?? Number.NaN);
 }
 
-/** A percentage such as `2%`, as the share 0.02. */
+/** A percentage such as `2%`, parsed to the fraction 0.02. */
 export const share: ValueType<number> = scalar((text) => {
   const figure = /^(\d{1,3}(?:\.\d{1,9})?)%$/.exec(text)?.[1];
   const percent = Number(figure ?? Number.NaN);
@@ -107,14 +112,14 @@ export const share: ValueType<number> = scalar((text) => {
   throw new Problem(`${quote(text)} is not a share of a core; write it as 2% or 0.5%`);
 }, 'PERCENT');
 
-/** A TCP port that something may listen on. */
+/** Parses a TCP port number from 1 to 65535. */
 export function parsePort(text: string): number {
   const port = /^\d{1,5}$/.test(text) ? Number(text) : Number.NaN;
   if (port >= 1 && port <= 65_535) return port;
   throw new Problem(`${quote(text)} is not a port; write a number from 1 to 65535`);
 }
 
-/** `role=port[+port],…`: the ports that take the place of the profile's, by role. */
+/** Port overrides in the form `role=port[+port],…`. */
 export const portOverride: ValueType<PortOverride> = {
   form: 'ROLE=PORT[+PORT],…',
   shape: 'ports',
@@ -136,7 +141,7 @@ export const portOverride: ValueType<PortOverride> = {
   },
 };
 
-/** An address of the runbook, to which `#code` is added: http or https, without a user and without a fragment. */
+/** Parses the runbook's HTTP or HTTPS URL. It must have neither credentials nor a fragment. */
 export function parseRunbookUrl(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : null;
   if (url === null || !/^https?:$/.test(url.protocol)) {
@@ -151,22 +156,37 @@ export function parseRunbookUrl(text: string): string {
   }
   if (text.includes('#')) {
     throw new Problem(
-      `${quote(text)} has a fragment; leave out the part from # on, the finding's code goes there`,
+      `${quote(text)} has a fragment; remove the part from # on, because the probe appends the finding's code there`,
     );
   }
   return url.href;
 }
 
-/** The word in the place of a profile's name by which the system is to be found out. */
+/** The value of `--profile` that requests automatic detection. */
 export const AUTO_PROFILE = 'auto' as const;
 
-/** Finds a built-in profile; throws a Problem with the nearest name. */
+/**
+ * Returns a built-in profile. For an unknown name, throws a UsageError that suggests a similar one.
+ */
 export function builtIn(name: string): Profile {
   const known = PROFILES.get(name);
   if (known !== undefined) return known;
-  throw new Problem(
-    `${quote(name)} is not a built-in profile; ${didYouMean(name, [...PROFILES.keys()], '"quorum-probe profiles" lists them')}`,
-  );
+  const names = [...PROFILES.keys()];
+  const expansions = names.filter((candidate) => isAbbreviation(name.toLowerCase(), candidate));
+  const fallback =
+    expansions.length > 0
+      ? `did you mean ${expansions.join(' or ')}?`
+      : '"quorum-probe profiles" lists them';
+  throw new Problem(`${quote(name)} is not a built-in profile; ${didYouMean(name, names, fallback)}`);
+}
+
+/** Whether `short` has the first letter of `name`, followed by some of its other letters in order. */
+function isAbbreviation(short: string, name: string): boolean {
+  let matched = 0;
+  for (const letter of name) {
+    if (letter === short[matched]) matched += 1;
+  }
+  return short[0] === name[0] && matched === short.length;
 }
 
 export const profileOrAuto = scalar(
@@ -181,21 +201,21 @@ const like =
     throw new Problem(`${quote(text)} is not ${what}; write it as ${example}`);
   };
 
-/** A name of an object of Kubernetes (RFC 1123, a subdomain). */
+/** Parses the name of a Secret, which must be an RFC 1123 subdomain. */
 export const parseSecretName = like(
   /^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/,
   'the name of a Secret',
   'quorum-probe-web, in lower case',
 );
 
-/** A reference to an image: no blanks, and nothing that YAML could take for something else. */
+/** Parses an image reference. Whitespace and YAML's special characters are rejected. */
 export const parseImage = like(
   /^\w[\w.:/@-]*$/,
   'an image',
   'registry.example.com/quorum-probe:0.1.0',
 );
 
-/** Refuses roles that the profile does not have, and a port that would serve two roles or one twice. */
+/** Throws a UsageError for a role that the profile does not have, or a port that is used twice. */
 export function checkPorts(profile: Profile, override: PortOverride): void {
   const roles = profile.ports.map((port) => port.role);
   for (const role of override.keys()) {

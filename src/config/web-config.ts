@@ -8,35 +8,35 @@ import {
 import { isRecord, yamlDocument } from './config-file.ts';
 import { didYouMean, Problem, quote } from './problem.ts';
 
-/** Go's names of the versions that are still safe (RFC 8996 retired the others). */
+/** Maps Go's names of TLS versions to those of Node.js. RFC 8996 deprecates the older versions. */
 const VERSIONS = { TLS12: 'TLSv1.2', TLS13: 'TLSv1.3' } as const;
 const VERSION_NAMES = ['TLS12', 'TLS13'] as const;
 
 type Mapping = Readonly<Record<string, unknown>>;
 
 const TLS_KEYS = [
-  ...['cert', 'cert_file', 'key', 'key_file', 'client_ca', 'client_ca_file'],
-  ...['client_auth_type', 'min_version', 'max_version'],
+'cert', 'cert_file', 'key', 'key_file', 'client_ca', 'client_ca_file',
+'client_auth_type', 'min_version', 'max_version',
 ];
-/** Keys of the format that the probe does not obey, and why not. */
+/** Keys of the exporter-toolkit format that the probe does not support, with the reason. */
 const UNSUPPORTED = new Map([
   ['http_server_config', 'the probe speaks HTTP/1.1 and sets its own headers'],
   ['rate_limit', 'the probe has its own limits'],
   ['client_allowed_sans', 'every certificate that client_ca_file issued is accepted'],
-  ['cipher_suites', 'the runtime chooses among safe ones'],
-  ['prefer_server_cipher_suites', 'the runtime chooses among safe ones'],
-  ['curve_preferences', 'the runtime chooses among safe ones'],
+  ['cipher_suites', 'Node.js selects a secure cipher suite'],
+  ['prefer_server_cipher_suites', 'Node.js selects a secure cipher suite'],
+  ['curve_preferences', 'Node.js selects a secure curve'],
 ]);
 
 /** The version, cost, salt and hash of crypt(3)'s bcrypt. */
 const BCRYPT = /^\$2[aby]\$(\d\d)\$[./A-Za-z0-9]{53}$/;
-/** Each step doubles the time of a check, which is a tenth of a second at 10. */
+/** Checking a password takes about 100 ms at bcrypt cost 10, and each increment doubles that. */
 const LEAST_COST = 4;
 const MOST_COST = 14;
 
 /**
- * What a file in the web configuration format of Prometheus exporters says (exporter-toolkit,
- * docs/web-configuration.md). Throws a Problem for anything in it that is not understood or not obeyed.
+ * Parses a file in the web configuration format of Prometheus exporters (exporter-toolkit,
+ * docs/web-configuration.md). Throws a UsageError for unknown or unsupported settings.
  */
 export function readWebConfig(file: string, text: string): WebConfig {
   const known = ['tls_server_config', 'basic_auth_users'];
@@ -93,15 +93,15 @@ function usersIn(file: string, mapping: Mapping): ReadonlyMap<string, string> {
 }
 
 /**
- * How to ask the other members' probes: the keys `tls_config` and `basic_auth` of Prometheus' HTTP client
- * configuration. Throws a Problem for anything else in it.
+ * Parses the keys `tls_config` and `basic_auth` of Prometheus' HTTP client configuration. Throws a
+ * UsageError for any other key.
  */
 export function readClientConfig(file: string, text: string) {
   const known = ['tls_config', 'basic_auth'];
   const fields = fieldsOf(mappingIn(file, text), { file, at: '' }, known);
   const [tls, auth] = [fields.mapping('tls_config'), fields.mapping('basic_auth')];
   return {
-    /** `null`: plain HTTP. */
+    /** `null` means plain HTTP. */
     tls: tls === null ? null : clientTls(file, tls),
     basicAuth: auth === null ? null : basicAuth(file, auth),
   };
@@ -109,8 +109,8 @@ export function readClientConfig(file: string, text: string) {
 
 function clientTls(file: string, mapping: Mapping) {
   const fields = fieldsOf(mapping, { file, at: 'tls_config' }, [
-    ...['ca', 'ca_file', 'cert', 'cert_file', 'key', 'key_file'],
-    ...['server_name', 'insecure_skip_verify'],
+'ca', 'ca_file', 'cert', 'cert_file', 'key', 'key_file',
+'server_name', 'insecure_skip_verify',
   ]);
   const [cert, key] = [fields.pem('cert'), fields.pem('key')];
   if (cert !== null && key === null) fields.fail('key_file', 'is missing');
@@ -118,9 +118,9 @@ function clientTls(file: string, mapping: Mapping) {
   return {
     cert,
     key,
-    /** `null`: the certificate authorities that the runtime knows. */
+    /** `null` means the default certificate authorities of Node.js. */
     ca: fields.pem('ca'),
-    /** The name that a certificate must have; `null` for the member's own. */
+    /** The name that the server's certificate must have. `null` means the member's host name. */
     serverName: fields.text('server_name'),
     isUnverified: fields.flag('insecure_skip_verify'),
   };
@@ -142,8 +142,8 @@ function mappingIn(file: string, text: string): Mapping {
 }
 
 /**
- * Reads one mapping of a file: `at` says where it stands, and is empty for the whole. Throws a Problem for a key that is
- * not known, or not supported.
+ * Returns typed accessors for one mapping of a file. `at` is the mapping's key, or empty for the
+ * root. Throws a UsageError for an unknown or unsupported key.
  */
 function fieldsOf(
   mapping: Mapping,
@@ -166,7 +166,7 @@ function fieldsOf(
   function text(key: string): string | null {
     const value = mapping[key] ?? null;
     if (value === null) return null;
-    return typeof value === 'string' && value !== '' ? value : fail(key, 'must be a text');
+    return typeof value === 'string' && value !== '' ? value : fail(key, 'must be a string');
   }
 
   return {
@@ -176,7 +176,7 @@ function fieldsOf(
       const value = mapping[key] ?? false;
       return typeof value === 'boolean' ? value : fail(key, 'must be true or false');
     },
-    /** One of the words; `null` where the key is not there. */
+    /** Returns one of the allowed values, or `null` if the key is absent. */
     word<Word extends string>(key: string, words: readonly Word[]): Word | null {
       const given = text(key);
       if (given === null) return null;
@@ -187,7 +187,10 @@ function fieldsOf(
       const value = mapping[key] ?? null;
       return value === null || isRecord(value) ? value : fail(key, 'must be a mapping');
     },
-    /** What `inline`, or the file that `inline_file` names, holds; not both. Its path is relative to this file's folder. */
+    /**
+     * Reads a value that is given either inline as `KEY` or as a path in `KEY_file`. A relative
+     * path starts at the configuration file's folder.
+     */
     pem(inline: string): Pem | null {
       const [given, path] = [text(inline), text(`${inline}_file`)];
       if (given !== null && path !== null) {
