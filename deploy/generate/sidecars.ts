@@ -1,30 +1,30 @@
 /** `npm run manifests`: writes the components and the chart values from the one description of the probe's container. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { blockYaml } from '../../src/commands/inject/edit.ts';
+import { formatBlockYaml } from '../../src/commands/inject/edit.ts';
 import {
+  buildPreStopHook,
+  buildReadinessProbe,
+  buildSidecarContainer,
   CONTAINER_NAME,
-  GATE_POLICY,
+  GATE_SPEC_FIELDS,
   HOLD_GRACE_SECONDS,
-  holdHook,
   type Json,
-  LABEL,
   NO_TOKEN_VOLUME,
-  PORT,
-  readinessProbe,
+  PROBE_LABEL,
+  PROBE_PORT,
   type SidecarPlan,
-  sidecarContainer,
 } from '../../src/commands/inject/sidecar.ts';
 import { readPackageVersion } from '../../src/util/version.ts';
 
 /** The container of a component; the component's replacements put the members in. */
-const OBSERVE: SidecarPlan = {
+const COMPONENT_PLAN: SidecarPlan = {
   image: `quorum-probe:${readPackageVersion()}`,
   profile: 'zookeeper',
   service: 'service',
   replicas: 1,
   firstOrdinal: 0,
-  given: {},
+  overrides: {},
   ask: [],
   gate: false,
   hold: false,
@@ -32,48 +32,59 @@ const OBSERVE: SidecarPlan = {
   healthPort: null,
   webConfigSecret: null,
 };
-const CHARTED: SidecarPlan = { ...OBSERVE, service: 'zookeeper-headless', replicas: 3 };
+const HELM_PLAN: SidecarPlan = { ...COMPONENT_PLAN, service: 'zookeeper-headless', replicas: 3 };
 
 /** The files that are made here, by their path below `deploy/`. */
-export function sidecarFiles(): ReadonlyMap<string, string> {
-  const native: SidecarPlan = { ...OBSERVE, placement: 'native-sidecar' };
+export function generateSidecarFiles(): ReadonlyMap<string, string> {
+  const native: SidecarPlan = { ...COMPONENT_PLAN, placement: 'native-sidecar' };
   return new Map([
-    ['components/observe/container.yaml', observePatch()],
-    ['components/observe/volume.yaml', lines(patch({ volumes: [NO_TOKEN_VOLUME] }))],
-    ['components/gate/gate.yaml', gatePatch('containers')],
-    ['components/native-sidecar/container.yaml', nativePatch(native)],
-    ['components/native-sidecar/label.yaml', lines(blockYaml([label()]))],
-    ['components/native-sidecar-gate/gate.yaml', gatePatch('initContainers')],
-    ['components/gate-server/readiness.yaml', lines(serverReadinessPatch())],
-    ['components/hold/hook.yaml', lines(hookPatch())],
-    ['components/hold/hold.yaml', holdPatch()],
-    ['helm/zookeeper-values.yaml', VALUES_HEAD + values('sidecars', CHARTED)],
-    ['helm/zookeeper-gate-values.yaml', GATE_VALUES_HEAD + values('sidecars', gated(CHARTED))],
-    ['helm/extra-containers-values.yaml', EXTRA_HEAD + values('extraContainers', CHARTED)],
+    ['components/observe/container.yaml', formatObservePatch()],
+    ['components/observe/volume.yaml', joinLines(formatMergePatch({ volumes: [NO_TOKEN_VOLUME] }))],
+    ['components/gate/gate.yaml', formatGatePatch('containers')],
+    ['components/native-sidecar/container.yaml', formatNativePatch(native)],
+    ['components/native-sidecar/label.yaml', joinLines(formatBlockYaml([buildLabelPatch()]))],
+    ['components/native-sidecar-gate/gate.yaml', formatGatePatch('initContainers')],
+    ['components/gate-server/readiness.yaml', joinLines(formatServerReadinessPatch())],
+    ['components/hold/hook.yaml', joinLines(formatHookPatch())],
+    ['components/hold/hold.yaml', formatHoldPatch()],
+    ['helm/zookeeper-values.yaml', VALUES_HEAD + formatValues('sidecars', HELM_PLAN)],
+    [
+      'helm/zookeeper-gate-values.yaml',
+      GATE_VALUES_HEAD + formatValues('sidecars', addGate(HELM_PLAN)),
+    ],
+    ['helm/extra-containers-values.yaml', EXTRA_HEAD + formatValues('extraContainers', HELM_PLAN)],
   ]);
 }
 
-function gated(plan: SidecarPlan): SidecarPlan {
+function addGate(plan: SidecarPlan): SidecarPlan {
   return { ...plan, ask: ['srvr', 'peers'], gate: true };
 }
 
-function lines(all: readonly string[]): string {
+function joinLines(all: readonly string[]): string {
   return all.map((line) => `${line}\n`).join('');
 }
 
-function label(): Json {
-  const path = `/spec/template/metadata/labels/${LABEL.key}`;
-  return { op: 'add', path, value: LABEL.value };
+function buildLabelPatch(): Json {
+  const path = `/spec/template/metadata/labels/${PROBE_LABEL.key}`;
+  return { op: 'add', path, value: PROBE_LABEL.value };
 }
 
-function observePatch(): string {
+function formatObservePatch(): string {
   const path = '/spec/template/spec/containers/-';
-  return lines(blockYaml([label(), { op: 'add', path, value: sidecarContainer(OBSERVE) }]));
+  return joinLines(
+    formatBlockYaml([
+      buildLabelPatch(),
+      { op: 'add', path, value: buildSidecarContainer(COMPONENT_PLAN) },
+    ]),
+  );
 }
 
 /** A strategic merge patch for the StatefulSet, whatever its name. */
-function patch(pod: Json, spec: { readonly [key: string]: Json } = {}): readonly string[] {
-  return blockYaml({
+function formatMergePatch(
+  pod: Json,
+  spec: { readonly [key: string]: Json } = {},
+): readonly string[] {
+  return formatBlockYaml({
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',
     metadata: { name: 'any' },
@@ -81,41 +92,47 @@ function patch(pod: Json, spec: { readonly [key: string]: Json } = {}): readonly
   });
 }
 
-function nativePatch(plan: SidecarPlan): string {
-  return lines(patch({ initContainers: [sidecarContainer(plan)], volumes: [NO_TOKEN_VOLUME] }));
+function formatNativePatch(plan: SidecarPlan): string {
+  return joinLines(
+    formatMergePatch({ initContainers: [buildSidecarContainer(plan)], volumes: [NO_TOKEN_VOLUME] }),
+  );
 }
 
-function gatePatch(list: 'containers' | 'initContainers'): string {
+function formatGatePatch(list: 'containers' | 'initContainers'): string {
   const env = [
     { name: 'QUORUM_PROBE_ASK', value: 'srvr,peers' },
     { name: 'QUORUM_PROBE_BOOTSTRAP', value: 'false' },
   ];
-  const container = { name: CONTAINER_NAME, env, readinessProbe: readinessProbe(CONTAINER_NAME) };
-  return lines(patch({ [list]: [container] }, GATE_POLICY).flatMap(withReason));
+  const container = {
+    name: CONTAINER_NAME,
+    env,
+    readinessProbe: buildReadinessProbe(CONTAINER_NAME),
+  };
+  return joinLines(formatMergePatch({ [list]: [container] }, GATE_SPEC_FIELDS).flatMap(addComment));
 }
 
 /** For the first container, as the server's is called differently everywhere. */
-function hookPatch(): readonly string[] {
+function formatHookPatch(): readonly string[] {
   const path = '/spec/template/spec/containers/0/lifecycle';
-  return blockYaml([{ op: 'add', path, value: { preStop: holdHook(PORT) } }]);
+  return formatBlockYaml([{ op: 'add', path, value: { preStop: buildPreStopHook(PROBE_PORT) } }]);
 }
 
-function serverReadinessPatch(): readonly string[] {
+function formatServerReadinessPatch(): readonly string[] {
   const path = '/spec/template/spec/containers/0/readinessProbe';
-  return blockYaml([{ op: 'add', path, value: readinessProbe(PORT) }]);
+  return formatBlockYaml([{ op: 'add', path, value: buildReadinessProbe(PROBE_PORT) }]);
 }
 
-function holdPatch(): string {
+function formatHoldPatch(): string {
   const env = [{ name: 'QUORUM_PROBE_ASK', value: 'srvr,peers' }];
   const pod = {
     terminationGracePeriodSeconds: HOLD_GRACE_SECONDS,
     initContainers: [{ name: CONTAINER_NAME, env }],
   };
-  return lines(patch(pod).flatMap(withReason));
+  return joinLines(formatMergePatch(pod).flatMap(addComment));
 }
 
 /** Why a gate sets each field, by the line above which it stands. */
-const REASONS: Readonly<Record<string, readonly string[]>> = {
+const COMMENTS: Readonly<Record<string, readonly string[]>> = {
   'minReadySeconds: 20': [
     'Long enough that Prometheus sees the full ensemble between two pods of a rolling update.',
   ],
@@ -132,9 +149,9 @@ const REASONS: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-function withReason(line: string): readonly string[] {
+function addComment(line: string): readonly string[] {
   const indent = /^ */.exec(line)?.[0] ?? '';
-  const reason = REASONS[line.trim()] ?? [];
+  const reason = COMMENTS[line.trim()] ?? [];
   return [...reason.map((text) => `${indent}# ${text}`), line];
 }
 
@@ -154,21 +171,21 @@ const GATE_VALUES_HEAD = `# zookeeper-values.yaml with readiness that depends on
 const EXTRA_HEAD = `# zookeeper-values.yaml for charts that take added containers as \`extraContainers:\`.
 `;
 
-function values(key: string, plan: SidecarPlan): string {
-  return lines(
-    blockYaml({
+function formatValues(key: string, plan: SidecarPlan): string {
+  return joinLines(
+    formatBlockYaml({
       replicaCount: plan.replicas,
       // The chart's own default may be Parallel, with which a roll-out can take the quorum.
       ...(plan.gate ? { podManagementPolicy: 'OrderedReady' } : {}),
-      podLabels: { [LABEL.key]: LABEL.value },
-      [key]: [sidecarContainer(plan)],
+      podLabels: { [PROBE_LABEL.key]: PROBE_LABEL.value },
+      [key]: [buildSidecarContainer(plan)],
       extraVolumes: [NO_TOKEN_VOLUME],
     }),
   );
 }
 
 if (import.meta.filename === process.argv[1]) {
-  for (const [path, text] of sidecarFiles()) {
+  for (const [path, text] of generateSidecarFiles()) {
     writeFileSync(join(import.meta.dirname, '..', path), text);
   }
 }

@@ -1,5 +1,5 @@
 import type { SchemaName } from '../config/commands.ts';
-import { type Invocation, type InvocationInputs, invocationFrom } from '../config/invocation.ts';
+import { type Invocation, type InvocationInputs, resolveInvocation } from '../config/invocation.ts';
 import { chooseLineWidth } from '../util/text-layout.ts';
 
 /** The process's I/O, which tests replace. */
@@ -25,7 +25,7 @@ export async function run(
   environment: InvocationInputs['environment'],
   io: ProgramIo,
 ): Promise<number> {
-  const invocation = await invocationFrom({ argv, environment, ...io });
+  const invocation = await resolveInvocation({ argv, environment, ...io });
   const width = () => chooseLineWidth(environment['COLUMNS'], io.columns?.());
   switch (invocation.kind) {
     case 'serve': {
@@ -42,11 +42,11 @@ export async function run(
     }
     case 'diagnose': {
       const { diagnose } = await import('./diagnose/diagnose.ts');
-      return await diagnose(invocation.words, { ...io, width: width() });
+      return await diagnose(invocation.args, { ...io, width: width() });
     }
     case 'inject': {
       const { inject } = await import('./inject/inject.ts');
-      return await inject(invocation.words, io);
+      return await inject(invocation.args, io);
     }
     case 'refused':
       io.error(`quorum-probe: ${invocation.problem}\n`);
@@ -74,9 +74,9 @@ async function renderStaticOutput(
     case 'schema':
       return `${JSON.stringify(await loadSchema(invocation.of), null, 2)}\n`;
     case 'help':
-      return (await import('./help.ts')).helpText(invocation.command, width);
+      return (await import('./help.ts')).formatHelp(invocation.command, width);
     case 'completion':
-      return (await import('./help.ts')).completionScript(invocation.shell);
+      return (await import('./help.ts')).generateCompletionScript(invocation.shell);
     case 'version':
       return `${(await import('../util/version.ts')).readPackageVersion()}\n`;
   }

@@ -9,7 +9,7 @@ export const SHELLS = ['bash', 'zsh'] as const;
 export type Shell = (typeof SHELLS)[number];
 
 /** The help text of a command. */
-interface About {
+interface CommandHelp {
   readonly purpose: string;
   readonly usage: string;
   readonly exitCodes: string;
@@ -19,7 +19,7 @@ interface About {
   readonly examples: readonly (readonly [description: string, commandLine: string])[];
 }
 
-export const ABOUT: Readonly<Record<Command, About>> = {
+export const COMMAND_HELP: Readonly<Record<Command, CommandHelp>> = {
   serve: {
     purpose: 'Watch this pod and serve health, metrics, the report and a status page.',
     usage: 'quorum-probe [serve] [options]',
@@ -43,30 +43,42 @@ export const ABOUT: Readonly<Record<Command, About>> = {
         'Scan a pod that has no probe.',
         'kubectl exec POD -- cat /proc/net/tcp /proc/net/tcp6 |\n  quorum-probe scan --input - --ensemble-size 3',
       ],
-      ['Scan saved output of ss, netstat or lsof.', 'quorum-probe scan --input listing.txt --profile NAME'],
+      [
+        'Scan saved output of ss, netstat or lsof.',
+        'quorum-probe scan --input listing.txt --profile NAME',
+      ],
       ['Show only the critical problems.', "quorum-probe scan -o short | grep ': critical: '"],
-      ['Show the state that each member\'s probe reports.', 'quorum-probe scan --ensemble --replicas 3'],
+      [
+        "Show the state that each member's probe reports.",
+        'quorum-probe scan --ensemble --replicas 3',
+      ],
     ],
   },
   diagnose: {
-    purpose: 'Inspect all pods of an ensemble through kubectl, or a saved folder, and explain its state.',
+    purpose:
+      'Inspect all pods of an ensemble through kubectl, or a saved folder, and explain its state.',
     usage: 'quorum-probe diagnose statefulset/NAME | POD... | -l SELECTOR | --from DIR [options]',
     exitCodes: '0 healthy, 1 not healthy, 2 unknown (with a diagnosis) or bad usage (without one)',
     note: 'The command uses the kubectl on the PATH, with your own RBAC permissions. It runs kubectl exec … cat /proc/net/… twice in each pod, kubectl port-forward to query the status of the servers, and kubectl get for Services, endpoints and related objects. It installs nothing, and it changes nothing unless you set --debug-image.',
     examples: [
-      ['Diagnose all pods of a StatefulSet.', 'quorum-probe diagnose statefulset/NAME -n NAMESPACE'],
+      [
+        'Diagnose all pods of a StatefulSet.',
+        'quorum-probe diagnose statefulset/NAME -n NAMESPACE',
+      ],
       [
         'Save the collected data for a ticket, and analyze it again without a cluster.',
         'quorum-probe diagnose -l app=NAME --save folder\nquorum-probe diagnose --from folder',
       ],
-      ['Diagnose pods whose containers have no cat.', 'quorum-probe diagnose statefulset/NAME --debug-image busybox'],
+      [
+        'Diagnose pods whose containers have no cat.',
+        'quorum-probe diagnose statefulset/NAME --debug-image busybox',
+      ],
     ],
   },
   inject: {
     purpose: 'Add the probe to the StatefulSets in a manifest, or remove it.',
     usage: 'quorum-probe inject [FILE|-] [options]',
-    exitCodes:
-      '0 done, 2 bad usage or invalid input (with nothing on standard output)',
+    exitCodes: '0 done, 2 bad usage or invalid input (with nothing on standard output)',
     note: 'The command reads YAML or JSON from FILE or standard input and prints it with the changes. It preserves comments and formatting. Standard error lists what was changed and what else you should change.',
     examples: [
       [

@@ -1,111 +1,120 @@
 import { fullNameOf, type PodIdentity, UNKNOWN_POD } from '../model/names.ts';
 import type { Ensemble, HostName, MemberName, ServiceName } from '../model/settings.ts';
-import { hostKey } from './hosts.ts';
-import { ENSEMBLE, type Option } from './options.ts';
-import { didYouMean, Problem, quote } from './problem.ts';
+import { normalizeHostName } from './hosts.ts';
+import { ENSEMBLE_OPTIONS, type Option } from './options.ts';
 import {
-  blaming,
-  type GivenSettings,
-  keepStrongest,
-  standsBeside,
-  valueIn,
-  whereOf,
+  describeOptionSource,
+  isSetAlongside,
+  parseOption,
+  type RawSettings,
+  resolveExclusiveOptions,
+  withErrorContext,
 } from './sources.ts';
+import { didYouMean, quote, UsageError } from './usage-error.ts';
 
-const WAYS: readonly Option[] = [
-  ENSEMBLE.members,
-  ENSEMBLE.membersFile,
-  ENSEMBLE.service,
-  ENSEMBLE.ensembleSize,
+const MEMBERSHIP_OPTIONS: readonly Option[] = [
+  ENSEMBLE_OPTIONS.members,
+  ENSEMBLE_OPTIONS.membersFile,
+  ENSEMBLE_OPTIONS.service,
+  ENSEMBLE_OPTIONS.ensembleSize,
 ];
 
 /** Resolves the ensemble from whichever of the four membership options is set. */
-export function ensembleFrom(
-  all: GivenSettings,
+export function resolveEnsemble(
+  all: RawSettings,
   podName: string,
   identity: PodIdentity,
 ): { ensemble: Ensemble; membersFile: string | null; service: ServiceName } {
-  const settings = keepStrongest(all, WAYS);
-  const way = WAYS.find(({ name }) => settings.has(name));
-  const service = serviceName(settings, way, identity);
-  if (service.from === 'none') refuseStrays(settings, way);
+  const settings = resolveExclusiveOptions(all, MEMBERSHIP_OPTIONS);
+  const membershipOption = MEMBERSHIP_OPTIONS.find(({ name }) => settings.has(name));
+  const service = resolveServiceName(settings, membershipOption, identity);
+  if (service.from === 'none') rejectOptionsWithoutService(settings, membershipOption);
 
   const hosts =
-    valueIn(settings, ENSEMBLE.members) ??
-    (service.from === 'none' ? null : serviceHosts(settings, podName, service));
+    parseOption(settings, ENSEMBLE_OPTIONS.members) ??
+    (service.from === 'none' ? null : listPodHostNames(settings, podName, service));
   if (hosts !== null) {
-    const ensemble: Ensemble = { kind: 'members', members: named(settings, hosts) };
+    const ensemble: Ensemble = { kind: 'members', members: markObservers(settings, hosts) };
     return { ensemble, membersFile: null, service };
   }
-  const size = valueIn(settings, ENSEMBLE.ensembleSize);
-  if (size !== null) return { ensemble: counted(settings, size), membersFile: null, service };
+  const size = parseOption(settings, ENSEMBLE_OPTIONS.ensembleSize);
+  if (size !== null)
+    return { ensemble: createSizedEnsemble(settings, size), membersFile: null, service };
 
-  const membersFile = valueIn(settings, ENSEMBLE.membersFile);
-  if (settings.has(ENSEMBLE.observers.name)) refuseObservers(settings, way);
+  const membersFile = parseOption(settings, ENSEMBLE_OPTIONS.membersFile);
+  if (settings.has(ENSEMBLE_OPTIONS.observers.name)) rejectObservers(settings, membershipOption);
   return { ensemble: { kind: 'unset' }, membersFile, service };
 }
 
 /** Returns `--service`, or the Service from /etc/hosts if only `--replicas` is set. */
-function serviceName(
-  settings: GivenSettings,
-  way: Option | undefined,
+function resolveServiceName(
+  settings: RawSettings,
+  membershipOption: Option | undefined,
   identity: PodIdentity,
 ): ServiceName {
-  const name = valueIn(settings, ENSEMBLE.service);
+  const name = parseOption(settings, ENSEMBLE_OPTIONS.service);
   if (name !== null) return { from: 'option', name };
-  const isWanted = way === undefined && settings.has(ENSEMBLE.replicas.name);
+  const isWanted = membershipOption === undefined && settings.has(ENSEMBLE_OPTIONS.replicas.name);
   return isWanted && identity.kind === 'known'
     ? { from: 'hosts-file', name: identity.service }
     : { from: 'none' };
 }
 
 /** Rejects `--replicas` and `--first-ordinal` when no Service is known. */
-function refuseStrays(settings: GivenSettings, way: Option | undefined): void {
-  for (const option of [ENSEMBLE.replicas, ENSEMBLE.firstOrdinal]) {
-    if (way === undefined ? settings.has(option.name) : standsBeside(settings, option, way)) {
-      throw new Problem(
-        way === undefined && option === ENSEMBLE.replicas
-          ? `${whereOf(settings, option)}: requires --service here: /etc/hosts does not name the service of this pod (as with hostNetwork)`
-          : `${whereOf(settings, option)}: requires --service; add --service or remove this option`,
+function rejectOptionsWithoutService(
+  settings: RawSettings,
+  membershipOption: Option | undefined,
+): void {
+  for (const option of [ENSEMBLE_OPTIONS.replicas, ENSEMBLE_OPTIONS.firstOrdinal]) {
+    if (
+      membershipOption === undefined
+        ? settings.has(option.name)
+        : isSetAlongside(settings, option, membershipOption)
+    ) {
+      throw new UsageError(
+        membershipOption === undefined && option === ENSEMBLE_OPTIONS.replicas
+          ? `${describeOptionSource(settings, option)}: requires --service here: /etc/hosts does not name the service of this pod (as with hostNetwork)`
+          : `${describeOptionSource(settings, option)}: requires --service; add --service or remove this option`,
       );
     }
   }
 }
 
-function refuseObservers(settings: GivenSettings, way: Option | undefined): void {
-  const where = whereOf(settings, ENSEMBLE.observers);
-  if (way === undefined) {
-    throw new Problem(`${where}: requires --members, which includes the observers`);
+function rejectObservers(settings: RawSettings, membershipOption: Option | undefined): void {
+  const where = describeOptionSource(settings, ENSEMBLE_OPTIONS.observers);
+  if (membershipOption === undefined) {
+    throw new UsageError(`${where}: requires --members, which includes the observers`);
   }
-  if (standsBeside(settings, ENSEMBLE.observers, way)) {
-    throw new Problem(
-      `${where}: is not allowed with ${whereOf(settings, way)}, because that file marks the observers itself; remove the option`,
+  if (isSetAlongside(settings, ENSEMBLE_OPTIONS.observers, membershipOption)) {
+    throw new UsageError(
+      `${where}: is not allowed with ${describeOptionSource(settings, membershipOption)}, because that file marks the observers itself; remove the option`,
     );
   }
 }
 
 /** Returns the stable DNS names of a StatefulSet's pods under its headless Service. */
-function serviceHosts(
-  settings: GivenSettings,
+function listPodHostNames(
+  settings: RawSettings,
   podName: string,
   service: Exclude<ServiceName, { from: 'none' }>,
 ): readonly HostName[] {
-  const way = service.from === 'option' ? ENSEMBLE.service : ENSEMBLE.replicas;
-  return blaming(whereOf(settings, way), () => {
-    const replicas = valueIn(settings, ENSEMBLE.replicas);
+  const membershipOption =
+    service.from === 'option' ? ENSEMBLE_OPTIONS.service : ENSEMBLE_OPTIONS.replicas;
+  return withErrorContext(describeOptionSource(settings, membershipOption), () => {
+    const replicas = parseOption(settings, ENSEMBLE_OPTIONS.replicas);
     if (replicas === null) {
-      throw new Problem("needs the number of members too; give the StatefulSet's --replicas");
+      throw new UsageError("needs the number of members too; give the StatefulSet's --replicas");
     }
     const [, statefulSet, ordinal] = /^([^.]+)-(\d+)(?:\.|$)/.exec(podName) ?? [];
     if (statefulSet === undefined) {
-      throw new Problem(
+      throw new UsageError(
         `needs the StatefulSet's name, and ${quote(podName)} is not the name of one of its pods; set --pod-name, such as zk-0`,
       );
     }
-    const first = valueIn(settings, ENSEMBLE.firstOrdinal);
+    const first = parseOption(settings, ENSEMBLE_OPTIONS.firstOrdinal);
     const last = first + replicas - 1;
     if (Number(ordinal) < first || Number(ordinal) > last) {
-      throw new Problem(
+      throw new UsageError(
         `the pod ${quote(podName)} is not among ${statefulSet}-${first} to ${statefulSet}-${last}; correct --replicas, --first-ordinal or --pod-name`,
       );
     }
@@ -116,11 +125,11 @@ function serviceHosts(
   });
 }
 
-function named(settings: GivenSettings, hosts: readonly HostName[]): readonly MemberName[] {
-  const observers = valueIn(settings, ENSEMBLE.observers) ?? [];
-  return blaming(whereOf(settings, ENSEMBLE.observers), () => {
-    const matched = new Set(observers.map((observer) => memberFor(observer, hosts)));
-    if (matched.size === hosts.length) throw new Problem(NO_VOTER);
+function markObservers(settings: RawSettings, hosts: readonly HostName[]): readonly MemberName[] {
+  const observers = parseOption(settings, ENSEMBLE_OPTIONS.observers) ?? [];
+  return withErrorContext(describeOptionSource(settings, ENSEMBLE_OPTIONS.observers), () => {
+    const matched = new Set(observers.map((observer) => findMember(observer, hosts)));
+    if (matched.size === hosts.length) throw new UsageError(NO_VOTER);
     return hosts.map((host) => ({ ...host, observer: matched.has(host) }));
   });
 }
@@ -128,29 +137,33 @@ function named(settings: GivenSettings, hosts: readonly HostName[]): readonly Me
 const NO_VOTER = 'leaves no member with a vote; name only the observers';
 
 /** Finds the member that an `--observers` entry refers to, by full name or unique DNS prefix. */
-function memberFor(observer: HostName, hosts: readonly HostName[]): HostName {
-  const key = hostKey(observer.name);
-  const same = hosts.find((host) => hostKey(host.name) === key);
+function findMember(observer: HostName, hosts: readonly HostName[]): HostName {
+  const key = normalizeHostName(observer.name);
+  const same = hosts.find((host) => normalizeHostName(host.name) === key);
   if (same !== undefined) return same;
-  const [short, another] = hosts.filter((host) => hostKey(host.name).startsWith(`${key}.`));
+  const [short, another] = hosts.filter((host) =>
+    normalizeHostName(host.name).startsWith(`${key}.`),
+  );
   if (short === undefined) {
     const names = hosts.map(({ name }) => name);
-    throw new Problem(
+    throw new UsageError(
       `${quote(observer.name)} is not among the members; ${didYouMean(observer.name, names, 'write a name from the list of members')}`,
     );
   }
   if (another !== undefined) {
-    throw new Problem(
+    throw new UsageError(
       `${quote(observer.name)} may be ${quote(short.name)} or ${quote(another.name)}; write the whole name`,
     );
   }
   return short;
 }
 
-function counted(settings: GivenSettings, size: number): Ensemble {
-  const observers = valueIn(settings, ENSEMBLE.observers)?.length ?? 0;
+function createSizedEnsemble(settings: RawSettings, size: number): Ensemble {
+  const observers = parseOption(settings, ENSEMBLE_OPTIONS.observers)?.length ?? 0;
   if (observers >= size) {
-    throw new Problem(`${whereOf(settings, ENSEMBLE.observers)}: ${NO_VOTER}`);
+    throw new UsageError(
+      `${describeOptionSource(settings, ENSEMBLE_OPTIONS.observers)}: ${NO_VOTER}`,
+    );
   }
   return { kind: 'size', voters: size - observers, observers };
 }
@@ -167,13 +180,13 @@ const ALIASES = /^# Entries added by HostAliases\./;
  * zk-0.zk.default.svc.cluster.local zk-0`. The identity is unknown if the kubelet did not write the
  * file, if the pod uses the host network, or if the pod's line is missing or ambiguous.
  */
-export function podIdentityIn(hostsFile: string, podName: string): PodIdentity {
+export function parsePodIdentity(hostsFile: string, podName: string): PodIdentity {
   const lines = hostsFile.split(/\r?\n/);
   if (!HEADER.test(lines[0] ?? '')) return UNKNOWN_POD;
   const end = lines.findIndex((line) => ALIASES.test(line));
   const own = lines
     .slice(0, end === -1 ? lines.length : end)
-    .map((line) => identityIn(line, podName))
+    .map((line) => parseHostsLine(line, podName))
     .filter((identity) => identity.kind === 'known');
   const [first = UNKNOWN_POD, ...others] = own;
   return others.every((other) => fullNameOf(other) === fullNameOf(first)) ? first : UNKNOWN_POD;
@@ -183,10 +196,10 @@ export function podIdentityIn(hostsFile: string, podName: string): PodIdentity {
 const OWN_LINE =
   /^[\da-f.:]+\s+([\w-]+)\.([\w-]+)\.([\w-]+)\.svc\.([\w-]+(?:\.[\w-]+)*)\s+([\w-]+)\s*$/;
 
-function identityIn(line: string, podName: string): PodIdentity {
+function parseHostsLine(line: string, podName: string): PodIdentity {
   const [, pod, service = '', namespace = '', domain = '', shortName] =
     OWN_LINE.exec(line.toLowerCase()) ?? [];
-  return pod !== undefined && pod === shortName && pod === hostKey(podName).split('.')[0]
+  return pod !== undefined && pod === shortName && pod === normalizeHostName(podName).split('.')[0]
     ? { kind: 'known', pod, service, namespace, domain }
     : UNKNOWN_POD;
 }

@@ -1,14 +1,14 @@
 import ipaddr from 'ipaddr.js';
 import type { HostName } from '../model/settings.ts';
 import type { Address } from '../model/socket.ts';
-import { Problem, quote } from './problem.ts';
+import { quote, UsageError } from './usage-error.ts';
 
 /**
  * Returns the canonical form of an IP address, or `null` if the text is not an address. IPv4-mapped
  * addresses become IPv4, and IPv6 may be in brackets. IPv4 must be dotted decimal, because the
  * other forms that libc accepts (`10.1`, `010.0.0.1`) are easy to misread.
  */
-export function normalAddress(text: string): Address | null {
+export function toCanonicalAddress(text: string): Address | null {
   if (ipaddr.IPv4.isValidFourPartDecimal(text)) return text;
   const bare = text.startsWith('[') && text.endsWith(']') ? text.slice(1, -1) : text;
   if (!bare.includes(':') || bare.includes('%') || !ipaddr.IPv6.isValid(bare)) return null;
@@ -21,50 +21,50 @@ export function isWildcard(address: Address): boolean {
 
 /** Parses one entry of `--pod-ip`. */
 export function parsePodAddress(text: string): Address {
-  const address = normalAddress(text);
+  const address = toCanonicalAddress(text);
   if (address === null) {
-    throw new Problem(`${quote(text)} is not an IP address; write it as 10.0.0.7 or fd00::7`);
+    throw new UsageError(`${quote(text)} is not an IP address; write it as 10.0.0.7 or fd00::7`);
   }
   if (isWildcard(address)) {
-    throw new Problem(`${quote(text)} is a wildcard address; use the pod's own address`);
+    throw new UsageError(`${quote(text)} is a wildcard address; use the pod's own address`);
   }
   return address;
 }
 
 /** Parses one entry of a member list: a host name or an IP address. */
 export function parseHost(text: string): HostName {
-  const address = normalAddress(text);
+  const address = toCanonicalAddress(text);
   if (address !== null) {
     if (isWildcard(address)) {
-      throw new Problem(`${quote(text)} is a wildcard address; use the member's own address`);
+      throw new UsageError(`${quote(text)} is a wildcard address; use the member's own address`);
     }
     return { name: address, literal: true };
   }
   if (isHostName(text)) return { name: text, literal: false };
-  throw new Problem(whatIsWrong(text));
+  throw new UsageError(explainInvalidHost(text));
 }
 
 /** Parses the name of a Service, optionally followed by its namespace and domain. */
 export function parseServiceName(text: string): string {
-  if (isHostName(text)) return hostKey(text);
-  throw new Problem(
+  if (isHostName(text)) return normalizeHostName(text);
+  throw new UsageError(
     `${quote(text)} is not the name of a service; write it as zk or zk.default.svc`,
   );
 }
 
 /** Long enough for a host name of 254 characters followed by several ports. */
-const LONGEST_WITH_PORTS = 300;
+const MAX_HOST_WITH_PORTS_LENGTH = 300;
 
-function whatIsWrong(text: string): string {
+function explainInvalidHost(text: string): string {
   if (/^server\.\d+\s*=/i.test(text)) {
     return `${quote(text)} is a line of zoo.cfg; write only the name, or name the file with --members-file`;
   }
   // The text is truncated because the regular expression backtracks at every colon.
-  const withPort = /^(.*?):\d+(?::\d+)*$/.exec(text.slice(0, LONGEST_WITH_PORTS))?.[1];
-  if (withPort !== undefined && (normalAddress(withPort) !== null || isHostName(withPort))) {
+  const withPort = /^(.*?):\d+(?::\d+)*$/.exec(text.slice(0, MAX_HOST_WITH_PORTS_LENGTH))?.[1];
+  if (withPort !== undefined && (toCanonicalAddress(withPort) !== null || isHostName(withPort))) {
     return `${quote(text)} has a port; write ${quote(withPort)}, and set other ports with --ports`;
   }
-  if (text.includes('%') && normalAddress(text.replace(/%[^\]]*/, '')) !== null) {
+  if (text.includes('%') && toCanonicalAddress(text.replace(/%[^\]]*/, '')) !== null) {
     return `${quote(text)} names an interface; leave out the part from the % on`;
   }
   return `${quote(text)} is neither an IP address nor a host name; write it as 10.0.0.7, fd00::7 or zk-0.zk`;
@@ -84,7 +84,7 @@ export function isHostName(text: string): boolean {
 }
 
 /** Normalizes a host name for comparison: lower case, without a trailing dot. */
-export function hostKey(name: string): string {
+export function normalizeHostName(name: string): string {
   return name.replace(/\.$/, '').toLowerCase();
 }
 
@@ -98,26 +98,26 @@ interface HostPort {
 export function parseListen(text: string): HostPort {
   const [, host = '', digits] = /^(?:(.*):)?(\d{1,5})$/.exec(text) ?? [];
   if (digits === undefined) {
-    throw new Problem(`${quote(text)} has no port; write it as 4888 or 127.0.0.1:4888`);
+    throw new UsageError(`${quote(text)} has no port; write it as 4888 or 127.0.0.1:4888`);
   }
   const port = Number(digits);
   if (port > 65_535) {
-    throw new Problem(`${quote(text)} has no valid port; write a number from 0 to 65535`);
+    throw new UsageError(`${quote(text)} has no valid port; write a number from 0 to 65535`);
   }
-  return { host: listenHost(host, text), port };
+  return { host: parseListenHost(host, text), port };
 }
 
-function listenHost(host: string, text: string): string | null {
+function parseListenHost(host: string, text: string): string | null {
   if (host === '' || host === '*') return null;
   if (host.includes(':') && !host.startsWith('[')) {
-    throw new Problem(
+    throw new UsageError(
       `${quote(text)} is ambiguous; put an IPv6 address in brackets, as [::1]:4888`,
     );
   }
-  const address = normalAddress(host);
+  const address = toCanonicalAddress(host);
   if (address !== null) return address;
   if (isHostName(host)) return host;
-  throw new Problem(`${quote(text)} has no host; write it as 4888 or 127.0.0.1:4888`);
+  throw new UsageError(`${quote(text)} has no host; write it as 4888 or 127.0.0.1:4888`);
 }
 
 /**
@@ -129,10 +129,10 @@ export function parseEnvoyAdmin(text: string): HostPort {
   const [, host = 'localhost', digits = ''] = /^(?:(.*):)?(\d{1,5})$/.exec(text) ?? [];
   const port = Number(digits);
   const isBare = host.includes(':') && !host.startsWith('[');
-  const address = isBare ? null : normalAddress(host);
+  const address = isBare ? null : toCanonicalAddress(host);
   const isLoopback = address === '::1' || address?.startsWith('127.') === true;
   if (port < 1 || port > 65_535 || !(isLoopback || host === 'localhost')) {
-    throw new Problem(
+    throw new UsageError(
       `${quote(text)} is not the admin interface of this pod's proxy; write its port, such as 15000, or a loopback address and the port, such as 127.0.0.1:15000 or [::1]:15000`,
     );
   }

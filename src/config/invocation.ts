@@ -4,31 +4,31 @@ import { SCHEMAS, type SchemaName, SHELLS, type Shell } from './commands.ts';
 import {
   COMMANDS,
   type Command,
-  ENSEMBLE,
+  ENSEMBLE_OPTIONS,
   type Option,
   type RunCommand,
-  SHOW,
-  SOURCE,
+  SHOW_OPTION,
+  SOURCE_OPTIONS,
 } from './options.ts';
-import { didYouMean, Problem, quote, whyUnreadable } from './problem.ts';
 import {
   type AutoScan,
-  autoScan,
-  type Place,
+  type HostInfo,
+  resolveAutoScan,
+  resolveScanCommand,
+  resolveServeCommand,
   type ScanCommand,
   type ServeCommand,
-  scanCommand,
-  serveCommand,
 } from './settings.ts';
 import {
+  describeOptionSource,
   type Environment,
-  type GivenSettings,
-  keepStrongest,
+  parseCommandLine,
+  parseOption,
+  type RawSettings,
   readEnvironment,
-  readWords,
-  valueIn,
-  whereOf,
+  resolveExclusiveOptions,
 } from './sources.ts';
+import { describeErrorCode, didYouMean, quote, UsageError } from './usage-error.ts';
 import { AUTO_PROFILE } from './values.ts';
 
 /** The command to run, with all its settings resolved. */
@@ -40,7 +40,7 @@ export type Invocation =
   | { readonly kind: 'schema'; readonly of: SchemaName }
   | { readonly kind: 'completion'; readonly shell: Shell }
   /** These commands parse their own arguments. */
-  | { readonly kind: 'diagnose' | 'inject'; readonly words: readonly string[] }
+  | { readonly kind: 'diagnose' | 'inject'; readonly args: readonly string[] }
   | { readonly kind: 'serve'; readonly settings: ServeCommand }
   | { readonly kind: 'scan'; readonly settings: ScanCommand }
   | { readonly kind: 'scan-auto'; readonly settings: AutoScan }
@@ -48,7 +48,7 @@ export type Invocation =
   | { readonly kind: 'refused'; readonly problem: string };
 
 /** Everything that is needed to resolve an invocation. */
-export interface InvocationInputs extends Place {
+export interface InvocationInputs extends HostInfo {
   /** The arguments after the program's name. */
   readonly argv: readonly string[];
   readonly environment: Environment;
@@ -60,25 +60,25 @@ export interface InvocationInputs extends Place {
  * Resolves the command and its settings from the command line, the environment and the
  * configuration file. A usage error is returned as a `refused` invocation instead of being thrown.
  */
-export async function invocationFrom(inputs: InvocationInputs): Promise<Invocation> {
+export async function resolveInvocation(inputs: InvocationInputs): Promise<Invocation> {
   try {
-    return await invocationOf(inputs);
+    return await parseInvocation(inputs);
   } catch (error) {
-    if (error instanceof Problem) return { kind: 'refused', problem: error.message };
+    if (error instanceof UsageError) return { kind: 'refused', problem: error.message };
     throw error;
   }
 }
 
-async function invocationOf(inputs: InvocationInputs): Promise<Invocation> {
+async function parseInvocation(inputs: InvocationInputs): Promise<Invocation> {
   const { argv } = inputs;
   const [first] = argv;
-  if (first === 'help') return helpAbout(argv.slice(1));
+  if (first === 'help') return parseHelpCommand(argv.slice(1));
   if (first === 'diagnose' || first === 'inject') {
-    const words = argv.slice(1);
-    const asksForHelp = words.includes('--help') || words.includes('-h');
-    return asksForHelp ? { kind: 'help', command: first } : { kind: first, words };
+    const args = argv.slice(1);
+    const asksForHelp = args.includes('--help') || args.includes('-h');
+    return asksForHelp ? { kind: 'help', command: first } : { kind: first, args };
   }
-  const { command, given, others, asks } = readWords(argv);
+  const { command, given, positionals: others, infoFlag: asks } = parseCommandLine(argv);
   const [word, argument, ...more] = others;
   checkCommand(word);
   if (asks === 'help') return { kind: 'help', command: word === command ? command : null };
@@ -90,61 +90,71 @@ async function invocationOf(inputs: InvocationInputs): Promise<Invocation> {
       command === 'scan'
         ? 'to scan a saved listing, use --input FILE; write other options as --name=value'
         : 'write options after the command, as --name=value';
-    throw new Problem(`unexpected argument ${quote(extra)}; ${remedy}`);
+    throw new UsageError(`unexpected argument ${quote(extra)}; ${remedy}`);
   }
   if (asks === 'version' || word === 'version') return { kind: 'version' };
   switch (command) {
     case 'serve':
     case 'scan':
-      return await runWith(command, given, inputs);
+      return await resolveAgentCommand(command, given, inputs);
     case 'diagnose':
     case 'inject':
-      throw new Problem(`${command} must be the first argument; write its options after it`);
+      throw new UsageError(`${command} must be the first argument; write its options after it`);
     case 'profiles':
-      return { kind: 'profiles', show: valueIn(given, SHOW) };
+      return { kind: 'profiles', show: parseOption(given, SHOW_OPTION) };
     case 'schema':
-      return { kind: 'schema', of: schemaNamed(argument) };
+      return { kind: 'schema', of: parseSchemaName(argument) };
     case 'completion':
-      return { kind: 'completion', shell: shellNamed(argument) };
+      return { kind: 'completion', shell: parseShellName(argument) };
   }
 }
 
-async function runWith(
+async function resolveAgentCommand(
   command: RunCommand,
-  flags: GivenSettings,
+  flags: RawSettings,
   inputs: InvocationInputs,
 ): Promise<Invocation> {
   const environment = readEnvironment(inputs.environment);
   const outside = new Map([...environment, ...flags]);
   // The YAML parser is loaded on demand, because its memory is never released.
-  const inFile = await readFileOf(outside, SOURCE.config, inputs, async (path, text) =>
+  const inFile = await readOptionFile(outside, SOURCE_OPTIONS.config, inputs, async (path, text) =>
     (await import('./config-file.ts')).readConfigFile(path, text),
   );
   const all = new Map([...(inFile ?? []), ...outside]);
   const ignored =
-    inFile?.size === 0 ? [`${whereOf(outside, SOURCE.config)}: the file sets nothing`] : [];
-  const settings = keepStrongest(all, [ENSEMBLE.profile, ENSEMBLE.profileFile]);
-  const system = valueIn(settings, ENSEMBLE.profile);
+    inFile?.size === 0
+      ? [`${describeOptionSource(outside, SOURCE_OPTIONS.config)}: the file sets nothing`]
+      : [];
+  const settings = resolveExclusiveOptions(all, [
+    ENSEMBLE_OPTIONS.profile,
+    ENSEMBLE_OPTIONS.profileFile,
+  ]);
+  const system = parseOption(settings, ENSEMBLE_OPTIONS.profile);
   if (system === AUTO_PROFILE) {
-    if (command === 'scan') return { kind: 'scan-auto', settings: autoScan(settings, inputs) };
-    throw new Problem(
-      `${whereOf(settings, ENSEMBLE.profile)}: auto is for scan, diagnose and inject, because the sidecar must export its metrics before the server listens; give the name of a profile, such as ${DEFAULT_PROFILE}`,
+    if (command === 'scan')
+      return { kind: 'scan-auto', settings: resolveAutoScan(settings, inputs) };
+    throw new UsageError(
+      `${describeOptionSource(settings, ENSEMBLE_OPTIONS.profile)}: auto is for scan, diagnose and inject, because the sidecar must export its metrics before the server listens; give the name of a profile, such as ${DEFAULT_PROFILE}`,
     );
   }
-  const ownProfile = await readFileOf(settings, ENSEMBLE.profileFile, inputs, async (path, text) =>
-    (await import('./profile-file.ts')).readProfileFile(path, text),
+  const ownProfile = await readOptionFile(
+    settings,
+    ENSEMBLE_OPTIONS.profileFile,
+    inputs,
+    async (path, text) => (await import('./profile-file.ts')).readProfileFile(path, text),
   );
   const profile = ownProfile ?? system;
   if (command === 'serve') {
-    const serve = serveCommand(settings, inputs, profile);
+    const serve = resolveServeCommand(settings, inputs, profile);
     return { kind: 'serve', settings: { ...serve, ignored: [...ignored, ...serve.ignored] } };
   }
-  const scan = scanCommand(settings, inputs, profile);
+  const scan = resolveScanCommand(settings, inputs, profile);
   return { kind: 'scan', settings: { ...scan, ignored: [...ignored, ...scan.ignored] } };
 }
 
-function helpAbout([word, more]: readonly string[]): Invocation {
-  if (more !== undefined) throw new Problem(`unexpected argument ${quote(more)}; name one command`);
+function parseHelpCommand([word, more]: readonly string[]): Invocation {
+  if (more !== undefined)
+    throw new UsageError(`unexpected argument ${quote(more)}; name one command`);
   checkCommand(word);
   return { kind: 'help', command: COMMANDS.find((command) => command === word) ?? null };
 }
@@ -152,34 +162,38 @@ function helpAbout([word, more]: readonly string[]): Invocation {
 function checkCommand(word: string | undefined): void {
   const known: readonly string[] = [...COMMANDS, 'help', 'version'];
   if (word === undefined || known.includes(word)) return;
-  const meant = didYouMean(word, known, '"quorum-probe help" lists them');
-  throw new Problem(`unknown command ${quote(word)}; ${meant}`);
+  const hint = didYouMean(word, known, '"quorum-probe help" lists them');
+  throw new UsageError(`unknown command ${quote(word)}; ${hint}`);
 }
 
-function schemaNamed(word = 'report'): SchemaName {
+function parseSchemaName(word = 'report'): SchemaName {
   const name = SCHEMAS.find((candidate) => candidate === word);
   if (name !== undefined) return name;
-  throw new Problem(`there is no schema of ${quote(word)}; write ${SCHEMAS.join(' or ')}`);
+  throw new UsageError(`there is no schema of ${quote(word)}; write ${SCHEMAS.join(' or ')}`);
 }
 
-function shellNamed(word: string | undefined): Shell {
+function parseShellName(word: string | undefined): Shell {
   const shell = SHELLS.find((candidate) => candidate === word);
   if (shell !== undefined) return shell;
   const problem = word === undefined ? 'no shell is named' : `${quote(word)} is not supported`;
-  throw new Problem(`completion: ${problem}; write completion ${SHELLS.join(' or completion ')}`);
+  throw new UsageError(
+    `completion: ${problem}; write completion ${SHELLS.join(' or completion ')}`,
+  );
 }
 
 /** Reads and parses the file that an option names. Returns `null` if the option is not set. */
-async function readFileOf<Read>(
-  settings: GivenSettings,
+async function readOptionFile<Read>(
+  settings: RawSettings,
   option: Option<string>,
   { readText }: InvocationInputs,
   read: (path: string, text: string) => Promise<Read>,
 ): Promise<Read | null> {
-  const path = valueIn(settings, option);
+  const path = parseOption(settings, option);
   if (path === null) return null;
   const text = await readText(path).catch((error: unknown) => {
-    throw new Problem(`${whereOf(settings, option)}: ${unreadable(path, error)}`);
+    throw new UsageError(
+      `${describeOptionSource(settings, option)}: ${describeUnreadableFile(path, error)}`,
+    );
   });
   return await read(path, text);
 }
@@ -188,8 +202,8 @@ async function readFileOf<Read>(
  * Describes a read error. Errors without a system code, such as "too large", already have a
  * message.
  */
-function unreadable(path: string, error: unknown): string {
+function describeUnreadableFile(path: string, error: unknown): string {
   if (error instanceof Error && !('code' in error)) return error.message;
   const code = error instanceof Error && 'code' in error ? String(error.code) : 'unknown error';
-  return `cannot read ${quote(path)}: ${whyUnreadable(code)}; name a YAML file`;
+  return `cannot read ${quote(path)}: ${describeErrorCode(code)}; name a YAML file`;
 }

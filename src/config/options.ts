@@ -2,7 +2,7 @@ import { MESH_KINDS, type MeshKind } from '../model/link.ts';
 import type { Asked, SocketSourceName } from '../model/settings.ts';
 import { DEFAULT_PROFILE } from '../profiles/index.ts';
 import {
-  hostKey,
+  normalizeHostName,
   parseEnvoyAdmin,
   parseHost,
   parseListen,
@@ -10,24 +10,24 @@ import {
   parseServiceName,
 } from './hosts.ts';
 import {
-  builtIn,
-  count,
-  duration,
-  flag,
-  list,
+  booleanType,
+  choice,
+  durationType,
+  flagType,
+  getBuiltInProfile,
+  integerType,
+  listType,
   oneOf,
   parseImage,
   parsePort,
   parseRunbookUrl,
   parseSecretName,
+  percentType,
   portOverride,
   profileOrAuto,
-  scalar,
-  share,
+  scalarType,
   text,
-  trueOrFalse,
   type ValueType,
-  word,
 } from './values.ts';
 
 export const COMMANDS = [
@@ -45,14 +45,14 @@ export type Command = (typeof COMMANDS)[number];
 export type RunCommand = 'serve' | 'scan';
 
 /** A command-line option. Help, parsing, completion and documentation are generated from it. */
-export interface Option<T = unknown> extends About {
+export interface Option<T = unknown> extends OptionDetails {
   readonly name: string;
   readonly type: ValueType<T>;
   /** Set if the option affects only `serve` or only `scan`. */
   readonly only?: RunCommand;
 }
 
-interface About {
+interface OptionDetails {
   readonly help: string;
   /** The default value, written as a user would write it. */
   readonly default?: string;
@@ -60,21 +60,29 @@ interface About {
   readonly short?: string;
 }
 
-function option<T, More extends About>(name: string, type: ValueType<T>, more: More) {
+function defineOption<T, More extends OptionDetails>(name: string, type: ValueType<T>, more: More) {
   return { name, type, ...more };
 }
 
-function forServe<T, More extends About>(name: string, type: ValueType<T>, more: More) {
-  return { ...option(name, type, more), only: 'serve' as const };
+function defineServeOption<T, More extends OptionDetails>(
+  name: string,
+  type: ValueType<T>,
+  more: More,
+) {
+  return { ...defineOption(name, type, more), only: 'serve' as const };
 }
 
-function forScan<T, More extends About>(name: string, type: ValueType<T>, more: More) {
-  return { ...option(name, type, more), only: 'scan' as const };
+function defineScanOption<T, More extends OptionDetails>(
+  name: string,
+  type: ValueType<T>,
+  more: More,
+) {
+  return { ...defineOption(name, type, more), only: 'scan' as const };
 }
 
 /** Defines a boolean option that takes no value. */
-function toggle(name: string, more: Omit<About, 'default'>) {
-  return option(name, flag, { ...more, default: 'false' });
+function defineFlag(name: string, more: Omit<OptionDetails, 'default'>) {
+  return defineOption(name, flagType, { ...more, default: 'false' });
 }
 
 const KNOWN_MESHES = MESH_KINDS.filter((kind) => kind !== 'unknown');
@@ -82,307 +90,316 @@ const SOCKET_SOURCES: readonly SocketSourceName[] = ['auto', 'proc', 'netlink'];
 const ASKED: readonly Asked[] = ['srvr', 'envoy', 'peers'];
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
 
-const YES_OR_NO = scalar((given) => oneOf(['yes', 'no'])(given) === 'yes', 'yes|no');
-const HOSTS = list(parseHost, (host) => hostKey(host.name));
+const YES_OR_NO = scalarType((given) => oneOf(['yes', 'no'])(given) === 'yes', 'yes|no');
+const HOSTS = listType(parseHost, (host) => normalizeHostName(host.name));
 /** The maximum exceeds any real ensemble. It limits the per-member state and metrics. */
-const MEMBERS = count(1, 1000);
-const POD_NAME = scalar((name) => parseHost(name).name, 'NAME');
-const UID = count(0, 4_294_967_294);
-const INTERVAL = duration('10ms', '30s');
+const MEMBERS = integerType(1, 1000);
+const POD_NAME = scalarType((name) => parseHost(name).name, 'NAME');
+const UID = integerType(0, 4_294_967_294);
+const INTERVAL = durationType('10ms', '30s');
 
-export const OUTPUT = {
-  output: forScan('output', word(['table', 'json', 'short']), {
+export const OUTPUT_OPTIONS = {
+  output: defineScanOption('output', choice(['table', 'json', 'short']), {
     short: 'o',
     default: 'table',
     help: 'The output format: a table, the report as JSON, or one line for each problem.',
   }),
-  json: forScan('json', flag, { default: 'false', help: 'The same as --output json.' }),
-  color: forScan('color', word(['auto', 'always', 'never']), {
+  json: defineScanOption('json', flagType, {
+    default: 'false',
+    help: 'The same as --output json.',
+  }),
+  color: defineScanOption('color', choice(['auto', 'always', 'never']), {
     default: 'auto',
     help: 'Whether to use colors: auto uses them on a terminal, unless NO_COLOR is set.',
   }),
-  ensemble: forScan('ensemble', flag, {
+  ensemble: defineScanOption('ensemble', flagType, {
     default: 'false',
-    help: 'Query the other members\' probes too, and show the state of the ensemble and every link. The exit code is 0 only if no member or link is missing.',
+    help: "Query the other members' probes too, and show the state of the ensemble and every link. The exit code is 0 only if no member or link is missing.",
   }),
-  allowDegraded: forScan('allow-degraded', flag, {
+  allowDegraded: defineScanOption('allow-degraded', flagType, {
     default: 'false',
     help: 'With --ensemble, exit with 0 while there is a quorum, even if a member or a link is missing.',
   }),
 };
 
-export const SOURCE = {
-  proc: option('proc', text('DIR'), {
+export const SOURCE_OPTIONS = {
+  proc: defineOption('proc', text('DIR'), {
     default: '/proc',
     help: 'The proc file system. scan also accepts a copy that contains net/tcp; it then uses no data from this host and sends no requests.',
   }),
-  socketSource: option('socket-source', word(SOCKET_SOURCES), {
+  socketSource: defineOption('socket-source', choice(SOCKET_SOURCES), {
     default: 'auto',
     help: 'How the socket table is read. auto starts with /proc and switches to netlink once both give the same result. Netlink uses less CPU and has more data for each connection. The option does not apply to a copied table.',
   }),
-  input: forScan('input', text('FILE|-'), {
+  input: defineScanOption('input', text('FILE|-'), {
     help: 'Scan saved output of netstat, ss, lsof or /proc/net/tcp instead of this host; - is standard input.',
   }),
-  config: option('config', text('FILE'), {
+  config: defineOption('config', text('FILE'), {
     help: 'A YAML file with any of these options as keys.',
   }),
 };
 
-export const ENSEMBLE = {
-  profile: option('profile', profileOrAuto, {
+export const ENSEMBLE_OPTIONS = {
+  profile: defineOption('profile', profileOrAuto, {
     default: DEFAULT_PROFILE,
     help: 'The clustered system; "quorum-probe profiles" lists them. scan also accepts auto, which detects the system from the listening ports and fails if they are ambiguous.',
   }),
-  profileFile: option('profile-file', text('FILE'), {
+  profileFile: defineOption('profile-file', text('FILE'), {
     help: 'Your own profile, in YAML; "quorum-probe profiles --show NAME" prints one to start from.',
   }),
-  members: option('members', HOSTS, {
+  members: defineOption('members', HOSTS, {
     help: 'The whole ensemble, including this member and observers, as names or addresses.',
   }),
-  membersFile: option('members-file', text('FILE'), {
+  membersFile: defineOption('members-file', text('FILE'), {
     help: 'Read the members from the server.N= lines of zoo.cfg or its dynamic configuration file. The file is reloaded when it changes.',
   }),
-  service: option('service', scalar(parseServiceName, 'NAME'), {
-    help: 'The StatefulSet\'s headless Service. The members\' names are derived from it and --replicas. By default it is read from the pod\'s /etc/hosts.',
+  service: defineOption('service', scalarType(parseServiceName, 'NAME'), {
+    help: "The StatefulSet's headless Service. The members' names are derived from it and --replicas. By default it is read from the pod's /etc/hosts.",
   }),
-  replicas: option('replicas', MEMBERS, {
-    help: 'The StatefulSet\'s number of replicas, including observers. The members\' names are derived from it and --service.',
+  replicas: defineOption('replicas', MEMBERS, {
+    help: "The StatefulSet's number of replicas, including observers. The members' names are derived from it and --service.",
   }),
-  firstOrdinal: option('first-ordinal', count(0, 2_147_483_647, 'K'), {
+  firstOrdinal: defineOption('first-ordinal', integerType(0, 2_147_483_647, 'K'), {
     default: '0',
     help: 'The ordinal of the first pod (ordinals.start of the StatefulSet).',
   }),
-  ensembleSize: option('ensemble-size', MEMBERS, {
+  ensembleSize: defineOption('ensemble-size', MEMBERS, {
     help: 'The number of members, including observers, if their names are not known.',
   }),
-  observers: option('observers', HOSTS, { help: 'The members that have no vote.' }),
+  observers: defineOption('observers', HOSTS, { help: 'The members that have no vote.' }),
 };
 
-export const POD = {
-  serverUids: option('server-uid', list(UID.parse, String, 'UID[,UID]'), {
+export const POD_OPTIONS = {
+  serverUids: defineOption('server-uid', listType(UID.parse, String, 'UID[,UID]'), {
     help: 'The uids that the server runs as; by default the owner of its listeners. Sockets of other users on the watched ports are ignored.',
   }),
-  podName: option('pod-name', POD_NAME, {
-    help: 'This pod\'s name, which identifies it in the member list; by default the host name.',
+  podName: defineOption('pod-name', POD_NAME, {
+    help: "This pod's name, which identifies it in the member list; by default the host name.",
   }),
-  podAddresses: option('pod-ip', list(parsePodAddress, String), {
+  podAddresses: defineOption('pod-ip', listType(parsePodAddress, String), {
     help: "The pod's addresses; by default those of its interfaces, or those in a captured table.",
   }),
-  ports: option('ports', portOverride, {
+  ports: defineOption('ports', portOverride, {
     help: "Ports that differ from the profile's, by role: client=2281,quorum=2889.",
   }),
-  mesh: option('mesh', word<'auto' | MeshKind>(['auto', ...KNOWN_MESHES], 'auto|none|KIND'), {
-    default: 'auto',
-    help: `The service mesh, if the probe cannot detect it from the proxy's listeners: ${KNOWN_MESHES.slice(1).join(', ')}.`,
-  }),
-  certificateFile: forServe('certificate', text('FILE'), {
-    help: 'The server\'s certificate chain in PEM format, such as a Secret\'s tls.crt, without the private key. The probe exports the expiry time as a metric and warns before the certificate expires.',
+  mesh: defineOption(
+    'mesh',
+    choice<'auto' | MeshKind>(['auto', ...KNOWN_MESHES], 'auto|none|KIND'),
+    {
+      default: 'auto',
+      help: `The service mesh, if the probe cannot detect it from the proxy's listeners: ${KNOWN_MESHES.slice(1).join(', ')}.`,
+    },
+  ),
+  certificateFile: defineServeOption('certificate', text('FILE'), {
+    help: "The server's certificate chain in PEM format, such as a Secret's tls.crt, without the private key. The probe exports the expiry time as a metric and warns before the certificate expires.",
   }),
 };
 
-export const JUDGING = {
-  settleMs: forServe('settle', duration('0s', '60m'), {
+export const READINESS_OPTIONS = {
+  settleMs: defineServeOption('settle', durationType('0s', '60m'), {
     default: '5s',
     help: 'How long the quorum connection must be stable before the member is reported as ready.',
   }),
-  bootstrap: forServe('bootstrap', trueOrFalse, {
+  bootstrap: defineServeOption('bootstrap', booleanType, {
     default: 'true',
     help: 'Chooses how a new StatefulSet gets past its first pod, which cannot have a quorum. Use true if the headless Service hides unready pods: the probe then waives the quorum until the first one forms, for at most ten minutes. Use false if the Service has publishNotReadyAddresses: the probe then waives the quorum only if DNS shows that a pod of the StatefulSet is missing.',
   }),
-  leaderServes: option('leader-serves', YES_OR_NO, {
+  leaderServes: defineOption('leader-serves', YES_OR_NO, {
     help: 'Whether the leader serves clients (leaderServes in zoo.cfg). With no, a leader is ready even though it reports that it is not serving. The default comes from the members file, and is otherwise yes.',
   }),
 };
 
-export const ASKING = {
-  ask: option('ask', list(oneOf(ASKED), String), {
+export const QUERY_OPTIONS = {
+  ask: defineOption('ask', listType(oneOf(ASKED), String), {
     help: `The sources to query over the network: ${ASKED.join(', ')}. By default the probe queries none.`,
   }),
-  envoyAdmin: option('envoy-admin', scalar(parseEnvoyAdmin, '[HOST:]PORT'), {
+  envoyAdmin: defineOption('envoy-admin', scalarType(parseEnvoyAdmin, '[HOST:]PORT'), {
     default: '15000',
     help: "The mesh proxy's admin interface, for --ask envoy: Istio's proxyAdminPort, on 127.0.0.1 or ::1.",
   }),
-  peerClientConfig: option('peer-client-config', text('FILE'), {
-    help: 'TLS settings and credentials for requests to the other members\' probes: a YAML file with tls_config and basic_auth, as in a Prometheus scrape configuration.',
+  peerClientConfig: defineOption('peer-client-config', text('FILE'), {
+    help: "TLS settings and credentials for requests to the other members' probes: a YAML file with tls_config and basic_auth, as in a Prometheus scrape configuration.",
   }),
 };
 
-export const SERVING = {
-  listen: forServe('listen', scalar(parseListen, '[HOST:]PORT'), {
+export const SERVE_OPTIONS = {
+  listen: defineServeOption('listen', scalarType(parseListen, '[HOST:]PORT'), {
     default: '4888',
     help: 'The address to listen on. Without a host, the probe listens on all addresses.',
   }),
-  listenHealth: forServe('listen-health', scalar(parseListen, '[HOST:]PORT'), {
-    help: 'The address of a second listener that serves only the kubelet\'s endpoints: /livez, /readyz, /healthz and /stop-allowed.',
+  listenHealth: defineServeOption('listen-health', scalarType(parseListen, '[HOST:]PORT'), {
+    help: "The address of a second listener that serves only the kubelet's endpoints: /livez, /readyz, /healthz and /stop-allowed.",
   }),
-  webConfig: forServe('web-config', text('FILE'), {
+  webConfig: defineServeOption('web-config', text('FILE'), {
     help: 'Enables TLS and basic authentication on --listen. The file has the web configuration format of Prometheus exporters and is reloaded when it changes.',
   }),
-  logLevel: forServe('log-level', word(LOG_LEVELS, 'LEVEL'), {
+  logLevel: defineServeOption('log-level', choice(LOG_LEVELS, 'LEVEL'), {
     default: 'info',
     help: `The least severe level to log: ${LOG_LEVELS.join(', ')}.`,
   }),
-  runbookUrl: forServe('runbook-url', scalar(parseRunbookUrl, 'URL'), {
+  runbookUrl: defineServeOption('runbook-url', scalarType(parseRunbookUrl, 'URL'), {
     help: 'The URL of your copy of the runbook. Findings on the status page link to URL#code.',
   }),
 };
 
-export const SCANNING = {
-  hintIntervalMs: forServe('scan-hint-interval', INTERVAL, {
+export const SCAN_OPTIONS = {
+  hintIntervalMs: defineServeOption('scan-hint-interval', INTERVAL, {
     default: '1s',
-    help: 'How often the probe polls the known connections and checks the kernel\'s counters for new ones.',
+    help: "How often the probe polls the known connections and checks the kernel's counters for new ones.",
   }),
-  minIntervalMs: forServe('scan-min-interval', INTERVAL, {
+  minIntervalMs: defineServeOption('scan-min-interval', INTERVAL, {
     default: '1s',
     help: 'The minimum time between scans of the whole socket table while connections are changing.',
   }),
-  maxIntervalMs: forServe('scan-max-interval', INTERVAL, {
+  maxIntervalMs: defineServeOption('scan-max-interval', INTERVAL, {
     default: '5s',
     help: 'The maximum time between scans of the whole socket table while connections are stable.',
   }),
   // Liveness requires a scan every 60 s. The maximum of 30 s leaves room for two.
-  intervalCapMs: forServe('scan-interval-cap', INTERVAL, {
+  intervalCapMs: defineServeOption('scan-interval-cap', INTERVAL, {
     default: '15s',
     help: 'The maximum time between scans, even if they exceed their CPU share. A report that is twice as old is stale.',
   }),
-  confirmDelayMs: forServe('scan-confirm-delay', INTERVAL, {
+  confirmDelayMs: defineServeOption('scan-confirm-delay', INTERVAL, {
     default: '200ms',
     help: 'The delay before a second scan confirms that the verdict has become worse.',
   }),
-  sliceMs: option('scan-slice', duration('0.1ms', '1s'), {
+  sliceMs: defineOption('scan-slice', durationType('0.1ms', '1s'), {
     default: '4ms',
     help: 'How long one slice of a scan may block the event loop.',
   }),
-  busyShare: forServe('scan-busy-share', share, {
+  busyShare: defineServeOption('scan-busy-share', percentType, {
     default: '2%',
     help: 'The share of one core that scans may use while connections are changing.',
   }),
-  idleShare: forServe('scan-idle-share', share, {
+  idleShare: defineServeOption('scan-idle-share', percentType, {
     default: '0.4%',
     help: 'The share of one core that scans may use while connections are stable.',
   }),
-  rowCap: option('scan-row-cap', count(1, 50_000), {
+  rowCap: defineOption('scan-row-cap', integerType(1, 50_000), {
     default: '4096',
     help: 'The maximum number of connection rows kept from one scan.',
   }),
 };
 
 export const DIAGNOSE_OPTIONS = {
-  selector: option('selector', text('SELECTOR'), {
+  selector: defineOption('selector', text('SELECTOR'), {
     short: 'l',
     help: 'Select the pods by label instead of by name.',
   }),
-  namespace: option('namespace', text('NAME'), {
+  namespace: defineOption('namespace', text('NAME'), {
     short: 'n',
     help: "The namespace; by default that of kubectl's context.",
   }),
-  context: option('context', text('NAME'), { help: 'The kubectl context.' }),
-  kubeconfig: option('kubeconfig', text('FILE'), { help: 'The kubectl configuration file.' }),
-  profile: option('profile', profileOrAuto, {
+  context: defineOption('context', text('NAME'), { help: 'The kubectl context.' }),
+  kubeconfig: defineOption('kubeconfig', text('FILE'), { help: 'The kubectl configuration file.' }),
+  profile: defineOption('profile', profileOrAuto, {
     help: 'The clustered system. By default it is detected from images, commands and declared ports. auto also uses the ports that the pods listen on.',
   }),
-  ports: POD.ports,
-  members: option('members', HOSTS, {
+  ports: POD_OPTIONS.ports,
+  members: defineOption('members', HOSTS, {
     help: 'The names of the pods that are members; by default all pods of the target.',
   }),
-  observers: ENSEMBLE.observers,
-  ensembleSize: option('ensemble-size', MEMBERS, {
+  observers: ENSEMBLE_OPTIONS.observers,
+  ensembleSize: defineOption('ensemble-size', MEMBERS, {
     help: "The number of members, including observers; by default the StatefulSet's replicas.",
   }),
-  mesh: POD.mesh,
-  debugImage: option('debug-image', text('IMAGE'), {
+  mesh: POD_OPTIONS.mesh,
+  debugImage: defineOption('debug-image', text('IMAGE'), {
     help: 'Read the sockets through an ephemeral container with this image: either the quorum-probe image, or one that has cat and sleep, such as busybox. The container stays until the pod is replaced.',
   }),
-  save: option('save', text('DIR'), {
+  save: defineOption('save', text('DIR'), {
     help: 'Save the collected data to this new folder, for example to attach it to a ticket.',
   }),
-  from: option('from', text('DIR'), { help: 'Analyze a folder that --save wrote, without contacting a cluster.' }),
-  output: option('output', OUTPUT.output.type, {
+  from: defineOption('from', text('DIR'), {
+    help: 'Analyze a folder that --save wrote, without contacting a cluster.',
+  }),
+  output: defineOption('output', OUTPUT_OPTIONS.output.type, {
     short: 'o',
     help: 'The output format: table (the default), json, or short, which prints only the first line.',
   }),
-  json: toggle('json', { help: 'The same as -o json.' }),
-  watch: toggle('watch', {
+  json: defineFlag('json', { help: 'The same as -o json.' }),
+  watch: defineFlag('watch', {
     short: 'w',
     help: 'Repeat the diagnosis and print each one, until Ctrl-C.',
   }),
 };
 
 export const INJECT_OPTIONS = {
-  statefulset: option('statefulset', list(String, String, 'NAME[,NAME]'), {
+  statefulset: defineOption('statefulset', listType(String, String, 'NAME[,NAME]'), {
     help: 'Change only the StatefulSets with these names; a name that is not in the input is an error. By default, every StatefulSet that runs a known system is changed.',
   }),
-  profile: option('profile', profileOrAuto, {
+  profile: defineOption('profile', profileOrAuto, {
     help: 'The clustered system, if it cannot be detected from image, command and ports. If the input has several StatefulSets, also set --statefulset. With auto, an ambiguous detection is an error.',
   }),
-  image: option('image', scalar(parseImage, 'IMAGE'), {
-    help: 'The probe\'s image in your registry. The default is quorum-probe, tagged with this version.',
+  image: defineOption('image', scalarType(parseImage, 'IMAGE'), {
+    help: "The probe's image in your registry. The default is quorum-probe, tagged with this version.",
   }),
-  gate: toggle('gate', {
-    help: 'Add a readinessProbe that makes the pod\'s readiness depend on the quorum. By default the probe only watches.',
+  gate: defineFlag('gate', {
+    help: "Add a readinessProbe that makes the pod's readiness depend on the quorum. By default the probe only watches.",
   }),
-  hold: toggle('hold', {
+  hold: defineFlag('hold', {
     help: 'Add a preStop hook that delays stopping the server until the other members can keep the quorum. The probe then queries its peers by default.',
   }),
-  nativeSidecar: toggle('native-sidecar', {
+  nativeSidecar: defineFlag('native-sidecar', {
     help: 'Add the probe as a native sidecar (Kubernetes 1.29 and newer).',
   }),
-  ask: option('ask', ASKING.ask.type, {
+  ask: defineOption('ask', QUERY_OPTIONS.ask.type, {
     help: `The sources that the probe queries over the network: ${ASKED.join(', ')}. By default it queries none. With --gate it queries its peers and, if the profile supports it, the server.`,
   }),
-  listenHealth: option('listen-health', scalar(parsePort, 'PORT'), {
-    help: 'A separate port for the kubelet\'s probes and the preStop hook of --hold. It serves only health endpoints and never requires TLS or a password.',
+  listenHealth: defineOption('listen-health', scalarType(parsePort, 'PORT'), {
+    help: "A separate port for the kubelet's probes and the preStop hook of --hold. It serves only health endpoints and never requires TLS or a password.",
   }),
-  webConfigSecret: option('web-config-secret', scalar(parseSecretName, 'NAME'), {
-    help: 'Secure the probe with this Secret from the pod\'s namespace. Its key web.yaml is used as --web-config and, if peers are queried, peers.yaml as --peer-client-config. The kubelet then uses --listen-health, by default 4889.',
+  webConfigSecret: defineOption('web-config-secret', scalarType(parseSecretName, 'NAME'), {
+    help: "Secure the probe with this Secret from the pod's namespace. Its key web.yaml is used as --web-config and, if peers are queried, peers.yaml as --peer-client-config. The kubelet then uses --listen-health, by default 4889.",
   }),
-  ports: option('ports', portOverride, {
-    help: 'The server\'s ports by role, such as client=2281,quorum=2889. Set this if the ports differ from the profile\'s and cannot be read from the manifest.',
+  ports: defineOption('ports', portOverride, {
+    help: "The server's ports by role, such as client=2281,quorum=2889. Set this if the ports differ from the profile's and cannot be read from the manifest.",
   }),
-  members: option('members', HOSTS, {
-    help: 'The whole ensemble, as names or addresses. Set this if the members differ from the StatefulSet\'s pods and cannot be read from the manifest.',
+  members: defineOption('members', HOSTS, {
+    help: "The whole ensemble, as names or addresses. Set this if the members differ from the StatefulSet's pods and cannot be read from the manifest.",
   }),
-  observers: ENSEMBLE.observers,
-  policy: toggle('policy', {
+  observers: ENSEMBLE_OPTIONS.observers,
+  policy: defineFlag('policy', {
     help: 'Print a MutatingAdmissionPolicy that adds the probe to the pods that an operator creates for the custom resources in the input (Kubernetes 1.36 and newer).',
   }),
-  remove: toggle('remove', { help: 'Remove what inject added.' }),
+  remove: defineFlag('remove', { help: 'Remove what inject added.' }),
 };
 
-export const SHOW = option('show', scalar(builtIn, 'NAME'), {
+export const SHOW_OPTION = defineOption('show', scalarType(getBuiltInProfile, 'NAME'), {
   help: 'Print this profile as YAML.',
 });
 
 /** Options, grouped by their heading in the help text. */
-export type Groups = Readonly<Record<string, readonly Option[]>>;
+export type OptionGroups = Readonly<Record<string, readonly Option[]>>;
 
 /** The options that every command accepts. */
-export const GENERAL: Groups = {
+export const GENERAL_OPTIONS: OptionGroups = {
   General: [
-    toggle('help', { short: 'h', help: 'Print the help of the program or of a command.' }),
-    toggle('version', { short: 'v', help: 'Print the version.' }),
+    defineFlag('help', { short: 'h', help: 'Print the help of the program or of a command.' }),
+    defineFlag('version', { short: 'v', help: 'Print the version.' }),
   ],
 };
 
 /** The agent's settings, which can be given in the environment and in a file as well. */
-export const SETTINGS: Groups = {
-  Output: Object.values(OUTPUT),
-  Source: Object.values(SOURCE),
-  Ensemble: Object.values(ENSEMBLE),
-  'This pod': Object.values(POD),
-  Readiness: Object.values(JUDGING),
-  Queries: Object.values(ASKING),
-  Serving: Object.values(SERVING),
-  Scanning: Object.values(SCANNING),
+export const AGENT_OPTION_GROUPS: OptionGroups = {
+  Output: Object.values(OUTPUT_OPTIONS),
+  Source: Object.values(SOURCE_OPTIONS),
+  Ensemble: Object.values(ENSEMBLE_OPTIONS),
+  'This pod': Object.values(POD_OPTIONS),
+  Readiness: Object.values(READINESS_OPTIONS),
+  Queries: Object.values(QUERY_OPTIONS),
+  Serving: Object.values(SERVE_OPTIONS),
+  Scanning: Object.values(SCAN_OPTIONS),
 };
 
-export const ALL_OPTIONS = Object.values(SETTINGS).flat();
+export const ALL_OPTIONS = Object.values(AGENT_OPTION_GROUPS).flat();
 
 /**
  * Returns the options that a command accepts. `scan` also accepts options that only affect `serve`,
  * so that a sidecar's arguments can be passed to it unchanged.
  */
-export function optionsOf(command: Command): readonly Option[] {
+export function listCommandOptions(command: Command): readonly Option[] {
   switch (command) {
     case 'serve':
       return ALL_OPTIONS.filter(({ only }) => only !== 'scan');
@@ -393,7 +410,7 @@ export function optionsOf(command: Command): readonly Option[] {
     case 'inject':
       return Object.values(INJECT_OPTIONS);
     case 'profiles':
-      return [SHOW];
+      return [SHOW_OPTION];
     case 'schema':
     case 'completion':
       return [];
@@ -403,6 +420,6 @@ export function optionsOf(command: Command): readonly Option[] {
 export const VARIABLE_PREFIX = 'QUORUM_PROBE_';
 
 /** The environment variable that sets an option. */
-export function variableOf({ name }: Option): string {
+export function toEnvVarName({ name }: Option): string {
   return VARIABLE_PREFIX + name.toUpperCase().replaceAll('-', '_');
 }

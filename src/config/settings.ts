@@ -4,33 +4,33 @@ import type { Profile } from '../model/profile.ts';
 import type { Asked, JudgeSettings, ScanSettings, SocketSourceName } from '../model/settings.ts';
 import { ONE_LOOK } from '../model/settings.ts';
 import { type PortOverride, withPorts } from '../profiles/index.ts';
-import { ensembleFrom, podIdentityIn } from './ensemble.ts';
+import { parsePodIdentity, resolveEnsemble } from './ensemble.ts';
 import {
-  ASKING,
-  ENSEMBLE,
-  JUDGING,
+  ENSEMBLE_OPTIONS,
   type Option,
-  OUTPUT,
-  POD,
-  SCANNING,
-  SERVING,
-  SOURCE,
+  OUTPUT_OPTIONS,
+  POD_OPTIONS,
+  QUERY_OPTIONS,
+  READINESS_OPTIONS,
+  SCAN_OPTIONS,
+  SERVE_OPTIONS,
+  SOURCE_OPTIONS,
 } from './options.ts';
-import { Problem } from './problem.ts';
 import {
-  blaming,
-  type GivenSettings,
-  keepStrongest,
-  type Values,
-  valueIn,
-  valuesIn,
-  whereOf,
+  describeOptionSource,
+  type OptionValues,
+  parseOption,
+  parseOptions,
+  type RawSettings,
+  resolveExclusiveOptions,
+  withErrorContext,
 } from './sources.ts';
+import { UsageError } from './usage-error.ts';
 import { checkPorts } from './values.ts';
 
 /** The settings that `serve` and `scan` share. */
-export interface Settings extends Values<typeof ASKING & typeof SERVING> {
-  readonly judge: JudgeSettings;
+export interface Settings extends OptionValues<typeof QUERY_OPTIONS & typeof SERVE_OPTIONS> {
+  readonly evaluation: JudgeSettings;
   /** The pod's own addresses, or `null` to take them from its interfaces. */
   readonly podAddresses: readonly string[] | null;
   /** The file that lists the members. The ensemble is `unset` until the file has been read. */
@@ -53,7 +53,7 @@ export interface ServeCommand extends Settings {
   readonly certificateFile: string | null;
 }
 
-export interface ScanCommand extends Settings, Values<typeof OUTPUT> {
+export interface ScanCommand extends Settings, OptionValues<typeof OUTPUT_OPTIONS> {
   readonly source: ScanSource;
 }
 
@@ -77,66 +77,72 @@ export type ScanSource =
 const PERSIST_MS = 10_000;
 
 /** Information about the host that the program runs on. */
-export interface Place {
+export interface HostInfo {
   readonly hostname: string;
   /** Returns the contents of /etc/hosts, or `null` if the file cannot be read. */
   readonly hostsFile: () => string | null;
 }
 
 /** Resolves the settings of `serve`. Throws a UsageError for invalid or conflicting values. */
-export function serveCommand(
-  settings: GivenSettings,
-  place: Place,
+export function resolveServeCommand(
+  settings: RawSettings,
+  host: HostInfo,
   profile: Profile,
 ): ServeCommand {
-  const procRoot = directory(valueIn(settings, SOURCE.proc));
-  const shared = sharedSettings(settings, place, profile, true);
-  if (!isLive(procRoot) && shared.socketSource === 'netlink') {
-    throw new Problem(
-      `${whereOf(settings, SOURCE.socketSource)} reads this host's socket table, but --proc ${procRoot} names a different table; remove one of the two options`,
+  const procRoot = normalizeDirectory(parseOption(settings, SOURCE_OPTIONS.proc));
+  const shared = resolveSharedSettings(settings, host, profile, true);
+  if (!isHostProc(procRoot) && shared.socketSource === 'netlink') {
+    throw new UsageError(
+      `${describeOptionSource(settings, SOURCE_OPTIONS.socketSource)} reads this host's socket table, but --proc ${procRoot} names a different table; remove one of the two options`,
     );
   }
   return {
     ...shared,
-    socketSource: isLive(procRoot) ? shared.socketSource : 'proc',
+    socketSource: isHostProc(procRoot) ? shared.socketSource : 'proc',
     procRoot,
-    certificateFile: valueIn(settings, POD.certificateFile),
+    certificateFile: parseOption(settings, POD_OPTIONS.certificateFile),
   };
 }
 
 /** Resolves the settings of `scan`. Throws a UsageError for invalid or conflicting values. */
-export function scanCommand(settings: GivenSettings, place: Place, profile: Profile): ScanCommand {
-  const source = scanSource(settings);
+export function resolveScanCommand(
+  settings: RawSettings,
+  host: HostInfo,
+  profile: Profile,
+): ScanCommand {
+  const source = resolveScanSource(settings);
   const live = source.kind === 'proc' && source.live;
-  const shared = sharedSettings(settings, place, profile, live);
-  const command = { ...shared, ...outputFrom(settings, live), source };
-  if (live) return { ...command, judge: { ...shared.judge, ...ONE_LOOK } };
+  const shared = resolveSharedSettings(settings, host, profile, live);
+  const command = { ...shared, ...resolveOutput(settings, live), source };
+  if (live) return { ...command, evaluation: { ...shared.evaluation, ...ONE_LOOK } };
   // A capture comes from another host, so the local host name and network do not apply.
-  const podName = valueIn(settings, POD.podName) ?? 'captured';
+  const podName = parseOption(settings, POD_OPTIONS.podName) ?? 'captured';
   return {
     ...command,
-    judge: { ...shared.judge, ...ONE_LOOK, podName },
+    evaluation: { ...shared.evaluation, ...ONE_LOOK, podName },
     socketSource: 'proc',
     ask: [],
     ignored: [],
   };
 }
 
-function outputFrom(given: GivenSettings, live: boolean): Values<typeof OUTPUT> {
-  const settings = keepStrongest(given, [OUTPUT.output, OUTPUT.json]);
-  const values = valuesIn(settings, OUTPUT);
+function resolveOutput(given: RawSettings, live: boolean): OptionValues<typeof OUTPUT_OPTIONS> {
+  const settings = resolveExclusiveOptions(given, [OUTPUT_OPTIONS.output, OUTPUT_OPTIONS.json]);
+  const values = parseOptions(settings, OUTPUT_OPTIONS);
   if (values.ensemble && values.output === 'short') {
-    throw new Problem(
-      `${whereOf(settings, OUTPUT.output)} short shows this member only; leave out --ensemble`,
+    throw new UsageError(
+      `${describeOptionSource(settings, OUTPUT_OPTIONS.output)} short shows this member only; leave out --ensemble`,
     );
   }
   if (values.ensemble && !live) {
-    throw new Problem(
-      `${whereOf(settings, OUTPUT.ensemble)} queries the members' probes, which is not possible with a capture; leave out --proc and --input`,
+    throw new UsageError(
+      `${describeOptionSource(settings, OUTPUT_OPTIONS.ensemble)} queries the members' probes, which is not possible with a capture; leave out --proc and --input`,
     );
   }
   if (values.allowDegraded && !values.ensemble) {
-    throw new Problem(`${whereOf(settings, OUTPUT.allowDegraded)} requires --ensemble; add it`);
+    throw new UsageError(
+      `${describeOptionSource(settings, OUTPUT_OPTIONS.allowDegraded)} requires --ensemble; add it`,
+    );
   }
   return values.json ? { ...values, output: 'json' } : values;
 }
@@ -149,41 +155,44 @@ export interface AutoScan {
   /** Ports by role that differ from the profile's. */
   readonly ports: PortOverride;
   /** Completes the settings for the detected profile. `by` describes how it was detected. */
-  readonly settle: (profile: Profile, by: string) => ScanCommand;
+  readonly resolve: (profile: Profile, by: string) => ScanCommand;
 }
 
 /**
  * Resolves the settings that do not depend on the profile. Throws a UsageError if they are invalid.
  */
-export function autoScan(settings: GivenSettings, place: Place): AutoScan {
+export function resolveAutoScan(settings: RawSettings, host: HostInfo): AutoScan {
   return {
-    where: whereOf(settings, ENSEMBLE.profile),
-    source: scanSource(settings),
-    ports: valueIn(settings, POD.ports) ?? new Map(),
-    settle: (profile, by) => {
-      const command = scanCommand(settings, place, profile);
-      return { ...command, judge: { ...command.judge, profileBy: by } };
+    where: describeOptionSource(settings, ENSEMBLE_OPTIONS.profile),
+    source: resolveScanSource(settings),
+    ports: parseOption(settings, POD_OPTIONS.ports) ?? new Map(),
+    resolve: (profile, by) => {
+      const command = resolveScanCommand(settings, host, profile);
+      return { ...command, evaluation: { ...command.evaluation, profileBy: by } };
     },
   };
 }
 
 /** `live` is false for a capture, to which this host's /etc/hosts does not apply. */
-function sharedSettings(
-  settings: GivenSettings,
-  place: Place,
+function resolveSharedSettings(
+  settings: RawSettings,
+  host: HostInfo,
   profile: Profile,
   live: boolean,
 ): Settings {
-  const pod = valuesIn(settings, POD);
-  const podName = pod.podName ?? place.hostname;
-  const hosts = live ? place.hostsFile() : null;
-  const identity = hosts === null ? UNKNOWN_POD : podIdentityIn(hosts, podName);
-  const { ensemble, membersFile, service } = ensembleFrom(settings, podName, identity);
+  const pod = parseOptions(settings, POD_OPTIONS);
+  const podName = pod.podName ?? host.hostname;
+  const hosts = live ? host.hostsFile() : null;
+  const identity = hosts === null ? UNKNOWN_POD : parsePodIdentity(hosts, podName);
+  const { ensemble, membersFile, service } = resolveEnsemble(settings, podName, identity);
   const { ports } = pod;
-  if (ports !== null) blaming(whereOf(settings, POD.ports), () => checkPorts(profile, ports));
+  if (ports !== null)
+    withErrorContext(describeOptionSource(settings, POD_OPTIONS.ports), () =>
+      checkPorts(profile, ports),
+    );
   return {
-    judge: {
-      ...valuesIn(settings, JUDGING),
+    evaluation: {
+      ...parseOptions(settings, READINESS_OPTIONS),
       profile: ports === null ? profile : withPorts(profile, ports),
       ensemble,
       podName,
@@ -196,16 +205,16 @@ function sharedSettings(
     podAddresses: pod.podAddresses,
     membersFile,
     givenPorts: [...(ports?.keys() ?? [])],
-    scan: scanSettings(settings),
-    socketSource: valueIn(settings, SOURCE.socketSource),
-    ...servingSettings(settings),
-    ...askingSettings(settings, profile),
+    scan: resolveScanSettings(settings),
+    socketSource: parseOption(settings, SOURCE_OPTIONS.socketSource),
+    ...resolveListeners(settings),
+    ...resolveQueries(settings, profile),
   };
 }
 
 /** Two listeners cannot share a port, unless each has an address of its own. */
-function servingSettings(settings: GivenSettings): Values<typeof SERVING> {
-  const values = valuesIn(settings, SERVING);
+function resolveListeners(settings: RawSettings): OptionValues<typeof SERVE_OPTIONS> {
+  const values = parseOptions(settings, SERVE_OPTIONS);
   const { listen, listenHealth } = values;
   const apart =
     listenHealth === null ||
@@ -213,75 +222,76 @@ function servingSettings(settings: GivenSettings): Values<typeof SERVING> {
     listenHealth.port !== listen.port ||
     (listen.host !== null && listenHealth.host !== null && listenHealth.host !== listen.host);
   if (apart) return values;
-  throw new Problem(
-    `${whereOf(settings, SERVING.listenHealth)} has port ${listen.port}, which --listen uses; choose another`,
+  throw new UsageError(
+    `${describeOptionSource(settings, SERVE_OPTIONS.listenHealth)} has port ${listen.port}, which --listen uses; choose another`,
   );
 }
 
 /**
  * Drops `srvr` if the profile does not support it, because released gate components always set it.
  */
-function askingSettings(settings: GivenSettings, { name, ownWord }: Profile) {
-  const values = valuesIn(settings, ASKING);
+function resolveQueries(settings: RawSettings, { name, ownWord }: Profile) {
+  const values = parseOptions(settings, QUERY_OPTIONS);
   const given = values.ask ?? [];
   if (ownWord !== null || !given.includes('srvr')) return { ...values, ask: given, ignored: [] };
   const why = `srvr is ignored, since a server of the profile ${name} does not answer it`;
   return {
     ...values,
     ask: given.filter((source) => source !== 'srvr'),
-    ignored: [`${whereOf(settings, ASKING.ask)}: ${why}`],
+    ignored: [`${describeOptionSource(settings, QUERY_OPTIONS.ask)}: ${why}`],
   };
 }
 
-function scanSettings(settings: GivenSettings): ScanSettings {
-  const { hintIntervalMs, minIntervalMs, maxIntervalMs, intervalCapMs } = SCANNING;
+function resolveScanSettings(settings: RawSettings): ScanSettings {
+  const { hintIntervalMs, minIntervalMs, maxIntervalMs, intervalCapMs } = SCAN_OPTIONS;
   const isGiven = settings.has(hintIntervalMs.name);
-  inOrder(settings, [
+  checkAscending(settings, [
     ...(isGiven ? [hintIntervalMs] : []),
     minIntervalMs,
     maxIntervalMs,
     intervalCapMs,
   ]);
-  inOrder(settings, [SCANNING.idleShare, SCANNING.busyShare]);
-  const values = valuesIn(settings, SCANNING);
+  checkAscending(settings, [SCAN_OPTIONS.idleShare, SCAN_OPTIONS.busyShare]);
+  const values = parseOptions(settings, SCAN_OPTIONS);
   // Lowering only --scan-min-interval also lowers the polling interval.
   return { ...values, hintIntervalMs: Math.min(values.hintIntervalMs, values.minIntervalMs) };
 }
 
 /** Throws a UsageError unless the values of the options are in ascending order. */
-function inOrder(settings: GivenSettings, options: readonly Figure[]): void {
+function checkAscending(settings: RawSettings, options: readonly NumericOption[]): void {
   options.slice(1).forEach((larger, index) => {
     const smaller = options[index];
-    if (smaller === undefined || valueIn(settings, smaller) <= valueIn(settings, larger)) return;
-    throw new Problem(
-      `${figure(settings, smaller)} exceeds ${figure(settings, larger)}; lower the first or raise the second`,
+    if (smaller === undefined || parseOption(settings, smaller) <= parseOption(settings, larger))
+      return;
+    throw new UsageError(
+      `${describeValue(settings, smaller)} exceeds ${describeValue(settings, larger)}; lower the first or raise the second`,
     );
   });
 }
 
-type Figure = Option<number> & { readonly default: string };
+type NumericOption = Option<number> & { readonly default: string };
 
-function figure(settings: GivenSettings, option: Figure): string {
+function describeValue(settings: RawSettings, option: NumericOption): string {
   const given = settings.get(option.name);
   return given === undefined
     ? `--${option.name} (${option.default} by default)`
     : `${given.where} (${given.text.trim()})`;
 }
 
-function scanSource(given: GivenSettings): ScanSource {
-  const settings = keepStrongest(given, [SOURCE.proc, SOURCE.input]);
-  const input = valueIn(settings, SOURCE.input);
+function resolveScanSource(given: RawSettings): ScanSource {
+  const settings = resolveExclusiveOptions(given, [SOURCE_OPTIONS.proc, SOURCE_OPTIONS.input]);
+  const input = parseOption(settings, SOURCE_OPTIONS.input);
   if (input !== null) return { kind: 'input', path: input };
-  const root = directory(valueIn(settings, SOURCE.proc));
-  return { kind: 'proc', root, live: isLive(root) };
+  const root = normalizeDirectory(parseOption(settings, SOURCE_OPTIONS.proc));
+  return { kind: 'proc', root, live: isHostProc(root) };
 }
 
 /** Whether a folder is this host's own proc file system. */
-export function isLive(root: string): boolean {
-  return root === SOURCE.proc.default;
+export function isHostProc(root: string): boolean {
+  return root === SOURCE_OPTIONS.proc.default;
 }
 
-function directory(text: string): string {
+function normalizeDirectory(text: string): string {
   const normal = posix.normalize(text);
   return normal.length > 1 ? normal.replace(/\/$/, '') : normal;
 }

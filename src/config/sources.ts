@@ -3,18 +3,18 @@ import {
   ALL_OPTIONS,
   COMMANDS,
   type Command,
+  listCommandOptions,
   type Option,
-  optionsOf,
+  toEnvVarName,
   VARIABLE_PREFIX,
-  variableOf,
 } from './options.ts';
-import { didYouMean, nearest, Problem, quote } from './problem.ts';
+import { didYouMean, findClosestMatch, quote, UsageError } from './usage-error.ts';
 
 /** The sources of settings, highest precedence first. */
 const SOURCES = ['flag', 'environment', 'file'] as const;
 
 /** A setting as the user wrote it. */
-export interface Given {
+export interface RawSetting {
   readonly text: string;
   readonly source: (typeof SOURCES)[number];
   /**
@@ -24,45 +24,45 @@ export interface Given {
 }
 
 /** Settings by option name. */
-export type GivenSettings = ReadonlyMap<string, Given>;
+export type RawSettings = ReadonlyMap<string, RawSetting>;
 
 /** The parsed type of an option. It includes `null` if the option has no default. */
 type ValueOf<One> =
   One extends Option<infer T> ? (One extends { readonly default: string } ? T : T | null) : never;
 
 /** The parsed values of a group of options, under the same keys. */
-export type Values<Part> = { readonly [Key in keyof Part]: ValueOf<Part[Key]> };
+export type OptionValues<Part> = { readonly [Key in keyof Part]: ValueOf<Part[Key]> };
 
 /** Parses an option's value or its default. Throws a UsageError that names the value's source. */
-export function valueIn<One extends Option>(settings: GivenSettings, option: One): ValueOf<One>;
-export function valueIn(settings: GivenSettings, { name, type, default: byDefault }: Option) {
+export function parseOption<One extends Option>(settings: RawSettings, option: One): ValueOf<One>;
+export function parseOption(settings: RawSettings, { name, type, default: byDefault }: Option) {
   const given = settings.get(name);
-  if (given !== undefined) return blaming(given.where, () => type.parse(given.text));
+  if (given !== undefined) return withErrorContext(given.where, () => type.parse(given.text));
   return byDefault === undefined ? null : type.parse(byDefault);
 }
 
 /** Parses the values of all options in a group. */
-export function valuesIn<Part extends Readonly<Record<string, Option>>>(
-  settings: GivenSettings,
+export function parseOptions<Part extends Readonly<Record<string, Option>>>(
+  settings: RawSettings,
   part: Part,
-): Values<Part>;
-export function valuesIn(settings: GivenSettings, part: Readonly<Record<string, Option>>) {
+): OptionValues<Part>;
+export function parseOptions(settings: RawSettings, part: Readonly<Record<string, Option>>) {
   return Object.fromEntries(
-    Object.entries(part).map(([key, option]) => [key, valueIn(settings, option)]),
+    Object.entries(part).map(([key, option]) => [key, parseOption(settings, option)]),
   );
 }
 
 /** Runs `check` and prefixes the message of any UsageError with `where`. */
-export function blaming<T>(where: string, check: () => T): T {
+export function withErrorContext<T>(where: string, check: () => T): T {
   try {
     return check();
   } catch (error) {
-    throw error instanceof Problem ? new Problem(`${where}: ${error.message}`) : error;
+    throw error instanceof UsageError ? new UsageError(`${where}: ${error.message}`) : error;
   }
 }
 
 /** Returns the flag, variable or file key that set an option, for use in an error message. */
-export function whereOf(settings: GivenSettings, option: Option): string {
+export function describeOptionSource(settings: RawSettings, option: Option): string {
   return settings.get(option.name)?.where ?? `--${option.name}`;
 }
 
@@ -70,13 +70,18 @@ export function whereOf(settings: GivenSettings, option: Option): string {
  * Among mutually exclusive options, keeps the one whose source has the highest precedence, so that
  * a flag overrides an environment variable. Throws a UsageError if two come from the same source.
  */
-export function keepStrongest(settings: GivenSettings, rivals: readonly Option[]): GivenSettings {
-  const given = rivals.filter(({ name }) => settings.has(name));
-  const ranks = given.map((option) => rankOf(settings, option));
-  const [first, second] = given.filter((option) => rankOf(settings, option) === Math.min(...ranks));
+export function resolveExclusiveOptions(
+  settings: RawSettings,
+  exclusive: readonly Option[],
+): RawSettings {
+  const given = exclusive.filter(({ name }) => settings.has(name));
+  const ranks = given.map((option) => getPrecedence(settings, option));
+  const [first, second] = given.filter(
+    (option) => getPrecedence(settings, option) === Math.min(...ranks),
+  );
   if (first !== undefined && second !== undefined) {
-    throw new Problem(
-      `${whereOf(settings, first)} and ${whereOf(settings, second)} exclude each other; use one of them`,
+    throw new UsageError(
+      `${describeOptionSource(settings, first)} and ${describeOptionSource(settings, second)} exclude each other; use one of them`,
     );
   }
   const dropped = new Set(given.filter((option) => option !== first).map(({ name }) => name));
@@ -84,11 +89,13 @@ export function keepStrongest(settings: GivenSettings, rivals: readonly Option[]
 }
 
 /** Whether `option` is set by a source with at least the precedence of the source of `other`. */
-export function standsBeside(settings: GivenSettings, option: Option, other: Option): boolean {
-  return settings.has(option.name) && rankOf(settings, option) <= rankOf(settings, other);
+export function isSetAlongside(settings: RawSettings, option: Option, other: Option): boolean {
+  return (
+    settings.has(option.name) && getPrecedence(settings, option) <= getPrecedence(settings, other)
+  );
 }
 
-function rankOf(settings: GivenSettings, option: Option): number {
+function getPrecedence(settings: RawSettings, option: Option): number {
   const given = settings.get(option.name);
   return given === undefined ? SOURCES.length : SOURCES.indexOf(given.source);
 }
@@ -99,23 +106,26 @@ export type Environment = Readonly<Record<string, string | undefined>>;
  * Reads settings from the environment. An empty variable counts as not set, because templates often
  * leave them empty.
  */
-export function readEnvironment(environment: Environment): GivenSettings {
-  const optionByVariable = new Map(ALL_OPTIONS.map((option) => [variableOf(option), option]));
+export function readEnvironment(environment: Environment): RawSettings {
+  const optionByVariable = new Map(ALL_OPTIONS.map((option) => [toEnvVarName(option), option]));
   // The common prefix is removed, because it would make all variables look similar.
-  const bare = (variable: string) => variable.slice(VARIABLE_PREFIX.length);
-  const settings = new Map<string, Given>();
+  const stripPrefix = (variable: string) => variable.slice(VARIABLE_PREFIX.length);
+  const settings = new Map<string, RawSetting>();
   for (const [variable, text] of Object.entries(environment)) {
     if (!variable.startsWith(VARIABLE_PREFIX) || text === undefined || text.trim() === '') continue;
     const option = optionByVariable.get(variable);
     if (option !== undefined) {
       settings.set(option.name, { text, source: 'environment', where: variable });
-    } else if (!isInjected(variable, text)) {
-      const closest = nearest(bare(variable), [...optionByVariable.keys()].map(bare));
+    } else if (!isServiceLinkVariable(variable, text)) {
+      const closest = findClosestMatch(
+        stripPrefix(variable),
+        [...optionByVariable.keys()].map(stripPrefix),
+      );
       const remedy =
         closest === null
           ? 'remove it; "quorum-probe --help" lists the options'
           : `did you mean ${VARIABLE_PREFIX}${closest}?`;
-      throw new Problem(`unknown variable ${quote(variable)}; ${remedy}`);
+      throw new UsageError(`unknown variable ${quote(variable)}; ${remedy}`);
     }
   }
   return settings;
@@ -125,7 +135,7 @@ export function readEnvironment(environment: Environment): GivenSettings {
  * Whether Kubernetes injects the variable for a service named quorum-probe, or with a longer name such as
  * quorum-probe-metrics: https://kubernetes.io/docs/concepts/services-networking/service/#environment-variables
  */
-function isInjected(variable: string, text: string): boolean {
+function isServiceLinkVariable(variable: string, text: string): boolean {
   const isAddress = variable.endsWith('_PORT') && /^(?:tcp|udp|sctp):\/\//.test(text);
   return (
     isAddress ||
@@ -134,18 +144,18 @@ function isInjected(variable: string, text: string): boolean {
 }
 
 /** A command line, split into options and positional arguments. The values are not parsed yet. */
-export interface Words {
+export interface CommandLine {
   readonly command: Command;
-  readonly given: GivenSettings;
+  readonly given: RawSettings;
   /** The positional arguments. */
-  readonly others: readonly string[];
+  readonly positionals: readonly string[];
   /** Set if `--help` or `--version` was given. */
-  readonly asks: 'help' | 'version' | null;
+  readonly infoFlag: 'help' | 'version' | null;
 }
 
 /** The option table for `parseArgs`. An option takes a value in all commands or in none. */
 const KINDS = Object.fromEntries(
-  COMMANDS.flatMap(optionsOf).map(({ name, short, type }) => [
+  COMMANDS.flatMap(listCommandOptions).map(({ name, short, type }) => [
     name,
     {
       type: type.form === null ? ('boolean' as const) : ('string' as const),
@@ -159,66 +169,72 @@ const KINDS = Object.fromEntries(
  * it is the first positional argument. Throws a UsageError for an unknown option, a missing value
  * or a repeated option.
  */
-export function readWords(words: readonly string[], of?: Command): Words {
+export function parseCommandLine(args: readonly string[], knownCommand?: Command): CommandLine {
   const { tokens } = parseArgs({
-    args: [...words],
+    args: [...args],
     options: KINDS,
     strict: false,
     allowPositionals: true,
     tokens: true,
   });
-  const others = tokens.flatMap((token) => (token.kind === 'positional' ? [token.value] : []));
-  const command = of ?? COMMANDS.find((candidate) => candidate === others[0]) ?? 'serve';
-  const given = new Map<string, Given>();
-  let asks: Words['asks'] = null;
+  const positionals = tokens.flatMap((token) => (token.kind === 'positional' ? [token.value] : []));
+  const command =
+    knownCommand ?? COMMANDS.find((candidate) => candidate === positionals[0]) ?? 'serve';
+  const given = new Map<string, RawSetting>();
+  let infoFlag: CommandLine['infoFlag'] = null;
   for (const token of tokens) {
     if (token.kind !== 'option') continue;
     const { rawName } = token;
-    if (rawName === '--help' || rawName === '-h') return { command, given, others, asks: 'help' };
+    if (rawName === '--help' || rawName === '-h')
+      return { command, given, positionals, infoFlag: 'help' };
     if (rawName === '--version' || rawName === '-v') {
-      asks = 'version';
+      infoFlag = 'version';
       continue;
     }
-    const option = optionsOf(command).find(
+    const option = listCommandOptions(command).find(
       ({ name, short }) => rawName === `--${name}` || rawName === `-${short}`,
     );
-    if (option === undefined) throw notTaken(command, words[token.index] ?? rawName);
+    if (option === undefined) throw createUnknownOptionError(command, args[token.index] ?? rawName);
     const where = `--${option.name}`;
-    if (given.has(option.name)) throw new Problem(`${where} is given twice; give it once`);
-    given.set(option.name, { text: textOf(option, token), source: 'flag', where });
+    if (given.has(option.name)) throw new UsageError(`${where} is given twice; give it once`);
+    given.set(option.name, { text: readOptionValue(option, token), source: 'flag', where });
   }
-  return { command, given, others, asks };
+  return { command, given, positionals, infoFlag };
 }
 
 /** Builds the error for an option that the command does not accept. */
-function notTaken(command: Command, word: string): Problem {
+function createUnknownOptionError(command: Command, word: string): UsageError {
   const written = word.split('=', 1)[0] ?? '';
   const owners = COMMANDS.filter((one) =>
-    optionsOf(one).some(({ name }) => written === `--${name}`),
+    listCommandOptions(one).some(({ name }) => written === `--${name}`),
   );
   if (owners.length > 0) {
-    return new Problem(
+    return new UsageError(
       `${written} is not supported by ${command}; it is an option of ${owners.join(' and ')}`,
     );
   }
-  const flags = [...optionsOf(command).map(({ name }) => `--${name}`), '--help', '--version'];
+  const flags = [
+    ...listCommandOptions(command).map(({ name }) => `--${name}`),
+    '--help',
+    '--version',
+  ];
   const all = command === 'serve' ? 'quorum-probe --help' : `quorum-probe ${command} --help`;
-  return new Problem(
+  return new UsageError(
     `unknown option ${quote(written)}; ${didYouMean(written, flags, `"${all}" lists them`)}`,
   );
 }
 
-function textOf(
+function readOptionValue(
   { name, type: { form } }: Option,
   { value, inlineValue }: { value?: string | undefined; inlineValue?: boolean | undefined },
 ): string {
   if (form === null) return value ?? 'true';
   if (value === undefined || value.trim() === '') {
-    throw new Problem(`--${name} needs a value; write --${name}=${form}`);
+    throw new UsageError(`--${name} needs a value; write --${name}=${form}`);
   }
   // "--members --json" is a forgotten value far more often than a value that begins with a dash.
   if (inlineValue === false && value.startsWith('-') && value !== '-') {
-    throw new Problem(
+    throw new UsageError(
       `--${name} needs a value, and ${quote(value)} looks like an option; write --${name}=${form}`,
     );
   }

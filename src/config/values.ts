@@ -1,6 +1,6 @@
 import type { Profile } from '../model/profile.ts';
 import { type PortOverride, PROFILES } from '../profiles/index.ts';
-import { didYouMean, Problem, quote } from './problem.ts';
+import { didYouMean, quote, UsageError } from './usage-error.ts';
 
 /** The type of an option's value. `parse` throws a UsageError that says what to write instead. */
 export interface ValueType<T> {
@@ -11,7 +11,7 @@ export interface ValueType<T> {
   readonly parse: (text: string) => T;
 }
 
-export function scalar<T>(parse: (text: string) => T, form: string): ValueType<T> {
+export function scalarType<T>(parse: (text: string) => T, form: string): ValueType<T> {
   return { form, shape: 'scalar', parse: (text) => parse(text.trim()) };
 }
 
@@ -19,7 +19,7 @@ export function scalar<T>(parse: (text: string) => T, form: string): ValueType<T
  * A comma-separated list without duplicates. Two entries are duplicates if they have the same
  * `key`.
  */
-export function list<T>(
+export function listType<T>(
   item: (text: string) => T,
   key: (value: T) => string,
   form = 'LIST',
@@ -30,9 +30,9 @@ export function list<T>(
     parse: (text) => {
       const seen = new Set<string>();
       return text.split(',').map((entry) => {
-        if (entry.trim() === '') throw new Problem('has an empty entry; remove the extra comma');
+        if (entry.trim() === '') throw new UsageError('has an empty entry; remove the extra comma');
         const value = item(entry.trim());
-        if (seen.has(key(value))) throw new Problem(`names ${quote(entry.trim())} twice`);
+        if (seen.has(key(value))) throw new UsageError(`names ${quote(entry.trim())} twice`);
         seen.add(key(value));
         return value;
       });
@@ -41,39 +41,39 @@ export function list<T>(
 }
 
 export function text(form: string): ValueType<string> {
-  return scalar((written) => written, form);
+  return scalarType((written) => written, form);
 }
 
-export const trueOrFalse = scalar((text) => {
+export const booleanType = scalarType((text) => {
   if (text === 'true') return true;
   if (text === 'false') return false;
-  throw new Problem(`${quote(text)} is neither true nor false`);
+  throw new UsageError(`${quote(text)} is neither true nor false`);
 }, 'true|false');
 
 /** A flag without a value. In the environment and in files it is written as `true` or `false`. */
-export const flag: ValueType<boolean> = { ...trueOrFalse, form: null };
+export const flagType: ValueType<boolean> = { ...booleanType, form: null };
 
 /** A value from a fixed list of choices. */
-export function word<const T extends string>(words: readonly T[], form = words.join('|')) {
-  return scalar(oneOf(words), form);
+export function choice<const T extends string>(choices: readonly T[], form = choices.join('|')) {
+  return scalarType(oneOf(choices), form);
 }
 
-export function oneOf<const T extends string>(words: readonly T[]): (text: string) => T {
+export function oneOf<const T extends string>(choices: readonly T[]): (text: string) => T {
   return (text) => {
-    const word = words.find((candidate) => candidate === text);
-    if (word === undefined) {
-      throw new Problem(`${quote(text)} is unknown; write ${words.join(', ')}`);
+    const choice = choices.find((candidate) => candidate === text);
+    if (choice === undefined) {
+      throw new UsageError(`${quote(text)} is unknown; write ${choices.join(', ')}`);
     }
-    return word;
+    return choice;
   };
 }
 
 /** A whole number within bounds. */
-export function count(least: number, most: number, form = 'N'): ValueType<number> {
-  return scalar((text) => {
+export function integerType(min: number, max: number, form = 'N'): ValueType<number> {
+  return scalarType((text) => {
     const value = /^\d{1,15}$/.test(text) ? Number(text) : Number.NaN;
-    if (value >= least && value <= most) return value;
-    throw new Problem(`${quote(text)} is not a whole number from ${least} to ${most}`);
+    if (value >= min && value <= max) return value;
+    throw new UsageError(`${quote(text)} is not a whole number from ${min} to ${max}`);
   }, form);
 }
 
@@ -86,37 +86,37 @@ const MS_PER_UNIT = new Map([
 /**
  * A duration such as `500ms`, `5s` or `1m`, parsed to milliseconds. The bounds use the same syntax.
  */
-export function duration(least: string, most: string): ValueType<number> {
-  const leastMs = durationMs(least);
-  const mostMs = durationMs(most);
-  return scalar((text) => {
-    const ms = durationMs(text);
+export function durationType(min: string, max: string): ValueType<number> {
+  const minMs = parseDurationMs(min);
+  const maxMs = parseDurationMs(max);
+  return scalarType((text) => {
+    const ms = parseDurationMs(text);
     if (Number.isNaN(ms)) {
-      throw new Problem(`${quote(text)} is not a duration; write it as 500ms, 5s or 1m`);
+      throw new UsageError(`${quote(text)} is not a duration; write it as 500ms, 5s or 1m`);
     }
-    if (ms >= leastMs && ms <= mostMs) return ms;
-    throw new Problem(`${quote(text)} is out of range; write ${least} to ${most}`);
+    if (ms >= minMs && ms <= maxMs) return ms;
+    throw new UsageError(`${quote(text)} is out of range; write ${min} to ${max}`);
   }, 'TIME');
 }
 
-function durationMs(text: string): number {
+function parseDurationMs(text: string): number {
   const [, figure, unit] = /^(\d{1,9}(?:\.\d{1,9})?)(ms|s|m)$/.exec(text) ?? [];
   return Number(figure ?? Number.NaN) * (MS_PER_UNIT.get(unit ?? '') ?? Number.NaN);
 }
 
 /** A percentage such as `2%`, parsed to the fraction 0.02. */
-export const share: ValueType<number> = scalar((text) => {
+export const percentType: ValueType<number> = scalarType((text) => {
   const figure = /^(\d{1,3}(?:\.\d{1,9})?)%$/.exec(text)?.[1];
   const percent = Number(figure ?? Number.NaN);
   if (percent > 0 && percent <= 100) return percent / 100;
-  throw new Problem(`${quote(text)} is not a share of a core; write it as 2% or 0.5%`);
+  throw new UsageError(`${quote(text)} is not a share of a core; write it as 2% or 0.5%`);
 }, 'PERCENT');
 
 /** Parses a TCP port number from 1 to 65535. */
 export function parsePort(text: string): number {
   const port = /^\d{1,5}$/.test(text) ? Number(text) : Number.NaN;
   if (port >= 1 && port <= 65_535) return port;
-  throw new Problem(`${quote(text)} is not a port; write a number from 1 to 65535`);
+  throw new UsageError(`${quote(text)} is not a port; write a number from 1 to 65535`);
 }
 
 /** Port overrides in the form `role=port[+port],…`. */
@@ -128,12 +128,12 @@ export const portOverride: ValueType<PortOverride> = {
     for (const entry of text.split(',')) {
       const [, role, ports] = /^\s*([^=\s]+)\s*=\s*(\S+)\s*$/.exec(entry) ?? [];
       if (role === undefined || ports === undefined) {
-        throw new Problem(
+        throw new UsageError(
           `${quote(entry.trim())} is not a role with its ports; write it as client=2181+2281`,
         );
       }
       if (override.has(role)) {
-        throw new Problem(`names ${quote(role)} twice; join its ports as ${role}=2181+2281`);
+        throw new UsageError(`names ${quote(role)} twice; join its ports as ${role}=2181+2281`);
       }
       override.set(role, ports.split('+').map(parsePort));
     }
@@ -145,17 +145,17 @@ export const portOverride: ValueType<PortOverride> = {
 export function parseRunbookUrl(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : null;
   if (url === null || !/^https?:$/.test(url.protocol)) {
-    throw new Problem(
+    throw new UsageError(
       `${quote(text)} is not a web address; write it as https://example.org/RUNBOOK.md`,
     );
   }
   if (url.username !== '' || url.password !== '') {
-    throw new Problem(
+    throw new UsageError(
       `${quote(text)} holds a user name or a password, which the page would show; remove it`,
     );
   }
   if (text.includes('#')) {
-    throw new Problem(
+    throw new UsageError(
       `${quote(text)} has a fragment; remove the part from # on, because the probe appends the finding's code there`,
     );
   }
@@ -168,7 +168,7 @@ export const AUTO_PROFILE = 'auto' as const;
 /**
  * Returns a built-in profile. For an unknown name, throws a UsageError that suggests a similar one.
  */
-export function builtIn(name: string): Profile {
+export function getBuiltInProfile(name: string): Profile {
   const known = PROFILES.get(name);
   if (known !== undefined) return known;
   const names = [...PROFILES.keys()];
@@ -177,7 +177,9 @@ export function builtIn(name: string): Profile {
     expansions.length > 0
       ? `did you mean ${expansions.join(' or ')}?`
       : '"quorum-probe profiles" lists them';
-  throw new Problem(`${quote(name)} is not a built-in profile; ${didYouMean(name, names, fallback)}`);
+  throw new UsageError(
+    `${quote(name)} is not a built-in profile; ${didYouMean(name, names, fallback)}`,
+  );
 }
 
 /** Whether `short` has the first letter of `name`, followed by some of its other letters in order. */
@@ -189,27 +191,27 @@ function isAbbreviation(short: string, name: string): boolean {
   return short[0] === name[0] && matched === short.length;
 }
 
-export const profileOrAuto = scalar(
-  (name) => (name === AUTO_PROFILE ? AUTO_PROFILE : builtIn(name)),
+export const profileOrAuto = scalarType(
+  (name) => (name === AUTO_PROFILE ? AUTO_PROFILE : getBuiltInProfile(name)),
   'NAME',
 );
 
-const like =
+const createPatternParser =
   (pattern: RegExp, what: string, example: string) =>
   (text: string): string => {
     if (pattern.test(text)) return text;
-    throw new Problem(`${quote(text)} is not ${what}; write it as ${example}`);
+    throw new UsageError(`${quote(text)} is not ${what}; write it as ${example}`);
   };
 
 /** Parses the name of a Secret, which must be an RFC 1123 subdomain. */
-export const parseSecretName = like(
+export const parseSecretName = createPatternParser(
   /^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/,
   'the name of a Secret',
   'quorum-probe-web, in lower case',
 );
 
 /** Parses an image reference. Whitespace and YAML's special characters are rejected. */
-export const parseImage = like(
+export const parseImage = createPatternParser(
   /^\w[\w.:/@-]*$/,
   'an image',
   'registry.example.com/quorum-probe:0.1.0',
@@ -220,7 +222,7 @@ export function checkPorts(profile: Profile, override: PortOverride): void {
   const roles = profile.ports.map((port) => port.role);
   for (const role of override.keys()) {
     if (!roles.includes(role)) {
-      throw new Problem(
+      throw new UsageError(
         `the profile ${profile.name} has no port role ${quote(role)}; ${didYouMean(role, roles, `its roles are ${roles.join(', ')}`)}`,
       );
     }
@@ -230,7 +232,7 @@ export function checkPorts(profile: Profile, override: PortOverride): void {
     for (const port of override.get(spec.role) ?? spec.ports) {
       const other = roleByPort.get(port);
       if (other !== undefined) {
-        throw new Problem(
+        throw new UsageError(
           other === spec.role
             ? `port ${port} is given twice to ${spec.role}`
             : `port ${port} cannot be both ${other} and ${spec.role}; give each role its own`,

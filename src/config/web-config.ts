@@ -5,8 +5,8 @@ import {
   type TlsServerConfig,
   type WebConfig,
 } from '../model/web-config.ts';
-import { isRecord, yamlDocument } from './config-file.ts';
-import { didYouMean, Problem, quote } from './problem.ts';
+import { isRecord, parseYamlFile } from './config-file.ts';
+import { didYouMean, quote, UsageError } from './usage-error.ts';
 
 /** Maps Go's names of TLS versions to those of Node.js. RFC 8996 deprecates the older versions. */
 const VERSIONS = { TLS12: 'TLSv1.2', TLS13: 'TLSv1.3' } as const;
@@ -15,8 +15,15 @@ const VERSION_NAMES = ['TLS12', 'TLS13'] as const;
 type Mapping = Readonly<Record<string, unknown>>;
 
 const TLS_KEYS = [
-'cert', 'cert_file', 'key', 'key_file', 'client_ca', 'client_ca_file',
-'client_auth_type', 'min_version', 'max_version',
+  'cert',
+  'cert_file',
+  'key',
+  'key_file',
+  'client_ca',
+  'client_ca_file',
+  'client_auth_type',
+  'min_version',
+  'max_version',
 ];
 /** Keys of the exporter-toolkit format that the probe does not support, with the reason. */
 const UNSUPPORTED = new Map([
@@ -31,8 +38,8 @@ const UNSUPPORTED = new Map([
 /** The version, cost, salt and hash of crypt(3)'s bcrypt. */
 const BCRYPT = /^\$2[aby]\$(\d\d)\$[./A-Za-z0-9]{53}$/;
 /** Checking a password takes about 100 ms at bcrypt cost 10, and each increment doubles that. */
-const LEAST_COST = 4;
-const MOST_COST = 14;
+const MIN_BCRYPT_COST = 4;
+const MAX_BCRYPT_COST = 14;
 
 /**
  * Parses a file in the web configuration format of Prometheus exporters (exporter-toolkit,
@@ -40,18 +47,18 @@ const MOST_COST = 14;
  */
 export function readWebConfig(file: string, text: string): WebConfig {
   const known = ['tls_server_config', 'basic_auth_users'];
-  const fields = fieldsOf(mappingIn(file, text), { file, at: '' }, known);
+  const fields = createFieldReader(parseRootMapping(file, text), { file, at: '' }, known);
   const tls = fields.mapping('tls_server_config');
   const users = fields.mapping('basic_auth_users');
   return {
-    tls: tls === null ? null : tlsServerConfig(file, tls),
-    users: users === null ? new Map() : usersIn(file, users),
+    tls: tls === null ? null : parseTlsServerConfig(file, tls),
+    users: users === null ? new Map() : parseUsers(file, users),
   };
 }
 
-function tlsServerConfig(file: string, mapping: Mapping): TlsServerConfig {
+function parseTlsServerConfig(file: string, mapping: Mapping): TlsServerConfig {
   const place = { file, at: 'tls_server_config' };
-  const fields = fieldsOf(mapping, place, TLS_KEYS);
+  const fields = createFieldReader(mapping, place, TLS_KEYS);
   const cert = fields.pem('cert') ?? fields.fail('cert_file', 'is missing');
   const key = fields.pem('key') ?? fields.fail('key_file', 'is missing');
   const clientAuth = fields.word('client_auth_type', CLIENT_AUTH_TYPES) ?? 'NoClientCert';
@@ -73,18 +80,19 @@ function tlsServerConfig(file: string, mapping: Mapping): TlsServerConfig {
   return { cert, key, clientAuth, clientCa, minVersion, maxVersion };
 }
 
-function usersIn(file: string, mapping: Mapping): ReadonlyMap<string, string> {
+function parseUsers(file: string, mapping: Mapping): ReadonlyMap<string, string> {
   const users = new Map<string, string>();
   for (const [name, hash] of Object.entries(mapping)) {
     const where = `${file}: basic_auth_users, ${quote(name)}`;
-    if (name === '' || name.includes(':')) throw new Problem(`${where}: is not a valid user name`);
+    if (name === '' || name.includes(':'))
+      throw new UsageError(`${where}: is not a valid user name`);
     const cost = typeof hash === 'string' ? BCRYPT.exec(hash)?.[1] : undefined;
     if (typeof hash !== 'string' || cost === undefined) {
-      throw new Problem(`${where}: has no bcrypt hash; make one with htpasswd -nBC 10 ''`);
+      throw new UsageError(`${where}: has no bcrypt hash; make one with htpasswd -nBC 10 ''`);
     }
-    if (Number(cost) < LEAST_COST || Number(cost) > MOST_COST) {
-      throw new Problem(
-        `${where}: has a hash of cost ${Number(cost)}; make one of ${LEAST_COST} to ${MOST_COST}, such as 10`,
+    if (Number(cost) < MIN_BCRYPT_COST || Number(cost) > MAX_BCRYPT_COST) {
+      throw new UsageError(
+        `${where}: has a hash of cost ${Number(cost)}; make one of ${MIN_BCRYPT_COST} to ${MAX_BCRYPT_COST}, such as 10`,
       );
     }
     users.set(name, hash);
@@ -98,19 +106,25 @@ function usersIn(file: string, mapping: Mapping): ReadonlyMap<string, string> {
  */
 export function readClientConfig(file: string, text: string) {
   const known = ['tls_config', 'basic_auth'];
-  const fields = fieldsOf(mappingIn(file, text), { file, at: '' }, known);
+  const fields = createFieldReader(parseRootMapping(file, text), { file, at: '' }, known);
   const [tls, auth] = [fields.mapping('tls_config'), fields.mapping('basic_auth')];
   return {
     /** `null` means plain HTTP. */
-    tls: tls === null ? null : clientTls(file, tls),
-    basicAuth: auth === null ? null : basicAuth(file, auth),
+    tls: tls === null ? null : parseClientTls(file, tls),
+    basicAuth: auth === null ? null : parseBasicAuth(file, auth),
   };
 }
 
-function clientTls(file: string, mapping: Mapping) {
-  const fields = fieldsOf(mapping, { file, at: 'tls_config' }, [
-'ca', 'ca_file', 'cert', 'cert_file', 'key', 'key_file',
-'server_name', 'insecure_skip_verify',
+function parseClientTls(file: string, mapping: Mapping) {
+  const fields = createFieldReader(mapping, { file, at: 'tls_config' }, [
+    'ca',
+    'ca_file',
+    'cert',
+    'cert_file',
+    'key',
+    'key_file',
+    'server_name',
+    'insecure_skip_verify',
   ]);
   const [cert, key] = [fields.pem('cert'), fields.pem('key')];
   if (cert !== null && key === null) fields.fail('key_file', 'is missing');
@@ -126,40 +140,40 @@ function clientTls(file: string, mapping: Mapping) {
   };
 }
 
-function basicAuth(file: string, mapping: Mapping) {
+function parseBasicAuth(file: string, mapping: Mapping) {
   const known = ['username', 'password', 'password_file'];
-  const fields = fieldsOf(mapping, { file, at: 'basic_auth' }, known);
+  const fields = createFieldReader(mapping, { file, at: 'basic_auth' }, known);
   return {
     username: fields.text('username') ?? fields.fail('username', 'is missing'),
     password: fields.pem('password') ?? fields.fail('password_file', 'is missing'),
   };
 }
 
-function mappingIn(file: string, text: string): Mapping {
-  const root = yamlDocument(file, text) ?? {};
+function parseRootMapping(file: string, text: string): Mapping {
+  const root = parseYamlFile(file, text) ?? {};
   if (isRecord(root)) return root;
-  throw new Problem(`${file}: is not a mapping; write keys such as tls_server_config:`);
+  throw new UsageError(`${file}: is not a mapping; write keys such as tls_server_config:`);
 }
 
 /**
  * Returns typed accessors for one mapping of a file. `at` is the mapping's key, or empty for the
  * root. Throws a UsageError for an unknown or unsupported key.
  */
-function fieldsOf(
+function createFieldReader(
   mapping: Mapping,
   { file, at }: { readonly file: string; readonly at: string },
   known: readonly string[],
 ) {
-  const nameOf = (key: string): string => (at === '' ? key : `${at}.${key}`);
+  const qualifyKey = (key: string): string => (at === '' ? key : `${at}.${key}`);
   const fail = (key: string, problem: string): never => {
-    throw new Problem(`${file}: ${nameOf(key)} ${problem}`);
+    throw new UsageError(`${file}: ${qualifyKey(key)} ${problem}`);
   };
   for (const name of Object.keys(mapping)) {
     const why = UNSUPPORTED.get(name);
     if (why !== undefined) fail(name, `is not supported: ${why}; remove it`);
     if (!known.includes(name)) {
       const remedy = didYouMean(name, known, `known are ${known.join(', ')}`);
-      throw new Problem(`${file}: unknown key ${quote(nameOf(name))}; ${remedy}`);
+      throw new UsageError(`${file}: unknown key ${quote(qualifyKey(name))}; ${remedy}`);
     }
   }
 
@@ -194,7 +208,7 @@ function fieldsOf(
     pem(inline: string): Pem | null {
       const [given, path] = [text(inline), text(`${inline}_file`)];
       if (given !== null && path !== null) {
-        return fail(inline, `and ${nameOf(`${inline}_file`)} are both given; remove one`);
+        return fail(inline, `and ${qualifyKey(`${inline}_file`)} are both given; remove one`);
       }
       if (given !== null) return { kind: 'inline', text: given };
       if (path === null) return null;

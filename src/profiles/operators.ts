@@ -1,7 +1,7 @@
 import type { PortOverride } from './index.ts';
 
 /** A custom resource as far as it is looked at. */
-export interface Resource {
+export interface CustomResource {
   readonly group: string;
   readonly kind: string;
   readonly name: string;
@@ -19,14 +19,17 @@ export interface OperatorKind {
   /** The labels of the pods that vote. */
   readonly labels: (name: string) => Readonly<Record<string, string>>;
   /** Where they are not the profile's. */
-  readonly ports?: (one: Resource) => PortOverride;
+  readonly ports?: (one: CustomResource) => PortOverride;
   /** Those pods by their names in DNS; `null` where the resources do not show them. */
-  readonly members: (one: Resource, all: readonly Resource[]) => readonly string[] | null;
+  readonly members: (
+    one: CustomResource,
+    all: readonly CustomResource[],
+  ) => readonly string[] | null;
   /** How to see the resources as the cluster has them, where these show more. */
-  readonly seenBy?: string;
+  readonly getCommand?: string;
 }
 
-function at(value: unknown, ...path: readonly string[]): unknown {
+function getField(value: unknown, ...path: readonly string[]): unknown {
   return path.reduce<unknown>(
     (inner, key) =>
       typeof inner === 'object' && inner !== null && Object.hasOwn(inner, key)
@@ -36,20 +39,25 @@ function at(value: unknown, ...path: readonly string[]): unknown {
   );
 }
 
-function listAt(value: unknown, ...path: readonly string[]): readonly unknown[] {
-  const found = at(value, ...path);
+function getList(value: unknown, ...path: readonly string[]): readonly unknown[] {
+  const found = getField(value, ...path);
   return Array.isArray(found) ? found : [];
 }
 
-function upTo(count: unknown, usual: number): number[] {
-  return Array.from({ length: typeof count === 'number' ? count : usual }, (_, index) => index);
+function listOrdinals(count: unknown, defaultCount: number): number[] {
+  return Array.from(
+    { length: typeof count === 'number' ? count : defaultCount },
+    (_, index) => index,
+  );
 }
 
 /** As many pods as the resource has replicas, as most operators make them. */
-const replicasOf =
-  (usual: number, pod: (name: string, index: number) => string) =>
-  ({ name, value }: Resource): readonly string[] =>
-    upTo(at(value, 'spec', 'replicas'), usual).map((index) => pod(name, index));
+const nameReplicas =
+  (defaultCount: number, pod: (name: string, index: number) => string) =>
+  ({ name, value }: CustomResource): readonly string[] =>
+    listOrdinals(getField(value, 'spec', 'replicas'), defaultCount).map((index) =>
+      pod(name, index),
+    );
 
 export const OPERATORS: readonly OperatorKind[] = [
   {
@@ -60,8 +68,8 @@ export const OPERATORS: readonly OperatorKind[] = [
     profile: 'kafka-kraft',
     labels: (name) => ({ 'strimzi.io/cluster': name, 'strimzi.io/controller-role': 'true' }),
     ports: ({ value }) => {
-      const listeners = listAt(value, 'spec', 'kafka', 'listeners');
-      const clients = listeners.map((one) => Number(at(one, 'port')));
+      const listeners = getList(value, 'spec', 'kafka', 'listeners');
+      const clients = listeners.map((one) => Number(getField(one, 'port')));
       return new Map([
         ['client', clients.length > 0 ? clients : [9092]],
         ['controller', [9090]],
@@ -71,21 +79,21 @@ export const OPERATORS: readonly OperatorKind[] = [
       const pools = all.filter(
         ({ kind, value }) =>
           kind === 'KafkaNodePool' &&
-          at(value, 'metadata', 'labels', 'strimzi.io/cluster') === name,
+          getField(value, 'metadata', 'labels', 'strimzi.io/cluster') === name,
       );
       const voting = pools
-        .filter(({ value }) => listAt(value, 'spec', 'roles').includes('controller'))
-        .map((pool) => ({ pool, ids: listAt(pool.value, 'status', 'nodeIds') }));
+        .filter(({ value }) => getList(value, 'spec', 'roles').includes('controller'))
+        .map((pool) => ({ pool, ids: getList(pool.value, 'status', 'nodeIds') }));
       // Numbers are given over all pools, and only the operator knows how.
       const isSure = pools.length === 1 || voting.every(({ ids }) => ids.length > 0);
       if (voting.length === 0 || !isSure) return null;
       return voting.flatMap(({ pool, ids }) =>
-        (ids.length > 0 ? ids : upTo(at(pool.value, 'spec', 'replicas'), 1)).map(
+        (ids.length > 0 ? ids : listOrdinals(getField(pool.value, 'spec', 'replicas'), 1)).map(
           (id) => `${name}-${pool.name}-${String(id)}.${name}-kafka-brokers`,
         ),
       );
     },
-    seenBy: 'kubectl get kafka,kafkanodepool -o yaml',
+    getCommand: 'kubectl get kafka,kafkanodepool -o yaml',
   },
   {
     group: 'platform.confluent.io',
@@ -94,7 +102,7 @@ export const OPERATORS: readonly OperatorKind[] = [
     profile: 'kafka-kraft',
     labels: (name) => ({ app: name, 'platform.confluent.io/type': 'kraftcontroller' }),
     ports: () => new Map([['controller', [9074]]]),
-    members: replicasOf(3, (name, index) => `${name}-${index}.${name}`),
+    members: nameReplicas(3, (name, index) => `${name}-${index}.${name}`),
   },
   {
     group: 'platform.confluent.io',
@@ -103,7 +111,7 @@ export const OPERATORS: readonly OperatorKind[] = [
     profile: 'zookeeper',
     labels: (name) => ({ app: name, 'platform.confluent.io/type': 'zookeeper' }),
     ports: () => new Map([['client', [2181, 2182]]]),
-    members: replicasOf(3, (name, index) => `${name}-${index}.${name}`),
+    members: nameReplicas(3, (name, index) => `${name}-${index}.${name}`),
   },
   {
     group: 'zookeeper.pravega.io',
@@ -111,7 +119,7 @@ export const OPERATORS: readonly OperatorKind[] = [
     operator: 'Pravega',
     profile: 'zookeeper',
     labels: (name) => ({ app: name, kind: 'ZookeeperMember' }),
-    members: replicasOf(3, (name, index) => `${name}-${index}.${name}-headless`),
+    members: nameReplicas(3, (name, index) => `${name}-${index}.${name}-headless`),
   },
   {
     group: 'rabbitmq.com',
@@ -122,7 +130,7 @@ export const OPERATORS: readonly OperatorKind[] = [
       'app.kubernetes.io/name': name,
       'app.kubernetes.io/component': 'rabbitmq',
     }),
-    members: replicasOf(1, (name, index) => `${name}-server-${index}.${name}-nodes`),
+    members: nameReplicas(1, (name, index) => `${name}-server-${index}.${name}-nodes`),
   },
   {
     group: 'elasticsearch.k8s.elastic.co',
@@ -134,14 +142,15 @@ export const OPERATORS: readonly OperatorKind[] = [
       'elasticsearch.k8s.elastic.co/node-master': 'true',
     }),
     members: ({ name, value }) =>
-      listAt(value, 'spec', 'nodeSets')
+      getList(value, 'spec', 'nodeSets')
         .filter((set) => {
-          const roles = at(set, 'config', 'node.roles') ?? at(set, 'config', 'node', 'roles');
+          const roles =
+            getField(set, 'config', 'node.roles') ?? getField(set, 'config', 'node', 'roles');
           return !Array.isArray(roles) || roles.includes('master');
         })
         .flatMap((set) => {
-          const own = `${name}-es-${String(at(set, 'name'))}`;
-          return upTo(at(set, 'count'), 1).map((index) => `${own}-${index}.${own}`);
+          const own = `${name}-es-${String(getField(set, 'name'))}`;
+          return listOrdinals(getField(set, 'count'), 1).map((index) => `${own}-${index}.${own}`);
         }),
   },
   {
@@ -157,14 +166,14 @@ export const OPERATORS: readonly OperatorKind[] = [
       ]),
     // Each server has a set and a service of its own.
     members: ({ name, value }) =>
-      listAt(value, 'spec', 'configuration', 'clusters').flatMap((cluster) =>
-        upTo(at(cluster, 'layout', 'replicasCount'), 1).map(
-          (index) => `chk-${name}-${String(at(cluster, 'name'))}-0-${index}`,
+      getList(value, 'spec', 'configuration', 'clusters').flatMap((cluster) =>
+        listOrdinals(getField(cluster, 'layout', 'replicasCount'), 1).map(
+          (index) => `chk-${name}-${String(getField(cluster, 'name'))}-0-${index}`,
         ),
       ),
   },
 ];
 
 /** Kinds of other operators whose pods run a known system: they are named, and no more. */
-export const OTHER_OPERATED =
+export const UNSUPPORTED_OPERATOR_KINDS =
   /^(?:EtcdCluster|OpenSearchCluster|CassandraDatacenter|K8ssandraCluster|MariaDB|PerconaXtraDBCluster|RedisCluster|RedisSentinel|NifiCluster|Hazelcast|SolrCloud|RedisFailover|RedisReplication|Valkey|ValkeyCluster|NatsCluster|Vault|ClickHouseKeeper|KeeperCluster|Kafka|KafkaCluster|Zookeeper|ZookeeperCluster)$/;

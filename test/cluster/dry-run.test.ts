@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before } from 'node:test';
 import { OVERLAYS } from '../deploy/overlays.ts';
-import { deployFolder, manifestsIn } from '../deploy/render.ts';
+import { deployFolder, parseManifestText } from '../deploy/render.ts';
 import { run } from '../deploy/tools.ts';
 import { toolPath } from '../support/tools.ts';
 import { clusterCase } from './case.ts';
@@ -31,7 +31,7 @@ clusterCase(
     const overlays = OVERLAYS.map(({ title, render }) => ({ title, manifests: render() }));
     const files = CUSTOM.map((file) => ({
       title: file,
-      manifests: manifestsIn(readFileSync(join(deployFolder, file), 'utf8')),
+      manifests: parseManifestText(readFileSync(join(deployFolder, file), 'utf8')),
     }));
     const complaints: string[] = [];
     for (const { title, manifests } of [...overlays, ...files]) {
@@ -55,7 +55,7 @@ clusterCase('whole', 'the API server takes what the chart brings, as strictly', 
   for (const settings of CHARTED) {
     const set = settings.flatMap((setting) => ['--set', setting]);
     const text = run(toolPath('helm'), ['template', 'quorum-probe', chart, ...set]);
-    assert.equal(await dryRun(namespace, manifestsIn(text)), '', settings.join(' '));
+    assert.equal(await dryRun(namespace, parseManifestText(text)), '', settings.join(' '));
   }
   return `${CHARTED.length} sets of values: no refusal, no warning`;
 });

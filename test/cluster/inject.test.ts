@@ -7,7 +7,7 @@ import * as z from 'zod';
 import { isProven } from '../../src/model/profile.ts';
 import type { Report } from '../../src/model/report.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
-import { FIXTURES, injected, WAYS } from '../commands/inject/fixtures.ts';
+import { FIXTURES, OPTION_SETS, runInject } from '../commands/inject/fixtures.ts';
 import { SYSTEMS } from '../deploy/overlays.ts';
 import { deployFolder } from '../deploy/render.ts';
 import { authority } from '../support/certificates.ts';
@@ -96,22 +96,22 @@ clusterCase(
         continue;
       }
       // Its report says that two containers want one port, which on the host's network is refused.
-      if (/also (declares|has a) port/.test(injected(text, ...more).report.join())) {
+      if (/also (declares|has a) port/.test(runInject(text, ...more).report.join())) {
         leftOut.push(name);
         continue;
       }
       const profile = PROFILES.get(name);
       const ways =
         profile === undefined || isProven(profile)
-          ? WAYS
-          : WAYS.filter((way) => !way.includes('--gate'));
-      const texts = ways.map((way) => injected(text, ...way, ...more).text);
+          ? OPTION_SETS
+          : OPTION_SETS.filter((way) => !way.includes('--gate'));
+      const texts = ways.map((way) => runInject(text, ...way, ...more).text);
       for (const once of texts) {
-        assert.deepEqual(setsIn(injected(once, '--remove').text), setsIn(text));
+        assert.deepEqual(setsIn(runInject(once, '--remove').text), setsIn(text));
         sets += setsIn(once).length;
       }
       for (const [index, way] of ways.entries()) {
-        assert.equal(injected(texts[index] ?? '', ...way, ...more).text, texts[index]);
+        assert.equal(runInject(texts[index] ?? '', ...way, ...more).text, texts[index]);
       }
       // Under names of their own, so that one request has all.
       const named = texts.flatMap((once, index) =>
@@ -125,7 +125,7 @@ clusterCase(
     }
     assert.deepEqual(complaints, []);
     assert.ok(sets > 100, `${sets} sets`);
-    return `${sets} StatefulSets in ${WAYS.length} ways, twice and back: no refusal, no warning; not tried, as refused by themselves or for a port: ${leftOut.join(', ') || 'none'}`;
+    return `${sets} StatefulSets in ${OPTION_SETS.length} ways, twice and back: no refusal, no warning; not tried, as refused by themselves or for a port: ${leftOut.join(', ') || 'none'}`;
   },
 );
 

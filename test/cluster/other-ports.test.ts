@@ -1,5 +1,5 @@
 import { before } from 'node:test';
-import { injected } from '../commands/inject/fixtures.ts';
+import { runInject } from '../commands/inject/fixtures.ts';
 import { eventually } from '../support/eventually.ts';
 import { startBreaker } from './breaker.ts';
 import { clusterCase, seconds } from './case.ts';
@@ -40,7 +40,7 @@ clusterCase(
       .replaceAll('2181', '12181')
       .replaceAll('2888', '12888')
       .replaceAll('3888', '13888');
-    await apply(namespace, injected(text, '--gate', `--image=${IMAGES.probe}`).text);
+    await apply(namespace, runInject(text, '--gate', `--image=${IMAGES.probe}`).text);
     const began = await ready(3, START_MS);
     await waitForFirstLine(namespace, { line: HEALTHY, code: 0 });
     const heal = [

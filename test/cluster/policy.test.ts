@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
 import * as z from 'zod';
-import { injected } from '../commands/inject/fixtures.ts';
+import { runInject } from '../commands/inject/fixtures.ts';
 import { eventually } from '../support/eventually.ts';
 import { afterwards } from './afterwards.ts';
 import { clusterCase } from './case.ts';
@@ -41,7 +41,7 @@ async function applyPolicy(
   name: string,
   { image = IMAGES.probe, replicas = 1, words = [] }: PolicyFor = {},
 ): Promise<void> {
-  const { text } = injected(cluster(name, replicas), '--policy', `--image=${image}`, ...words);
+  const { text } = runInject(cluster(name, replicas), '--policy', `--image=${image}`, ...words);
   await kubectl(['apply', '--filename=-'], text);
   afterwards(() => kubectl(['delete', '--ignore-not-found', '--filename=-'], text));
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
 import { parseAllDocuments, stringify } from 'yaml';
-import { injected } from '../commands/inject/fixtures.ts';
+import { runInject } from '../commands/inject/fixtures.ts';
 import { eventually } from '../support/eventually.ts';
 import { clusterCase, seconds } from './case.ts';
 import { type Ensemble, healthy, isReady, podOf } from './ensemble.ts';
@@ -66,7 +66,7 @@ clusterCase('whole', 'inject --gate on a running set that had no gate', async ()
     },
   });
   const { gap, away } = await watchedBy(ensemble, timeline, () =>
-    apply(namespace, injected(text, '--gate', `--image=${IMAGES.probe}`).text),
+    apply(namespace, runInject(text, '--gate', `--image=${IMAGES.probe}`).text),
   );
   assert.equal(away, 1, 'servers that were away at once');
   await dropNamespace(namespace);

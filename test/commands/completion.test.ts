@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { completionScript } from '../../src/commands/help.ts';
+import { generateCompletionScript } from '../../src/commands/help.ts';
 import { COMMANDS } from '../../src/config/options.ts';
 
 /** What bash offers for a command line whose last word is being typed; `=` is a word of its own, as in bash. */
 function offered(...words: readonly string[]): string[] {
-  const script = `${completionScript('bash')}
+  const script = `${generateCompletionScript('bash')}
 COMP_WORDS=(quorum-probe "$@"); COMP_CWORD=$#
 _quorum_probe
 printf '%s\\n' "\${COMPREPLY[@]}"`;
@@ -44,7 +44,7 @@ test('schemas, shells and the commands of help complete too', () => {
 
 test('the script for zsh is that for bash, which zsh is told to understand', () => {
   assert.equal(
-    completionScript('zsh'),
-    `autoload -U +X bashcompinit && bashcompinit\n${completionScript('bash')}`,
+    generateCompletionScript('zsh'),
+    `autoload -U +X bashcompinit && bashcompinit\n${generateCompletionScript('bash')}`,
   );
 });

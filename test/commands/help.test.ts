@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { helpText } from '../../src/commands/help.ts';
-import { ABOUT } from '../../src/config/commands.ts';
+import { formatHelp } from '../../src/commands/help.ts';
+import { COMMAND_HELP } from '../../src/config/commands.ts';
 import { ALL_OPTIONS, COMMANDS } from '../../src/config/options.ts';
 import { invoke } from '../config/invocation.ts';
 
 test('the help of the program names every command and option once, with its default', () => {
-  const help = helpText(null, 100);
+  const help = formatHelp(null, 100);
   for (const command of COMMANDS) assert.match(help, new RegExp(`^  ${command} +\\S`, 'm'));
   for (const { name, type, default: byDefault } of ALL_OPTIONS) {
     assert.equal(help.split(new RegExp(`^  (?:-\\w, )?--${name}(?= |$)`, 'm')).length, 2, name);
@@ -17,7 +17,7 @@ test('the help of the program names every command and option once, with its defa
 
 test('the help of a command lists the options that have an effect on it', () => {
   for (const command of ['serve', 'scan'] as const) {
-    const help = helpText(command, 100);
+    const help = formatHelp(command, 100);
     for (const { name, only = command } of ALL_OPTIONS) {
       const listed = new RegExp(`^  (?:-\\w, )?--${name}(?: |$)`, 'm').test(help);
       assert.equal(listed, only === command, `${command} --${name}`);
@@ -29,8 +29,10 @@ test('help fits its terminal but for commands to paste, and has no trailing blan
   for (const width of [50, 63, 79, 80, 100]) {
     for (const command of [null, ...COMMANDS]) {
       const examples =
-        command === null ? [] : ABOUT[command].examples.flatMap(([, type]) => type.split('\n'));
-      for (const line of helpText(command, width).split('\n')) {
+        command === null
+          ? []
+          : COMMAND_HELP[command].examples.flatMap(([, type]) => type.split('\n'));
+      for (const line of formatHelp(command, width).split('\n')) {
         assert.ok(line.length <= width || examples.includes(line.trim()), `${width}: ${line}`);
         assert.equal(line, line.trimEnd());
       }
@@ -44,7 +46,7 @@ const hosts =
 
 for (const command of COMMANDS) {
   test(`every example in the help of ${command} is understood`, async () => {
-    for (const [, type] of ABOUT[command].examples) {
+    for (const [, type] of COMMAND_HELP[command].examples) {
       const words = /quorum-probe ?([^|<>\n)]*)/.exec(type)?.[1]?.trim() ?? '';
       const argv = words.split(/\s+/).map((word) => (word === 'NAME' ? 'zookeeper' : word));
       const asked = await invoke({ argv: argv.filter(Boolean), hosts, file: '{}' });

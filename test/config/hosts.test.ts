@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { normalAddress, parseHost, parseListen } from '../../src/config/hosts.ts';
-import { Problem } from '../../src/config/problem.ts';
+import { parseHost, parseListen, toCanonicalAddress } from '../../src/config/hosts.ts';
+import { UsageError } from '../../src/config/usage-error.ts';
 
 test('addresses are brought to their shortest form, IPv4-mapped ones to IPv4', () => {
-  assert.equal(normalAddress('10.0.0.1'), '10.0.0.1');
-  assert.equal(normalAddress('::ffff:10.0.0.1'), '10.0.0.1');
-  assert.equal(normalAddress('::FFFF:0a00:0001'), '10.0.0.1');
-  assert.equal(normalAddress('FD00:0:0:0:0:0:0:7'), 'fd00::7');
-  assert.equal(normalAddress('[fd00::7]'), 'fd00::7');
+  assert.equal(toCanonicalAddress('10.0.0.1'), '10.0.0.1');
+  assert.equal(toCanonicalAddress('::ffff:10.0.0.1'), '10.0.0.1');
+  assert.equal(toCanonicalAddress('::FFFF:0a00:0001'), '10.0.0.1');
+  assert.equal(toCanonicalAddress('FD00:0:0:0:0:0:0:7'), 'fd00::7');
+  assert.equal(toCanonicalAddress('[fd00::7]'), 'fd00::7');
 });
 
 test('what is no plain address is none', () => {
@@ -24,16 +24,16 @@ test('what is no plain address is none', () => {
     '1::2::3',
     '0x7f.0.0.1',
   ]) {
-    assert.equal(normalAddress(text), null, text);
+    assert.equal(toCanonicalAddress(text), null, text);
   }
 });
 
 test('an address normalised once stays as it is', () => {
   fc.assert(
     fc.property(fc.oneof(fc.ipV4(), fc.ipV6()), (text) => {
-      const address = normalAddress(text);
+      const address = toCanonicalAddress(text);
       assert.ok(address !== null);
-      assert.equal(normalAddress(address), address);
+      assert.equal(toCanonicalAddress(address), address);
     }),
   );
 });
@@ -88,7 +88,7 @@ test('any text is a host or a problem of one printable line', () => {
       try {
         assert.ok(parseHost(text).name !== '');
       } catch (error) {
-        assert.ok(error instanceof Problem);
+        assert.ok(error instanceof UsageError);
         assert.match(error.message, /^[\x20-\x7e…]+$/);
       }
     }),

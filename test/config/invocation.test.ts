@@ -18,7 +18,7 @@ async function scanned(...argv: readonly string[]) {
 }
 
 test('without a word the agent runs with the defaults', async () => {
-  const { judge, ...rest } = await served();
+  const { evaluation: judge, ...rest } = await served();
   assert.equal(judge.profile.name, 'zookeeper');
   assert.deepEqual(
     { ...judge, profile: null, ...rest },
@@ -112,19 +112,19 @@ test('every option of serve reaches its setting', async () => {
     '--scan-max-interval=2s',
     '--scan-busy-share=3%',
   );
-  assert.equal(settings.judge.podName, 'zk-1');
+  assert.equal(settings.evaluation.podName, 'zk-1');
   assert.deepEqual(settings.podAddresses, ['10.0.0.1', '10.0.0.2']);
   assert.deepEqual(
-    settings.judge.profile.ports.map(({ role, ports }) => [role, ports]),
+    settings.evaluation.profile.ports.map(({ role, ports }) => [role, ports]),
     [
       ['client', [2281]],
       ['quorum', [2889, 2890]],
       ['election', [3888]],
     ],
   );
-  assert.equal(settings.judge.mesh, 'istio-sidecar');
-  assert.equal(settings.judge.settleMs, 60_000);
-  assert.equal(settings.judge.bootstrap, false);
+  assert.equal(settings.evaluation.mesh, 'istio-sidecar');
+  assert.equal(settings.evaluation.settleMs, 60_000);
+  assert.equal(settings.evaluation.bootstrap, false);
   assert.deepEqual(settings.ask, ['srvr', 'peers']);
   assert.deepEqual(settings.listen, { host: '::1', port: 0 });
   assert.equal(settings.logLevel, 'debug');
@@ -135,9 +135,9 @@ test('every option of serve reaches its setting', async () => {
 
 test('one look waits for nothing and asks only where it looks at this host', async () => {
   const live = await scanned('--settle=5s', '--ask=srvr', '--json');
-  assert.equal(live.judge.settleMs, 0);
-  assert.equal(live.judge.persistMs, 0);
-  assert.equal(live.judge.bootstrap, false);
+  assert.equal(live.evaluation.settleMs, 0);
+  assert.equal(live.evaluation.persistMs, 0);
+  assert.equal(live.evaluation.bootstrap, false);
   assert.equal(live.output, 'json');
   assert.deepEqual(live.ask, ['srvr']);
   assert.deepEqual(live.source, { kind: 'proc', root: '/proc', live: true });
@@ -175,7 +175,10 @@ test('a copied table is never read by netlink, and an agent told to do so is ref
 });
 
 test('members are the whole ensemble, observers marked by full or first name', async () => {
-  const { judge } = await served('--members=zk-0.zk,zk-1.zk,10.0.0.3', '--observers=zk-1,10.0.0.3');
+  const { evaluation: judge } = await served(
+    '--members=zk-0.zk,zk-1.zk,10.0.0.3',
+    '--observers=zk-1,10.0.0.3',
+  );
   assert.deepEqual(judge.ensemble, {
     kind: 'members',
     members: [
@@ -187,7 +190,7 @@ test('members are the whole ensemble, observers marked by full or first name', a
 });
 
 test("a service's members are named after the pod's StatefulSet", async () => {
-  const { judge } = await served(
+  const { evaluation: judge } = await served(
     '--service=zk.default.svc',
     '--replicas=3',
     '--first-ordinal=1',
@@ -211,7 +214,7 @@ const HOSTS = `# Kubernetes-managed hosts file.
 test('the service is taken from the hosts file where only the replicas are given', async () => {
   const invocation = await invoke({ argv: ['--replicas=2'], hosts: HOSTS });
   assert.ok(invocation.kind === 'serve');
-  const { ensemble, service, identity } = invocation.settings.judge;
+  const { ensemble, service, identity } = invocation.settings.evaluation;
   assert.deepEqual(service, { from: 'hosts-file', name: 'zk' });
   assert.equal(identity.kind, 'known');
   assert.ok(ensemble.kind === 'members');
@@ -224,7 +227,7 @@ test('the service is taken from the hosts file where only the replicas are given
 test('a service that is given stays as it is, and is known to differ', async () => {
   const invocation = await invoke({ argv: ['--replicas=2', '--service=zok'], hosts: HOSTS });
   assert.ok(invocation.kind === 'serve');
-  assert.deepEqual(invocation.settings.judge.service, { from: 'option', name: 'zok' });
+  assert.deepEqual(invocation.settings.evaluation.service, { from: 'option', name: 'zok' });
 });
 
 test("this host's files say nothing of a capture", async () => {
@@ -233,16 +236,16 @@ test("this host's files say nothing of a capture", async () => {
     hosts: HOSTS,
   });
   assert.ok(invocation.kind === 'scan');
-  assert.deepEqual(invocation.settings.judge.identity, { kind: 'unknown' });
+  assert.deepEqual(invocation.settings.evaluation.identity, { kind: 'unknown' });
 });
 
 test('an ensemble by size counts its observers in', async () => {
-  const { judge } = await served('--ensemble-size=5', '--observers=zk-3,zk-4');
+  const { evaluation: judge } = await served('--ensemble-size=5', '--observers=zk-3,zk-4');
   assert.deepEqual(judge.ensemble, { kind: 'size', voters: 3, observers: 2 });
 });
 
 test('a members file leaves the ensemble to be read from it', async () => {
-  const { judge, membersFile } = await served('--members-file=/conf/zoo.cfg');
+  const { evaluation: judge, membersFile } = await served('--members-file=/conf/zoo.cfg');
   assert.equal(membersFile, '/conf/zoo.cfg');
   assert.deepEqual(judge.ensemble, { kind: 'unset' });
 });
@@ -254,7 +257,7 @@ test('flags outrank the environment, and the environment the file', async () => 
     file: 'settle: 3s\nlog-level: error\nlisten: 4999\n',
   });
   assert.ok(invocation.kind === 'serve');
-  assert.equal(invocation.settings.judge.settleMs, 1000);
+  assert.equal(invocation.settings.evaluation.settleMs, 1000);
   assert.equal(invocation.settings.logLevel, 'warn');
   assert.equal(invocation.settings.listen.port, 4999);
 });
@@ -269,7 +272,7 @@ test('the strongest source chooses how the ensemble is given, and its parts do n
     },
   });
   assert.ok(invocation.kind === 'serve', JSON.stringify(invocation));
-  const { ensemble } = invocation.settings.judge;
+  const { ensemble } = invocation.settings.evaluation;
   assert.ok(ensemble.kind === 'members');
   assert.deepEqual(
     ensemble.members.map(({ name }) => name),
@@ -283,7 +286,7 @@ test('the file may be named in the environment', async () => {
     file: 'members: [zk-0, zk-1, zk-2]\n',
   });
   assert.ok(invocation.kind === 'serve');
-  assert.equal(invocation.settings.judge.ensemble.kind, 'members');
+  assert.equal(invocation.settings.evaluation.ensemble.kind, 'members');
 });
 
 test('help and version are commands too', async () => {

@@ -1,10 +1,10 @@
 import {
   type Invocation,
   type InvocationInputs,
-  invocationFrom,
+  resolveInvocation,
 } from '../../src/config/invocation.ts';
 
-export interface Given {
+export interface TestInputs {
   readonly argv?: readonly string[];
   readonly environment?: InvocationInputs['environment'];
   /** The text of the configuration file, whatever its name. */
@@ -21,8 +21,8 @@ export function invoke({
   file,
   hostname = 'zk-0',
   hosts,
-}: Given): Promise<Invocation> {
-  return invocationFrom({
+}: TestInputs): Promise<Invocation> {
+  return resolveInvocation({
     argv,
     environment,
     hostname,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { podIdentityIn } from '../../src/config/ensemble.ts';
+import { parsePodIdentity } from '../../src/config/ensemble.ts';
 import { isOwnService } from '../../src/model/names.ts';
 
 /** As the kubelet of Kubernetes 1.34 wrote it into a pod. */
@@ -24,13 +24,13 @@ const KNOWN = {
 } as const;
 
 test("the kubelet's line names the pod's service, namespace and domain", () => {
-  assert.deepEqual(podIdentityIn(HOSTS, 'nr-0'), KNOWN);
-  assert.deepEqual(podIdentityIn(HOSTS, 'NR-0.unpub'), KNOWN);
+  assert.deepEqual(parsePodIdentity(HOSTS, 'nr-0'), KNOWN);
+  assert.deepEqual(parsePodIdentity(HOSTS, 'NR-0.unpub'), KNOWN);
 });
 
 test('a pod of both families has two lines of one name', () => {
   const both = `${HOSTS}fd00::3\tnr-0.unpub.dnst.svc.cluster.local\tnr-0\n`;
-  assert.deepEqual(podIdentityIn(both, 'nr-0'), KNOWN);
+  assert.deepEqual(parsePodIdentity(both, 'nr-0'), KNOWN);
 });
 
 const UNKNOWN: readonly (readonly [why: string, hosts: string, podName?: string])[] = [
@@ -48,14 +48,14 @@ const UNKNOWN: readonly (readonly [why: string, hosts: string, podName?: string]
 
 for (const [why, hosts, podName = 'nr-0'] of UNKNOWN) {
   test(`nothing is known of a pod that ${why}`, () => {
-    assert.deepEqual(podIdentityIn(hosts, podName), { kind: 'unknown' });
+    assert.deepEqual(parsePodIdentity(hosts, podName), { kind: 'unknown' });
   });
 }
 
 test("the entries of the pod's author say nothing of who the pod is", () => {
   const alias = '10.9.9.9\tnr-0.mine.dnst.svc.cluster.local\tnr-0\n';
   assert.deepEqual(
-    podIdentityIn(`${HOSTS}\n# Entries added by HostAliases.\n${alias}`, 'nr-0'),
+    parsePodIdentity(`${HOSTS}\n# Entries added by HostAliases.\n${alias}`, 'nr-0'),
     KNOWN,
   );
 });
@@ -69,7 +69,7 @@ test('whatever the file holds, what is taken from it are host names of its own l
   fc.assert(
     fc.property(fc.array(line, { maxLength: 12 }), (lines) => {
       const text = ['# Kubernetes-managed hosts file.', ...lines].join('\n');
-      const identity = podIdentityIn(text, 'nr-0');
+      const identity = parsePodIdentity(text, 'nr-0');
       if (identity.kind === 'unknown') return;
       assert.match(
         `${identity.pod}.${identity.service}.${identity.namespace}.${identity.domain}`,

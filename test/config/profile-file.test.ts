@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { formatProfileYaml } from '../../src/commands/profiles.ts';
-import { Problem } from '../../src/config/problem.ts';
 import { readProfileFile } from '../../src/config/profile-file.ts';
+import { UsageError } from '../../src/config/usage-error.ts';
 import { profileJsonSchema } from '../../src/model/profile-schema.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { invoke } from './invocation.ts';
@@ -58,7 +58,10 @@ test('what is wrong in a profile in the form of before is named as well', () => 
   ] as const) {
     const changed = text.replace(before, after);
     assert.notEqual(changed, text);
-    assert.throws(() => readProfileFile('old.yaml', changed), new Problem(`old.yaml: ${refusal}`));
+    assert.throws(
+      () => readProfileFile('old.yaml', changed),
+      new UsageError(`old.yaml: ${refusal}`),
+    );
   }
 });
 
@@ -84,7 +87,7 @@ test('a server without a client port cannot be asked', () => {
   }).replace('kind: clients', 'kind: short-lived');
   assert.throws(
     () => readProfileFile('own.yaml', text),
-    new Problem(
+    new UsageError(
       'own.yaml: ownWord: srvr is asked on the client port, and no port has links of kind clients; write null',
     ),
   );
@@ -199,7 +202,7 @@ for (const [good, part, replacement, complaint] of REFUSALS) {
     assert.notEqual(text, good);
     assert.throws(
       () => readProfileFile('own.yaml', text),
-      (error) => error instanceof Problem && error.message === `own.yaml: ${complaint}`,
+      (error) => error instanceof UsageError && error.message === `own.yaml: ${complaint}`,
     );
   });
 }
@@ -211,7 +214,7 @@ test('a profile of the own file is used, its ports overridden by role', async ()
   });
   assert.equal(invocation.kind, 'scan');
   if (invocation.kind !== 'scan') return;
-  const { profile } = invocation.settings.judge;
+  const { profile } = invocation.settings.evaluation;
   assert.equal(profile.name, 'my-etcd');
   assert.deepEqual(
     profile.ports.map(({ ports }) => ports),
@@ -232,7 +235,10 @@ test('a profile by name and one by file exclude each other; a flag outranks the 
     environment: { QUORUM_PROBE_PROFILE_FILE: 'own.yaml' },
     file: ETCD,
   });
-  assert.equal(invocation.kind === 'serve' && invocation.settings.judge.profile.name, 'rabbitmq');
+  assert.equal(
+    invocation.kind === 'serve' && invocation.settings.evaluation.profile.name,
+    'rabbitmq',
+  );
 });
 
 test('a profile file that cannot be read is told by its option', async () => {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Given, invoke } from './invocation.ts';
+import { invoke, type TestInputs } from './invocation.ts';
 
-const flags = (...argv: readonly string[]): Given => ({ argv });
-const variable = (name: string, value: string): Given => ({ environment: { [name]: value } });
-const file = (text: string): Given => ({ argv: ['--config=qp.yaml'], file: text });
+const flags = (...argv: readonly string[]): TestInputs => ({ argv });
+const variable = (name: string, value: string): TestInputs => ({ environment: { [name]: value } });
+const file = (text: string): TestInputs => ({ argv: ['--config=qp.yaml'], file: text });
 
-const REFUSALS: readonly (readonly [Given, string])[] = [
+const REFUSALS: readonly (readonly [TestInputs, string])[] = [
   // Words and options that do not exist
   [flags('bogus'), 'unknown command "bogus"; "quorum-probe help" lists them'],
   [flags('bogus', '--help'), 'unknown command "bogus"; "quorum-probe help" lists them'],

@@ -1,10 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { Problem } from '../../src/config/problem.ts';
-import { count, duration, flag, list, share } from '../../src/config/values.ts';
+import { UsageError } from '../../src/config/usage-error.ts';
+import {
+  durationType,
+  flagType,
+  integerType,
+  listType,
+  percentType,
+} from '../../src/config/values.ts';
 
-const anyDuration = duration('0s', '60m');
+const anyDuration = durationType('0s', '60m');
 
 test('durations are read in milliseconds, seconds and minutes', () => {
   assert.equal(anyDuration.parse('500ms'), 500);
@@ -38,54 +44,54 @@ test('text that is no duration gets a problem, never another error or a guess', 
     '.5s',
     'NaNs',
   ]) {
-    assert.throws(() => anyDuration.parse(text), Problem, text);
+    assert.throws(() => anyDuration.parse(text), UsageError, text);
   }
   fc.assert(
     fc.property(fc.string(), (text) => {
       try {
         assert.ok(Number.isFinite(anyDuration.parse(text)));
       } catch (error) {
-        assert.ok(error instanceof Problem);
+        assert.ok(error instanceof UsageError);
       }
     }),
   );
 });
 
 test('a duration out of bounds is told the bounds', () => {
-  assert.throws(() => duration('10ms', '30s').parse('31s'), {
+  assert.throws(() => durationType('10ms', '30s').parse('31s'), {
     message: '"31s" is out of range; write 10ms to 30s',
   });
-  assert.equal(duration('10ms', '30s').parse('10ms'), 10);
-  assert.equal(duration('10ms', '30s').parse('30s'), 30_000);
+  assert.equal(durationType('10ms', '30s').parse('10ms'), 10);
+  assert.equal(durationType('10ms', '30s').parse('30s'), 30_000);
 });
 
 test('shares are percentages above 0 and up to 100', () => {
-  assert.equal(share.parse('2%'), 0.02);
-  assert.equal(share.parse('0.5%'), 0.005);
-  assert.equal(share.parse('100%'), 1);
+  assert.equal(percentType.parse('2%'), 0.02);
+  assert.equal(percentType.parse('0.5%'), 0.005);
+  assert.equal(percentType.parse('100%'), 1);
   for (const text of ['0%', '101%', '2', '0.02', '%', '-1%', '1e1%']) {
-    assert.throws(() => share.parse(text), Problem, text);
+    assert.throws(() => percentType.parse(text), UsageError, text);
   }
 });
 
 test('counts are whole numbers within their bounds', () => {
-  assert.equal(count(1, 9).parse('1'), 1);
-  assert.equal(count(1, 9).parse('9'), 9);
+  assert.equal(integerType(1, 9).parse('1'), 1);
+  assert.equal(integerType(1, 9).parse('9'), 9);
   for (const text of ['0', '10', '3.0', '-1', '+3', '0x3', '', '1e0', '9999999999999999999']) {
-    assert.throws(() => count(1, 9).parse(text), Problem, text);
+    assert.throws(() => integerType(1, 9).parse(text), UsageError, text);
   }
 });
 
 test('flags are true or false and nothing that looks like them', () => {
-  assert.equal(flag.parse('true'), true);
-  assert.equal(flag.parse('false'), false);
+  assert.equal(flagType.parse('true'), true);
+  assert.equal(flagType.parse('false'), false);
   for (const text of ['yes', '1', 'TRUE', 'on', '']) {
-    assert.throws(() => flag.parse(text), Problem, text);
+    assert.throws(() => flagType.parse(text), UsageError, text);
   }
 });
 
 test('lists are trimmed and refuse empty and repeated entries', () => {
-  const words = list(
+  const words = listType(
     (text) => text,
     (word) => word.toLowerCase(),
   );

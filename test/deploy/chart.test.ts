@@ -11,7 +11,7 @@ import { parse } from 'yaml';
 import * as z from 'zod';
 import { skipWithout, toolPath } from '../support/tools.ts';
 import type { Manifest } from './manifest.ts';
-import { deployFolder, manifestsIn } from './render.ts';
+import { deployFolder, parseManifestText } from './render.ts';
 import { run } from './tools.ts';
 
 const chart = join(deployFolder, 'chart');
@@ -21,7 +21,7 @@ const WITHOUT_OPERATOR = ['scrape.kind=ConfigMap', 'rules.kind=ConfigMap'];
 
 function rendered(...settings: string[]): Manifest[] {
   const set = settings.flatMap((setting) => ['--set', setting]);
-  return manifestsIn(run(toolPath('helm'), ['template', 'probe', chart, ...set]));
+  return parseManifestText(run(toolPath('helm'), ['template', 'probe', chart, ...set]));
 }
 
 function kindsOf(manifests: readonly Manifest[]): string[] {

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { stringify } from 'yaml';
 import { skipWithout, toolPath } from '../support/tools.ts';
-import { containerNamed, statefulSetOf } from './manifest.ts';
-import { deployFolder, manifestsIn, renderComponents } from './render.ts';
+import { getContainer, getStatefulSet } from './manifest.ts';
+import { deployFolder, parseManifestText, renderComponents } from './render.ts';
 import { run } from './tools.ts';
 
 const skip = skipWithout('kubectl');
@@ -42,19 +42,19 @@ for (const [components, list] of [
     const file = join(scratch(t), 'gated.yaml');
     writeFileSync(file, gated.map((each) => stringify(each)).join('---\n'));
     const local = ['patch', '-f', file, '--local', '-o', 'yaml', '-p', patchFor(list)];
-    const patched = statefulSetOf(manifestsIn(run(toolPath('kubectl'), local)));
-    const read = (set: ReturnType<typeof statefulSetOf>) => {
+    const patched = getStatefulSet(parseManifestText(run(toolPath('kubectl'), local)));
+    const read = (set: ReturnType<typeof getStatefulSet>) => {
       const { containers, initContainers = [] } = set.spec.template.spec;
       return [...containers, ...initContainers].map(({ name }) => name);
     };
-    const before = read(statefulSetOf(gated));
+    const before = read(getStatefulSet(gated));
     assert.ok(before.includes('quorum-probe'));
     assert.deepEqual(
       read(patched),
       before.filter((name) => name !== 'quorum-probe'),
     );
     if (list === 'initContainers') return;
-    assert.ok(containerNamed(statefulSetOf(gated), 'server').readinessProbe);
-    assert.equal(containerNamed(patched, 'server').readinessProbe ?? null, null);
+    assert.ok(getContainer(getStatefulSet(gated), 'server').readinessProbe);
+    assert.equal(getContainer(patched, 'server').readinessProbe ?? null, null);
   });
 }

@@ -80,31 +80,31 @@ export type StatefulSet = z.infer<typeof statefulSet>;
 export type PodSpec = z.infer<typeof podSpec>;
 export type Container = z.infer<typeof container>;
 
-export function asManifests(documents: readonly unknown[]): Manifest[] {
+export function validateManifests(documents: readonly unknown[]): Manifest[] {
   return documents.map((document) => manifest.parse(document));
 }
 
 /** The StatefulSet among them; there must be just one. */
-export function statefulSetOf(manifests: readonly Manifest[]): StatefulSet {
+export function getStatefulSet(manifests: readonly Manifest[]): StatefulSet {
   const found = manifests.filter(({ kind }) => kind === 'StatefulSet');
   if (found.length !== 1) throw new Error(`${found.length} StatefulSets`);
   return statefulSet.parse(found[0]);
 }
 
 /** All containers of a pod, init containers first. */
-export function containersOf(pod: PodSpec): Container[] {
+export function listContainers(pod: PodSpec): Container[] {
   return [...pod.initContainers, ...pod.containers];
 }
 
 /** The container of that name, wherever in the pod it stands. */
-export function containerNamed(set: StatefulSet, name: string): Container {
-  const found = containersOf(set.spec.template.spec).find((each) => each.name === name);
+export function getContainer(set: StatefulSet, name: string): Container {
+  const found = listContainers(set.spec.template.spec).find((each) => each.name === name);
   if (!found) throw new Error(`no container ${name}`);
   return found;
 }
 
 /** A container's plain environment variables by name; those from the Downward API are left out. */
-export function environmentOf({ env }: Container): Record<string, string> {
+export function readEnv({ env }: Container): Record<string, string> {
   return Object.fromEntries(
     env.flatMap(({ name, value }) => (value === undefined ? [] : [[name, value]])),
   );

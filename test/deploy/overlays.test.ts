@@ -2,28 +2,34 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
-import { HOLD_GRACE_SECONDS, holdHook, PORT } from '../../src/commands/inject/sidecar.ts';
+import {
+  buildPreStopHook,
+  HOLD_GRACE_SECONDS,
+  PROBE_PORT,
+} from '../../src/commands/inject/sidecar.ts';
 import { readProfileFile } from '../../src/config/profile-file.ts';
 import { skipWithout } from '../support/tools.ts';
 import {
-  containerNamed,
-  containersOf,
-  environmentOf,
+  getContainer,
+  getStatefulSet,
+  listContainers,
+  readEnv,
   type StatefulSet,
-  statefulSetOf,
 } from './manifest.ts';
 import { OVERLAYS, SYSTEMS } from './overlays.ts';
-import { hasToken, privilegesOf } from './policy.ts';
+import { hasToken, listPrivileges } from './policy.ts';
 import { deployFolder, renderChart, renderComponents } from './render.ts';
 
 function probesOf(set: StatefulSet) {
-  return containersOf(set.spec.template.spec).filter(({ name }) => name.startsWith('quorum-probe'));
+  return listContainers(set.spec.template.spec).filter(({ name }) =>
+    name.startsWith('quorum-probe'),
+  );
 }
 
 for (const { title, tool, render } of OVERLAYS) {
   test(`${title} asks for no privilege`, { skip: skipWithout(tool) }, () => {
-    const set = statefulSetOf(render());
-    assert.deepEqual(privilegesOf(set.spec.template.spec), []);
+    const set = getStatefulSet(render());
+    assert.deepEqual(listPrivileges(set.spec.template.spec), []);
     const probes = probesOf(set);
     assert.ok(probes.length > 0);
     for (const probe of probes) assert.equal(hasToken(probe, set.spec.template.spec), false);
@@ -32,9 +38,9 @@ for (const { title, tool, render } of OVERLAYS) {
   test(`${title} watches the members that the StatefulSet makes`, {
     skip: skipWithout(tool),
   }, () => {
-    const set = statefulSetOf(render());
+    const set = getStatefulSet(render());
     for (const probe of probesOf(set)) {
-      const { QUORUM_PROBE_SERVICE, QUORUM_PROBE_REPLICAS } = environmentOf(probe);
+      const { QUORUM_PROBE_SERVICE, QUORUM_PROBE_REPLICAS } = readEnv(probe);
       assert.equal(QUORUM_PROBE_SERVICE, `${set.spec.serviceName}.$(POD_NAMESPACE)`);
       assert.equal(QUORUM_PROBE_REPLICAS, String(set.spec.replicas));
     }
@@ -43,7 +49,7 @@ for (const { title, tool, render } of OVERLAYS) {
   test(`${title} restarts the probe for no other cause than a stuck scan`, {
     skip: skipWithout(tool),
   }, () => {
-    for (const probe of probesOf(statefulSetOf(render()))) {
+    for (const probe of probesOf(getStatefulSet(render()))) {
       assert.equal(probe.livenessProbe?.httpGet.path, '/livez');
       assert.equal(probe.startupProbe, undefined);
       assert.ok(probe.ports.some(({ name }) => name === probe.livenessProbe?.httpGet.port));
@@ -53,7 +59,7 @@ for (const { title, tool, render } of OVERLAYS) {
   test(`${title} bounds the probe's memory and leaves its processor time free`, {
     skip: skipWithout(tool),
   }, () => {
-    for (const { resources } of probesOf(statefulSetOf(render()))) {
+    for (const { resources } of probesOf(getStatefulSet(render()))) {
       assert.deepEqual(Object.keys(resources?.limits ?? {}), ['memory']);
       assert.deepEqual(new Set(Object.keys(resources?.requests ?? {})), new Set(['cpu', 'memory']));
     }
@@ -63,9 +69,9 @@ for (const { title, tool, render } of OVERLAYS) {
 test('observing gates nothing and leaves the pod and its other containers as they were', {
   skip: skipWithout('kubectl'),
 }, () => {
-  const bare = statefulSetOf(renderComponents('full', []));
-  const observed = statefulSetOf(renderComponents('full', ['components/observe']));
-  const probe = containerNamed(observed, 'quorum-probe');
+  const bare = getStatefulSet(renderComponents('full', []));
+  const observed = getStatefulSet(renderComponents('full', ['components/observe']));
+  const probe = getContainer(observed, 'quorum-probe');
   assert.equal(probe.readinessProbe, undefined);
   const { spec, metadata } = observed.spec.template;
   const others = spec.containers.filter(({ name }) => name !== 'quorum-probe');
@@ -85,7 +91,7 @@ for (const components of [['components/observe'], ['components/observe', 'compon
   test(`kubectl goes on choosing the application's container with ${components.join(' and ')}`, {
     skip: skipWithout('kubectl'),
   }, () => {
-    const { metadata } = statefulSetOf(renderComponents('full', components)).spec.template;
+    const { metadata } = getStatefulSet(renderComponents('full', components)).spec.template;
     assert.equal(metadata.annotations['kubectl.kubernetes.io/default-container'], 'server');
   });
 }
@@ -97,10 +103,10 @@ for (const components of [
   test(`${components.join(' and ')} make readiness that of the quorum`, {
     skip: skipWithout('kubectl'),
   }, () => {
-    const set = statefulSetOf(renderComponents('full', components));
-    const probe = containerNamed(set, 'quorum-probe');
+    const set = getStatefulSet(renderComponents('full', components));
+    const probe = getContainer(set, 'quorum-probe');
     assert.equal(probe.readinessProbe?.httpGet.path, '/readyz');
-    assert.equal(environmentOf(probe)['QUORUM_PROBE_ASK'], 'srvr,peers');
+    assert.equal(readEnv(probe)['QUORUM_PROBE_ASK'], 'srvr,peers');
     assert.equal(set.spec.podManagementPolicy, undefined);
     assert.ok((set.spec.minReadySeconds ?? 0) >= 20, 'one scrape sees the whole ensemble');
   });
@@ -111,12 +117,12 @@ test('the native sidecar is the plain one, but for where it stands', {
 }, () => {
   const gated = ['components/observe', 'components/gate'];
   const nativeGated = ['components/native-sidecar', 'components/native-sidecar-gate'];
-  const plain = statefulSetOf(renderComponents('full', gated));
-  const native = statefulSetOf(renderComponents('full', nativeGated));
+  const plain = getStatefulSet(renderComponents('full', gated));
+  const native = getStatefulSet(renderComponents('full', nativeGated));
   assert.equal(native.spec.template.spec.initContainers[0]?.name, 'quorum-probe');
-  const { restartPolicy, ...container } = containerNamed(native, 'quorum-probe');
+  const { restartPolicy, ...container } = getContainer(native, 'quorum-probe');
   assert.equal(restartPolicy, 'Always');
-  assert.deepEqual(container, containerNamed(plain, 'quorum-probe'));
+  assert.deepEqual(container, getContainer(plain, 'quorum-probe'));
   assert.deepEqual(native.spec.template.spec.volumes, plain.spec.template.spec.volumes);
   assert.deepEqual(native.spec.template.metadata.labels, plain.spec.template.metadata.labels);
 });
@@ -126,17 +132,17 @@ for (const more of [[], ['components/native-sidecar-gate']]) {
     skip: skipWithout('kubectl'),
   }, () => {
     const without = ['components/native-sidecar', ...more];
-    const bare = statefulSetOf(renderComponents('full', without));
-    const set = statefulSetOf(renderComponents('full', [...without, 'components/hold']));
+    const bare = getStatefulSet(renderComponents('full', without));
+    const set = getStatefulSet(renderComponents('full', [...without, 'components/hold']));
     const { spec } = set.spec.template;
     assert.equal(spec['terminationGracePeriodSeconds'], HOLD_GRACE_SECONDS);
     const [server, ...others] = spec.containers;
-    assert.deepEqual(server?.['lifecycle'], { preStop: holdHook(PORT) });
+    assert.deepEqual(server?.['lifecycle'], { preStop: buildPreStopHook(PROBE_PORT) });
     assert.ok(others.every((one) => one['lifecycle'] === undefined));
-    const probe = containerNamed(set, 'quorum-probe');
-    assert.equal(environmentOf(probe)['QUORUM_PROBE_ASK'], 'srvr,peers');
+    const probe = getContainer(set, 'quorum-probe');
+    assert.equal(readEnv(probe)['QUORUM_PROBE_ASK'], 'srvr,peers');
     assert.equal(probe['lifecycle'], undefined);
-    assert.deepEqual(probe.readinessProbe, containerNamed(bare, 'quorum-probe').readinessProbe);
+    assert.deepEqual(probe.readinessProbe, getContainer(bare, 'quorum-probe').readinessProbe);
     assert.equal(set.spec.podManagementPolicy, bare.spec.podManagementPolicy);
   });
 }
@@ -151,11 +157,11 @@ for (const [values, components] of VALUES) {
   test(`the chart with ${values} has the container that ${components.join(' and ')} give`, {
     skip: skipWithout('helm') || skipWithout('kubectl'),
   }, () => {
-    const charted = statefulSetOf(renderChart(values));
-    const kustomized = statefulSetOf(renderComponents('plain', components));
+    const charted = getStatefulSet(renderChart(values));
+    const kustomized = getStatefulSet(renderComponents('plain', components));
     const members = ['QUORUM_PROBE_SERVICE', 'QUORUM_PROBE_REPLICAS'];
     const plain = (set: StatefulSet) => {
-      const { env, ...container } = containerNamed(set, 'quorum-probe');
+      const { env, ...container } = getContainer(set, 'quorum-probe');
       const others = env.filter(({ name }) => !members.includes(name));
       return { ...container, env: others.sort((a, b) => a.name.localeCompare(b.name)) };
     };
@@ -169,8 +175,8 @@ for (const system of SYSTEMS) {
   test(`the ${system} example watches with the profile of that name`, {
     skip: skipWithout('kubectl'),
   }, () => {
-    const set = statefulSetOf(renderComponents('plain', [`examples/${system}`]));
-    const environment = environmentOf(containerNamed(set, 'quorum-probe'));
+    const set = getStatefulSet(renderComponents('plain', [`examples/${system}`]));
+    const environment = readEnv(getContainer(set, 'quorum-probe'));
     assert.equal(environment['QUORUM_PROBE_PROFILE'], system);
   });
 }
@@ -178,12 +184,12 @@ for (const system of SYSTEMS) {
 test('two probes in one pod watch two services on two ports', {
   skip: skipWithout('kubectl'),
 }, () => {
-  const set = statefulSetOf(renderComponents('full', ['examples/nifi-embedded-zookeeper']));
-  const nifi = containerNamed(set, 'quorum-probe');
-  const zookeeper = containerNamed(set, 'quorum-probe-zookeeper');
-  assert.equal(environmentOf(nifi)['QUORUM_PROBE_PROFILE'], 'nifi');
-  assert.equal(environmentOf(zookeeper)['QUORUM_PROBE_PROFILE'], 'zookeeper');
-  assert.equal(environmentOf(zookeeper)['QUORUM_PROBE_LISTEN'], '4889');
+  const set = getStatefulSet(renderComponents('full', ['examples/nifi-embedded-zookeeper']));
+  const nifi = getContainer(set, 'quorum-probe');
+  const zookeeper = getContainer(set, 'quorum-probe-zookeeper');
+  assert.equal(readEnv(nifi)['QUORUM_PROBE_PROFILE'], 'nifi');
+  assert.equal(readEnv(zookeeper)['QUORUM_PROBE_PROFILE'], 'zookeeper');
+  assert.equal(readEnv(zookeeper)['QUORUM_PROBE_LISTEN'], '4889');
   assert.deepEqual(
     [nifi, zookeeper].map(({ ports }) => ports),
     [

@@ -28,7 +28,7 @@ export const SYSTEMS = [
   'clickhouse-keeper',
 ] as const;
 
-function kustomized(title: string, render: () => Manifest[]): Overlay {
+function defineOverlay(title: string, render: () => Manifest[]): Overlay {
   return { title, tool: 'kubectl', render };
 }
 
@@ -42,17 +42,17 @@ const HOLD_GATE = [...NATIVE_GATE, 'components/gate-server', 'components/hold'];
 
 /** Every overlay, component and values file that `deploy/` offers. */
 export const OVERLAYS: readonly Overlay[] = [
-  kustomized('the ZooKeeper example', () => renderFolder('examples/zookeeper')),
-  kustomized('the ZooKeeper example in Istio', () => renderFolder('examples/zookeeper-istio')),
+  defineOverlay('the ZooKeeper example', () => renderFolder('examples/zookeeper')),
+  defineOverlay('the ZooKeeper example in Istio', () => renderFolder('examples/zookeeper-istio')),
   ...(['plain', 'full'] as const).flatMap((base) =>
     [OBSERVE, GATE, GATE_SERVER, NATIVE, NATIVE_GATE, HOLD, HOLD_GATE].map((components) =>
-      kustomized(`${components.join(' and ')} on a ${base} StatefulSet`, () =>
+      defineOverlay(`${components.join(' and ')} on a ${base} StatefulSet`, () =>
         renderComponents(base, components),
       ),
     ),
   ),
   ...[...SYSTEMS, 'nifi-embedded-zookeeper', 'redis-with-sentinel'].map((system) =>
-    kustomized(`the ${system} example`, () => renderComponents('full', [`examples/${system}`])),
+    defineOverlay(`the ${system} example`, () => renderComponents('full', [`examples/${system}`])),
   ),
   ...['zookeeper-values.yaml', 'zookeeper-gate-values.yaml', 'extra-containers-values.yaml'].map(
     (values): Overlay => ({

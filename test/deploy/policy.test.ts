@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
-import { type PodSpec, statefulSetOf } from './manifest.ts';
-import { hasToken, privilegesOf } from './policy.ts';
-import { manifestsIn } from './render.ts';
+import { getStatefulSet, type PodSpec } from './manifest.ts';
+import { hasToken, listPrivileges } from './policy.ts';
+import { parseManifestText } from './render.ts';
 
 const fixture = join(import.meta.dirname, '../fixtures/statefulset/plain.yaml');
 
 function podWith(change: (pod: PodSpec) => void): PodSpec {
-  const pod = statefulSetOf(manifestsIn(readFileSync(fixture, 'utf8'))).spec.template.spec;
+  const pod = getStatefulSet(parseManifestText(readFileSync(fixture, 'utf8'))).spec.template.spec;
   change(pod);
   return pod;
 }
@@ -23,7 +23,7 @@ function podWithContainer(change: object): PodSpec {
 }
 
 test('a restricted pod asks for no privilege', () => {
-  assert.deepEqual(privilegesOf(podWith(() => {})), []);
+  assert.deepEqual(listPrivileges(podWith(() => {})), []);
 });
 
 for (const [change, violation] of [
@@ -37,7 +37,7 @@ for (const [change, violation] of [
   [{ seccompProfile: { type: 'Unconfined' } }, 'server has no seccomp profile'],
 ] as const) {
   test(`the policy sees that a container with ${JSON.stringify(change)} ${violation.slice(7)}`, () => {
-    assert.deepEqual(privilegesOf(podWithContainer(change)), [violation]);
+    assert.deepEqual(listPrivileges(podWithContainer(change)), [violation]);
   });
 }
 
@@ -47,7 +47,7 @@ test('the policy sees host namespaces, host ports and host paths', () => {
     each.volumes.push({ name: 'proc', hostPath: { path: '/proc' } });
     each.containers[0]?.ports.push({ name: 'tcp', containerPort: 1, hostPort: 1 });
   });
-  assert.deepEqual(privilegesOf(pod), [
+  assert.deepEqual(listPrivileges(pod), [
     'server takes a host port',
     'the pod shares a host namespace',
     'volume proc is a host path',

@@ -1,9 +1,9 @@
-import { type Container, containersOf, type PodSpec } from './manifest.ts';
+import { type Container, listContainers, type PodSpec } from './manifest.ts';
 
 /** Where the token of the pod's service account is mounted, unless something else is. */
 const TOKEN_PATH = '/var/run/secrets/kubernetes.io/serviceaccount';
 
-function containerViolations(container: Container, pod: PodSpec): string[] {
+function listContainerViolations(container: Container, pod: PodSpec): string[] {
   const own = container.securityContext ?? {};
   const pods = pod.securityContext ?? {};
   const found: string[] = [];
@@ -22,8 +22,8 @@ function containerViolations(container: Container, pod: PodSpec): string[] {
 }
 
 /** Every privilege that a pod asks for, in words: the restricted Pod Security standard, and a read-only root. */
-export function privilegesOf(pod: PodSpec): string[] {
-  const found = containersOf(pod).flatMap((container) => containerViolations(container, pod));
+export function listPrivileges(pod: PodSpec): string[] {
+  const found = listContainers(pod).flatMap((container) => listContainerViolations(container, pod));
   if (pod.hostNetwork || pod.hostPID || pod.hostIPC) found.push('the pod shares a host namespace');
   for (const volume of pod.volumes) {
     if ('hostPath' in volume) found.push(`volume ${volume.name} is a host path`);

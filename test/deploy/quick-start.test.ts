@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
 import { skipWithout, toolPath } from '../support/tools.ts';
-import { containerNamed, statefulSetOf } from './manifest.ts';
-import { deployFolder, manifestsIn } from './render.ts';
+import { getContainer, getStatefulSet } from './manifest.ts';
+import { deployFolder, parseManifestText } from './render.ts';
 import { run } from './tools.ts';
 
 const readme = readFileSync(join(deployFolder, 'README.md'), 'utf8');
@@ -30,7 +30,7 @@ for (const [, title, kustomization = ''] of kustomizations) {
       cpSync(statefulSet, join(folder, 'statefulset.yaml'));
       writeFileSync(join(folder, 'kustomization.yaml'), kustomization);
       const rendered = run(toolPath('kubectl'), ['kustomize', folder]);
-      const probe = containerNamed(statefulSetOf(manifestsIn(rendered)), 'quorum-probe');
+      const probe = getContainer(getStatefulSet(parseManifestText(rendered)), 'quorum-probe');
       assert.equal(probe.image, 'registry.example.com/quorum-probe:0.1.0');
     } finally {
       rmSync(folder, { recursive: true });

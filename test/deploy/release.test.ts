@@ -4,7 +4,7 @@ import { join, normalize } from 'node:path';
 import test from 'node:test';
 import { parse } from 'yaml';
 import * as z from 'zod';
-import { injected } from '../commands/inject/fixtures.ts';
+import { runInject } from '../commands/inject/fixtures.ts';
 import { deployFolder } from './render.ts';
 import { linksOf } from './runbook.ts';
 import { run } from './tools.ts';
@@ -90,7 +90,7 @@ test('the kind workflow has manifests that inject knows', () => {
   );
   const script = all.find((step) => step.run?.includes('set.yaml'))?.run ?? '';
   const manifests = /<<'YAML'\n(.*?)\nYAML\n/s.exec(script)?.[1] ?? '';
-  const { report } = injected(
+  const { report } = runInject(
     manifests,
     '--gate',
     '--image=registry.example.com/quorum-probe:test',

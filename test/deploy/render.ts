@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { parseAllDocuments, stringify } from 'yaml';
 import { toolPath } from '../support/tools.ts';
-import { asManifests, type Manifest } from './manifest.ts';
+import { type Manifest, validateManifests } from './manifest.ts';
 import { run } from './tools.ts';
 
 const repository = join(import.meta.dirname, '../..');
@@ -11,10 +11,10 @@ export const deployFolder = join(repository, 'deploy');
 const fixtures = join(repository, 'test/fixtures');
 
 /** The objects in a YAML text; throws on the first syntax error. */
-export function manifestsIn(text: string): Manifest[] {
+export function parseManifestText(text: string): Manifest[] {
   const documents = [parseAllDocuments(text)].flat();
   for (const { errors } of documents) if (errors[0]) throw errors[0];
-  return asManifests(
+  return validateManifests(
     documents.map((document) => document.toJS()).filter((value) => value !== null),
   );
 }
@@ -22,15 +22,17 @@ export function manifestsIn(text: string): Manifest[] {
 const rendered = new Map<string, string>();
 
 /** Rendering costs a second a time; the files stay the same while the tests run. */
-function once(key: string, render: () => string): Manifest[] {
+function renderCached(key: string, render: () => string): Manifest[] {
   const text = rendered.get(key) ?? render();
   rendered.set(key, text);
-  return manifestsIn(text);
+  return parseManifestText(text);
 }
 
 /** What `kubectl kustomize` makes of a folder under `deploy/`. */
 export function renderFolder(folder: string): Manifest[] {
-  return once(folder, () => run(toolPath('kubectl'), ['kustomize', join(deployFolder, folder)]));
+  return renderCached(folder, () =>
+    run(toolPath('kubectl'), ['kustomize', join(deployFolder, folder)]),
+  );
 }
 
 /** An overlay as a user writes it: a StatefulSet of the fixtures with components of `deploy/`. */
@@ -38,7 +40,9 @@ export function renderComponents(
   statefulSet: 'plain' | 'full',
   components: readonly string[],
 ): Manifest[] {
-  return once([statefulSet, ...components].join(' '), () => kustomize(statefulSet, components));
+  return renderCached([statefulSet, ...components].join(' '), () =>
+    kustomize(statefulSet, components),
+  );
 }
 
 function kustomize(statefulSet: string, components: readonly string[]): string {
@@ -60,5 +64,5 @@ function kustomize(statefulSet: string, components: readonly string[]): string {
 export function renderChart(values: string): Manifest[] {
   const chart = join(fixtures, 'chart');
   const args = ['template', 'zookeeper', chart, '--values', join(deployFolder, 'helm', values)];
-  return once(values, () => run(toolPath('helm'), args));
+  return renderCached(values, () => run(toolPath('helm'), args));
 }

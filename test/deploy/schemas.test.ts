@@ -15,7 +15,7 @@ import { Service } from 'kubernetes-models/v1/Service';
 import { skipWithout } from '../support/tools.ts';
 import type { Manifest } from './manifest.ts';
 import { OVERLAYS } from './overlays.ts';
-import { deployFolder, manifestsIn } from './render.ts';
+import { deployFolder, parseManifestText } from './render.ts';
 import { run } from './tools.ts';
 
 interface Model {
@@ -71,7 +71,7 @@ function checkedIn(): Manifest[] {
     'prometheus/prometheusrule.yaml',
     'istio/podmonitor.yaml',
   ];
-  return files.flatMap((file) => manifestsIn(readFileSync(join(deployFolder, file), 'utf8')));
+  return files.flatMap((file) => parseManifestText(readFileSync(join(deployFolder, file), 'utf8')));
 }
 
 for (const { title, tool, render } of OVERLAYS) {

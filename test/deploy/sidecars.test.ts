@@ -4,11 +4,15 @@ import { join } from 'node:path';
 import test from 'node:test';
 import { parse } from 'yaml';
 import * as z from 'zod';
-import { sidecarFiles } from '../../deploy/generate/sidecars.ts';
-import { PORT, readinessProbe, sidecarContainer } from '../../src/commands/inject/sidecar.ts';
+import { generateSidecarFiles } from '../../deploy/generate/sidecars.ts';
+import {
+  buildReadinessProbe,
+  buildSidecarContainer,
+  PROBE_PORT,
+} from '../../src/commands/inject/sidecar.ts';
 import { deployFolder } from './render.ts';
 
-for (const [path, text] of sidecarFiles()) {
+for (const [path, text] of generateSidecarFiles()) {
   test(`${path} is what the code makes of the probe's container ("npm run manifests" writes it)`, () => {
     assert.equal(readFileSync(join(deployFolder, path), 'utf8'), text);
   });
@@ -18,7 +22,7 @@ test("the ZooKeeper example's server is asked as the gate asks", () => {
   const text = readFileSync(join(deployFolder, 'examples/zookeeper/server-readiness.yaml'), 'utf8');
   const { spec } = patched.parse(parse(text));
   const [server] = spec.template.spec.containers;
-  assert.deepEqual(server?.readinessProbe, readinessProbe(PORT));
+  assert.deepEqual(server?.readinessProbe, buildReadinessProbe(PROBE_PORT));
 });
 
 const patched = z.looseObject({
@@ -46,13 +50,13 @@ function secondProbe(path: string): object {
 for (const path of SECOND) {
   test(`the second probe of ${path} is like the first but for its name, port and profile`, () => {
     const second = secondProbe(path);
-    const first = sidecarContainer({
+    const first = buildSidecarContainer({
       image: 'quorum-probe:0.1.0',
       profile: 'zookeeper',
       service: 'service',
       replicas: 1,
       firstOrdinal: 0,
-      given: {},
+      overrides: {},
       ask: [],
       gate: false,
       hold: false,

@@ -25,7 +25,7 @@ export const cacheFolder = join(
 const toolsFolder = join(cacheFolder, `kubectl-${PACKAGE.version}`);
 
 /** Where a fetched tool is, or `null` until it is fetched. */
-export function fetchedTool(tool: FetchedTool): string | null {
+export function findFetchedTool(tool: FetchedTool): string | null {
   const path = join(toolsFolder, tool, tool);
   return existsSync(path) ? path : null;
 }
@@ -45,7 +45,7 @@ export function run(program: string, args: readonly string[], options: { cwd?: s
 
 /** Downloads kubectl and helm into the cache, unless they are there, and checks what came. */
 export function fetchTools(): void {
-  if (fetchedTool('kubectl') && fetchedTool('helm')) return;
+  if (findFetchedTool('kubectl') && findFetchedTool('helm')) return;
   mkdirSync(cacheFolder, { recursive: true });
   const archive = join(cacheFolder, PACKAGE.file);
   if (!existsSync(archive)) {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import * as z from 'zod';
 import { skipWithout } from '../support/tools.ts';
-import { type Manifest, statefulSetOf } from './manifest.ts';
+import { getStatefulSet, type Manifest } from './manifest.ts';
 import { renderFolder } from './render.ts';
 
 const skip = skipWithout('kubectl');
@@ -16,7 +16,7 @@ function only(manifests: readonly Manifest[], kind: string, name: string): Manif
 for (const folder of ['examples/zookeeper', 'examples/zookeeper-istio']) {
   test(`${folder} publishes members that are not ready yet`, { skip }, () => {
     const manifests = renderFolder(folder);
-    const { serviceName } = statefulSetOf(manifests).spec;
+    const { serviceName } = getStatefulSet(manifests).spec;
     const service = z.looseObject({
       spec: z.looseObject({
         clusterIP: z.literal('None'),
@@ -60,7 +60,7 @@ test('the example in Istio takes nothing but mTLS, except on the port that Prome
     spec: z.looseObject({ mtls: z.strictObject({ mode: z.literal('STRICT') }) }),
   });
   authentication.parse(only(manifests, 'PeerAuthentication', 'zookeeper'));
-  const { annotations, labels } = statefulSetOf(manifests).spec.template.metadata;
+  const { annotations, labels } = getStatefulSet(manifests).spec.template.metadata;
   assert.equal(annotations['traffic.sidecar.istio.io/excludeInboundPorts'], '4888');
   assert.equal(labels['sidecar.istio.io/inject'], 'true');
 });
@@ -83,7 +83,7 @@ test("the example in Istio lets the leader's proxy try its quorum port again", {
     }),
   });
   const { workloadSelector } = filter.parse(only(manifests, 'EnvoyFilter', 'zookeeper')).spec;
-  const { labels } = statefulSetOf(manifests).spec.template.metadata;
+  const { labels } = getStatefulSet(manifests).spec.template.metadata;
   for (const [key, value] of Object.entries(workloadSelector.labels)) {
     assert.equal(labels[key], value);
   }

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import * as z from 'zod';
 import { readPage } from '../../deploy/generate/docs/blocks.ts';
-import { COMMANDS, optionsOf } from '../../src/config/options.ts';
+import { COMMANDS, listCommandOptions } from '../../src/config/options.ts';
 import { SCAN_ERRORS } from '../../src/model/agent-view.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { listCheckNames } from '../../src/report/checks.ts';
@@ -80,7 +80,12 @@ test('every npm command that the pages name exists', () => {
 });
 
 test('every option that the pages name exists', () => {
-  const names = [...COMMANDS.flatMap(optionsOf).map(({ name }) => name), 'help', 'version', 'show'];
+  const names = [
+    ...COMMANDS.flatMap(listCommandOptions).map(({ name }) => name),
+    'help',
+    'version',
+    'show',
+  ];
   for (const page of [readme, reference, contributing]) {
     for (const name of allMatches(page, /`--([a-z-]+)/g)) assert.ok(names.includes(name), name);
   }
@@ -170,7 +175,7 @@ test("the reference's configuration file is taken as it stands", async () => {
   const file = /## Configuration file.*?```yaml\n(.*?)```/s.exec(reference)?.[1] ?? '';
   const taken = await invoke({ argv: ['--config=example.yaml'], file });
   assert.ok(taken.kind === 'serve', taken.kind === 'refused' ? taken.problem : taken.kind);
-  assert.equal(taken.settings.judge.ensemble.kind, 'members');
+  assert.equal(taken.settings.evaluation.ensemble.kind, 'members');
   assert.deepEqual(taken.settings.ask, ['srvr', 'envoy']);
 });
 

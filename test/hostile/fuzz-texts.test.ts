@@ -9,8 +9,8 @@ import { parseMembersFile } from '../../src/collectors/zookeeper/read-members-fi
 import { parseSrvr } from '../../src/collectors/zookeeper/srvr.ts';
 import { parseListing } from '../../src/commands/scan/listings/listing.ts';
 import { readConfigFile } from '../../src/config/config-file.ts';
-import { Problem } from '../../src/config/problem.ts';
 import { readProfileFile } from '../../src/config/profile-file.ts';
+import { UsageError } from '../../src/config/usage-error.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { parseCounters, parseInUse } from '../../src/sockets/counters.ts';
 import { leaderReport } from '../http/sample-report.ts';
@@ -149,7 +149,7 @@ for (const { of, text, read, runs } of READERS) {
         try {
           read(foreign);
         } catch (error) {
-          if (!(error instanceof Problem)) throw error;
+          if (!(error instanceof UsageError)) throw error;
           assert.notEqual(error.message, '');
         }
         const tookMs = performance.now() - beganMs;

@@ -4,8 +4,8 @@ import { parseNarrowJson } from '../../src/collectors/bounded.ts';
 import { parseMembersFile } from '../../src/collectors/zookeeper/read-members-file.ts';
 import { parseSrvr } from '../../src/collectors/zookeeper/srvr.ts';
 import { parseListing } from '../../src/commands/scan/listings/listing.ts';
-import { yamlDocument } from '../../src/config/config-file.ts';
-import { podIdentityIn } from '../../src/config/ensemble.ts';
+import { parseYamlFile } from '../../src/config/config-file.ts';
+import { parsePodIdentity } from '../../src/config/ensemble.ts';
 import { ALL_OPTIONS } from '../../src/config/options.ts';
 import { readEnvironment } from '../../src/config/sources.ts';
 import { parseCounters, parseInterfaceCounters, parseInUse } from '../../src/sockets/counters.ts';
@@ -29,8 +29,8 @@ const READERS: Readonly<Record<string, readonly [Reader, ...string[]]>> = {
     (text) => parseMembersFile(text, 'zk-0'),
     ...['server.1=', 'server.1=zk:2888:3888;'],
   ],
-  YAML: [(text) => yamlDocument('file', text), 'members: ', '"'],
-  'hosts file': [(text) => podIdentityIn(text, 'zk-0'), '10.0.0.1 zk-0.'],
+  YAML: [(text) => parseYamlFile('file', text), 'members: ', '"'],
+  'hosts file': [(text) => parsePodIdentity(text, 'zk-0'), '10.0.0.1 zk-0.'],
   environment: [(text) => readEnvironment({ [`QUORUM_PROBE_${text.slice(0, 1_000)}`]: text })],
   srvr: [parseSrvr, 'Zookeeper version: ', 'Mode: '],
   JSON: [(text) => parseNarrowJson(text, 20_000), '"'],

@@ -66,7 +66,7 @@ export function installLibraries(program: string, root: string): void {
 }
 
 /** Users by name, and the order in which names of hosts are looked up. */
-export function nameService(root: string): void {
+export function installNameService(root: string): void {
   mkdirSync(join(root, 'etc'), { recursive: true });
   writeFileSync(
     join(root, 'etc/passwd'),
@@ -88,7 +88,7 @@ function buildBase(root: string): string {
   const npm = join(run('npm', ['root', '--global']).trim(), 'npm');
   cpSync(npm, join(root, 'usr/local/lib/node_modules/npm'), { recursive: true, dereference: true });
   symlinkSync('../lib/node_modules/npm/bin/npm-cli.js', join(root, bin, 'npm'));
-  nameService(root);
+  installNameService(root);
   mkdirSync(join(root, 'tmp'), { mode: 0o1777 });
   // This machine's own way to the registry.
   const registry = run('npm', ['config', 'get', 'registry']).trim();
@@ -99,9 +99,9 @@ function buildBase(root: string): string {
 }
 
 /** Stands in for the distroless image: Node.js where that has it, its libraries, and nothing else. */
-function runtimeBase(root: string): string {
+function buildRuntimeBase(root: string): string {
   install(fetchNode(), root, 'nodejs/bin/node');
-  nameService(root);
+  installNameService(root);
   for (const mountPoint of ['proc', 'sys', 'dev', 'tmp', 'home/nonroot']) {
     mkdirSync(join(root, mountPoint), { recursive: true });
   }
@@ -115,7 +115,7 @@ export function makeBases(
 ): void {
   const bases = [
     [names.build, buildBase],
-    [names.runtime, runtimeBase],
+    [names.runtime, buildRuntimeBase],
   ] as const;
   for (const [name, fill] of bases) {
     const folder = mkdtempSync(

@@ -38,7 +38,7 @@ mount -t sysfs -o ro sysfs "$root/sys"
 exec setpriv --no-new-privs unshare --root="$root" --wd=/app --setuid="$user" --setgid="$user" "$@"
 `;
 
-function childOf(pid: number): number | null {
+function findChildPid(pid: number): number | null {
   try {
     const [first = ''] = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ');
     return first === '' ? null : Number(first);
@@ -47,13 +47,13 @@ function childOf(pid: number): number | null {
   }
 }
 
-async function started(
+async function waitForStart(
   child: ChildProcess,
   program: string,
   output: () => string,
 ): Promise<number> {
   for (let tries = 0; tries < 500; tries++) {
-    const pid = child.pid === undefined ? null : childOf(child.pid);
+    const pid = child.pid === undefined ? null : findChildPid(child.pid);
     if (pid !== null && readFileSync(`/proc/${pid}/cmdline`, 'utf8').startsWith(program))
       return pid;
     if (child.exitCode !== null) break;
@@ -84,7 +84,7 @@ export async function startContainer(
   }
   const output = () => text;
   const ended = new Promise<number | null>((resolve) => child.on('exit', resolve));
-  const pid = await started(child, command[0] ?? '', output);
+  const pid = await waitForStart(child, command[0] ?? '', output);
   return {
     pid,
     output,

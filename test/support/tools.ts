@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { fetchedTool } from '../deploy/tools.ts';
+import { findFetchedTool } from '../deploy/tools.ts';
 
 /** Programs that some tests run, and that the project does not depend on. */
 export type Tool =
@@ -21,8 +21,8 @@ interface Provided {
 }
 
 const TOOLS: Readonly<Record<Tool, Provided>> = {
-  kubectl: { find: () => fetchedTool('kubectl'), how: '`npm run test:deploy` fetches it' },
-  helm: { find: () => fetchedTool('helm'), how: '`npm run test:deploy` fetches it' },
+  kubectl: { find: () => findFetchedTool('kubectl'), how: '`npm run test:deploy` fetches it' },
+  helm: { find: () => findFetchedTool('helm'), how: '`npm run test:deploy` fetches it' },
   prometheus: {
     find: () => onPath('prometheus'),
     how: 'install the Debian package prometheus',

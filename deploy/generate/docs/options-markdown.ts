@@ -1,4 +1,4 @@
-import { flagsWithValue } from '../../../src/commands/help.ts';
+import { formatOptionSyntax } from '../../../src/commands/help.ts';
 import { ALL_OPTIONS } from '../../../src/config/options.ts';
 import { code, renderTable } from './markdown-table.ts';
 
@@ -8,7 +8,7 @@ export function renderOptions(): string {
     .map((only) => {
       const own = ALL_OPTIONS.filter((option) => option.only === only);
       const rows = own.map((option) => [
-        code(flagsWithValue(option)),
+        code(formatOptionSyntax(option)),
         option.type.form === null || option.default === undefined ? '' : code(option.default),
         option.help,
       ]);

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { hostKey } from '../../config/hosts.ts';
-import { Problem, quote } from '../../config/problem.ts';
+import { normalizeHostName } from '../../config/hosts.ts';
+import { quote, UsageError } from '../../config/usage-error.ts';
 import { checkPorts, parsePort } from '../../config/values.ts';
 import type { Heartbeat, Profile } from '../../model/profile.ts';
 import type { Ensemble, MemberName, QuorumVerifier } from '../../model/settings.ts';
@@ -37,10 +37,10 @@ export function parseMembersFile(text: string, podName: string): MembersFile {
   const properties = readProperties(text);
   try {
     const servers = serversIn(properties, podName);
-    if (servers.length === 0) throw new Problem(noServers(properties));
+    if (servers.length === 0) throw new UsageError(noServers(properties));
     refuseDuplicates(servers);
     if (servers.every(({ said }) => said.observer)) {
-      throw new Problem('has only observers; at least one server must be a participant');
+      throw new UsageError('has only observers; at least one server must be a participant');
     }
     const verifier = verifierIn(properties, servers);
     const leaderServes = lastValue(properties, 'leaderServes');
@@ -58,13 +58,13 @@ export function parseMembersFile(text: string, podName: string): MembersFile {
       ports: portsIn(properties, servers, podName),
     };
   } catch (error) {
-    if (!(error instanceof Problem)) throw error;
+    if (!(error instanceof UsageError)) throw error;
     return { kind: 'invalid', problem: commentBehind(properties, error) ?? error.message };
   }
 }
 
 /** What a problem comes from where somebody wrote a comment behind a value, which this format takes for a part of it. */
-function commentBehind(properties: readonly Property[], { message }: Problem): string | null {
+function commentBehind(properties: readonly Property[], { message }: UsageError): string | null {
   const at = properties.find(({ line }) => message.startsWith(`line ${line}: `));
   if (at === undefined || !/\s[#!]/.test(at.value)) return null;
   return `line ${at.line}: ${at.key} has a comment behind its value, which Java takes for a part of the value; write it on a line of its own`;
@@ -140,7 +140,7 @@ function serversIn(properties: readonly Property[], podName: string): readonly S
     if (!key.startsWith('server.')) return [];
     const id = key.slice('server.'.length);
     if (!/^\d{1,19}$/.test(id)) {
-      throw new Problem(`line ${line}: ${quote(key)} has no number; write it as server.1=`);
+      throw new UsageError(`line ${line}: ${quote(key)} has no number; write it as server.1=`);
     }
     return [
       { line, id: String(BigInt(id)), said: onLine(line, () => parseServerLine(value, podName)) },
@@ -152,7 +152,7 @@ function onLine<T>(line: number, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    throw error instanceof Problem ? new Problem(`line ${line}: ${error.message}`) : error;
+    throw error instanceof UsageError ? new UsageError(`line ${line}: ${error.message}`) : error;
   }
 }
 
@@ -187,10 +187,11 @@ function portsIn(
   servers: readonly Server[],
   podName: string,
 ): FilePorts {
-  const pod = hostKey(podName).split('.')[0];
+  const pod = normalizeHostName(podName).split('.')[0];
   const isOwn = ({ said }: Server): boolean =>
     said.hosts.some(
-      ({ name, literal }) => name === podName || (!literal && hostKey(name).split('.')[0] === pod),
+      ({ name, literal }) =>
+        name === podName || (!literal && normalizeHostName(name).split('.')[0] === pod),
     );
   const own = servers.filter(isOwn);
   const ports = (own.length > 0 ? own : servers).flatMap(({ said }) => said.clientPort ?? []);
@@ -221,21 +222,21 @@ function refuseDuplicates(servers: readonly Server[]): void {
     const { line, id, said } = server;
     const same = byId.get(id);
     if (same !== undefined) {
-      throw new Problem(
+      throw new UsageError(
         `line ${line}: server.${id} is already on line ${same.line}; remove one of them`,
       );
     }
     byId.set(id, server);
     for (const { name } of said.hosts) {
-      const earlier = byHost.get(hostKey(name));
+      const earlier = byHost.get(normalizeHostName(name));
       if (earlier !== undefined) {
-        throw new Problem(
+        throw new UsageError(
           isDeepStrictEqual(earlier.said.electionPorts, said.electionPorts)
             ? `line ${line}: ${quote(name)} is already on line ${earlier.line}; remove one of them`
             : `line ${line}: ${quote(name)} is already on line ${earlier.line}: several servers on one address cannot be told apart; the probe needs an address for each`,
         );
       }
-      byHost.set(hostKey(name), server);
+      byHost.set(normalizeHostName(name), server);
     }
   }
 }

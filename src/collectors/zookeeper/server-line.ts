@@ -1,5 +1,5 @@
-import { isWildcard, normalAddress, parseHost } from '../../config/hosts.ts';
-import { Problem, quote } from '../../config/problem.ts';
+import { isWildcard, parseHost, toCanonicalAddress } from '../../config/hosts.ts';
+import { quote, UsageError } from '../../config/usage-error.ts';
 import { parsePort } from '../../config/values.ts';
 import type { HostName } from '../../model/settings.ts';
 
@@ -21,18 +21,18 @@ export interface ServerLine {
  */
 export function parseServerLine(value: string, podName: string): ServerLine {
   if (value.includes('\\')) {
-    throw new Problem(`${quote(value)} has a backslash; write the addresses without it`);
+    throw new UsageError(`${quote(value)} has a backslash; write the addresses without it`);
   }
   const [servers = '', client = '', ...more] = value.split(';');
   if (more.length > 0) {
-    throw new Problem(`${quote(value)} has more than one semicolon; write one client address`);
+    throw new UsageError(`${quote(value)} has more than one semicolon; write one client address`);
   }
   const [first, ...others] = servers.split('|').map((one) => address(one.trim(), podName));
-  if (first === undefined) throw new Problem(`${quote(value)} has no host`);
+  if (first === undefined) throw new UsageError(`${quote(value)} has no host`);
   const all = [first, ...others];
   const types = new Set(all.flatMap(({ type }) => (type === null ? [] : [type])));
   if (types.size > 1) {
-    throw new Problem('its addresses differ in participant or observer; write the same for all');
+    throw new UsageError('its addresses differ in participant or observer; write the same for all');
   }
   const further = new Map(others.map(({ host }) => [host.name, host]));
   further.delete(first.host.name);
@@ -49,17 +49,19 @@ function address(text: string, podName: string) {
   const [, host, quorum, election, type = null] =
     /^(\[[^\]]*\]|[^:[\]]+):(\d+):(\d+)(?::\s*(\w+))?$/.exec(text) ?? [];
   if (host === undefined || quorum === undefined || election === undefined) {
-    throw new Problem(
+    throw new UsageError(
       `${quote(text)} is not a server; write it as zk-0.zk:2888:3888, IPv6 addresses in brackets`,
     );
   }
   if (type !== null && !/^(?:participant|observer)$/i.test(type)) {
-    throw new Problem(`${quote(type)} is not a type of server; write participant or observer`);
+    throw new UsageError(`${quote(type)} is not a type of server; write participant or observer`);
   }
   const quorumPort = parsePort(quorum);
   const electionPort = parsePort(election);
   if (quorumPort === electionPort) {
-    throw new Problem(`port ${quorumPort} cannot be both quorum and election; give each its own`);
+    throw new UsageError(
+      `port ${quorumPort} cannot be both quorum and election; give each its own`,
+    );
   }
   const kind = type?.toLowerCase() ?? null;
   return { host: hostOrSelf(host.trim(), podName), type: kind, quorumPort, electionPort };
@@ -69,7 +71,7 @@ function address(text: string, podName: string) {
 function clientPort(text: string): number {
   const [, host, port] = /^(?:(\[[^\]]*\]|[^:[\]]+):)?\s*(\d+)$/.exec(text) ?? [];
   if (port === undefined) {
-    throw new Problem(
+    throw new UsageError(
       `${quote(text)} is not a client address; write it as 2181 or 0.0.0.0:2181, IPv6 addresses in brackets`,
     );
   }
@@ -78,12 +80,12 @@ function clientPort(text: string): number {
 }
 
 function isAnyAddress(host: string): boolean {
-  const normal = normalAddress(host);
+  const normal = toCanonicalAddress(host);
   return normal !== null && isWildcard(normal);
 }
 
 function hostOrSelf(text: string, podName: string): HostName {
   return isAnyAddress(text)
-    ? { name: podName, literal: normalAddress(podName) !== null }
+    ? { name: podName, literal: toCanonicalAddress(podName) !== null }
     : parseHost(text);
 }

@@ -1,4 +1,4 @@
-import { Problem, quote } from '../../config/problem.ts';
+import { quote, UsageError } from '../../config/usage-error.ts';
 import type { VoteGroup, VoteWeights } from '../../model/settings.ts';
 import type { Property } from './properties.ts';
 
@@ -34,7 +34,7 @@ export function voteWeights(
   const read = groups.map((property) => voteGroup(property, servers, weights, groupOf));
   const stray = servers.find(({ id, observer }) => !observer && !groupOf.has(id));
   if (stray !== undefined) {
-    throw new Problem(
+    throw new UsageError(
       `server.${stray.id} is in no group, and with weights or groups every participant must be in one; add it to a group.N line`,
     );
   }
@@ -45,11 +45,12 @@ export function voteWeights(
 function addWeight(weights: Map<string, number>, { line, key, value }: Property): void {
   const id = idIn(line, key, 'weight', 'weight.1=2');
   if (!/^\d{1,10}$/.test(value) || Number(value) > MOST_WEIGHT) {
-    throw new Problem(
+    throw new UsageError(
       `line ${line}: ${quote(value)} is not a weight; write a whole number from 0 to ${MOST_WEIGHT}`,
     );
   }
-  if (weights.has(id)) throw new Problem(`line ${line}: ${key} is given twice; remove one of them`);
+  if (weights.has(id))
+    throw new UsageError(`line ${line}: ${key} is given twice; remove one of them`);
   weights.set(id, Number(value));
 }
 
@@ -64,19 +65,19 @@ function voteGroup(
   let totalWeight = 0;
   for (const text of value.split(':')) {
     if (!/^\d{1,19}$/.test(text)) {
-      throw new Problem(
+      throw new UsageError(
         `line ${line}: ${quote(text)} is not the number of a server; write the group as 1:2:3`,
       );
     }
     const id = String(BigInt(text));
     const earlier = groupOf.get(id);
     if (earlier !== undefined) {
-      throw new Problem(`line ${line}: server.${id} is already in the group on line ${earlier}`);
+      throw new UsageError(`line ${line}: server.${id} is already in the group on line ${earlier}`);
     }
     groupOf.set(id, line);
     const weight = weights.get(id);
     if (weight === undefined) {
-      throw new Problem(
+      throw new UsageError(
         `line ${line}: ${key} names server.${id}, which is not a participant and has no weight; leave it out`,
       );
     }
@@ -90,7 +91,7 @@ function voteGroup(
 function idIn(line: number, key: string, kind: string, example: string): string {
   const [, id] = /^[a-z]+\.(\d{1,19})$/.exec(key) ?? [];
   if (id !== undefined) return String(BigInt(id));
-  throw new Problem(`line ${line}: ${quote(key)} is not a ${kind}; write it as ${example}`);
+  throw new UsageError(`line ${line}: ${quote(key)} is not a ${kind}; write it as ${example}`);
 }
 
 function refuseTwice(groups: readonly Property[]): void {
@@ -98,7 +99,9 @@ function refuseTwice(groups: readonly Property[]): void {
   for (const { line, key } of groups) {
     const earlier = lines.get(key);
     if (earlier !== undefined) {
-      throw new Problem(`line ${line}: ${key} is already on line ${earlier}; remove one of them`);
+      throw new UsageError(
+        `line ${line}: ${key} is already on line ${earlier}; remove one of them`,
+      );
     }
     lines.set(key, line);
   }

@@ -1,6 +1,6 @@
 import { DIAGNOSE_OPTIONS as OPTIONS } from '../../config/options.ts';
-import { Problem, quote } from '../../config/problem.ts';
-import { readWords, valuesIn } from '../../config/sources.ts';
+import { parseCommandLine, parseOptions } from '../../config/sources.ts';
+import { quote, UsageError } from '../../config/usage-error.ts';
 import { AUTO_PROFILE } from '../../config/values.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { JudgeSettings } from '../../model/settings.ts';
@@ -43,11 +43,11 @@ const CLUSTER_OPTIONS = [
 
 /** Reads the words after `diagnose`; throws a Problem that says what to write instead. */
 export function readDiagnoseArguments(args: readonly string[]): DiagnoseSettings {
-  const { given: written, others: targets } = readWords(args, 'diagnose');
-  const options = valuesIn(written, OPTIONS);
+  const { given: written, positionals: targets } = parseCommandLine(args, 'diagnose');
+  const options = parseOptions(written, OPTIONS);
   const { from, save, watch, debugImage, output, profile } = options;
   if (options.json && output !== null && output !== 'json') {
-    throw new Problem('--json and -o exclude each other; give one of them');
+    throw new UsageError('--json and -o exclude each other; give one of them');
   }
   const settings = {
     output: options.json ? 'json' : (output ?? 'table'),
@@ -64,17 +64,19 @@ export function readDiagnoseArguments(args: readonly string[]): DiagnoseSettings
   if (from !== null) {
     const other = CLUSTER_OPTIONS.find(({ name }) => written.has(name));
     if (other !== undefined) {
-      throw new Problem(
+      throw new UsageError(
         `--${other.name} has no effect with --from, which asks no cluster; leave it out`,
       );
     }
     if (targets[0] !== undefined) {
-      throw new Problem(`unexpected argument ${quote(targets[0])}: --from judges the folder alone`);
+      throw new UsageError(
+        `unexpected argument ${quote(targets[0])}: --from judges the folder alone`,
+      );
     }
     return { ...settings, source: { kind: 'folder', path: from } };
   }
   if (watch && save !== null) {
-    throw new Problem('--save and --watch exclude each other; give one of them');
+    throw new UsageError('--save and --watch exclude each other; give one of them');
   }
   const target = parseTarget(targets, options.selector);
   const flags = (['context', 'kubeconfig', 'namespace'] as const).flatMap((name) =>
@@ -98,20 +100,20 @@ function parseTarget(args: readonly string[], selector: string | null): Target {
   const objects = args.map((arg) => {
     const [, set, name] = OBJECT_REFERENCE.exec(arg) ?? [];
     if (name !== undefined) return { name, isSet: set !== undefined };
-    throw new Problem(
+    throw new UsageError(
       `${quote(arg)} is neither a StatefulSet nor a pod; write statefulset/NAME or a pod's name`,
     );
   });
   const [first, second] = objects;
   if (selector !== null) {
     if (first !== undefined) {
-      throw new Problem(`-l and ${quote(first.name)} exclude each other; give one of them`);
+      throw new UsageError(`-l and ${quote(first.name)} exclude each other; give one of them`);
     }
-    if (selector.startsWith('-')) throw new Problem(`-l needs a selector, such as app=zk`);
+    if (selector.startsWith('-')) throw new UsageError(`-l needs a selector, such as app=zk`);
     return { kind: 'selector', selector };
   }
   if (first === undefined) {
-    throw new Problem(
+    throw new UsageError(
       'diagnose needs a target: statefulset/NAME, names of pods, or -l SELECTOR; to judge a saved folder, --from DIR',
     );
   }
@@ -119,7 +121,7 @@ function parseTarget(args: readonly string[], selector: string | null): Target {
     return { kind: 'pods', names: [...new Set(objects.map(({ name }) => name))] };
   }
   if (second === undefined) return { kind: 'statefulset', name: first.name };
-  throw new Problem(`${quote(second.name)}: one StatefulSet is diagnosed at a time`);
+  throw new UsageError(`${quote(second.name)}: one StatefulSet is diagnosed at a time`);
 }
 
 /** As a person wrote it, for headings. */

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { Problem } from '../../config/problem.ts';
+import { UsageError } from '../../config/usage-error.ts';
 import { createKubectl } from '../../kubernetes/kubectl.ts';
 import type { TerminalOutput } from '../../util/terminal.ts';
 import { analyzeEnsemble } from './analyze/analyze.ts';
@@ -93,7 +93,7 @@ function createDependencies(
 
 /** Says in one line why there is no diagnosis; whatever is not the user's or the cluster's fault is thrown again. */
 function reportProblem(error: unknown, { error: say, progress }: DiagnoseIo): number {
-  if (!(error instanceof Problem)) throw error;
+  if (!(error instanceof UsageError)) throw error;
   progress?.('');
   say(`quorum-probe: ${error.message}\n`);
   return 2;

@@ -4,14 +4,14 @@ import { needsMajority } from '../../model/profile.ts';
 import { PROFILES } from '../../profiles/index.ts';
 import { isParallel, waitsForHands } from './gate.ts';
 import {
+  findServerContainer,
+  formatObjectName,
+  isSameNamespace,
+  listAppContainers,
   type StatefulSet,
-  sameNamespace,
-  serverAmong,
-  serverContainers,
-  titleOf,
 } from './manifest.ts';
-import { aboutMesh } from './mesh.ts';
-import { kubeletPort, PORT, type SidecarPlan, UID, WEB_FILES } from './sidecar.ts';
+import { adviseOnMesh } from './mesh.ts';
+import { getKubeletPort, PROBE_PORT, PROBE_UID, type SidecarPlan, WEB_FILES } from './sidecar.ts';
 
 /** A sentence, or nothing where it does not apply. */
 type Advice = string | false | null;
@@ -30,7 +30,7 @@ export function adviceFor(
     ...aboutPod(set, plan),
     ...aboutOwners(set),
     ...aboutServer(set, plan),
-    aboutMesh(set, plan, objects),
+    adviseOnMesh(set, plan, objects),
     aboutWeb(plan),
     !plan.image.includes('/') &&
       `image ${plan.image} has no registry: set --image to where you pushed it`,
@@ -48,7 +48,7 @@ function aboutService(
     return ['it has no serviceName, so its pods have no DNS names: set it to a headless Service'];
   }
   const service = selectServices(objects).find(
-    (one) => one.metadata.name === serviceName && sameNamespace(one, set),
+    (one) => one.metadata.name === serviceName && isSameNamespace(one, set),
   );
   const why = `without it the other members cannot find one that is not ready${gate ? ', and with the gate none becomes ready' : ''}`;
   if (!service) {
@@ -56,7 +56,7 @@ function aboutService(
       `Service ${serviceName} is not in the input: make sure that it is headless and has publishNotReadyAddresses: true; ${why}`,
     ];
   }
-  const title = titleOf(service);
+  const title = formatObjectName(service);
   return [
     service.spec.clusterIP !== 'None' &&
       `${title} is not headless: set clusterIP: None, or the pods have no DNS names`,
@@ -137,15 +137,15 @@ function aboutReplicas(set: StatefulSet, objects: readonly unknown[]): Advice {
 }
 
 function aboutPod(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
-  const ours = [PORT, kubeletPort(plan)];
+  const ours = [PROBE_PORT, getKubeletPort(plan)];
   return [
     set.spec.template.spec.hostNetwork === true &&
-      `it has hostNetwork: true, so the probe sees the sockets of the whole node and uses the node's port ${PORT}: turn hostNetwork off`,
-    ...serverContainers(set).flatMap(({ name, ports }) =>
+      `it has hostNetwork: true, so the probe sees the sockets of the whole node and uses the node's port ${PROBE_PORT}: turn hostNetwork off`,
+    ...listAppContainers(set).flatMap(({ name, ports }) =>
       (ports ?? []).map(
         ({ containerPort: port }) =>
           ours.includes(port) &&
-          `container ${name} also declares port ${port}, on which the probe serves: change one of them (${port === PORT ? 'QUORUM_PROBE_LISTEN' : '--listen-health'})`,
+          `container ${name} also declares port ${port}, on which the probe serves: change one of them (${port === PROBE_PORT ? 'QUORUM_PROBE_LISTEN' : '--listen-health'})`,
       ),
     ),
   ];
@@ -154,13 +154,13 @@ function aboutPod(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
 function aboutOwners(set: StatefulSet): readonly Advice[] {
   const usual = set.spec.template.spec.securityContext?.runAsUser ?? null;
   const uidOf = (one: ContainerObject) => one.securityContext?.runAsUser ?? usual;
-  const others = serverContainers(set);
+  const others = listAppContainers(set);
   const uids = new Set(others.map(uidOf));
   const [uid = null] = uids;
-  const likeProbe = others.find((one) => uidOf(one) === UID);
+  const likeProbe = others.find((one) => uidOf(one) === PROBE_UID);
   return [
     likeProbe !== undefined &&
-      `container ${likeProbe.name} runs as uid ${UID}, like the probe, so their sockets cannot be told apart: give it another uid`,
+      `container ${likeProbe.name} runs as uid ${PROBE_UID}, like the probe, so their sockets cannot be told apart: give it another uid`,
     others.length > 1 &&
       uids.size === 1 &&
       uid !== null &&
@@ -171,8 +171,8 @@ function aboutOwners(set: StatefulSet): readonly Advice[] {
 /** What the server's container has of its own where a gate or a hold would put something. */
 function aboutServer(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
   const { gate, hold, ask, profile } = plan;
-  const server = serverAmong(set, profile);
-  const port = kubeletPort(plan);
+  const server = findServerContainer(set, profile);
+  const port = getKubeletPort(plan);
   const asked = server?.readinessProbe?.httpGet;
   const isAsked = asked?.path === '/readyz' && asked.port === port;
   return [
@@ -196,6 +196,6 @@ function aboutWeb({ webConfigSecret, ask }: SidecarPlan): Advice {
   const files = [WEB_FILES.web, ...(ask.includes('peers') ? [WEB_FILES.peers] : [])];
   return (
     webConfigSecret !== null &&
-    `Secret ${webConfigSecret} must hold ${files.join(' and ')} and the files that they name, or the pods do not start; and Prometheus must scrape port ${PORT} as these say`
+    `Secret ${webConfigSecret} must hold ${files.join(' and ')} and the files that they name, or the pods do not start; and Prometheus must scrape port ${PROBE_PORT} as these say`
   );
 }

@@ -1,9 +1,14 @@
-import { INJECT_OPTIONS as OPTIONS, variableOf } from '../../config/options.ts';
-import { Problem, quote } from '../../config/problem.ts';
-import { type GivenSettings, readWords, valueIn, valuesIn } from '../../config/sources.ts';
+import { INJECT_OPTIONS as OPTIONS, toEnvVarName } from '../../config/options.ts';
+import {
+  parseCommandLine,
+  parseOption,
+  parseOptions,
+  type RawSettings,
+} from '../../config/sources.ts';
+import { quote, UsageError } from '../../config/usage-error.ts';
 import { AUTO_PROFILE } from '../../config/values.ts';
 import type { Asked } from '../../model/settings.ts';
-import { type Given, HEALTH_PORT, type Manner, PORT } from './sidecar.ts';
+import { type EnvOverrides, HEALTH_PORT, PROBE_PORT, type SidecarOptions } from './sidecar.ts';
 
 /** What `inject` is to do. */
 export interface InjectSettings {
@@ -11,13 +16,13 @@ export interface InjectSettings {
   readonly file: string;
   /** The names of the sets that are meant; all of known systems where there are none. */
   readonly statefulSets: readonly string[];
-  readonly action: Action;
+  readonly action: InjectAction;
 }
 
-export type Action = { readonly kind: 'remove' } | Adding;
+export type InjectAction = { readonly kind: 'remove' } | AddProbeOptions;
 
 /** What is added, and how. */
-export interface Adding extends Manner {
+export interface AddProbeOptions extends SidecarOptions {
   readonly kind: 'add';
   /** The profile's name; `null` where the manifest is to show it. */
   readonly profile: string | null;
@@ -26,41 +31,41 @@ export interface Adding extends Manner {
   /** `null` unless given. */
   readonly ask: readonly Asked[] | null;
   /** Ports and members as the user gave them. */
-  readonly given: Given;
+  readonly overrides: EnvOverrides;
   /** Whether to print a policy for the pods of operators instead. */
   readonly policy: boolean;
 }
 
 /** Reads the words after `inject`; throws a Problem that says what to write instead. */
-export function readInjectArguments(words: readonly string[], version: string): InjectSettings {
-  const { given, others } = readWords(words, 'inject');
+export function readInjectArguments(args: readonly string[], version: string): InjectSettings {
+  const { given, positionals: others } = parseCommandLine(args, 'inject');
   const [file = '-', second] = others;
   if (second !== undefined) {
-    throw new Problem(
+    throw new UsageError(
       `unexpected argument ${quote(second)}; give one file, or - for standard input`,
     );
   }
-  const statefulSets = valueIn(given, OPTIONS.statefulset) ?? [];
-  if (valueIn(given, OPTIONS.remove)) {
+  const statefulSets = parseOption(given, OPTIONS.statefulset) ?? [];
+  if (parseOption(given, OPTIONS.remove)) {
     const other = [...given.keys()].find((name) => name !== 'remove' && name !== 'statefulset');
     if (other !== undefined)
-      throw new Problem(`--${other} has no effect with --remove; leave it out`);
+      throw new UsageError(`--${other} has no effect with --remove; leave it out`);
     return { file, statefulSets, action: { kind: 'remove' } };
   }
-  return { file, statefulSets, action: addingFrom(given, version) };
+  return { file, statefulSets, action: parseAddOptions(given, version) };
 }
 
-function addingFrom(given: GivenSettings, version: string): Adding {
+function parseAddOptions(given: RawSettings, version: string): AddProbeOptions {
   if (given.has('policy') && given.has('hold')) {
-    throw new Problem(
+    throw new UsageError(
       '--hold has no effect with --policy, which changes no container of the server',
     );
   }
-  const options = valuesIn(given, OPTIONS);
+  const options = parseOptions(given, OPTIONS);
   const { profile, gate, hold, ask, policy, webConfigSecret, listenHealth } = options;
-  if (listenHealth === PORT) {
-    throw new Problem(
-      `--listen-health: ${PORT} is the probe's common port; choose another, such as ${HEALTH_PORT}`,
+  if (listenHealth === PROBE_PORT) {
+    throw new UsageError(
+      `--listen-health: ${PROBE_PORT} is the probe's common port; choose another, such as ${HEALTH_PORT}`,
     );
   }
   return {
@@ -71,10 +76,10 @@ function addingFrom(given: GivenSettings, version: string): Adding {
     placement: options.nativeSidecar ? 'native-sidecar' : 'container',
     healthPort: listenHealth ?? (webConfigSecret === null ? null : HEALTH_PORT),
     // Ports and members as the probe will read them.
-    given: Object.fromEntries(
+    overrides: Object.fromEntries(
       [OPTIONS.ports, OPTIONS.members, OPTIONS.observers].flatMap((option) => {
         const text = given.get(option.name)?.text;
-        return text === undefined ? [] : [[variableOf(option), text]];
+        return text === undefined ? [] : [[toEnvVarName(option), text]];
       }),
     ),
   };

@@ -19,19 +19,19 @@ import { tryParseJson } from '../../kubernetes/objects.ts';
 import { GATE_PATHS } from './gate.ts';
 import {
   CONTAINER_NAME,
-  type Given,
+  type EnvOverrides,
+  type FieldChange,
   type Json,
-  LABEL,
   NO_TOKEN_COMMENT,
-  type Part,
-  VOLUME_NAME,
+  NO_TOKEN_VOLUME_NAME,
+  PROBE_LABEL,
   VOLUME_NAMES,
 } from './sidecar.ts';
 
 /** The annotation of a StatefulSet by which an injection is known, and taken back. */
-export const ANNOTATION = 'quorum-probe/injected';
+export const INJECTED_ANNOTATION = 'quorum-probe/injected';
 
-type Path = Part['path'];
+type Path = FieldChange['path'];
 
 /** A StatefulSet as a part of its document. */
 export interface EditedSet {
@@ -42,8 +42,8 @@ export interface EditedSet {
 }
 
 export const POD: Path = ['spec', 'template', 'spec'];
-const MARK: Path = ['metadata', 'annotations', ANNOTATION];
-const LABELLED: Path = ['spec', 'template', 'metadata', 'labels', LABEL.key];
+const MARK: Path = ['metadata', 'annotations', INJECTED_ANNOTATION];
+const LABELLED: Path = ['spec', 'template', 'metadata', 'labels', PROBE_LABEL.key];
 /** What is known as the probe's by its name. */
 const OWN: readonly Path[] = [
   MARK,
@@ -73,12 +73,12 @@ function nameOf(path: Path): string {
 }
 
 /** Puts the parts into a set, with the label and the annotation by which they are found again. */
-export function addParts(set: EditedSet, parts: readonly Part[], said: Given): void {
+export function addParts(set: EditedSet, parts: readonly FieldChange[], said: EnvOverrides): void {
   const trace: Trace = { made: [], was: {} };
   const aliases = new Set<string>();
   visit(set.document, { Alias: (_, { source }) => void aliases.add(source) });
   for (const part of [
-    { path: LABELLED, value: LABEL.value },
+    { path: LABELLED, value: PROBE_LABEL.value },
     ...parts,
     { path: MARK, value: '' },
   ]) {
@@ -94,7 +94,7 @@ export function addParts(set: EditedSet, parts: readonly Part[], said: Given): v
 
 function put(
   { document, root, refusal }: EditedSet,
-  { path, value }: Part,
+  { path, value }: FieldChange,
   trace: Trace,
   aliases: ReadonlySet<string>,
 ): void {
@@ -166,7 +166,7 @@ export function removeParts({ root, refusal }: EditedSet): void {
   const { data: trace } = traceSchema.safeParse(tryParseJson(String(root.getIn(MARK))));
   if (trace === undefined)
     throw refusal(
-      `its annotation ${ANNOTATION}`,
+      `its annotation ${INJECTED_ANNOTATION}`,
       'is not as inject wrote it; remove the probe by hand',
     );
   const traced = [...trace.made, ...Object.keys(trace.was)];
@@ -223,7 +223,7 @@ function nodeFor(document: Document, value: Json, isExplained: boolean): Node {
   if (isExplained) {
     visit(node, {
       Map: (_, map) => {
-        if (map.get('name') !== VOLUME_NAME || !map.has('mountPath')) return;
+        if (map.get('name') !== NO_TOKEN_VOLUME_NAME || !map.has('mountPath')) return;
         map.commentBefore = NO_TOKEN_COMMENT.map((line) => ` ${line}`).join('\n');
       },
     });
@@ -232,7 +232,7 @@ function nodeFor(document: Document, value: Json, isExplained: boolean): Node {
 }
 
 /** A value as lines of block YAML without indentation. */
-export function blockYaml(value: Json): readonly string[] {
+export function formatBlockYaml(value: Json): readonly string[] {
   const document = new Document();
   document.contents = nodeFor(document, value, true);
   return document.toString({ lineWidth: 0 }).trimEnd().split('\n');

@@ -1,7 +1,7 @@
 import type { StatefulSetObject } from '../../kubernetes/objects.ts';
-import { GATE_POLICY, type Part } from './sidecar.ts';
+import { type FieldChange, GATE_SPEC_FIELDS } from './sidecar.ts';
 
-const STRATEGY: Part['path'] = ['spec', 'updateStrategy'];
+const STRATEGY: FieldChange['path'] = ['spec', 'updateStrategy'];
 const STRATEGY_TYPE = [...STRATEGY, 'type'];
 const PARTITION = [...STRATEGY, 'rollingUpdate', 'partition'];
 
@@ -29,8 +29,8 @@ export function waitsForHands({ spec }: StatefulSetObject): boolean {
  * What a set needs for its gate. A set that is Parallel itself is not to be rolled out by its controller, which from
  * Kubernetes 1.37 on deletes every old pod that is not available at once.
  */
-export function gateFields(set: StatefulSetObject): readonly Part[] {
-  const { minReadySeconds } = GATE_POLICY;
+export function gateFields(set: StatefulSetObject): readonly FieldChange[] {
+  const { minReadySeconds } = GATE_SPEC_FIELDS;
   return [
     ...((set.spec.minReadySeconds ?? 0) >= minReadySeconds
       ? []
@@ -40,7 +40,7 @@ export function gateFields(set: StatefulSetObject): readonly Part[] {
 }
 
 /** `OnDelete` takes no `rollingUpdate` beside it: where there is one, a partition holds all pods. */
-function heldStrategy({ spec }: StatefulSetObject): Part {
+function heldStrategy({ spec }: StatefulSetObject): FieldChange {
   const { updateStrategy } = spec;
   if (!updateStrategy) return { path: STRATEGY, value: { type: 'OnDelete' } };
   return updateStrategy.rollingUpdate

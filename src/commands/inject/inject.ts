@@ -2,23 +2,35 @@ import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { getHeapStatistics } from 'node:v8';
 import { type Document, isMap, parse } from 'yaml';
-import { Problem, reasonOf } from '../../config/problem.ts';
+import { describeFileError, UsageError } from '../../config/usage-error.ts';
 import { decodeText, detectEncoding, readInput } from '../../util/regular-file.ts';
 import { readPackageVersion } from '../../util/version.ts';
 import { adviceFor } from './advice.ts';
-import { type Adding, type InjectSettings, readInjectArguments } from './arguments.ts';
+import { type AddProbeOptions, type InjectSettings, readInjectArguments } from './arguments.ts';
+import { indexManifests, type Manifests } from './declared-config.ts';
+import {
+  type LocatedSet,
+  type ManifestDocument,
+  parseManifestDocument,
+  parseManifests,
+  printPiece,
+} from './documents.ts';
 import { addParts, type EditedSet, removeParts } from './edit.ts';
 import {
-  asStatefulSet,
+  findSetsWithInvalidReplicas,
+  formatObjectName,
+  listAppContainers,
+  parseStatefulSet,
   type StatefulSet,
-  serverContainers,
-  titleOf,
-  uncountedSets,
 } from './manifest.ts';
-import { chooseFor, earlierProbe, type Planned, partsOf, planFor } from './plan.ts';
-import { aboutOperators, policiesFor } from './policy.ts';
-import { type Stream, streamOf } from './said.ts';
-import { type LocatedSet, type Piece, parsePiece, printPiece, readStream } from './stream.ts';
+import {
+  chooseProfile,
+  findExistingProbe,
+  type InjectionPlan,
+  listChanges,
+  planInjection,
+} from './plan.ts';
+import { adviseOnOperators, generatePolicies } from './policy.ts';
 
 export interface InjectIo {
   readonly out: (text: string) => void;
@@ -38,14 +50,14 @@ const KUSTOMIZATIONS = ['kustomization.yaml', 'kustomization.yml', 'Kustomizatio
  * Prints the manifests with the probe added or taken out, and on standard error what was changed and what
  * should be. Resolves to 0, or to 2, with nothing printed, for bad usage and for input that is not understood.
  */
-export async function inject(words: readonly string[], io: InjectIo): Promise<number> {
+export async function inject(args: readonly string[], io: InjectIo): Promise<number> {
   try {
-    const settings = readInjectArguments(words, readPackageVersion());
+    const settings = readInjectArguments(args, readPackageVersion());
     const { file } = settings;
     const source = file === '-' ? 'standard input' : file;
     const read = io.readBytes ?? readInput;
     const bytes = await read(file).catch((error: unknown) => {
-      throw new Problem(reasonOf(error));
+      throw new UsageError(describeFileError(error));
     });
     const text = decode(bytes, source);
     const beside = file === '-' ? [] : await kustomizationBeside(file, io);
@@ -55,7 +67,7 @@ export async function inject(words: readonly string[], io: InjectIo): Promise<nu
     for (const line of report) io.error(`quorum-probe: ${line}\n`);
     return 0;
   } catch (error) {
-    if (!(error instanceof Problem)) throw error;
+    if (!(error instanceof UsageError)) throw error;
     io.error(`quorum-probe: ${error.message}\n`);
     return 2;
   }
@@ -68,7 +80,7 @@ function decode(bytes: Uint8Array, source: string): string {
       ? new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
       : decodeText(bytes, { fatal: true });
   } catch {
-    throw new Problem(`${source} is neither UTF-8 nor UTF-16; convert it first`);
+    throw new UsageError(`${source} is neither UTF-8 nor UTF-16; convert it first`);
   }
 }
 
@@ -85,7 +97,7 @@ async function kustomizationBeside(file: string, { readText }: InjectIo): Promis
 }
 
 /** Manifests with or without the probe, and what to report of it, one line each. */
-export interface Injected {
+export interface InjectResult {
   readonly text: string;
   readonly report: readonly string[];
 }
@@ -103,20 +115,20 @@ export function injectInto(
   { statefulSets: names, action }: InjectSettings,
   beside: readonly unknown[] = [],
   heapBytes = Number.POSITIVE_INFINITY,
-): Injected {
+): InjectResult {
   const mark = text.startsWith(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK : '';
-  const pieces = readStream(text.slice(mark.length), source, heapBytes);
+  const pieces = parseManifests(text.slice(mark.length), source, heapBytes);
   const sets = pieces.flatMap((piece) => piece.sets.map(({ set }) => set));
   const objects = [...pieces.flatMap((piece) => piece.objects), ...beside];
   refuseAbsent(names, sets, objects, source);
   const isNamed = names.length > 0;
   if (action.kind === 'add' && action.profile !== null && sets.length > 1 && !isNamed) {
-    throw new Problem(
+    throw new UsageError(
       `${source} has ${sets.length} StatefulSets; name the one that runs ${action.profile} with --statefulset`,
     );
   }
-  if (action.kind === 'add' && action.policy) return policiesFor(objects, source, action);
-  const stream = streamOf(sets, objects);
+  if (action.kind === 'add' && action.policy) return generatePolicies(objects, source, action);
+  const stream = indexManifests(sets, objects);
   const done = pieces.map((piece) => {
     const meant = piece.sets.filter(({ set }) => !isNamed || names.includes(set.metadata.name));
     return action.kind === 'remove'
@@ -125,8 +137,10 @@ export function injectInto(
   });
   const report = [
     ...done.flatMap((one) => one.report),
-    ...uncountedSets(objects).map(({ name, why }) => `StatefulSet ${name}: unchanged: ${why}`),
-    ...aboutOperators(objects),
+    ...findSetsWithInvalidReplicas(objects).map(
+      ({ name, why }) => `StatefulSet ${name}: unchanged: ${why}`,
+    ),
+    ...adviseOnOperators(objects),
   ];
   return {
     text: mark + done.map((one) => one.text).join(''),
@@ -143,54 +157,54 @@ function refuseAbsent(
   const found = sets.map(({ metadata }) => metadata.name);
   const absent = names.find((name) => !found.includes(name));
   if (absent === undefined) return;
-  const uncounted = uncountedSets(objects).find(({ name }) => name === absent);
-  throw new Problem(
+  const uncounted = findSetsWithInvalidReplicas(objects).find(({ name }) => name === absent);
+  throw new UsageError(
     uncounted === undefined
       ? `--statefulset: ${source} has no StatefulSet ${absent} with containers; it has ${found.join(', ') || 'none'}`
       : `StatefulSet ${absent}: ${uncounted.why}`,
   );
 }
 
-function removedFrom({ text }: Piece, meant: readonly LocatedSet[]): Injected {
-  const injected = meant.filter(({ set }) => earlierProbe(set) !== null);
+function removedFrom({ text }: ManifestDocument, meant: readonly LocatedSet[]): InjectResult {
+  const injected = meant.filter(({ set }) => findExistingProbe(set) !== null);
   if (injected.length === 0) return { text, report: [] };
-  const document = parsePiece(text);
+  const document = parseManifestDocument(text);
   for (const located of injected) removeParts(editedSet(document, located));
   return {
     text: printPiece(document, text),
-    report: injected.map(({ set }) => `${titleOf(set)}: removed the probe`),
+    report: injected.map(({ set }) => `${formatObjectName(set)}: removed the probe`),
   };
 }
 
 function addedTo(
-  { text }: Piece,
+  { text }: ManifestDocument,
   meant: readonly LocatedSet[],
-  action: Adding,
+  action: AddProbeOptions,
   isNamed: boolean,
-  stream: Stream,
-): Injected {
+  stream: Manifests,
+): InjectResult {
   const report: string[] = [];
   let document: Document | null = null;
   let isChanged = false;
   for (const located of meant) {
-    const title = titleOf(located.set);
-    const choice = chooseFor(located.set, action, isNamed, stream);
+    const title = formatObjectName(located.set);
+    const choice = chooseProfile(located.set, action, isNamed, stream);
     if (choice.kind === 'leave') {
       report.push(`${title}: unchanged: ${choice.reason}`);
       continue;
     }
-    document ??= parsePiece(text);
+    document ??= parseManifestDocument(text);
     const edited = editedSet(document, located);
     const before: unknown = edited.root.toJS(document);
-    const earlier = earlierProbe(located.set);
+    const earlier = findExistingProbe(located.set);
     if (earlier !== null) removeParts(edited);
-    const set = asStatefulSet(edited.root.toJS(document)) ?? located.set;
-    const planned = planFor(located.set, choice.profile, action, stream);
-    const { plan, said, unclear } = planned;
-    addParts(edited, partsOf(set, plan), said);
+    const set = parseStatefulSet(edited.root.toJS(document)) ?? located.set;
+    const planned = planInjection(located.set, choice.profile, action, stream);
+    const { plan, derived: said, unclear } = planned;
+    addParts(edited, listChanges(set, plan), said);
     // What says the same is left as it is written.
     isChanged ||= !isDeepStrictEqual(edited.root.toJS(document), before);
-    const beside = serverContainers(set).map(({ name }) => name);
+    const beside = listAppContainers(set).map(({ name }) => name);
     const left = action.ask?.filter((word) => !plan.ask.includes(word)) ?? [];
     const lines = [
       `added the probe beside ${beside.join(', ')} with profile ${plan.profile} (${choice.by}); ${whatItDoes(planned)}`,
@@ -210,14 +224,14 @@ function addedTo(
 
 function editedSet(document: Document, { path, set }: LocatedSet): EditedSet {
   const refusal = (place: string, why: string) =>
-    new Problem(`${titleOf(set)}: cannot be changed in place: ${place} ${why}`);
+    new UsageError(`${formatObjectName(set)}: cannot be changed in place: ${place} ${why}`);
   const root = document.getIn(path, true);
   if (!isMap(root)) throw refusal('it', 'is written as an alias; write it out');
   return { document, root, refusal };
 }
 
-function whatItDoes({ plan, namesPorts }: Planned): string {
-  const { placement, gate, hold, service, replicas, given, ask, healthPort } = plan;
+function whatItDoes({ plan, namesPorts }: InjectionPlan): string {
+  const { placement, gate, hold, service, replicas, overrides: given, ask, healthPort } = plan;
   const members = given.QUORUM_PROBE_MEMBERS?.replaceAll(',', ', ');
   const whose = service === null ? 'the service in /etc/hosts' : `service ${service}`;
   const clauses = [

@@ -12,11 +12,11 @@ import { isProbeContainer, summarizeContainer } from '../diagnose/collect/pods.t
 export type StatefulSet = StatefulSetManifest;
 
 /** `null` for anything else, patches of one among it. */
-export function asStatefulSet(value: unknown): StatefulSet | null {
+export function parseStatefulSet(value: unknown): StatefulSet | null {
   return selectStatefulSetManifests([value])[0] ?? null;
 }
 
-const uncounted = z.object({
+const invalidReplicasSchema = z.object({
   apiVersion: z.string().startsWith('apps/'),
   kind: z.literal('StatefulSet'),
   metadata: z.object({ name: z.string() }),
@@ -25,11 +25,11 @@ const uncounted = z.object({
 });
 
 /** The StatefulSets whose `replicas` are no number, with what to do. */
-export function uncountedSets(
+export function findSetsWithInvalidReplicas(
   objects: readonly unknown[],
 ): readonly { readonly name: string; readonly why: string }[] {
   return objects.flatMap((value) => {
-    const { data } = uncounted.safeParse(value);
+    const { data } = invalidReplicasSchema.safeParse(value);
     if (data === undefined) return [];
     const { replicas } = data.spec;
     const text = typeof replicas === 'string' ? JSON.stringify(replicas) : 'a template';
@@ -41,7 +41,7 @@ export function uncountedSets(
 }
 
 /** Whether two objects are in one namespace; what names none goes where the others go. */
-export function sameNamespace(
+export function isSameNamespace(
   { metadata: { namespace: one } }: Pick<StatefulSet, 'metadata'>,
   { metadata: { namespace: other } }: Pick<StatefulSet, 'metadata'>,
 ): boolean {
@@ -49,25 +49,25 @@ export function sameNamespace(
 }
 
 /** The pod's containers without the probe's. */
-export function serverContainers({ spec }: StatefulSet): ContainerObject[] {
+export function listAppContainers({ spec }: StatefulSet): ContainerObject[] {
   return spec.template.spec.containers.filter((one) => !isProbeContainer(one));
 }
 
 /** The probe's containers, wherever in the pod they stand. */
-export function probeContainers({ spec: { template } }: StatefulSet): ContainerObject[] {
+export function listProbeContainers({ spec: { template } }: StatefulSet): ContainerObject[] {
   const { containers, initContainers } = template.spec;
   return [...(initContainers ?? []), ...containers].filter(isProbeContainer);
 }
 
 /** The container that runs the system of a profile: the first that shows it, else the first of all. */
-export function serverAmong(set: StatefulSet, profile: string): ContainerObject | null {
-  const containers = serverContainers(set);
+export function findServerContainer(set: StatefulSet, profile: string): ContainerObject | null {
+  const containers = listAppContainers(set);
   const shows = (one: ContainerObject) => showsSystem(profile, summarizeContainer(one));
   return containers.find(shows) ?? containers[0] ?? null;
 }
 
 /** With its namespace, where one is written. */
-export function titleOf({
+export function formatObjectName({
   kind,
   metadata: { name, namespace },
 }: StatefulSet | ServiceObject): string {

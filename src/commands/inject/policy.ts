@@ -1,36 +1,36 @@
 import { Document } from 'yaml';
 import * as z from 'zod';
-import { Problem } from '../../config/problem.ts';
+import { UsageError } from '../../config/usage-error.ts';
 import { portsText } from '../../profiles/index.ts';
 import {
+  type CustomResource,
   OPERATORS,
   type OperatorKind,
-  OTHER_OPERATED,
-  type Resource,
+  UNSUPPORTED_OPERATOR_KINDS,
 } from '../../profiles/operators.ts';
-import type { Adding } from './arguments.ts';
-import { sidecarPlan } from './plan.ts';
+import type { AddProbeOptions } from './arguments.ts';
+import { planSidecar } from './plan.ts';
 import {
+  buildSidecarContainer,
+  buildVolumes,
   CONTAINER_NAME,
-  type Given,
+  type EnvOverrides,
   type Json,
   type JsonObject,
-  LABEL,
+  PROBE_LABEL,
   type SidecarPlan,
-  sidecarContainer,
-  volumesOf,
 } from './sidecar.ts';
 
-const resource = z.looseObject({
+const resourceSchema = z.looseObject({
   // Kubernetes' own kinds of StatefulSets and pods have no domain.
   apiVersion: z.string().includes('.'),
   kind: z.string(),
   metadata: z.looseObject({ name: z.string(), namespace: z.string().nullish() }),
 });
 
-function resourcesIn(objects: readonly unknown[]): readonly Resource[] {
+function listCustomResources(objects: readonly unknown[]): readonly CustomResource[] {
   return objects.flatMap((value) => {
-    const { data } = resource.safeParse(value);
+    const { data } = resourceSchema.safeParse(value);
     if (data === undefined) return [];
     const { apiVersion, kind, metadata } = data;
     const [group = ''] = apiVersion.split('/');
@@ -38,7 +38,7 @@ function resourcesIn(objects: readonly unknown[]): readonly Resource[] {
   });
 }
 
-function operatorOf({ group, kind }: Resource): OperatorKind | undefined {
+function findOperator({ group, kind }: CustomResource): OperatorKind | undefined {
   return OPERATORS.find((one) => one.group === group && one.kind === kind);
 }
 
@@ -51,20 +51,20 @@ const UNRENDERED: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** What to know of the resources whose pods `inject` cannot change in the input, one line each. */
-export function aboutOperators(objects: readonly unknown[]): readonly string[] {
-  return resourcesIn(objects).flatMap((one) => {
+export function adviseOnOperators(objects: readonly unknown[]): readonly string[] {
+  return listCustomResources(objects).flatMap((one) => {
     const title = `${one.kind} ${one.name}`;
     const printer = UNRENDERED.get(one.kind);
     if (printer !== undefined) {
       return [`${title}: its objects are not in the input yet: give what ${printer} makes of it`];
     }
-    const by = operatorOf(one);
-    if (by !== undefined) {
+    const operator = findOperator(one);
+    if (operator !== undefined) {
       return [
-        `${title}: the ${by.operator} operator makes its pods, so that there is no StatefulSet to change: inject --policy prints a MutatingAdmissionPolicy that adds the probe to them (Kubernetes 1.36 and newer)`,
+        `${title}: the ${operator.operator} operator makes its pods, so that there is no StatefulSet to change: inject --policy prints a MutatingAdmissionPolicy that adds the probe to them (Kubernetes 1.36 and newer)`,
       ];
     }
-    return OTHER_OPERATED.test(one.kind)
+    return UNSUPPORTED_OPERATOR_KINDS.test(one.kind)
       ? [
           `${title}: its operator makes the pods, and inject does not know how: diagnose needs nothing in them`,
         ]
@@ -73,40 +73,48 @@ export function aboutOperators(objects: readonly unknown[]): readonly string[] {
 }
 
 /** The policies for the pods that operators make from the resources of the input. */
-export function policiesFor(
+export function generatePolicies(
   objects: readonly unknown[],
   source: string,
-  action: Adding,
+  action: AddProbeOptions,
 ): { readonly text: string; readonly report: readonly string[] } {
-  const all = resourcesIn(objects);
+  const all = listCustomResources(objects);
   const report: string[] = [];
   let text = '';
   for (const one of all) {
-    const by = operatorOf(one);
-    if (by === undefined) continue;
+    const operator = findOperator(one);
+    if (operator === undefined) continue;
     const title = `${one.kind} ${one.name}`;
-    const given = { ...saidOf(one, by, all), ...action.given };
-    if (given.QUORUM_PROBE_MEMBERS === undefined) {
-      const seen = by.seenBy ? `, or the resources as the cluster has them (${by.seenBy})` : '';
-      throw new Problem(`${title}: the input does not show which pods vote: give --members${seen}`);
+    const overrides = { ...deriveOverrides(one, operator, all), ...action.overrides };
+    if (overrides.QUORUM_PROBE_MEMBERS === undefined) {
+      const seen = operator.getCommand
+        ? `, or the resources as the cluster has them (${operator.getCommand})`
+        : '';
+      throw new UsageError(
+        `${title}: the input does not show which pods vote: give --members${seen}`,
+      );
     }
-    const members = { service: null, replicas: 1, firstOrdinal: 0, given };
-    text += policyText(one, by, sidecarPlan(title, by.profile, action, members));
+    const members = { service: null, replicas: 1, firstOrdinal: 0, overrides };
+    text += formatPolicy(one, operator, planSidecar(title, operator.profile, action, members));
     report.push(
-      `${title}: a policy for Kubernetes 1.36 and newer, which adds the probe with profile ${by.profile} to each pod of the ${by.operator} operator that votes, when it is made`,
+      `${title}: a policy for Kubernetes 1.36 and newer, which adds the probe with profile ${operator.profile} to each pod of the ${operator.operator} operator that votes, when it is made`,
       `${title}: a pod whose probe cannot run is not ready, and a quota can refuse it: make sure that the image can be pulled, apply this, delete one pod, and see it ready before the next`,
     );
   }
   if (text !== '') return { text, report };
   const known = OPERATORS.map(({ operator, kind }) => `${kind} of ${operator}`);
-  throw new Problem(
+  throw new UsageError(
     `--policy: ${source} has no resource whose pods inject knows: ${known.join(', ')}`,
   );
 }
 
-function saidOf(one: Resource, by: OperatorKind, all: readonly Resource[]): Given {
-  const ports = portsText(by.ports?.(one) ?? new Map());
-  const members = by.members(one, all)?.join(',');
+function deriveOverrides(
+  one: CustomResource,
+  operator: OperatorKind,
+  all: readonly CustomResource[],
+): EnvOverrides {
+  const ports = portsText(operator.ports?.(one) ?? new Map());
+  const members = operator.members(one, all)?.join(',');
   return {
     ...(ports === null ? {} : { QUORUM_PROBE_PORTS: ports }),
     ...(members === undefined ? {} : { QUORUM_PROBE_MEMBERS: members }),
@@ -120,9 +128,9 @@ const CPU_LIMIT = '250m';
  * The policy and its binding that add the probe to the pods of an operator, as YAML. The expressions are those of
  * Kubernetes' "Mutating Admission Policy"; there is no webhook, and nothing runs.
  */
-function policyText(
-  { kind, name, namespace }: Resource,
-  by: OperatorKind,
+function formatPolicy(
+  { kind, name, namespace }: CustomResource,
+  operator: OperatorKind,
   plan: SidecarPlan,
 ): string {
   const title = [CONTAINER_NAME, ...(namespace === null ? [] : [namespace]), name].join('-');
@@ -136,7 +144,7 @@ function policyText(
       failurePolicy: 'Ignore',
       reinvocationPolicy: 'Never',
       matchConstraints: {
-        objectSelector: { matchLabels: by.labels(name) },
+        objectSelector: { matchLabels: operator.labels(name) },
         resourceRules: [
           { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['pods'] },
         ],
@@ -150,9 +158,9 @@ function policyText(
           patchType: 'JSONPatch',
           jsonPatch: {
             expression: [
-              `[JSONPatch{op: "add", path: "/metadata/labels/${LABEL.key}", value: "${LABEL.value}"}]`,
-              appended(list, [withLimits(sidecarContainer(plan))]),
-              appended('volumes', volumesOf(plan)),
+              `[JSONPatch{op: "add", path: "/metadata/labels/${PROBE_LABEL.key}", value: "${PROBE_LABEL.value}"}]`,
+              formatAppendPatches(list, [addCpuLimit(buildSidecarContainer(plan))]),
+              formatAppendPatches('volumes', buildVolumes(plan)),
             ].join(' +\n'),
           },
         },
@@ -180,31 +188,31 @@ function policyText(
     .join('');
 }
 
-function withLimits(container: JsonObject): JsonObject {
+function addCpuLimit(container: JsonObject): JsonObject {
   const requests = { cpu: '10m', memory: '64Mi' };
   return { ...container, resources: { requests, limits: { cpu: CPU_LIMIT, memory: '128Mi' } } };
 }
 
 /** The patches that put values at the end of a list of the pod, which may not be there. */
-function appended(list: string, values: readonly Json[]): string {
+function formatAppendPatches(list: string, values: readonly Json[]): string {
   const made = `(has(object.spec.${list}) ? [] : [JSONPatch{op: "add", path: "/spec/${list}", value: []}])`;
   const added = values.map(
     (value) =>
-      `JSONPatch{op: "add", path: "/spec/${list}/-", value: ${cel(value, `Object.spec.${list}`, '  ')}}`,
+      `JSONPatch{op: "add", path: "/spec/${list}/-", value: ${formatCel(value, `Object.spec.${list}`, '  ')}}`,
   );
   return `${made} +\n[${added.join(',\n')}]`;
 }
 
 /** A value as an expression; objects have the type of their place in the pod. */
-function cel(value: Json, type: string, indent: string): string {
+function formatCel(value: Json, type: string, indent: string): string {
   const isList = Array.isArray(value);
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);
   const isMap = /\.resources\.\w+$/.test(type);
   const [open, close] = isList ? '[]' : '{}';
   const parts = isList
-    ? value.map((one) => cel(one, type, `${indent}  `))
+    ? value.map((one) => formatCel(one, type, `${indent}  `))
     : Object.entries(value).map(([key, inner]) => {
-        const written = cel(inner, `${type}.${key}`, `${indent}  `);
+        const written = formatCel(inner, `${type}.${key}`, `${indent}  `);
         return `${isMap ? JSON.stringify(key) : key}: ${written}`;
       });
   const line = parts.join(', ');

@@ -73,7 +73,7 @@ function whyNothing(hosts: readonly HostListing[], text: string): string {
 
 function observe(
   host: HostListing,
-  { judge, podAddresses }: ScanCommand,
+  { evaluation: judge, podAddresses }: ScanCommand,
   startMs: number,
 ): Observation {
   const watched = getWatchedPorts(judge.profile);

@@ -1,6 +1,6 @@
-import { Problem, reasonOf } from '../../config/problem.ts';
 import type { AutoScan, ScanCommand } from '../../config/settings.ts';
-import { builtIn } from '../../config/values.ts';
+import { describeFileError, UsageError } from '../../config/usage-error.ts';
+import { getBuiltInProfile } from '../../config/values.ts';
 import { ensembleDocument } from '../../model/ensemble.ts';
 import type { Observation } from '../../model/observation.ts';
 import type { HostReport, Report } from '../../model/report.ts';
@@ -40,11 +40,11 @@ export async function scan(
     command = await withFilePorts(given);
     hosts = await observedHosts(command, read);
   } catch (error) {
-    io.error(`quorum-probe: ${reasonOf(error)}\n`);
+    io.error(`quorum-probe: ${describeFileError(error)}\n`);
     return 2;
   }
   for (const reason of command.ignored) io.error(`quorum-probe: ${reason}\n`);
-  const { judge } = command;
+  const { evaluation: judge } = command;
   const reports = hosts.map(({ name, observation }) => ({
     name,
     report: assess(observation, EMPTY_MEMORY, judge).report,
@@ -69,7 +69,7 @@ async function observedHosts(
   command: ScanCommand,
   read: typeof readInput,
 ): Promise<readonly ObservedHost[]> {
-  const { judge, source } = command;
+  const { evaluation: judge, source } = command;
   if (source.kind === 'proc') {
     return [{ name: judge.podName, observation: await observeProc(command, judge, source) }];
   }
@@ -117,7 +117,7 @@ function scanShort(name: string, { ready, findings, checks }: Report): string {
 
 /** The state of the ensemble from this member's scan and the others' probes. */
 function ensembleText(
-  { judge, allowDegraded, output }: ScanCommand,
+  { evaluation: judge, allowDegraded, output }: ScanCommand,
   { asked, names, podAddresses }: Observation,
   own: Report,
   form: TerminalFormat,
@@ -164,15 +164,15 @@ export async function scanAuto(auto: AutoScan, io: TerminalOutput): Promise<numb
   try {
     const read = await readListeners(auto);
     const found = recogniseListeners(read.hosts, auto.ports);
-    if (found.kind !== 'known') throw new Problem(`${auto.where}: ${unknownSystem(found)}`);
-    const profile = withPorts(builtIn(found.name), found.ports ?? new Map());
-    command = auto.settle(profile, found.by);
+    if (found.kind !== 'known') throw new UsageError(`${auto.where}: ${unknownSystem(found)}`);
+    const profile = withPorts(getBuiltInProfile(found.name), found.ports ?? new Map());
+    command = auto.resolve(profile, found.by);
     bytes = read.bytes;
   } catch (error) {
-    io.error(`quorum-probe: ${reasonOf(error)}\n`);
+    io.error(`quorum-probe: ${describeFileError(error)}\n`);
     return 2;
   }
-  const { judge, output, ensemble } = command;
+  const { evaluation: judge, output, ensemble } = command;
   // These two have no place for it.
   if (ensemble || output === 'short') {
     io.error(`quorum-probe: the profile is ${judge.profile.name}: ${judge.profileBy}\n`);

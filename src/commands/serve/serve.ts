@@ -3,7 +3,7 @@ import { createStopRequests } from '../../agent/stop-requests.ts';
 import { createTotals } from '../../agent/totals.ts';
 import { trackTransitions } from '../../agent/transitions.ts';
 import { untilRested } from '../../collectors/zookeeper/members-file.ts';
-import { isLive, type ServeCommand } from '../../config/settings.ts';
+import { isHostProc, type ServeCommand } from '../../config/settings.ts';
 import type { ScanError } from '../../model/agent-view.ts';
 import type { JudgeSettings } from '../../model/settings.ts';
 import { messageOf } from '../../model/words.ts';
@@ -51,7 +51,7 @@ export async function serve(command: ServeCommand, io: ServeIo): Promise<number>
 
 async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<Running> {
   const command = await loadMembersFile(given);
-  const { judge, procRoot } = command;
+  const { evaluation: judge, procRoot } = command;
   const clock = (): number => performance.now();
   const totals = createTotals(judge.profile);
   const logError = createChangeWarner(log);
@@ -88,7 +88,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
     podContext,
     totals,
     onFault,
-    isLiveProc: isLive(procRoot),
+    isLiveProc: isHostProc(procRoot),
     kernel: await readKernel(procRoot),
     wallClock: () => new Date(),
     meter: createCpuMeter,

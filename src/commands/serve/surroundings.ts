@@ -56,7 +56,7 @@ export async function watchSurroundings(
   command: ServeCommand,
   { clock, onTrouble, onFault, onFailedConnects }: SurroundingsEdges,
 ): Promise<WatchedSurroundings> {
-  const { podName, identity, profile } = command.judge;
+  const { podName, identity, profile } = command.evaluation;
   const members = await membersOf(command, clock, (reason) =>
     onTrouble('members-file-unreadable', 'members file', reason),
   );
@@ -156,7 +156,7 @@ function isWaiting({ report: { ready, inQuorum, bootstrap } }: ScanFeedback): bo
 
 /** The members as configured, or as their file has them now. */
 async function membersOf(
-  { membersFile, judge: { podName, profile, ensemble }, givenPorts }: ServeCommand,
+  { membersFile, evaluation: { podName, profile, ensemble }, givenPorts }: ServeCommand,
   clock: () => number,
   onTrouble: (reason: string) => void,
 ) {
@@ -176,13 +176,16 @@ async function certificateOf(path: string | null, edges: CertificateEdges) {
  * `--ports` gave left as they are. Rejects where the file cannot be read, understood or used.
  */
 export async function withFilePorts<Command extends Settings>(command: Command): Promise<Command> {
-  const { membersFile, judge, givenPorts } = command;
+  const { membersFile, evaluation: judge, givenPorts } = command;
   if (membersFile === null) return command;
   const { ensemble, ports } = await readMembersFile(membersFile, judge.podName, readSettings);
   const { profile } = judge;
   try {
     const override = portsFromFile(profile, ports, givenPorts);
-    return { ...command, judge: { ...judge, ensemble, profile: withPorts(profile, override) } };
+    return {
+      ...command,
+      evaluation: { ...judge, ensemble, profile: withPorts(profile, override) },
+    };
   } catch (error) {
     const reason = messageOf(error);
     throw new Error(`members file ${membersFile}: ${reason}`);

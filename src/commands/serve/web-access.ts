@@ -1,7 +1,7 @@
 import type { RequestHandler } from 'express';
 import { followFiles, pemText, type ReadText } from '../../collectors/followed-file.ts';
-import { Problem } from '../../config/problem.ts';
 import type { ServeCommand } from '../../config/settings.ts';
+import { UsageError } from '../../config/usage-error.ts';
 import type { TlsMaterial, TlsServerMaker } from '../../http/tls.ts';
 import type { TlsServerConfig, WebConfig } from '../../model/web-config.ts';
 import { messageOf } from '../../model/words.ts';
@@ -74,13 +74,13 @@ function rejectLockout(
   const requires =
     tls?.clientAuth === 'RequireAnyClientCert' || tls?.clientAuth === 'RequireAndVerifyClientCert';
   if (requires && listenHealth === null) {
-    throw new Problem(
+    throw new UsageError(
       `${path}: tls_server_config.client_auth_type ${tls.clientAuth} would lock out the kubelet, which has no certificate; add --listen-health=4889, and point the container's probes and hooks at that port`,
     );
   }
   const isPlain = tls === null && users.size === 0;
   if (!isPlain && ask.includes('peers') && peerClientConfig === null) {
-    throw new Problem(
+    throw new UsageError(
       `${path}: the other members' probes need the same settings, so --ask peers requires --peer-client-config; add it`,
     );
   }
@@ -90,7 +90,7 @@ function rejectLockout(
 function rejectTlsModeChange(path: string, { tls }: WebMaterial, next: WebMaterial): void {
   const describeMode = (one: WebMaterial['tls']) => one?.config.clientAuth ?? 'plain HTTP';
   if (describeMode(tls) === describeMode(next.tls)) return;
-  throw new Problem(
+  throw new UsageError(
     `${path}: changes from ${describeMode(tls)} to ${describeMode(next.tls)}, which needs a restart of the probe`,
   );
 }
@@ -146,7 +146,7 @@ async function readTlsMaterial(
     checkMaterial(material);
   } catch (error) {
     const reason = messageOf(error);
-    throw new Problem(
+    throw new UsageError(
       `${path}: certificate, key and client_ca of tls_server_config cannot be used: ${reason}; give PEM files that belong together`,
     );
   }

@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { chmod, chown, cp, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { install, installLibraries, nameService } from '../../image/bases.ts';
+import { install, installLibraries, installNameService } from '../../image/bases.ts';
 import { fetchPinnedJars } from '../../lab/jars.ts';
 import { run } from '../../support/programs.ts';
 import { IMAGES } from '../images.ts';
@@ -119,7 +119,7 @@ async function skeleton(root: string): Promise<void> {
   }
   await chmod(join(root, 'tmp'), 0o1777);
   for (const name of ['bin', 'lib', 'lib64']) await symlink(`usr/${name}`, join(root, name));
-  nameService(root);
+  installNameService(root);
 }
 
 async function installProgram(root: string, name: string): Promise<void> {

@@ -17,19 +17,19 @@ export const FIXTURES: ReadonlyMap<string, string> = new Map([
     .map((name): [string, string] => [name, readFileSync(join(EXAMPLES, name), 'utf8')]),
 ]);
 
-export function fixture(name: string): string {
+export function readFixture(name: string): string {
   const text = FIXTURES.get(name);
   if (text === undefined) throw new Error(`no fixture ${name}`);
   return text;
 }
 
 /** What `inject` makes of a text with these words on its command line. */
-export function injected(text: string, ...words: string[]) {
-  return injectInto(text, 'standard input', readInjectArguments(words, '0.1.0'));
+export function runInject(text: string, ...args: string[]) {
+  return injectInto(text, 'standard input', readInjectArguments(args, '0.1.0'));
 }
 
 /** Every way to inject that changes what is added. */
-export const WAYS: readonly (readonly string[])[] = [
+export const OPTION_SETS: readonly (readonly string[])[] = [
   [],
   ['--gate'],
   ['--native-sidecar', '--image=registry.example.com/quorum-probe:1'],

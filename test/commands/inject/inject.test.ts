@@ -1,11 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { inject } from '../../../src/commands/inject/inject.ts';
-import { HOLD_GRACE_SECONDS, holdHook, PORT } from '../../../src/commands/inject/sidecar.ts';
+import {
+  buildPreStopHook,
+  HOLD_GRACE_SECONDS,
+  PROBE_PORT,
+} from '../../../src/commands/inject/sidecar.ts';
 import { SIGNS } from '../../../src/profiles/index.ts';
-import { containerNamed, environmentOf, statefulSetOf } from '../../deploy/manifest.ts';
-import { manifestsIn } from '../../deploy/render.ts';
-import { fixture, injected } from './fixtures.ts';
+import { getContainer, getStatefulSet, readEnv } from '../../deploy/manifest.ts';
+import { parseManifestText } from '../../deploy/render.ts';
+import { readFixture, runInject } from './fixtures.ts';
 
 /** A run of the command with this text as its input. */
 async function run(text: string | Uint8Array, words: readonly string[] = []) {
@@ -87,8 +91,8 @@ const KNOWN: readonly (readonly [string, string])[] = [
 
 for (const [profile, line] of KNOWN) {
   test(`a container with ${line} is known as ${profile}`, () => {
-    const { text } = injected(setWith(line));
-    const [set] = manifestsIn(text);
+    const { text } = runInject(setWith(line));
+    const [set] = parseManifestText(text);
     assert.match(text, new RegExp(`value: ${profile}\\n`));
     assert.equal(set?.kind, 'StatefulSet');
   });
@@ -98,11 +102,11 @@ for (const name of ['consul', 'vault', 'clickhouse-keeper']) {
   test(`${name} is unproven: it may be observed, and a gate is refused`, () => {
     const set = setWith('image: registry.example.com/server');
     assert.match(
-      injected(set, '--statefulset=any', `--profile=${name}`).text,
+      runInject(set, '--statefulset=any', `--profile=${name}`).text,
       /name: quorum-probe/,
     );
     assert.throws(
-      () => injected(set, '--statefulset=any', `--profile=${name}`, '--gate'),
+      () => runInject(set, '--statefulset=any', `--profile=${name}`, '--gate'),
       new RegExp(`--gate: the profile ${name} is unproven.*leave out --gate`),
     );
   });
@@ -122,7 +126,7 @@ for (const line of [
   'image: natsio/nats-box',
 ]) {
   test(`a container with ${line} is left as it is`, () => {
-    const { text, report } = injected(setWith(line));
+    const { text, report } = runInject(setWith(line));
     assert.equal(text, setWith(line));
     assert.match(report.join('\n'), /unchanged: .*known system; choose with --statefulset=any/);
   });
@@ -130,28 +134,28 @@ for (const line of [
 
 test('with --profile auto, a set is known as without, and one that could be of two systems is an error', () => {
   const set = setWith('image: zookeeper');
-  assert.deepEqual(injected(set, '--profile=auto'), injected(set));
-  assert.match(injected(set, '--profile=auto').report.join('\n'), /zookeeper \(image zookeeper\)/);
+  assert.deepEqual(runInject(set, '--profile=auto'), runInject(set));
+  assert.match(runInject(set, '--profile=auto').report.join('\n'), /zookeeper \(image zookeeper\)/);
   assert.throws(
-    () => injected(setWith('image: zookeeper', 'command: [redis-sentinel]'), '--profile=auto'),
+    () => runInject(setWith('image: zookeeper', 'command: [redis-sentinel]'), '--profile=auto'),
     /StatefulSet any: it could be zookeeper or redis-sentinel; choose with --statefulset=any/,
   );
-  const others = fixture('redis.yaml');
-  assert.equal(injected(others, '--profile=auto').text, injected(others).text);
+  const others = readFixture('redis.yaml');
+  assert.equal(runInject(others, '--profile=auto').text, runInject(others).text);
 });
 
 test('a set that could be of two systems is left as it is until somebody says which', () => {
   const both = setWith('image: zookeeper', 'command: [redis-sentinel]');
-  assert.match(injected(both).report.join('\n'), /zookeeper or redis-sentinel/);
-  assert.match(injected(both, '--profile=zookeeper').text, /value: zookeeper/);
+  assert.match(runInject(both).report.join('\n'), /zookeeper or redis-sentinel/);
+  assert.match(runInject(both, '--profile=zookeeper').text, /value: zookeeper/);
 });
 
 test('members follow from the service, the replicas and the first ordinal', () => {
-  const kafka = fixture('kafka-controllers.yaml');
-  const { text } = injected(kafka, '--statefulset=kafka-controller');
-  const [, set] = manifestsIn(text);
+  const kafka = readFixture('kafka-controllers.yaml');
+  const { text } = runInject(kafka, '--statefulset=kafka-controller');
+  const [, set] = parseManifestText(text);
   assert.ok(set);
-  const env = environmentOf(containerNamed(statefulSetOf([{ ...set }]), 'quorum-probe'));
+  const env = readEnv(getContainer(getStatefulSet([{ ...set }]), 'quorum-probe'));
   assert.equal(env['QUORUM_PROBE_SERVICE'], 'kafka-controller-headless.$(POD_NAMESPACE)');
   assert.equal(env['QUORUM_PROBE_REPLICAS'], '3');
   assert.equal(env['QUORUM_PROBE_FIRST_ORDINAL'], '100');
@@ -159,7 +163,7 @@ test('members follow from the service, the replicas and the first ordinal', () =
 });
 
 test('without a service name the probe takes the service from its hosts file', () => {
-  const { text } = injected(fixture('by-ports.yaml'));
+  const { text } = runInject(readFixture('by-ports.yaml'));
   assert.doesNotMatch(text, /QUORUM_PROBE_SERVICE/);
   assert.match(text, /QUORUM_PROBE_REPLICAS/);
 });
@@ -167,7 +171,7 @@ test('without a service name the probe takes the service from its hosts file', (
 test('a gate asks the other members, and the server where its system answers', () => {
   const of = (image: string, ...words: string[]) =>
     /QUORUM_PROBE_ASK\n +value: (.*)/.exec(
-      injected(setWith(`image: ${image}`), ...words).text,
+      runInject(setWith(`image: ${image}`), ...words).text,
     )?.[1];
   assert.equal(of('zookeeper'), undefined);
   assert.equal(of('zookeeper', '--gate'), 'srvr,peers');
@@ -181,13 +185,15 @@ const withReplicas = (text: string) => text.replace('spec:\n', 'spec:\n  replica
 
 test('a hold gives the server a hook and time, and has the probe ask the others', () => {
   const held = (text: string, ...words: string[]) => {
-    const set = statefulSetOf(manifestsIn(withReplicas(injected(text, '--hold', ...words).text)));
+    const set = getStatefulSet(
+      parseManifestText(withReplicas(runInject(text, '--hold', ...words).text)),
+    );
     const { spec } = set.spec.template;
-    const probe = containerNamed(set, 'quorum-probe');
+    const probe = getContainer(set, 'quorum-probe');
     const hooks = spec.containers.map(({ name, ...one }) => [name, one['lifecycle'] ?? null]);
     return { hooks, probe, graceSeconds: spec['terminationGracePeriodSeconds'] };
   };
-  const hook = { preStop: holdHook(PORT) };
+  const hook = { preStop: buildPreStopHook(PROBE_PORT) };
   const both = `${SET}        - name: metrics\n          image: any\n${setWith('image: zookeeper').slice(SET.length)}`;
   const ordinary = held(both);
   assert.deepEqual(ordinary.hooks, [
@@ -196,11 +202,11 @@ test('a hold gives the server a hook and time, and has the probe ask the others'
     ['quorum-probe', hook],
   ]);
   assert.equal(ordinary.graceSeconds, HOLD_GRACE_SECONDS);
-  assert.equal(environmentOf(ordinary.probe)['QUORUM_PROBE_ASK'], 'peers');
+  assert.equal(readEnv(ordinary.probe)['QUORUM_PROBE_ASK'], 'peers');
   const native = held(both, '--native-sidecar', '--gate');
   assert.deepEqual(native.hooks.slice(1), [['server', hook]]);
   assert.equal(native.probe['lifecycle'], undefined);
-  assert.equal(environmentOf(native.probe)['QUORUM_PROBE_ASK'], 'srvr,peers');
+  assert.equal(readEnv(native.probe)['QUORUM_PROBE_ASK'], 'srvr,peers');
   const longer = both.replace(
     '    spec:\n',
     '    spec:\n      terminationGracePeriodSeconds: 300\n',
@@ -210,27 +216,28 @@ test('a hold gives the server a hook and time, and has the probe ask the others'
 
 test('a hold keeps the other hooks that a server has, and reports one that it cannot add to', () => {
   const started = setWith('image: zookeeper', 'lifecycle:', '  postStart: {exec: {command: [a]}}');
-  const { text } = injected(started, '--hold', '--native-sidecar');
-  const [server] = statefulSetOf(manifestsIn(withReplicas(text))).spec.template.spec.containers;
+  const { text } = runInject(started, '--hold', '--native-sidecar');
+  const [server] = getStatefulSet(parseManifestText(withReplicas(text))).spec.template.spec
+    .containers;
   assert.deepEqual(server?.['lifecycle'], {
     postStart: { exec: { command: ['a'] } },
-    preStop: holdHook(PORT),
+    preStop: buildPreStopHook(PROBE_PORT),
   });
-  assert.equal(injected(text, '--remove').text, started);
+  assert.equal(runInject(text, '--remove').text, started);
   const stopped = setWith('image: zookeeper', 'lifecycle:', '  preStop: {exec: {command: [a]}}');
-  const left = injected(stopped, '--hold', '--native-sidecar');
+  const left = runInject(stopped, '--hold', '--native-sidecar');
   assert.match(left.report.join('\n'), /container server has a preStop hook of its own/);
   assert.match(left.text, /preStop: {exec: {command: \[a\]}}/);
-  assert.equal(injected(left.text, '--remove').text, stopped);
+  assert.equal(runInject(left.text, '--remove').text, stopped);
 });
 
 test('keys without a value that a hold fills are without one again after --remove', () => {
   const server = setWith('image: zookeeper', 'lifecycle:');
   const bare = server.replace('    spec:\n', '    spec:\n      terminationGracePeriodSeconds:\n');
-  const { text } = injected(bare, '--hold');
+  const { text } = runInject(bare, '--hold');
   assert.match(text, /terminationGracePeriodSeconds: 90\n/);
-  assert.equal(injected(text, '--hold').text, text);
-  assert.equal(injected(text, '--remove').text, bare);
+  assert.equal(runInject(text, '--hold').text, text);
+  assert.equal(runInject(text, '--remove').text, bare);
 });
 
 const ADVICE: readonly (readonly [string, string, RegExp, ...string[]])[] = [
@@ -276,12 +283,12 @@ const ADVICE: readonly (readonly [string, string, RegExp, ...string[]])[] = [
 
 for (const [what, name, expected, ...words] of ADVICE) {
   test(`the report names ${what}`, () => {
-    assert.match(injected(fixture(name), ...words).report.join('\n'), expected);
+    assert.match(runInject(readFixture(name), ...words).report.join('\n'), expected);
   });
 }
 
 test('a set in good order gets no advice but how to apply it', () => {
-  const { report } = injected(fixture('zookeeper-chart.yaml'), '--image=r/q:1');
+  const { report } = runInject(readFixture('zookeeper-chart.yaml'), '--image=r/q:1');
   assert.equal(report.length, 2, report.join('\n'));
   assert.match(report[1] ?? '', /nothing waits for the quorum/);
 });
@@ -292,10 +299,10 @@ function gatedWith(...spec: readonly string[]) {
     /^spec:\n/m,
     `spec:\n${['replicas: 3', ...spec].map((line) => `  ${line}\n`).join('')}`,
   );
-  const once = injected(text, '--gate');
-  assert.equal(injected(once.text, '--gate').text, once.text);
-  assert.equal(injected(once.text, '--remove').text, text);
-  const { podManagementPolicy, updateStrategy } = statefulSetOf(manifestsIn(once.text)).spec;
+  const once = runInject(text, '--gate');
+  assert.equal(runInject(once.text, '--gate').text, once.text);
+  assert.equal(runInject(once.text, '--remove').text, text);
+  const { podManagementPolicy, updateStrategy } = getStatefulSet(parseManifestText(once.text)).spec;
   return { podManagementPolicy, updateStrategy, report: once.report.join('\n') };
 }
 
@@ -345,16 +352,16 @@ test("the kustomization in the file's folder is read for what it does to names",
 
 test('a probe that somebody else put there is left as it is, by injecting and by --remove', () => {
   const own = setWith('image: zookeeper').concat('        - {name: quorum-probe, image: x}\n');
-  const { text, report } = injected(own);
+  const { text, report } = runInject(own);
   assert.equal(text, own);
   assert.match(report.join('\n'), /a probe that inject did not add/);
-  assert.equal(injected(own, '--remove').text, own);
+  assert.equal(runInject(own, '--remove').text, own);
 });
 
 test('a second injection for another system replaces the first probe, and says so', () => {
-  const once = injected(setWith('image: apache/nifi:2.0.0'));
+  const once = runInject(setWith('image: apache/nifi:2.0.0'));
   assert.doesNotMatch(once.report.join('\n'), /replaced/);
-  const twice = injected(once.text, '--profile=zookeeper');
+  const twice = runInject(once.text, '--profile=zookeeper');
   assert.match(
     twice.report.join('\n'),
     /StatefulSet any: the probe with profile nifi was replaced; for a second probe in the pod see deploy\/PROFILES\.md/,
@@ -364,12 +371,12 @@ test('a second injection for another system replaces the first probe, and says s
     once.text.match(/name: quorum-probe$/gm)?.length,
   );
   assert.doesNotMatch(twice.text, /value: nifi$/m);
-  assert.doesNotMatch(injected(once.text).report.join('\n'), /replaced/);
+  assert.doesNotMatch(runInject(once.text).report.join('\n'), /replaced/);
 });
 
 test('a set that was injected with --profile keeps it without', () => {
-  const once = injected(setWith('image: store'), '--profile=etcd').text;
-  assert.equal(injected(once).text, once);
+  const once = runInject(setWith('image: store'), '--profile=etcd').text;
+  assert.equal(runInject(once).text, once);
 });
 
 test('text without a StatefulSet passes through', async () => {
@@ -408,7 +415,7 @@ const REFUSED: readonly (readonly [string, string | Uint8Array, readonly string[
   ['a named set of no known system', setWith('image: x'), ['--statefulset=any'], /choose with/],
   [
     '--profile for several sets',
-    fixture('redis.yaml'),
+    readFixture('redis.yaml'),
     ['--profile=etcd'],
     /has 3 StatefulSets; name the one/,
   ],
@@ -422,7 +429,7 @@ const REFUSED: readonly (readonly [string, string | Uint8Array, readonly string[
   ['two files', 'a: 1', ['a', 'b'], /unexpected argument "b"/],
   [
     'an annotation that somebody changed',
-    injected(setWith('image: zookeeper')).text.replace("'{", "'x{"),
+    runInject(setWith('image: zookeeper')).text.replace("'{", "'x{"),
     ['--remove'],
     /annotation quorum-probe\/injected is not as inject wrote it/,
   ],

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fixture, injected } from './fixtures.ts';
+import { readFixture, runInject } from './fixtures.ts';
 
-const SET = fixture('zookeeper/statefulset.yaml');
-const FILTER = fixture('zookeeper-istio/quick-elections.yaml');
+const SET = readFixture('zookeeper/statefulset.yaml');
+const FILTER = readFixture('zookeeper-istio/quick-elections.yaml');
 const NAMESPACE =
   'apiVersion: v1\nkind: Namespace\nmetadata: { name: prod, labels: { istio-injection: enabled } }\n';
 
@@ -23,7 +23,7 @@ function marked(kind: 'labels' | 'annotations', key: string, value: string): str
 
 const IN_MESH = marked('labels', 'sidecar.istio.io/inject', 'true');
 const advice = (text: string): string | undefined =>
-  injected(text).report.find((line) => line.includes('EnvoyFilter'));
+  runInject(text).report.find((line) => line.includes('EnvoyFilter'));
 
 test('pods in a mesh get the filter for quick elections, for their own labels', () => {
   for (const text of [IN_MESH, `${SET}\n---\n${NAMESPACE}`]) {
@@ -39,7 +39,7 @@ test('pods in a mesh get the filter for quick elections, for their own labels', 
 
 test('the probe asks the proxy of such pods, unless it is said what to ask', () => {
   const asked = (...words: string[]): string | undefined =>
-    /QUORUM_PROBE_ASK\n +value: (.*)/.exec(injected(IN_MESH, ...words).text)?.[1];
+    /QUORUM_PROBE_ASK\n +value: (.*)/.exec(runInject(IN_MESH, ...words).text)?.[1];
   assert.deepEqual(
     [asked(), asked('--gate'), asked('--gate', '--ask=peers')],
     ['envoy', 'srvr,peers,envoy', 'peers'],
@@ -47,7 +47,7 @@ test('the probe asks the proxy of such pods, unless it is said what to ask', () 
 });
 
 test('no filter is printed without a mesh, beside one that is there, or where no port is the leader’s alone', () => {
-  const kafka = fixture('kafka-controllers.yaml');
+  const kafka = readFixture('kafka-controllers.yaml');
   const left = marked('labels', 'sidecar.istio.io/inject', 'false');
   for (const text of [SET, `${left}\n---\n${NAMESPACE}`, `${IN_MESH}\n---\n${FILTER}`]) {
     assert.equal(advice(text), undefined);
@@ -58,11 +58,11 @@ test('no filter is printed without a mesh, beside one that is there, or where no
 test('a hold is refused where the mesh proxy may end before the server', () => {
   const native = 'sidecar.istio.io/nativeSidecar';
   assert.throws(
-    () => injected(IN_MESH, '--hold'),
+    () => runInject(IN_MESH, '--hold'),
     /--hold: its mesh proxy may be an ordinary sidecar.*nativeSidecar: "true"/,
   );
   const said = (value: string) => `${marked('annotations', native, value)}\n---\n${NAMESPACE}`;
-  assert.throws(() => injected(said('false'), '--hold'), /its mesh proxy is an ordinary sidecar/);
-  assert.match(injected(said('true'), '--hold').text, /stop-allowed/);
-  assert.match(injected(SET, '--hold').text, /stop-allowed/);
+  assert.throws(() => runInject(said('false'), '--hold'), /its mesh proxy is an ordinary sidecar/);
+  assert.match(runInject(said('true'), '--hold').text, /stop-allowed/);
+  assert.match(runInject(SET, '--hold').text, /stop-allowed/);
 });

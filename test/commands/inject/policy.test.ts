@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import * as z from 'zod';
-import { injected } from './fixtures.ts';
+import { runInject } from './fixtures.ts';
 
 const IMAGE = '--image=registry.example.com/quorum-probe:1';
 
@@ -22,7 +22,7 @@ const policy = z.looseObject({
 
 /** The policy that is printed for a text, with the variables that its expression gives the probe. */
 function policyFor(text: string, ...words: string[]) {
-  const { text: printed, report } = injected(text, '--policy', IMAGE, ...words);
+  const { text: printed, report } = runInject(text, '--policy', IMAGE, ...words);
   const [first, binding] = [parseAllDocuments(printed)].flat().map((one): unknown => one.toJS());
   const { metadata, spec } = policy.parse(first);
   const expression = spec.mutations[0]?.jsonPatch.expression ?? '';
@@ -95,7 +95,7 @@ const OTHERS: readonly (readonly [string, string, string])[] = [
 for (const [apiVersion, kind, members] of OTHERS) {
   test(`${kind}: named without --policy, and known with it`, () => {
     const text = `apiVersion: ${apiVersion}\nkind: ${kind}\nmetadata: {name: x}\nspec: {replicas: 3}\n`;
-    const { text: same, report } = injected(text);
+    const { text: same, report } = runInject(text);
     assert.equal(same, text);
     assert.match(
       report.join('\n'),
@@ -107,7 +107,7 @@ for (const [apiVersion, kind, members] of OTHERS) {
 
 test('what something else renders first is named with what prints it', () => {
   const release = 'apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: x}\n';
-  assert.deepEqual(injected(release).report, [
+  assert.deepEqual(runInject(release).report, [
     'HelmRelease x: its objects are not in the input yet: give what helm template makes of it',
   ]);
 });
@@ -130,8 +130,11 @@ spec:
 
 test('a policy is refused for input without such a resource, and with --hold', () => {
   assert.throws(
-    () => injected('a: 1', '--policy'),
+    () => runInject('a: 1', '--policy'),
     /has no resource whose pods inject knows: Kafka of Strimzi/,
   );
-  assert.throws(() => injected('a: 1', '--policy', '--hold'), /--hold has no effect with --policy/);
+  assert.throws(
+    () => runInject('a: 1', '--policy', '--hold'),
+    /--hold has no effect with --policy/,
+  );
 });

@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { parseAllDocuments, stringify } from 'yaml';
 import * as z from 'zod';
 import { NO_TOKEN_COMMENT } from '../../../src/commands/inject/sidecar.ts';
-import { FIXTURES, fixture, injected, WAYS } from './fixtures.ts';
+import { FIXTURES, OPTION_SETS, readFixture, runInject } from './fixtures.ts';
 
 /** The objects of a text. */
 function objectsIn(text: string): unknown[] {
@@ -40,9 +40,9 @@ const ENDINGS: readonly [Ending, ...Ending[]] = [
 
 /** What holds for every way to inject, whatever the text. */
 function assertRoundTrip(text: string, way: readonly string[]): string {
-  const once = injected(text, ...way).text;
-  assert.equal(injected(once, ...way).text, once, way.join(' '));
-  const back = injected(once, '--remove').text;
+  const once = runInject(text, ...way).text;
+  assert.equal(runInject(once, ...way).text, once, way.join(' '));
+  const back = runInject(once, '--remove').text;
   assert.deepEqual(objectsIn(back), objectsIn(text), way.join(' '));
   assert.deepEqual(commentsIn(back), commentsIn(text), way.join(' '));
   assert.deepEqual(commentsIn(once), commentsIn(text), way.join(' '));
@@ -50,7 +50,7 @@ function assertRoundTrip(text: string, way: readonly string[]): string {
 }
 
 /** The ways that change most; the others are tried on whatever a set may look like. */
-const TELLING_WAYS = [WAYS[0] ?? [], WAYS[5] ?? [], WAYS[7] ?? []];
+const TELLING_WAYS = [OPTION_SETS[0] ?? [], OPTION_SETS[5] ?? [], OPTION_SETS[7] ?? []];
 
 for (const [index, [name, original]] of [...FIXTURES].entries()) {
   const [how, change] = ENDINGS[index % ENDINGS.length] ?? ENDINGS[0];
@@ -68,32 +68,32 @@ test('what an earlier release injected is taken out again, and replaced', () => 
   for (const { words, before, after } of cases) {
     const text = FIXTURES.get(before) ?? before;
     const what = `${before.slice(0, 40)} ${words.join(' ')}`;
-    const back = injected(after, '--remove').text;
+    const back = runInject(after, '--remove').text;
     assert.deepEqual(plain(back), plain(text), what);
     assert.deepEqual(commentsIn(back), commentsIn(text), what);
-    const again = injected(after, ...words).text;
-    assert.deepEqual(plain(again), plain(injected(text, ...words).text), what);
+    const again = runInject(after, ...words).text;
+    assert.deepEqual(plain(again), plain(runInject(text, ...words).text), what);
   }
 });
 
 test('an option of a later injection replaces that of an earlier one', () => {
-  const text = fixture('zookeeper-chart.yaml');
+  const text = readFixture('zookeeper-chart.yaml');
   for (const first of TELLING_WAYS) {
-    const once = injected(text, ...first).text;
+    const once = runInject(text, ...first).text;
     for (const way of TELLING_WAYS)
-      assert.equal(injected(once, ...way).text, injected(text, ...way).text);
+      assert.equal(runInject(once, ...way).text, runInject(text, ...way).text);
   }
 });
 
 test('numbers stay as they are written, and documents without a change byte for byte', () => {
   const other = 'kind:   ConfigMap   # odd\ndata: {a:   "1",b: [ 2 ]}\n\n\n---\n';
-  const set = fixture('zookeeper-chart.yaml')
+  const set = readFixture('zookeeper-chart.yaml')
     .replace(/^---\n/, '')
     .replace(
       '      containers:',
       '      odd: [0644, 0x1F, 1e3, +7, 12345678901234567890]\n      containers:',
     );
-  const { text } = injected(other + set);
+  const { text } = runInject(other + set);
   assert.ok(text.startsWith(other));
   assert.match(text, /\[0644, 0x1F, 1e3, \+7, 12345678901234567890\]/);
 });
@@ -182,7 +182,7 @@ test('whatever a set looks like: twice is once, and --remove gives it back', () 
   fc.assert(
     fc.property(
       written,
-      fc.constantFrom(...WAYS),
+      fc.constantFrom(...OPTION_SETS),
       fc.constantFrom(...ENDINGS),
       (text, way, ending) => {
         const given = ending[1](text);

@@ -13,13 +13,13 @@ import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { Lexer } from 'yaml';
-import { containerNamed, environmentOf, statefulSetOf } from '../../deploy/manifest.ts';
-import { deployFolder, manifestsIn, renderComponents } from '../../deploy/render.ts';
+import { getContainer, getStatefulSet, readEnv } from '../../deploy/manifest.ts';
+import { deployFolder, parseManifestText, renderComponents } from '../../deploy/render.ts';
 import { run } from '../../deploy/tools.ts';
 import { buildProgram } from '../../support/built-program.ts';
 import { HEAP_LIMIT_MIB, IMAGE_FLAGS } from '../../support/image-flags.ts';
 import { skipWithout, toolPath } from '../../support/tools.ts';
-import { fixture } from './fixtures.ts';
+import { readFixture } from './fixtures.ts';
 
 const program = resolve(buildProgram().path);
 
@@ -60,7 +60,7 @@ test('a file is read and printed with the probe', () => {
   const { status, stdout, stderr } = buildProgram().run(['inject', file]);
   assert.equal(status, 0);
   assert.match(stderr, /StatefulSet zookeeper: added the probe beside zookeeper/);
-  assert.ok(containerNamed(statefulSetOf(manifestsIn(stdout)), 'quorum-probe'));
+  assert.ok(getContainer(getStatefulSet(parseManifestText(stdout)), 'quorum-probe'));
 });
 
 /** `inject` with the heap that the image gives it. */
@@ -73,7 +73,7 @@ function inImage(input: string, ...words: string[]) {
 }
 
 test("a megabyte of manifests fits into the image's heap", () => {
-  const set = fixture('zookeeper-chart.yaml').replace(/^---\n/, '');
+  const set = readFixture('zookeeper-chart.yaml').replace(/^---\n/, '');
   const others = `${set.slice(0, set.indexOf('---'))}---\n`;
   const blob = `kind: ConfigMap\ndata:\n  a: |\n${'    a line of a dashboard\n'.repeat(40_000)}---\n`;
   for (const padding of [others.repeat(Math.ceil(1e6 / others.length)), blob]) {
@@ -85,7 +85,7 @@ test("a megabyte of manifests fits into the image's heap", () => {
 });
 
 test('one document that is near to what is refused fits too; a larger one is refused', () => {
-  const sets = manifestsIn(fixture('zookeeper-chart.yaml'));
+  const sets = parseManifestText(readFixture('zookeeper-chart.yaml'));
   const other = {
     kind: 'ConfigMap',
     data: Object.fromEntries([...'abcdefghijklmnopqrstuvwxyz1234'].map((key) => [key, key])),
@@ -138,10 +138,10 @@ test('Helm runs it as a post-renderer', { skip: skipWithout('helm') }, () => {
       },
     );
     assert.equal(status, 0, stderr);
-    const set = statefulSetOf(manifestsIn(stdout));
-    const probe = containerNamed(set, 'quorum-probe');
+    const set = getStatefulSet(parseManifestText(stdout));
+    const probe = getContainer(set, 'quorum-probe');
     assert.equal(probe.image, 'registry.example.com/quorum-probe:1');
-    assert.equal(environmentOf(probe)['QUORUM_PROBE_SERVICE'], 'zk-headless.$(POD_NAMESPACE)');
+    assert.equal(readEnv(probe)['QUORUM_PROBE_SERVICE'], 'zk-headless.$(POD_NAMESPACE)');
     assert.equal(set.spec.podManagementPolicy, 'OrderedReady', 'as the chart has it');
   });
 });
@@ -150,7 +150,7 @@ test('behind kustomize the names that it made are in the environment', {
   skip: skipWithout('kubectl'),
 }, () => {
   inFolder((folder) => {
-    const rendered = kustomized(folder, fixture('zookeeper-chart.yaml'), 'namePrefix: blue-\n');
+    const rendered = kustomized(folder, readFixture('zookeeper-chart.yaml'), 'namePrefix: blue-\n');
     assert.match(
       inject(rendered),
       /QUORUM_PROBE_SERVICE\n +value: blue-release-zookeeper-headless\.\$\(POD_NAMESPACE\)\n/,
@@ -163,10 +163,13 @@ for (const way of [[], ['--gate'], ['--native-sidecar', '--gate']]) {
     skip: skipWithout('kubectl'),
   }, () => {
     inFolder((folder) => {
-      const text = fixture('zookeeper-chart.yaml');
-      const before = manifestsIn(kustomized(folder, text, 'labels: [{pairs: {a: b}}]\n'));
+      const text = readFixture('zookeeper-chart.yaml');
+      const before = parseManifestText(kustomized(folder, text, 'labels: [{pairs: {a: b}}]\n'));
       const after = kustomized(folder, inject(text, ...way), 'labels: [{pairs: {a: b}}]\n');
-      assert.deepEqual(withoutNulls(manifestsIn(inject(after, '--remove'))), withoutNulls(before));
+      assert.deepEqual(
+        withoutNulls(parseManifestText(inject(after, '--remove'))),
+        withoutNulls(before),
+      );
     });
   });
 }
@@ -180,7 +183,7 @@ function withoutNulls(value: unknown): unknown {
 test('what inject adds is what the components add', {
   skip: skipWithout('kubectl'),
 }, () => {
-  const full = statefulSetOf(
+  const full = getStatefulSet(
     renderComponents('full', ['components/observe', 'components/gate-server', 'components/gate']),
   );
   inFolder((folder) => {
@@ -192,13 +195,13 @@ test('what inject adds is what the components add', {
     // Of a set in a mesh inject asks the proxy too, unless it is told what to ask.
     const words = ['--gate', '--profile=zookeeper', '--ask=srvr,peers'];
     const { stdout } = buildProgram().run(['inject', file, ...words]);
-    const injected = statefulSetOf(manifestsIn(stdout));
+    const injected = getStatefulSet(parseManifestText(stdout));
     const sorted = (set: typeof full) => {
-      const { env, ...rest } = containerNamed(set, 'quorum-probe');
+      const { env, ...rest } = getContainer(set, 'quorum-probe');
       return { ...rest, env: [...env].sort((a, b) => a.name.localeCompare(b.name)) };
     };
     assert.deepEqual(sorted(injected), sorted(full));
-    const server = (set: typeof full) => containerNamed(set, 'server').readinessProbe;
+    const server = (set: typeof full) => getContainer(set, 'server').readinessProbe;
     assert.ok(server(full));
     assert.deepEqual(server(injected), server(full));
     assert.equal(injected.spec.podManagementPolicy, full.spec.podManagementPolicy);

@@ -1,5 +1,5 @@
 import type { HttpClientConfig } from '../../../collectors/bounded-get.ts';
-import { Problem, quote } from '../../../config/problem.ts';
+import { quote, UsageError } from '../../../config/usage-error.ts';
 import type { Kubectl } from '../../../kubernetes/kubectl.ts';
 import type { PodObject } from '../../../kubernetes/objects.ts';
 import type { EnvoyAnswer, MemberReport, PeerAnswer } from '../../../model/evidence.ts';
@@ -99,7 +99,7 @@ function membersOf(
   const known = [...names, ...pods.map(({ metadata }) => metadata.name)];
   const stranger = given.find((name) => !known.includes(name));
   if (stranger === undefined) return given;
-  throw new Problem(
+  throw new UsageError(
     `--members: ${quote(stranger)} is not among the pods found: ${names.join(', ')}`,
   );
 }

@@ -1,5 +1,5 @@
 import { EMPTY_CONTEXT, getWatchedPorts, summarizeScan } from '../../../agent/socket-poller.ts';
-import { Problem, quote } from '../../../config/problem.ts';
+import { quote, UsageError } from '../../../config/usage-error.ts';
 import type { AskedEvidence } from '../../../model/evidence.ts';
 import { type Names, UNKNOWN_POD } from '../../../model/names.ts';
 import type { Profile } from '../../../model/profile.ts';
@@ -58,12 +58,12 @@ function buildMemberList({ pods, size }: Collection, observers: readonly string[
   const names = pods.map(({ facts }) => facts.name);
   const unknownName = observers.find((name) => !names.includes(name));
   if (unknownName !== undefined) {
-    throw new Problem(
+    throw new UsageError(
       `--observers: ${quote(unknownName)} is not a member; the members are ${names.join(', ')}`,
     );
   }
   if (observers.length >= names.length) {
-    throw new Problem('--observers leaves no member with a vote; name only those that observe');
+    throw new UsageError('--observers leaves no member with a vote; name only those that observe');
   }
   if (size.kind === 'unknown') return { kind: 'unset' };
   if (size.members !== names.length) {

@@ -1,6 +1,6 @@
-import { Problem } from '../../../config/problem.ts';
-import { blaming } from '../../../config/sources.ts';
-import { builtIn, checkPorts, portOverride } from '../../../config/values.ts';
+import { withErrorContext } from '../../../config/sources.ts';
+import { UsageError } from '../../../config/usage-error.ts';
+import { checkPorts, getBuiltInProfile, portOverride } from '../../../config/values.ts';
 import type { PodObject } from '../../../kubernetes/objects.ts';
 import { readServerSettings } from '../../../kubernetes/server-settings.ts';
 import type { Profile } from '../../../model/profile.ts';
@@ -57,7 +57,7 @@ function detectPorts(
   configMaps: LocatedEnsemble['configMaps'],
   name: string,
 ): PortOverride {
-  const profile = builtIn(name);
+  const profile = getBuiltInProfile(name);
   const servers = pods
     .flatMap(listLongRunningContainers)
     .filter((one) => showsSystem(name, summarizeContainer(one)));
@@ -95,9 +95,10 @@ export function detectProfileFromListeners(
  */
 export function resolveProfile(detected: DetectedProfile, overrides: Overrides): Profile {
   if (overrides.profile === null && detected.kind === 'unknown') {
-    throw new Problem(`the system is not known: ${detected.reason}; give --profile`);
+    throw new UsageError(`the system is not known: ${detected.reason}; give --profile`);
   }
-  const profile = overrides.profile ?? builtIn(detected.kind === 'known' ? detected.name : '');
+  const profile =
+    overrides.profile ?? getBuiltInProfile(detected.kind === 'known' ? detected.name : '');
   const isDetected = detected.kind === 'known' && detected.name === profile.name;
   const own =
     isDetected && detected.ports !== undefined
@@ -105,7 +106,7 @@ export function resolveProfile(detected: DetectedProfile, overrides: Overrides):
       : profile;
   const { ports } = overrides;
   if (ports === null) return own;
-  blaming('--ports', () => checkPorts(own, ports));
+  withErrorContext('--ports', () => checkPorts(own, ports));
   return withPorts(own, ports);
 }
 

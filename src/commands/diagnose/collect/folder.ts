@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { mkdir, readdir, realpath, writeFile } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
 import { parseNarrowJson } from '../../../collectors/bounded.ts';
-import { Problem, quote } from '../../../config/problem.ts';
+import { quote, UsageError } from '../../../config/usage-error.ts';
 import { messageOf } from '../../../model/words.ts';
 import { readBytes } from '../../../util/regular-file.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
@@ -30,7 +30,7 @@ export async function saveCollection(folder: string, collection: Collection): Pr
   try {
     await mkdir(folder, { recursive: true });
     if ((await readdir(folder)).length > 0) {
-      throw new Problem(
+      throw new UsageError(
         `--save: ${quote(folder)} is not empty; name a folder that is new or empty`,
       );
     }
@@ -50,8 +50,8 @@ export async function saveCollection(folder: string, collection: Collection): Pr
       `${JSON.stringify(serializeCollection(collection), null, 2)}\n`,
     );
   } catch (error) {
-    if (error instanceof Problem) throw error;
-    throw new Problem(`--save: cannot write to ${quote(folder)} (${describeFileError(error)})`);
+    if (error instanceof UsageError) throw error;
+    throw new UsageError(`--save: cannot write to ${quote(folder)} (${describeFileError(error)})`);
   }
 }
 
@@ -118,7 +118,7 @@ export async function readCollection(folder: string): Promise<Collection> {
 
 async function readIndex(folder: string): Promise<SavedCollection> {
   const text = await readInsideFolder(folder, INDEX, MAX_INDEX_BYTES).catch((error: unknown) => {
-    throw new Problem(
+    throw new UsageError(
       `--from: ${quote(folder)} has no ${INDEX} that can be read (${describeFileError(error)}); give a folder that diagnose --save wrote`,
     );
   });
@@ -128,11 +128,11 @@ async function readIndex(folder: string): Promise<SavedCollection> {
     const why = json.tooLarge
       ? 'holds more than a saved folder does'
       : 'is not JSON: it was cut or changed';
-    throw new Problem(`${index} ${why}`);
+    throw new UsageError(`${index} ${why}`);
   }
   const version = savedVersionSchema.safeParse(json.value).data?.schemaVersion;
   if (version !== undefined && version !== FOLDER_VERSION) {
-    throw new Problem(
+    throw new UsageError(
       `--from: ${quote(folder)} was saved by another release: its schemaVersion is ${version}, and this release reads ${FOLDER_VERSION}; use the release that saved it`,
     );
   }
@@ -140,7 +140,7 @@ async function readIndex(folder: string): Promise<SavedCollection> {
   if (data !== undefined) return data;
   const [issue] = error.issues;
   const path = sanitizeLine((issue?.path ?? []).join('.'));
-  throw new Problem(
+  throw new UsageError(
     `${index} is not what diagnose --save of this release writes${path === '' ? '' : `, at ${path}`}: ${sanitizeLine(issue?.message ?? '')}`,
   );
 }

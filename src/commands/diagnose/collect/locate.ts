@@ -1,4 +1,4 @@
-import { Problem } from '../../../config/problem.ts';
+import { UsageError } from '../../../config/usage-error.ts';
 import { type GetFailure, getObjects, type Kubectl } from '../../../kubernetes/kubectl.ts';
 import {
   type ConfigMapObject,
@@ -36,10 +36,10 @@ export async function locateEnsemble(kubectl: Kubectl, target: Target): Promise<
   const { names, pods, namespace } = found;
   if (names.length === 0) {
     const where = namespace === null ? '' : ` in namespace ${namespace}`;
-    throw new Problem(`${formatTarget(target)} has no pod${where}; see kubectl get pods`);
+    throw new UsageError(`${formatTarget(target)} has no pod${where}; see kubectl get pods`);
   }
   if (names.length > MAX_MEMBERS) {
-    throw new Problem(
+    throw new UsageError(
       `${formatTarget(target)} has ${names.length} pods; at most ${MAX_MEMBERS} are asked: name one ensemble`,
     );
   }
@@ -150,9 +150,9 @@ async function getPods(
   return objects;
 }
 
-function createLookupError(target: Target, { why, reason }: GetFailure): Problem {
+function createLookupError(target: Target, { why, reason }: GetFailure): UsageError {
   if (why === 'no-kubectl') {
-    return new Problem(`${reason}; install kubectl, or put it on the PATH`);
+    return new UsageError(`${reason}; install kubectl, or put it on the PATH`);
   }
   const what = why === 'timeout' ? `the cluster gives ${reason}` : reason;
   const advice =
@@ -161,5 +161,5 @@ function createLookupError(target: Target, { why, reason }: GetFailure): Problem
       : why === 'not-found'
         ? 'see kubectl get statefulsets,pods, and give -n NAMESPACE'
         : 'check kubectl with the same --context and -n';
-  return new Problem(`${formatTarget(target)} cannot be found: ${what}; ${advice}`);
+  return new UsageError(`${formatTarget(target)} cannot be found: ${what}; ${advice}`);
 }

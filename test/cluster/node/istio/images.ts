@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { install, nameService } from '../../../image/bases.ts';
+import { install, installNameService } from '../../../image/bases.ts';
 import { archive, type ImageConfig } from '../archive.ts';
 
 const VERSION = '1.31.0';
@@ -43,7 +43,7 @@ async function make(name: string, fill: (root: string) => ImageConfig): Promise<
     chmodSync(root, 0o755);
     for (const link of ['bin', 'sbin', 'lib', 'lib64'])
       symlinkSync(`usr/${link}`, join(root, link));
-    nameService(root);
+    installNameService(root);
     await archive(root, `docker.io/istio/${name}:${VERSION}`, fill(root), file);
     rmSync(root, { recursive: true });
   }

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { Lexer } from 'yaml';
+import { checkInputSize } from '../../../src/commands/inject/documents.ts';
 import { inject } from '../../../src/commands/inject/inject.ts';
-import { refuseTooLarge } from '../../../src/commands/inject/stream.ts';
-import { Problem } from '../../../src/config/problem.ts';
+import { UsageError } from '../../../src/config/usage-error.ts';
 import { HEAP_LIMIT_MIB } from '../../support/image-flags.ts';
-import { FIXTURES, fixture } from './fixtures.ts';
+import { FIXTURES, readFixture } from './fixtures.ts';
 
 const HEAP_BYTES = HEAP_LIMIT_MIB * 1024 * 1024;
 /** What `inject` reckons for each token of a document. */
@@ -38,36 +38,36 @@ test("a document with more tokens than the image's heap takes is refused by its 
 
 test('what is refused is one document, not their number', () => {
   const text = `${list(1000)}---\n`.repeat(100);
-  refuseTooLarge(text, 'a file', HEAP_BYTES);
+  checkInputSize(text, 'a file', HEAP_BYTES);
   const [one = ''] = text.split('---');
   const tokens = [...new Lexer().lex(one)].length;
   // The text of all documents together would need more than the tokens of one.
   const two = `${one}---\n${one}`;
-  refuseTooLarge(two, 'a file', (tokens + 3) * TOKEN_BYTES);
-  assert.throws(() => refuseTooLarge(two, 'a file', (tokens - 3) * TOKEN_BYTES), Problem);
+  checkInputSize(two, 'a file', (tokens + 3) * TOKEN_BYTES);
+  assert.throws(() => checkInputSize(two, 'a file', (tokens - 3) * TOKEN_BYTES), UsageError);
 });
 
 test('three dashes that are a value begin no document', () => {
   const text = 'kind: List\nitems:\n- ---\n'.concat('- ---\n'.repeat(50));
-  assert.throws(() => refuseTooLarge(text, 'a file', 60 * TOKEN_BYTES), /line 1 /);
+  assert.throws(() => checkInputSize(text, 'a file', 60 * TOKEN_BYTES), /line 1 /);
 });
 
 test('a text that alone would fill the heap is refused by its length', () => {
   const few = 16 * 1000;
-  refuseTooLarge('a'.repeat(1000), 'a file', few);
+  checkInputSize('a'.repeat(1000), 'a file', few);
   assert.throws(
-    () => refuseTooLarge('a'.repeat(1001), 'a file', few),
+    () => checkInputSize('a'.repeat(1001), 'a file', few),
     /a file has 1001 characters, and 1000 fit/,
   );
 });
 
 test('no fixture or example is near to what is refused', () => {
-  for (const [name, text] of FIXTURES) refuseTooLarge(text, name, HEAP_BYTES / 10);
+  for (const [name, text] of FIXTURES) checkInputSize(text, name, HEAP_BYTES / 10);
 });
 
 test('the line that is named is that of the document, whatever stands before it', () => {
   const before = [
-    fixture('zookeeper-chart.yaml'),
+    readFixture('zookeeper-chart.yaml'),
     'a: |\n  ---x\n  b\n',
     '# only this\n',
     '{"a": 1}\n',
@@ -78,8 +78,9 @@ test('the line that is named is that of the document, whatever stands before it'
       const text = `${start}---\n${list(3000)}`;
       const line = start.split('\n').length;
       assert.throws(
-        () => refuseTooLarge(text, 'a file', 5000 * TOKEN_BYTES),
-        (error) => error instanceof Problem && error.message.includes(`document at line ${line} `),
+        () => checkInputSize(text, 'a file', 5000 * TOKEN_BYTES),
+        (error) =>
+          error instanceof UsageError && error.message.includes(`document at line ${line} `),
       );
     }),
     { numRuns: 30 },

@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import * as z from 'zod';
 import { PROFILES } from '../../../src/profiles/index.ts';
-import { manifestsIn } from '../../deploy/render.ts';
-import { injected } from './fixtures.ts';
+import { parseManifestText } from '../../deploy/render.ts';
+import { runInject } from './fixtures.ts';
 
 const GIVEN = /^QUORUM_PROBE_(PORTS|MEMBERS|OBSERVERS|REPLICAS|PROFILE)$/;
 
 /** The probe's variables of each set that has one, by the set's name. */
 function probesIn(text: string): Map<string, Readonly<Partial<Record<string, string>>>> {
   return new Map(
-    manifestsIn(text).flatMap((object) => {
+    parseManifestText(text).flatMap((object) => {
       const { data } = injectedSet.safeParse(object);
       const probe = data?.spec.template.spec.containers.find(({ name }) => name === 'quorum-probe');
       if (data === undefined || probe?.env === undefined) return [];
@@ -66,7 +66,7 @@ for (const name of readdirSync(CASES)) {
     const { sets, says, args } = expected.parse(
       JSON.parse(readFileSync(join(CASES, name, 'expect.json'), 'utf8')),
     );
-    const { text: changed, report } = injected(text, ...args);
+    const { text: changed, report } = runInject(text, ...args);
     const probes = probesIn(changed);
     for (const [set, wanted] of Object.entries(sets)) {
       const probe = probes.get(set);
@@ -92,7 +92,7 @@ for (const name of readdirSync(CASES)) {
       assert.equal(members - observers, wanted.voters);
     }
     if (says !== null) assert.match(report.join('\n'), new RegExp(says));
-    assert.equal(injected(changed, ...args).text, changed);
+    assert.equal(runInject(changed, ...args).text, changed);
   });
 }
 
@@ -485,7 +485,7 @@ const MANNERS: readonly (readonly [string, string, string])[] = [
 
 for (const [what, text, wanted] of MANNERS) {
   test(`the manifest's own word: ${what}`, () => {
-    const told = [...probesIn(injected(text).text).values()].map(({ PROFILE, ...given }) =>
+    const told = [...probesIn(runInject(text).text).values()].map(({ PROFILE, ...given }) =>
       Object.keys(given)
         .sort((a, b) => a.localeCompare(b))
         .map((name) => `${name}=${given[name]}`)
@@ -512,19 +512,19 @@ const COUNTED = set(
 
 test('where a manifest shows that something differs but not what, a gate is refused until it is said', () => {
   assert.throws(
-    () => injected(UNNAMED, '--gate'),
+    () => runInject(UNNAMED, '--gate'),
     /--gate: container zk declares 12181, 12888, 13888/,
   );
   const ports = '--ports=client=12181,quorum=12888,election=13888';
   assert.equal(
-    probesIn(injected(UNNAMED, '--gate', ports).text).get('zk')?.['PORTS'],
+    probesIn(runInject(UNNAMED, '--gate', ports).text).get('zk')?.['PORTS'],
     ports.slice('--ports='.length),
   );
   assert.match(
-    injected(UNNAMED).report.join('\n'),
+    runInject(UNNAMED).report.join('\n'),
     /give --ports=client=PORT,quorum=PORT,election=PORT/,
   );
-  assert.match(injected(COUNTED).report.join('\n'), /expect 5 voters, the set has 3/);
+  assert.match(runInject(COUNTED).report.join('\n'), /expect 5 voters, the set has 3/);
   const elsewhere = set(
     'zk',
     3,
@@ -533,11 +533,11 @@ test('where a manifest shows that something differs but not what, a gate is refu
   env: [{name: ZOO_PORT_NUMBER, valueFrom: {configMapKeyRef: {name: absent, key: port}}}]`,
   );
   assert.throws(
-    () => injected(elsewhere, '--gate'),
+    () => runInject(elsewhere, '--gate'),
     /ZOO_PORT_NUMBER of container zk has a value that is not in the input: give --ports=client=PORT/,
   );
   const bare = set('zk', 3, '- name: zk\n  image: zookeeper:3.9');
-  assert.match(injected(bare, '--gate').report.join('\n'), /names no port: the profile's stand/);
+  assert.match(runInject(bare, '--gate').report.join('\n'), /names no port: the profile's stand/);
 });
 
 test('ports with which the probe would not start are refused, also where the manifest says them', () => {
@@ -549,15 +549,15 @@ test('ports with which the probe would not start are refused, also where the man
   env: [{name: ETCD_LISTEN_CLIENT_URLS, value: "http://0.0.0.0:2380"}]`,
   );
   assert.throws(
-    () => injected(taken),
+    () => runInject(taken),
     /StatefulSet e: --ports: port 2380 cannot be both client and peer; give each role its own/,
   );
-  assert.match(injected(taken, '--ports=client=2380,peer=2381').text, /client=2380,peer=2381/);
+  assert.match(runInject(taken, '--ports=client=2380,peer=2381').text, /client=2380,peer=2381/);
 });
 
 test('a set without a vote that is named gets a probe that knows the real voters', () => {
   const text = readFileSync(join(CASES, 'kafka-brokers-apart/input.yaml'), 'utf8');
-  const probe = probesIn(injected(text, '--statefulset=kafka-broker').text).get('kafka-broker');
+  const probe = probesIn(runInject(text, '--statefulset=kafka-broker').text).get('kafka-broker');
   const pods = (name: string) => [0, 1, 2].map((n) => `${name}-${n}.${name}-headless`);
   assert.deepEqual(probe, {
     PROFILE: 'kafka-kraft',
@@ -566,7 +566,7 @@ test('a set without a vote that is named gets a probe that knows the real voters
   });
   const alone = text.slice(0, text.indexOf('---'));
   assert.match(
-    injected(alone, '--statefulset=kafka-broker', '--profile=kafka-kraft').report.join('\n'),
+    runInject(alone, '--statefulset=kafka-broker', '--profile=kafka-kraft').report.join('\n'),
     /its servers have no vote, and nothing names those that have: give --members/,
   );
 });
@@ -577,29 +577,29 @@ test('what was given by hand stays in a later run, and --remove takes it back', 
     '--members=zk-0.zk,zk-1.zk,zk-2.zk,far.example.com',
     '--observers=far.example.com',
   ];
-  const once = injected(UNNAMED, ...words).text;
+  const once = runInject(UNNAMED, ...words).text;
   assert.deepEqual(probesIn(once).get('zk'), {
     PROFILE: 'zookeeper',
     PORTS: 'client=3181',
     MEMBERS: 'zk-0.zk,zk-1.zk,zk-2.zk,far.example.com',
     OBSERVERS: 'far.example.com',
   });
-  assert.equal(injected(once).text, once);
+  assert.equal(runInject(once).text, once);
   assert.equal(
-    probesIn(injected(once, '--ports=client=4181').text).get('zk')?.['PORTS'],
+    probesIn(runInject(once, '--ports=client=4181').text).get('zk')?.['PORTS'],
     'client=4181',
   );
   const edited = once.replace('client=3181', 'client=5181');
-  assert.equal(probesIn(injected(edited, '--hold').text).get('zk')?.['PORTS'], 'client=5181');
-  assert.deepEqual(manifestsIn(injected(once, '--remove').text), manifestsIn(UNNAMED));
+  assert.equal(probesIn(runInject(edited, '--hold').text).get('zk')?.['PORTS'], 'client=5181');
+  assert.deepEqual(parseManifestText(runInject(once, '--remove').text), parseManifestText(UNNAMED));
   assert.throws(
-    () => injected(UNNAMED, '--ports=peer=1'),
+    () => runInject(UNNAMED, '--ports=peer=1'),
     /--ports: the profile zookeeper has no port role "peer"/,
   );
 });
 
 test('what followed from the manifest follows it when it changes', () => {
   const text = readFileSync(join(CASES, 'zookeeper-other-ports/input.yaml'), 'utf8');
-  const changed = injected(text).text.replaceAll('12181', '22181');
-  assert.match(probesIn(injected(changed).text).get('zk')?.['PORTS'] ?? '', /client=22181/);
+  const changed = runInject(text).text.replaceAll('12181', '22181');
+  assert.match(probesIn(runInject(changed).text).get('zk')?.['PORTS'] ?? '', /client=22181/);
 });

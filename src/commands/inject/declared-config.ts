@@ -15,27 +15,32 @@ import {
   matchesSelector,
   summarizeContainer,
 } from '../diagnose/collect/pods.ts';
-import { type StatefulSet, sameNamespace, serverAmong, serverContainers } from './manifest.ts';
-import type { Given } from './sidecar.ts';
+import {
+  findServerContainer,
+  isSameNamespace,
+  listAppContainers,
+  type StatefulSet,
+} from './manifest.ts';
+import type { EnvOverrides } from './sidecar.ts';
 
 /** What a manifest itself says of a set's ports and voters. */
-export interface Said {
-  readonly ports: SaidPart;
-  readonly members: SaidPart;
+export interface DeclaredConfig {
+  readonly ports: DerivedOverrides;
+  readonly members: DerivedOverrides;
   /** Whether any port is named. */
   readonly namesPorts: boolean;
 }
 
-export interface SaidPart {
-  readonly given: Given;
+export interface DerivedOverrides {
+  readonly overrides: EnvOverrides;
   /** What differs from the profile in a way that nothing spells out, with the option that does; for a gate too little. */
   readonly unclear: readonly string[];
 }
 
-export const NOTHING_SAID: SaidPart = { given: {}, unclear: [] };
+export const NO_OVERRIDES: DerivedOverrides = { overrides: {}, unclear: [] };
 
 /** All sets of the input and what stands beside them. */
-export interface Stream {
+export interface Manifests {
   readonly sets: readonly StatefulSet[];
   readonly objects: readonly unknown[];
   /** Of the objects. */
@@ -43,7 +48,10 @@ export interface Stream {
   readonly configMaps: readonly ConfigMapObject[];
 }
 
-export function streamOf(sets: readonly StatefulSet[], objects: readonly unknown[]): Stream {
+export function indexManifests(
+  sets: readonly StatefulSet[],
+  objects: readonly unknown[],
+): Manifests {
   return {
     sets,
     objects,
@@ -52,13 +60,17 @@ export function streamOf(sets: readonly StatefulSet[], objects: readonly unknown
   };
 }
 
-export function saidOf(set: StatefulSet, profileName: string, stream: Stream): Said {
+export function readDeclaredConfig(
+  set: StatefulSet,
+  profileName: string,
+  manifests: Manifests,
+): DeclaredConfig {
   const profile = PROFILES.get(profileName);
-  const server = serverAmong(set, profileName);
+  const server = findServerContainer(set, profileName);
   if (profile === undefined || server === null) {
-    return { ports: NOTHING_SAID, members: NOTHING_SAID, namesPorts: false };
+    return { ports: NO_OVERRIDES, members: NO_OVERRIDES, namesPorts: false };
   }
-  const settings = settingsOf(set, server, stream);
+  const settings = readSettings(set, server, manifests);
   const { ports, unclear, unfilled, isSaid } = saidPorts(
     profile,
     settings,
@@ -69,7 +81,7 @@ export function saidOf(set: StatefulSet, profileName: string, stream: Stream): S
   const whose = `container ${server.name}`;
   return {
     ports: {
-      given: text === null ? {} : { QUORUM_PROBE_PORTS: text },
+      overrides: text === null ? {} : { QUORUM_PROBE_PORTS: text },
       unclear: [
         ...(unclear.length === 0
           ? []
@@ -82,18 +94,18 @@ export function saidOf(set: StatefulSet, profileName: string, stream: Stream): S
         ),
       ],
     },
-    members: membersOf(set, profileName, settings.flat(), stream),
+    members: deriveMembers(set, profileName, settings.flat(), manifests),
     namesPorts: isSaid || unclear.length > 0,
   };
 }
 
 /** The settings of a server: first of its variables and arguments, then of the files that the input has for it. */
-function settingsOf(
+function readSettings(
   set: StatefulSet,
   server: ContainerObject,
-  { sets, configMaps }: Stream,
+  { sets, configMaps }: Manifests,
 ): readonly [Setting[], Setting[]] {
-  const maps = configMaps.filter((one) => sameNamespace(one, set));
+  const maps = configMaps.filter((one) => isSameNamespace(one, set));
   const named = listConfigMapNames(set.spec.template);
   const elsewhere = sets
     .filter((one) => one !== set)
@@ -117,7 +129,7 @@ interface Pod extends Member {
 }
 
 /** The pods of a set, also of one that is scaled to none. */
-function podsOf(set: StatefulSet): Pod[] {
+function listPods(set: StatefulSet): Pod[] {
   const { replicas, ordinals, serviceName } = set.spec;
   const first = ordinals?.start ?? 0;
   const domain = serviceName ? `.${serviceName}` : '';
@@ -129,22 +141,22 @@ function podsOf(set: StatefulSet): Pod[] {
 }
 
 /** A host's own name, without its domain. */
-function labelOf(host: string): string {
+function getShortName(host: string): string {
   return host.split('.')[0] ?? '';
 }
 
 /** The pods of the input that a server means by the name of a host: of a pod, or of a service that selects some. */
-function podsNamed(host: string, set: StatefulSet, { sets, services }: Stream): Pod[] {
+function resolvePods(host: string, set: StatefulSet, { sets, services }: Manifests): Pod[] {
   // Where each member has a set of its own, images write it so for the member itself.
-  if (host === '0.0.0.0') return podsOf(set);
-  const pods = sets.filter((one) => sameNamespace(one, set)).flatMap(podsOf);
-  const label = labelOf(host);
-  const same = pods.filter(({ name }) => labelOf(name) === label);
+  if (host === '0.0.0.0') return listPods(set);
+  const pods = sets.filter((one) => isSameNamespace(one, set)).flatMap(listPods);
+  const label = getShortName(host);
+  const same = pods.filter(({ name }) => getShortName(name) === label);
   if (same.length > 0) return same;
-  const selector = services.find((one) => one.metadata.name === label && sameNamespace(one, set))
+  const selector = services.find((one) => one.metadata.name === label && isSameNamespace(one, set))
     ?.spec.selector;
   return pods.filter(({ name, set: { spec } }) => {
-    const own = { 'statefulset.kubernetes.io/pod-name': labelOf(name) };
+    const own = { 'statefulset.kubernetes.io/pod-name': getShortName(name) };
     return selector
       ? matchesSelector(selector, { ...spec.template.metadata?.labels, ...own })
       : spec.serviceName === label;
@@ -152,50 +164,50 @@ function podsNamed(host: string, set: StatefulSet, { sets, services }: Stream): 
 }
 
 /** A member that the settings list, with the pods of the input that are meant. */
-interface Listed extends Member {
+interface ListedMember extends Member {
   readonly pods: readonly Pod[];
 }
 
 /** The members where they are not simply the set's own pods, and what of them is not clear. */
-function membersOf(
+function deriveMembers(
   set: StatefulSet,
   profile: string,
   settings: readonly Setting[],
-  stream: Stream,
-): SaidPart {
-  const own = podsOf(set);
-  const isVoting = voteless(set, profile, stream) === null;
-  const unclear = (why: string) => ({ given: {}, unclear: [`${why}: give --members`] });
-  const { expected, isComplete, ...said } = votersSaid(profile, settings);
-  const listed = said.listed.map(({ host, isObserver }): Listed => {
-    const pods = podsNamed(host, set, stream);
+  manifests: Manifests,
+): DerivedOverrides {
+  const own = listPods(set);
+  const isVoting = explainNonVoting(set, profile, manifests) === null;
+  const unclear = (why: string) => ({ overrides: {}, unclear: [`${why}: give --members`] });
+  const { expected, isComplete, ...declared } = votersSaid(profile, settings);
+  const listed = declared.listed.map(({ host, isObserver }): ListedMember => {
+    const pods = resolvePods(host, set, manifests);
     const [pod, another] = pods;
     const isOne = pod !== undefined && another === undefined;
-    const isPod = isOne && !host.startsWith(`${labelOf(pod.name)}.`);
+    const isPod = isOne && !host.startsWith(`${getShortName(pod.name)}.`);
     return { name: isPod ? pod.name : host, isObserver, pods };
   });
-  const named = isComplete ? listed : votersAround(listed, profile, stream);
+  const named = isComplete ? listed : expandSeedList(listed, profile, manifests);
   // One name may be a service of all.
   const isListed = listed.length > 1 && named.length > 0;
-  const beside = votersBeside(set, profile, stream);
+  const votingPods = listVotingPods(set, profile, manifests);
   // Sets of one system that share their headless service are one ensemble.
-  const together = beside.filter(
+  const together = votingPods.filter(
     (pod) => pod.set.spec.serviceName === (set.spec.serviceName || ''),
   );
   const isShared = together.length > own.length;
-  const voters = isListed ? named : isShared ? together : beside;
+  const voters = isListed ? named : isShared ? together : votingPods;
   const isAmong = (name: string, all: readonly { readonly name: string }[]) =>
-    all.some((one) => labelOf(one.name) === labelOf(name));
+    all.some((one) => getShortName(one.name) === getShortName(name));
   if (isVoting && isListed && !voters.some(({ name }) => isAmong(name, own))) {
     // The same names may stand for pods of another namespace too.
-    if (voters.length === own.length) return NOTHING_SAID;
+    if (voters.length === own.length) return NO_OVERRIDES;
     const some = voters.slice(0, 3).map(({ name }) => name);
     return unclear(
       `its servers' list has ${voters.length} members, ${some.join(', ')}${voters.length > 3 ? ' …' : ''}, and none is a pod of this set`,
     );
   }
   if (isVoting && !isListed) {
-    if (expected === own.length || (expected === null && !isShared)) return NOTHING_SAID;
+    if (expected === own.length || (expected === null && !isShared)) return NO_OVERRIDES;
     if (expected !== null && expected !== voters.length) {
       return unclear(
         `its servers expect ${expected} voters, the set has ${own.length}, and nothing names them`,
@@ -210,68 +222,87 @@ function membersOf(
   const observers = members.filter(({ isObserver }) => isObserver);
   const isJustOwn =
     members.length === own.length && members.every(({ name }) => isAmong(name, own));
-  if (isJustOwn && observers.length === 0) return NOTHING_SAID;
-  const absent = isListed ? absentPod(listed, set, stream) : null;
+  if (isJustOwn && observers.length === 0) return NO_OVERRIDES;
+  const absent = isListed ? describeMissingPod(listed, set, manifests) : null;
   return {
-    ...(absent === null ? NOTHING_SAID : unclear(absent)),
-    given: {
+    ...(absent === null ? NO_OVERRIDES : unclear(absent)),
+    overrides: {
       QUORUM_PROBE_MEMBERS: members.map(({ name }) => name).join(','),
       ...(observers.length === 0
         ? {}
-        : { QUORUM_PROBE_OBSERVERS: observers.map(({ name }) => labelOf(name)).join(',') }),
+        : { QUORUM_PROBE_OBSERVERS: observers.map(({ name }) => getShortName(name)).join(',') }),
     },
   };
 }
 
 /** The voters where a list names some of them: the other pods of their sets vote too. */
-function votersAround(listed: readonly Listed[], profile: string, stream: Stream): Member[] {
+function expandSeedList(
+  listed: readonly ListedMember[],
+  profile: string,
+  manifests: Manifests,
+): Member[] {
   const found = listed.flatMap((one): readonly Member[] => {
     // What is no pod of the input may be a service, or no host at all.
-    if (one.pods.length === 0) return /-\d+$/.test(labelOf(one.name)) ? [one] : [];
+    if (one.pods.length === 0) return /-\d+$/.test(getShortName(one.name)) ? [one] : [];
     const sets = one.pods.map(({ set }) => set);
-    return sets.filter((set) => voteless(set, profile, stream) === null).flatMap(podsOf);
+    return sets
+      .filter((set) => explainNonVoting(set, profile, manifests) === null)
+      .flatMap(listPods);
   });
   return [...new Map(found.map((one) => [one.name, one])).values()];
 }
 
 /** The voters where no list names them: the pods of all sets of the system that have a vote. */
-function votersBeside(set: StatefulSet, profile: string, stream: Stream): Pod[] {
-  return stream.sets
+function listVotingPods(set: StatefulSet, profile: string, manifests: Manifests): Pod[] {
+  return manifests.sets
     .filter(
       (one) =>
-        sameNamespace(one, set) &&
-        serverContainers(one).some((server) => showsSystem(profile, summarizeContainer(server))) &&
-        voteless(one, profile, stream) === null,
+        isSameNamespace(one, set) &&
+        listAppContainers(one).some((server) => showsSystem(profile, summarizeContainer(server))) &&
+        explainNonVoting(one, profile, manifests) === null,
     )
-    .flatMap(podsOf);
+    .flatMap(listPods);
 }
 
 /** A member that is no pod of a set of the input that it is named after: settings may say otherwise elsewhere. */
-function absentPod(listed: readonly Listed[], set: StatefulSet, { sets }: Stream): string | null {
+function describeMissingPod(
+  listed: readonly ListedMember[],
+  set: StatefulSet,
+  { sets }: Manifests,
+): string | null {
   for (const { name, pods } of listed) {
-    const title = /^(.+)-\d+$/.exec(labelOf(name))?.[1];
-    const other = sets.find((one) => one.metadata.name === title && sameNamespace(one, set));
+    const title = /^(.+)-\d+$/.exec(getShortName(name))?.[1];
+    const other = sets.find((one) => one.metadata.name === title && isSameNamespace(one, set));
     if (other !== undefined && (pods.length === 0 || other.spec.replicas === 0)) {
-      return `its servers' list names ${labelOf(name)}, and StatefulSet ${title} has ${other.spec.replicas ?? 1} replicas`;
+      return `its servers' list names ${getShortName(name)}, and StatefulSet ${title} has ${other.spec.replicas ?? 1} replicas`;
     }
   }
   return null;
 }
 
 /** The containers of a set with their configuration files, by which some images show a system. */
-export function withFiles(set: StatefulSet, stream: Stream): ShownContainer[] {
-  return serverContainers(set).map((server) => {
+export function describeContainersWithFiles(
+  set: StatefulSet,
+  manifests: Manifests,
+): ShownContainer[] {
+  return listAppContainers(set).map((server) => {
     const shown = summarizeContainer(server);
-    const files = settingsOf(set, server, stream)[1].map(({ name, value }) => `${name}=${value}`);
+    const files = readSettings(set, server, manifests)[1].map(
+      ({ name, value }) => `${name}=${value}`,
+    );
     return { ...shown, text: [shown.text, ...files].join('\n') };
   });
 }
 
 /** Why a set's servers have no vote; `null` where they may have one, or nothing says so. */
-export function voteless(set: StatefulSet, profile: string | null, stream: Stream): string | null {
+export function explainNonVoting(
+  set: StatefulSet,
+  profile: string | null,
+  manifests: Manifests,
+): string | null {
   const profiles = profile === null ? [...PROFILES.keys()] : [profile];
-  const found = serverContainers(set).flatMap((server) => {
-    const [own, files] = settingsOf(set, server, stream);
+  const found = listAppContainers(set).flatMap((server) => {
+    const [own, files] = readSettings(set, server, manifests);
     return profiles.map((name) => withoutVote(name, own) ?? withoutVote(name, files));
   });
   return found.find((one) => one !== null) ?? null;

@@ -1,13 +1,13 @@
 import { type Document, Lexer, parseDocument, type Tags } from 'yaml';
 import * as z from 'zod';
-import { pastedFault } from '../../config/config-file.ts';
-import { Problem } from '../../config/problem.ts';
+import { findPasteArtifact } from '../../config/config-file.ts';
+import { UsageError } from '../../config/usage-error.ts';
 import { tryParseJson } from '../../kubernetes/objects.ts';
 import { messageOf } from '../../model/words.ts';
-import { asStatefulSet, type StatefulSet } from './manifest.ts';
+import { parseStatefulSet, type StatefulSet } from './manifest.ts';
 
 /** One document of a stream with the text that belongs to it; all texts together are the input. */
-export interface Piece {
+export interface ManifestDocument {
   readonly text: string;
   /** The StatefulSets in it: itself, or items of a List. */
   readonly sets: readonly LocatedSet[];
@@ -45,14 +45,18 @@ function asWritten(tag: Tags[number]): Tags[number] {
  * The documents of a stream of YAML or JSON, one parsed at a time; throws a Problem that names the line where it is
  * neither, or the document that is too large for a heap of `heapBytes`.
  */
-export function readStream(text: string, source: string, heapBytes: number): readonly Piece[] {
-  refuseTooLarge(text, source, heapBytes);
-  return documentsIn(text).map(({ text: own, line }) => {
-    const objects = objectsIn(valueIn(own, line, text, source), []);
+export function parseManifests(
+  text: string,
+  source: string,
+  heapBytes: number,
+): readonly ManifestDocument[] {
+  checkInputSize(text, source, heapBytes);
+  return splitDocuments(text).map(({ text: own, line }) => {
+    const objects = flattenLists(parseValue(own, line, text, source), []);
     return {
       text: own,
       sets: objects.flatMap(({ path, value }) => {
-        const set = asStatefulSet(value);
+        const set = parseStatefulSet(value);
         return set === null ? [] : [{ path, set }];
       }),
       objects: objects.map(({ value }) => value),
@@ -61,29 +65,29 @@ export function readStream(text: string, source: string, heapBytes: number): rea
 }
 
 /** The texts between lines of `---` or `...`, each with the line of the stream on which it begins. */
-function documentsIn(text: string): readonly { readonly text: string; readonly line: number }[] {
+function splitDocuments(text: string): readonly { readonly text: string; readonly line: number }[] {
   let line = 1;
   // A directive such as %YAML belongs to the document behind its line.
   return text.split(/^(?=---(?:\s|$))(?<!^%[^\n]*\n)|(?<=^\.{3}\r?\n)/m).map((own) => {
     const begin = line;
-    line += linesBefore(own, own.length);
+    line += countLineBreaks(own, own.length);
     return { text: own, line: begin };
   });
 }
 
-function linesBefore(text: string, end: number): number {
+function countLineBreaks(text: string, end: number): number {
   return text.slice(0, end).split('\n').length - 1;
 }
 
 /** The value of a document, of which `stream` is the whole input. */
-function valueIn(own: string, line: number, stream: string, source: string): unknown {
-  const document = parsePiece(own);
+function parseValue(own: string, line: number, stream: string, source: string): unknown {
+  const document = parseManifestDocument(own);
   const [error] = document.errors;
   if (error !== undefined) {
-    const pasted = pastedFault(stream);
-    if (pasted !== null) throw new Problem(`${source}: ${pasted}`);
-    const at = line + linesBefore(own, error.pos[0]);
-    throw new Problem(
+    const pasted = findPasteArtifact(stream);
+    if (pasted !== null) throw new UsageError(`${source}: ${pasted}`);
+    const at = line + countLineBreaks(own, error.pos[0]);
+    throw new UsageError(
       `${source} is not YAML or JSON: ${error.message} at line ${at}; give rendered manifests`,
     );
   }
@@ -92,24 +96,24 @@ function valueIn(own: string, line: number, stream: string, source: string): unk
   } catch (fault) {
     // It would grow beyond measure by its aliases.
     const reason = messageOf(fault);
-    throw new Problem(`${source} cannot be read: ${reason}; give rendered manifests`);
+    throw new UsageError(`${source} cannot be read: ${reason}; give rendered manifests`);
   }
 }
 
 const list = z.object({ kind: z.string().endsWith('List'), items: z.array(z.unknown()) });
 
 /** The objects of a document, those in Lists singly, with their places in it. */
-function objectsIn(
+function flattenLists(
   value: unknown,
   path: LocatedSet['path'],
 ): readonly { readonly path: LocatedSet['path']; readonly value: unknown }[] {
   const { data } = list.safeParse(value);
   if (data === undefined) return [{ path, value }];
-  return data.items.flatMap((item, index) => objectsIn(item, [...path, 'items', index]));
+  return data.items.flatMap((item, index) => flattenLists(item, [...path, 'items', index]));
 }
 
 /** One document of a stream, as it can be changed. */
-export function parsePiece(text: string): Document {
+export function parseManifestDocument(text: string): Document {
   return parseDocument(text, OPTIONS);
 }
 
@@ -141,22 +145,22 @@ const BYTES_PER_TOKEN = 1024;
  * Throws a Problem for what would end the process for want of memory, where V8 lets the heap grow to `heapBytes`: an input
  * or one document that is too long. The tokens are counted without keeping them.
  */
-export function refuseTooLarge(text: string, source: string, heapBytes: number): void {
-  const mostCharacters = Math.floor(heapBytes / BYTES_PER_CHARACTER);
-  const mostTokens = Math.floor(heapBytes / BYTES_PER_TOKEN);
-  const refuse = (what: string): Problem =>
-    new Problem(
+export function checkInputSize(text: string, source: string, heapBytes: number): void {
+  const maxCharacters = Math.floor(heapBytes / BYTES_PER_CHARACTER);
+  const maxTokens = Math.floor(heapBytes / BYTES_PER_TOKEN);
+  const refuse = (what: string): UsageError =>
+    new UsageError(
       `${source}${what} fit into the heap that Node.js may use here; give it in parts, or run inject with more memory: node --max-old-space-size=1024 PATH/main.js inject`,
     );
-  if (text.length > mostCharacters) {
-    throw refuse(` has ${text.length} characters, and ${mostCharacters}`);
+  if (text.length > maxCharacters) {
+    throw refuse(` has ${text.length} characters, and ${maxCharacters}`);
   }
-  for (const { text: own, line } of documentsIn(text)) {
+  for (const { text: own, line } of splitDocuments(text)) {
     const tokens = new Lexer().lex(own);
     for (let count = 0; !tokens.next().done; count += 1) {
-      if (count < mostTokens) continue;
+      if (count < maxTokens) continue;
       throw refuse(
-        `: the document at line ${line} has more than ${mostTokens} tokens of YAML or JSON, which do not`,
+        `: the document at line ${line} has more than ${maxTokens} tokens of YAML or JSON, which do not`,
       );
     }
   }
