@@ -1,5 +1,6 @@
 import type * as z from 'zod';
 import type { envoyAnswer, memberReport, srvrAnswer } from './evidence-schema.ts';
+import type { ServerEvidence } from './server-status.ts';
 import type { Address } from './socket.ts';
 import type { Immutable } from './vocabulary.ts';
 
@@ -97,12 +98,14 @@ export interface AskedPeers {
 
 /** Evidence beyond the socket table; a source that was not asked, or not yet, is `null`. */
 export interface AskedEvidence {
+  /** The local server's status, from `--ask server` or `--ask srvr`. */
+  readonly server: ServerEvidence | null;
   readonly srvr: Asked<SrvrAnswer> | null;
   readonly envoy: Asked<EnvoyAnswer> | null;
   readonly peers: Asked<AskedPeers> | null;
 }
 
-export const NOTHING_ASKED: AskedEvidence = { srvr: null, envoy: null, peers: null };
+export const NOTHING_ASKED: AskedEvidence = { server: null, srvr: null, envoy: null, peers: null };
 
 /** A member whose probe is to be asked. */
 export interface AskedMember {

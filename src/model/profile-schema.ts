@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { statusQuerySchema } from './status-query-schema.ts';
 
 const sentence = z.string('write a text').trim().min(1, 'is empty; write a text');
 const word = z
@@ -158,6 +159,11 @@ export const profileSchema = z
         .default(null)
         .describe(
           'The command by which a server reports its own state on its client port, for --ask; null if it has none.',
+        ),
+      status: statusQuerySchema
+        .optional()
+        .describe(
+          'How --ask server queries the status of the local server. Without it, the probe checks connectivity only.',
         ),
       ready: sentence.describe('What readiness means, in one sentence.'),
       checkedAgainst: optional.describe('Against which servers the profile was checked.'),

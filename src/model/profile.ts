@@ -8,6 +8,8 @@ export type Profile = Immutable<z.infer<typeof profileSchema>>;
 export type PortSpec = Profile['ports'][number];
 /** How many links a healthy pair has. */
 type PairLinks = Extract<PortSpec['links'], { kind: 'hub' }>['perPair'];
+export type StatusQuery = NonNullable<Profile['status']>;
+export type HttpStatusQuery = Extract<StatusQuery, { protocol: 'http' }>;
 export type QuorumRule = Profile['quorum'];
 /** The system's own settings, as findings name them; each a clause that fits into a sentence. */
 export type Advice = Profile['advice'];
@@ -66,4 +68,11 @@ export function specOf(profile: Profile, role: string): PortSpec {
   const spec = profile.ports.find((candidate) => candidate.role === role);
   if (spec === undefined) throw new Error(`the profile ${profile.name} has no port ${role}`);
   return spec;
+}
+
+/** Returns the ports on which the server may report its status, in order of preference. Empty if it reports none. */
+export function listStatusPorts(profile: Profile): readonly number[] {
+  const port = profile.status?.port;
+  if (port === undefined) return [];
+  return typeof port === 'number' ? [port] : specOf(profile, port).ports;
 }

@@ -99,7 +99,7 @@ export type ServiceName =
 /** How the socket table is read: `auto` begins with /proc and goes on with netlink once both agree. */
 export type SocketSourceName = 'auto' | 'proc' | 'netlink';
 
-export type Asked = 'srvr' | 'envoy' | 'peers';
+export type Asked = 'server' | 'srvr' | 'envoy' | 'peers';
 
 /** What the pure judging needs to know; the same for the agent and for one look. */
 export interface JudgeSettings {

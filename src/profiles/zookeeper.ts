@@ -37,6 +37,7 @@ export const zookeeper: Profile = {
     withoutQuorum: 'ZooKeeper serves no clients until a majority is back.',
   },
   ownWord: 'srvr',
+  status: { protocol: 'zookeeper', port: 'client' },
   ready:
     'the member leads with a majority of voters linked, or holds a working link to the leader, and its client port is open',
   checkedAgainst: "real servers, Debian's 3.8 and 3.9.5 from Maven Central",

@@ -116,6 +116,7 @@ function campaign(profile: Profile, runs: number, check: (campaign: Campaign) =>
     afterMs: fc.constantFrom(200, 1_000, 5_000, 15_000),
     name: fc.constantFrom(...NAMES),
     answer: nameAnswer(0),
+    server: fc.constant(null),
     srvr: fc.option(server),
     peer: fc.option(peerAnswer),
     timeouts: fc.nat(3),

@@ -93,7 +93,7 @@ async function askOnce(
       ? timed(askProbes(others, listen.port, peerClientConfig))
       : null,
   ]);
-  return { srvr, envoy, peers };
+  return { server: null, srvr, envoy, peers };
 }
 
 export async function askServer(port: number) {

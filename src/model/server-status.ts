@@ -1,0 +1,102 @@
+export const SERVER_STATES = [
+  /** The server reports that it is part of a working cluster. This can be stale after a network partition. */
+  'serving',
+  /** The server reports that it cannot serve, for example because it has no leader or is sealed. */
+  'not-serving',
+  /** The server listens but did not respond before the timeout. */
+  'unresponsive',
+  /** The server rejected the credentials, or requires credentials that the probe does not have. */
+  'unauthorized',
+  /** The request failed in another way, or the probe did not understand the response. */
+  'unknown',
+] as const;
+export type ServerState = (typeof SERVER_STATES)[number];
+
+export const SERVER_ROLES = ['leader', 'follower', 'observer', 'standalone'] as const;
+export type ServerRole = (typeof SERVER_ROLES)[number];
+
+/** The probe ignores a longer member list. Redis Cluster, the largest system, supports 1,000 nodes. */
+export const MAX_SERVER_MEMBERS = 1_000;
+
+/** One entry of the server's own member list. */
+export interface ServerMember {
+  /** DNS names or normalized IP addresses. Empty if the server has none, or only a wildcard address. */
+  readonly hosts: readonly string[];
+  readonly voter: boolean;
+  /** True if the server marks this entry as itself. If no entry is marked, the addresses decide. */
+  readonly self: boolean;
+}
+
+/** The local server's own status, in the same form for every system. A field is null if the server does not report it. */
+export interface ServerStatus {
+  readonly state: ServerState;
+  /** Explains any state other than `serving`, as a clause such as "the server is sealed". */
+  readonly reason: string | null;
+  /** Explains why a server that keeps its quorum rejects work on purpose, such as a full database. */
+  readonly warning: string | null;
+  /** Explains why stopping this server would cause an outage even if a majority of the voters remained. */
+  readonly stopRisk: string | null;
+  readonly role: ServerRole | null;
+  /** The leader's DNS name or normalized IP address. It can be this server's own. */
+  readonly leader: string | null;
+  /** Servers with different IDs belong to different clusters. */
+  readonly clusterId: string | null;
+  /** The last committed transaction and the number of requests that are waiting. */
+  readonly commits: { readonly position: string; readonly pending: number } | null;
+  /** The complete member list, with at least one voter. */
+  readonly members: readonly ServerMember[] | null;
+}
+
+/** The latest status and its recent history. Times come from the monotonic clock. */
+export interface ServerEvidence {
+  readonly status: ServerStatus;
+  readonly atMs: number;
+  /** The number of consecutive polls that returned this state, including the latest. */
+  readonly consecutive: number;
+  /** How long requests have been waiting without any progress, up to `atMs`. Zero if the server makes progress. */
+  readonly stalledMs: number;
+}
+
+/** Creates a status in which every field that `fields` omits is null. */
+export function createServerStatus(
+  state: ServerState,
+  fields: Partial<Omit<ServerStatus, 'state'>> = {},
+): ServerStatus {
+  return {
+    state,
+    reason: null,
+    warning: null,
+    stopRisk: null,
+    role: null,
+    leader: null,
+    clusterId: null,
+    commits: null,
+    members: null,
+    ...fields,
+  };
+}
+
+/** Adds the result of one poll to the history. `previous` is null for the first poll. */
+export function recordServerStatus(
+  previous: ServerEvidence | null,
+  status: ServerStatus,
+  atMs: number,
+): ServerEvidence {
+  if (previous?.status.state !== status.state)
+    return { status, atMs, consecutive: 1, stalledMs: 0 };
+  return {
+    status,
+    atMs,
+    consecutive: previous.consecutive + 1,
+    stalledMs: isStalled(previous.status, status) ? previous.stalledMs + atMs - previous.atMs : 0,
+  };
+}
+
+/**
+ * Reads do not advance the commit position, so a server under heavy read-only load also has waiting requests at an
+ * unchanged position. Its queue shrinks and grows, however, while the queue of a stalled server never shrinks.
+ */
+function isStalled({ commits: before }: ServerStatus, { commits: now }: ServerStatus): boolean {
+  if (before === null || now === null) return false;
+  return before.pending > 0 && now.pending >= before.pending && now.position === before.position;
+}

@@ -1,0 +1,103 @@
+import * as z from 'zod';
+import { SERVER_ROLES } from './server-status.ts';
+
+const text = z.string('write a text').trim().min(1, 'is empty; write a text');
+
+const field = z
+  .string('write a field, such as health.json.state')
+  .regex(
+    /^[a-z][a-zA-Z0-9-]*\.(?:code|text|json(?:\.[^.]+)*)$/,
+    'write REQUEST.code, REQUEST.text or REQUEST.json.KEY',
+  );
+
+function isRegExp(source: string): boolean {
+  try {
+    new RegExp(source);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+const pattern = z
+  .string('write a regular expression in quotes')
+  .refine(isRegExp, 'is not a valid regular expression');
+
+const port = z
+  .union([text, z.int().min(1).max(65_535)], 'write the role of a port, or a port number')
+  .describe('The port to query: the role of one of the ports, or a port number.');
+
+const request = z.strictObject(
+  {
+    name: text.describe('The name by which fields refer to the response.'),
+    path: z
+      .string('write a path, such as /health')
+      .regex(/^\/[!-~]*$/, 'write a path that starts with / and has no spaces'),
+    body: text.optional().describe('A JSON body. If it is set, the method is POST instead of GET.'),
+  },
+  'write a mapping with name and path',
+);
+
+const rule = z.strictObject(
+  {
+    when: z
+      .record(field, pattern, 'write REQUEST.code, REQUEST.text or REQUEST.json.KEY as each key')
+      .describe('Fields and the regular expressions that their whole values must match.'),
+    state: z
+      .enum(
+        ['serving', 'not-serving', 'unauthorized', 'unknown'],
+        'write one of serving, not-serving, unauthorized, unknown',
+      )
+      .optional(),
+    reason: text.optional().describe('Explains the state, as a clause.'),
+    role: z.enum(SERVER_ROLES, `write one of ${SERVER_ROLES.join(', ')}`).optional(),
+    warning: text.optional().describe('Explains why the server rejects work although it serves.'),
+    stopRisk: text.optional().describe('Explains why the server must not be stopped now.'),
+  },
+  'write a mapping with when and state',
+);
+
+const members = z.strictObject(
+  {
+    list: field.describe('The field that holds the list of members.'),
+    address: text.describe("The key of an entry's URL or HOST:PORT, or of a list of them."),
+    id: text.optional().describe("The key of an entry's ID, to compare with selfId and leaderId."),
+    nonVoterWhen: z
+      .record(text, pattern)
+      .optional()
+      .describe('Keys and regular expressions that match an entry without a vote.'),
+  },
+  'write a mapping with list and address',
+);
+
+const httpQuery = z.strictObject({
+  protocol: z.literal('http'),
+  port,
+  requests: z
+    .array(request, 'write a list of requests')
+    .min(1, 'is empty; write at least one request')
+    .max(8, 'write at most 8 requests')
+    .describe('The first request decides the state. The others add details and may fail.'),
+  rules: z
+    .array(rule, 'write a list of rules')
+    .min(1, 'is empty; write at least one rule')
+    .describe('Each result comes from the first matching rule that sets it.'),
+  clusterId: field.optional().describe("The field that holds the cluster's ID."),
+  leader: field.optional().describe("The field that holds the leader's URL or HOST:PORT."),
+  selfId: field.optional().describe("The field that holds this server's member ID."),
+  leaderId: field.optional().describe("The field that holds the leader's member ID."),
+  members: members.optional(),
+});
+
+/** The `status` section of a profile: how `--ask server` queries the local server. */
+export const statusQuerySchema = z.discriminatedUnion(
+  'protocol',
+  [
+    httpQuery,
+    z.strictObject({
+      protocol: z.enum(['zookeeper', 'clickhouse-keeper', 'redis-cluster', 'redis-sentinel']),
+      port,
+    }),
+  ],
+  'write a protocol: one of http, zookeeper, clickhouse-keeper, redis-cluster, redis-sentinel',
+);
