@@ -33,6 +33,11 @@ const POSTED: Allowed = {
   because: 'reads what other programs print: names of services, and headings of pastes',
 };
 
+const PROTOCOLS: Allowed = {
+  terms: /^(?:zookeeper|clickhouse|redis|srvr)$/,
+  because: 'lists or implements the status protocols',
+};
+
 const MESH: Allowed = {
   terms: /^consul$/,
   because: 'names a service mesh, which has the name of a system',
@@ -41,6 +46,7 @@ const MESH: Allowed = {
 /** Files and folders (with a `/` at the end) below `src`, besides `profiles/`. */
 const ALLOWED = new Map<string, Allowed>([
   ['collectors/zookeeper/', ADAPTER],
+  ['model/status-query-schema.ts', PROTOCOLS],
   ['links/mesh.ts', MESH],
   ['model/link.ts', MESH],
   ['config/', CONTRACT],

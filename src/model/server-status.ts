@@ -15,7 +15,7 @@ export type ServerState = (typeof SERVER_STATES)[number];
 export const SERVER_ROLES = ['leader', 'follower', 'observer', 'standalone'] as const;
 export type ServerRole = (typeof SERVER_ROLES)[number];
 
-/** The probe ignores a longer member list. Redis Cluster, the largest system, supports 1,000 nodes. */
+/** The probe ignores a longer member list. No supported system recommends more members. */
 export const MAX_SERVER_MEMBERS = 1_000;
 
 /** One entry of the server's own member list. */

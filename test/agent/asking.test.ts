@@ -93,7 +93,7 @@ test('what is not opted into is never asked', async () => {
   nothing.start(4888);
   nothing.roleChanged();
   await time.pass(120_000);
-  assert.deepEqual(nothing.evidence(), { srvr: null, envoy: null, peers: null });
+  assert.deepEqual(nothing.evidence(), { server: null, srvr: null, envoy: null, peers: null });
 });
 
 test('each source has its own pace: server 5 s, proxy 15 s, peers 1 s', async () => {

@@ -1,5 +1,6 @@
 import { connect } from 'node:net';
 import type { ServingAnswer, SrvrAnswer, SrvrFailure, SrvrText } from '../../model/evidence.ts';
+import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
 import { SERVER_MODES } from '../../model/vocabulary.ts';
 import { boundedBuffer } from '../bounded.ts';
 
@@ -113,4 +114,29 @@ function latencyOf(text: string | null): ServingAnswer['latencyMs'] | null {
 
 function countOf(text: string | null): number | null {
   return text !== null && /^\d{1,15}$/.test(text) ? Number(text) : null;
+}
+
+/** Converts a response to `srvr` to the system-neutral status. */
+export function convertSrvrToStatus(response: SrvrAnswer): ServerStatus {
+  switch (response.kind) {
+    case 'serving': {
+      const { mode, zxid, outstanding } = response;
+      return mode === 'read-only'
+        ? createServerStatus('not-serving', { reason: 'the server is in read-only mode' })
+        : createServerStatus('serving', {
+            role: mode,
+            commits: { position: zxid, pending: outstanding },
+          });
+    }
+    case 'not-serving':
+      return createServerStatus('not-serving', {
+        reason: 'the server is not currently serving requests',
+      });
+    case 'not-whitelisted':
+      return createServerStatus('unknown', { reason: 'srvr is not in 4lw.commands.whitelist' });
+    case 'failed':
+      return createServerStatus(response.reason === 'timeout' ? 'unresponsive' : 'unknown', {
+        reason: response.detail,
+      });
+  }
 }

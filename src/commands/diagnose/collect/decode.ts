@@ -131,6 +131,7 @@ function decodeRead(
 function buildQueryResults({ srvr, envoy }: CollectedPod, atMs: number): AskedEvidence {
   return {
     // A question that went through a port-forward may have failed for that alone.
+    server: null,
     srvr: srvr === null || srvr.kind === 'failed' ? null : { answer: srvr, atMs },
     envoy: envoy === null ? null : { answer: envoy, atMs },
     peers: null,
