@@ -1,12 +1,13 @@
 import { readFile } from 'node:fs/promises';
-import { type Request, type Response, Router } from 'express';
+import { Router } from 'express';
 import type { AgentView } from '../model/agent-view.ts';
 import type { EnsembleDocument } from '../model/ensemble.ts';
 import type { Report } from '../model/report.ts';
 import type { Transition } from '../model/words.ts';
-import { keepOpen } from './server.ts';
+import { createStreams } from './event-streams.ts';
+import { keepNewest } from './memoize.ts';
 
-/** The whole report as JSON, and the JSON Schema it keeps to. */
+/** Serves the report as JSON, and its JSON Schema. */
 export function reportRouter(view: AgentView): Router {
   const bytesOf = keepNewest((report: Report) => Buffer.from(JSON.stringify(report)));
   let schema: Promise<Buffer> | null = null;
@@ -21,26 +22,20 @@ export function reportRouter(view: AgentView): Router {
   return router;
 }
 
-/** The schema as the build writes it beside the program; the schema builder alone would cost 3 MiB of heap. */
+/**
+ * The build writes the schema to this file, because loading the schema generator costs 3 MiB of
+ * heap.
+ */
 const SHIPPED = new URL('../report.schema.json', import.meta.url);
 
 async function reportSchemaBytes(): Promise<Buffer> {
   try {
     return await readFile(SHIPPED);
   } catch {
-    // Run from its sources, the program has no such file.
+    // The file does not exist if the program runs from its TypeScript sources.
     const { publishedSchema, reportSchema } = await import('../model/report-schema.ts');
     return Buffer.from(JSON.stringify(publishedSchema(reportSchema)));
   }
-}
-
-/** `make`, run once for each new key: all who ask while the key stays the same get the same value. */
-export function keepNewest<Key, Value>(make: (key: Key) => Value): (key: Key) => Value {
-  let kept: { readonly key: Key; readonly value: Value } | null = null;
-  return (key) => {
-    if (kept === null || !Object.is(kept.key, key)) kept = { key, value: make(key) };
-    return kept.value;
-  };
 }
 
 export interface EvidenceSources {
@@ -48,17 +43,17 @@ export interface EvidenceSources {
   /** Aborted when the agent stops. */
   readonly stopSignal: AbortSignal;
   readonly transitions: () => readonly Transition[];
-  /** What the members' probes say together; `null` where they are not asked. */
+  /** Returns the combined reports of all members, or `null` without `--ask peers`. */
   readonly ensemble: () => EnsembleDocument | null;
 }
 
-/** `GET /api/v1/events`, as JSON or as server-sent events, and `GET /api/v1/ensemble`. */
+/** Serves `GET /api/v1/events` (as JSON or server-sent events) and `GET /api/v1/ensemble`. */
 export function evidenceRouter(sources: EvidenceSources): Router {
   const router = Router();
   const streams = createStreams({
-    mostStreams: 8,
-    beatMs: 15_000,
-    beat: () => ': still here\n\n',
+    maxStreams: 8,
+    heartbeatMs: 15_000,
+    createHeartbeat: () => ': still here\n\n',
   });
   sources.onTransition((transition) =>
     streams.sendAll(`event: transition\ndata: ${JSON.stringify(transition)}\n\n`),
@@ -77,53 +72,4 @@ export function evidenceRouter(sources: EvidenceSources): Router {
       response.status(404).type('text/plain').send('peers are not asked; start with --ask peers\n');
   });
   return router;
-}
-
-/** A reader that lets more than this wait in its connection is dropped. */
-const MOST_WAITING_BYTES = 64 * 1024;
-
-interface StreamOptions {
-  readonly mostStreams: number;
-  /** Sent while nothing happens, so that the other end can tell silence from loss. */
-  readonly beatMs: number;
-  readonly beat: () => string;
-}
-
-/** Streams of server-sent events, a bounded number of them. */
-export function createStreams({ mostStreams, beatMs, beat }: StreamOptions) {
-  const readers = new Set<Response>();
-  let isClosed = false;
-
-  function send(reader: Response, event: string): void {
-    if (reader.writableLength > MOST_WAITING_BYTES) reader.destroy();
-    else reader.write(event);
-  }
-
-  return {
-    /** Opens one that begins with `first`, or answers 503 when there are enough. */
-    open(request: Request, response: Response, first: string): void {
-      if (isClosed || readers.size >= mostStreams) {
-        response.status(503).set('Retry-After', '10').type('text/plain');
-        response.send(isClosed ? 'stopping\n' : `already ${readers.size} open streams\n`);
-        return;
-      }
-      keepOpen(request);
-      response.set('Content-Type', 'text/event-stream').flushHeaders();
-      readers.add(response);
-      const beats = setInterval(() => send(response, beat()), beatMs);
-      response.on('close', () => {
-        clearInterval(beats);
-        readers.delete(response);
-      });
-      response.write(first);
-    },
-    sendAll(event: string): void {
-      for (const reader of readers) send(reader, event);
-    },
-    /** Ends every stream and opens no more. */
-    close(): void {
-      isClosed = true;
-      for (const reader of readers) reader.end();
-    },
-  };
 }

@@ -4,29 +4,30 @@ import { formatPrimaryFinding, groupFindingsByCause, SYMPTOMS_HEADING } from '..
 import { readinessText } from '../model/readiness.ts';
 import type { Check, Report } from '../model/report.ts';
 
-/** A client's own words go back to it no longer than this. */
+/** Responses echo the values of `?exclude`, so their length and number are limited. */
 const LONGEST_NAME = 64;
 const MOST_NAMES = 16;
 
 /**
- * The health endpoints: 200 or 503, bodies as text in the way of the Kubernetes API server, or JSON
- * for `Accept: application/json`; `?verbose` lists the checks of a success too.
+ * Serves the health endpoints, which respond with 200 or 503. The body has the text format of the
+ * Kubernetes API server, or is JSON for `Accept: application/json`. `?verbose` also lists the
+ * checks on success.
  *
- * `?exclude=CHECK` takes a check out of the list, not out of the judgement. Readiness is one
- * judgement over time (a quorum that has held for the settling time) and not the sum of the checks of
- * the moment: were an excluded check left out of it, a member could be called ready before its data
- * is synced, or because the probe cannot look.
+ * `?exclude=CHECK` hides a check but does not change the result, because readiness is not the sum
+ * of the current checks: it requires a quorum that has lasted for the settling time. If exclusion
+ * changed the result, a member could be ready before it has synced, or while the probe cannot read
+ * the sockets.
  */
 export function healthRouter(view: AgentView, watched: Watched): Router {
   const router = Router({ caseSensitive: true });
   router.get('/livez', (request, response) => {
-    answer(request, response, livez(view));
+    sendResult(request, response, livez(view));
   });
   router.get('/readyz', (request, response) => {
-    answer(request, response, readyz(view, watched));
+    sendResult(request, response, readyz(view, watched));
   });
   router.get('/healthz', (request, response) => {
-    answer(request, response, healthz(view.report(), watched));
+    sendResult(request, response, healthz(view.report(), watched));
   });
   router.get('/readyz/:check', (request, response) => {
     const checks = allChecks(view.report(), watched);
@@ -34,7 +35,7 @@ export function healthRouter(view: AgentView, watched: Watched): Router {
     if (check) {
       const passed = check.status === 'pass' || check.status === 'warn';
       const endpoint = `readyz/${check.name}`;
-      answer(request, response, { endpoint, passed, checks: [check], reason: null });
+      sendResult(request, response, { endpoint, passed, checks: [check], reason: null });
     } else {
       const reason = `no such check; the checks are: ${checks.map(({ name }) => name).join(', ')}`;
       response.status(404);
@@ -56,15 +57,15 @@ function livez(view: AgentView): HealthAnswer {
 
 function readyz(view: AgentView, watched: Watched): HealthAnswer {
   const report = view.report();
-  const answer = { endpoint: 'readyz', checks: allChecks(report, watched) };
+  const result = { endpoint: 'readyz', checks: allChecks(report, watched) };
   const words = readinessText(report.readiness, Date.now());
   if (isReady(view, report)) {
-    return { ...answer, passed: true, reason: report.bootstrap ? words : null };
+    return { ...result, passed: true, reason: report.bootstrap ? words : null };
   }
   const reason = view.stopping()
     ? 'the probe is stopping: it is not ready while connections drain'
     : words;
-  return { ...answer, passed: false, reason, ...following(report) };
+  return { ...result, passed: false, reason, ...following(report) };
 }
 
 function healthz(report: Report, watched: Watched): HealthAnswer {
@@ -83,7 +84,9 @@ function following({ findings }: Report): Pick<HealthAnswer, 'following'> {
   return codes.length === 0 ? {} : { following: `${SYMPTOMS_HEADING}: ${codes.join(', ')}` };
 }
 
-/** The report's checks, and as unknown those it does not hold yet. */
+/**
+ * Returns the report's checks, followed by the checks that have not run yet, with status `unknown`.
+ */
 function allChecks(report: Report, watched: Watched): readonly Check[] {
   const held = new Set(report.checks.map(({ name }) => name));
   const missing = watched.checks
@@ -92,8 +95,8 @@ function allChecks(report: Report, watched: Watched): readonly Check[] {
   return [...report.checks, ...missing];
 }
 
-function answer(request: Request, response: Response, content: HealthAnswer): void {
-  const exclusion = excluded(request);
+function sendResult(request: Request, response: Response, content: HealthAnswer): void {
+  const exclusion = parseExcludes(request);
   response.status(content.passed ? 200 : 503);
   if (wantsJson(request)) {
     response.json(healthJson(content, exclusion));
@@ -107,8 +110,8 @@ function wantsJson(request: Request): boolean {
   return request.accepts(['text/plain', 'application/json']) === 'application/json';
 }
 
-/** The names given by `?exclude=`. */
-function excluded(request: Request): readonly string[] {
+/** Returns the check names in the `?exclude=` parameters. */
+function parseExcludes(request: Request): readonly string[] {
   return [request.query['exclude'] ?? []]
     .flat()
     .filter((name) => typeof name === 'string')
@@ -116,52 +119,53 @@ function excluded(request: Request): readonly string[] {
     .map((name) => name.slice(0, LONGEST_NAME));
 }
 
-/** Whether `/readyz` answers 200: the report's readiness, refused from the first stop signal on. */
+/** Returns whether `/readyz` responds with 200. A probe that is shutting down is never ready. */
 export function isReady(view: AgentView, report: Report): boolean {
   return report.ready && !view.stopping();
 }
 
-/** What a health endpoint answers, before it is written as text or JSON. */
+/** The result of a health endpoint, before it is formatted as text or JSON. */
 interface HealthAnswer {
   /** The endpoint's name for the closing line, such as `readyz`. */
   readonly endpoint: string;
   readonly passed: boolean;
   readonly checks: readonly Check[];
-  /** Why, in one line: the leading finding with its remedy; `null` where the checks say it all. */
+  /** The main finding and its remedy in one line, or `null` if the checks explain the result. */
   readonly reason: string | null;
-  /** Findings that most likely follow from that one, in one line more. */
+  /** One line that lists the findings that are probably consequences of the main finding. */
   readonly following?: string;
 }
 
 /**
- * The body in the way of the Kubernetes API server: `ok`, or a line for each check and a closing line.
- * A failure begins with its cause and the remedy: that line is what somebody in a hurry reads.
+ * Formats the body like the Kubernetes API server: `ok`, or one line per check and a closing line.
+ * A failure starts with the cause and the remedy, because an operator in a hurry reads only the
+ * first line.
  */
 export function healthText(
-  answer: HealthAnswer,
+  result: HealthAnswer,
   excluded: readonly string[],
   verbose: boolean,
 ): string {
-  if (answer.passed && !verbose) {
+  if (result.passed && !verbose) {
     return 'ok';
   }
   const lines = [
-    ...(answer.reason === null ? [] : [answer.reason]),
-    ...(answer.following === undefined ? [] : [answer.following]),
-    ...answer.checks.map((check) => checkLine(check, excluded)),
-    ...warnings(answer, excluded),
-    `${answer.endpoint} check ${answer.passed ? 'passed' : 'failed'}`,
+    ...(result.reason === null ? [] : [result.reason]),
+    ...(result.following === undefined ? [] : [result.following]),
+    ...result.checks.map((check) => checkLine(check, excluded)),
+    ...warnings(result, excluded),
+    `${result.endpoint} check ${result.passed ? 'passed' : 'failed'}`,
   ];
   return lines.map((line) => `${oneLine(line)}\n`).join('');
 }
 
-/** The same for programs. */
-function healthJson(answer: HealthAnswer, excluded: readonly string[]): unknown {
+/** Builds the body for `Accept: application/json`. */
+function healthJson(result: HealthAnswer, excluded: readonly string[]): unknown {
   return {
-    status: answer.passed ? 'passed' : 'failed',
-    reason: answer.reason,
-    checks: answer.checks.map((check) => ({ ...check, excluded: excluded.includes(check.name) })),
-    warnings: warnings(answer, excluded),
+    status: result.passed ? 'passed' : 'failed',
+    reason: result.reason,
+    checks: result.checks.map((check) => ({ ...check, excluded: excluded.includes(check.name) })),
+    warnings: warnings(result, excluded),
   };
 }
 
@@ -192,19 +196,22 @@ function warnings({ passed, checks }: HealthAnswer, excluded: readonly string[])
   return lines;
 }
 
-/** Keeps what came from sockets, names or servers from breaking out of its line. */
+/** Replaces control characters, so that text from the network cannot start a new line. */
 function oneLine(text: string): string {
   return text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, ' ');
 }
 
 /**
- * What is known from the settings before the first look, so that every answer names all of it from
- * the first request on, whatever the report of the moment holds.
+ * The ports, checks and peers that the configuration defines. Health responses and metrics list all
+ * of them from the first request, even before the first scan has finished.
  */
 export interface Watched {
   readonly ports: readonly { readonly port: number; readonly role: string }[];
-  /** The checks the profile has, such as `client-port` and `quorum-link`, in the order to show. */
+  /** The profile's checks in display order, such as `client-port` and `quorum-link`. */
   readonly checks: readonly string[];
-  /** The other members as configured by name or address; empty where only a number is known. */
+  /**
+   * The configured names or addresses of the other members. Empty if only the ensemble size is
+   * configured.
+   */
   readonly peers: readonly string[];
 }

@@ -2,8 +2,8 @@ import { Router } from 'express';
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { AgentView } from '../model/agent-view.ts';
 import type { Report } from '../model/report.ts';
-import { keepNewest } from './api.ts';
 import { isReady, type Watched } from './health.ts';
+import { keepNewest } from './memoize.ts';
 import { askedMetrics } from './metrics/asked.ts';
 import type { Build, MetricDefinition, MetricSource, Sample } from './metrics/definition.ts';
 import { memberMetrics, peerMetrics } from './metrics/member.ts';
@@ -13,11 +13,14 @@ import { processMetrics, scanMetrics, watchProcess } from './metrics/process.ts'
 export interface MetricsOptions {
   readonly watched: Watched;
   readonly build: Build;
-  /** Log lines that found no room, since the start. */
+  /** Returns the number of log lines dropped since startup. */
   readonly logLinesDropped: () => number;
 }
 
-/** `GET /metrics`: always 200, the Prometheus text format 0.0.4 whatever is asked for. */
+/**
+ * Serves `GET /metrics`. The response is always 200 in Prometheus text format 0.0.4, regardless of
+ * the Accept header.
+ */
 export function metricsRouter(
   view: AgentView,
   { watched, build, logLinesDropped }: MetricsOptions,
@@ -27,7 +30,10 @@ export function metricsRouter(
 
   async function write(report: Report, ready: boolean): Promise<Buffer> {
     const text = await render({
-      ...{ report, ready, watched, build },
+      report,
+      ready,
+      watched,
+      build,
       totals: view.totals(),
       process: readProcess(),
       logLinesDropped: logLinesDropped(),
@@ -35,7 +41,8 @@ export function metricsRouter(
     return Buffer.from(text);
   }
 
-  // One text of a report for all who ask within the same second: a crowd of scrapers costs no more than one.
+  // The output for a report is cached for up to a second, so that many scrapers cost no more than
+  // one.
   const textIn = keepNewest((_second: number) =>
     keepNewest((report: Report) => keepNewest((ready: boolean) => write(report, ready))),
   );
@@ -49,7 +56,7 @@ export function metricsRouter(
   return router;
 }
 
-/** One metric in the registry, with what it shows now. */
+/** A registered metric and its latest samples. */
 interface Shown {
   readonly definition: MetricDefinition;
   samples: readonly Sample[];
@@ -57,9 +64,9 @@ interface Shown {
 }
 
 /**
- * A registry of its own for `definitions`, in the Prometheus text format 0.0.4. A metric that cannot be collected is
- * reported to `onFailure` and never fails the scrape: its gauges show NaN and its counters their last values. One
- * text is written at a time.
+ * Creates a private registry that renders `definitions` in Prometheus text format 0.0.4. If a
+ * metric cannot be collected, the scrape still succeeds: `onFailure` is called, gauges show NaN and
+ * counters keep their last values. Calls to `render` must not overlap.
  */
 export function exposition(definitions: readonly MetricDefinition[], onFailure: () => void) {
   const registry = new Registry();
@@ -74,7 +81,8 @@ export function exposition(definitions: readonly MetricDefinition[], onFailure: 
     async render(source: MetricSource): Promise<string> {
       for (const shown of all) {
         shown.samples = collect(shown, source, onFailure);
-        // Replaced as a whole: a label that is gone must not linger, and a counter's value is a running total.
+        // Reset the metric first, because stale labels must disappear and counter samples are
+        // already totals.
         shown.metric.reset();
         for (const { labels, value } of shown.samples) {
           shown.metric.inc(labels, value ?? Number.NaN);
@@ -91,7 +99,7 @@ function collect(
   source: MetricSource,
   onFailure: () => void,
 ): readonly Sample[] {
-  // A counter that cannot be read now keeps its last value: a fall to 0 would look like a restart.
+  // An unreadable counter keeps its last value, because a drop to 0 would look like a restart.
   const kept = type === 'counter' ? before : before.map(({ labels }) => ({ labels, value: null }));
   const last = new Map(kept.map(({ labels, value }) => [JSON.stringify(labels), value]));
   try {

@@ -5,14 +5,14 @@ import { http } from '../util/node-http.ts';
 interface ListenOptions {
   /** The address to listen on; `null` for all addresses of both families. */
   readonly host: string | null;
-  /** 0 takes a free port. */
+  /** Port 0 selects a free port. */
   readonly port: number;
-  /** The option to name where the address cannot be listened on. */
+  /** The command-line option that the error message names if binding fails. */
   readonly option?: string;
-  /** Is told of a connection that could not be accepted; the server goes on. */
+  /** Called if a connection could not be accepted. The server keeps running. */
   readonly onError: (error: Error) => void;
   readonly limits?: Limits;
-  /** Makes the server: Node's `http`, or what speaks TLS. */
+  /** Creates the server. The default is Node's `http` module. */
   readonly by?: ServerMaker;
 }
 
@@ -20,30 +20,39 @@ export interface ServerMaker {
   createServer(options: ServerOptions, listener: RequestListener): Server;
 }
 
-/** The probe's own connections, to be told apart from those it watches. */
+/**
+ * Counts of the probe's own HTTP connections, which the agent must not attribute to the monitored
+ * server.
+ */
 export interface Connections {
-  /** Handed over by the kernel since the start. */
+  /** Total number of connections accepted since startup. */
   readonly accepted: number;
   readonly open: number;
 }
 
 export interface HttpServer {
-  /** The port that is listened on. */
+  /** The bound port. */
   readonly port: number;
   connections(): Connections;
-  /** Stops listening, lets answers under way finish for at most `graceMs`, then closes what is left. */
+  /**
+   * Stops listening, waits up to `graceMs` for responses in flight, and then closes the remaining
+   * connections.
+   */
   stop(graceMs: number): Promise<void>;
 }
 
-/** As many as the kernel lets wait (net.core.somaxconn): where its queue is full, it drops who comes. */
+/**
+ * The default of net.core.somaxconn. The kernel drops new connections while the accept queue is
+ * full.
+ */
 const BACKLOG = 4096;
 
-/** Method, path and headers of one request together. */
+/** Maximum combined size of the request line and the headers. */
 const LONGEST_HEAD_BYTES = 8_192;
 
 /**
- * Serves `listener` over HTTP, one request a connection. Rejects with one clear line where the address cannot be
- * listened on.
+ * Serves `listener` over HTTP, with one request per connection. Rejects with a one-line error if
+ * the address cannot be bound.
  */
 export async function listen(
   listener: RequestListener,
@@ -54,14 +63,15 @@ export async function listen(
     { maxHeaderSize: LONGEST_HEAD_BYTES, headersTimeout: headersMs, noDelay: true },
     listener,
   );
-  // Of a thousand requests in one write Node would begin all, each with objects of its own, and 120 such clients would
-  // fill the heap: it sees the head of the first, once that is whole, and nothing else that the client sends.
+  // Node allocates objects for all pipelined requests at once, so 120 clients that each send 1,000
+  // requests would exhaust the heap. Node therefore receives only the headers of the first request.
   readFirst(server, by === http ? 'connection' : 'secureConnection', headersMs, headOfFirst);
   server.timeout = limits.silentMs;
   const clients = watchClients(server, limits.mostConnections);
   server.prependListener('request', ({ socket }, response) => {
     response.shouldKeepAlive = false;
-    // Node's parser lets go of a connection that somebody else listens to. It is read on, so that its end is noticed.
+    // Adding a data listener detaches Node's HTTP parser. The listener discards further input, so
+    // that the server still notices when the client disconnects.
     const ignore = (): void => {};
     socket.on('data', ignore).removeAllListeners('data').on('data', ignore);
   });
@@ -88,9 +98,9 @@ export async function listen(
 const TOO_SLOW = 'HTTP/1.1 408 Request Timeout\r\nConnection: close\r\n\r\n';
 
 /**
- * Reads the beginning of each connection before Node does. `begins` says what of it Node is given to go on with, `null`
- * where more must come, or a text that the client is told before it is disconnected. `event` is the one by which Node
- * begins to serve.
+ * Inspects the first bytes of each connection before Node handles it. `event` is the server event
+ * on which Node starts to serve a connection. `inspect` returns the bytes to pass to Node, `null`
+ * to wait for more data, or an error response to send before disconnecting.
  */
 export function readFirst(
   server: Server,
@@ -119,14 +129,18 @@ export function readFirst(
       socket.off('close', forget).off('error', fail).pause();
       socket.unshift(beginning);
       for (const begin of beginnings) begin.call(server, socket);
-      // TLS reads what was paused by itself.
+      // The TLS layer resumes a paused socket by itself, but the HTTP parser does not.
       if (socket.listenerCount('data') > 0) socket.resume();
     };
     socket.on('data', read).on('close', forget).on('error', fail);
   });
 }
 
-/** The head of the first request (RFC 9112, section 2). What cannot begin one is given whole: Node says what is wrong with it. */
+/**
+ * Returns the request line and headers of the first request (RFC 9112, section 2), or `null` if
+ * they are incomplete. Invalid input is returned unchanged, so that Node responds with the
+ * appropriate error.
+ */
 function headOfFirst(sent: Buffer): Buffer | null {
   const text = sent.toString('latin1');
   const start = text.search(/[^\r\n]/);
@@ -149,7 +163,7 @@ function bind(server: Server, host: string | null, port: number, option: string)
 }
 
 const LISTEN_REMEDIES: Readonly<Record<string, string>> = {
-  EADDRINUSE: 'the port is in use; end the other listener or choose another port with',
+  EADDRINUSE: 'the port is in use; stop the other listener or choose another port with',
   EACCES: 'not permitted; choose a port from 1024 up with',
   EADDRNOTAVAIL: 'this machine has no such address; choose one it has with',
   ENOTFOUND: 'no such host; give an address with',
@@ -163,17 +177,17 @@ function listenError(error: Error, host: string | null, port: number, option: st
   return new Error(`cannot listen on ${where}: ${why}`, { cause: error });
 }
 
-/** What clients may take of the probe. Times are in milliseconds. */
+/** Limits on the resources that HTTP clients can use. */
 export interface Limits {
-  /** To the end of a TLS handshake, and again to the end of a request's headers. */
+  /** Timeout for the TLS handshake and, separately, for the request headers. */
   readonly headersMs: number;
-  /** How long a client may take nothing of its answer. */
+  /** A client is disconnected if it reads nothing of its response for this long. */
   readonly silentMs: number;
-  /** For each connection beyond, the one that has waited for longest gives way. */
+  /** Above this limit, each new connection evicts the connection that has waited longest. */
   readonly mostConnections: number;
 }
 
-/** Enough for kubelet, scrapers and people, and too few to hurt. */
+/** These limits leave room for the kubelet, Prometheus and browsers, and keep memory use small. */
 export const LIMITS: Limits = {
   headersMs: 5_000,
   silentMs: 30_000,
@@ -183,8 +197,8 @@ export const LIMITS: Limits = {
 const stays = new WeakMap<object, () => void>();
 
 /**
- * Keeps an answer open for as long as its handler wishes: it never gives way and may be silent. Whoever calls this
- * bounds how many there are.
+ * Exempts a long-lived response from eviction and from the idle timeout. The caller must limit the
+ * number of such responses.
  */
 export function keepOpen({ socket }: IncomingMessage): void {
   stays.get(socket)?.();
@@ -192,8 +206,9 @@ export function keepOpen({ socket }: IncomingMessage): void {
 }
 
 /**
- * So many times the bound may come at once: a crowd that comes again and again is handed over in one turn of the event
- * loop, and who was not read yet, as the kubelet among them, must not give way.
+ * The connection limit may be exceeded by this factor for one iteration of the event loop. Node
+ * accepts a burst of connections before it reads any of them, and the kubelet's connection must not
+ * be evicted unread.
  */
 const BURST = 3;
 
@@ -203,11 +218,14 @@ interface Client {
 }
 
 /**
- * Counts who is connected, and lets the connection that has waited for longest give way to who comes when there are too
- * many. Node's own `maxConnections` refuses who comes, and that may be the kubelet.
+ * Counts connections and evicts the one that has waited longest if there are too many. Node's own
+ * `maxConnections` rejects the newest connection instead, which could be the kubelet's.
  */
 function watchClients(server: Server, mostConnections: number) {
-  /** By the client's end, those first that have waited for longest. TLS has a socket of its own on the same. */
+  /**
+   * Evictable connections, oldest first. The key is the address tuple, because TLS wraps a
+   * connection in a second socket object.
+   */
   const waiting = new Map<string, Client>();
   let [accepted, open] = [0, 0];
   let isCrowded = false;
@@ -216,7 +234,8 @@ function watchClients(server: Server, mostConnections: number) {
     for (const [end, { transport }] of waiting) {
       if (waiting.size <= most) return;
       waiting.delete(end);
-      // Without a row in TIME_WAIT for each: they would fill the table that is watched.
+      // A reset leaves no TIME_WAIT entry, which would enlarge the socket table that the probe
+      // scans.
       transport.resetAndDestroy();
     }
   }
@@ -233,7 +252,8 @@ function watchClients(server: Server, mostConnections: number) {
     dropBeyond(BURST * mostConnections);
     if (waiting.size <= mostConnections || isCrowded) return;
     isCrowded = true;
-    // The turn after this one reads what they sent with their connections.
+    // Wait one more iteration of the event loop, so that Node reads the new connections' requests
+    // first.
     setImmediate(() =>
       setImmediate(() => {
         isCrowded = false;
@@ -252,7 +272,7 @@ function watchClients(server: Server, mostConnections: number) {
 
   return {
     count: (): Connections => ({ accepted, open }),
-    /** Ends those that may give way, as far as `isMeant`. */
+    /** Closes the evictable connections that match the predicate. */
     end(isMeant: (client: Client) => boolean): void {
       for (const client of waiting.values()) if (isMeant(client)) client.transport.destroy();
     },

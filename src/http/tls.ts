@@ -3,7 +3,7 @@ import type { ClientAuthType, TlsServerConfig } from '../model/web-config.ts';
 import { loadHttps } from '../util/node-http.ts';
 import { readFirst, type ServerMaker } from './server.ts';
 
-/** The settings of a listener's TLS with the texts of what they name, in PEM. */
+/** A listener's TLS settings, with the PEM contents of its certificate, key and CA files. */
 export interface TlsMaterial {
   readonly config: Pick<TlsServerConfig, 'clientAuth' | 'minVersion' | 'maxVersion'>;
   readonly cert: string;
@@ -11,13 +11,13 @@ export interface TlsMaterial {
   readonly ca: string | null;
 }
 
-/** Makes servers that speak TLS. */
+/** Creates an HTTPS server whose certificate can be replaced while it runs. */
 export interface TlsServerMaker extends ServerMaker {
-  /** Shows other certificates to those who come from now on. */
+  /** Replaces the certificates for new connections. */
   renew(material: TlsMaterial): void;
 }
 
-/** Throws where certificate, key and authorities cannot be used together. */
+/** Throws if the certificate, key and CA bundle are invalid or do not match. */
 export function checkMaterial(material: TlsMaterial): void {
   createSecureContext(contextOf(material));
 }
@@ -30,7 +30,9 @@ export function tlsServerMaker(material: TlsMaterial): TlsServerMaker {
       const { headersTimeout = 0 } = options;
       const server = loadHttps().createServer(
         {
-          ...{ ...options, ...contextOf(material), handshakeTimeout: headersTimeout },
+          ...options,
+          ...contextOf(material),
+          handshakeTimeout: headersTimeout,
           requestCert: clientAuth !== 'NoClientCert',
           rejectUnauthorized: clientAuth === 'RequireAndVerifyClientCert',
         },
@@ -52,7 +54,10 @@ const HANDSHAKE = 22;
 const PLAIN_HTTP =
   'HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Type: text/plain\r\n\r\nthis port speaks TLS; use https\n';
 
-/** Whoever says nothing costs no handshake, and whoever speaks plain HTTP is told what is wrong. */
+/**
+ * Passes a TLS handshake through, or returns an error response for a client that sent plain HTTP.
+ * Because TLS starts only after the first byte, idle connections allocate no TLS state.
+ */
 function handshakeOf(sent: Buffer): Buffer | string {
   return sent[0] === HANDSHAKE ? sent : PLAIN_HTTP;
 }

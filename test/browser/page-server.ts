@@ -29,7 +29,7 @@ export async function servePage(
 ): Promise<PageServer> {
   const fake = fakeView(state);
   const app = express().use(
-    pageRouter(fake.view, { ...STREAM_LIMITS, beatMs: 200, ...limits }, nowMs),
+    pageRouter(fake.view, { ...STREAM_LIMITS, heartbeatMs: 200, ...limits }, nowMs),
   );
   const server = createServer(app);
   const sockets = new Set<Socket>();

@@ -180,7 +180,7 @@ describe('the status page in a real browser', () => {
   });
 
   test('a stream that falls silent without an error counts as lost', { skip }, async () => {
-    const quiet = await servePage(STATES.leader, { beatMs: 3_600_000 });
+    const quiet = await servePage(STATES.leader, { heartbeatMs: 3_600_000 });
     const page = await browser.newPage();
     await page.clock.install();
     await page.goto(quiet.url);
@@ -194,7 +194,7 @@ describe('the status page in a real browser', () => {
   });
 
   test('more pages than streams say so and wait', { skip }, async () => {
-    const small = await servePage(STATES.leader, { mostStreams: 1 });
+    const small = await servePage(STATES.leader, { maxStreams: 1 });
     const first = await openPage(browser, small.url);
     const second = await browser.newPage();
     await second.goto(small.url);

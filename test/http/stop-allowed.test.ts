@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import type { StopAnswer, StopQuestions } from '../../src/http/app.ts';
 import { LIMITS } from '../../src/http/server.ts';
+import type { StopAnswer, StopQuestions } from '../../src/http/stop-allowed.ts';
 import { rawClient, requestText } from './raw-client.ts';
 import { fakeView, leaderReport } from './sample-report.ts';
 import { serve, until } from './serving.ts';

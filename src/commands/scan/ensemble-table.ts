@@ -18,7 +18,7 @@ import {
 } from '../../util/terminal.ts';
 import { wrap } from '../../util/text-layout.ts';
 
-/** The ensemble: its verdict, its members, then for each port role who is linked with whom. */
+/** Formats the ensemble's verdict, its members, and a connection matrix for each port role. */
 export function ensembleTable(document: EnsembleDocument, form: TerminalFormat): string {
   const called = calling(document);
   const blocks = [
@@ -35,7 +35,7 @@ export function ensembleTable(document: EnsembleDocument, form: TerminalFormat):
   return `${blocks.join('\n\n')}\n`;
 }
 
-/** For each port role who is linked with whom, with what there is to say of it and what the words mean. */
+/** Formats a connection matrix for each port role, followed by notes and a legend. */
 export function linkMatrices(document: EnsembleDocument, form: TerminalFormat): readonly string[] {
   const called = calling(document);
   return [
@@ -74,7 +74,7 @@ function leaderWords({ leaders }: EnsembleView, called: ShortName): string {
 }
 
 const LEGEND =
-  'Row: observer. Column: observed. up: linked. missing: needed, but not there. troubled: stalled, opening or closing. one-sided: only one end sees it. -: not needed. ?: unknown. *: this member.';
+  "Each row shows that member's connections to the members in the columns. up: connected. missing: required but absent. troubled: stalled, opening or closing. one-sided: only one end sees it. -: not needed. ?: unknown. *: this member.";
 
 function legend({ roles }: EnsembleView, { width }: TerminalFormat): string {
   return roles.length === 0 ? '*: this member.' : wrap(LEGEND, width).join('\n');
@@ -106,7 +106,7 @@ const SIGNS: Readonly<Record<LinkSign, Cell>> = {
   unknown: ['?', 'dim'],
 };
 
-/** Each row is what that member sees of the others. */
+/** Formats one matrix. Each row shows how that member sees its connections to the others. */
 function matrix(role: string, view: EnsembleView, called: ShortName, form: TerminalFormat): string {
   const names = view.members.map(({ name }) => name);
   const rows = names.map((from): readonly Cell[] => [
@@ -130,11 +130,11 @@ function noteLines(
     .filter((link) => link.oneSided)
     .map(({ role, between, sight }) => {
       const [seen, unseen] = sight[0] === 'up' ? between : [between[1], between[0]];
-      return `! ${role}: ${called(seen)} sees a link with ${called(unseen)} that ${called(unseen)} does not see`;
+      return `! ${role}: ${called(seen)} sees a connection to ${called(unseen)} that ${called(unseen)} does not see`;
     });
   const lists = mismatches.map(({ name, more, fewer }) =>
     [
-      `! ${called(name)} has another list of members:`,
+      `! ${called(name)} has a different member list:`,
       ...more.map((member) => `+${called(member)}`),
       ...fewer.map((member) => `-${called(member)}`),
     ].join(' '),
@@ -143,7 +143,7 @@ function noteLines(
     .filter(({ report }) => report?.schema === 'other')
     .map(
       ({ name }) =>
-        `${called(name)}: its probe is of another release; what is not understood of its report is unknown`,
+        `${called(name)}: its probe runs a different release; unrecognized report fields are treated as unknown`,
     );
   const lines = [...oneSided, ...lists, ...releases];
   return lines.length === 0 ? [] : [lines.join('\n')];

@@ -19,14 +19,18 @@ import { binaryIn } from './listings/lines.ts';
 import { parseListing } from './listings/listing.ts';
 import { reportListing } from './listings/notes.ts';
 
-/** What a listing shows of one host. */
+/** The observation that a listing provides for one host. */
 export interface ObservedHost {
-  /** As the paste names it, by its address, or by its place in the paste. */
+  /**
+   * The host's name in the pasted text. The fallback is its address or its position in the text.
+   */
   readonly name: string;
   readonly observation: Observation;
 }
 
-/** The hosts of a listing that somebody pasted, at least one. Throws where it holds no socket. */
+/**
+ * Parses a pasted listing into one observation per host. Throws if the listing contains no socket.
+ */
 export function observeListing(
   command: ScanCommand,
   path: string,
@@ -39,7 +43,7 @@ export function observeListing(
   }));
 }
 
-/** The listeners of each of the hosts. Throws where the listing holds no socket. */
+/** Returns the listening sockets of each host. Throws if the listing contains no socket. */
 export function listenersIn(path: string, bytes: Uint8Array): readonly Socket[][] {
   return hostsIn(path, bytes).map(({ sockets }) =>
     sockets.filter(({ state }) => state === 'listen'),
@@ -66,9 +70,9 @@ function whyNothing(hosts: readonly HostListing[], text: string): string {
   if (first === undefined) return refusal(text);
   const names = unread.some(({ reason }) => reason === 'name');
   const why = names
-    ? 'they hold names in place of numbers: print numbers with -n, and hide an address behind another, such as 10.0.0.1'
+    ? 'they contain names instead of numbers: use -n, and anonymize an address by replacing it with another address, such as 10.0.0.1'
     : first.text;
-  return `holds ${unread.length} rows, and none could be read: ${why}; paste the output of netstat -na, ss -tan or cat /proc/net/tcp`;
+  return `contains ${unread.length} rows, and none could be read: ${why}; paste the output of netstat -na, ss -tan or cat /proc/net/tcp`;
 }
 
 function observe(
@@ -83,12 +87,16 @@ function observe(
   const at = new Date().toISOString();
   return {
     ...EMPTY_CONTEXT,
-    ...{ podAddresses, nowMs: startMs, at, table },
+    podAddresses,
+    nowMs: startMs,
+    at,
+    table,
     counters: parseCounters(null, null),
     kernel: 'unknown',
     scan: {
       ...summarizeScan(table),
-      ...{ at, source: 'listing' },
+      at,
+      source: 'listing',
       durationMs: performance.now() - startMs,
       truncated: reading.gaps.has('cut'),
       listing: reportListing(host, reading, judge.profile),
@@ -96,7 +104,7 @@ function observe(
   };
 }
 
-/** The rows of one host by the rules of the live table. */
+/** Builds a host's socket table with the same row filtering and limits as a live scan. */
 export function tableOfHost(
   host: HostListing,
   watched: WatchedPorts,
@@ -111,7 +119,9 @@ export function tableOfHost(
     const hash = numbers.get(remote.address) ?? numbers.size;
     numbers.set(remote.address, hash);
     keeper.keep({
-      ...{ state, localPort: local.port, remotePort: remote.port },
+      state,
+      localPort: local.port,
+      remotePort: remote.port,
       remoteHash: () => hash,
       isPassthrough: () => isPassthroughSource(local.address),
       queues: () => ({ tx, rx, uid }),
@@ -124,7 +134,7 @@ export function tableOfHost(
     ...table,
     rowsRead: sockets.length + duplicates,
     duplicates,
-    // More rows than are kept are a crowd, of which not even a listing says more.
+    // If the row limit truncated the table, that takes precedence over the coverage of the listing.
     coverage: table.coverage.kind === 'whole' ? coverage : table.coverage,
   };
 }

@@ -18,12 +18,12 @@ import { openSource } from '../../sockets/source.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
 import { otherMembers } from '../serve/surroundings.ts';
 
-/** How long one scan waits for the members' names. */
+/** Timeout for resolving the members' DNS names. */
 const NAMES_MS = 3_000;
 
 type ProcSource = Extract<ScanSource, { kind: 'proc' }>;
 
-/** One scan of a proc file system or a copy of it. Throws where there is no table to read. */
+/** Scans a proc file system, or a copy of one, once. Throws if it has no readable socket table. */
 export async function observeProc(
   command: ScanCommand,
   judge: JudgeSettings,
@@ -32,26 +32,28 @@ export async function observeProc(
   assertReadable(source.root);
   const clock = () => performance.now();
   const sockets = await openSource(command.socketSource, source.root, {
-    ...{ first: 'compare', clock, onError() {}, onChange() {} },
+    first: 'compare', clock, onError() {}, onChange() {},
   });
   const interfaces = watchInterfaces(source.root);
   const podAddresses = command.podAddresses ?? (source.live ? interfaces.addresses() : null);
   const names = source.live ? await lookUpOnce(judge) : new Map();
   const { observation } = await observeSockets(
     {
-      ...{ procRoot: source.root, sockets, clock },
+      procRoot: source.root, sockets, clock,
       meter: createCpuMeter,
       wallClock: () => new Date(),
       pause: () => new Promise((resolve) => setImmediate(resolve)),
       kernel: await readKernel(source.root),
     },
     {
-      ...{ profile: judge.profile, scan: command.scan, reason: 'start' },
+      profile: judge.profile,
+      scan: command.scan,
+      reason: 'start',
       counters: readCounters(source.root),
       files: TABLE_FILES,
       rowFilter: matteringRows(judge, names, EMPTY_MEMORY),
       context: {
-        ...{ ...EMPTY_CONTEXT, names, podAddresses },
+        ...EMPTY_CONTEXT, names, podAddresses,
         interfaces: source.live ? interfaces.interfaces() : [],
         node: source.live ? await readNodeLoad() : null,
       },
@@ -63,7 +65,7 @@ export async function observeProc(
 
 async function lookUpOnce({ ensemble, identity }: JudgeSettings): Promise<Names> {
   const names = watchNames({
-    // One look cannot tell a pod that does not exist.
+    // A single DNS lookup cannot prove that a pod does not exist.
     isDenied: () => Promise.resolve(false),
     lookup: clusterLookup(identity),
     clock: () => performance.now(),
@@ -74,7 +76,7 @@ async function lookUpOnce({ ensemble, identity }: JudgeSettings): Promise<Names>
   return names.answers();
 }
 
-/** Asks each source that was opted into once, all at the same time. */
+/** Queries the sources that `--ask` enables, once each and in parallel. */
 async function askOnce(
   { ask, listen, envoyAdmin, peerClientConfig, ensemble: wantsEnsemble }: ScanCommand,
   { ensemble, podName, profile }: JudgeSettings,
@@ -122,7 +124,8 @@ async function askProbes(
     {
       clock: () => performance.now(),
       members: () => members,
-      // Only whoever was silent before is asked at the clients' port too.
+      // The client port is tried only after an earlier request has timed out, which cannot happen
+      // in a single scan.
       clientPort: null,
       isAnswered: () => Promise.resolve(false),
     },

@@ -4,11 +4,14 @@ import { roleWord } from '../../model/vocabulary.ts';
 import { applyStyle, formatTable, type Style, type TerminalFormat } from '../../util/terminal.ts';
 import { wrap, wrapWithIndent } from '../../util/text-layout.ts';
 
-/** A report as a person reads it: the verdict, what is wrong and what to do, then ports and links. */
+/**
+ * Formats a report for the terminal: the verdict, the findings with their remedies, and then ports,
+ * connections and checks.
+ */
 export function scanTable(report: Report, form: TerminalFormat): string {
   const lines = [
     ...headline(report, form),
-    // What shows the system, where nobody chose it.
+    // With `--profile auto`, show why the profile was chosen.
     ...(report.profileBy === null
       ? []
       : labelled('profile', `${report.profile}: ${report.profileBy}`, form)),
@@ -44,7 +47,7 @@ function headline(report: Report, form: TerminalFormat): readonly string[] {
   return labelled(state, text, form, style);
 }
 
-/** A sentence after the word that it is about. */
+/** Wraps a text behind a bold label. */
 function labelled(
   label: string,
   text: string,
@@ -55,7 +58,7 @@ function labelled(
   return [applyStyle(label, form, 'bold', ...styles) + first.slice(label.length), ...rest];
 }
 
-/** What a pasted listing shows and what it does not, before anything is made of it. */
+/** Describes what a pasted listing covers and what it omits. */
 function listingLines({ scan: { listing } }: Report, form: TerminalFormat): readonly string[] {
   if (listing === null) return [];
   const unread = listing.unread === 0 ? '' : `, ${listing.unread} not read`;
@@ -67,7 +70,7 @@ function listingLines({ scan: { listing } }: Report, form: TerminalFormat): read
   ];
 }
 
-/** Each finding whole, but for those that follow from the first, which stand under it. */
+/** Formats the findings. Consequences of the main finding are listed briefly below it. */
 function allFindings({ findings }: Report, form: TerminalFormat): readonly string[] {
   const { first, following } = groupFindingsByCause(findings);
   const also = following.flatMap(({ code, summary }) =>
@@ -93,10 +96,10 @@ const SEVERITY_STYLE: Readonly<Record<Finding['severity'], Style>> = {
   info: 'dim',
 };
 
-/** Below this the words of a finding need the room of its labels. */
+/** In a terminal narrower than this, findings are printed without a separate label column. */
 const NARROW = 70;
 
-/** What was found, why it is so and what to do. */
+/** Formats the summary, cause and remedy of a finding. */
 export function findingLines(
   finding: Omit<Finding, 'code' | 'evidence'> & { readonly code: string },
   form: TerminalFormat,
@@ -152,7 +155,7 @@ function linkLines(report: Report, form: TerminalFormat): readonly string[] {
   return ['', ...formatTable(showsVitals ? [...head, 'HEARD', 'RTT'] : head, rows, form)];
 }
 
-/** How long ago the peer was heard, and how far it is. */
+/** Formats the time since data was last received, and the round-trip time. */
 function vitalCells(vitals: Report['links'][number]['vitals']): string[] {
   const rttMs = vitals?.rttMs ?? null;
   return [seconds(vitals?.lastHeardMs ?? null), rttMs === null ? '-' : `${rttMs.toFixed(1)}ms`];

@@ -26,8 +26,9 @@ import { observeProc } from './scan-sources.ts';
 import { scanTable } from './scan-table.ts';
 
 /**
- * Scans once and prints what it saw. Resolves to 0 when ready, 1 when not, 2 when that is not known; of several
- * hosts, 1 when one of them is not ready, and 0 only when all are; with `--ensemble`, by the whole ensemble.
+ * Scans once and prints the report. The exit code is 0 if the member is ready, 1 if it is not, and
+ * 2 if that is unknown. For several hosts, it is 1 if any host is not ready and 0 only if all are.
+ * With `--ensemble`, the code describes the whole ensemble.
  */
 export async function scan(
   given: ScanCommand,
@@ -77,7 +78,7 @@ async function observedHosts(
   return observeListing(command, source.path, await read(source.path));
 }
 
-/** One report, or those of the hosts of one listing, each judged by itself. */
+/** Formats the report of each host in the requested output format. */
 function reportsText(
   output: ScanCommand['output'],
   hosts: readonly HostReport[],
@@ -96,14 +97,15 @@ function reportsText(
       const tables = hosts.map(({ report }) => scanTable(report, form));
       if (isOne) return tables.join('');
       const titled = tables.map((table, at) => `=== ${hosts[at]?.name} ===\n${table}`);
-      return `The listing has rows of ${hosts.length} hosts; each is judged separately.\n\n${titled.join('\n')}`;
+      return `The listing has rows of ${hosts.length} hosts; each is evaluated separately.\n\n${titled.join('\n')}`;
     }
   }
 }
 
 /**
- * One line for each problem, for `grep`: member, severity, code and summary. Where a member is not ready and no
- * finding says why, a line for each check that fails or is unknown. What is informational needs no action, and no line.
+ * Formats one line per problem for `grep`: member, severity, code and summary. Informational
+ * findings are omitted. If no finding explains why a member is not ready, its failed and unknown
+ * checks are printed instead.
  */
 function scanShort(name: string, { ready, findings, checks }: Report): string {
   const problems = findings
@@ -115,7 +117,7 @@ function scanShort(name: string, { ready, findings, checks }: Report): string {
   return [...problems, ...failing].map((line) => `${name}: ${line}\n`).join('');
 }
 
-/** The state of the ensemble from this member's scan and the others' probes. */
+/** Formats the state of the ensemble, based on this member's scan and the peers' reports. */
 function ensembleText(
   { evaluation: judge, allowDegraded, output }: ScanCommand,
   { asked, names, podAddresses }: Observation,
@@ -133,15 +135,15 @@ function ensembleText(
     : table;
 }
 
-/** Of one member: 0 ready, 1 not ready, 2 not known. */
+/** Returns 0 if the member is ready, 1 if it is not, and 2 if that is unknown. */
 export function readyCode({ readiness, ready }: Report): number {
   if (readiness.state === 'unknown') return 2;
   return ready ? 0 : 1;
 }
 
 /**
- * Of the whole ensemble: 0 where it is whole and this member is ready, or where a quorum holds and that is
- * enough; 1 where it is not; 2 where that is not known.
+ * Returns 0 if the ensemble is healthy and this member is ready, 1 if not, and 2 if that is
+ * unknown. With `--allow-degraded`, any ensemble that has a quorum gives 0.
  */
 export function ensembleCode(
   report: Report,
@@ -155,8 +157,8 @@ export function ensembleCode(
 }
 
 /**
- * Scans as `scan` does, by the profile of the system whose ports listen. Resolves to 2, with one line and nothing
- * printed, where they do not show one system.
+ * Detects the profile from the listening ports and then scans. If the ports do not identify exactly
+ * one system, it prints a one-line error and returns 2.
  */
 export async function scanAuto(auto: AutoScan, io: TerminalOutput): Promise<number> {
   let command: ScanCommand;
@@ -173,7 +175,7 @@ export async function scanAuto(auto: AutoScan, io: TerminalOutput): Promise<numb
     return 2;
   }
   const { evaluation: judge, output, ensemble } = command;
-  // These two have no place for it.
+  // These output formats do not include the profile, so it goes to standard error.
   if (ensemble || output === 'short') {
     io.error(`quorum-probe: the profile is ${judge.profile.name}: ${judge.profileBy}\n`);
   }
@@ -182,7 +184,7 @@ export async function scanAuto(auto: AutoScan, io: TerminalOutput): Promise<numb
   return await scan(command, io, () => Promise.resolve(given));
 }
 
-/** Why it is not known which system it is, and what to do, in one line. */
+/** Explains in one line why no profile was detected and which option to pass. */
 function unknownSystem(found: Exclude<Listening, { kind: 'known' }>): string {
   switch (found.kind) {
     case 'nothing':
@@ -198,9 +200,9 @@ function unknownSystem(found: Exclude<Listening, { kind: 'known' }>): string {
 }
 
 interface ReadListeners {
-  /** Of each host that a listing shows. */
+  /** The listening sockets of each host. */
   readonly hosts: readonly (readonly Listener[])[];
-  /** The listing, which standard input gives only once; `null` where there is none. */
+  /** The listing is kept because standard input can be read only once. `null` without `--input`. */
   readonly bytes: Uint8Array | null;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Runs in a thread of its own: answers whether a password is that of a bcrypt hash. It is JavaScript, so that a
- * thread can run it from the sources as well.
+ * Worker thread that compares a password with a bcrypt hash. This file is JavaScript so that the
+ * worker also starts when the program runs from its TypeScript sources.
  */
 import { parentPort, workerData } from 'node:worker_threads';
 import { compareSync } from 'bcryptjs';

@@ -2,12 +2,12 @@ import { createHmac, randomBytes } from 'node:crypto';
 import { Worker } from 'node:worker_threads';
 import type { RequestHandler, Response } from 'express';
 
-/** As long as a request's headers may be, and longer than any password. */
+/** Maximum length of the Base64-encoded user name and password. */
 const LONGEST = 1_024;
 
 /**
- * Lets in who gives a user's name and password (RFC 7617), by the users of the moment; everybody where there are
- * none. What is to be let in without must come before it.
+ * Creates middleware for HTTP Basic authentication (RFC 7617) against the current list of users. It
+ * allows every request if the list is empty. Unauthenticated routes must be registered before it.
  */
 export function basicAuth(
   users: () => ReadonlyMap<string, string>,
@@ -31,15 +31,15 @@ export function basicAuth(
 
 function unauthorized(response: Response): void {
   response.status(401).set('WWW-Authenticate', 'Basic realm="quorum-probe", charset="UTF-8"');
-  response.type('text/plain').send('a name and a password are required\n');
+  response.type('text/plain').send('a user name and a password are required\n');
 }
 
 function busy(response: Response): void {
   response.status(503).set({ 'Retry-After': '1', Connection: 'close' }).type('text/plain');
-  response.send('another password from your address is being checked; ask again in a second\n');
+  response.send('another password from your address is being checked; retry in a second\n');
 }
 
-/** What an `Authorization` header says; `null` for another scheme and for what is none. */
+/** Parses an `Authorization` header. Returns `null` if it is missing, malformed or not Basic. */
 function credentialsIn(header: string | undefined): Credentials | null {
   const [, encoded] = /^Basic +([A-Za-z0-9+/]+={0,2}) *$/i.exec(header ?? '') ?? [];
   if (encoded === undefined || encoded.length > LONGEST) return null;
@@ -56,9 +56,12 @@ export interface Credentials {
   readonly password: string;
 }
 
-/** Checks the passwords of requests; each costs work only the first time that it is given. */
+/** Checks passwords and caches the results, so that bcrypt runs only once for each password. */
 export interface PasswordChecks {
-  /** `from` is the client's address: each has one password at a time, so that no crowd of guesses goes before others. */
+  /**
+   * `from` is the client's address. Each address may have one pending check, so that a client that
+   * guesses passwords cannot starve the others.
+   */
   check(given: Credentials, users: ReadonlyMap<string, string>, from: string): Promise<Checked>;
 }
 
@@ -66,22 +69,28 @@ export interface CheckEdges {
   readonly verify: Verify;
   readonly nowMs: () => number;
   readonly pause: (ms: number) => Promise<void>;
-  /** Is told of a check that failed by a fault of the probe. */
+  /** Called if a check fails with an internal error. */
   readonly onError: (error: unknown) => void;
 }
 
-/** Right and wrong ones are kept apart, so that no guessing displaces what is right. */
+/**
+ * Size of each result cache. Wrong passwords have a separate cache, so that guesses cannot evict
+ * correct ones.
+ */
 const MOST_KEPT = 128;
-/** After a wrong one the next waits for this many times as long as the check took: a fifth of a core at most. */
+/**
+ * After a wrong password, the next check waits this multiple of the check's duration. This limits
+ * guessing to 20% of a core.
+ */
 const RESTS = 4;
 
 export function createPasswordChecks(edges: CheckEdges): PasswordChecks {
   const secret = randomBytes(32);
   const right = new Set<string>();
   const wrong = new Set<string>();
-  /** What each address asks now. */
+  /** The pending check of each client address. */
   const asking = new Map<string, { readonly key: string; readonly answer: Promise<Checked> }>();
-  /** One is checked at a time: resolves when the last that came is done. */
+  /** Checks run one at a time. This promise resolves when the last queued check has finished. */
   let turn: Promise<void> = Promise.resolve();
 
   async function checkInTurn(key: string, isRight: () => Promise<boolean>): Promise<Checked> {
@@ -108,7 +117,8 @@ export function createPasswordChecks(edges: CheckEdges): PasswordChecks {
   return {
     async check({ user, password }, users, from) {
       const own = users.get(user);
-      // Another's for a user who does not exist, so that both take as long.
+      // An unknown user is checked against another user's hash, so that timing does not reveal
+      // which users exist.
       const hash = own ?? [...users.values()][0];
       if (hash === undefined) return 'wrong';
       const key = keyOf(secret, [user, own ?? '', password]);
@@ -126,7 +136,10 @@ export function createPasswordChecks(edges: CheckEdges): PasswordChecks {
   };
 }
 
-/** Neither passwords nor what could be guessed from is kept. */
+/**
+ * The cache key is an HMAC with a random secret, so that the cache holds no passwords or plain
+ * hashes.
+ */
 function keyOf(secret: Buffer, parts: readonly string[]): string {
   return createHmac('sha256', secret).update(JSON.stringify(parts)).digest('base64');
 }
@@ -140,15 +153,18 @@ function keep(keys: Set<string>, key: string): void {
   }
 }
 
-/** Whether a password is that of a bcrypt hash. Rejects where it cannot be found out. */
+/**
+ * Resolves to whether the password matches the bcrypt hash. Rejects if the comparison could not
+ * run.
+ */
 export type Verify = (password: string, hash: string) => Promise<boolean>;
 
 const LIMITS = { maxOldGenerationSizeMb: 16, maxYoungGenerationSizeMb: 2, stackSizeMb: 1 };
 const PROGRAM = new URL('./password-worker.js', import.meta.url);
 
 /**
- * Checks a password in a thread of its own: bcrypt takes a tenth of a second of pure work, and would hold scans and
- * health for as long. Each is checked once, so that no thread is kept for the next.
+ * Checks a password in a worker thread, because bcrypt would block scans and health checks for
+ * about 100 ms. Results are cached, so the thread is not kept for reuse.
  */
 export function verifyInThread(password: string, hash: string): Promise<boolean> {
   const workerData = { password, hash };
@@ -156,6 +172,6 @@ export function verifyInThread(password: string, hash: string): Promise<boolean>
   return new Promise((resolve, reject) => {
     thread.once('message', (isRight: unknown) => resolve(isRight === true));
     thread.once('error', reject);
-    thread.once('exit', () => reject(new Error('the thread ended without an answer')));
+    thread.once('exit', () => reject(new Error('the password worker exited without a result')));
   });
 }

@@ -13,57 +13,58 @@ import {
 const connectFailures = perPeer((name, { report, totals }) => {
   const addresses = report.peers.find((peer) => peer.name === name)?.addresses ?? [];
   const shown = addresses.flatMap((address) => totals.failedConnects.get(address) ?? []);
-  // A peer that the proxy has shown no host of may have failed and been forgotten: that is no zero.
+  // If the proxy lists no host for the peer, the count is unknown rather than 0, because the proxy
+  // may have removed a failing host.
   return shown.length === 0 ? null : shown.reduce((sum, each) => sum + each, 0);
 });
 
-/** Evidence beyond the sockets, where `--ask` opted into it; NaN where it says nothing. */
+/** Metrics from the sources that `--ask` enables. A value is NaN if its source is unavailable. */
 export const askedMetrics: readonly MetricDefinition[] = [
   gauge(
     'quorum_probe_server_info',
-    "The server's version as it reports it (--ask srvr), empty if unknown; always 1.",
+    'Version that the server reports (--ask srvr), or an empty label if unknown. The value is always 1.',
     info(['version'], ({ report }) => ({ version: report.asked.srvr?.version ?? '' })),
   ),
   gauge(
     'quorum_probe_server_mode',
-    "The server's mode as it reports it (--ask srvr): 1 for the current one, all 0 while it reports none.",
+    'Mode that the server reports (--ask srvr): 1 for the current mode. All series are 0 if the mode is unknown.',
     oneOf('mode', SERVER_MODES, ({ report }) => report.asked.srvr?.mode ?? null),
   ),
   gauge(
     'quorum_probe_server_answers',
-    'Whether the server answered the last srvr request; NaN if it is not asked.',
+    'Whether the server responded to the last srvr request. NaN if the probe does not query the server.',
     ({ report: { asked } }) => asked.srvr && asked.srvr.state !== 'failed',
   ),
   gauge(
     'quorum_probe_server_outstanding_requests',
-    'Requests queued in the server, as it reports them.',
+    'Number of queued requests that the server reports.',
     ({ report }) => report.asked.srvr?.outstanding ?? null,
   ),
   gauge(
     'quorum_probe_server_connections',
-    'Client connections of the server, as it reports them.',
+    'Number of client connections that the server reports.',
     ({ report }) => report.asked.srvr?.connections ?? null,
   ),
   gauge(
     'quorum_probe_server_latency_avg_seconds',
-    "The server's average request latency since its start, as it reports it.",
+    'Average request latency that the server reports since it started.',
     ({ report }) => seconds(report.asked.srvr?.latencyMs?.avg),
   ),
   gauge(
     'quorum_probe_proxy_answers',
-    "Whether the mesh proxy's admin interface answered the last request (--ask envoy); NaN if it is not asked.",
+    "Whether the mesh proxy's admin interface responded to the last request. NaN without --ask envoy.",
     ({ report: { asked } }) => asked.envoy && asked.envoy.state === 'answered',
   ),
   gauge(
     'quorum_probe_mtls_mode',
-    "Mutual TLS on the port's inbound connections, from the proxy's admin interface; all 0 if not asked.",
+    "Mutual TLS mode of the port's inbound connections, from the proxy's admin interface. All series are 0 without --ask envoy.",
     perPortAnd('mode', MTLS_MODES, (port, mode, { report: { asked } }) =>
       Boolean(asked.envoy?.ports.some((one) => one.port === port && one.mtls === mode)),
     ),
   ),
   counter(
     'quorum_probe_proxy_connect_failures_total',
-    "Connections to the peer's addresses that the mesh proxy failed to open; NaN until it shows one.",
+    'Connections to the peer that the mesh proxy failed to open. NaN until the proxy lists an address of the peer.',
     connectFailures,
   ),
   gauge(
@@ -73,7 +74,7 @@ export const askedMetrics: readonly MetricDefinition[] = [
   ),
   gauge(
     'quorum_probe_peer_probe_up',
-    "Whether the peer's own probe answered the last request (--ask peers); NaN if it is not asked.",
+    "Whether the peer's probe responded to the last request. NaN without --ask peers.",
     perPeer((peer, { report }) => {
       const asked = report.asked.peers?.find(({ name }) => name === peer);
       return asked ? asked.state === 'answered' || asked.state === 'not-understood' : null;
@@ -81,7 +82,7 @@ export const askedMetrics: readonly MetricDefinition[] = [
   ),
   gauge(
     'quorum_probe_peer_probe_rtt_seconds',
-    "Round-trip time of the last answer from the peer's own probe; NaN if there is none.",
+    "Round-trip time of the last request to the peer's probe. NaN if there was no response.",
     perPeer((peer, { report }) =>
       seconds(report.asked.peers?.find(({ name }) => name === peer)?.roundTripMs),
     ),

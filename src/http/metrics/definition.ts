@@ -2,15 +2,15 @@ import type { AgentTotals } from '../../model/agent-view.ts';
 import type { Report } from '../../model/report.ts';
 import type { Watched } from '../health.ts';
 
-/** The program as it runs, for `quorum_probe_build_info`. */
+/** The labels of `quorum_probe_build_info`. */
 export interface Build {
   /** The package's version. */
   readonly version: string;
-  /** The runtime's version, as `process.version` has it. */
+  /** The Node.js version, from `process.version`. */
   readonly node: string;
 }
 
-/** What the probe itself uses, at one moment. */
+/** The resource usage of the probe's own process. */
 export interface ProcessFigures {
   readonly cpuSeconds: number;
   readonly residentBytes: number;
@@ -19,42 +19,42 @@ export interface ProcessFigures {
   readonly eventLoopLagSeconds: number;
 }
 
-/** All that one scrape shows, taken at one moment. */
+/** The data from which one scrape is rendered. */
 export interface MetricSource {
   readonly report: Report;
-  /** What `/readyz` answers: the report's readiness, refused while stopping. */
+  /** Whether `/readyz` responds with 200. Unlike `report.ready`, this is false during shutdown. */
   readonly ready: boolean;
   readonly totals: AgentTotals;
   readonly watched: Watched;
   readonly build: Build;
   readonly process: ProcessFigures;
-  /** Log lines that found no room, since the start. */
+  /** Number of log lines dropped since startup. */
   readonly logLinesDropped: number;
 }
 
 export interface Sample {
   readonly labels: Readonly<Record<string, string | number>>;
-  /** `null`: not known now. A gauge shows NaN, a counter its last value. */
+  /** `null` means unknown. A gauge then shows NaN, and a counter keeps its last value. */
   readonly value: number | null;
 }
 
-/** What a metric shows. */
+/** The label names of a metric and the function that collects its samples. */
 export interface Series {
   readonly labels: readonly string[];
   samples(source: MetricSource): readonly Sample[];
 }
 
-/** One metric: what the documentation prints, and where its values come from. */
+/** Defines a metric for both the `/metrics` endpoint and the generated reference. */
 export interface MetricDefinition extends Series {
   readonly name: string;
   readonly type: 'gauge' | 'counter';
   readonly help: string;
 }
 
-/** `null`: not known now. */
+/** `null` means that the value is currently unknown. */
 type Value = number | boolean | null;
 
-/** A metric of several series, or of the only value that a function gives. */
+/** Either labelled series, or a function that returns the value of an unlabelled metric. */
 type Shown = Series | ((source: MetricSource) => Value);
 
 export function gauge(name: string, help: string, shown: Shown): MetricDefinition {
@@ -78,7 +78,7 @@ export function seconds(ms: number | null | undefined): number | null {
   return ms == null ? null : ms / 1000;
 }
 
-/** Always 1: what is told is in the labels. */
+/** Defines an info metric, whose value is always 1 and whose labels hold the data. */
 export function info<Label extends string>(
   labels: readonly Label[],
   told: (source: MetricSource) => Readonly<Record<Label, string>>,
@@ -86,7 +86,7 @@ export function info<Label extends string>(
   return { labels, samples: (source) => [sample(told(source), 1)] };
 }
 
-/** One sample for each of `states`. */
+/** Defines one series for each of `states`. */
 export function each<State extends string>(
   label: string,
   states: readonly State[],
@@ -98,7 +98,7 @@ export function each<State extends string>(
   };
 }
 
-/** One sample for each of `states`: 1 for the current one and 0 for the others. */
+/** Defines a state set: the series of the current state is 1, and the others are 0. */
 export function oneOf(
   label: string,
   states: readonly string[],
@@ -107,7 +107,7 @@ export function oneOf(
   return each(label, states, (state, source) => state === current(source));
 }
 
-/** One sample for each configured peer. */
+/** Defines one series for each configured peer. */
 export function perPeer(value: (peer: string, source: MetricSource) => Value): Series {
   return {
     labels: ['peer'],
@@ -115,7 +115,7 @@ export function perPeer(value: (peer: string, source: MetricSource) => Value): S
   };
 }
 
-/** One sample for each watched port. */
+/** Defines one series for each monitored port. */
 export function perPort(value: (port: number, source: MetricSource) => Value): Series {
   return {
     labels: ['port', 'port_role'],
@@ -126,7 +126,7 @@ export function perPort(value: (port: number, source: MetricSource) => Value): S
   };
 }
 
-/** One sample for each watched port and each of `states`. */
+/** Defines one series for each combination of a monitored port and one of `states`. */
 export function perPortAnd<State extends string>(
   label: string,
   states: readonly State[],

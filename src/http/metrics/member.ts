@@ -45,31 +45,31 @@ const findings: Series = {
   },
 };
 
-/** The member's own state: readiness, role, verdict, checks, findings, quorum, peers, mesh. */
+/** Metrics about this member's readiness, role, checks, findings, quorum, peers and mesh. */
 export const memberMetrics: readonly MetricDefinition[] = [
   gauge(
     'quorum_probe_ready',
-    'Whether /readyz answers 200: the member is in a settled quorum, or bootstrap applies.',
+    'Whether /readyz responds with 200, because the member is in a stable quorum or a bootstrap rule applies.',
     ({ ready }) => ready,
   ),
   gauge(
     'quorum_probe_in_quorum',
-    'Whether the member is in a quorum, settled or not; NaN if unknown.',
+    'Whether the member is in a quorum, regardless of the settling time. NaN if unknown.',
     ({ report }) => report.inQuorum,
   ),
   gauge(
     'quorum_probe_bootstrap',
-    'Whether the member is ready without a settled quorum, so that the pods of its peers can start.',
+    'Whether the member is reported ready without a stable quorum, so that the pods of its peers can start.',
     ({ report }) => report.bootstrap,
   ),
   gauge(
     'quorum_probe_stopping',
-    'Whether a stop of the server is held until the ensemble can spare it, or was answered and is going on.',
+    'State of a /stop-allowed request: waiting until the member can stop safely, or answered while the server shuts down.',
     oneOf('state', STOP_STATES, ({ report }) => report.stopping?.state ?? null),
   ),
   gauge(
     'quorum_probe_verdict',
-    'The verdict on this member: 1 for the current one, 0 for the others.',
+    'Overall health of this member: 1 for the current verdict, 0 for the others.',
     oneOf('verdict', VERDICTS, ({ report }) => report.verdict),
   ),
   counter(
@@ -84,17 +84,17 @@ export const memberMetrics: readonly MetricDefinition[] = [
   ),
   gauge(
     'quorum_probe_check',
-    'Each check by status: 1 for the current one, 0 for the others.',
+    'Status of each check: 1 for the current status, 0 for the others.',
     checks,
   ),
   gauge(
     'quorum_probe_finding',
-    'Whether a finding of this code holds now; /api/v1/report has its evidence and remedy.',
+    'Whether a finding with this code is active. /api/v1/report has its evidence and remedy.',
     findings,
   ),
   gauge(
     'quorum_probe_voters',
-    'Voters of the ensemble as configured; NaN if neither members nor a size is configured.',
+    'Number of voters in the ensemble. NaN if unknown.',
     ({ report }) => report.quorum.size,
   ),
   gauge(
@@ -109,12 +109,12 @@ export const memberMetrics: readonly MetricDefinition[] = [
   ),
   gauge(
     'quorum_probe_quorum_margin',
-    'Voters that can still be lost, below 0 without a quorum; NaN on all but the leader.',
+    'Number of voters that can fail without losing the quorum; negative without a quorum. NaN on members other than the leader.',
     ({ report }) => report.quorum.margin,
   ),
   gauge(
     'quorum_probe_peer_linked',
-    'Whether there is a working link with this peer; NaN if this role needs none.',
+    'Whether this member has a working connection to the peer. NaN if its role does not need one.',
     perPeer((peer, { report }) => {
       const status = report.peers.find(({ name }) => name === peer)?.status ?? 'unknown';
       return status === 'unknown' ? null : status === 'linked';
@@ -122,7 +122,7 @@ export const memberMetrics: readonly MetricDefinition[] = [
   ),
   gauge(
     'quorum_probe_certificate_not_after_timestamp_seconds',
-    'When the certificate of --certificate that expires first does so, in Unix time; NaN where none is known.',
+    'Earliest expiry of the certificates in --certificate, in Unix time. NaN if no certificate was read.',
     ({ report: { certificate } }) => certificate && Date.parse(certificate.notAfter) / 1000,
   ),
   gauge(
@@ -140,31 +140,31 @@ export const memberMetrics: readonly MetricDefinition[] = [
   ),
 ];
 
-/** What the kernel says by netlink of the links with each configured peer. */
+/** TCP statistics of the connections to each configured peer, read through netlink. */
 export const peerMetrics: readonly MetricDefinition[] = [
   gauge(
     'quorum_probe_peer_last_heard_seconds',
-    'Since data last came from this peer; NaN without a link, and where netlink does not serve.',
+    'Time since data was last received from the peer. NaN without a connection or if netlink is unavailable.',
     vitals(({ lastHeardMs }) => seconds(lastHeardMs)),
   ),
   gauge(
     'quorum_probe_peer_rtt_seconds',
-    'Smoothed round-trip time to this peer; NaN without a link, and where netlink does not serve.',
+    'Smoothed round-trip time to the peer. NaN without a connection or if netlink is unavailable.',
     vitals(({ rttMs }) => seconds(rttMs)),
   ),
   counter(
     'quorum_probe_peer_sent_bytes_total',
-    'Bytes sent to this peer over all links between members, those sent again included.',
+    'Bytes sent to the peer on all peer ports, including retransmissions.',
     vitals(({ sentBytes }) => sentBytes),
   ),
   counter(
     'quorum_probe_peer_received_bytes_total',
-    'Bytes received from this peer over all links between members.',
+    'Bytes received from the peer on all peer ports.',
     vitals(({ receivedBytes }) => receivedBytes),
   ),
   counter(
     'quorum_probe_peer_retransmitted_bytes_total',
-    'Bytes sent to this peer again, over all links between members.',
+    'Bytes retransmitted to the peer on all peer ports.',
     vitals(({ retransmittedBytes }) => retransmittedBytes),
   ),
 ];

@@ -15,7 +15,7 @@ import {
 const REACHES = ['wildcard', 'pod', 'loopback'] as const satisfies readonly ListenerReach[];
 const DIRECTIONS = ['inbound', 'outbound'] as const;
 
-/** Every watched port: its listener, its sockets, its links and their bytes. */
+/** Metrics about the listener, sockets, connections and queues of each monitored port. */
 export const portMetrics: readonly MetricDefinition[] = [
   gauge(
     'quorum_probe_listening',
@@ -24,7 +24,7 @@ export const portMetrics: readonly MetricDefinition[] = [
   ),
   gauge(
     'quorum_probe_listener_reach',
-    'Where the listener can be reached from: 1 for the current reach, all 0 without a listener.',
+    'Kind of address that the listener is bound to: 1 for the current kind. All series are 0 without a listener.',
     perPortAnd('reach', REACHES, (port, reach, source) => {
       const found = reportOf(port, source);
       return found && found.listener?.reach === reach;
@@ -32,7 +32,7 @@ export const portMetrics: readonly MetricDefinition[] = [
   ),
   gauge(
     'quorum_probe_sockets',
-    "Socket rows whose local or remote port is this one, by the kernel's TCP state.",
+    'Sockets with this local or remote port, by TCP state.',
     perPortAnd('state', TCP_STATES, (port, state, source) => {
       const found = reportOf(port, source);
       return found && (found.states[state] ?? 0);
@@ -40,7 +40,7 @@ export const portMetrics: readonly MetricDefinition[] = [
   ),
   gauge(
     'quorum_probe_links',
-    "ESTABLISHED links of the server, including stalled ones; a mesh proxy's connections are folded in.",
+    'ESTABLISHED connections of the server, including stalled ones. A connection through a mesh proxy counts once.',
     perPortAnd(
       'direction',
       DIRECTIONS,
@@ -49,12 +49,12 @@ export const portMetrics: readonly MetricDefinition[] = [
   ),
   gauge(
     'quorum_probe_links_expected',
-    'Links that a healthy member of this role has; NaN if the rows do not show it.',
+    'Number of connections that a healthy member in this role has. NaN if unknown.',
     reported(({ links }) => links.expected),
   ),
   gauge(
     'quorum_probe_stalled_links',
-    'Links whose data is retransmitted without an acknowledgement, or that have a zero window.',
+    'Connections that retransmit data without an acknowledgement or have a zero window.',
     reported(({ links }) => links.stalled),
   ),
   gauge(
@@ -74,17 +74,20 @@ export const portMetrics: readonly MetricDefinition[] = [
   ),
   counter(
     'quorum_probe_link_opened_total',
-    'Links that have appeared since the probe started.',
+    'Connections opened since the probe started.',
     perPort((port, { totals }) => totals.linksOpened.get(port) ?? 0),
   ),
   counter(
     'quorum_probe_link_lost_total',
-    'Links that have ended since the probe started.',
+    'Connections closed since the probe started.',
     perPort((port, { totals }) => totals.linksLost.get(port) ?? 0),
   ),
 ];
 
-/** A value of each watched port; NaN for one that the report does not hold. */
+/**
+ * Defines one series for each monitored port. The value is NaN if the report does not contain the
+ * port.
+ */
 function reported(value: (port: PortReport) => number | boolean | null): Series {
   return perPort((port, source) => {
     const found = reportOf(port, source);
@@ -96,11 +99,11 @@ function reportOf(port: number, { report }: MetricSource): PortReport | null {
   return report.ports.find((one) => one.port === port) ?? null;
 }
 
-/** What the kernel alone knows: how long accept queues may be, and its own counters, as raw as it keeps them. */
+/** Accept queue limits, and the kernel's TCP and network interface counters. */
 export const kernelMetrics: readonly MetricDefinition[] = [
   gauge(
     'quorum_probe_accept_queue_limit',
-    'Connections that may wait to be accepted; NaN without a listener, and where netlink does not serve.',
+    'Maximum length of the accept queue. NaN without a listener or if netlink is unavailable.',
     reported(({ listener }) => listener?.acceptQueueLimit ?? null),
   ),
   tcp('attempt_fails', 'attemptFails', 'Connections that failed to open (snmp AttemptFails).'),
@@ -113,7 +116,7 @@ export const kernelMetrics: readonly MetricDefinition[] = [
     'Connections dropped for a full accept queue (netstat ListenOverflows).',
   ),
   tcp('listen_drops', 'listenDrops', 'Connection attempts dropped (netstat ListenDrops).'),
-  tcp('timeouts', 'timeouts', 'Retransmission timers that ran out (netstat TCPTimeouts).'),
+  tcp('timeouts', 'timeouts', 'Retransmission timeouts (netstat TCPTimeouts).'),
   network('receive', 'bytes', 'Bytes received by an interface that holds a pod address.'),
   network('receive', 'errors', 'Receive errors of an interface that holds a pod address.'),
   network(

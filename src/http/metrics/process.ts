@@ -10,7 +10,7 @@ import {
   type ProcessFigures,
 } from './definition.ts';
 
-/** A chosen few of the customary process metrics, under their customary names. */
+/** A subset of the standard Prometheus process metrics. */
 export const processMetrics: readonly MetricDefinition[] = [
   counter(
     'process_cpu_seconds_total',
@@ -34,18 +34,20 @@ export const processMetrics: readonly MetricDefinition[] = [
   ),
   gauge(
     'nodejs_eventloop_lag_max_seconds',
-    'The longest delay of a one-second timer in the last minute or two, the same for every scraper.',
+    'Longest delay of a one-second timer in the last one to two minutes. Scraping does not reset it.',
     ({ process }) => process.eventLoopLagSeconds,
   ),
 ];
 
-/** A finer timer wakes the process so often that the watching alone costs most of its idle CPU. */
+/** With a finer resolution, this timer would cause most of the probe's idle CPU usage. */
 const LAG_RESOLUTION_MS = 1000;
 
-/** The greatest lag is kept for one to two of these, so that each of two scrapers sees all of it. */
+/** The maximum lag is kept for one to two windows, so that every scraper sees it. */
 const LAG_WINDOW_MS = 60_000;
 
-/** Starts watching the event loop; the returned function reads the figures. */
+/**
+ * Starts monitoring event loop lag. Returns a function that reads the current process statistics.
+ */
 export function watchProcess(): () => ProcessFigures {
   const startedAtSeconds = Date.now() / 1000 - process.uptime();
   const delays = monitorEventLoopDelay({ resolution: LAG_RESOLUTION_MS });
@@ -72,7 +74,7 @@ export function watchProcess(): () => ProcessFigures {
 const SCAN_SOURCES = ['proc', 'netlink'] as const;
 const SCAN_REASONS = ['start', 'change', 'max-age', 'confirm'] as const;
 
-/** The probe's own work. */
+/** Metrics about the probe's scans, logging and build. */
 export const scanMetrics: readonly MetricDefinition[] = [
   gauge(
     'quorum_probe_scan_duration_seconds',
@@ -91,7 +93,7 @@ export const scanMetrics: readonly MetricDefinition[] = [
   ),
   counter(
     'quorum_probe_scan_errors_total',
-    'Failures to scan, to count or to publish, by reason.',
+    'Errors while reading sockets and other inputs or publishing results, by reason.',
     each('reason', SCAN_ERRORS, (reason, { totals }) => totals.scanErrors[reason]),
   ),
   gauge(
@@ -101,7 +103,7 @@ export const scanMetrics: readonly MetricDefinition[] = [
   ),
   counter(
     'quorum_probe_log_lines_dropped_total',
-    'Log lines dropped because standard output was not read or had no room.',
+    'Log lines dropped because standard output was blocked or full.',
     ({ logLinesDropped }) => logLinesDropped,
   ),
   gauge(

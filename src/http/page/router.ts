@@ -3,7 +3,8 @@ import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { Router } from 'express';
 import type { Report } from '../../model/report.ts';
-import { createStreams, keepNewest } from '../api.ts';
+import { createStreams } from '../event-streams.ts';
+import { keepNewest } from '../memoize.ts';
 import { renderPage } from './render.ts';
 import { style } from './style.ts';
 import type { PageView } from './view.ts';
@@ -28,11 +29,11 @@ function hashOf(text: string): string {
 }
 
 export interface StreamLimits {
-  readonly mostStreams: number;
-  readonly beatMs: number;
+  readonly maxStreams: number;
+  readonly heartbeatMs: number;
 }
 
-export const STREAM_LIMITS: StreamLimits = { mostStreams: 16, beatMs: 5_000 };
+export const STREAM_LIMITS: StreamLimits = { maxStreams: 16, heartbeatMs: 5_000 };
 
 /**
  * The status page at `/`, and at `/api/v1/stream` the news that it has changed: then open pages fetch it again. It
@@ -46,7 +47,7 @@ export function pageRouter(
   /** Every event bears this clock, so that pages can tell ages whatever theirs says. */
   const eventOf = (name: 'changed' | 'alive'): string =>
     `event: ${name}\ndata: ${JSON.stringify({ nowMs: nowMs() })}\n\n`;
-  const streams = createStreams({ ...limits, beat: () => eventOf('alive') });
+  const streams = createStreams({ ...limits, createHeartbeat: () => eventOf('alive') });
   view.onReport(() => streams.sendAll(eventOf('changed')));
   view.stopSignal.addEventListener('abort', streams.close);
 

@@ -163,7 +163,7 @@ test('text without a socket row is refused in one line', async (t) => {
     assert.equal(out, '');
     assert.equal(
       error,
-      `quorum-probe: ${path} holds no TCP socket; paste the output of netstat -na, ss -tan or cat /proc/net/tcp\n`,
+      `quorum-probe: ${path} contains no TCP socket; paste the output of netstat -na, ss -tan or cat /proc/net/tcp\n`,
     );
   }
 });

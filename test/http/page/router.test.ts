@@ -92,7 +92,7 @@ test('a stream says at once and after each report that the page has changed', as
 });
 
 test('streams are bounded and one more is told to come back', async (t) => {
-  const { url } = await serve(t, { mostStreams: 2 });
+  const { url } = await serve(t, { maxStreams: 2 });
   await Promise.all([openStream(url), openStream(url)]);
   const third = await fetch(`${url}/api/v1/stream`);
   assert.equal(third.status, 503);
@@ -100,7 +100,7 @@ test('streams are bounded and one more is told to come back', async (t) => {
 });
 
 test('a heartbeat tells silence from loss', async (t) => {
-  const { url } = await serve(t, { beatMs: 5 });
+  const { url } = await serve(t, { heartbeatMs: 5 });
   const stream = await openStream(url);
   await stream.next();
   const beat = await stream.next();

@@ -2,12 +2,15 @@ import type { Asked } from './command.ts';
 import { passAll } from './filters.ts';
 import { hasRows, type Section } from './section.ts';
 
-/** A section with what was asked for to get its rows; `null` where neither a command nor a header says it. */
+/**
+ * A section and the sockets that its command selected. The selection is `null` if no command or
+ * header reveals it.
+ */
 export interface AskedSection extends Section {
   readonly asked: Asked | null;
 }
 
-/** The same where something says it. */
+/** A section whose selection is known. */
 export interface KnownSection extends AskedSection {
   readonly asked: Asked;
 }
@@ -16,7 +19,7 @@ function askedFor(section: Section): Asked | null {
   const { command, header, sockets, tables } = section;
   const listens = sockets.some(({ state }) => state === 'listen');
   const connects = sockets.some(({ state }) => state !== 'listen');
-  // Rows that the command does not print show that it is not what printed them.
+  // If the section has rows that the command would not print, a different command produced it.
   const isPrinted =
     !section.contradicted &&
     (command?.listeners !== false || !listens) &&
@@ -29,10 +32,10 @@ function askedFor(section: Section): Asked | null {
   return { ...all, part: tables.size > 1 ? null : 'one-family' };
 }
 
-/** Programs that a listing names are tried with the filters up to this many. */
+/** Maximum number of program names against which filters are tested. */
 const MAX_PROGRAMS = 6;
 
-/** Whether every listener, or every connection, of the port would have been among the section's rows. */
+/** Returns whether the section would include every listener (or every connection) on the port. */
 export function shows(
   { asked, sockets, tools, command }: KnownSection,
   port: number,
@@ -48,9 +51,9 @@ export function shows(
 }
 
 /**
- * The newest of one host's listings where it was listed several times, as `netstat -c` and a loop do, and those that
- * a later one repeats, since their connections may be gone. Listings that complete one another, such as `ss -4tan`
- * and `ss -6tan` or the lines of one that others interrupt, are all of the newest.
+ * Separates a host's latest sections from the sections that they supersede, as in the output of
+ * `netstat -c` or a loop. Connections in a superseded section may no longer exist. Sections that
+ * complement each other, such as `ss -4tan` and `ss -6tan`, all count as latest.
  */
 export function newestOf(
   sections: readonly Section[],
@@ -62,9 +65,9 @@ export function newestOf(
   return { newest: all.filter((one) => !repeated.includes(one)), repeated };
 }
 
-/** Whether what a later listing was asked for includes all that an earlier one was. */
+/** Returns whether the later section selects every socket that the earlier section selected. */
 function repeats(later: AskedSection, earlier: AskedSection): boolean {
-  // A header may stand amid the rows of a sorted listing.
+  // Sorting a listing can move its header between the rows.
   const isSorted = later.command === null && earlier.header === null && earlier.tables.size === 0;
   if (later.asked === null || !hasRows(later) || isSorted) return false;
   if ([...earlier.tables].some((table) => !later.tables.has(table))) return false;

@@ -2,20 +2,23 @@ import type { TcpState } from '../../../model/socket.ts';
 import { type Filter, filtersOf, pipelineOf } from './filters.ts';
 import { stateOfWord } from './row.ts';
 
-/** What a command asks its tool for. */
+/** Describes which sockets a command prints. */
 export interface Asked {
   readonly listeners: boolean;
   readonly connections: boolean;
-  /** Only one family of addresses, or only some processes' sockets: a server beside them is not shown. */
+  /**
+   * Set if the command covers only one address family or some processes, and so may miss the
+   * server.
+   */
   readonly part: 'one-family' | 'some-processes' | null;
   readonly filters: readonly Filter[];
 }
 
-/** A command line that prints sockets, as it stands in the paste. */
+/** A command line in the pasted text that lists sockets. */
 export interface Command extends Asked {
   readonly tool: 'netstat' | 'ss' | 'lsof' | 'proc';
   readonly text: string;
-  /** The one state that `ss` was asked for, which it then does not print. */
+  /** If `ss` filters by a single state, it omits the state column. This field holds that state. */
   readonly onlyState?: TcpState;
 }
 
@@ -25,8 +28,9 @@ const PROC =
   /(?<![\w/-])(?:cat|more|less|head|tail|e?grep)\s[^|;]{0,200}?\/proc\/[\w/*$]{0,40}net\/tcp/g;
 
 /**
- * The last command in a line that lists sockets, or `null`. What stands before it, a prompt, `sudo`, `kubectl
- * exec POD --`, may be anything; a tool's name in a sentence is no command, unless options follow it.
+ * Parses the last command in a line that lists sockets, or returns `null`. Any text may precede the
+ * command, such as a prompt, `sudo` or `kubectl exec POD --`. A tool's name in a sentence counts
+ * only if options follow it.
  */
 export function commandIn(whole: string): Command | null {
   if (!ANY_TOOL.test(whole)) return null;
@@ -80,7 +84,9 @@ const LONG_OPTIONS: ReadonlyMap<string, string> = new Map([
   ['--ipv6', '6'],
 ]);
 
-/** The letters of all options, whether they stand together or not. */
+/**
+ * Returns the letters of all options, whether they are combined (`-tan`) or separate (`-t -a -n`).
+ */
 function lettersOf(args: readonly string[]): string {
   return args
     .filter((word) => /^[-/]/.test(word))
@@ -88,7 +94,10 @@ function lettersOf(args: readonly string[]): string {
     .join('');
 }
 
-/** `netstat` of net-tools, busybox, BSD and Windows: listeners need `-a` or `-l`, and `-l` alone leaves out the rest. */
+/**
+ * Parses the arguments of net-tools, BusyBox, BSD or Windows `netstat`. Listeners require `-a` or
+ * `-l`, and `-l` alone omits connections.
+ */
 function netstatAsked(args: readonly string[]): Asked {
   const letters = lettersOf(args);
   const listens = letters.includes('l');
@@ -121,12 +130,15 @@ function ssAsked(args: readonly string[]): Omit<Command, 'tool' | 'text'> {
   };
 }
 
-/** `sudo`, or root's prompt: only for root does `lsof` list other users' sockets. */
+/** Matches `sudo` or a root prompt. `lsof` lists other users' sockets only if it runs as root. */
 const ROOT = /\b(?:sudo|doas)\b|\broot@|#\s*$/;
-/** `-i` with its condition, alone, behind other letters or in two words. */
+/** Matches `-i` and its address, as in `-iTCP`, `-nPiTCP` and `-i TCP`. */
 const INTERNET = /(?<=^| )-[A-Za-z]*?i ?(?!-)(\S*)/g;
 
-/** What `lsof` is asked for: `-i` with ports, states, processes; without `-a` selections are joined by "or". */
+/**
+ * Parses the port, state and process selections of `lsof`. Without `-a`, `lsof` combines selections
+ * with OR.
+ */
 function lsofAsked(args: readonly string[], byRoot: boolean): Asked {
   const line = args.join(' ');
   const conditions = [...line.matchAll(INTERNET)].map(([, condition = '']) =>

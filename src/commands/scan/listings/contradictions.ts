@@ -5,39 +5,40 @@ import type { HostListing } from './hosts.ts';
 
 export type Ports = ReturnType<typeof portsOf>;
 
-/** The ports of a profile by what their rows prove. */
+/** Groups a profile's ports by the conclusions that their sockets allow. */
 export function portsOf({ ports }: Profile) {
   const required = ports.filter(
     ({ listens }) => listens === 'every-member' || listens === 'voters',
   );
-  const aside = ports.filter(({ links }) => links.kind === 'short-lived');
-  const links = ports.filter((spec) => isPeerPort(spec) && !aside.includes(spec));
+  const shortLived = ports.filter(({ links }) => links.kind === 'short-lived');
+  const links = ports.filter((spec) => isPeerPort(spec) && !shortLived.includes(spec));
   return {
     all: ports.flatMap((spec) => spec.ports),
     roles: ports.map((spec) => spec.ports),
-    /** Every serving member listens on one of each role. */
+    /** Every serving member listens on at least one of these ports per role. */
     required: new Set(required.flatMap((spec) => spec.ports)),
-    /** Of the roles of clients among these. */
+    /** The required client ports, grouped by role. */
     requiredClient: required.filter((spec) => !isPeerPort(spec)).map((spec) => spec.ports),
-    /** On which members are linked for long. */
+    /** Ports with long-lived connections between members. */
     links: new Set(links.flatMap((spec) => spec.ports)),
-    /** Those among them on which two members hold so many connections at least. */
-    least: new Map(
+    /** The minimum number of connections between two members on each of those ports. */
+    minConnections: new Map(
       links.flatMap((spec) => spec.ports.map((port) => [port, perPairOf(spec)?.least ?? 1])),
     ),
-    /** On which nobody stays linked: whoever copies the rows of links leaves them out. */
-    aside: new Set(aside.flatMap((spec) => spec.ports)),
+    /** Ports with only short-lived connections. People omit these when they copy selected rows. */
+    shortLived: new Set(shortLived.flatMap((spec) => spec.ports)),
   };
 }
 
-/** Whether one of the listeners is there that a member needs. */
+/** Returns whether the host listens on at least one port that every member needs. */
 export function requiredListenerSeen(sockets: readonly Socket[], { required }: Ports): boolean {
   return sockets.some(({ state, local }) => state === 'listen' && required.has(local.port));
 }
 
 /**
- * Takes out of the extents what the rows themselves prove to be left out: an established inbound connection
- * needs a listener, a linked member listens on its client port, a connection inside the host has two ends.
+ * Removes ports from `extents` if the rows prove that the listing is incomplete. An inbound
+ * connection implies a listener, a connected member listens on its client port, and a connection
+ * within the host has two rows.
  */
 export function contradictions(
   host: HostListing,
@@ -47,7 +48,8 @@ export function contradictions(
   gaps: Set<Gap>,
 ): void {
   const { sockets } = host;
-  // A table of the kernel may be torn between the two ends; lsof prints one process's, or one user's.
+  // Both rows of a local connection are not guaranteed in /proc/net/tcp, which is not read
+  // atomically, or in lsof, which may show only one process or user.
   const pairs = !host.sections.some(({ tools }) => tools.has('proc') || tools.has('lsof'));
   const watched = new Set(ports.all);
   const listening = new Set(
@@ -63,12 +65,13 @@ export function contradictions(
   );
   if (lacking.length > 0) gaps.add('contradicted');
   for (const port of lacking) extents.connections.delete(port);
-  // Where no filter left them out, somebody did, and others perhaps with them.
+  // If no filter explains the missing rows, someone removed them by hand and may have removed
+  // others.
   if (lacking.length > 0 && how.unfiltered) extents.connections.clear();
   const linked = established.some(
     ({ local, remote }) => ports.links.has(local.port) || ports.links.has(remote.port),
   );
-  // Something of a host that has links listens: where nothing does, listeners were left out.
+  // A connected member has at least one listener, so a listing without any has been trimmed.
   const bare = how.unfiltered && linked && listening.size === 0 && extents.listeners.size > 0;
   const cut = bare || proven.some((port) => extents.listeners.has(port));
   const clientMissing = ports.requiredClient.some(
@@ -76,15 +79,16 @@ export function contradictions(
       role.every((port) => extents.listeners.has(port)) &&
       !role.some((port) => listening.has(port)),
   );
-  // A whole listing shows other programs' rows too: then a closed port is what it says.
-  const isOther = (port: number): boolean => !watched.has(port) || ports.aside.has(port);
+  // Rows of other programs suggest that the listing is complete, so a missing listener is really
+  // closed.
+  const isOther = (port: number): boolean => !watched.has(port) || ports.shortLived.has(port);
   const others = sockets.some(({ local, remote }) => isOther(local.port) && isOther(remote.port));
   const believed = how.stated && (!how.unfiltered || others);
   if (!cut && !(linked && clientMissing && !believed)) return;
   gaps.add('contradicted');
   extents.listeners.clear();
   if (how.stated) {
-    // Whoever cut the listing by hand may have cut connections, too.
+    // Someone who removed listeners by hand may also have removed connections.
     extents.connections.clear();
     return;
   }
@@ -92,7 +96,10 @@ export function contradictions(
   for (const port of extents.connections) if (!touched.has(port)) extents.connections.delete(port);
 }
 
-/** Ports on which a connection came in, or, of `pairs`, to which one goes inside of the host. */
+/**
+ * Yields the ports that must have a listener because they have an inbound connection. If `pairs` is
+ * set, the targets of connections within the host count too.
+ */
 function* provenListeners(
   established: readonly Socket[],
   watched: ReadonlySet<number>,
@@ -105,8 +112,11 @@ function* provenListeners(
   }
 }
 
-/** The ports on which a member is linked both ways, but by fewer connections than any two members hold. */
-function thinnedPorts(established: readonly Socket[], { least }: Ports): number[] {
+/**
+ * Returns the ports on which a peer is connected in both directions, but with fewer connections
+ * than the system always opens.
+ */
+function thinnedPorts(established: readonly Socket[], { minConnections }: Ports): number[] {
   const isThinned = ([port, few]: readonly [number, number]): boolean => {
     const dialled = established.filter(({ remote }) => remote.port === port);
     const accepted = established.filter(({ local }) => local.port === port);
@@ -115,10 +125,13 @@ function thinnedPorts(established: readonly Socket[], { least }: Ports): number[
       ([peer, rows]) => rows.length < few && peers.has(peer),
     );
   };
-  return [...least].filter(isThinned).map(([port]) => port);
+  return [...minConnections].filter(isThinned).map(([port]) => port);
 }
 
-/** The ports of connections from the host to itself, of which both ends are listed or one alone. */
+/**
+ * Returns the ports of connections within the host, grouped by whether both ends are listed or only
+ * one.
+ */
 function insidePorts(
   established: readonly Socket[],
 ): Readonly<Record<'whole' | 'half', ReadonlySet<number>>> {
@@ -132,14 +145,14 @@ function insidePorts(
   return ports;
 }
 
-/** Whether a connection leads from a host to itself, as far as its addresses tell. */
+/** Returns whether the addresses indicate a connection from the host to itself. */
 function isInside(remote: string, local: string): boolean {
   return (
     remote === local || (remote.startsWith('127.') && local.startsWith('127.')) || remote === '::1'
   );
 }
 
-/** Why something of a host's sockets is not known from its listing. */
+/** A reason why a listing does not show all relevant sockets of a host. */
 export type Gap =
   | 'no-listeners'
   | 'no-connections'
@@ -160,9 +173,9 @@ export type Gap =
   | 'parted';
 
 /**
- * The ports on which voters alone listen, and on which this host does not, while it is linked with members over
- * them and serves clients: a member without a vote looks so. Without the list of members its listener is not
- * known to be missing.
+ * Returns the voter-only ports that this host connects to but does not listen on, provided that it
+ * serves clients. A non-voting member looks like this, so without a member list the missing
+ * listener does not prove a fault.
  */
 export function unheldByNoVoter(sockets: readonly Socket[], { ports }: Profile): number[] {
   const listens = (port: number): boolean =>
@@ -182,8 +195,8 @@ export function unheldByNoVoter(sockets: readonly Socket[], { ports }: Profile):
 }
 
 /**
- * The client ports that a server seems to have left to a proxy, by the port right above, on which it listens: whoever
- * puts a proxy before each server of a cluster numbers them so.
+ * Returns the closed client ports for which the server listens on the next higher port. This
+ * numbering is common if a proxy runs in front of each server.
  */
 export function movedPorts(sockets: readonly Socket[], { all, requiredClient }: Ports): number[] {
   const held = sockets.flatMap(({ state, local: { port }, owner }) =>
@@ -199,8 +212,8 @@ export function movedPorts(sockets: readonly Socket[], { all, requiredClient }: 
 }
 
 /**
- * Programs that listen on a host for a container or another host, as tools print their names, which some cut
- * short: of Docker, Podman, Docker Desktop, WSL, `kubectl port-forward` and `ssh -L`.
+ * Programs that forward a host's port to a container or another host: Docker, Podman, Docker
+ * Desktop, WSL, `kubectl port-forward` and `ssh -L`. Some tools truncate these names.
  */
 const FORWARDERS = [
   'docker-proxy',
@@ -217,17 +230,17 @@ const FORWARDERS = [
   'ssh',
 ];
 
-/** Tools print at least so many characters of a name. */
+/** Tools that truncate program names keep at least this many characters. */
 const MIN_CHARS = 8;
 
-/** Whether the row is of a program that only passes connections on. */
+/** Returns whether the socket belongs to a port-forwarding program. */
 export function isForwarded({ owner }: Socket): boolean {
   return owner.kind === 'process' && isForwarder(owner.program);
 }
 
 /**
- * The programs that hold the ports which a member must listen on, where none of them is the server: in a container
- * or on another host, the server is not in the listing. Empty where the server is.
+ * Returns the names of the port-forwarding programs if they own all required listeners. The server
+ * then runs in a container or on another host, and its sockets are not in the listing.
  */
 export function forwardersOf(sockets: readonly Socket[], { required }: Ports): string[] {
   const held = sockets.filter(({ state, local }) => state === 'listen' && required.has(local.port));
@@ -245,9 +258,9 @@ function isForwarder(program: string): boolean {
 }
 
 /**
- * Whether several members seem to run on one host, as in a trial on one machine: no member is linked with itself,
- * and yet connections on members' ports lead from the host to itself. Some systems' tools and servers do connect
- * to their own port: there another listener must be so connected, too, on a port that is not the profile's.
+ * Returns whether several members seem to share this host, as in a local test setup. The evidence
+ * is a connection from the host to one of its own peer ports. Some systems connect to their own
+ * port, so for those a second local connection to a listener outside the profile is also required.
  */
 export function seemsSeveralMembers(
   sockets: readonly Socket[],

@@ -16,11 +16,11 @@ import {
 import type { HostListing } from './hosts.ts';
 import { hasRows } from './section.ts';
 
-/** How much of a host's table a listing shows, and why not all of it. */
+/** How much of a host's socket table a listing covers, and the reasons for any gaps. */
 export interface CoverageReading {
   readonly coverage: Coverage;
   readonly gaps: ReadonlySet<Gap>;
-  /** Ports of the profile of which no row is there, since none would have passed the commands' filters. */
+  /** Profile ports that have no rows because the commands' filters exclude them. */
   readonly filtered: readonly number[];
 }
 
@@ -30,8 +30,8 @@ interface Extents {
 }
 
 /**
- * What the listing of one host shows of the ports of `profile` and of a mesh proxy's. `votersKnown`: the list of
- * members says who has a vote.
+ * Determines which profile ports and mesh proxy ports a host's listing covers. `votersKnown` is
+ * true if a configured member list identifies the voters.
  */
 export function coverageOf(
   host: HostListing,
@@ -76,7 +76,10 @@ export function coverageOf(
   };
 }
 
-/** Both tables of the kernel, row by row: as good as a look at the pod itself. */
+/**
+ * Returns whether the listing has every row of /proc/net/tcp and tcp6, which is equivalent to a
+ * scan in the pod.
+ */
 function isWhole(host: HostListing, usable: readonly KnownSection[]): boolean {
   return (
     usable.length > 0 &&
@@ -92,7 +95,10 @@ function isWhole(host: HostListing, usable: readonly KnownSection[]): boolean {
   );
 }
 
-/** Of one family of addresses, or of some processes, nothing is known unless the server is seen to listen there. */
+/**
+ * A listing of one address family or of some processes is usable only if it includes a listener of
+ * the server.
+ */
 function isUsable(asked: Asked, host: HostListing, ports: Ports, gaps: Set<Gap>): boolean {
   if (asked.part === null || requiredListenerSeen(host.sockets, ports)) return true;
   gaps.add(asked.part);
@@ -111,7 +117,8 @@ function statedExtents(
         sections.some((section) => shows(section, port, listens)),
       ),
     );
-    // Who filters by ports names those in use: of a role that has several, one is enough.
+    // A user filters by the ports that are in use, so one port covers a role that has alternative
+    // ports.
     const used = roles.filter((role) => role.some((port) => ports.has(port)));
     return new Set([...ports, ...used.flat()]);
   };
@@ -129,8 +136,9 @@ function statedExtents(
 }
 
 /**
- * Without a command, connections together with one of the listeners that a member needs are taken for all rows
- * of the profile's ports, unless they all are of one port: then for that port's.
+ * Estimates the coverage of a listing without a command. If it has connections and a required
+ * listener, it is assumed to cover all profile ports. If all its rows share one port, it covers
+ * only that port.
  */
 function assumedExtents(sockets: readonly Socket[], ports: Ports, gaps: Set<Gap>): Extents {
   const listens = sockets.some(({ state }) => state === 'listen');
@@ -153,7 +161,9 @@ function assumedExtents(sockets: readonly Socket[], ports: Ports, gaps: Set<Gap>
   return { listeners: new Set(covered), connections: new Set(covered) };
 }
 
-/** Takes away what rows that were not read may hold, and what is elsewhere or of others. */
+/**
+ * Reduces the coverage if rows were omitted or unreadable, or may belong to another host or member.
+ */
 function takeAway(
   { sections, sockets, parted }: HostListing,
   profile: Profile,
@@ -164,7 +174,7 @@ function takeAway(
   const all = [listeners, connections];
   const unsure: readonly (readonly [Gap, boolean, readonly Set<number>[]])[] = [
     ['omitted', sections.some(({ omits }) => omits), all],
-    // Any of the names may stand for a port or a peer that matters.
+    // Any unresolved name could be a relevant port or peer.
     ['names', sections.some(({ namedRows }) => namedRows > 0), all],
     ['unread', sections.some((one) => one.unread.some(({ reason }) => reason !== 'name')), all],
     ['parted', parted, [listeners]],

@@ -2,25 +2,28 @@ import type { Endpoint } from '../../../model/socket.ts';
 import { parseAddress } from '../../../sockets/printed-address.ts';
 import type { Tool } from './formats.ts';
 
-/** What a printed end of a connection says. */
+/** The result of parsing an address column. */
 interface PrintedEnd {
   readonly endpoint: Endpoint;
-  /** True where a name stood for the address or the port. */
+  /** True if the address or the port was printed as a name. */
   readonly named: boolean;
-  /** True where the tool may have cut the address short: the text that is left ends in `…`. */
+  /** True if the tool may have truncated the address. An incomplete address ends in `…`. */
   readonly cut: boolean;
 }
 
-/** A name says no number, a port may have been cut off, or it is no end of a connection. */
+/**
+ * Why an endpoint could not be parsed: it has an unknown name, a truncated port or an invalid
+ * address.
+ */
 export type UnreadEnd = 'name' | 'cut-port' | 'bad-address';
 
-/** The width of an address column, into which `netstat` of Linux fits an address without `-W`. */
+/** Without `-W`, Linux `netstat` truncates an endpoint to this width. */
 const COLUMN_CHARS = 23;
 
 /**
- * `ADDRESS:PORT` as Linux and Windows print it, or `ADDRESS.PORT` as BSD and macOS do; `*` stands for port 0.
- * Names are read for the ports that matter and for the loopback address. Those of hosts are cut short by all but
- * `lsof`, and tell hosts apart there alone.
+ * Parses `ADDRESS:PORT` (Linux, Windows) or `ADDRESS.PORT` (BSD, macOS). The port `*` becomes 0.
+ * Known service names and `localhost` are resolved. Other host names are accepted only from `lsof`,
+ * because the other tools truncate them.
  */
 export function readEnd(text: string, tool: Tool): PrintedEnd | UnreadEnd {
   const at = text.lastIndexOf(isDotted(text) ? '.' : ':');
@@ -41,14 +44,15 @@ export function readEnd(text: string, tool: Tool): PrintedEnd | UnreadEnd {
   });
   if (address !== null) {
     const isCut = isFull && host.includes(':') && !host.includes('[');
-    // busybox cuts the whole text, net-tools the address alone, which then is not whole.
+    // BusyBox truncates the end of the column, including the port. net-tools truncates only the
+    // address.
     if (isCut && /^::ffff:[\d.]+$/i.test(host) && port < 10_000) return 'cut-port';
     return end(address, isCut ? 'cut' : 'number');
   }
-  // Also with a domain, or with its end cut off.
+  // The pattern also matches a name that has a domain or is truncated.
   if (/^(?:ip6-)?(?:localhost|loopback)/i.test(host))
     return end(host.includes('6') ? '::1' : '127.0.0.1', 'name');
-  // Part of an IPv6 address, which does not read as a whole one.
+  // This pattern matches a truncated IPv6 address.
   if (host.length > 12 && /^[\da-f]*:[\da-f:.]*:[\da-f:.]*$/i.test(host))
     return end(`${host.toLowerCase()}…`, 'cut');
   if (isBroken(host)) return 'bad-address';
@@ -56,17 +60,20 @@ export function readEnd(text: string, tool: Tool): PrintedEnd | UnreadEnd {
   return isWholeName ? end(host.toLowerCase(), 'name') : 'name';
 }
 
-/** Whether a text that is no address has only characters of one. */
+/** Returns whether an unparsable host looks like a damaged IP address rather than a name. */
 function isBroken(host: string): boolean {
   return /^[\d.]+$/.test(host) || (/^[\da-f:.]+$/i.test(host) && host.includes(':'));
 }
 
-/** Whether a dot stands before the port, as BSD and macOS print it: after the last colon. */
+/** Returns whether a dot separates the port from the address, as on BSD and macOS. */
 export function isDotted(text: string): boolean {
   return !text.endsWith(']') && text.lastIndexOf('.') > text.lastIndexOf(':');
 }
 
-/** `unknown` for a service that is none of ours, `null` for what is neither a port nor a name. */
+/**
+ * Parses a port number or service name. Returns `unknown` for an unrecognized name and `null` for
+ * invalid text.
+ */
 function portOf(service: string): number | 'unknown' | null {
   if (service === '*') return 0;
   if (/^\d+$/.test(service)) return Number(service) <= 65_535 ? Number(service) : null;
@@ -75,8 +82,8 @@ function portOf(service: string): number | 'unknown' | null {
 }
 
 /**
- * Names that tools print for ports without `-n`, of the ports that a profile or a mesh proxy uses: from the
- * IANA registry of service names, and from `/etc/services` of Debian where it differs. Lower case.
+ * Lowercase service names that tools print without `-n`, for the ports of profiles and mesh
+ * proxies. The sources are the IANA service name registry and Debian's `/etc/services`.
  */
 const SERVICES: ReadonlyMap<string, number> = new Map([
   ['eforward', 2181],

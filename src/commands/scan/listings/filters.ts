@@ -1,18 +1,23 @@
 import type { Tool } from './formats.ts';
 
-/** Whether a row passes one command of a pipeline; `null` stands for a command that is not understood. */
+/**
+ * Tests whether a row passes one command of a pipeline. `null` represents an unsupported command.
+ */
 export type Filter = ((row: string) => boolean) | null;
 
-/** Longer command lines are not read to their end. */
+/** Longer command lines are truncated before parsing. */
 const MOST_COMMAND_CHARS = 600;
-/** A word with its quotes, a pipe, or what ends the pipeline: a quote that is not closed was opened before it. */
+/**
+ * Matches a shell word, a pipe or the end of the pipeline. An unmatched quote ends the pipeline, as
+ * in `sh -c 'ss -tan'`.
+ */
 const TOKEN = /(?:"[^"]*"|'[^']*'|\\.|[^\s"'\\|;`&]|&(?!&))+|[|;`"']|&&/g;
 
-/** The commands of the pipeline that a line begins with, each as its words. */
+/** Splits the pipeline at the start of a line into the argument lists of its commands. */
 export function pipelineOf(line: string): readonly (readonly string[])[] {
   const text = line
     .slice(0, MOST_COMMAND_CHARS)
-    // Word processors and blogs turn hyphens and quotes into others; JSON escapes quotes.
+    // Word processors and blogs substitute typographic dashes and quotes, and JSON escapes quotes.
     .replace(/[\u2013\u2014\u2212]/g, '-')
     .replace(/[\u201c\u201d]|\\"/g, '"')
     .replace(/[\u2018\u2019]/g, "'")
@@ -26,11 +31,11 @@ export function pipelineOf(line: string): readonly (readonly string[])[] {
   return commands.filter((words) => words.length > 0);
 }
 
-/** Commands that pass every row on. */
+/** Matches commands that remove no rows. */
 const NEUTRAL = /^(?:(?:sort|cat|more|less|tee|column|nl|tac|uniq)\b|awk \{\s*print\b[^{}]*\}$)/;
 const GREP = /^(?:[ef]?grep|findstr)$/;
 
-/** The filters that commands after a pipe are; those that pass every row on are none. */
+/** Converts the commands after a pipe to filters. Commands that remove no rows are skipped. */
 export function filtersOf(commands: readonly (readonly string[])[]): readonly Filter[] {
   return commands
     .map((words) => (words[0] === 'sudo' ? words.slice(1) : words))
@@ -42,12 +47,12 @@ export function filtersOf(commands: readonly (readonly string[])[]): readonly Fi
 }
 
 const MOST_PATTERN_CHARS = 200;
-/** In characters; what is in a longer line is not looked for. */
+/** Longer rows pass without being matched, which limits the time that a pattern can take. */
 const LONGEST_ROW = 1_000;
 
 /**
- * `grep`, its kin and `findstr` with patterns that cannot run long, as people use them in what they paste. Whatever is
- * cleverer is not known.
+ * Converts a `grep`, `egrep`, `fgrep` or `findstr` command to a filter. Returns `null` for
+ * unsupported options and for patterns that could be slow.
  */
 function grep(words: readonly string[], isFindstr: boolean): Filter {
   const isOption = (word: string): boolean => (isFindstr ? /^\// : /^-./).test(word);
@@ -55,7 +60,7 @@ function grep(words: readonly string[], isFindstr: boolean): Filter {
   const known = isFindstr ? /^\/[inv]$/i : /^-[EFPaeinvw]+$/;
   if (!options.every((word) => known.test(word))) return null;
   const flags = options.join('').toLowerCase();
-  // `-e` stands before each of several patterns; `findstr "2181 2888"` finds either.
+  // Several patterns are alternatives, both in `grep -e 2181 -e 2888` and in `findstr "2181 2888"`.
   const patterns = words
     .filter((word) => !isOption(word))
     .flatMap((word) => (isFindstr ? word.trim().split(/\s+/) : [word]));
@@ -70,7 +75,10 @@ function grep(words: readonly string[], isFindstr: boolean): Filter {
   }
 }
 
-/** A paste may be a stranger's: a repeated group, or several repetitions, could run for ever. Some signs mean another thing here. */
+/**
+ * Rejects patterns that could backtrack catastrophically, because pasted text is untrusted. It also
+ * rejects syntax that has different meanings in grep and JavaScript.
+ */
 function isQuick(source: string): boolean {
   const repetitions = source.match(/[*+{]/g)?.length ?? 0;
   return (
@@ -83,7 +91,7 @@ function isQuick(source: string): boolean {
 const HERE = '198.51.100.7';
 const CLIENT = '203.0.113.9:40001';
 
-/** How a tool prints a row, by which filters are tried. */
+/** Templates for sample rows in each tool's format, against which filters are tested. */
 const ROWS: Readonly<Record<Tool, (ends: string, listens: boolean, program: string) => string>> = {
   netstat: (ends, listens, program) => `tcp 0 0 ${ends} ${wordOf(listens)} 1/${program}`,
   'bsd-netstat': (ends, listens) =>
@@ -101,14 +109,17 @@ function wordOf(listens: boolean): string {
   return listens ? 'LISTEN' : 'ESTABLISHED';
 }
 
-/** Whether filters pass every listener, or every connection, of a port and a program. */
+/**
+ * Returns whether the filters pass every listener (or every connection) on a port, for at least one
+ * of the programs.
+ */
 export function passAll(
   filters: readonly Filter[],
   tool: Tool,
   of: { readonly port: number; readonly listens: boolean; readonly programs: readonly string[] },
 ): boolean {
   if (filters.length === 0) return true;
-  // Nobody greps for the hexadecimal digits of the kernel's table.
+  // /proc/net/tcp prints ports in hexadecimal, and filters on that format are not supported.
   if (tool === 'proc') return false;
   const ends = of.listens
     ? ['0.0.0.0', '::', HERE].map((address) => `${address}:${of.port} 0.0.0.0:*`)
@@ -116,7 +127,7 @@ export function passAll(
   return of.programs.some((program) =>
     ends
       .map((one) => ROWS[tool](one, of.listens, program))
-      // A server that listens on both families has rows of tcp6.
+      // A dual-stack server's rows start with tcp6.
       .flatMap((row) => [row, row.replace(/^tcp /, 'tcp6 ')])
       .every((row) => filters.every((filter) => filter?.(row) === true)),
   );

@@ -1,4 +1,4 @@
-/** The tools whose rows are read. */
+/** The tools whose output can be parsed. */
 export type Tool =
   | 'netstat'
   | 'bsd-netstat'
@@ -8,28 +8,29 @@ export type Tool =
   | 'proc'
   | 'columns';
 
-/** A format of which the rows are read. */
+/** Describes a supported listing format. */
 export interface ReadFormat {
   readonly name: string;
-  /** Commands whose rows are read, any other options beside them. */
+  /** Examples of supported commands. Additional options are allowed. */
   readonly commands: string;
-  /** The command that shows all, without a filter. */
+  /** The command that prints a complete listing. */
   readonly run: string;
-  /** What its rows cannot say. */
+  /** The information that this format does not include. */
   readonly lacks: string;
 }
 
-/** What is read, by the tool that prints it: the table of the documentation. */
+/** The supported formats by tool. The table in REFERENCE.md is generated from this object. */
 export const READ_FORMATS: Readonly<Record<Tool, ReadFormat>> = {
   proc: {
     name: '/proc/net/tcp',
     commands: '`cat /proc/net/tcp /proc/net/tcp6`',
     run: 'cat /proc/net/tcp /proc/net/tcp6',
-    lacks: 'nothing: with both tables complete it is as good as a scan in the pod itself',
+    lacks: 'nothing; both complete tables are equivalent to a scan in the pod',
   },
   ss: {
     name: 'ss',
-    commands: '`ss -tan`, with `-p`, `-e`, `-i`, `-o`, `-m`, `-H`, `-O`; `ss -an`; one state alone',
+    commands:
+      '`ss -tan`, with `-p`, `-e`, `-i`, `-o`, `-m`, `-H`, `-O`; `ss -an`; state and port filters',
     run: 'ss -tanp',
     lacks: 'an owner without `-p` or `-e`, timers without `-o`',
   },
@@ -60,13 +61,13 @@ export const READ_FORMATS: Readonly<Record<Tool, ReadFormat>> = {
   },
   columns: {
     name: 'columns of netstat',
-    commands: "both addresses and the state, as `awk '{print $4,$5,$6}'` leaves them",
+    commands: "both addresses and the state, as printed by `awk '{print $4,$5,$6}'`",
     run: 'netstat -tan',
     lacks: 'queues, owners and timers',
   },
 };
 
-/** A text that holds no socket's row, known by a sign, with what to run in its place. */
+/** An unsupported format, the pattern that identifies it, and the command to run instead. */
 export interface RefusedFormat {
   readonly name: string;
   readonly sign: RegExp;
@@ -75,7 +76,7 @@ export interface RefusedFormat {
 
 const PROC = 'cat /proc/net/tcp /proc/net/tcp6';
 
-/** What is refused by its name. The signs are looked for in the text's beginning, each in linear time. */
+/** Unsupported formats that the error message names. Each pattern must run in linear time. */
 export const REFUSED_FORMATS: readonly RefusedFormat[] = [
   {
     name: 'docker ps',
@@ -117,7 +118,7 @@ export const REFUSED_FORMATS: readonly RefusedFormat[] = [
   { name: 'fuser', sign: /^[ \t]{0,20}\d{1,5}\/tcp:\s+\d/m, run: 'ss -tanp' },
   { name: 'a table of /proc/net/udp', sign: /\blocal_address\b.{0,200}\bdrops\b/, run: PROC },
   {
-    name: 'a listing of UDP sockets alone',
+    name: 'a listing of only UDP sockets',
     sign: /^[ \t]{0,20}(?:udp[46]?|UDP|UNCONN)\s/m,
     run: 'ss -tan',
   },
@@ -128,14 +129,14 @@ export const REFUSED_FORMATS: readonly RefusedFormat[] = [
   },
 ];
 
-/** How much of a text is searched for the signs of a format that is not read. */
+/** Only this many leading characters are searched to identify an unsupported format. */
 const SIGN_CHARS = 100_000;
 
-/** Why a text without a socket's row is refused: one sentence with the command to use instead. */
+/** Explains why a text without socket rows is rejected, and which command to run instead. */
 export function refusal(text: string): string {
   const beginning = text.slice(0, SIGN_CHARS);
   const known = REFUSED_FORMATS.find(({ sign }) => sign.test(beginning));
   const accepted = 'paste the output of netstat -na, ss -tan or cat /proc/net/tcp';
-  if (known === undefined) return `holds no TCP socket; ${accepted}`;
-  return `holds no TCP socket: it looks like ${known.name}, which is not read; run ${known.run}, or ${accepted}`;
+  if (known === undefined) return `contains no TCP socket; ${accepted}`;
+  return `contains no TCP socket: it looks like ${known.name}, which is not supported; run ${known.run}, or ${accepted}`;
 }

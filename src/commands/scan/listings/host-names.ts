@@ -3,8 +3,8 @@ import { isIPv4 } from 'node:net';
 const NAME = String.raw`[A-Za-z\d][\w.-]{0,80}`;
 
 /**
- * Prompts of shells, with the host they name: `[root@node01 ~ 18:31:01]#`, `[15:48 root@node01 ~]#`, `me@zk-0:~$`,
- * `mbp:~ me$`, `zk-0$`.
+ * Patterns that capture the host name in shell prompts such as `[root@node01 ~ 18:31:01]#`, `[15:48
+ * root@node01 ~]#`, `me@zk-0:~$`, `mbp:~ me$` and `zk-0$`.
  */
 const PROMPTS: readonly RegExp[] = [
   new RegExp(
@@ -17,7 +17,10 @@ const NAMELESS_PROMPT =
   /^[^\w]{0,4}(?:(?:bash|sh|ash|zsh|ksh)(?:-[\d.]+)?|PS [A-Z]:\\[^>]{0,80}|[A-Z]:\\[^>]{0,80}|[~/][\w./-]{0,60})?\s?[$#>](?:\s|$)/;
 const SHELLS = /^(?:bash|sh|ash|zsh|ksh)(?:-[\d.]+)?$/;
 
-/** Commands that run another one elsewhere, with the pod, container or host where it runs. */
+/**
+ * Patterns that capture the arguments of commands that execute in a pod, in a container or on a
+ * remote host.
+ */
 const ELSEWHERE: readonly RegExp[] = [
   /\b(?:kubectl|oc|k)\s(?:[^|;]{0,120}\s)?(?:exec|rsh|debug)\s+(.{1,200})/,
   /\b(?:docker|podman|nerdctl|crictl|lxc)\s(?:container\s)?exec\s+(.{1,200})/,
@@ -26,14 +29,17 @@ const ELSEWHERE: readonly RegExp[] = [
 const OPTION_WITH_VALUE =
   /^(?:-[ncupliFJoe]|--namespace|--container|--user|--context|--image|--target|--profile|--workdir)$/;
 
-/** What a line says about the host of the rows after it: a prompt may name none. */
+/**
+ * Identifies the host of the rows that follow a line. `host` is `null` for a prompt without a host
+ * name.
+ */
 export interface HostSign {
   readonly host: string | null;
 }
 
 const FILE = /\.(?:sh|py|txt|log|cfg|conf|ya?ml|json|properties|md|exe|jar)$/i;
 
-/** Reads the host from a line without rows: a prompt, a command that runs elsewhere, or a heading. */
+/** Parses the host name from a prompt, a remote command or a heading. */
 export function hostSign(line: string): HostSign | null {
   const text = line.slice(0, 400);
   for (const pattern of ELSEWHERE) {
@@ -49,7 +55,10 @@ export function hostSign(line: string): HostSign | null {
   return NAMELESS_PROMPT.test(text) ? { host: null } : null;
 }
 
-/** The host that a log's or a parallel shell's prefix names: `zk-0 | `, `zk1: `, `Nov 25 10:00:00 zk-0 agent: `. */
+/**
+ * Parses the host name from the line prefix of a log or parallel shell, such as `zk-0 | `, `zk1: `
+ * or `Nov 25 10:00:00 zk-0 agent: `.
+ */
 export function hostOfPrefix(before: string): string | null {
   const text = before.trim().slice(-120);
   const syslog = /^[A-Z][a-z]{2}\s{1,2}\d{1,2} [\d:]{8} ([\w.-]{1,80})\s/.exec(text)?.[1];
@@ -62,7 +71,7 @@ export function hostOfPrefix(before: string): string | null {
   return name !== undefined && looksLikeHost(name) ? name : null;
 }
 
-/** The first word of a command's arguments that is no option. */
+/** Returns the host or pod name in the first positional argument of a command. */
 function targetOf(args: string | undefined): string | null {
   if (args === undefined) return null;
   const words = args.trim().split(/\s+/);
@@ -81,7 +90,10 @@ function targetOf(args: string | undefined): string | null {
   return null;
 }
 
-/** A heading over a host's rows: `zk-0:`, `=== node2 ===`, `# Server 1`, `zk1 | CHANGED | rc=0 >>`, `Before:`. */
+/**
+ * Parses a heading above a host's rows, such as `zk-0:`, `=== node2 ===`, `# Server 1`, `zk1 |
+ * CHANGED | rc=0 >>` or `Before:`.
+ */
 function headingOf(text: string): string | null {
   const ansible = /^([\w.-]{1,80}) \| (?:CHANGED|SUCCESS|FAILED)\b/.exec(text)?.[1];
   if (ansible !== undefined) return ansible;
@@ -101,7 +113,10 @@ function headingOf(text: string): string | null {
   return new RegExp(`^${NAME}$`).test(bare) && looksLikeHost(bare) ? bare : null;
 }
 
-/** A word with a digit, a hyphen or a dot in it, as host names mostly have; no number, time or version. */
+/**
+ * Most host names contain a letter and also a digit, hyphen or dot. File and protocol names are
+ * excluded.
+ */
 function looksLikeHost(word: string): boolean {
   return (
     !FILE.test(word) &&
@@ -111,7 +126,9 @@ function looksLikeHost(word: string): boolean {
   );
 }
 
-/** Whether two names are of one host: one may be the other's first labels. */
+/**
+ * Returns whether two names refer to the same host. A short name matches its fully qualified form.
+ */
 export function sameHost(a: string, b: string): boolean {
   const [short, long] =
     a.length <= b.length ? [a.toLowerCase(), b.toLowerCase()] : [b.toLowerCase(), a.toLowerCase()];

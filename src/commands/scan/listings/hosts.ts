@@ -7,20 +7,20 @@ import { hasRows, type Section } from './section.ts';
 
 /** The rows of one host, from one or several sections. */
 export interface HostListing {
-  /** As a prompt, a heading or a prefix names it; `null` where nothing does. */
+  /** The host name from a prompt, heading or line prefix, or `null` if the text has none. */
   readonly name: string | null;
-  /** Without those that a later listing of the same host repeats. */
+  /** The host's sections, except those that a later listing supersedes. */
   readonly sections: readonly AskedSection[];
-  /** How many were left out so. */
+  /** The number of superseded sections. */
   readonly earlier: number;
-  /** In the order of the text; a socket printed twice is kept once. */
+  /** The sockets in input order, without duplicates. */
   readonly sockets: readonly Socket[];
   readonly duplicates: number;
-  /** True where rows of several hosts stood in one listing and were parted by their local addresses. */
+  /** True if one listing mixed the rows of several hosts and was split by local address. */
   readonly parted: boolean;
 }
 
-/** The hosts of a listing: by their names, else by local addresses that cannot be one host's. */
+/** Groups sections by host name. Sections without a name are grouped by their local addresses. */
 export function hostsOf(sections: readonly Section[]): HostListing[] {
   const groups: Section[][] = [];
   for (const section of sections) {
@@ -39,7 +39,8 @@ function groupOf(section: Section, groups: readonly Section[][]): Section[] | un
     const named = groups.find((group) =>
       group.some((one) => one.host !== null && sameHost(one.host, host)),
     );
-    // A shell's own prompt above a shell inside of its container: no rows of its own.
+    // Reuse a preceding group that has no name or rows, such as the prompt from which a container's
+    // shell was opened.
     const empty =
       last !== undefined && !last.some(hasRows) && last.every((one) => one.host === null);
     return named ?? (empty ? last : undefined);
@@ -54,8 +55,9 @@ function rowsOf(group: readonly Section[]): Socket[] {
 }
 
 /**
- * Whether two listings without a name are of two hosts: they share no address of their own, and one connection
- * is seen from both ends, or both have a listener of the same port, or are the same table of the kernel.
+ * Returns whether two unnamed listings come from different hosts. They must share no local address.
+ * They must also show opposite ends of a connection, listen on the same port, or repeat the same
+ * /proc table.
  */
 function areTwoHosts(group: readonly Section[], section: Section): boolean {
   const [a, b] = [rowsOf(group), section.sockets];
@@ -63,7 +65,8 @@ function areTwoHosts(group: readonly Section[], section: Section): boolean {
   const [own, other] = [ownAddresses(a, meshed), ownAddresses(b, meshed)];
   if (own.size === 0 || other.size === 0) return false;
   if ([...own].some((address) => other.has(address))) return false;
-  // An address of its own may be of another interface, but hardly a name of its own.
+  // One host can have several addresses, but different host names almost always mean different
+  // hosts.
   const names = [...own, ...other].every((address) => isName(address));
   if (names) return true;
   const listens = new Set(a.filter(isListener).map(({ local }) => local.port));
@@ -74,12 +77,18 @@ function areTwoHosts(group: readonly Section[], section: Section): boolean {
 
 const isListener = ({ state }: Socket): boolean => state === 'listen';
 
-/** Whether a mesh proxy listens, behind which local addresses may be those of peers. */
+/**
+ * Returns whether a mesh proxy is listening. A transparent proxy can use a peer's address as its
+ * local address.
+ */
 function isMeshed(rows: readonly Socket[]): boolean {
   return rows.some((row) => isListener(row) && CAPTURE_PORTS.includes(row.local.port));
 }
 
-/** The local addresses; behind a mesh, whose proxy may bear a peer's, those listened on, else the commonest. */
+/**
+ * Returns the host's addresses. A mesh proxy may bind to a peer's address, so with a mesh only
+ * listeners count, and the fallback is the most frequent local address.
+ */
 function ownAddresses(rows: readonly Socket[], meshed: boolean): Set<Address> {
   const addresses = rows
     .filter((row) => !meshed || isListener(row))
@@ -121,9 +130,9 @@ function hostOf(group: readonly Section[]): HostListing {
     if (known !== undefined) duplicates += 1;
     if (known === undefined || (known.owner.kind === 'unknown' && isNewest))
       sockets[place] = socket;
-    // Of what is no more the newest only the owner is of use.
+    // A superseded row contributes only its owner.
     else if (known.owner.kind === 'unknown') sockets[place] = { ...known, owner: socket.owner };
-    // The listeners on all addresses of IPv4 and of IPv6 are told as one, with whoever waits at either.
+    // IPv4 and IPv6 wildcard listeners are merged, and the longer accept queue is kept.
     const kept = sockets[place];
     if (isNewest && kept !== undefined && known !== undefined && isListener(socket)) {
       const rxQueueBytes = Math.max(known.rxQueueBytes, socket.rxQueueBytes);
@@ -135,14 +144,19 @@ function hostOf(group: readonly Section[]): HostListing {
   for (const socket of rowsOf(repeated)) add(socket, false);
   const name = group.find(({ host }) => host !== null)?.host ?? null;
   return {
-    ...{ name, sections: newest, earlier: repeated.length, sockets, duplicates, parted: false },
+    name,
+    sections: newest,
+    earlier: repeated.length,
+    sockets,
+    duplicates,
+    parted: false,
   };
 }
 
 /**
- * Rows in which one connection is seen from both ends, at two addresses, are of two hosts: each gets the rows
- * of its address. Wildcard listeners could be of either, and go to none. Tables of the kernel and meshes, in
- * which a proxy may bear a peer's address, are left as they are.
+ * Splits a listing by local address if it shows both ends of a connection between two addresses,
+ * which means that it mixes two hosts. Wildcard listeners are dropped because their host is
+ * unknown. /proc tables and listings with a mesh proxy are never split.
  */
 function partedByAddress(host: HostListing): HostListing[] {
   const { sockets, sections } = host;
@@ -158,13 +172,13 @@ function partedByAddress(host: HostListing): HostListing[] {
   }));
 }
 
-/** What stands at the end of an address of which only the beginning was printed. */
+/** The suffix that marks a truncated address. */
 export const CUT = '…';
 
 /**
- * Gives local addresses that were cut short the same text, the longest beginning: a longer port leaves less room for
- * it. A remote address that looks like the host's own is marked as another one, unless the connection's other end
- * is listed too: nothing says that it is the same.
+ * Normalizes truncated local addresses to their longest prefix, because the truncation depends on
+ * the length of the port. A remote address with the same prefix counts as a different host, unless
+ * the other end of the connection is also listed.
  */
 function mendCutAddresses(rows: readonly Socket[]): readonly Socket[] {
   const beginnings = rows.map(({ local }) => local.address).filter((one) => one.endsWith(CUT));
@@ -187,8 +201,9 @@ function mendCutAddresses(rows: readonly Socket[]): readonly Socket[] {
 }
 
 /**
- * Where a host dials itself by an address that a router translates, such as its public one in a cloud, both ends of the
- * connection name that address: it is the host's own, and nobody else's.
+ * Handles hairpin NAT. If a host connects to its own public address, both rows of the connection
+ * show that address as remote. This function replaces it with the local address so that it does not
+ * count as a peer.
  */
 function mendReflected(rows: readonly Socket[]): readonly Socket[] {
   const ends = new Set(

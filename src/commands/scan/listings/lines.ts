@@ -1,13 +1,16 @@
 import { stripVTControlCharacters } from 'node:util';
 
-/** What follows in a longer line is not looked at. */
+/** Longer lines are truncated. */
 const MAX_LINE_CHARS = 65_536;
 
-/** Signs that the text is the source of an HTML page, or was escaped for one. */
+/** Detects HTML source and HTML-escaped text. */
 const HTML =
   /&nbsp;|&#(?:160|x3a|58|xa0);|&(?:gt|lt|amp|quot);|<br ?\/?>|<\/(?:pre|code|p|td|tr|div|span|li)>/i;
 
-/** An address that a chat or a forum took for a link: `<http://10.0.0.1:2888|10.0.0.1:2888>`, `[10.0.0.1:2888](http://…)`. */
+/**
+ * Matches an address that a chat or forum turned into a link:
+ * `<http://10.0.0.1:2888|10.0.0.1:2888>` or `[10.0.0.1:2888](http://…)`.
+ */
 const CHAT_LINK = /<(?:https?|tcp):\/\/([\w.:*%[\]-]{1,255})\/?(?:\|[^<>|\s]{0,255})?>/g;
 const MARKDOWN_LINK = /\[([\w.:*%-]{1,255})\]\((?:https?|tcp):\/\/[^()\s]{1,255}\)/g;
 
@@ -21,11 +24,12 @@ const ENTITIES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * The lines of a pasted text that are not blank, without colours, quote marks and table borders, and without
- * the marks of HTML and JSON. Blank lines and code fences come as `''`: rows are not joined across them.
+ * Yields the lines of a pasted text without colour codes, quote markers, table borders, HTML tags
+ * and JSON escapes. Blank lines and code fences are yielded as `''`, so that wrapped rows are not
+ * joined across them.
  */
 export function* linesOf(text: string): Generator<string> {
-  // Some editors and terminals end lines by a carriage return, alone or twice.
+  // Some editors and terminals end a line with one or two carriage returns.
   const plain = (HTML.test(text.slice(0, 1_000_000)) ? fromHtml(text) : text).replace(
     /\r+\n?/g,
     '\n',
@@ -35,7 +39,7 @@ export function* linesOf(text: string): Generator<string> {
     const newline = plain.indexOf('\n', start);
     const end = newline === -1 ? plain.length : newline;
     const line = plain.slice(start, Math.min(end, start + MAX_LINE_CHARS));
-    // Logs and JSON write a line's end as two characters.
+    // Logs and JSON escape a line break as a backslash followed by `n`.
     const parts = line.includes('\\n') ? line.split(/(?:\\r)?\\n/) : [line];
     for (const part of parts) yield withoutMarks(part);
     start = end + 1;
@@ -68,7 +72,7 @@ function fromHtml(text: string): string {
     });
 }
 
-/** By their first bytes: files that people attach in place of a listing. */
+/** Magic numbers of binary files that people attach instead of a listing. */
 const BINARY: readonly (readonly [readonly number[], string])[] = [
   [[0x1f, 0x8b], 'a gzip archive'],
   [[0x50, 0x4b, 0x03, 0x04], 'a zip archive or an office document'],
@@ -80,7 +84,10 @@ const BINARY: readonly (readonly [readonly number[], string])[] = [
   [[0x0a, 0x0d, 0x0d, 0x0a], 'a packet capture'],
 ];
 
-/** What a file is that holds no text, for the person who pasted it; `null` for any other. */
+/**
+ * Returns a description of a known binary file type for an error message, or `null` for other
+ * input.
+ */
 export function binaryIn(bytes: Uint8Array): string | null {
   return BINARY.find(([start]) => start.every((byte, at) => bytes[at] === byte))?.[1] ?? null;
 }

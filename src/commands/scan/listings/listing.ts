@@ -5,26 +5,28 @@ import { unread } from './row.ts';
 import { type Below, continues, type Found, isPartial, looksLikeRow, rowsInLine } from './rows.ts';
 import { type Header, hasRows, headerOf, newSection, omissionIn, type Section } from './section.ts';
 
-/** How far a text was read, and what its last lines mean for the next one. */
+/** The state that the parser keeps between lines. */
 interface Reading {
   readonly sections: Section[];
-  /** The one to which the next row belongs. */
+  /** The section to which the next row belongs. */
   section: Section;
-  /** What the last line was that says something: of a listing, then blank; or of another text. */
+  /**
+   * What precedes the next line: a listing, a listing followed by blank lines, or unrelated text.
+   */
   near: 'listing' | 'blank' | 'other';
-  /** What the last header says of the rows below it. */
+  /** The row layout that the last header announced. */
   below: Below;
 }
 
 const NO_HEADER: Below = { datagrams: false, stateless: false, edge: null };
 
-/** More commands and headers than in any paste: what follows is not read. */
+/** Parsing stops after this many sections, which is more than any real listing has. */
 const MAX_SECTIONS = 1000;
 
 /**
- * Finds the TCP sockets in text that somebody pasted: rows of `netstat`, `ss`, `lsof` and `/proc/net/tcp`, in
- * any mix, among prompts, headers, log prefixes and other lines. Takes time in proportion to the text, whose order the
- * sections keep.
+ * Finds the TCP sockets in pasted text. The text may mix rows of `netstat`, `ss`, `lsof` and
+ * `/proc/net/tcp` with prompts, headers, log prefixes and other lines. Parsing takes linear time,
+ * and sections are returned in input order.
  */
 export function parseListing(text: string): readonly Section[] {
   const first = newSection(null, null);
@@ -45,7 +47,7 @@ export function parseListing(text: string): readonly Section[] {
   return reading.sections;
 }
 
-/** Begins a section, to which the next row belongs. */
+/** Starts a new section for the following rows. */
 function begin(reading: Reading, section: Section): void {
   reading.sections.push(section);
   reading.section = section;
@@ -61,7 +63,7 @@ function readLine(reading: Reading, line: string): void {
   if (found.rows.length > 0) {
     readSigns(reading, found.before, true);
     reading.near = 'listing';
-    // Some digits of the last port may be beyond the edge.
+    // The right edge of the terminal may have truncated the last port.
     const isCut = below.edge !== null && line.length >= below.edge && /\d$/.test(line);
     for (const one of found.rows)
       takeRow(reading.section, isCut ? { ...one, row: unread('cut-port') } : one, line);
@@ -83,14 +85,14 @@ function takeHeader(reading: Reading, header: Header, line: string): void {
     reading.below = { ...NO_HEADER, datagrams: true };
     return;
   }
-  // A second header of the same kind heads another listing, mostly of another host.
+  // A repeated header starts another listing, usually from another host.
   const isAgain =
     header.kind === 'proc'
       ? reading.section.tables.has(header.family)
       : header.kind !== 'columns' && hasRows(reading.section);
   if (isAgain) begin(reading, newSection(reading.section.host, null));
   const { section } = reading;
-  // Dots above a header are of another text.
+  // An ellipsis above a header does not belong to this listing.
   if (!hasRows(section)) section.omits = false;
   if (header.kind === 'netstat') section.header = header.asked;
   if (header.kind === 'proc') {
@@ -103,7 +105,7 @@ function takeHeader(reading: Reading, header: Header, line: string): void {
       : NO_HEADER;
 }
 
-/** A prompt, a command or a host's name begins a new section. */
+/** Starts a new section if the text contains a command or names a different host. */
 function readSigns(reading: Reading, text: string, beforeRow: boolean): void {
   if (text.trim() === '') return;
   const { section } = reading;
@@ -111,19 +113,20 @@ function readSigns(reading: Reading, text: string, beforeRow: boolean): void {
   const sign = hostSign(text);
   const prefix = beforeRow && command === null ? hostOfPrefix(text) : null;
   const host = prefix ?? (beforeRow && command === null ? null : (sign?.host ?? null));
-  // Commands below one another without a prompt may be a list of what to run.
+  // Only a prompt or heading ends a command's output. Consecutive commands without one may be
+  // instructions that were never run.
   if (!beforeRow && sign !== null) section.ended = true;
   const moves = host !== null && (section.host === null || !sameHost(host, section.host));
   if (command === null && !moves) return;
   reading.below = NO_HEADER;
-  // A heading above the first rows, or a name that a second prefix repeats, needs no section of its own.
+  // If the current section is still empty, assign the host to it instead of starting a new one.
   if (command === null && !hasRows(section) && section.command === null) section.host = host;
   else begin(reading, newSection(host ?? section.host, command));
 }
 
 /**
- * A mark stands for rows where it is in or right below a listing, or above its first rows; words speak of the listing
- * right above them, or of the command that they name. Elsewhere they are of another text.
+ * Records that rows were omitted. A marker such as `...` counts if it is above, inside or directly
+ * below a listing. A sentence counts only if it directly follows the listing or names its command.
  */
 function takeOmission(reading: Reading, line: string): void {
   const { section, near } = reading;
@@ -149,7 +152,7 @@ function takeRow(section: Section, { tool, row, slot }: Found, line: string): vo
   const { socket, named, cut } = row;
   if (named) section.namedRows += 1;
   if (cut) for (const end of [socket.local, socket.remote]) section.cutPorts.add(end.port);
-  // A filter of numbers says nothing of names.
+  // A numeric port filter cannot be tested against a row that has service names.
   const isFiltered = section.command?.filters.some((filter) => filter?.(line) === false);
   if (isFiltered === true && !named) section.contradicted = true;
   section.sockets.push(socket);

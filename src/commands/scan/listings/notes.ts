@@ -9,7 +9,7 @@ import { READ_FORMATS, type Tool } from './formats.ts';
 import type { HostListing } from './hosts.ts';
 import { hasRows } from './section.ts';
 
-/** What a person or a program is told about the listing of one host. */
+/** Builds the part of the report that describes a host's listing and its gaps. */
 export function reportListing(
   host: HostListing,
   { coverage, gaps, filtered }: CoverageReading,
@@ -26,11 +26,11 @@ export function reportListing(
   const isAssumed = coverage.kind === 'listing' && coverage.basis === 'assumed' && gaps.size === 0;
   const notes = [
     host.earlier > 0 &&
-      'The text lists this host more than once: the newest listing is judged, the last in the text.',
+      'The text lists this host more than once. Only the last listing is evaluated.',
     ...gapNotes(host, gaps, profile, filtered),
     offPorts && offPortsNote(host, profile),
     isAssumed &&
-      `The command is not in the text: the rows are taken to be all rows of ports ${list(ports)}.`,
+      `The text does not include the command, so the listing is assumed to be complete for ports ${list(ports)}.`,
     run !== null &&
       `For a complete picture, run \`${run}\` there and paste all of its output, or for a pod: \`kubectl exec POD -- cat /proc/net/tcp /proc/net/tcp6 | quorum-probe scan --input -\`.`,
   ];
@@ -44,7 +44,9 @@ export function reportListing(
   };
 }
 
-/** Names a port that several rows share as the one that members may use in place of the profile's. */
+/**
+ * Explains that no row uses a profile port, and suggests the most frequent port as the peer port.
+ */
 function offPortsNote({ sockets }: HostListing, profile: Profile): string {
   const ports = sockets.flatMap(({ local, remote }) => [...new Set([local.port, remote.port])]);
   const [shared, another] = commonestOf(ports.filter((one) => one !== 0));
@@ -87,36 +89,38 @@ function gapNotes(
     .flatMap(({ command }) => (command === null ? [] : [`\`${command.text}\``]));
   const by = commands.length === 0 ? '' : ` by ${[...new Set(commands)].join(' and ')}`;
   const said: Readonly<Record<Gap, string>> = {
-    'no-listeners': `No listeners were listed${by}: which ports are open is not known.`,
-    'no-connections': `Only listeners were listed${by}: which links there are is not known.`,
+    'no-listeners': `No listeners were listed${by}, so the open ports are unknown.`,
+    'no-connections': `Only listeners were listed${by}, so the connections are unknown.`,
     filtered: `The listing was filtered${by}: ${hidden(profile, filtered)}`,
-    'filter-unknown': `The listing was filtered${by} in a way that is not understood: what it does not show is not known.`,
+    'filter-unknown': `The listing was filtered${by} with an unsupported filter, so sockets that it does not show may still exist.`,
     'some-processes': `Only the sockets of some processes were listed${by}, and none of them listens on a port of ${profile.name}: the server may be another process.`,
     'one-family': `Only one address family was listed${by}, and the server does not listen there: it may listen on the other family.`,
-    names: `${named} of ${rows} rows hold names instead of numbers: use -n.`,
-    cut: 'Addresses may have been cut short, so it is not known which peer is which: use netstat -W, or ss.',
+    names: `${named} of ${rows} rows contain names instead of numbers: use -n.`,
+    cut: 'Addresses may be truncated, so the peers cannot be identified: use netstat -W, or ss.',
     unread: `${unread.length} of ${rows} rows could not be read, the first: ${unread[0]?.text ?? ''}`,
     contradicted:
-      'The rows show that others are missing, so what is not listed is unknown: there is a connection to a port without a listener, or only one end of a connection inside the host, links of a member without its client port, or fewer of them than members have.',
+      'The listing is incomplete, so sockets that it does not show may still exist. It has a connection without a listener, only one end of a local connection, a connected member without a client port, or fewer connections than the system always opens.',
     omitted:
-      'The text itself says that lines were left out of it: what they would show is not known.',
+      'The text says that lines were omitted, so sockets that it does not show may still exist.',
     forwarded: `The ports of ${profile.name} are held by ${list(forwardersOf(host.sockets, portsOf(profile)))}, which only forwards connections to a container or another host, where the server's own sockets are.`,
-    'no-voter': `This host is linked with members over a port on which every voter listens, and does not listen there itself: it may be a member without a vote. Name the members with --members, and those without a vote with --observers.`,
-    moved: `The server listens right above port ${list(movedPorts(host.sockets, portsOf(profile)))}, and may serve clients there: then set that port with --ports.`,
-    'several-members': `Connections on the members' ports lead from this host to itself: several members may run on it, and which socket is whose is not known.`,
-    fragment: 'This is only a part of a listing: what it does not show is not known.',
-    parted: `The listing mixes rows of several hosts; this is what belongs to ${host.name ?? 'one of them'}. Paste one host at a time.`,
+    'no-voter':
+      'This host connects to a port on which every voter listens, but does not listen on it, so it may be a non-voting member. List the members with --members and the non-voting members with --observers.',
+    moved: `The server listens on the next port after ${list(movedPorts(host.sockets, portsOf(profile)))}. If it serves clients there, set that port with --ports.`,
+    'several-members':
+      'This host connects to its own peer ports, so several members may run on it. The sockets cannot be attributed to one member.',
+    fragment: 'This is only a part of a listing, so sockets that it does not show may still exist.',
+    parted: `The listing mixes rows of several hosts; this report covers ${host.name ?? 'one of them'}. Paste one host at a time.`,
   };
   return [...gaps].map((gap) => said[gap]);
 }
 
-/** The ports of which rows were filtered out, by what operators call them. */
+/** Describes the ports that a filter excluded, using their titles from the profile. */
 function hidden(profile: Profile, filtered: readonly number[]): string {
   const missing = profile.ports
     .filter((spec) => spec.ports.every((port) => filtered.includes(port)))
     .map((spec) => `the ${spec.title} (${list(spec.ports)})`);
-  if (missing.length === 0) return 'some rows are missing, and what they would show is not known.';
-  return `rows of ${list(missing)} are missing, and what they would show is not known.`;
+  if (missing.length === 0) return 'some rows are missing, so their state is unknown.';
+  return `rows of ${list(missing)} are missing, so their state is unknown.`;
 }
 
 function list(items: readonly (string | number)[]): string {

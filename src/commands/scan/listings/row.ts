@@ -10,28 +10,33 @@ import type { MalformedRow } from '../../../sockets/proc-row.ts';
 import { readEnd, type UnreadEnd } from './endpoint.ts';
 import type { Tool } from './formats.ts';
 
-/** Why a row was not read: as in the kernel's table, or for one of its ends, or its form. */
+/**
+ * Why a row could not be parsed: a malformed field, an unreadable endpoint or an unknown format.
+ */
 export type UnreadReason = MalformedRow | UnreadEnd | 'unknown-form';
 
-/** What one row of a listing says. */
+/** The result of parsing one row of a listing. */
 export type ListingRow =
   | {
       readonly kind: 'socket';
       readonly socket: Socket;
-      /** A name stood for a port or for the loopback address. */
+      /** True if a port or an address was printed as a name. */
       readonly named: boolean;
-      /** An address may have been cut short by the tool. */
+      /** True if the tool may have truncated an address. */
       readonly cut: boolean;
     }
   | { readonly kind: 'unread'; readonly reason: UnreadReason };
 
-/** A row's columns as its tool prints them, as far as it does. */
+/** The unparsed columns of a row. A column is undefined if the tool does not print it. */
 interface PrintedRow {
   readonly tool: Tool;
   readonly local: string;
-  /** Absent where the tool prints no remote end: that of a listener. */
+  /** Some tools print no remote endpoint for a listener. */
   readonly remote: string | undefined;
-  /** The word for the state; absent where the listing holds one state only, which may be known. */
+  /**
+   * The state column. `ss` omits it when filtering by a single state, and `impliedState` then
+   * applies.
+   */
   readonly state: string | undefined;
   readonly impliedState: TcpState | null;
   readonly rxQueue: string | undefined;
@@ -40,12 +45,12 @@ interface PrintedRow {
   readonly owner: Owner;
 }
 
-/** The kernel's queues are 32-bit words. */
+/** The kernel stores queue lengths as 32-bit integers. */
 const MAX_QUEUE = 0xffff_ffff;
 
 const NO_TIMER: TimerReading = { timer: 'none', retransmits: 0, unansweredProbes: 0 };
 
-/** A row's socket, or why it cannot be read. */
+/** Converts the columns of a row to a socket, or returns the reason why they are unreadable. */
 export function rowOf(printed: PrintedRow): ListingRow {
   const local = readEnd(printed.local, printed.tool);
   const remote = readEnd(printed.remote ?? '*:*', printed.tool);
@@ -80,7 +85,10 @@ export function rowOf(printed: PrintedRow): ListingRow {
   };
 }
 
-/** Whatever the language: only a listener has no remote port. Windows prints it as 0. */
+/**
+ * Only a listener has no remote port (Windows prints 0), so listeners are recognized in any
+ * language.
+ */
 function stateOf({ state, impliedState }: PrintedRow, remote: Endpoint): TcpState | null {
   if (state === undefined) return remote.port === 0 ? 'listen' : impliedState;
   const known = stateOfWord(state);
@@ -93,8 +101,9 @@ export function unread(reason: UnreadReason): ListingRow {
 }
 
 /**
- * The words for states: net-tools (`statistics.c`, `tcp_state[]`) and its translations (`po/`), iproute2
- * (`ss.c`, `sstate_name[]`), BSD and macOS (`tcp_fsm.h`), lsof, and Windows, whose words are translated too.
+ * TCP state names from net-tools (`statistics.c`, `tcp_state[]`) and its translations (`po/`),
+ * iproute2 (`ss.c`, `sstate_name[]`), BSD and macOS (`tcp_fsm.h`), lsof, and localized versions of
+ * Windows.
  */
 const WORDS: Readonly<Record<TcpState, string>> = {
   established:
@@ -116,12 +125,12 @@ const STATES: ReadonlyMap<string, TcpState> = new Map(
   TCP_STATES.flatMap((state) => WORDS[state].split(' ').map((word) => [word, state] as const)),
 );
 
-/** The state that a tool's word names, in any language known here; `null` for another word. */
+/** Parses a TCP state name in any supported language. Returns `null` for an unknown name. */
 export function stateOfWord(word: string): TcpState | null {
   return STATES.get(word.toUpperCase()) ?? null;
 }
 
-/** A socket's timer and what it has sent again without an answer. */
+/** A socket's active timer and its counts of unacknowledged retransmissions and probes. */
 export type TimerReading = Pick<Socket, 'timer' | 'retransmits' | 'unansweredProbes'>;
 
 const TIMERS: ReadonlyMap<string, SocketTimer> = new Map<string, SocketTimer>([
@@ -134,8 +143,9 @@ const TIMERS: ReadonlyMap<string, SocketTimer> = new Map<string, SocketTimer>([
 ]);
 
 /**
- * The timer of `ss -o`, `timer:(on,200ms,3)`, or of `netstat -o`, `on (0.20/3/0)`; `null` where none is printed.
- * `ss` prints one count, of whatever the timer sends again; `netstat` prints retransmits, then probes.
+ * Parses the timer of `ss -o` (`timer:(on,200ms,3)`) or `netstat -o` (`on (0.20/3/0)`), or returns
+ * `null` if there is none. `ss` prints one retry count for the active timer. `netstat` prints
+ * retransmissions and then probes.
  */
 export function printedTimer(text: string): TimerReading | null {
   const ss = /timer:\((\w{1,16}),[^,()]{1,24},(\d{1,5})\)/.exec(text);
@@ -153,8 +163,9 @@ export function printedTimer(text: string): TimerReading | null {
 }
 
 /**
- * `ss -i` without `-o` prints no timer, but how often its time-out was doubled, `backoff:7`, and with it how many
- * segments are sent again and not acknowledged, `retrans:1/8`.
+ * Infers the retransmission timer from `ss -i` without `-o`. That output shows how often the
+ * timeout was doubled (`backoff:7`) and how many retransmitted segments are unacknowledged
+ * (`retrans:1/8`).
  */
 function backedOff(text: string): TimerReading | null {
   const backoff = /\bbackoff:(\d{1,5})\b/.exec(text)?.[1];
@@ -165,8 +176,9 @@ function backedOff(text: string): TimerReading | null {
 export const NO_OWNER: Owner = { kind: 'unknown' };
 
 /**
- * The owner that the columns after the addresses name: with `-p` a process, by which people filter; else `ss -e` a uid, but
- * none for root, and an inode, `netstat -e` both by their numbers. Inode 0 is a row that nobody holds.
+ * Parses the socket's owner from the columns after the addresses. The process from `-p` is
+ * preferred, because users filter by it. Otherwise `-e` provides a uid and an inode; `ss` omits the
+ * uid for root. Inode 0 means that no process owns the socket.
  */
 export function ownerIn(text: string): Owner {
   const inode = /\bino:(\d{1,12})/.exec(text)?.[1];
@@ -182,7 +194,7 @@ export function ownerIn(text: string): Owner {
   return user === undefined ? NO_OWNER : { kind: 'uid', uid: Number(user) };
 }
 
-/** The owner that `lsof` names in its first columns, COMMAND and PID, unless they were cut off. */
+/** Parses the owner from the COMMAND and PID columns of `lsof`, if they are present. */
 export function lsofOwner(line: string): Owner {
   const [, program, pid] = /(?<!\S)(?!IPv)(\S{1,64})\s+(\d{1,10})\s/.exec(line.slice(0, 160)) ?? [];
   return program === undefined ? NO_OWNER : { kind: 'process', pid: Number(pid), program };

@@ -17,23 +17,27 @@ import {
 export interface Found {
   readonly tool: Tool;
   readonly row: ListingRow;
-  /** Its number in a table of `/proc/net`. */
+  /** The row number (the `sl` column) in a `/proc/net` table. */
   readonly slot?: number;
 }
 
-/** The rows of one line, and what stands before the first: a prompt, a log's prefix, a command. */
+/**
+ * The rows in one line, and the text before the first row, such as a prompt, log prefix or command.
+ */
 export interface FoundInLine {
   readonly rows: readonly Found[];
   readonly before: string;
 }
 
-/** What a header says of the rows below it. */
+/** The layout of the rows below a header. */
 export interface Below {
-  /** The table of another protocol: its rows look like those of TCP. */
+  /** True for a UDP or raw socket table, whose rows look like TCP rows. */
   readonly datagrams: boolean;
-  /** `ss` prints no state. */
+  /** True if `ss` omitted the state column. */
   readonly stateless: boolean;
-  /** Where the right edge of a terminal cut the header and with it the rows; `null` where it did not. */
+  /**
+   * The terminal width at which the header and rows were truncated, or `null` if they are complete.
+   */
   readonly edge: number | null;
 }
 
@@ -45,9 +49,10 @@ const STATE = String.raw`(?<state>\p{L}[\p{L}\p{N}_-]{1,30})`;
 const SS_STATE =
   'LISTEN|ESTAB|SYN-SENT|SYN-RECV|FIN-WAIT-[12]|TIME-WAIT|CLOSE-WAIT|LAST-ACK|CLOSING';
 
-/** How tools print a row, in the order in which they are tried. */
+/** The row pattern of each tool, in the order in which the patterns are tried. */
 const FORMS: readonly (readonly [Tool, RegExp])[] = [
-  // A digit may stand right before: the prompt's line with the row glued to its end.
+  // This pattern has no word boundary, because a lost line break can join a row to the preceding
+  // command.
   ['netstat', new RegExp(String.raw`tcp(?:46|64|4|6)?\s+${QUEUES}${ENDS}\s+${STATE}`, 'gu')],
   [
     'windows-netstat',
@@ -68,9 +73,11 @@ const FORMS: readonly (readonly [Tool, RegExp])[] = [
     ),
   ],
 ];
-/** A row of `ss` that was asked for one state, which it then does not print. */
+/**
+ * Matches an `ss` row without a state column, which `ss` omits when it filters by a single state.
+ */
 const STATELESS = new RegExp(String.raw`^\s*(?:tcp\s+)?${QUEUES}${ENDS}(?=\s|$)`, 'gu');
-/** The address and state columns alone, as `awk '{print $4,$5,$6}'` leaves them. */
+/** Matches only the address and state columns, as printed by `awk '{print $4,$5,$6}'`. */
 const COLUMNS = new RegExp(
   String.raw`^[^\w:.*%[\]]{0,4}(?<local>${NUMERIC})\s+(?<remote>${NUMERIC})\s+${STATE}(?=\s|$)`,
   'gu',
@@ -78,14 +85,14 @@ const COLUMNS = new RegExp(
 const RAW =
   /(?:^|\s)(\d{1,10}):\s{1,8}((?:[\dA-F]{8}){1,4}:[\dA-F]{4}\s{1,8}(?:[\dA-F]{8}){1,4}:[\dA-F]{4}\s.*)/i;
 
-/** Shorter than any row. */
+/** Shorter lines cannot contain a row. */
 const MIN_ROW_CHARS = 15;
 
 const NOTHING: FoundInLine = { rows: [], before: '' };
 
 /**
- * The rows of TCP sockets in one line, which may hold several where its breaks were lost. `onlyState`: the one that `ss`
- * was asked for, which it then does not print.
+ * Parses the TCP socket rows in one line. A line has several rows if line breaks were lost.
+ * `onlyState` is the state of `ss` rows that have no state column.
  */
 export function rowsInLine(
   line: string,
@@ -104,7 +111,10 @@ export function rowsInLine(
   return found.rows[0]?.row.kind === 'socket' ? found : NOTHING;
 }
 
-/** Every match of a form; its last columns stand in the text up to the next one. */
+/**
+ * Parses every match of a row pattern. The text up to the next match holds the row's optional
+ * columns.
+ */
 function printedRows(
   line: string,
   tool: Tool,
@@ -114,7 +124,7 @@ function printedRows(
   if (tool === 'ss' && OTHER_FAMILY.test(line)) return NOTHING;
   if (tool === 'lsof' && !/\sIPv[46]\s/.test(line)) return NOTHING;
   const matches = [...line.matchAll(form)].filter(
-    // A connection of `ss` without its other end is a row that was wrapped or cut.
+    // An `ss` connection without a remote endpoint is a wrapped or truncated row.
     ({ groups: { remote, state } = {} }) =>
       tool !== 'ss' || remote !== undefined || state === 'LISTEN',
   );
@@ -131,22 +141,23 @@ function printedRows(
     const ends = { tool: found, local, remote, state, impliedState };
     return { tool: found, row: rowOf({ ...ends, rxQueue, txQueue, timer, owner }) };
   });
-  // The first columns of `lsof` are no prompt.
+  // In `lsof` output, the text before the match is part of the row rather than a prompt.
   return { rows, before: tool === 'lsof' ? '' : line.slice(0, matches[0]?.index) };
 }
 
-/** A row of `/proc/net/tcp` or `tcp6`, with whatever a log put before it. */
+/** Parses a row of `/proc/net/tcp` or `tcp6`, which may have a log prefix. */
 function rawRow(line: string): FoundInLine | null {
   const match = RAW.exec(line);
   if (match === null) return null;
-  // Forums put tabs and no-break spaces in the place of spaces.
+  // Forums replace spaces with tabs and non-breaking spaces.
   const row = Buffer.from(match[0].trimStart().replace(/\s/g, ' '), 'latin1');
   const head: RowHead = { digits: 8, at: 0, localPort: 0, remotePort: 0, state: 'close' };
   const wrong = readHead(row, 0, row.length, head);
   const before = line.slice(0, match.index);
   const slot = Number(match[1]);
   if (wrong !== null) return { rows: [{ tool: 'proc', row: unread(wrong), slot }], before };
-  // A paste does not say its machine's byte order; big-endian ones are few.
+  // The text does not reveal the host's byte order, so assume little-endian, which is far more
+  // common.
   const socket = readSocket(row, row.length, head, true);
   const found: ListingRow =
     typeof socket === 'string'
@@ -155,25 +166,25 @@ function rawRow(line: string): FoundInLine | null {
   return { rows: [{ tool: 'proc', row: found, slot }], before };
 }
 
-/** Two ends of a connection in one line. */
+/** Matches two endpoints in one line. */
 const LIKE_A_ROW =
   /(?:^|\s)\S{1,255}[:.](?:\d{1,5}|\*)[\s,;|]{1,40}(?:->\s{0,4})?\S{1,255}[:.](?:\d{1,5}|\*)(?![\w/.])/;
 
-/** The beginning of a row whose rest a mailer put on the next line. */
+/** Matches the first part of a row that an email client has wrapped. */
 const PARTIAL = new RegExp(
   String.raw`(?<![A-Za-z_.-])(?:tcp(?:46|64|4|6)?\s+\d{1,20}\s+\d{1,20}(?:\s+${END}){0,2}|(?:${SS_STATE})\s+\d{1,20}\s+\d{1,20}(?:\s+${END})?)$|\sIPv[46]\s.{0,80}\sTCP(?:\s+[\w.:*%[\]>-]{1,512})?$`,
 );
 
-/** What `ss` prints of a socket below its row with `-i`, `-m`, `-o`, `-e` and `-p`. */
+/** Matches the details that `ss` prints below a row with `-i`, `-m`, `-o`, `-e` and `-p`. */
 const DETAILS =
   /^\s*(?:timer:|skmem:|mem:|users:|uid:|ino:|sk:|cgroup:|ts\b|sack\b|ecn\b|cubic\b|bbr|reno\b|vegas\b|dctcp\b|wscale:|rto:|rtt:|mss:|cwnd:|bytes_|segs_|lastsnd:|fwmark:|tcp-ulp|v6only:)/;
 
-/** Whether a mailer put the rest of the row on the next line, or it was cut off. */
+/** Returns whether the line is a wrapped or truncated row. */
 export function isPartial(line: string): boolean {
   return line.length <= 1024 && PARTIAL.test(line);
 }
 
-/** Whether a line goes on with the row above it: with its other end or its state, or with details. */
+/** Returns whether a line continues the previous row with its remote endpoint, state or details. */
 export function continues(row: string, line: string): boolean {
   if (row.length > 4096) return false;
   if (DETAILS.test(line)) return LIKE_A_ROW.test(row);
@@ -182,15 +193,20 @@ export function continues(row: string, line: string): boolean {
   return /^\(|[:.](?:[\w-]+|\*)$/.test(first) || stateOfWord(first) !== null;
 }
 
-/** The netid column that `ss` prints when it was asked for more than one family. */
+/**
+ * Matches a non-TCP row by the Netid column, which `ss` prints if it lists several socket types.
+ */
 const OTHER_FAMILY =
   /(?<![\w.-])(?:udp|raw|p_raw|p_dgr|u_str|u_dgr|u_seq|nl|sctp|mptcp|dccp|tipc|v_\w{1,8}|xdp)\s+\S+\s+\d+\s+\d+\s/;
 
-/** A row of a known tool by its other columns, whatever stands in place of its addresses: people black them out. */
+/** Matches a known tool's row even if its addresses were redacted. */
 const FORM =
   /(?<![\w.-])(?:tcp(?:46|64|4|6)?|LISTEN|ESTAB|SYN-SENT|SYN-RECV|CLOSE-WAIT)\s+\d{1,20}\s+\d{1,20}\s+\S{1,255}\s+\S|\sIPv[46]\s.{0,80}\sTCP\s+\S/;
 
-/** Two ends and a state: a row of a tool that is not known, or of a known one in a form that is not. */
+/**
+ * Returns whether a line that could not be parsed resembles a socket row, with two endpoints and a
+ * state.
+ */
 export function looksLikeRow(line: string): boolean {
   const text = line.slice(0, 512);
   if (OTHER_FAMILY.test(text)) return false;

@@ -3,38 +3,46 @@ import type { Command } from './command.ts';
 import type { Tool } from './formats.ts';
 import type { UnreadReason } from './row.ts';
 
-/** A row that was not read. */
+/** A row that could not be parsed. */
 interface UnreadRow {
   readonly reason: UnreadReason;
-  /** The beginning of its line. */
+  /** The start of the line, for error messages. */
   readonly text: string;
 }
 
-/** What one command printed, or one stretch of a paste between two headers. */
+/** The output of one command, or the part of a pasted text between two headers. */
 export interface Section {
-  /** The host that a prompt, a heading or a prefix names. */
+  /** The host name from a prompt, heading or line prefix. */
   host: string | null;
   readonly command: Command | null;
-  /** What a header of `netstat` says was asked for: all kinds of rows, or perhaps only those that are shown. */
+  /**
+   * `all` if a `netstat` header announces both listeners and connections, and `as-shown` if only
+   * the rows can tell which.
+   */
   header: 'all' | 'as-shown' | null;
   readonly sockets: Socket[];
   readonly unread: UnreadRow[];
   readonly tools: Set<Tool>;
-  /** Ports of rows in which an address may be cut short. */
+  /** Ports of the rows whose addresses may be truncated. */
   readonly cutPorts: Set<number>;
-  /** Rows in which a name stands for a number, read or not. */
+  /**
+   * The number of rows with a host or service name instead of a number, including unreadable rows.
+   */
   namedRows: number;
   /** The tables of `/proc/net` whose headers were seen. */
   readonly tables: Set<4 | 6>;
-  /** The slot that the next row of a table of `/proc/net` bears if none is left out. */
+  /** The expected number of the next row in a `/proc/net` table. */
   nextSlot: number;
-  /** False where the slots leave rows out. */
+  /** False if the row numbers have gaps. */
   contiguous: boolean;
-  /** A row that the command's filters would not have passed: the command did not print it. */
+  /**
+   * True if a row does not pass the command's filters, which means that a different command printed
+   * it.
+   */
   contradicted: boolean;
-  /** A line says that rows were left out in its place. */
+  /** True if the text says that rows were omitted. */
   omits: boolean;
-  /** Another prompt follows, so that the end of its output was pasted. */
+  /** True if another prompt follows, which shows that the output is complete. */
   ended: boolean;
 }
 
@@ -57,39 +65,45 @@ export function newSection(host: string | null, command: Command | null): Sectio
   };
 }
 
-/** Whether anything of TCP was printed. */
+/** Returns whether the section has any TCP rows, including unreadable ones. */
 export function hasRows(section: Section): boolean {
   return section.sockets.length > 0 || section.unread.length > 0;
 }
 
-/** What a line above the rows says: which kinds of rows were asked for, or which table it heads. */
+/** A parsed header line, which identifies the table or the kinds of rows below it. */
 export type Header =
   | { readonly kind: 'netstat'; readonly asked: Section['header'] }
-  /** `cut`: it ends within the last column of ends, as at the right edge of a terminal. */
+  /**
+   * `cut` is true if the header ends inside the peer address column, because the terminal truncated
+   * it.
+   */
   | { readonly kind: 'ss'; readonly stateless: boolean; readonly cut: boolean }
   | { readonly kind: 'proc'; readonly family: 4 | 6 }
   | { readonly kind: 'datagrams' | 'columns' };
 
 /** "Active Internet connections" in the languages of net-tools (`po/`) and of the distributions' own packages. */
 const INTERNET = /internet|интернет|インターネット|ინტერნეტ|인터넷/i;
-/** The words in parentheses after it name servers, alone, as left out, or together with what is established. */
+/**
+ * Matches "servers" in the header's suffix: "(only servers)", "(w/o servers)" or "(servers and
+ * established)".
+ */
 const SERVERS = /ser[vw]|сервер|サーバ|სერვერ|서버|服务器|伺服器/i;
 const TOGETHER = /including|\s(?:and|y|und|et|e|i|a|och|ja|и|da)\s|と|和|及|და|및/i;
 
-/** Shorter than any header. */
+/** Shorter lines cannot be a header. */
 const MIN_HEADER_CHARS = 12;
 
 /** Reads the header lines of `netstat`, `ss` and `/proc/net`. */
 export function headerOf(line: string): Header | null {
   if (line.length < MIN_HEADER_CHARS) return null;
   if (/\blocal_address\s+rem(?:ote)?_address\b/.test(line)) {
-    // The column `drops` is of the datagram tables alone.
+    // Only datagram tables have a `drops` column.
     if (line.includes('drops')) return { kind: 'datagrams' };
     return { kind: 'proc', family: line.includes('remote_address') ? 6 : 4 };
   }
   if (INTERNET.test(line) && line.length < 200) {
     const words = /[(（]([^()（）]{2,80})[)）]\s*$/.exec(line)?.[1]?.trim();
-    // BSD prints no word more where listeners were not asked for.
+    // BSD prints no suffix if listeners were not requested.
     const isBare = /^[\s#>*]{0,8}Active Internet connections\s*$/.test(line);
     if (words === undefined && isBare) return { kind: 'netstat', asked: 'as-shown' };
     if (words !== undefined) {
@@ -108,22 +122,22 @@ export function headerOf(line: string): Header | null {
   return isOther ? { kind: 'columns' } : null;
 }
 
-/** What stands alone in a line in place of others: dots, and the mark of a pager. */
+/** Matches a line that contains only an ellipsis or a pager prompt. */
 const DOTS =
   /^[\s#*/<>[({-]{0,8}(?:\.[ .]{1,40}\.|…{1,20}|⋮|\.\.|--\s?more\s?--)[\s\])}>*/-]{0,8}$/i;
-/** One word in brackets or alone. */
+/** Matches a single word that replaces omitted rows, such as `[snip]`. */
 const SNIP =
   /^[\s#*/<[({.…-]{0,12}(?:snip(?:ped)?|cut|truncated|omitted|elided|gekürzt|省略)[\s\])}>*/.…-]{0,12}$/i;
-/** A few words that speak of rows left out. */
+/** Matches a phrase that says that rows were omitted. */
 const WORDS =
   /\b(?:omitted|truncated|snipped|elided|trimmed|removed|skipped|left out|cut off)\b.{0,60}\b(?:lines?|rows?|entries|connections?|sockets?|output|listing|brevity|rest)\b|\b(?:lines?|rows?|entries|connections?|sockets?|output|listing)\s.{0,30}\b(?:omitted|truncated|snipped|elided|trimmed|removed|skipped|left out|cut off)\b|^[\s#*/<[({.…-]{0,12}(?:and )?(?:\d{1,7}|many|several|some|lots of) more\b/i;
 
-/** Longer lines are sentences about something else. */
+/** Longer lines are assumed to be unrelated prose. */
 const MAX_CHARS = 160;
 
 /**
- * How a line of a paste says that rows were left out: by a mark in their place, `...`, `[snip]`, `--More--`, or in
- * words, `(20 more lines omitted)`; `null` where it does not.
+ * Detects whether a line indicates omitted rows, either with a marker (`...`, `[snip]`, `--More--`)
+ * or in words (`(20 more lines omitted)`).
  */
 export function omissionIn(line: string): 'mark' | 'words' | null {
   if (line.length > MAX_CHARS) return null;

@@ -97,7 +97,7 @@ test('what is refused is refused by its name, with the command to run instead', 
 test('a text of nothing that is known is refused without a name', () => {
   assert.equal(
     refusal('command not found: netstat'),
-    'holds no TCP socket; paste the output of netstat -na, ss -tan or cat /proc/net/tcp',
+    'contains no TCP socket; paste the output of netstat -na, ss -tan or cat /proc/net/tcp',
   );
 });
 

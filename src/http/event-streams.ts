@@ -1,0 +1,56 @@
+import type { Request, Response } from 'express';
+import { keepOpen } from './server.ts';
+
+/** A client is disconnected if more than this many bytes are buffered for it. */
+const MOST_WAITING_BYTES = 64 * 1024;
+
+interface StreamOptions {
+  readonly maxStreams: number;
+  /**
+   * Interval of the heartbeat, which lets a client distinguish an idle stream from a dead
+   * connection.
+   */
+  readonly heartbeatMs: number;
+  readonly createHeartbeat: () => string;
+}
+
+/** Manages a limited number of server-sent event streams. */
+export function createStreams({ maxStreams, heartbeatMs, createHeartbeat }: StreamOptions) {
+  const readers = new Set<Response>();
+  let isClosed = false;
+
+  function send(reader: Response, event: string): void {
+    if (reader.writableLength > MOST_WAITING_BYTES) reader.destroy();
+    else reader.write(event);
+  }
+
+  return {
+    /**
+     * Opens a stream and sends the event `first`. Responds with 503 if the stream limit is reached.
+     */
+    open(request: Request, response: Response, first: string): void {
+      if (isClosed || readers.size >= maxStreams) {
+        response.status(503).set('Retry-After', '10').type('text/plain');
+        response.send(isClosed ? 'stopping\n' : `already ${readers.size} open streams\n`);
+        return;
+      }
+      keepOpen(request);
+      response.set('Content-Type', 'text/event-stream').flushHeaders();
+      readers.add(response);
+      const beats = setInterval(() => send(response, createHeartbeat()), heartbeatMs);
+      response.on('close', () => {
+        clearInterval(beats);
+        readers.delete(response);
+      });
+      response.write(first);
+    },
+    sendAll(event: string): void {
+      for (const reader of readers) send(reader, event);
+    },
+    /** Ends all open streams and rejects new ones. */
+    close(): void {
+      isClosed = true;
+      for (const reader of readers) reader.end();
+    },
+  };
+}
