@@ -16,16 +16,16 @@ spec:
       relabelings: &labels
         - targetLabel: job
           replacement: quorum-probe
-        # An ensemble is what owns its pods: a StatefulSet, or an operator's set of pods.
+        # The ensemble is named after the pod's controller, such as a StatefulSet.
         - sourceLabels:
             - __meta_kubernetes_pod_controller_name
           targetLabel: ensemble
-        # These own no ensemble: the label is taken away again.
+        # These controller kinds do not identify an ensemble, so the label is removed.
         - sourceLabels:
             - __meta_kubernetes_pod_controller_kind
           regex: ReplicaSet|DaemonSet|Job|Node
           targetLabel: ensemble
-        # A pod's own label goes first: for an ensemble over several sets, or over none.
+        # A pod label overrides the name, for ensembles that span several StatefulSets or none.
         - sourceLabels:
             - __meta_kubernetes_pod_label_quorum_probe_ensemble
           regex: (.+)
@@ -37,7 +37,7 @@ spec:
           regex: (.+);quorum-probe-(.+)
           replacement: $1/$2
           targetLabel: ensemble
-        # What the first release called it, for alerts and dashboards made then.
+        # Sets the label of the first release, which older alerts and dashboards use.
         - sourceLabels:
             - ensemble
           targetLabel: statefulset

@@ -1,10 +1,10 @@
-# Run by `promtool test rules`. One ensemble of three, zk-2 its leader; a sample each 15 s.
-# `_` is a scrape that failed; NaN is a figure that only the leader knows.
+# Run with `promtool test rules`. Most tests use three members, led by zk-2 and scraped every 15 s.
+# `_` is a failed scrape. NaN is a value that only the leader knows.
 rule_files:
   - rules.yaml
 evaluation_interval: 15s
 tests:
-  - name: A healthy ensemble in a mesh that cuts its idle election links raises nothing.
+  - name: No alert fires for a healthy ensemble whose mesh closes idle election links.
     interval: 15s
     input_series:
       - series: 'up{namespace="data",ensemble="zk",pod="zk-0",job="quorum-probe"}'
@@ -426,7 +426,7 @@ tests:
       - eval_time: 15m
         alertname: QuorumProbeUnlabelled
 
-  - name: 'When the leader''s own probe cannot be scraped, that is all that is said.'
+  - name: Only QuorumProbeDown fires if the leader's probe cannot be scraped.
     interval: 15s
     input_series:
       - series: 'up{namespace="data",ensemble="zk",pod="zk-0",job="quorum-probe"}'
@@ -508,12 +508,11 @@ tests:
               severity: warning
               ensemble: zk
             exp_annotations:
-              description: >-
-                Prometheus has not reached the probe in data/zk-2 for 5 minutes. The state of this member is unknown.
+              description: "Prometheus has not reached the probe in data/zk-2 for 5 minutes. The state of this member is unknown."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobedown
               summary: The probe in data/zk-2 cannot be scraped.
 
-  - name: With two of three members gone together with their probes, the loss of the quorum is still told.
+  - name: QuorumLost fires if two of three members are down together with their probes.
     interval: 15s
     input_series:
       - series: 'up{namespace="data",ensemble="zk",pod="zk-1",job="quorum-probe"}'
@@ -549,9 +548,7 @@ tests:
               severity: critical
               ensemble: zk
             exp_annotations:
-              description: >-
-                No member of data/zk that can be seen is in a quorum: zk-1. Writes and consistent
-                reads fail. Critical findings: none.
+              description: "None of the scraped members of data/zk is in a quorum: zk-1. Writes and consistent reads fail. Critical findings: none."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
               summary: data/zk has no quorum.
 
@@ -706,9 +703,7 @@ tests:
               severity: critical
               ensemble: zk
             exp_annotations:
-              description: >-
-                No member of data/zk that can be seen is in a quorum: zk-0 zk-1 zk-2. Writes and
-                consistent reads fail. Critical findings: none.
+              description: "None of the scraped members of data/zk is in a quorum: zk-0 zk-1 zk-2. Writes and consistent reads fail. Critical findings: none."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
               summary: data/zk has no quorum.
       - eval_time: 4m
@@ -719,8 +714,7 @@ tests:
               severity: critical
               ensemble: zk
             exp_annotations:
-              description: >-
-                All members of data/zk were seen and none leads. Looking for one: zk-0 zk-1 zk-2.
+              description: "All members of data/zk were scraped and none is the leader. Members in a leader election: zk-0 zk-1 zk-2."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumnoleader
               summary: data/zk has no leader.
       - eval_time: 4m
@@ -730,7 +724,7 @@ tests:
       - eval_time: 9m
         alertname: QuorumNoLeader
 
-  - name: What no quorum means is said for each system in its own words.
+  - name: QuorumLost describes the impact for each system.
     interval: 15s
     input_series:
       - series: 'quorum_probe_in_quorum{namespace="data",ensemble="cassandra",pod="cassandra-0"}'
@@ -784,9 +778,7 @@ tests:
               severity: critical
               ensemble: cassandra
             exp_annotations:
-              description: >-
-                No member of data/cassandra that can be seen is in a quorum: cassandra-0.
-                The Cassandra nodes do not reach one another: queries that need more than one replica fail. Critical findings: none.
+              description: "None of the scraped members of data/cassandra is in a quorum: cassandra-0. The Cassandra nodes do not reach one another: queries that need more than one replica fail. Critical findings: none."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
               summary: data/cassandra has no quorum.
           - exp_labels:
@@ -794,9 +786,7 @@ tests:
               severity: critical
               ensemble: elasticsearch
             exp_annotations:
-              description: >-
-                No member of data/elasticsearch that can be seen is in a quorum: elasticsearch-0.
-                Elasticsearch has no elected master: it refuses writes and changes to indices. Critical findings: none.
+              description: "None of the scraped members of data/elasticsearch is in a quorum: elasticsearch-0. Elasticsearch has no elected master: it refuses writes and changes to indices. Critical findings: none."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
               summary: data/elasticsearch has no quorum.
           - exp_labels:
@@ -804,9 +794,7 @@ tests:
               severity: critical
               ensemble: etcd
             exp_annotations:
-              description: >-
-                No member of data/etcd that can be seen is in a quorum: etcd-0.
-                etcd refuses writes and linearizable reads. Critical findings: none.
+              description: "None of the scraped members of data/etcd is in a quorum: etcd-0. etcd refuses writes and linearizable reads. Critical findings: none."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
               summary: data/etcd has no quorum.
           - exp_labels:
@@ -814,9 +802,7 @@ tests:
               severity: critical
               ensemble: kafka-kraft
             exp_annotations:
-              description: >-
-                No member of data/kafka-kraft that can be seen is in a quorum: kafka-kraft-0.
-                Kafka elects no partition leaders and accepts no new topics or brokers; existing leaders keep serving. Critical findings: none.
+              description: "None of the scraped members of data/kafka-kraft is in a quorum: kafka-kraft-0. Kafka elects no partition leaders and accepts no new topics or brokers; existing leaders keep serving. Critical findings: none."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
               summary: data/kafka-kraft has no quorum.
           - exp_labels:
@@ -824,9 +810,7 @@ tests:
               severity: critical
               ensemble: nifi
             exp_annotations:
-              description: >-
-                No member of data/nifi that can be seen is in a quorum: nifi-0.
-                No NiFi node has its web and cluster ports open. Critical findings: none.
+              description: "None of the scraped members of data/nifi is in a quorum: nifi-0. No NiFi node has its web and cluster ports open. Critical findings: none."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
               summary: data/nifi has no quorum.
           - exp_labels:
@@ -834,9 +818,7 @@ tests:
               severity: critical
               ensemble: one-of-my-own
             exp_annotations:
-              description: >-
-                No member of data/one-of-my-own that can be seen is in a quorum: one-of-my-own-0.
-                Writes and consistent reads fail. Critical findings: none.
+              description: "None of the scraped members of data/one-of-my-own is in a quorum: one-of-my-own-0. Writes and consistent reads fail. Critical findings: none."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
               summary: data/one-of-my-own has no quorum.
           - exp_labels:
@@ -844,9 +826,7 @@ tests:
               severity: critical
               ensemble: rabbitmq
             exp_annotations:
-              description: >-
-                No member of data/rabbitmq that can be seen is in a quorum: rabbitmq-0.
-                Quorum queues stop, and nothing can be declared; before 4.3 every node pauses with pause_minority. Critical findings: none.
+              description: "None of the scraped members of data/rabbitmq is in a quorum: rabbitmq-0. Quorum queues stop, and nothing can be declared; before 4.3 every node pauses with pause_minority. Critical findings: none."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
               summary: data/rabbitmq has no quorum.
           - exp_labels:
@@ -854,9 +834,7 @@ tests:
               severity: critical
               ensemble: redis-cluster
             exp_annotations:
-              description: >-
-                No member of data/redis-cluster that can be seen is in a quorum: redis-cluster-0.
-                Redis Cluster answers CLUSTERDOWN to every query. Critical findings: none.
+              description: "None of the scraped members of data/redis-cluster is in a quorum: redis-cluster-0. Redis Cluster answers CLUSTERDOWN to every query. Critical findings: none."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
               summary: data/redis-cluster has no quorum.
           - exp_labels:
@@ -864,9 +842,7 @@ tests:
               severity: critical
               ensemble: redis-sentinel
             exp_annotations:
-              description: >-
-                No member of data/redis-sentinel that can be seen is in a quorum: redis-sentinel-0.
-                No sentinel can start a failover; the Redis servers keep running. Critical findings: none.
+              description: "None of the scraped members of data/redis-sentinel is in a quorum: redis-sentinel-0. No sentinel can start a failover; the Redis servers keep running. Critical findings: none."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
               summary: data/redis-sentinel has no quorum.
           - exp_labels:
@@ -874,13 +850,11 @@ tests:
               severity: critical
               ensemble: zookeeper
             exp_annotations:
-              description: >-
-                No member of data/zookeeper that can be seen is in a quorum: zookeeper-0.
-                ZooKeeper serves no clients until a majority is back. Critical findings: none.
+              description: "None of the scraped members of data/zookeeper is in a quorum: zookeeper-0. ZooKeeper serves no clients until a majority is back. Critical findings: none."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
               summary: data/zookeeper has no quorum.
 
-  - name: A leader that was cut off still leads.
+  - name: A partitioned leader has not stepped down.
     interval: 15s
     input_series:
       - series: 'up{namespace="data",ensemble="zk",pod="zk-0",job="quorum-probe"}'
@@ -948,9 +922,7 @@ tests:
               severity: critical
               ensemble: zk
             exp_annotations:
-              description: >-
-                Several members of data/zk have behaved as leader: zk-0 zk-2. The network between them is
-                split, or they belong to different ensembles.
+              description: "Several members of data/zk act as the leader: zk-0 zk-2. Either a network partition separates them, or they have different voter lists and this is a split brain."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumtwoleaders
               summary: data/zk has 2 leaders.
       - eval_time: 4m
@@ -1036,9 +1008,7 @@ tests:
               severity: warning
               ensemble: zk
             exp_annotations:
-              description: >-
-                data/zk can lose 0 more voters. Without a working link: zk-2 to zk-0.zk; out of
-                quorum: zk-0.
+              description: "data/zk can lose 0 more voters. Without a working link: zk-2 to zk-0.zk; out of quorum: zk-0."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummembersmissing
               summary: Members of data/zk are missing from its quorum.
       - eval_time: 4m
@@ -1053,9 +1023,7 @@ tests:
               severity: critical
               ensemble: zk
             exp_annotations:
-              description: >-
-                data/zk has had only a bare majority of its voters for 15 minutes. Out of quorum:
-                zk-0; critical findings: zk-0 no-quorum. Do not restart any other member until they are back.
+              description: "data/zk has had only a bare majority of its voters for 15 minutes. Out of quorum: zk-0; critical findings: zk-0 no-quorum. Do not restart any other member until they are back."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummarginzero
               summary: data/zk loses its quorum with one more failure.
       - eval_time: 6m
@@ -1067,15 +1035,13 @@ tests:
               severity: warning
               ensemble: zk
             exp_annotations:
-              description: >-
-                data/zk-0 has been out of the quorum for 5 minutes while the other members have one.
-                Findings: no-quorum peer-connecting.
+              description: "data/zk-0 has been out of the quorum for 5 minutes while the other members have one. Findings: no-quorum peer-connecting."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummemberout
               summary: data/zk-0 is out of its quorum.
       - eval_time: 6m
         alertname: QuorumLost
 
-  - name: 'One of five members is missing: a warning, and no more.'
+  - name: 'One missing member of five causes only a warning.'
     interval: 15s
     input_series:
       - series: 'up{namespace="data",ensemble="zk",pod="zk-0",job="quorum-probe"}'
@@ -1123,15 +1089,13 @@ tests:
               severity: warning
               ensemble: zk
             exp_annotations:
-              description: >-
-                data/zk can lose 1 more voters. Without a working link: none seen; out of quorum:
-                none seen.
+              description: "data/zk can lose 1 more voters. Without a working link: none seen; out of quorum: none seen."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummembersmissing
               summary: Members of data/zk are missing from its quorum.
       - eval_time: 6m
         alertname: QuorumMarginZero
 
-  - name: 'An ensemble of two never has a margin: no alert says so.'
+  - name: 'No margin alert fires for an ensemble of two.'
     interval: 15s
     input_series:
       - series: 'up{namespace="data",ensemble="zk",pod="zk-0",job="quorum-probe"}'
@@ -1208,8 +1172,7 @@ tests:
               severity: warning
               ensemble: zk
             exp_annotations:
-              description: >-
-                Leadership in data/zk was taken or lost 12 times in 15 minutes. Each change stops writes for the duration of an election.
+              description: "Leadership in data/zk was taken or lost 12 times in 15 minutes. Each change stops writes for the duration of an election."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumleaderflapping
               summary: data/zk keeps changing leaders.
 
@@ -1237,9 +1200,7 @@ tests:
               severity: warning
               ensemble: zk
             exp_annotations:
-              description: >-
-                2 quorum links of data/zk-2 are established but get no answer. Peers without a
-                working link: zk-0.zk.
+              description: "2 quorum links of data/zk-2 are established, but the peer does not respond. Peers without a working link: zk-0.zk."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumstalledlink
               summary: data/zk-2 has a stalled quorum link.
       - eval_time: 5m
@@ -1264,10 +1225,9 @@ tests:
               severity: warning
               ensemble: zk
             exp_annotations:
-              description: >-
-                data/zk-1 listens for its peers on the pod's address, and the mesh proxy delivers their connections to 127.0.0.1, so it can never join the quorum.
+              description: "data/zk-1 listens for its peers on the pod's address, and the mesh proxy delivers their connections to 127.0.0.1, so it can never join the quorum."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummeshloopbackdelivery
-              summary: The mesh delivers the peers of data/zk-1 to loopback.
+              summary: "The service mesh forwards peer traffic for data/zk-1 to loopback."
 
   - name: A process is stopped.
     interval: 15s
@@ -1293,11 +1253,9 @@ tests:
               severity: warning
               ensemble: zk
             exp_annotations:
-              description: >-
-                The process in data/zk-1 has left connections unaccepted or bytes unread for more
-                than a minute (accept-queue-backlog).
+              description: "The process in data/zk-1 has left connections unaccepted or bytes unread for more than a minute (accept-queue-backlog)."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprocesshung
-              summary: data/zk-1 does not serve its sockets.
+              summary: "The server in data/zk-1 appears to be hung."
 
   - name: The server reports a role that its connections contradict.
     interval: 15s
@@ -1318,12 +1276,11 @@ tests:
               severity: warning
               ensemble: zk
             exp_annotations:
-              description: >-
-                What the server in data/zk-1 answers to srvr has contradicted its connections for two minutes. One of the two is wrong.
+              description: "The srvr response of the server in data/zk-1 has contradicted its connections for two minutes."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumserverdisagrees
               summary: data/zk-1 reports a role that its connections contradict.
 
-  - name: 'A probe that was given the names of members that there are not, for longer than a moment.'
+  - name: 'A probe is configured with members that do not exist.'
     interval: 15s
     input_series:
       - series: 'quorum_probe_finding{namespace="data",ensemble="zk",pod="zk-0",code="members-unresolved",severity="warning"}'
@@ -1345,10 +1302,9 @@ tests:
               severity: warning
               ensemble: zk
             exp_annotations:
-              description: >-
-                The members that the probe in data/zk-0 is configured with are not the real ones (members-unresolved). Do not trust what it reports about missing members and the majority.
+              description: "The member list of the probe in data/zk-0 does not match the real ensemble (members-unresolved). Its reports about missing members and the majority may be wrong."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummembersmisnamed
-              summary: The probe in data/zk-0 is configured with wrong members.
+              summary: "The probe in data/zk-0 has an incorrect member list."
 
   - name: 'Two members cannot reach each other, and the third, which reaches both, says so.'
     interval: 15s
@@ -1370,13 +1326,13 @@ tests:
               severity: warning
               ensemble: zk
             exp_annotations:
-              summary: 'Some members of data/zk cannot reach each other, and others reach both.'
-              description: 'The network between some members of data/zk has been cut for a minute while other members reach them all. These members have found it: zk-0. Their reports name the pairs.'
+              summary: "data/zk has a partial network partition."
+              description: "Some members of data/zk have been unable to reach each other for a minute, while other members reach all of them. Reported by: zk-0. Their reports list the affected pairs."
               runbook_url: 'https://quorum-probe.example.com/RUNBOOK.md#quorumpartialpartition'
       - eval_time: 5m
         alertname: QuorumCriticalFinding
 
-  - name: 'The members are connected, and by the settings of the mesh could not connect anew.'
+  - name: 'The members are connected, but the mesh configuration blocks new connections.'
     interval: 15s
     input_series:
       - series: 'quorum_probe_finding{namespace="data",ensemble="zk",pod="zk-0",code="quorum-at-risk",severity="warning"}'
@@ -1394,8 +1350,8 @@ tests:
               severity: warning
               ensemble: zk
             exp_annotations:
-              summary: 'data/zk will lose its quorum, though all is well now.'
-              description: 'The members of data/zk are connected, and could not connect anew: the next election or restart ends the quorum, or the mesh does within a minute. These members have found it: zk-0. Their reports say why, and what to do.'
+              summary: "data/zk works now but is about to lose its quorum."
+              description: "The members of data/zk are connected but cannot open new connections to each other. The quorum can be lost at the next election or restart, or within a minute if the mesh drains the connections. Reported by: zk-0. Their reports give the cause and the remedy."
               runbook_url: 'https://quorum-probe.example.com/RUNBOOK.md#quorumatrisk'
 
   - name: 'A certificate that expires in three hours, one that has expired, and one that is good for long.'
@@ -1425,9 +1381,7 @@ tests:
               severity: warning
               ensemble: zk
             exp_annotations:
-              description: >-
-                The certificate that data/zk-0 was given expires in 3h 0m 0s; a minus sign means that it
-                has. Open links keep working, but none can be opened after that.
+              description: "The certificate in data/zk-0 expires in 3h 0m 0s (a negative time means that it has expired). After it expires, existing connections keep working but new connections fail."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumcertificateexpiring
               summary: The certificate in data/zk-0 expires soon, or has expired.
           - exp_labels:
@@ -1436,9 +1390,7 @@ tests:
               severity: warning
               ensemble: zk
             exp_annotations:
-              description: >-
-                The certificate that data/zk-1 was given expires in -10m 0s; a minus sign means that it
-                has. Open links keep working, but none can be opened after that.
+              description: "The certificate in data/zk-1 expires in -10m 0s (a negative time means that it has expired). After it expires, existing connections keep working but new connections fail."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumcertificateexpiring
               summary: The certificate in data/zk-1 expires soon, or has expired.
 
@@ -1461,8 +1413,7 @@ tests:
               severity: warning
               ensemble: zk
             exp_annotations:
-              description: >-
-                data/zk-0 is in no settled quorum, and is reported as ready all the same so that its peers can be created or find it: a pod of its StatefulSet does not exist, or the headless service hides unready pods. GET /readyz says which.
+              description: "data/zk-0 has no stable quorum, but the probe reports it as ready so that the ensemble can start. Either a pod of its StatefulSet does not exist, or the headless Service does not publish unready pods. GET /readyz gives the reason."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumbootstrapready
               summary: data/zk-0 is ready without a quorum.
 
@@ -1481,12 +1432,11 @@ tests:
               job: quorum-probe
               severity: warning
             exp_annotations:
-              description: >-
-                No target of the job quorum-probe has been discovered for 10 minutes: none of the other alerts can fire.
+              description: "Prometheus has discovered no target for the job quorum-probe for 10 minutes, so none of the other alerts can fire."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobeabsent
               summary: Prometheus has no target for any probe.
 
-  - name: A probe goes on answering but can no longer read.
+  - name: A probe still responds but can no longer read the socket table.
     interval: 15s
     input_series:
       - series: 'quorum_probe_last_scan_timestamp_seconds{namespace="data",ensemble="zk",pod="zk-1"}'
@@ -1505,12 +1455,11 @@ tests:
               severity: warning
               ensemble: zk
             exp_annotations:
-              description: >-
-                The last good scan in data/zk-1 was 3m 0s ago. Its figures are old.
+              description: "The last successful scan in data/zk-1 was 3m 0s ago, so its metrics are out of date."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobestale
               summary: The probe in data/zk-1 no longer reads the socket table.
 
-  - name: "Of two clusters in one ruler the healthy one does not hide the dead one, and their leaders are not counted together."
+  - name: 'A healthy cluster does not hide a failed one, and their leaders are counted separately.'
     interval: 15s
     input_series:
       - series: 'up{cluster="a",namespace="data",ensemble="zk",pod="zk-0",job="quorum-probe"}'
@@ -1632,7 +1581,7 @@ tests:
               severity: critical
             exp_annotations:
               summary: "a/data/zk has no quorum."
-              description: "No member of a/data/zk that can be seen is in a quorum: zk-0 zk-1 zk-2. Writes and consistent reads fail. Critical findings: none."
+              description: "None of the scraped members of a/data/zk is in a quorum: zk-0 zk-1 zk-2. Writes and consistent reads fail. Critical findings: none."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
       - eval_time: 4m
         alertname: QuorumNoLeader
@@ -1644,7 +1593,7 @@ tests:
               severity: critical
             exp_annotations:
               summary: "a/data/zk has no leader."
-              description: "All members of a/data/zk were seen and none leads. Looking for one: zk-0 zk-1 zk-2."
+              description: "All members of a/data/zk were scraped and none is the leader. Members in a leader election: zk-0 zk-1 zk-2."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumnoleader
       - eval_time: 10m
         alertname: QuorumTwoLeaders
@@ -1772,7 +1721,7 @@ tests:
       - eval_time: 10m
         alertname: QuorumNoLeader
 
-  - name: "Of two ensembles in a namespace, the pods of an operator's pod sets, the healthy one does not hide the dead one."
+  - name: 'A healthy operator-managed ensemble does not hide a failed one in the same namespace.'
     interval: 15s
     input_series:
       - series: 'up{namespace="data",ensemble="one-controllers",pod="one-controllers-0",job="quorum-probe"}'
@@ -1893,14 +1842,14 @@ tests:
               severity: critical
             exp_annotations:
               summary: "data/one-controllers has no quorum."
-              description: "No member of data/one-controllers that can be seen is in a quorum: one-controllers-0 one-controllers-1 one-controllers-2. Writes and consistent reads fail. Critical findings: none."
+              description: "None of the scraped members of data/one-controllers is in a quorum: one-controllers-0 one-controllers-1 one-controllers-2. Writes and consistent reads fail. Critical findings: none."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
       - eval_time: 10m
         alertname: QuorumTwoLeaders
       - eval_time: 10m
         alertname: QuorumProbeUnlabelled
 
-  - name: "Pods that belong to no ensemble by their labels are told of: they would hide one another."
+  - name: 'An alert fires for pods without an ensemble label.'
     interval: 15s
     input_series:
       - series: 'up{namespace="data",pod="p-0",job="quorum-probe"}'
@@ -1920,7 +1869,7 @@ tests:
               severity: warning
             exp_annotations:
               summary: "The probe in data/p-0 has no label that names its ensemble."
-              description: "The series of data/p-0 have no label \"ensemble\": all such pods of a namespace count as one ensemble, and one of them in a quorum hides the loss of the others."
+              description: "The series of data/p-0 have no \"ensemble\" label. All such pods in a namespace count as one ensemble, so a healthy ensemble can hide the outage of another."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobeunlabelled
 
   - name: "A leader whose ensemble has no known size: the verdict stays unknown, and the member is not ready."
@@ -1947,7 +1896,7 @@ tests:
               severity: warning
             exp_annotations:
               summary: "The probe in data/zk-0 does not know the state of its member."
-              description: "The verdict on data/zk-0 has been unknown for 10 minutes: what the probe sees, or was configured with, is not enough. Findings: none."
+              description: "The verdict for data/zk-0 has been unknown for 10 minutes because the probe lacks configuration or cannot read all sockets. Findings: none."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummemberunknown
       - eval_time: 14m
         alertname: QuorumMemberNotReady
@@ -1964,7 +1913,7 @@ tests:
               description: "The probe has reported data/zk-0 as not ready for 15 minutes. Findings: none."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummembernotready
 
-  - name: "A critical finding that no other alert stands for."
+  - name: 'A critical finding has no dedicated alert.'
     interval: 15s
     input_series:
       - series: 'quorum_probe_finding{namespace="data",ensemble="zk",pod="zk-0",code="exhausted-passthrough-ports",severity="critical"}'
@@ -1987,7 +1936,7 @@ tests:
               severity: warning
             exp_annotations:
               summary: "data/zk-0 has the critical finding exhausted-passthrough-ports."
-              description: "The probe in data/zk-0 has found exhausted-passthrough-ports for 5 minutes. The runbook has a section on it."
+              description: "The probe in data/zk-0 has reported exhausted-passthrough-ports for 5 minutes. See the runbook section with that name."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumcriticalfinding
 
   - name: "Members' probes that do not agree on who the members are."
@@ -2010,11 +1959,11 @@ tests:
               code: member-list-mismatch
               severity: warning
             exp_annotations:
-              summary: "The probe in data/zk-0 is configured with wrong members."
-              description: "The members that the probe in data/zk-0 is configured with are not the real ones (member-list-mismatch). Do not trust what it reports about missing members and the majority."
+              summary: "The probe in data/zk-0 has an incorrect member list."
+              description: "The member list of the probe in data/zk-0 does not match the real ensemble (member-list-mismatch). Its reports about missing members and the majority may be wrong."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummembersmisnamed
 
-  - name: "Scan errors that come again and again, and one that came once."
+  - name: 'Repeated scan errors fire an alert, but a single error does not.'
     interval: 15s
     input_series:
       - series: 'quorum_probe_scan_errors_total{namespace="data",ensemble="zk",pod="zk-0",reason="names-failed"}'
@@ -2035,7 +1984,7 @@ tests:
               severity: warning
             exp_annotations:
               summary: "The probe in data/zk-0 keeps reporting errors: names-failed."
-              description: "The probe in data/zk-0 has counted errors of the kind names-failed for 15 minutes. What it reports may be incomplete."
+              description: "The probe in data/zk-0 has counted names-failed errors for 15 minutes. Its reports may be incomplete."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobescanerrors
 
   - name: "Lines of the log that are dropped."
@@ -2058,10 +2007,10 @@ tests:
               severity: warning
             exp_annotations:
               summary: "The probe in data/zk-0 drops log lines."
-              description: "15 lines of the log of the probe in data/zk-0 were dropped in 15 minutes: its output is not read, or its disk is full. Its log has gaps."
+              description: "The probe in data/zk-0 dropped 15 log lines in 15 minutes because nothing reads its standard output or the disk is full."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobelogdropped
 
-  - name: "A node is drained of one of three members, which is back after twelve minutes: no page."
+  - name: 'A node drain that removes one of three members for twelve minutes does not page.'
     interval: 15s
     input_series:
       - series: 'up{namespace="data",ensemble="zk",pod="zk-2",job="quorum-probe"}'

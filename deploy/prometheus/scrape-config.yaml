@@ -1,4 +1,4 @@
-# For a Prometheus without the operator: an entry of its scrape_configs.
+# Add this entry to scrape_configs if you run Prometheus without the Prometheus Operator.
 scrape_configs:
   - job_name: quorum-probe
     scrape_interval: 15s
@@ -15,14 +15,14 @@ scrape_configs:
         target_label: namespace
       - source_labels: [__meta_kubernetes_pod_name]
         target_label: pod
-      # An ensemble is what owns its pods: a StatefulSet, or an operator's set of pods.
+      # The ensemble is named after the pod's controller, such as a StatefulSet.
       - source_labels: [__meta_kubernetes_pod_controller_name]
         target_label: ensemble
-      # These own no ensemble: the label is taken away again.
+      # These controller kinds do not identify an ensemble, so the label is removed.
       - source_labels: [__meta_kubernetes_pod_controller_kind]
         regex: ReplicaSet|DaemonSet|Job|Node
         target_label: ensemble
-      # A pod's own label goes first: for an ensemble over several sets, or over none.
+      # A pod label overrides the name, for ensembles that span several StatefulSets or none.
       - source_labels: [__meta_kubernetes_pod_label_quorum_probe_ensemble]
         regex: (.+)
         target_label: ensemble
@@ -31,6 +31,6 @@ scrape_configs:
         regex: (.+);quorum-probe-(.+)
         replacement: $1/$2
         target_label: ensemble
-      # What the first release called it, for alerts and dashboards made then.
+      # Sets the label of the first release, which older alerts and dashboards use.
       - source_labels: [ensemble]
         target_label: statefulset

@@ -19,7 +19,9 @@ import { skipWithout, toolPath } from '../support/tools.ts';
 const skip = skipWithout('prometheus-alertmanager');
 const PATIENCE_MS = 60_000;
 
-/** What fires for each fault, as `Alert` or `Alert pod`, and the one alert that is to be sent. */
+/**
+ * For each fault, the firing alerts (`Alert` or `Alert pod`) and the one that must be delivered.
+ */
 const SCENARIOS = {
   mesh: {
     fires: [
@@ -68,7 +70,7 @@ const notification = z.looseObject({
   alerts: z.array(z.looseObject({ labels: z.record(z.string(), z.string()) })),
 });
 
-/** A notification that came: the ensemble, and the alerts in it. */
+/** A received notification. */
 type Sent = readonly { readonly ensemble: string; readonly alert: string }[];
 
 function receiver(came: Sent[]): Server {
@@ -137,7 +139,7 @@ async function post(port: number, fires: readonly string[], ensemble: string): P
   assert.ok(ok);
 }
 
-test('Alertmanager sends one notification of one alert for each fault of the lab', {
+test('Alertmanager delivers exactly one alert for each fault', {
   skip,
 }, async () => {
   const known = new Set<string>(alertsOf(DEFAULT_SETTINGS).map(({ name }) => name));
@@ -159,7 +161,7 @@ test('Alertmanager sends one notification of one alert for each fault of the lab
       await post(port, fires, ensemble);
     }
     await until('each fault is sent', () => came.length >= Object.keys(SCENARIOS).length);
-    // What would be sent beside them has the same wait, so it comes before this one.
+    // Any extra notification has the same group_wait, so it would arrive before this one.
     await post(port, ['QuorumLost'], 'last');
     await until('the last is sent', () => came.flat().some(({ ensemble }) => ensemble === 'last'));
     for (const [ensemble, { sent }] of Object.entries(SCENARIOS)) {

@@ -22,7 +22,7 @@ export function filledIn(
   return of === 'variable' ? labelValues(query) : query;
 }
 
-/** Grafana's `label_values(series, label)`, which is no PromQL, as a query that has the same answer. */
+/** Converts Grafana's `label_values(series, label)` to an equivalent PromQL query. */
 function labelValues(query: string): string {
   const [, series, label] = /^label_values\((.*), (\w+)\)$/.exec(query) ?? [];
   if (series === undefined) throw new Error(`not a query of label_values: ${query}`);

@@ -29,13 +29,13 @@ const dashboards = [...dashboardFiles(DEFAULT_SETTINGS)].map(([file, text]) => {
 const recorded = Object.values(recordsOf(DEFAULT_SETTINGS)).map(({ record }) => record);
 
 for (const { file, text, panels } of dashboards) {
-  test(`${file} is in step with its source`, () => {
+  test(`${file} is up to date`, () => {
     const stored = readFileSync(join(deployFolder, 'grafana', file), 'utf8');
     assert.equal(stored, text, 'run `npm run dashboard`');
   });
 
   for (const { title, description, targets } of panels) {
-    test(`the panel "${title}" of ${file} asks only for what is served or recorded`, () => {
+    test(`the panel "${title}" of ${file} queries only exported or recorded metrics`, () => {
       assert.ok(description);
       assert.ok(targets.length > 0);
       for (const { expr } of targets) {
@@ -46,13 +46,13 @@ for (const { file, text, panels } of dashboards) {
     });
   }
 
-  test(`the variables and annotations of ${file} ask only for what is served`, () => {
+  test(`the variables and annotations of ${file} query only exported metrics`, () => {
     const others = queriesOf(text).filter(({ of }) => of !== 'panel');
     assert.deepEqual(new Set(others.map(({ of }) => of)), new Set(['variable', 'annotation']));
     for (const { expr } of others) assert.deepEqual(unservedIn(expr), []);
   });
 
-  test(`no two panels of ${file} lie over one another`, () => {
+  test(`the panels of ${file} do not overlap`, () => {
     for (const [index, { title, gridPos: a }] of panels.entries()) {
       for (const { title: other, gridPos: b } of panels.slice(index + 1)) {
         const apart = a.x + a.w <= b.x || b.x + b.w <= a.x || a.y + a.h <= b.y || b.y + b.h <= a.y;
@@ -62,7 +62,7 @@ for (const { file, text, panels } of dashboards) {
   });
 }
 
-test('every recorded figure is used by an alert or a dashboard', () => {
+test('every recording rule is used by an alert or a dashboard', () => {
   const used = [
     ...alertsOf(DEFAULT_SETTINGS).map(({ expr }) => expr),
     ...dashboards.map(({ text }) => text),
@@ -73,14 +73,14 @@ test('every recorded figure is used by an alert or a dashboard', () => {
   );
 });
 
-test('each dashboard leads to the other, and each is called by its own name', () => {
+test('the dashboards link to each other and have distinct names', () => {
   const [ensemble, fleet] = dashboards;
   assert.ok(ensemble?.text.includes(`/d/${fleet?.uid}?`));
   assert.ok(fleet?.text.includes(`/d/${ensemble?.uid}?`));
   assert.notEqual(ensemble?.uid, fleet?.uid);
 });
 
-test('a finding leads to its section of the runbook, an alert to the sections of alerts', () => {
+test('findings and alerts link to the runbook', () => {
   const anchors = sectionsOf('RUNBOOK.md').map(({ anchor }) => anchor);
   const [ensemble = { text: '' }, fleet] = dashboards;
   const { runbookUrl } = DEFAULT_SETTINGS;
@@ -90,7 +90,7 @@ test('a finding leads to its section of the runbook, an alert to the sections of
   assert.ok(anchors.includes('alerts'));
 });
 
-test('dashboards can be made for other labels, another job, and pages and a runbook of one’s own', () => {
+test('dashboards can be generated with custom labels, job and URLs', () => {
   const { settings } = commandOf([
     '--by=namespace,statefulset',
     '--cluster-label=k8s',

@@ -18,12 +18,12 @@ const leads = { role: 'leader', inQuorum: true } as const;
 const follows = { role: 'learner', inQuorum: true } as const;
 const seeks = { role: 'looking', inQuorum: false, findings: ['no-quorum'] } as const;
 
-/** A certificate has been at its end since then. */
+/** The expiry time of an expired certificate. */
 const ENDED = '2026-01-01T00:00:00.000Z';
 
 type Shown = Omit<PodState, 'member'>;
 
-/** Ensembles of three in such states that each alert of the set fires for one of them. */
+/** Three-member ensembles whose states together trigger every alert. */
 const ENSEMBLES: Readonly<Record<string, readonly Shown[]>> = {
   healthy: [leads, follows, follows],
   lost: [seeks, seeks, seeks],
@@ -57,11 +57,11 @@ const ENSEMBLES: Readonly<Record<string, readonly Shown[]>> = {
 /** The same pods are scraped twice: whole, and through the keep-list. */
 const SCRAPES = ['whole', 'kept'] as const;
 
-/** The pretended pods, of which one changes from scrape to scrape until it is calmed. */
+/** The fake pods. One of them changes at every scrape until the test freezes it. */
 interface Pods {
   answer(path: string): Promise<string | null>;
   calm(): void;
-  /** How often the one that changed was scraped since, by the path. */
+  /** How often the changing pod was scraped after it was frozen, by path. */
   readonly calmScrapes: ReadonlyMap<string, number>;
 }
 
@@ -121,7 +121,7 @@ function scrapeConfigs(port: number): unknown[] {
   }));
 }
 
-/** The rules without patience: what is to be shown does not change while the test runs. */
+/** Returns the rules without `for` clauses, so that alerts fire immediately. */
 function impatient(): RuleFile {
   return {
     groups: ruleFile(DEFAULT_SETTINGS).groups.map(({ name, rules }) => ({
@@ -135,9 +135,9 @@ function impatient(): RuleFile {
   };
 }
 
-/** An answer without the label that tells the two scrapes apart, in an order of its own. */
+/** Sorts a query result and removes the label that distinguishes the two scrape jobs. */
 function comparable(answer: readonly Series[], expression: string): string[] {
-  // The two are scraped at different moments, so that rates differ in their digits.
+  // The jobs scrape at different moments, so their rates differ slightly.
   const isRate = /rate|increase|changes|offset/.test(expression);
   return answer
     .map(({ labels: { cluster: _, ...labels }, value }) => {
@@ -147,7 +147,7 @@ function comparable(answer: readonly Series[], expression: string): string[] {
     .sort();
 }
 
-/** The alerts that fire for one of the two scrapes, with their words, but for what the moment makes of them. */
+/** Returns the alerts that fire for one scrape job, without time-dependent values in their text. */
 async function firing(prometheus: Prometheus, cluster: string): Promise<string[]> {
   const alerts = await prometheus.alerts();
   return alerts
@@ -183,7 +183,7 @@ test('alerts, recording rules and dashboards show the same with the keep-list as
   await t.test('every alert fires in both, with the same words', async () => {
     const expected = alertsOf(DEFAULT_SETTINGS)
       .map(({ name }) => name)
-      // It fires only where there is no target at all.
+      // This alert fires only if there is no target at all.
       .filter((name) => name !== 'QuorumProbeAbsent');
     let missing: readonly string[] = expected;
     await until('these alerts fire in both', async () => {
@@ -230,7 +230,7 @@ test('alerts, recording rules and dashboards show the same with the keep-list as
         shown += whole.length;
         assert.deepEqual(comparable(kept, query.expr), comparable(whole, query.expr), ensemble);
       }
-      // A mark in the panels stands where there was a change a minute ago.
+      // Annotations compare with the value of one minute earlier.
       assert.ok(shown > 0 || query.of === 'annotation', 'no series');
     });
   }

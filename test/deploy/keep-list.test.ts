@@ -15,11 +15,11 @@ const ofThree = parseExposition(
 );
 const ofFive = parseExposition(
   readFileSync(join(import.meta.dirname, '../fixtures/http/metrics.txt'), 'utf8')
-    // The golden scrape has no values of the process.
+    // The golden scrape omits the values of process metrics.
     .replace(/^(process|nodejs)_\w+$/gm, '$& 0'),
 );
 
-/** Whether a series is what a selector of a query finds. */
+/** Returns true if the selector matches a series with these labels. */
 function isFound(labels: Readonly<Record<string, string>>, selector: string): boolean {
   return [...selector.matchAll(/(\w+)(=~|!~|!=|=)\\?"([^"\\]*)/g)].every(
     ([, label = '', operator, value = '']) => {
@@ -60,7 +60,7 @@ test('each query finds all the series with the keep-list that it finds without i
   assert.deepEqual(lost, []);
 });
 
-test('a metric that no query uses is dropped, and label values that every use refuses', () => {
+test('the keep-list drops metrics and label values that no query selects', () => {
   const list = keepListFor([
     'sum(quorum_probe_check{status!="pass"}) + sum(quorum_probe_check{status="fail",pod="a"})',
     '{{ range printf "quorum_probe_finding{severity=\\"critical\\",pod=%q} == 1" $labels.pod | query }}',
@@ -73,11 +73,11 @@ test('a metric that no query uses is dropped, and label values that every use re
   assert.ok(kept('check', { check: 'peers', status: 'warn' }));
   assert.ok(kept('finding', { code: 'no-quorum', severity: 'critical' }));
   assert.ok(!kept('finding', { code: 'stalled-link', severity: 'warning' }));
-  // What a variable of a dashboard stands for is not known.
+  // A dashboard variable can expand to any value.
   assert.ok(kept('member_role', { role: 'absent' }));
 });
 
-test('the files with the keep-list are in step with the queries and with the files without it', () => {
+test('the keep-list files are up to date', () => {
   for (const [path, text] of scrapingFiles()) {
     const stored = readFileSync(join(deployFolder, path), 'utf8');
     assert.equal(stored, text, `run \`npm run scraping\` for ${path}`);

@@ -22,7 +22,7 @@ function inFolder(work: (folder: string) => void): void {
   }
 }
 
-test('rules over other labels pass the same unit tests over those labels', { skip }, () => {
+test('rules with custom labels pass the same unit tests', { skip }, () => {
   const { settings } = commandOf(['--by=namespace,statefulset', '--cluster-label=k8s']);
   const unitTests = readFileSync(join(deployFolder, 'prometheus/rules.test.yaml'), 'utf8')
     .replaceAll('ensemble="', 'statefulset="')
@@ -41,7 +41,7 @@ test('rules over other labels pass the same unit tests over those labels', { ski
 
 const relabelled = z.array(z.looseObject({ labels: z.record(z.string(), z.string()).nullish() }));
 
-/** The label `ensemble` that the scrape configuration gives a pod with these labels of the discovery. */
+/** Returns the `ensemble` label that relabeling derives from a pod's discovery labels. */
 function ensembleOf(meta: Readonly<Record<string, string>>): string | undefined {
   const { scrape_configs } = z
     .strictObject({ scrape_configs: z.tuple([z.looseObject({ relabel_configs: z.unknown() })]) })
@@ -62,7 +62,7 @@ function ensembleOf(meta: Readonly<Record<string, string>>): string | undefined 
     const file = join(folder, 'prometheus.yml');
     writeFileSync(file, stringify({ scrape_configs: [job] }));
     const printed = run(toolPath('promtool'), [
-      // It waits to the end for more than the targets that are written there.
+      // promtool waits for further targets until its timeout expires.
       ...['check', 'service-discovery', '--timeout=3s'],
       ...[file, 'quorum-probe'],
     ]);
@@ -96,7 +96,7 @@ for (const [what, meta, ensemble] of [
     'nifi/zookeeper',
   ],
 ] as const) {
-  test(`by the scrape configuration ${what}`, { skip }, () => {
+  test(`relabeling: ${what}`, { skip }, () => {
     assert.equal(ensembleOf(meta), ensemble);
   });
 }

@@ -25,7 +25,7 @@ test('the rules pass their unit tests', { skip }, () => {
   assert.match(promtool('test', 'rules', unitTestsFile), /SUCCESS/);
 });
 
-test('a unit test fails when a rule no longer does what it says', { skip }, () => {
+test('the unit tests fail if a rule is broken', { skip }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-rules-'));
   try {
     const broken = readFileSync(rulesFile, 'utf8').replace(
@@ -40,14 +40,14 @@ test('a unit test fails when a rule no longer does what it says', { skip }, () =
   }
 });
 
-test('Prometheus takes the scrape configuration', { skip }, () => {
+test('Prometheus accepts the scrape configuration', { skip }, () => {
   const file = join(deployFolder, 'prometheus/scrape-config.yaml');
   const { scrape_configs } = z
     .strictObject({ scrape_configs: z.array(z.looseObject({ job_name: z.string() })) })
     .parse(parse(readFileSync(file, 'utf8')));
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-scrape-'));
   try {
-    // Debian builds Prometheus without the discovery of Kubernetes pods: the rest is checked.
+    // Debian builds Prometheus without Kubernetes service discovery, so that part is replaced.
     const checked = scrape_configs.map(({ kubernetes_sd_configs, ...rest }) => {
       assert.deepEqual(kubernetes_sd_configs, [{ role: 'pod' }]);
       return { ...rest, static_configs: [{ targets: ['127.0.0.1:4888'] }] };

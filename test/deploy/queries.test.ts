@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { unservedIn } from './queries.ts';
 
-test('a query of what the probe serves passes', () => {
+test('a query of exported metrics is accepted', () => {
   const query = 'max by (pod) (quorum_probe_finding{code=~"stalled-link|no-quorum",pod="a"}) == 1';
   assert.deepEqual(unservedIn(query), []);
 });
 
-test('a metric, a label and a finding that the probe does not serve are named', () => {
+test('unknown metrics, labels and finding codes are reported', () => {
   const query =
     'quorum_probe_gone + quorum_probe_ready{colour="red"} + quorum_probe_finding{code="x"}';
   assert.deepEqual(unservedIn(query), [

@@ -16,7 +16,7 @@ const TARGET_LABELS = [
 const labelsByMetric = new Map(METRICS.map(({ name, labels }) => [name, labels]));
 const codes = new Set<string>(FINDING_CODES.map(({ code }) => code));
 
-/** What a query asks of the probe that the probe does not serve: metrics, labels, finding codes. */
+/** Returns the metrics, labels and finding codes in a query that the probe does not export. */
 export function unservedIn(query: string): string[] {
   const found: string[] = [];
   for (const [, metric = '', selector = ''] of query.matchAll(

@@ -1,6 +1,8 @@
 import type { Relabelling } from '../../deploy/generate/prometheus/keep-list.ts';
 
-/** Whether Prometheus keeps a series: each rule matches the whole of its labels' values, joined by `;`. */
+/**
+ * Returns true if Prometheus keeps the series. Each rule matches the label values joined by `;`.
+ */
 export function isKept(
   rules: readonly Relabelling[],
   name: string,

@@ -74,13 +74,13 @@ test('every alert has a unit test in which it fires, and one in which it does no
   assert.deepEqual(expected('silent', /./), names);
 });
 
-test('no alert fires for a healthy ensemble behind a mesh that cuts idle links', () => {
+test('no alert fires for a healthy ensemble behind a mesh that closes idle connections', () => {
   const names = new Set(alerts.map(({ alert }) => alert));
   assert.deepEqual(expected('silent', /idle election links/), names);
   assert.deepEqual(expected('fires', /idle election links/), new Set());
 });
 
-test('a lost quorum is told in the words of each system', () => {
+test('QuorumLost describes the impact for each system', () => {
   const lost = alerts.find(({ alert }) => alert === 'QuorumLost')?.annotations.description ?? '';
   const told = [...lost.matchAll(/eq \$system "([^"]+)"/g)].map(([, name]) => name);
   assert.deepEqual(new Set(told), new Set(PROFILES.keys()));
@@ -93,7 +93,7 @@ test('a rolling restart is among the unit tests, and fires nothing', () => {
 });
 
 for (const { alert, annotations, expr } of alerts) {
-  test(`${alert} leads to its section of the runbook`, () => {
+  test(`${alert} links to its runbook section`, () => {
     const anchors = sectionsOf('RUNBOOK.md').map(({ anchor }) => anchor);
     const { hash, pathname } = new URL(annotations.runbook_url);
     assert.match(pathname, /\/RUNBOOK\.md$/);
@@ -101,12 +101,12 @@ for (const { alert, annotations, expr } of alerts) {
     assert.ok(anchors.includes(hash.slice(1)), hash);
   });
 
-  test(`${alert} asks only for what the probe serves`, () => {
+  test(`${alert} queries only exported metrics`, () => {
     assert.deepEqual(unservedIn(`${expr} ${annotations.description}`), []);
   });
 }
 
-test('the recording rules ask only for what the probe serves', () => {
+test('the recording rules query only exported metrics', () => {
   const records = rules.filter((rule) => 'record' in rule);
   assert.deepEqual(
     records.flatMap(({ expr }) => unservedIn(expr)),
@@ -116,7 +116,7 @@ test('the recording rules ask only for what the probe serves', () => {
     assert.match(record, /^(cluster_namespace_ensemble(_role)?|statefulset):\w+:(max|sum|count)$/);
 });
 
-test('every recorded figure that an alert asks for is recorded', () => {
+test('every recording rule that an alert uses exists', () => {
   const recorded = new Set(rules.flatMap((rule) => ('record' in rule ? [rule.record] : [])));
   const asked = alerts.flatMap(({ expr }) => expr.match(/\w+:\w+:\w+/g) ?? []);
   assert.ok(asked.length > 5);
@@ -126,14 +126,14 @@ test('every recorded figure that an alert asks for is recorded', () => {
   );
 });
 
-test('the generated files are in step with their source', () => {
+test('the generated files are up to date', () => {
   for (const [name, text] of generatedFiles(DEFAULT_SETTINGS)) {
     const file = join(deployFolder, 'prometheus', name);
     assert.equal(readFileSync(file, 'utf8'), text, `run \`npm run rules\` for ${name}`);
   }
 });
 
-test('every critical finding has an alert: its own, that of its quorum, or the one for the others', () => {
+test('every critical finding is covered by an alert', () => {
   const all = alerts.map(({ expr }) => expr).join(' ');
   const byQuorum = ['no-quorum', 'leader-without-quorum', 'duplicate-leader', 'stale-scan'];
   for (const { code, severity } of FINDING_CODES) {
@@ -143,14 +143,14 @@ test('every critical finding has an alert: its own, that of its quorum, or the o
   assert.ok(OTHER_CRITICAL_FINDINGS.includes('exhausted-passthrough-ports'));
 });
 
-test('only what an ensemble has lost, or is about to lose, is a page', () => {
+test('only ensemble-wide failures and risks have critical severity', () => {
   assert.deepEqual(
     alerts.filter(({ labels }) => labels.severity === 'critical').map(({ alert }) => alert),
     ['QuorumLost', 'QuorumNoLeader', 'QuorumTwoLeaders', 'QuorumMarginZero'],
   );
 });
 
-test('rules can be made for other labels, another job and a runbook of one’s own', () => {
+test('rules can be generated with custom labels, job and runbook URL', () => {
   const { settings } = commandOf([
     '--by=namespace,statefulset',
     '--cluster-label=k8s_cluster',
@@ -165,19 +165,19 @@ test('rules can be made for other labels, another job and a runbook of one’s o
   assert.doesNotMatch(text, /ensemble="|\bcluster=|example\.com|#top|job="quorum-probe"/);
 });
 
-test('one Prometheus for one cluster needs no label of the cluster', () => {
+test('the cluster label can be omitted', () => {
   const { settings } = commandOf(['--cluster-label=']);
   assert.deepEqual(settings.by, ['namespace', 'ensemble']);
 });
 
 for (const [option, says] of [
-  ['--by=namespace,', /"" is not the name of a label/],
-  ['--by=namespace,pod', /the label pod names one probe/],
-  ['--cluster-label=k8s-cluster', /"k8s-cluster" is not the name of a label/],
-  ['--job=a"b', /--job a"b is not the name of a scrape job/],
-  ['--runbook-url=runbook.md', /--runbook-url runbook\.md is not the address of a page/],
-  ['--page-url=http://{node}/', /--page-url has \{node\}, which is none of \{cluster\}/],
-  ['--page-url={instance}', /--page-url \{instance\} is not the address of a page/],
+  ['--by=namespace,', /"" is not a valid label/],
+  ['--by=namespace,pod', /label pod .*--by/],
+  ['--cluster-label=k8s-cluster', /"k8s-cluster" is not a valid label/],
+  ['--job=a"b', /--job a"b /],
+  ['--runbook-url=runbook.md', /--runbook-url runbook\.md /],
+  ['--page-url=http://{node}/', /--page-url .*\{node\}.*\{cluster\}/],
+  ['--page-url={instance}', /--page-url \{instance\} /],
   ['--colour=red', /--colour/],
 ] as const) {
   test(`the option ${option} is refused with a reason`, () => {
@@ -185,7 +185,7 @@ for (const [option, says] of [
   });
 }
 
-test('the chart installs the very files of this folder', () => {
+test('the chart has up-to-date copies of the monitoring files', () => {
   for (const path of CHART_FILES) {
     const copy = join(deployFolder, 'chart/files', basename(path));
     assert.equal(

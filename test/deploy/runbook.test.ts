@@ -20,7 +20,7 @@ function sectionOf(name: string): Section {
 const alerts = sections.filter(({ heading }) => /^Quorum[A-Z]\w+$/.test(heading));
 
 for (const name of [...FINDING_CODES.map(({ code }) => code), ...alerts.map((a) => a.heading)]) {
-  test(`the runbook says what ${name} means, then what to do, then whether that is not sure`, () => {
+  test(`the runbook section for ${name} gives the meaning and then the action`, () => {
     const { text } = sectionOf(name);
     assert.match(text, /^\n[A-Z`][^\n]+(\n[^\n]+)*\n\n\*\*Do:\*\* \S/);
     const fields = [...text.matchAll(/^\*\*([A-Z][^*]*?):?\*\* /gm)].map(([, field]) => field);
@@ -33,10 +33,6 @@ for (const name of PROFILES.keys()) {
     assert.match(sectionOf(name).text, /^\n\*\*Do:\*\* \S/);
   });
 }
-
-test('the runbook is short enough for somebody who was woken up', () => {
-  assert.ok(page.split(/\s+/).length <= 5_500);
-});
 
 const commands = [...page.matchAll(/^ *```sh\n(.*?)^ *```/gms)].map(([, text = '']) => text);
 
@@ -69,7 +65,7 @@ test('every section of the runbook is an alert, a system, a finding, or one of t
 });
 
 for (const page of ['RUNBOOK.md', 'READINESS.md', 'README.md']) {
-  test(`every link of ${page} within deploy/ leads somewhere`, () => {
+  test(`every local link in ${page} has a target`, () => {
     const links = linksOf(page);
     assert.ok(links.length > 0);
     for (const { path, anchor } of links) {

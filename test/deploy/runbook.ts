@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 const deployFolder = join(import.meta.dirname, '../../deploy');
 
-/** A section of a page: its heading's anchor as GitHub makes it, and the text below. */
+/** A section of a Markdown page, with the anchor that GitHub generates for its heading. */
 export interface Section {
   readonly heading: string;
   readonly anchor: string;
@@ -17,7 +17,7 @@ function anchorOf(heading: string): string {
     .replaceAll(' ', '-');
 }
 
-/** The sections of a page under `deploy/`; a row of a table that begins with an anchor is one too. */
+/** Reads the sections of a page in `deploy/`. A table row with an anchor counts as a section. */
 export function sectionsOf(page: string): Section[] {
   const text = readFileSync(join(deployFolder, page), 'utf8');
   const [, ...parts] = text.split(/^#{2,3} /m);

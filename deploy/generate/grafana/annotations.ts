@@ -5,12 +5,12 @@ import type { Scope } from './scope.ts';
 interface Mark {
   readonly name: string;
   readonly color: string;
-  /** A mark stands wherever this has a value. */
+  /** Grafana draws the annotation whenever this query returns a value. */
   readonly expr: string;
   readonly text: string;
 }
 
-/** Marks in every panel of an ensemble: a member breaks or is healthy again, or another one leads. */
+/** Builds the annotations for a member that breaks, recovers or becomes the leader. */
 export function ensembleMarks({ of }: Scope): readonly AnnotationQueryBuilder[] {
   const became = (verdict: string): string => {
     const counted = of('transitions_total', `to="${verdict}"`);
@@ -30,12 +30,12 @@ export function ensembleMarks({ of }: Scope): readonly AnnotationQueryBuilder[] 
       name: 'Leaders',
       color: 'blue',
       expr: `${leads} > ${ledBefore}`,
-      text: '{{pod}} leads',
+      text: '{{pod}} became the leader',
     }),
   ];
 }
 
-/** Marks in the fleet's panels: quorums that are lost, for as long as the alert fires. */
+/** Builds the fleet dashboard's annotation, which spans the time in which QuorumLost fires. */
 export function fleetMarks({ settings }: Scope): readonly AnnotationQueryBuilder[] {
   const chosen = settings.by.slice(0, -1).map((label) => `${label}=~"$${label}"`);
   const matchers = ['alertname="QuorumLost"', 'alertstate="firing"', ...chosen].join(',');

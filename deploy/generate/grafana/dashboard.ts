@@ -8,7 +8,7 @@ import { askedRow, probeRow, transitionRow } from './probe-rows.ts';
 import { begun, labelVariable, written } from './rows.ts';
 import { everyEnsemble, oneEnsemble } from './scope.ts';
 
-/** The dashboard of one ensemble, as Grafana imports it. */
+/** Returns the JSON of the dashboard for a single ensemble. */
 export function ensembleDashboard(settings: RuleSettings): string {
   const scope = oneEnsemble(settings);
   const builder = begun(
@@ -26,25 +26,25 @@ export function ensembleDashboard(settings: RuleSettings): string {
     Ensemble: glanceRow(scope),
     Links: linkRow(scope),
     Peers: peerRow(scope),
-    Trouble: troubleRow(scope),
+    'Network and queues': troubleRow(scope),
     Transitions: transitionRow(scope),
-    'Asked beyond the sockets': askedRow(scope),
+    'Optional sources (--ask, --certificate)': askedRow(scope),
     Probe: probeRow(scope),
   });
 }
 
-/** The dashboard of all ensembles, which leads to that of each. */
+/** Returns the JSON of the overview dashboard, which links to each ensemble's dashboard. */
 export function fleetDashboard(settings: RuleSettings): string {
   const scope = everyEnsemble(settings);
   const builder = begun(
     'Quorum: all ensembles',
     'quorum-probe-fleet',
-    'Which of all ensembles have lost their quorum or are about to, and what the probes cost.',
+    'Ensembles that have lost their quorum or are about to, and the resource usage of the probes.',
   );
   for (const [index, label] of settings.by.slice(0, -1).entries()) {
     const before = settings.by.slice(0, index).map((each) => `${each}=~"$${each}"`);
     const series = `quorum_probe_ready{${before.join(',')}}`;
-    // `.*` takes series without the label too: with one cluster there is none.
+    // `.*` also matches series without the label. Single-cluster setups have no cluster label.
     builder.withVariable(labelVariable(label, series).multi(true).includeAll(true).allValue('.*'));
   }
   for (const mark of fleetMarks(scope)) builder.annotation(mark);

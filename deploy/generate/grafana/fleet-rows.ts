@@ -2,10 +2,10 @@ import { type Column, chart, figure, list } from './panels.ts';
 import type { Panels } from './rows.ts';
 import type { Scope } from './scope.ts';
 
-/** Where the dashboard of one ensemble is, in the same Grafana. */
+/** The Grafana UID of the dashboard for a single ensemble. */
 export const ENSEMBLE_UID = 'quorum-probe';
 
-/** How many ensembles there are and how many need somebody, then each by itself. */
+/** Builds the row that counts unhealthy ensembles and lists all ensembles. */
 export function overviewRow(scope: Scope): Panels {
   return [...figures(scope), ...tables(scope)];
 }
@@ -20,7 +20,7 @@ function figures({ recorded, records, ofTarget, settings }: Scope): Panels {
     figure(
       {
         title: 'Ensembles',
-        description: 'Ensembles that any probe watches.',
+        description: 'Ensembles that have at least one probe.',
         columns: 4,
         queries: [{ expr: `count(${recorded(inQuorumMax)})`, legend: '' }],
       },
@@ -28,27 +28,27 @@ function figures({ recorded, records, ofTarget, settings }: Scope): Panels {
     ),
     counted(
       'Without a quorum',
-      'Ensembles of which no member that can be seen is in a quorum.',
+      'Ensembles in which no scraped member is in a quorum.',
       `count(${recorded(inQuorumMax)} == 0) or vector(0)`,
     ),
     counted(
       'Without a leader',
-      'Ensembles of which no member that can be seen leads, in systems that have a leader.',
+      'Ensembles in which no scraped member is the leader. Only systems with a visible leader count.',
       `count(${having('leader')} == 0 and ${having('member|standalone')} == 0) or vector(0)`,
     ),
     counted(
-      'One loss from the end',
-      'Ensembles of three and more that have just a majority.',
+      'No failure tolerance',
+      'Ensembles of three or more voters that lose their quorum if one more voter fails.',
       `count(${recorded(marginMax)} == 0 and ${recorded(votersMax)} >= 3) or vector(0)`,
     ),
     counted(
       'Not ready',
-      'Pods whose readiness the probe refuses.',
+      'Pods that the probe reports as not ready.',
       `sum(${recorded(readyCount)}) - sum(${recorded(readySum)})`,
     ),
     counted(
-      'Probes not reached',
-      'Probes that Prometheus knows of and cannot scrape.',
+      'Probes down',
+      'Probes that Prometheus has discovered but cannot scrape.',
       `count(${ofTarget('up')}) - sum(${recorded(up)})`,
     ),
   ];
@@ -66,7 +66,7 @@ function tables({ recorded, records, settings }: Scope): Panels {
     list(
       {
         title: 'Each ensemble',
-        description: 'Its present figures; each leads to the dashboard of the ensemble.',
+        description: 'The current state of each ensemble. Click a name to open its dashboard.',
         columns: 14,
         queries: [
           each(recorded(records.inQuorumSum)),
@@ -87,8 +87,8 @@ function tables({ recorded, records, settings }: Scope): Panels {
     ),
     list(
       {
-        title: 'Alerts that fire',
-        description: 'Alerts of this set; the runbook has a section for each.',
+        title: 'Firing alerts',
+        description: 'The quorum-probe alerts that are firing. The runbook has a section for each.',
         columns: 10,
         queries: [{ expr: `ALERTS{${firing}}`, legend: '' }],
       },
@@ -96,7 +96,7 @@ function tables({ recorded, records, settings }: Scope): Panels {
         {
           field: 'alertname',
           heading: 'Alert',
-          link: { title: 'The runbook on alerts', url: `${runbookUrl}#alerts` },
+          link: { title: 'Open the runbook', url: `${runbookUrl}#alerts` },
         },
         { field: 'severity', heading: 'Severity' },
         ...by.map((label): Column => ({ field: label, heading: headingOf(label) })),
@@ -110,7 +110,7 @@ function headingOf(label: string): string {
   return `${label.charAt(0).toUpperCase()}${label.slice(1)}`;
 }
 
-/** A column of a label; that of the ensemble's own name leads to its dashboard. */
+/** Builds the table column for a label. The ensemble's name links to its dashboard. */
 function named(label: string, by: readonly string[]): Column {
   const heading = headingOf(label);
   if (label !== by.at(-1)) return { field: label, heading };
@@ -118,14 +118,14 @@ function named(label: string, by: readonly string[]): Column {
     (each) => `var-${each}=\${__data.fields.${headingOf(each)}:percentencode}`,
   );
   const url = `/d/${ENSEMBLE_UID}?${[`\${datasource:queryparam}`, ...variables].join('&')}`;
-  return { field: label, heading, link: { title: 'Its dashboard', url } };
+  return { field: label, heading, link: { title: 'Open the dashboard', url } };
 }
 
-/** What all the probes do and cost together. */
+/** Builds the row that shows the resource usage of all probes. */
 export function fleetProbeRow({ of, ofTarget }: Scope): Panels {
   const spread = (metric: string): { expr: string; legend: string }[] => [
-    { expr: `max(${metric})`, legend: 'the most' },
-    { expr: `quantile(0.5, ${metric})`, legend: 'half of them' },
+    { expr: `max(${metric})`, legend: 'maximum' },
+    { expr: `quantile(0.5, ${metric})`, legend: 'median' },
   ];
   return [
     chart({

@@ -1,10 +1,10 @@
-/** `npm run dashboard`: writes the dashboards, with your own labels and addresses where they are given. */
+/** `npm run dashboard` writes the Grafana dashboards. Its options override the labels and URLs. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { commandOf, type RuleSettings, usageOf } from '../prometheus/settings.ts';
 import { ensembleDashboard, fleetDashboard } from './dashboard.ts';
 
-/** Every dashboard of this folder by its file, made with these settings. */
+/** Returns the JSON of each dashboard, by file name. */
 export function dashboardFiles(settings: RuleSettings): ReadonlyMap<string, string> {
   return new Map([
     ['dashboard.json', ensembleDashboard(settings)],

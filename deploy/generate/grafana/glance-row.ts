@@ -3,7 +3,7 @@ import type { Panels } from './rows.ts';
 import type { Scope } from './scope.ts';
 import { READY, ROLES } from './states.ts';
 
-/** What the ensemble is now: figures, roles, readiness, findings, members. */
+/** Builds the row that summarizes an ensemble: vote counts, roles, readiness and findings. */
 export function glanceRow(scope: Scope): Panels {
   return [...figures(scope), ...timelines(scope), ...tables(scope)];
 }
@@ -15,7 +15,7 @@ function figures({ recorded, records }: Scope): Panels {
     figure(
       {
         title: 'In quorum',
-        description: 'Members that are in a quorum, by their own sockets.',
+        description: 'Members that are in a quorum according to their own probes.',
         columns,
         queries: [{ expr: recorded(inQuorumSum), legend: 'members' }],
       },
@@ -33,7 +33,7 @@ function figures({ recorded, records }: Scope): Panels {
     figure(
       {
         title: 'Voters',
-        description: 'Voters that the probes were told of.',
+        description: 'The number of voters in the ensemble.',
         columns,
         queries: [{ expr: recorded(votersMax), legend: 'voters' }],
       },
@@ -42,7 +42,7 @@ function figures({ recorded, records }: Scope): Panels {
     figure(
       {
         title: 'Margin',
-        description: 'Voters that may still be lost. The leader knows.',
+        description: 'How many more voters can fail before the quorum is lost.',
         columns,
         queries: [{ expr: recorded(marginMax), legend: 'voters' }],
       },
@@ -51,7 +51,7 @@ function figures({ recorded, records }: Scope): Panels {
     figure(
       {
         title: 'Ready',
-        description: 'Pods whose readiness the probe gives.',
+        description: 'Pods that the probe reports as ready.',
         columns,
         queries: [{ expr: recorded(readySum), legend: 'pods' }],
       },
@@ -77,7 +77,7 @@ function timelines({ of }: Scope): Panels {
     timeline(
       {
         title: 'Role',
-        description: 'What each member is, by who listens and who dials whom.',
+        description: 'The role of each member. A learner is a follower or an observer.',
         columns: 12,
         queries: [{ expr: role, legend: '{{pod}}' }],
       },
@@ -86,7 +86,7 @@ function timelines({ of }: Scope): Panels {
     timeline(
       {
         title: 'Readiness',
-        description: 'Lost at once, won when the quorum has held for the settling time.',
+        description: 'A member becomes unready immediately, and becomes ready again once its quorum is stable.',
         columns: 12,
         queries: [{ expr: `max by (pod) (${of('ready')})`, legend: '{{pod}}' }],
       },
@@ -102,7 +102,7 @@ function tables({ of, ofTarget, settings }: Scope): Panels {
       {
         title: 'Findings',
         description:
-          'Critical findings and warnings that hold now; each leads to its section of the runbook.',
+          'Active critical and warning findings. Click a finding to open its runbook section.',
         columns: 8,
         queries: [{ expr: `${of('finding', 'severity!="info"')} == 1`, legend: '' }],
       },
@@ -113,7 +113,7 @@ function tables({ of, ofTarget, settings }: Scope): Panels {
           field: 'code',
           heading: 'Finding',
           link: {
-            title: 'The runbook on this finding',
+            title: 'Open the runbook',
             url: `${settings.runbookUrl}#\${__data.fields.Finding}`,
           },
         },
@@ -122,7 +122,7 @@ function tables({ of, ofTarget, settings }: Scope): Panels {
     list(
       {
         title: 'Checks that warn or fail',
-        description: 'Each expectation that is not met now; what cannot be judged is left out.',
+        description: 'Checks that currently warn or fail. Checks with an unknown result are omitted.',
         columns: 8,
         queries: [{ expr: `${of('check', 'status=~"warn|fail"')} == 1`, legend: '' }],
       },
@@ -135,7 +135,7 @@ function tables({ of, ofTarget, settings }: Scope): Panels {
     list(
       {
         title: 'Members',
-        description: 'The pods whose probes are scraped; each leads to its status page.',
+        description: 'The scraped pods. Click a pod to open its status page.',
         columns: 8,
         queries: [
           { expr: each(ofTarget('up')), legend: '' },
@@ -153,15 +153,18 @@ function tables({ of, ofTarget, settings }: Scope): Panels {
 }
 
 const PROBE = [
-  { value: 0, text: 'not reached', color: 'red' },
+  { value: 0, text: 'down', color: 'red' },
   { value: 1, text: 'scraped', color: 'green' },
 ];
 
-/** The address of a status page, filled in by Grafana from the row and from the dashboard's variables. */
+/**
+ * Builds the link to a status page. Grafana fills it in from the table row and the dashboard
+ * variables.
+ */
 function pageLink(pageUrl: string, by: readonly string[]): { title: string; url: string } {
   const url = by
     .reduce((all, label) => all.replaceAll(`{${label}}`, `\${${label}}`), pageUrl)
     .replaceAll('{pod}', `\${__data.fields.Member}`)
     .replaceAll('{instance}', `\${__data.fields.Address}`);
-  return { title: 'Its status page', url };
+  return { title: 'Open the status page', url };
 }

@@ -3,15 +3,15 @@ import type { Panels } from './rows.ts';
 import type { Scope } from './scope.ts';
 import { LINKED } from './states.ts';
 
-/** Clients come and go: no number of them is expected. */
+/** Excludes client ports, which have no expected number of connections. */
 const PEERS_ONLY = 'port_role!="client"';
 
-/** The links with the peers. */
+/** Builds the row about connections between members. */
 export function linkRow({ of }: Scope): Panels {
   return [
     chart({
       title: 'Links',
-      description: 'Established links by port and direction, a proxy’s extra sockets folded away.',
+      description: 'Established connections by port and direction. A connection through a mesh proxy counts once.',
       columns: 12,
       queries: [
         {
@@ -21,9 +21,9 @@ export function linkRow({ of }: Scope): Panels {
       ],
     }),
     chart({
-      title: 'Links that are missing',
+      title: 'Missing links',
       description:
-        'Expected for the role, less those there are. Idle-cut election links are harmless.',
+        'Expected connections minus established connections. Election connections that were closed while idle are harmless.',
       columns: 12,
       queries: [
         {
@@ -45,7 +45,7 @@ export function linkRow({ of }: Scope): Panels {
     ),
     chart({
       title: 'Links opened and lost',
-      description: 'With peers, per minute. A steady rate is churn.',
+      description: 'Peer connections opened and lost per minute. A sustained rate means that members keep reconnecting.',
       columns: 12,
       queries: [
         {
@@ -61,13 +61,13 @@ export function linkRow({ of }: Scope): Panels {
   ];
 }
 
-/** How the peers are heard, where the kernel says it (netlink). */
+/** Builds the row of per-peer TCP statistics, which are available only through netlink. */
 export function peerRow({ of }: Scope): Panels {
   const byPeer = '{{pod}} to {{peer}}';
   return [
     chart({
-      title: 'Last heard',
-      description: 'Since when nothing came from a peer. A healthy one is heard at each heartbeat.',
+      title: 'Time since last data',
+      description: 'Time since data last arrived from each peer. A healthy peer sends data at every heartbeat.',
       columns: 8,
       unit: 's',
       queries: [{ expr: `max by (pod, peer) (${of('peer_last_heard_seconds')})`, legend: byPeer }],
@@ -81,7 +81,7 @@ export function peerRow({ of }: Scope): Panels {
     }),
     chart({
       title: 'Bytes retransmitted',
-      description: 'Per second, to each peer: a lossy way shows here first.',
+      description: 'Bytes retransmitted to each peer per second. This is the earliest sign of packet loss.',
       columns: 8,
       unit: 'Bps',
       queries: [
@@ -94,12 +94,12 @@ export function peerRow({ of }: Scope): Panels {
   ];
 }
 
-/** Links, queues and counters in which trouble shows first. */
+/** Builds the row of queues and TCP counters that reveal network faults and hung servers. */
 export function troubleRow({ of }: Scope): Panels {
   return [
     chart({
       title: 'Stalled links',
-      description: 'Established, but data is being retransmitted, or the peer accepts none.',
+      description: 'Established connections that are retransmitting or whose peer has a zero receive window.',
       columns: 12,
       queries: [
         {
@@ -122,7 +122,7 @@ export function troubleRow({ of }: Scope): Panels {
     }),
     chart({
       title: 'Accept queue',
-      description: 'Connections that the server has not accepted. It should stay at none.',
+      description: 'Connections that the server has not accepted yet. The value should stay at zero.',
       columns: 12,
       queries: [
         {
@@ -146,7 +146,7 @@ export function troubleRow({ of }: Scope): Panels {
     chart({
       title: 'Failed attempts and resets',
       description:
-        'The pod’s TCP counters, per second. Together they are how delivery to loopback looks.',
+        'The pod’s TCP counters, per second. Both rise if a mesh proxy forwards peer traffic to a closed loopback port.',
       columns: 12,
       queries: [
         {

@@ -15,14 +15,14 @@ import { PanelBuilder as TableBuilder } from '@grafana/grafana-foundation-sdk/ta
 import { PanelBuilder as TimeseriesBuilder } from '@grafana/grafana-foundation-sdk/timeseries';
 import type { State } from './states.ts';
 
-/** The Prometheus that the variable `datasource` names. */
+/** Refers to the Prometheus data source that is selected in the `datasource` variable. */
 export const datasource = { type: 'prometheus', uid: '$datasource' };
 
-/** What a panel shows: its title, what to read from it, and its queries by legend. */
+/** The options that all panel types share. */
 export interface PanelSpec {
   readonly title: string;
   readonly description: string;
-  /** Of the 24 columns of a row. */
+  /** The panel's width. A dashboard is 24 columns wide. */
   readonly columns: number;
   readonly unit?: string;
   readonly queries: readonly { readonly expr: string; readonly legend: string }[];
@@ -57,15 +57,15 @@ function letter(index: number): string {
   return String.fromCharCode(65 + index);
 }
 
-/** Lines over time. */
+/** Builds a time series panel. */
 export function chart(spec: PanelSpec): TimeseriesBuilder {
   return queried(new TimeseriesBuilder(), spec, 7).lineWidth(1).fillOpacity(8);
 }
 
-/** Which figures are good: at least so many, or at most. */
+/** The range of healthy values, as an inclusive minimum or maximum. */
 export type Good = { readonly from: number } | { readonly upTo: number };
 
-/** One figure, green where it is good and red elsewhere. */
+/** Builds a stat panel that is green inside the healthy range and red outside it. */
 export function figure(spec: PanelSpec, good: Good): StatBuilder {
   const steps =
     'from' in good
@@ -78,7 +78,7 @@ export function figure(spec: PanelSpec, good: Good): StatBuilder {
           { value: good.upTo + 1, color: 'red' },
         ];
   return queried(new StatBuilder(), spec, 4)
-    .noValue('not known')
+    .noValue('unknown')
     .thresholds(new ThresholdsConfigBuilder().mode(ThresholdsMode.Absolute).steps(steps));
 }
 
@@ -94,29 +94,33 @@ function mappings(states: readonly State[]): ValueMapping[] {
       type: MappingType.SpecialValue,
       options: {
         match: SpecialValueMatch.NullAndNan,
-        result: { text: 'not known', color: 'gray', index: states.length },
+        result: { text: 'unknown', color: 'gray', index: states.length },
       },
     },
   ];
 }
 
-/** A band of words for each member over time. */
+/** Builds a state timeline panel with one lane per series. */
 export function timeline(spec: PanelSpec, states: readonly State[]): StateTimelineBuilder {
   return queried(new StateTimelineBuilder(), spec, 6).mappings(mappings(states)).fillOpacity(70);
 }
 
 /** A column of a table. */
 export interface Column {
-  /** The label, or `Value` of a table's only query, or `Value #A`, `Value #B` … of several. */
+  /**
+   * A label name or a value field: `Value` for one query, or `Value #A`, `Value #B` for several.
+   */
   readonly field: string;
   readonly heading: string;
-  /** Where a click on a cell leads; `${__data.fields.Heading}` stands for a cell of the row. */
+  /**
+   * The cell's link. Grafana replaces `${__data.fields.Heading}` with that cell of the same row.
+   */
   readonly link?: { readonly title: string; readonly url: string };
-  /** Words for the figures of the column. */
+  /** Maps the column's numeric values to text and color. */
   readonly states?: readonly State[];
 }
 
-/** The present series as rows: those of several queries with the same labels are one row. */
+/** Builds a table of instant queries. Series with the same labels are merged into one row. */
 export function list(spec: PanelSpec, columns: readonly Column[]): TableBuilder {
   const panel = new TableBuilder()
     .title(spec.title)

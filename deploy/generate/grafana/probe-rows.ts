@@ -3,7 +3,7 @@ import type { Panels } from './rows.ts';
 import type { Scope } from './scope.ts';
 import { VERDICTS } from './states.ts';
 
-/** What each member was, and who led. */
+/** Builds the row that shows leader changes and each member's verdict over time. */
 export function transitionRow({ of }: Scope): Panels {
   const verdict = VERDICTS.map(
     ({ value, text }) => `sum by (pod) (${of('verdict', `verdict="${text}"`)}) * ${value}`,
@@ -11,7 +11,7 @@ export function transitionRow({ of }: Scope): Panels {
   return [
     chart({
       title: 'Changes of leader',
-      description: 'Times a member took or lost the lead in the last 15 minutes: two a change.',
+      description: 'How often each member gained or lost leadership in the last 15 minutes.',
       columns: 12,
       queries: [
         {
@@ -32,13 +32,13 @@ export function transitionRow({ of }: Scope): Panels {
   ];
 }
 
-/** What was asked beyond the sockets, where `--ask` is on: without it these show no data. */
+/** Builds the row for optional sources. Its panels are empty without `--ask` or `--certificate`. */
 export function askedRow({ of }: Scope): Panels {
   return [
     timeline(
       {
-        title: 'Answers of the other probes',
-        description: 'Whether a peer’s own probe answers this one (--ask peers).',
+        title: 'Responses from peer probes',
+        description: 'Whether each peer’s probe responds to this probe (--ask peers).',
         columns: 12,
         queries: [
           { expr: `max by (pod, peer) (${of('peer_probe_up')})`, legend: '{{pod}} to {{peer}}' },
@@ -48,8 +48,8 @@ export function askedRow({ of }: Scope): Panels {
     ),
     timeline(
       {
-        title: 'Answers of server and proxy',
-        description: 'Whether the server (--ask srvr) and the mesh proxy (--ask envoy) answer.',
+        title: 'Responses from server and proxy',
+        description: 'Whether the server (--ask server) and the mesh proxy (--ask envoy) respond.',
         columns: 12,
         queries: [
           { expr: `max by (pod) (${of('server_answers')})`, legend: '{{pod}} server' },
@@ -61,7 +61,7 @@ export function askedRow({ of }: Scope): Panels {
     chart({
       title: 'Time until a certificate expires',
       description:
-        'Of the certificate that the probe was given (--certificate); below 0 it has expired.',
+        'The remaining validity of the certificate in --certificate. A negative value means that it has expired.',
       columns: 24,
       unit: 's',
       queries: [
@@ -75,11 +75,11 @@ export function askedRow({ of }: Scope): Panels {
 }
 
 const ANSWERS = [
-  { value: 0, text: 'no answer', color: 'red' },
-  { value: 1, text: 'answers', color: 'green' },
+  { value: 0, text: 'no response', color: 'red' },
+  { value: 1, text: 'responding', color: 'green' },
 ];
 
-/** What the probes themselves do and cost. */
+/** Builds the row that shows the probes' scans, errors and resource usage. */
 export function probeRow(scope: Scope): Panels {
   return [...scans(scope), ...costs(scope)];
 }
@@ -88,7 +88,7 @@ function scans({ of }: Scope): Panels {
   return [
     chart({
       title: 'Scan duration',
-      description: 'Time from the first byte read to the last; it grows with the node’s sockets.',
+      description: 'Time to read the socket table. It grows with the number of sockets on the node.',
       columns: 8,
       unit: 's',
       queries: [{ expr: `max by (pod) (${of('scan_duration_seconds')})`, legend: '{{pod}}' }],
@@ -106,7 +106,7 @@ function scans({ of }: Scope): Panels {
     }),
     chart({
       title: 'Age of the last scan',
-      description: 'Past a minute the probe’s figures are old.',
+      description: 'If the last scan is more than a minute old, the probe’s metrics are out of date.',
       columns: 8,
       unit: 's',
       queries: [
@@ -132,7 +132,7 @@ function costs({ of, ofTarget }: Scope): Panels {
     }),
     chart({
       title: 'CPU of the probes',
-      description: 'Share of one core that each probe uses, its scans and its answers together.',
+      description: 'Share of one core that each probe uses for scans and HTTP requests.',
       columns: 8,
       unit: 'percentunit',
       queries: [
@@ -144,7 +144,7 @@ function costs({ of, ofTarget }: Scope): Panels {
     }),
     chart({
       title: 'Errors of the probes',
-      description: 'In 10 minutes, over all members; names-failed are look-ups of members’ names.',
+      description: 'Errors of all probes in the last 10 minutes. names-failed counts failed DNS lookups.',
       columns: 8,
       queries: [
         {

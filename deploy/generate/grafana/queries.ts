@@ -1,6 +1,6 @@
 import * as z from 'zod';
 
-/** A query of a dashboard: where it stands there, and what it asks. */
+/** A dashboard query, with the name of the panel, variable or annotation that contains it. */
 export interface DashboardQuery {
   readonly at: string;
   readonly of: 'panel' | 'variable' | 'annotation';
@@ -27,7 +27,7 @@ const dashboardSchema = z.looseObject({
   }),
 });
 
-/** Every query of a dashboard's JSON, its variables' and annotations' too, with Grafana's variables in it. */
+/** Extracts all queries from a dashboard's JSON. Grafana variables are not expanded. */
 export function queriesOf(dashboard: string): readonly DashboardQuery[] {
   const { panels, templating, annotations } = dashboardSchema.parse(JSON.parse(dashboard));
   return [

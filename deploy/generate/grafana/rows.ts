@@ -10,10 +10,10 @@ import {
 } from '@grafana/grafana-foundation-sdk/dashboard';
 import { datasource } from './panels.ts';
 
-/** Panels that stand in one row. */
+/** The panels of one dashboard row. */
 export type Panels = readonly Builder<Panel>[];
 
-/** What the dashboards have in common: one Prometheus, the same time for all panels, rows with a title. */
+/** Creates an empty dashboard with the shared data source, time range and refresh interval. */
 export function begun(title: string, uid: string, description: string): DashboardBuilder {
   return new DashboardBuilder(title)
     .uid(uid)
@@ -27,7 +27,7 @@ export function begun(title: string, uid: string, description: string): Dashboar
     );
 }
 
-/** Adds rows of panels under their titles, and writes the dashboard as Grafana imports it. */
+/** Adds the rows, keyed by title, and returns the dashboard's JSON. */
 export function written(builder: DashboardBuilder, rows: Readonly<Record<string, Panels>>): string {
   for (const [title, panels] of Object.entries(rows)) {
     builder.withRow(new RowBuilder(title));
@@ -36,7 +36,7 @@ export function written(builder: DashboardBuilder, rows: Readonly<Record<string,
   return `${JSON.stringify(builder.build(), null, 2)}\n`;
 }
 
-/** A variable that holds the values of a label, among the series of a query. */
+/** Builds a dashboard variable that offers the values of `label` in `series`. */
 export function labelVariable(label: string, series: string): QueryVariableBuilder {
   return new QueryVariableBuilder(label)
     .label(`${label.charAt(0).toUpperCase()}${label.slice(1)}`)

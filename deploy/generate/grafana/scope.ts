@@ -2,19 +2,24 @@ import type { RecordingRule, Records } from '../prometheus/records.ts';
 import { recordsOf } from '../prometheus/records.ts';
 import type { RuleSettings } from '../prometheus/settings.ts';
 
-/** What the queries of a dashboard are limited to by its variables. */
+/** Builds PromQL selectors that are filtered by the dashboard's variables. */
 export interface Scope {
   readonly settings: RuleSettings;
   readonly records: Records;
-  /** A metric of the probe, named without `quorum_probe_`; `more` narrows it further. */
+  /**
+   * Selects a probe metric, given without the `quorum_probe_` prefix, with optional extra matchers.
+   */
   of(metric: string, more?: string): string;
-  /** A metric of the probe's process, or `up`: such names are other programs' too. */
+  /**
+   * Selects `up` or a process metric. It also matches on `job`, because other targets have them
+   * too.
+   */
   ofTarget(metric: string): string;
-  /** What a recording rule has recorded. */
+  /** Selects the output of a recording rule. */
   recorded(rule: RecordingRule, more?: string): string;
 }
 
-/** One ensemble: a variable for each label that names it. */
+/** Creates the scope that selects exactly one ensemble. */
 export function oneEnsemble(settings: RuleSettings): Scope {
   return scopeOf(
     settings,
@@ -22,7 +27,7 @@ export function oneEnsemble(settings: RuleSettings): Scope {
   );
 }
 
-/** Every ensemble of the clusters and namespaces that are chosen, one or many of each. */
+/** Creates the scope that selects every ensemble in the chosen clusters and namespaces. */
 export function everyEnsemble(settings: RuleSettings): Scope {
   return scopeOf(
     settings,

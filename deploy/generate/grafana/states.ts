@@ -1,4 +1,4 @@
-/** A number's word and colour. */
+/** The text and color that Grafana displays for a numeric value. */
 export interface State {
   readonly value: number;
   readonly text: string;

@@ -2,7 +2,7 @@ import type { Records } from './records.ts';
 import { groupingOf, type RuleSettings } from './settings.ts';
 import type { Words } from './text.ts';
 
-/** Every alert there is. */
+/** The names of all alerts. */
 export type AlertName =
   | 'QuorumLost'
   | 'QuorumNoLeader'
@@ -30,29 +30,32 @@ export type AlertName =
   | 'QuorumProbeLogDropped'
   | 'QuorumProbeUnlabelled';
 
-/** One alert: `critical` is a page, for what an ensemble has lost or is about to; the rest is `warning`. */
+/**
+ * An alerting rule. Only alerts about an ensemble that fails, or is about to fail, are `critical`
+ * and page someone.
+ */
 export interface Alert {
   readonly name: AlertName;
   readonly expr: string;
-  /** How long the expression must hold first, as Prometheus writes it; absent for at once. */
+  /** How long the expression must be true before the alert fires, as a Prometheus duration. */
   readonly for?: string;
   readonly severity: 'critical' | 'warning';
   readonly summary: string;
   readonly description: string;
-  /** Alerts of the same ensemble that say what this one follows from: it is not sent beside them. */
+  /** Alerts that inhibit this alert while they fire for the same ensemble. */
   readonly followsFromEnsemble?: readonly AlertName[];
-  /** The same, of the same pod. */
+  /** Alerts that inhibit this alert while they fire for the same pod. */
   readonly followsFromPod?: readonly AlertName[];
 }
 
-/** What alerts are written with. */
+/** The inputs from which alerts are built. */
 export interface Makings {
   readonly settings: RuleSettings;
   readonly words: Words;
   readonly records: Records;
 }
 
-/** `max by (…)` over the labels of the ensemble and more. */
+/** Wraps `expr` in `max by (…)` over the ensemble's labels and any extra labels. */
 export function maxBy(settings: RuleSettings, more: readonly string[], expr: string): string {
   return `max by (${[...groupingOf(settings), ...more].join(', ')}) (${expr})`;
 }

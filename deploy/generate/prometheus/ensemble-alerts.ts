@@ -15,7 +15,9 @@ export function ensembleAlerts(makings: Makings): readonly Alert[] {
   ];
 }
 
-/** Without delay: the proxies of a mesh may end the quorum within a minute. */
+/**
+ * This alert has no `for` clause because mesh proxies can close the connections within a minute.
+ */
 function atRisk({ settings, words }: Makings): Alert {
   const found = words.ofEnsemble({
     metric: 'quorum_probe_finding',
@@ -29,8 +31,8 @@ function atRisk({ settings, words }: Makings): Alert {
     name: 'QuorumAtRisk',
     expr: `${maxBy(settings, [], 'quorum_probe_finding{code="quorum-at-risk"}')} == 1`,
     severity: 'warning',
-    summary: `${words.ensemble} will lose its quorum, though all is well now.`,
-    description: `The members of ${words.ensemble} are connected, and could not connect anew: the next election or restart ends the quorum, or the mesh does within a minute. These members have found it:${found}. Their reports say why, and what to do.`,
+    summary: `${words.ensemble} works now but is about to lose its quorum.`,
+    description: `The members of ${words.ensemble} are connected but cannot open new connections to each other. The quorum can be lost at the next election or restart, or within a minute if the mesh drains the connections. Reported by:${found}. Their reports give the cause and the remedy.`,
     followsFromEnsemble: ['QuorumLost', 'QuorumNoLeader'],
   };
 }
@@ -45,7 +47,7 @@ function outOfQuorum({ words }: Makings): string {
   });
 }
 
-/** The page takes the place of the members' own alerts, so it names their findings. */
+/** Ensemble alerts inhibit the member alerts, so their descriptions list the members' findings. */
 function criticalFindings({ words }: Makings): string {
   return words.ofEnsemble({
     metric: 'quorum_probe_finding',
@@ -65,7 +67,7 @@ function lost(makings: Makings): Alert {
     for: '1m',
     severity: 'critical',
     summary: `${words.ensemble} has no quorum.`,
-    description: `No member of ${words.ensemble} that can be seen is in a quorum:${outOfQuorum(makings)}. ${withoutQuorum(settings)} Critical findings:${criticalFindings(makings)}.`,
+    description: `None of the scraped members of ${words.ensemble} is in a quorum:${outOfQuorum(makings)}. ${withoutQuorum(settings)} Critical findings:${criticalFindings(makings)}.`,
   };
 }
 
@@ -84,7 +86,7 @@ function leaders({ settings, words, records }: Makings): readonly Alert[] {
   return [
     {
       name: 'QuorumNoLeader',
-      // Only when every member was seen: the leader's own probe may be the one that is missing.
+      // Every member must be scraped, because a missing probe could be the leader's.
       expr: [
         `sum by (${of}) (${roles.record}{role="leader"}) == 0`,
         `and sum by (${of}) (${roles.record}{role=~"learner|looking|absent"}) >= ${votersMax.record}`,
@@ -93,17 +95,17 @@ function leaders({ settings, words, records }: Makings): readonly Alert[] {
       for: '1m',
       severity: 'critical',
       summary: `${words.ensemble} has no leader.`,
-      description: `All members of ${words.ensemble} were seen and none leads. Looking for one:${having('looking')}.`,
+      description: `All members of ${words.ensemble} were scraped and none is the leader. Members in a leader election:${having('looking')}.`,
       followsFromEnsemble: ['QuorumLost'],
     },
     {
       name: 'QuorumTwoLeaders',
       expr: `sum by (${of}) (${roles.record}{role="leader"}) > 1`,
-      // A leader that was cut off goes on until its own time-out.
+      // A partitioned leader keeps its role until its own timeout expires.
       for: '1m',
       severity: 'critical',
       summary: `${words.ensemble} has {{ $value }} leaders.`,
-      description: `Several members of ${words.ensemble} have behaved as leader:${having('leader')}. The network between them is split, or they belong to different ensembles.`,
+      description: `Several members of ${words.ensemble} act as the leader:${having('leader')}. Either a network partition separates them, or they have different voter lists and this is a split brain.`,
       followsFromEnsemble: ['QuorumLost'],
     },
   ];
@@ -123,8 +125,8 @@ function margins(makings: Makings): readonly Alert[] {
     {
       name: 'QuorumMarginZero',
       expr: `${marginMax.record} == 0\nand ${votersMax.record} >= 3`,
-      // Longer than Kubernetes needs to mend the loss of a node by itself: five minutes until the pod is
-      // evicted, six until its volume is let go, and the start of the server.
+      // Kubernetes recovers from a node failure in less time: five minutes to evict the pod, six
+      // minutes to detach its volume, and then the server's startup.
       for: '15m',
       severity: 'critical',
       summary: `${words.ensemble} loses its quorum with one more failure.`,
@@ -146,8 +148,8 @@ function margins(makings: Makings): readonly Alert[] {
 function flapping({ settings, words }: Makings): Alert {
   return {
     name: 'QuorumLeaderFlapping',
-    // A change of leader is two changes of this series. A rolling restart makes two or three changes of
-    // leader, each pod's first sample included.
+    // Each leader change counts twice, once for the old leader and once for the new one. A rolling
+    // restart causes two or three leader changes and stays below the threshold.
     expr: `sum by (${groupingOf(settings).join(', ')}) (changes(quorum_probe_member_role{role="leader"}[15m])) >= 8`,
     severity: 'warning',
     summary: `${words.ensemble} keeps changing leaders.`,

@@ -4,7 +4,7 @@ import { alertmanagerPart } from './inhibition.ts';
 import { asYaml, prometheusRule, ruleFile } from './rules.ts';
 import { commandOf, type RuleSettings, usageOf } from './settings.ts';
 
-/** Every generated file of this folder by its name, made with these settings. */
+/** Returns the contents of the rule files and the Alertmanager configuration, by file name. */
 export function generatedFiles(settings: RuleSettings): ReadonlyMap<string, string> {
   return new Map([
     ['rules.yaml', asYaml(ruleFile(settings))],

@@ -2,14 +2,14 @@ import type { Alert, AlertName } from './alert.ts';
 import { alertsOf } from './rules.ts';
 import { groupingOf, type RuleSettings } from './settings.ts';
 
-/** One rule of Alertmanager: while a source fires, no target with the same labels is sent. */
+/** An Alertmanager inhibition rule. A firing source alert mutes target alerts with equal labels. */
 export interface InhibitRule {
   readonly source_matchers: readonly string[];
   readonly target_matchers: readonly string[];
   readonly equal: readonly string[];
 }
 
-/** The inhibition rules, one for each alert that others follow from, and what belongs with them. */
+/** Builds one inhibition rule for each alert that explains other alerts. */
 export function inhibitRules(settings: RuleSettings): readonly InhibitRule[] {
   const alerts = alertsOf(settings);
   const by = groupingOf(settings);
@@ -37,7 +37,9 @@ function rulesFor(
   });
 }
 
-/** A configuration of Alertmanager that sends one page for one cause; its receivers are to be filled in. */
+/**
+ * Builds an Alertmanager configuration that sends one page per cause. Users fill in the receivers.
+ */
 export function alertmanagerPart(settings: RuleSettings): unknown {
   return {
     route: {

@@ -3,14 +3,14 @@ import { FINDING_CODES } from '../../../src/model/findings.ts';
 import { CHECK_STATUSES, MEMBER_ROLES, VERDICTS } from '../../../src/model/vocabulary.ts';
 import { PROFILES } from '../../../src/profiles/index.ts';
 
-/** One step of relabelling scraped series, as a scrape configuration has it. */
+/** An entry of `metric_relabel_configs` in a Prometheus scrape configuration. */
 export interface Relabelling {
   readonly source_labels: readonly string[];
   readonly regex: string;
   readonly action: 'keep' | 'drop';
 }
 
-/** One use of a metric in a query: what its labels must be. */
+/** A metric name and its label matchers, as they appear in a query. */
 interface Use {
   readonly metric: string;
   readonly matchers: readonly Matcher[];
@@ -22,7 +22,7 @@ interface Matcher {
   readonly value: string;
 }
 
-/** The values of labels that have a fixed list of them. */
+/** All possible values of the labels that are enumerations. */
 const VALUES: Readonly<Record<string, readonly string[]>> = {
   status: CHECK_STATUSES,
   verdict: VERDICTS,
@@ -37,8 +37,8 @@ const VALUES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * Relabelling that keeps the metrics that are used in these queries and drops, of their series, those with
- * label values that no query asks for. A query finds the same series with it as without it.
+ * Builds relabeling rules that drop the metrics and label values that none of `queries` selects.
+ * Every query returns the same result with and without these rules.
  */
 export function keepListFor(queries: readonly string[]): readonly Relabelling[] {
   const uses = queries.flatMap(usesIn);
@@ -65,14 +65,14 @@ function unusedValues(name: string, uses: readonly Use[]): Relabelling[] {
 }
 
 function refuses(matcher: Matcher, label: string, value: string): boolean {
-  // A variable of a dashboard may stand for any value.
+  // A dashboard variable can expand to any value.
   if (matcher.label !== label || matcher.value.includes('$')) return false;
   const pattern = new RegExp(`^(?:${matcher.value})$`);
   const isMatch = matcher.operator.endsWith('~') ? pattern.test(value) : matcher.value === value;
   return matcher.operator.startsWith('!') ? isMatch : !isMatch;
 }
 
-/** Each use of a metric of the probe in a query, or in a template that asks one. */
+/** Finds the selectors of probe metrics in a query or in an annotation template. */
 function usesIn(query: string): Use[] {
   return METRICS.flatMap(({ name }) =>
     [...query.matchAll(new RegExp(`(?<![\\w:])${name}(?![\\w:])(?:\\{([^}]*)\\})?`, 'g'))].map(

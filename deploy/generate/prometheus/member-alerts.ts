@@ -3,7 +3,7 @@ import { type Alert, type AlertName, type Makings, maxBy } from './alert.ts';
 import { certificateExpiring } from './certificate-alert.ts';
 import { groupingOf } from './settings.ts';
 
-/** Critical findings that an alert of another name already stands for. */
+/** Critical findings that have a dedicated alert. */
 const TOLD_ELSEWHERE: Readonly<Partial<Record<FindingCode, AlertName>>> = {
   'stale-scan': 'QuorumProbeStale',
   'partial-partition': 'QuorumPartialPartition',
@@ -13,7 +13,7 @@ const TOLD_ELSEWHERE: Readonly<Partial<Record<FindingCode, AlertName>>> = {
   'no-quorum': 'QuorumMemberOut',
 };
 
-/** Critical findings that QuorumCriticalFinding stands for. */
+/** Critical findings that the generic QuorumCriticalFinding alert covers. */
 export const OTHER_CRITICAL_FINDINGS: readonly FindingCode[] = FINDING_CODES.filter(
   ({ code, severity }) => severity === 'critical' && TOLD_ELSEWHERE[code] === undefined,
 ).map(({ code }) => code);
@@ -66,13 +66,14 @@ function symptoms({ settings, words, records }: Makings): readonly Alert[] {
       for: '10m',
       severity: 'warning',
       summary: `The probe in ${words.pod} does not know the state of its member.`,
-      description: `The verdict on ${words.pod} has been unknown for 10 minutes: what the probe sees, or was configured with, is not enough. Findings:${findings}.`,
+      description: `The verdict for ${words.pod} has been unknown for 10 minutes because the probe lacks configuration or cannot read all sockets. Findings:${findings}.`,
       followsFromEnsemble: ENSEMBLE_HAS_LOST,
       followsFromPod: [...CAUSES, 'QuorumMembersMisnamed', 'QuorumProbeStale'],
     },
     {
       name: 'QuorumMemberNotReady',
-      // Of a lost quorum it would say nothing new, and cost the texts of all its members at each evaluation.
+      // Ensembles without a quorum are excluded. QuorumLost covers them, and expanding the
+      // description for each of their members at every evaluation is expensive.
       expr: `${maxBy(settings, ['pod'], 'quorum_probe_ready')} == 0\nunless on (${groupingOf(settings).join(', ')}) ${records.inQuorumMax.record} == 0`,
       for: '15m',
       severity: 'warning',
@@ -107,7 +108,7 @@ function causes({ settings, words }: Makings): readonly Alert[] {
       for: '5m',
       severity: 'warning',
       summary: `${words.pod} has the critical finding {{ $labels.code }}.`,
-      description: `The probe in ${words.pod} has found {{ $labels.code }} for 5 minutes. The runbook has a section on it.`,
+      description: `The probe in ${words.pod} has reported {{ $labels.code }} for 5 minutes. See the runbook section with that name.`,
       followsFromEnsemble: ENSEMBLE_HAS_LOST,
       followsFromPod: ['QuorumMeshLoopbackDelivery'],
     },
@@ -117,7 +118,7 @@ function causes({ settings, words }: Makings): readonly Alert[] {
       for: '30s',
       severity: 'warning',
       summary: `${words.pod} has a stalled {{ $labels.port_role }} link.`,
-      description: `{{ $value }} {{ $labels.port_role }} links of ${words.pod} are established but get no answer. Peers without a working link:${unlinked}.`,
+      description: `{{ $value }} {{ $labels.port_role }} links of ${words.pod} are established, but the peer does not respond. Peers without a working link:${unlinked}.`,
       followsFromEnsemble: [
         ...ENSEMBLE_HAS_LOST,
         'QuorumMembersMissing',
@@ -130,7 +131,7 @@ function causes({ settings, words }: Makings): readonly Alert[] {
       expr: `${maxBy(settings, ['pod'], 'quorum_probe_finding{code="mesh-loopback-delivery"}')} == 1`,
       for: '1m',
       severity: 'warning',
-      summary: `The mesh delivers the peers of ${words.pod} to loopback.`,
+      summary: `The service mesh forwards peer traffic for ${words.pod} to loopback.`,
       description: `${words.pod} listens for its peers on the pod's address, and the mesh proxy delivers their connections to 127.0.0.1, so it can never join the quorum.`,
       followsFromEnsemble: ENSEMBLE_HAS_LOST,
     },
@@ -139,7 +140,7 @@ function causes({ settings, words }: Makings): readonly Alert[] {
       expr: finding('accept-queue-backlog|unread-bytes'),
       for: '1m',
       severity: 'warning',
-      summary: `${words.pod} does not serve its sockets.`,
+      summary: `The server in ${words.pod} appears to be hung.`,
       description: `The process in ${words.pod} has left connections unaccepted or bytes unread for more than a minute ({{ $labels.code }}).`,
       followsFromEnsemble: ENSEMBLE_HAS_LOST,
     },
@@ -149,7 +150,7 @@ function causes({ settings, words }: Makings): readonly Alert[] {
       for: '2m',
       severity: 'warning',
       summary: `${words.pod} reports a role that its connections contradict.`,
-      description: `What the server in ${words.pod} answers to srvr has contradicted its connections for two minutes. One of the two is wrong.`,
+      description: `The srvr response of the server in ${words.pod} has contradicted its connections for two minutes.`,
       followsFromPod: CAUSES,
     },
   ];
@@ -164,7 +165,7 @@ function settingsAtFault({ settings, words }: Makings): readonly Alert[] {
       for: '5m',
       severity: 'warning',
       summary: `${words.pod} is ready without a quorum.`,
-      description: `${words.pod} is in no settled quorum, and is reported as ready all the same so that its peers can be created or find it: a pod of its StatefulSet does not exist, or the headless service hides unready pods. GET /readyz says which.`,
+      description: `${words.pod} has no stable quorum, but the probe reports it as ready so that the ensemble can start. Either a pod of its StatefulSet does not exist, or the headless Service does not publish unready pods. GET /readyz gives the reason.`,
       followsFromEnsemble: ENSEMBLE_HAS_LOST,
     },
     {
@@ -172,8 +173,8 @@ function settingsAtFault({ settings, words }: Makings): readonly Alert[] {
       expr: `${maxBy(settings, ['pod', 'code'], `quorum_probe_finding{code=~"${codes}"}`)} == 1`,
       for: '1m',
       severity: 'warning',
-      summary: `The probe in ${words.pod} is configured with wrong members.`,
-      description: `The members that the probe in ${words.pod} is configured with are not the real ones ({{ $labels.code }}). Do not trust what it reports about missing members and the majority.`,
+      summary: `The probe in ${words.pod} has an incorrect member list.`,
+      description: `The member list of the probe in ${words.pod} does not match the real ensemble ({{ $labels.code }}). Its reports about missing members and the majority may be wrong.`,
     },
   ];
 }

@@ -3,7 +3,7 @@ import { type Alert, type Makings, maxBy } from './alert.ts';
 const FINDING = 'quorum_probe_finding';
 const CODE = 'code="partial-partition"';
 
-/** The alert for members that cannot reach each other while another one reaches both of them. */
+/** Builds the alert for two members that cannot reach each other while a third reaches both. */
 export function partialPartition({ settings, words }: Makings): Alert {
   const found = words.ofEnsemble({
     metric: FINDING,
@@ -17,10 +17,10 @@ export function partialPartition({ settings, words }: Makings): Alert {
     name: 'QuorumPartialPartition',
     expr: `${maxBy(settings, [], `${FINDING}{${CODE}}`)} == 1`,
     for: '1m',
-    // A page where it costs the quorum: then QuorumLost is one.
+    // If the partition breaks the quorum, QuorumLost sends the page.
     severity: 'warning',
-    summary: `Some members of ${words.ensemble} cannot reach each other, and others reach both.`,
-    description: `The network between some members of ${words.ensemble} has been cut for a minute while other members reach them all. These members have found it:${found}. Their reports name the pairs.`,
+    summary: `${words.ensemble} has a partial network partition.`,
+    description: `Some members of ${words.ensemble} have been unable to reach each other for a minute, while other members reach all of them. Reported by:${found}. Their reports list the affected pairs.`,
     followsFromEnsemble: ['QuorumLost', 'QuorumNoLeader', 'QuorumTwoLeaders', 'QuorumMarginZero'],
   };
 }

@@ -1,7 +1,7 @@
 import { type Alert, type Makings, maxBy } from './alert.ts';
 import { groupingOf } from './settings.ts';
 
-/** Alerts about the probes themselves: without them the other alerts have nothing to go by. */
+/** Builds the alerts about the probes themselves, on which all other alerts depend. */
 export function probeAlerts(makings: Makings): readonly Alert[] {
   return [...unseen(makings), ...working(makings)];
 }
@@ -25,7 +25,7 @@ function unseen({ settings, words }: Makings): readonly Alert[] {
       for: '10m',
       severity: 'warning',
       summary: 'Prometheus has no target for any probe.',
-      description: `No target of the job ${settings.job} has been discovered for 10 minutes: none of the other alerts can fire.`,
+      description: `Prometheus has discovered no target for the job ${settings.job} for 10 minutes, so none of the other alerts can fire.`,
     },
     {
       name: 'QuorumProbeUnlabelled',
@@ -33,7 +33,7 @@ function unseen({ settings, words }: Makings): readonly Alert[] {
       for: '10m',
       severity: 'warning',
       summary: `The probe in ${words.pod} has no label that names its ensemble.`,
-      description: `The series of ${words.pod} have no label "${ensemble}": all such pods of a namespace count as one ensemble, and one of them in a quorum hides the loss of the others.`,
+      description: `The series of ${words.pod} have no "${ensemble}" label. All such pods in a namespace count as one ensemble, so a healthy ensemble can hide the outage of another.`,
     },
   ];
 }
@@ -46,16 +46,16 @@ function working({ settings, words }: Makings): readonly Alert[] {
       for: '1m',
       severity: 'warning',
       summary: `The probe in ${words.pod} no longer reads the socket table.`,
-      description: `The last good scan in ${words.pod} was {{ $value | humanizeDuration }} ago. Its figures are old.`,
+      description: `The last successful scan in ${words.pod} was {{ $value | humanizeDuration }} ago, so its metrics are out of date.`,
     },
     {
       name: 'QuorumProbeScanErrors',
       expr: `${maxBy(settings, ['pod', 'reason'], 'increase(quorum_probe_scan_errors_total[10m])')} > 0`,
-      // One error keeps the expression true for ten minutes: it takes errors that come again.
+      // A single error keeps the expression true for ten minutes, so only repeated errors fire.
       for: '15m',
       severity: 'warning',
       summary: `The probe in ${words.pod} keeps reporting errors: {{ $labels.reason }}.`,
-      description: `The probe in ${words.pod} has counted errors of the kind {{ $labels.reason }} for 15 minutes. What it reports may be incomplete.`,
+      description: `The probe in ${words.pod} has counted {{ $labels.reason }} errors for 15 minutes. Its reports may be incomplete.`,
       followsFromPod: ['QuorumProbeStale'],
     },
     {
@@ -63,7 +63,7 @@ function working({ settings, words }: Makings): readonly Alert[] {
       expr: `${maxBy(settings, ['pod'], 'increase(quorum_probe_log_lines_dropped_total[15m])')} > 0`,
       severity: 'warning',
       summary: `The probe in ${words.pod} drops log lines.`,
-      description: `{{ $value | humanize }} lines of the log of the probe in ${words.pod} were dropped in 15 minutes: its output is not read, or its disk is full. Its log has gaps.`,
+      description: `The probe in ${words.pod} dropped {{ $value | humanize }} log lines in 15 minutes because nothing reads its standard output or the disk is full.`,
     },
   ];
 }

@@ -1,12 +1,12 @@
 import { FORMER_LABEL, groupingOf, hasFormerLabel, type RuleSettings } from './settings.ts';
 
-/** A figure of a whole ensemble, evaluated once and used by alerts and dashboard. */
+/** A per-ensemble aggregate that Prometheus evaluates once for the alerts and dashboards. */
 export interface RecordingRule {
   readonly record: string;
   readonly expr: string;
 }
 
-/** The recording rules by what they record, each name as `level:metric:operations`. */
+/** The recording rules. Their names follow the `level:metric:operations` convention. */
 export interface Records {
   readonly inQuorumMax: RecordingRule;
   readonly inQuorumSum: RecordingRule;
@@ -19,7 +19,7 @@ export interface Records {
   readonly up: RecordingRule;
 }
 
-/** The recording rules over the labels of these settings. */
+/** Builds the recording rules, aggregated by the configured ensemble labels. */
 export function recordsOf(settings: RuleSettings): Records {
   const level = settings.by.join('_');
   const by = groupingOf(settings);
@@ -29,7 +29,7 @@ export function recordsOf(settings: RuleSettings): Records {
   });
   return {
     inQuorumMax: over('max', 'quorum_probe_in_quorum'),
-    // A member that cannot be judged (NaN) must not spoil the sum of the others.
+    // `== bool 1` keeps a member in an unknown state (NaN) from turning the sum into NaN.
     inQuorumSum: {
       record: `${level}:quorum_probe_in_quorum:sum`,
       expr: `sum by (${by.join(', ')}) (quorum_probe_in_quorum == bool 1)`,
@@ -38,7 +38,7 @@ export function recordsOf(settings: RuleSettings): Records {
       record: `${level}_role:quorum_probe_member_role:sum`,
       expr: `sum by (${[...by, 'role'].join(', ')}) (quorum_probe_member_role)`,
     },
-    // Probes of the first release call it "members".
+    // Probes of the first release export this value as `quorum_probe_members`.
     votersMax: over('max', 'quorum_probe_voters', 'quorum_probe_voters or quorum_probe_members'),
     majorityMax: over('max', 'quorum_probe_majority'),
     marginMax: over('max', 'quorum_probe_quorum_margin'),
@@ -51,7 +51,9 @@ export function recordsOf(settings: RuleSettings): Records {
   };
 }
 
-/** What the first release recorded, for the dashboards and alerts that users made of it. */
+/**
+ * Builds the deprecated recording rules, which users' own dashboards and alerts may still query.
+ */
 export function formerRecordsOf(settings: RuleSettings): readonly RecordingRule[] {
   if (!hasFormerLabel(settings)) return [];
   const record = (operation: string, metric: string, matcher = ''): RecordingRule => ({

@@ -1,24 +1,26 @@
 import { parseArgs } from 'node:util';
 
-/** What the rules and dashboards of one installation have for their own: labels, the scrape job, addresses. */
+/** The installation-specific settings of the rules and dashboards. */
 export interface RuleSettings {
   /** Labels that together name an ensemble; the last one is the ensemble's own name. */
   readonly by: readonly string[];
   /** The value of `job` that the probes are scraped under. */
   readonly job: string;
-  /** Where RUNBOOK.md is read, without an anchor. */
+  /** The URL of RUNBOOK.md, without an anchor. */
   readonly runbookUrl: string;
-  /** Where a browser reaches a probe's status page, with `{pod}`, `{instance}` and labels in braces. */
+  /**
+   * The URL of a probe's status page. It may contain `{pod}`, `{instance}` or a label in braces.
+   */
   readonly pageUrl: string;
 }
 
 /** The label that names the Kubernetes cluster, unless `--cluster-label` names another. */
 const CLUSTER_LABEL = 'cluster';
 
-/** What the first release had for `ensemble`. */
+/** The name of the `ensemble` label in the first release. */
 export const FORMER_LABEL = 'statefulset';
 
-/** What the committed rules are made with. */
+/** The settings from which the checked-in files are generated. */
 export const DEFAULT_SETTINGS: RuleSettings = {
   by: [CLUSTER_LABEL, 'namespace', 'ensemble'],
   job: 'quorum-probe',
@@ -27,34 +29,34 @@ export const DEFAULT_SETTINGS: RuleSettings = {
 };
 
 /**
- * The labels that every query groups by. Targets of the first release name their ensemble by `statefulset`
- * alone, and those of today by both, with the same value.
+ * Returns the labels that every query groups by. Scrape configurations of the first release set
+ * only `statefulset`. Current ones set both `statefulset` and `ensemble` to the same value.
  */
 export function groupingOf({ by }: Pick<RuleSettings, 'by'>): readonly string[] {
   return hasFormerLabel({ by }) ? [...by, FORMER_LABEL] : by;
 }
 
-/** Whether rules of these settings meet targets that may have the label of the first release. */
+/** Returns true if the rules must also support the legacy `statefulset` label. */
 export function hasFormerLabel({ by }: Pick<RuleSettings, 'by'>): boolean {
   return by.at(-1) === 'ensemble';
 }
 
-/** How a command is called, as it is printed where an option is wrong. */
+/** Returns the usage text that is printed after an invalid option. */
 export function usageOf(script: 'rules' | 'dashboard'): string {
   return `npm run ${script} -- [--by=namespace,ensemble] [--cluster-label=cluster] [--job=quorum-probe]
   [--runbook-url=https://…/RUNBOOK.md] [--page-url=http://{instance}/] [--out=FOLDER]
-  --by             labels that name an ensemble within a cluster, its own name last
-  --cluster-label  the label that names the cluster; empty where one Prometheus serves one cluster
-  --page-url       where a browser reaches a status page: {pod}, {instance} or a label of --by in braces`;
+  --by             labels that identify an ensemble within a cluster; the last is its name
+  --cluster-label  the label that names the cluster; leave it empty if there is only one cluster
+  --page-url       the URL of a status page; may contain {pod}, {instance} or a --by label in braces`;
 }
 
-/** Settings from the command line, and the folder to write to; `null` where none is named. */
+/** The parsed command line. `out` is the output folder, or `null` for the default. */
 export interface Command {
   readonly settings: RuleSettings;
   readonly out: string | null;
 }
 
-/** @throws with one line that names the option, where a value cannot be used. */
+/** Parses the command line. Throws a one-line error that names the option if a value is invalid. */
 export function commandOf(args: readonly string[]): Command {
   const { values } = parseArgs({
     args: [...args],
@@ -73,14 +75,14 @@ export function commandOf(args: readonly string[]): Command {
   const runbookUrl = values['runbook-url'].replace(/#.*$/, '');
   if (!/^https?:$/.test(protocolOf(runbookUrl))) {
     throw new Error(
-      `--runbook-url ${runbookUrl} is not the address of a page: begin with https://`,
+      `--runbook-url ${runbookUrl} is not an HTTP URL. It must begin with https:// or http://`,
     );
   }
   const pageUrl = values['page-url'];
   checkPage(pageUrl, by);
   if (!/^[\w./:-]+$/.test(values.job)) {
     throw new Error(
-      `--job ${values.job} is not the name of a scrape job: letters, digits and -_./:`,
+      `--job ${values.job} is not a valid job name. Use only letters, digits and -_./:`,
     );
   }
   return {
@@ -92,11 +94,11 @@ export function commandOf(args: readonly string[]): Command {
 function checkLabel(label: string): void {
   if (!/^[a-zA-Z_][a-zA-Z0-9_]*$/.test(label)) {
     throw new Error(
-      `"${label}" is not the name of a label: --by and --cluster-label take label names`,
+      `"${label}" is not a valid label name. Check --by and --cluster-label`,
     );
   }
   if (['pod', 'job', 'instance'].includes(label)) {
-    throw new Error(`the label ${label} names one probe, not an ensemble: leave it out of --by`);
+    throw new Error(`the label ${label} does not identify an ensemble. Remove it from --by`);
   }
 }
 
@@ -104,11 +106,11 @@ function checkPage(url: string, by: readonly string[]): void {
   const known = [...by, 'pod', 'instance'];
   for (const [placeholder, label = ''] of url.matchAll(/\{(\w*)\}/g)) {
     if (!known.includes(label)) {
-      throw new Error(`--page-url has ${placeholder}, which is none of {${known.join('}, {')}}`);
+      throw new Error(`--page-url has the unknown placeholder ${placeholder}. Use one of {${known.join('}, {')}}`);
     }
   }
   if (!/^https?:$/.test(protocolOf(url.replaceAll(/\{\w+\}/g, 'x')))) {
-    throw new Error(`--page-url ${url} is not the address of a page: begin with http://`);
+    throw new Error(`--page-url ${url} is not an HTTP URL. It must begin with https:// or http://`);
   }
 }
 

@@ -2,7 +2,9 @@ import { PROFILES } from '../../../src/profiles/index.ts';
 import { groupingOf, type RuleSettings } from './settings.ts';
 import { queryOf } from './text.ts';
 
-/** The template that says what a lost quorum costs in the ensemble of an alert. */
+/**
+ * Builds the template that describes the impact of a lost quorum on the alerting ensemble's system.
+ */
 export function withoutQuorum(settings: RuleSettings): string {
   const info = { metric: 'quorum_probe_profile_info', where: '' };
   const arms = [...PROFILES]

@@ -1,30 +1,30 @@
 import { FORMER_LABEL, groupingOf, hasFormerLabel, type RuleSettings } from './settings.ts';
 
-/** The templates that alerts are worded with, over the labels that name an ensemble. */
+/** Go template fragments for alert annotations. */
 export interface Words {
-  /** The ensemble: `cluster/namespace/ensemble`, without the parts that are not labelled. */
+  /** Expands to `cluster/namespace/ensemble`. Missing labels are omitted. */
   readonly ensemble: string;
-  /** The pod: `cluster/namespace/pod`. */
+  /** Expands to `cluster/namespace/pod`. */
   readonly pod: string;
-  /** Each series of the ensemble that meets an expression, by one of its labels. */
+  /** Returns a template that lists the matching series of the alert's ensemble. */
   ofEnsemble(listed: Listed): string;
-  /** The same for one pod. */
+  /** Returns a template that lists the matching series of the alert's pod. */
   ofPod(listed: Listed): string;
 }
 
 interface Listed {
   readonly metric: string;
-  /** Matchers beyond those of the ensemble or pod. */
+  /** Label matchers in addition to those that select the ensemble or pod. */
   readonly matchers?: string;
-  /** What the value must be, such as ` == 0`. */
+  /** A comparison that filters the series, such as ` == 0`. */
   readonly where: string;
   readonly sortBy: string;
-  /** A template over one series. */
+  /** The template that renders each series. */
   readonly shown: string;
   readonly none: string;
 }
 
-/** Words over the labels of these settings. */
+/** Builds the template fragments for the configured labels. */
 export function wordsOf(settings: RuleSettings): Words {
   const { by } = settings;
   const within = [...by.slice(0, -1), 'pod'];
@@ -45,7 +45,7 @@ function pathOf(labels: readonly string[], last: string): string {
   return `${before.join('')}{{ ${last} }}`;
 }
 
-/** Matchers to be filled in by `printf`, one `%q` for each label. */
+/** Builds a template pipeline that queries a metric with the alert's own values for `labels`. */
 export function queryOf(
   { metric, matchers, where }: Pick<Listed, 'metric' | 'matchers' | 'where'>,
   labels: readonly string[],
