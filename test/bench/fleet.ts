@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ruleFile } from '../../deploy/generate/prometheus/rules.ts';
+import { buildRuleFile } from '../../deploy/generate/prometheus/rules.ts';
 import { DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
-import { keepList } from '../../deploy/generate/scraping.ts';
+import { buildDefaultKeepList } from '../../deploy/generate/scraping.ts';
 import { createFakeFleet, type Fleet } from '../fleet/fleet.ts';
 import { serveTargets } from '../fleet/targets.ts';
 import { type LocalPrometheus, startPrometheus } from '../support/prometheus.ts';
@@ -75,7 +75,7 @@ export async function measureFleet(
   try {
     const prometheus = await startPrometheus({
       global: everySeconds(plan.intervalSeconds),
-      rules: ruleFile(DEFAULT_SETTINGS),
+      rules: buildRuleFile(DEFAULT_SETTINGS),
       scrape_configs: [scrapeConfig(fleet, targets.port, plan.isKeepList)],
     });
     try {
@@ -107,7 +107,7 @@ function scrapeConfig(fleet: Fleet, port: number, isKeepList: boolean): unknown 
       targets: [`127.0.0.1:${port}`],
       labels: { ...labels, __metrics_path__: path },
     })),
-    ...(isKeepList ? { metric_relabel_configs: keepList() } : {}),
+    ...(isKeepList ? { metric_relabel_configs: buildDefaultKeepList() } : {}),
   };
 }
 

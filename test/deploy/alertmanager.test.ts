@@ -10,8 +10,8 @@ import test from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stringify } from 'yaml';
 import * as z from 'zod';
-import { inhibitRules } from '../../deploy/generate/prometheus/inhibition.ts';
-import { alertsOf } from '../../deploy/generate/prometheus/rules.ts';
+import { buildInhibitRules } from '../../deploy/generate/prometheus/inhibition.ts';
+import { buildAlerts } from '../../deploy/generate/prometheus/rules.ts';
 import { DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
 import { freePort } from '../support/free-port.ts';
 import { skipWithout, toolPath } from '../support/tools.ts';
@@ -111,7 +111,7 @@ function alertmanager(folder: string, port: number, webhookPort: number): ChildP
   const config = {
     route: { receiver: 'all', group_by: DEFAULT_SETTINGS.by, group_wait: '2s' },
     receivers: [{ name: 'all', webhook_configs: [{ url }] }],
-    inhibit_rules: inhibitRules(DEFAULT_SETTINGS),
+    inhibit_rules: buildInhibitRules(DEFAULT_SETTINGS),
   };
   writeFileSync(join(folder, 'alertmanager.yml'), stringify(config));
   return spawn(
@@ -142,7 +142,7 @@ async function post(port: number, fires: readonly string[], ensemble: string): P
 test('Alertmanager delivers exactly one alert for each fault', {
   skip,
 }, async () => {
-  const known = new Set<string>(alertsOf(DEFAULT_SETTINGS).map(({ name }) => name));
+  const known = new Set<string>(buildAlerts(DEFAULT_SETTINGS).map(({ name }) => name));
   const came: Sent[] = [];
   const webhook = receiver(came).listen(0, '127.0.0.1');
   await once(webhook, 'listening');

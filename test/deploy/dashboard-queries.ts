@@ -1,16 +1,16 @@
-import { dashboardFiles } from '../../deploy/generate/grafana/generate.ts';
-import { type DashboardQuery, queriesOf } from '../../deploy/generate/grafana/queries.ts';
+import { generateDashboardFiles } from '../../deploy/generate/grafana/generate.ts';
+import { type DashboardQuery, extractQueries } from '../../deploy/generate/grafana/queries.ts';
 import { DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
 
 /** Every query of the dashboards, with Grafana's variables in it. */
-export function dashboardQueries(): readonly DashboardQuery[] {
-  return [...dashboardFiles(DEFAULT_SETTINGS)].flatMap(([file, text]) =>
-    queriesOf(text).map((query) => ({ ...query, at: `${file}: ${query.of} ${query.at}` })),
+export function listDashboardQueries(): readonly DashboardQuery[] {
+  return [...generateDashboardFiles(DEFAULT_SETTINGS)].flatMap(([file, text]) =>
+    extractQueries(text).map((query) => ({ ...query, at: `${file}: ${query.of} ${query.at}` })),
   );
 }
 
 /** A query as Grafana sends it to Prometheus, when the variables have these values. */
-export function filledIn(
+export function expandVariables(
   { of, expr }: DashboardQuery,
   variables: Readonly<Record<string, string>>,
 ): string {

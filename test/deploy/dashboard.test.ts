@@ -3,15 +3,15 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
 import * as z from 'zod';
-import { dashboardFiles } from '../../deploy/generate/grafana/generate.ts';
-import { queriesOf } from '../../deploy/generate/grafana/queries.ts';
-import { recordsOf } from '../../deploy/generate/prometheus/records.ts';
-import { alertsOf } from '../../deploy/generate/prometheus/rules.ts';
-import { commandOf, DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
+import { generateDashboardFiles } from '../../deploy/generate/grafana/generate.ts';
+import { extractQueries } from '../../deploy/generate/grafana/queries.ts';
+import { buildRecordingRules } from '../../deploy/generate/prometheus/records.ts';
+import { buildAlerts } from '../../deploy/generate/prometheus/rules.ts';
+import { DEFAULT_SETTINGS, parseGeneratorArgs } from '../../deploy/generate/prometheus/settings.ts';
 import { FINDING_CODES } from '../../src/model/findings.ts';
-import { unservedIn } from './queries.ts';
+import { findUnknownNames } from './queries.ts';
 import { deployFolder } from './render.ts';
-import { sectionsOf } from './runbook.ts';
+import { readSections } from './runbook.ts';
 
 const panelSchema = z.looseObject({
   title: z.string(),
@@ -22,11 +22,11 @@ const panelSchema = z.looseObject({
 });
 const dashboardSchema = z.looseObject({ uid: z.string(), panels: z.array(panelSchema) });
 
-const dashboards = [...dashboardFiles(DEFAULT_SETTINGS)].map(([file, text]) => {
+const dashboards = [...generateDashboardFiles(DEFAULT_SETTINGS)].map(([file, text]) => {
   const { uid, panels } = dashboardSchema.parse(JSON.parse(text));
   return { file, text, uid, panels: panels.filter(({ type }) => type !== 'row') };
 });
-const recorded = Object.values(recordsOf(DEFAULT_SETTINGS)).map(({ record }) => record);
+const recorded = Object.values(buildRecordingRules(DEFAULT_SETTINGS)).map(({ record }) => record);
 
 for (const { file, text, panels } of dashboards) {
   test(`${file} is up to date`, () => {
@@ -39,7 +39,7 @@ for (const { file, text, panels } of dashboards) {
       assert.ok(description);
       assert.ok(targets.length > 0);
       for (const { expr } of targets) {
-        assert.deepEqual(unservedIn(expr), []);
+        assert.deepEqual(findUnknownNames(expr), []);
         for (const [name] of expr.matchAll(/\w+:\w+:\w+/g))
           assert.ok(recorded.includes(name), name);
       }
@@ -47,9 +47,9 @@ for (const { file, text, panels } of dashboards) {
   }
 
   test(`the variables and annotations of ${file} query only exported metrics`, () => {
-    const others = queriesOf(text).filter(({ of }) => of !== 'panel');
+    const others = extractQueries(text).filter(({ of }) => of !== 'panel');
     assert.deepEqual(new Set(others.map(({ of }) => of)), new Set(['variable', 'annotation']));
-    for (const { expr } of others) assert.deepEqual(unservedIn(expr), []);
+    for (const { expr } of others) assert.deepEqual(findUnknownNames(expr), []);
   });
 
   test(`the panels of ${file} do not overlap`, () => {
@@ -64,7 +64,7 @@ for (const { file, text, panels } of dashboards) {
 
 test('every recording rule is used by an alert or a dashboard', () => {
   const used = [
-    ...alertsOf(DEFAULT_SETTINGS).map(({ expr }) => expr),
+    ...buildAlerts(DEFAULT_SETTINGS).map(({ expr }) => expr),
     ...dashboards.map(({ text }) => text),
   ].join('\n');
   assert.deepEqual(
@@ -81,7 +81,7 @@ test('the dashboards link to each other and have distinct names', () => {
 });
 
 test('findings and alerts link to the runbook', () => {
-  const anchors = sectionsOf('RUNBOOK.md').map(({ anchor }) => anchor);
+  const anchors = readSections('RUNBOOK.md').map(({ anchor }) => anchor);
   const [ensemble = { text: '' }, fleet] = dashboards;
   const { runbookUrl } = DEFAULT_SETTINGS;
   assert.ok(ensemble.text.includes(`${runbookUrl}#\${__data.fields.Finding}`));
@@ -91,19 +91,19 @@ test('findings and alerts link to the runbook', () => {
 });
 
 test('dashboards can be generated with custom labels, job and URLs', () => {
-  const { settings } = commandOf([
+  const { settings } = parseGeneratorArgs([
     '--by=namespace,statefulset',
     '--cluster-label=k8s',
     '--job=probes',
     '--runbook-url=https://wiki.example.org/quorum',
     '--page-url=https://ops.example.org/{k8s}/{pod}/',
   ]);
-  for (const text of dashboardFiles(settings).values()) {
+  for (const text of generateDashboardFiles(settings).values()) {
     assert.match(text, /k8s_namespace_statefulset:quorum_probe_in_quorum:sum/);
     assert.match(text, /job=\\"probes\\"/);
     assert.match(text, /https:\/\/wiki\.example\.org\/quorum/);
     assert.doesNotMatch(text, /[{,]ensemble=|\bcluster=|example\.com|"quorum-probe\\"/);
   }
-  const ensemble = dashboardFiles(settings).get('dashboard.json') ?? '';
+  const ensemble = generateDashboardFiles(settings).get('dashboard.json') ?? '';
   assert.ok(ensemble.includes(`https://ops.example.org/\${k8s}/\${__data.fields.Member}/`));
 });

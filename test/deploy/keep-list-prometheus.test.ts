@@ -1,15 +1,22 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type RecordingRule, recordsOf } from '../../deploy/generate/prometheus/records.ts';
-import { alertsOf, type RuleFile, ruleFile } from '../../deploy/generate/prometheus/rules.ts';
+import {
+  buildRecordingRules,
+  type RecordingRule,
+} from '../../deploy/generate/prometheus/records.ts';
+import {
+  buildAlerts,
+  buildRuleFile,
+  type RuleFile,
+} from '../../deploy/generate/prometheus/rules.ts';
 import { DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
-import { keepList } from '../../deploy/generate/scraping.ts';
+import { buildDefaultKeepList } from '../../deploy/generate/scraping.ts';
 import { type Growing, MEMBERS, type PodState, podExposition } from '../fleet/pods.ts';
 import { serveTargets } from '../fleet/targets.ts';
 import { type Prometheus, type Series, startPrometheus } from '../support/prometheus.ts';
 import { skipWithout } from '../support/tools.ts';
-import { dashboardQueries, filledIn } from './dashboard-queries.ts';
+import { expandVariables, listDashboardQueries } from './dashboard-queries.ts';
 
 const skip = skipWithout('prometheus');
 const PATIENCE_MS = 60_000;
@@ -117,14 +124,14 @@ function scrapeConfigs(port: number): unknown[] {
         },
       })),
     ),
-    ...(scrape === 'kept' ? { metric_relabel_configs: keepList() } : {}),
+    ...(scrape === 'kept' ? { metric_relabel_configs: buildDefaultKeepList() } : {}),
   }));
 }
 
 /** Returns the rules without `for` clauses, so that alerts fire immediately. */
-function impatient(): RuleFile {
+function buildImmediateRules(): RuleFile {
   return {
-    groups: ruleFile(DEFAULT_SETTINGS).groups.map(({ name, rules }) => ({
+    groups: buildRuleFile(DEFAULT_SETTINGS).groups.map(({ name, rules }) => ({
       name,
       rules: rules.map((rule) => {
         if (!('alert' in rule)) return rule;
@@ -175,13 +182,13 @@ test('alerts, recording rules and dashboards show the same with the keep-list as
   t.after(() => targets.close());
   const prometheus = await startPrometheus({
     global: { scrape_interval: '1s', scrape_timeout: '1s', evaluation_interval: '1s' },
-    rules: impatient(),
+    rules: buildImmediateRules(),
     scrape_configs: scrapeConfigs(targets.port),
   });
   t.after(() => prometheus.stop());
 
   await t.test('every alert fires in both, with the same words', async () => {
-    const expected = alertsOf(DEFAULT_SETTINGS)
+    const expected = buildAlerts(DEFAULT_SETTINGS)
       .map(({ name }) => name)
       // This alert fires only if there is no target at all.
       .filter((name) => name !== 'QuorumProbeAbsent');
@@ -206,7 +213,9 @@ test('alerts, recording rules and dashboards show the same with the keep-list as
   });
 
   const atSeconds = Date.now() / 1000;
-  for (const { record } of Object.values<RecordingRule>({ ...recordsOf(DEFAULT_SETTINGS) })) {
+  for (const { record } of Object.values<RecordingRule>({
+    ...buildRecordingRules(DEFAULT_SETTINGS),
+  })) {
     await t.test(`${record} is recorded alike`, async () => {
       const [whole = [], kept = []] = await Promise.all(
         SCRAPES.map((cluster) => prometheus.query(`${record}{cluster="${cluster}"}`, atSeconds)),
@@ -216,14 +225,14 @@ test('alerts, recording rules and dashboards show the same with the keep-list as
     });
   }
 
-  for (const query of dashboardQueries()) {
+  for (const query of listDashboardQueries()) {
     await t.test(`${query.at} shows the same: ${query.expr}`, async () => {
       let shown = 0;
       for (const ensemble of Object.keys(ENSEMBLES)) {
         const variables = { namespace: 'data', ensemble, __rate_interval: '5s' };
         const [whole = [], kept = []] = await Promise.all(
           SCRAPES.map((cluster) => {
-            const expression = filledIn(query, { ...variables, cluster });
+            const expression = expandVariables(query, { ...variables, cluster });
             return prometheus.query(expression, atSeconds);
           }),
         );

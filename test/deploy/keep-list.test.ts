@@ -2,8 +2,12 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
-import { keepListFor } from '../../deploy/generate/prometheus/keep-list.ts';
-import { allQueries, keepList, scrapingFiles } from '../../deploy/generate/scraping.ts';
+import { buildKeepList } from '../../deploy/generate/prometheus/keep-list.ts';
+import {
+  buildDefaultKeepList,
+  generateScrapeFiles,
+  listAllQueries,
+} from '../../deploy/generate/scraping.ts';
 import { podExposition } from '../fleet/pods.ts';
 import { parseExposition, seriesKey } from '../http/metrics/parse.ts';
 import { isKept } from './relabelling.ts';
@@ -35,7 +39,7 @@ for (const [size, series] of [
   ['five', ofFive],
 ] as const) {
   test(`the keep-list drops about half of the series of a member of ${size}`, () => {
-    const kept = series.filter(({ name, labels }) => isKept(keepList(), name, labels));
+    const kept = series.filter(({ name, labels }) => isKept(buildDefaultKeepList(), name, labels));
     assert.ok(kept.length < 0.53 * series.length, `${kept.length} of ${series.length}`);
   });
 }
@@ -43,7 +47,7 @@ for (const [size, series] of [
 test('each query finds all the series with the keep-list that it finds without it', () => {
   let found = 0;
   const lost: string[] = [];
-  for (const query of allQueries()) {
+  for (const query of listAllQueries()) {
     for (const { name, labels } of [...ofThree, ...ofFive]) {
       const uses = query.matchAll(
         new RegExp(`(?<![\\w:])${name}(?![\\w:])(?:\\{([^}]*)\\})?`, 'g'),
@@ -51,7 +55,7 @@ test('each query finds all the series with the keep-list that it finds without i
       for (const [, selector = ''] of uses) {
         if (!isFound(labels, selector)) continue;
         found += 1;
-        if (!isKept(keepList(), name, labels))
+        if (!isKept(buildDefaultKeepList(), name, labels))
           lost.push(`${seriesKey({ name, labels })}: ${query}`);
       }
     }
@@ -61,7 +65,7 @@ test('each query finds all the series with the keep-list that it finds without i
 });
 
 test('the keep-list drops metrics and label values that no query selects', () => {
-  const list = keepListFor([
+  const list = buildKeepList([
     'sum(quorum_probe_check{status!="pass"}) + sum(quorum_probe_check{status="fail",pod="a"})',
     '{{ range printf "quorum_probe_finding{severity=\\"critical\\",pod=%q} == 1" $labels.pod | query }}',
     'quorum_probe_member_role{role=~"leader|$role"}',
@@ -78,7 +82,7 @@ test('the keep-list drops metrics and label values that no query selects', () =>
 });
 
 test('the keep-list files are up to date', () => {
-  for (const [path, text] of scrapingFiles()) {
+  for (const [path, text] of generateScrapeFiles()) {
     const stored = readFileSync(join(deployFolder, path), 'utf8');
     assert.equal(stored, text, `run \`npm run scraping\` for ${path}`);
   }

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import test from 'node:test';
 import { parse, stringify } from 'yaml';
 import * as z from 'zod';
-import { generatedFiles } from '../../deploy/generate/prometheus/generate.ts';
-import { commandOf } from '../../deploy/generate/prometheus/settings.ts';
+import { generateRuleFiles } from '../../deploy/generate/prometheus/generate.ts';
+import { parseGeneratorArgs } from '../../deploy/generate/prometheus/settings.ts';
 import { skipWithout, toolPath } from '../support/tools.ts';
 import { deployFolder } from './render.ts';
 import { run } from './tools.ts';
@@ -23,7 +23,7 @@ function inFolder(work: (folder: string) => void): void {
 }
 
 test('rules with custom labels pass the same unit tests', { skip }, () => {
-  const { settings } = commandOf(['--by=namespace,statefulset', '--cluster-label=k8s']);
+  const { settings } = parseGeneratorArgs(['--by=namespace,statefulset', '--cluster-label=k8s']);
   const unitTests = readFileSync(join(deployFolder, 'prometheus/rules.test.yaml'), 'utf8')
     .replaceAll('ensemble="', 'statefulset="')
     .replace(/^( +)ensemble: /gm, '$1statefulset: ')
@@ -32,7 +32,7 @@ test('rules with custom labels pass the same unit tests', { skip }, () => {
     .replace(/^( +)cluster: /gm, '$1k8s: ');
   assert.match(unitTests, /k8s="a",namespace="data",statefulset="zk"/);
   inFolder((folder) => {
-    writeFileSync(join(folder, 'rules.yaml'), generatedFiles(settings).get('rules.yaml') ?? '');
+    writeFileSync(join(folder, 'rules.yaml'), generateRuleFiles(settings).get('rules.yaml') ?? '');
     writeFileSync(join(folder, 'rules.test.yaml'), unitTests);
     const printed = run(toolPath('promtool'), ['test', 'rules', join(folder, 'rules.test.yaml')]);
     assert.match(printed, /SUCCESS/);

@@ -17,7 +17,7 @@ const labelsByMetric = new Map(METRICS.map(({ name, labels }) => [name, labels])
 const codes = new Set<string>(FINDING_CODES.map(({ code }) => code));
 
 /** Returns the metrics, labels and finding codes in a query that the probe does not export. */
-export function unservedIn(query: string): string[] {
+export function findUnknownNames(query: string): string[] {
   const found: string[] = [];
   for (const [, metric = '', selector = ''] of query.matchAll(
     /(?<![\w:])(quorum_probe_\w+)(?:\{([^}]*)\})?/g,

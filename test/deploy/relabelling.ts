@@ -1,10 +1,10 @@
-import type { Relabelling } from '../../deploy/generate/prometheus/keep-list.ts';
+import type { RelabelConfig } from '../../deploy/generate/prometheus/keep-list.ts';
 
 /**
  * Returns true if Prometheus keeps the series. Each rule matches the label values joined by `;`.
  */
 export function isKept(
-  rules: readonly Relabelling[],
+  rules: readonly RelabelConfig[],
   name: string,
   labels: Readonly<Record<string, string>>,
 ): boolean {

@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import * as z from 'zod';
 import { runInject } from '../commands/inject/fixtures.ts';
 import { deployFolder } from './render.ts';
-import { linksOf } from './runbook.ts';
+import { readLinks } from './runbook.ts';
 import { run } from './tools.ts';
 
 const repository = join(deployFolder, '..');
@@ -126,7 +126,7 @@ test('the npm package holds every file that its pages link to', () => {
     files.has(path) || [...files].some((file) => file.startsWith(`${path}/`));
   for (const page of ['README.md', 'SECURITY.md', 'deploy/README.md', 'deploy/RUNBOOK.md']) {
     const below = page.startsWith('deploy/') ? page.slice('deploy/'.length) : `../${page}`;
-    for (const { path } of linksOf(below)) {
+    for (const { path } of readLinks(below)) {
       const target = normalize(join(page, '..', path === below ? '.' : path));
       const linked = path === below ? page : target;
       assert.ok(holds(linked), `${page} links to ${linked}`);

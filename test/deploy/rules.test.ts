@@ -4,15 +4,15 @@ import { basename, join } from 'node:path';
 import test from 'node:test';
 import { parse } from 'yaml';
 import * as z from 'zod';
-import { generatedFiles } from '../../deploy/generate/prometheus/generate.ts';
+import { generateRuleFiles } from '../../deploy/generate/prometheus/generate.ts';
 import { OTHER_CRITICAL_FINDINGS } from '../../deploy/generate/prometheus/member-alerts.ts';
-import { commandOf, DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
+import { DEFAULT_SETTINGS, parseGeneratorArgs } from '../../deploy/generate/prometheus/settings.ts';
 import { CHART_FILES } from '../../deploy/generate/scraping.ts';
 import { FINDING_CODES } from '../../src/model/findings.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
-import { unservedIn } from './queries.ts';
+import { findUnknownNames } from './queries.ts';
 import { deployFolder } from './render.ts';
-import { sectionsOf } from './runbook.ts';
+import { readSections } from './runbook.ts';
 
 const rulesFile = join(deployFolder, 'prometheus/rules.yaml');
 const unitTestsFile = join(deployFolder, 'prometheus/rules.test.yaml');
@@ -94,7 +94,7 @@ test('a rolling restart is among the unit tests, and fires nothing', () => {
 
 for (const { alert, annotations, expr } of alerts) {
   test(`${alert} links to its runbook section`, () => {
-    const anchors = sectionsOf('RUNBOOK.md').map(({ anchor }) => anchor);
+    const anchors = readSections('RUNBOOK.md').map(({ anchor }) => anchor);
     const { hash, pathname } = new URL(annotations.runbook_url);
     assert.match(pathname, /\/RUNBOOK\.md$/);
     assert.equal(hash, `#${alert.toLowerCase()}`);
@@ -102,14 +102,14 @@ for (const { alert, annotations, expr } of alerts) {
   });
 
   test(`${alert} queries only exported metrics`, () => {
-    assert.deepEqual(unservedIn(`${expr} ${annotations.description}`), []);
+    assert.deepEqual(findUnknownNames(`${expr} ${annotations.description}`), []);
   });
 }
 
 test('the recording rules query only exported metrics', () => {
   const records = rules.filter((rule) => 'record' in rule);
   assert.deepEqual(
-    records.flatMap(({ expr }) => unservedIn(expr)),
+    records.flatMap(({ expr }) => findUnknownNames(expr)),
     [],
   );
   for (const { record } of records)
@@ -127,7 +127,7 @@ test('every recording rule that an alert uses exists', () => {
 });
 
 test('the generated files are up to date', () => {
-  for (const [name, text] of generatedFiles(DEFAULT_SETTINGS)) {
+  for (const [name, text] of generateRuleFiles(DEFAULT_SETTINGS)) {
     const file = join(deployFolder, 'prometheus', name);
     assert.equal(readFileSync(file, 'utf8'), text, `run \`npm run rules\` for ${name}`);
   }
@@ -151,13 +151,13 @@ test('only ensemble-wide failures and risks have critical severity', () => {
 });
 
 test('rules can be generated with custom labels, job and runbook URL', () => {
-  const { settings } = commandOf([
+  const { settings } = parseGeneratorArgs([
     '--by=namespace,statefulset',
     '--cluster-label=k8s_cluster',
     '--job=probes',
     '--runbook-url=https://wiki.example.org/quorum#top',
   ]);
-  const text = generatedFiles(settings).get('rules.yaml') ?? '';
+  const text = generateRuleFiles(settings).get('rules.yaml') ?? '';
   assert.match(text, /k8s_cluster_namespace_statefulset:quorum_probe_in_quorum:max == 0/);
   assert.match(text, /by \(k8s_cluster, namespace, statefulset\)/);
   assert.match(text, /up\{job="probes"\} == 0/);
@@ -166,7 +166,7 @@ test('rules can be generated with custom labels, job and runbook URL', () => {
 });
 
 test('the cluster label can be omitted', () => {
-  const { settings } = commandOf(['--cluster-label=']);
+  const { settings } = parseGeneratorArgs(['--cluster-label=']);
   assert.deepEqual(settings.by, ['namespace', 'ensemble']);
 });
 
@@ -181,7 +181,7 @@ for (const [option, says] of [
   ['--colour=red', /--colour/],
 ] as const) {
   test(`the option ${option} is refused with a reason`, () => {
-    assert.throws(() => commandOf([option]), says);
+    assert.throws(() => parseGeneratorArgs([option]), says);
   });
 }
 

@@ -6,10 +6,10 @@ import test from 'node:test';
 import { FINDING_CODES } from '../../src/model/findings.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { deployFolder } from './render.ts';
-import { linksOf, type Section, sectionsOf } from './runbook.ts';
+import { readLinks, readSections, type Section } from './runbook.ts';
 
 const page = readFileSync(join(deployFolder, 'RUNBOOK.md'), 'utf8');
-const sections = sectionsOf('RUNBOOK.md');
+const sections = readSections('RUNBOOK.md');
 
 function sectionOf(name: string): Section {
   const section = sections.find(({ heading }) => heading === name);
@@ -66,12 +66,12 @@ test('every section of the runbook is an alert, a system, a finding, or one of t
 
 for (const page of ['RUNBOOK.md', 'READINESS.md', 'README.md']) {
   test(`every local link in ${page} has a target`, () => {
-    const links = linksOf(page);
+    const links = readLinks(page);
     assert.ok(links.length > 0);
     for (const { path, anchor } of links) {
       assert.ok(existsSync(join(deployFolder, path)), path);
       if (anchor === null) continue;
-      const anchors = sectionsOf(path).map((section) => section.anchor);
+      const anchors = readSections(path).map((section) => section.anchor);
       assert.ok(anchors.includes(anchor), `${path}#${anchor}`);
     }
   });

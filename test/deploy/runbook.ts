@@ -10,7 +10,7 @@ export interface Section {
   readonly text: string;
 }
 
-function anchorOf(heading: string): string {
+function buildAnchor(heading: string): string {
   return heading
     .toLowerCase()
     .replace(/[^\w\- ]/g, '')
@@ -18,14 +18,14 @@ function anchorOf(heading: string): string {
 }
 
 /** Reads the sections of a page in `deploy/`. A table row with an anchor counts as a section. */
-export function sectionsOf(page: string): Section[] {
+export function readSections(page: string): Section[] {
   const text = readFileSync(join(deployFolder, page), 'utf8');
   const [, ...parts] = text.split(/^#{2,3} /m);
   const rows = text.matchAll(/^\| <a id="([\w-]+)"><\/a>(\w+) \| (.*) \|$/gm);
   return [
     ...parts.map((part) => {
       const [heading = '', ...lines] = part.split('\n');
-      return { heading, anchor: anchorOf(heading), text: lines.join('\n') };
+      return { heading, anchor: buildAnchor(heading), text: lines.join('\n') };
     }),
     ...[...rows].map(([, anchor = '', heading = '', cells = '']) => {
       const [means, does] = cells.split(' | ');
@@ -40,7 +40,7 @@ export interface LocalLink {
   readonly anchor: string | null;
 }
 
-export function linksOf(page: string): LocalLink[] {
+export function readLinks(page: string): LocalLink[] {
   const text = readFileSync(join(deployFolder, page), 'utf8');
   return [...text.matchAll(/\]\(([^):#]*)(?:#([\w-]+))?\)/g)].map(([, path, anchor]) => ({
     path: path || page,

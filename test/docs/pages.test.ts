@@ -10,7 +10,7 @@ import { PROFILES } from '../../src/profiles/index.ts';
 import { listCheckNames } from '../../src/report/checks.ts';
 import { invoke } from '../config/invocation.ts';
 import { deployFolder } from '../deploy/render.ts';
-import { linksOf, sectionsOf } from '../deploy/runbook.ts';
+import { readLinks, readSections } from '../deploy/runbook.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const readme = readPage('README.md');
@@ -99,11 +99,11 @@ test('every option that the pages name exists', () => {
 for (const page of PAGES) {
   test(`every link of ${page} within the repository leads somewhere`, () => {
     const below = page.startsWith('deploy/') ? page.slice('deploy/'.length) : `../${page}`;
-    for (const { path, anchor } of linksOf(below)) {
+    for (const { path, anchor } of readLinks(below)) {
       const target = path === below ? below : join(dirname(below), path);
       assert.ok(existsSync(join(deployFolder, target)), target);
       if (anchor === null) continue;
-      const anchors = sectionsOf(target).map((section) => section.anchor);
+      const anchors = readSections(target).map((section) => section.anchor);
       assert.ok(anchors.includes(anchor), `${target}#${anchor}`);
     }
   });

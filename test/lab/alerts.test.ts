@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { dashboardQueries, filledIn } from '../deploy/dashboard-queries.ts';
+import { expandVariables, listDashboardQueries } from '../deploy/dashboard-queries.ts';
 import type { Prometheus, Series } from '../support/prometheus.ts';
 import { queryAlerts, runAlertScenario } from './alerts.ts';
 import { createEnsemble, type Ensemble, startTogether } from './ensemble.ts';
@@ -91,8 +91,8 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
       mayFire: [`QuorumMemberNotReady ${follower.pod.name}`],
       during: async () => {
         const empty: string[] = [];
-        for (const query of dashboardQueries()) {
-          const expression = filledIn(query, VARIABLES);
+        for (const query of listDashboardQueries()) {
+          const expression = expandVariables(query, VARIABLES);
           const answer = await prometheus.query(expression);
           // A mark in the panels stands where there was a change a minute ago.
           if (answer.length === 0 && query.of !== 'annotation') {

@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { type RuleFile, ruleFile } from '../../deploy/generate/prometheus/rules.ts';
+import { buildRuleFile, type RuleFile } from '../../deploy/generate/prometheus/rules.ts';
 import { DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
 import { run } from '../support/programs.ts';
 import { type Prometheus, startPrometheus as start } from '../support/prometheus.ts';
@@ -27,7 +27,7 @@ export function startPrometheus({ namespace, nodeAddress, pods }: Fabric): Promi
   const enter = ['netns', 'exec', namespace];
   return start(
     {
-      rules: shortenForDurations(ruleFile(DEFAULT_SETTINGS)),
+      rules: shortenForDurations(buildRuleFile(DEFAULT_SETTINGS)),
       global: { scrape_interval: '1s', scrape_timeout: '1s', evaluation_interval: '1s' },
       scrape_configs: [
         {

@@ -1,8 +1,8 @@
 import { AnnotationQueryBuilder } from '@grafana/grafana-foundation-sdk/dashboard';
 import { datasource } from './panels.ts';
-import type { Scope } from './scope.ts';
+import type { QueryScope } from './scope.ts';
 
-interface Mark {
+interface Annotation {
   readonly name: string;
   readonly color: string;
   /** Grafana draws the annotation whenever this query returns a value. */
@@ -11,22 +11,29 @@ interface Mark {
 }
 
 /** Builds the annotations for a member that breaks, recovers or becomes the leader. */
-export function ensembleMarks({ of }: Scope): readonly AnnotationQueryBuilder[] {
+export function buildEnsembleAnnotations({
+  select,
+}: QueryScope): readonly AnnotationQueryBuilder[] {
   const became = (verdict: string): string => {
-    const counted = of('transitions_total', `to="${verdict}"`);
+    const counted = select('transitions_total', `to="${verdict}"`);
     return `sum by (pod) (${counted} - ${counted} offset 1m) > 0`;
   };
-  const leads = `max by (pod) (${of('member_role', 'role="leader"')})`;
-  const ledBefore = `max by (pod) (${of('member_role', 'role="leader"')} offset 1m)`;
+  const leads = `max by (pod) (${select('member_role', 'role="leader"')})`;
+  const ledBefore = `max by (pod) (${select('member_role', 'role="leader"')} offset 1m)`;
   return [
-    mark({ name: 'Broken', color: 'red', expr: became('broken'), text: '{{pod}} is broken' }),
-    mark({
+    buildAnnotation({
+      name: 'Broken',
+      color: 'red',
+      expr: became('broken'),
+      text: '{{pod}} is broken',
+    }),
+    buildAnnotation({
       name: 'Healthy again',
       color: 'green',
       expr: became('healthy'),
       text: '{{pod}} is healthy',
     }),
-    mark({
+    buildAnnotation({
       name: 'Leaders',
       color: 'blue',
       expr: `${leads} > ${ledBefore}`,
@@ -36,12 +43,12 @@ export function ensembleMarks({ of }: Scope): readonly AnnotationQueryBuilder[] 
 }
 
 /** Builds the fleet dashboard's annotation, which spans the time in which QuorumLost fires. */
-export function fleetMarks({ settings }: Scope): readonly AnnotationQueryBuilder[] {
+export function buildFleetAnnotations({ settings }: QueryScope): readonly AnnotationQueryBuilder[] {
   const chosen = settings.by.slice(0, -1).map((label) => `${label}=~"$${label}"`);
   const matchers = ['alertname="QuorumLost"', 'alertstate="firing"', ...chosen].join(',');
   const path = settings.by.map((label) => `{{${label}}}`).join('/');
   return [
-    mark({
+    buildAnnotation({
       name: 'Lost quorums',
       color: 'red',
       expr: `ALERTS{${matchers}}`,
@@ -50,7 +57,7 @@ export function fleetMarks({ settings }: Scope): readonly AnnotationQueryBuilder
   ];
 }
 
-function mark({ name, color, expr, text }: Mark): AnnotationQueryBuilder {
+function buildAnnotation({ name, color, expr, text }: Annotation): AnnotationQueryBuilder {
   return new AnnotationQueryBuilder()
     .name(name)
     .datasource(datasource)

@@ -1,26 +1,26 @@
 /** `npm run dashboard` writes the Grafana dashboards. Its options override the labels and URLs. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { commandOf, type RuleSettings, usageOf } from '../prometheus/settings.ts';
-import { ensembleDashboard, fleetDashboard } from './dashboard.ts';
+import { formatUsage, parseGeneratorArgs, type RuleSettings } from '../prometheus/settings.ts';
+import { buildEnsembleDashboard, buildFleetDashboard } from './dashboard.ts';
 
 /** Returns the JSON of each dashboard, by file name. */
-export function dashboardFiles(settings: RuleSettings): ReadonlyMap<string, string> {
+export function generateDashboardFiles(settings: RuleSettings): ReadonlyMap<string, string> {
   return new Map([
-    ['dashboard.json', ensembleDashboard(settings)],
-    ['fleet.json', fleetDashboard(settings)],
+    ['dashboard.json', buildEnsembleDashboard(settings)],
+    ['fleet.json', buildFleetDashboard(settings)],
   ]);
 }
 
 function main(args: readonly string[]): void {
   try {
-    const { settings, out } = commandOf(args);
-    for (const [name, text] of dashboardFiles(settings)) {
+    const { settings, out } = parseGeneratorArgs(args);
+    for (const [name, text] of generateDashboardFiles(settings)) {
       writeFileSync(join(out ?? join(import.meta.dirname, '../../grafana'), name), text);
     }
   } catch (error) {
     console.error(
-      `${error instanceof Error ? error.message : String(error)}\n${usageOf('dashboard')}`,
+      `${error instanceof Error ? error.message : String(error)}\n${formatUsage('dashboard')}`,
     );
     process.exitCode = 2;
   }

@@ -1,59 +1,61 @@
-import { chart, timeline } from './panels.ts';
+import { buildChart, buildTimeline } from './panels.ts';
 import type { Panels } from './rows.ts';
-import type { Scope } from './scope.ts';
+import type { QueryScope } from './scope.ts';
 import { LINKED } from './states.ts';
 
 /** Excludes client ports, which have no expected number of connections. */
 const PEERS_ONLY = 'port_role!="client"';
 
 /** Builds the row about connections between members. */
-export function linkRow({ of }: Scope): Panels {
+export function buildLinkRow({ select }: QueryScope): Panels {
   return [
-    chart({
+    buildChart({
       title: 'Links',
-      description: 'Established connections by port and direction. A connection through a mesh proxy counts once.',
+      description:
+        'Established connections by port and direction. A connection through a mesh proxy counts once.',
       columns: 12,
       queries: [
         {
-          expr: `sum by (pod, port_role, direction) (${of('links')})`,
+          expr: `sum by (pod, port_role, direction) (${select('links')})`,
           legend: '{{pod}} {{port_role}} {{direction}}',
         },
       ],
     }),
-    chart({
+    buildChart({
       title: 'Missing links',
       description:
         'Expected connections minus established connections. Election connections that were closed while idle are harmless.',
       columns: 12,
       queries: [
         {
-          expr: `sum by (pod, port_role) (${of('links_expected', PEERS_ONLY)}) - sum by (pod, port_role) (${of('links')})`,
+          expr: `sum by (pod, port_role) (${select('links_expected', PEERS_ONLY)}) - sum by (pod, port_role) (${select('links')})`,
           legend: '{{pod}} {{port_role}}',
         },
       ],
     }),
-    timeline(
+    buildTimeline(
       {
         title: 'Peers',
         description: 'Whether a member has a working link to a peer that its role needs.',
         columns: 12,
         queries: [
-          { expr: `max by (pod, peer) (${of('peer_linked')})`, legend: '{{pod}} to {{peer}}' },
+          { expr: `max by (pod, peer) (${select('peer_linked')})`, legend: '{{pod}} to {{peer}}' },
         ],
       },
       LINKED,
     ),
-    chart({
+    buildChart({
       title: 'Links opened and lost',
-      description: 'Peer connections opened and lost per minute. A sustained rate means that members keep reconnecting.',
+      description:
+        'Peer connections opened and lost per minute. A sustained rate means that members keep reconnecting.',
       columns: 12,
       queries: [
         {
-          expr: `sum by (pod) (rate(${of('link_opened_total', PEERS_ONLY)}[$__rate_interval])) * 60`,
+          expr: `sum by (pod) (rate(${select('link_opened_total', PEERS_ONLY)}[$__rate_interval])) * 60`,
           legend: '{{pod}} opened',
         },
         {
-          expr: `-sum by (pod) (rate(${of('link_lost_total', PEERS_ONLY)}[$__rate_interval])) * 60`,
+          expr: `-sum by (pod) (rate(${select('link_lost_total', PEERS_ONLY)}[$__rate_interval])) * 60`,
           legend: '{{pod}} lost',
         },
       ],
@@ -62,31 +64,35 @@ export function linkRow({ of }: Scope): Panels {
 }
 
 /** Builds the row of per-peer TCP statistics, which are available only through netlink. */
-export function peerRow({ of }: Scope): Panels {
+export function buildPeerRow({ select }: QueryScope): Panels {
   const byPeer = '{{pod}} to {{peer}}';
   return [
-    chart({
+    buildChart({
       title: 'Time since last data',
-      description: 'Time since data last arrived from each peer. A healthy peer sends data at every heartbeat.',
+      description:
+        'Time since data last arrived from each peer. A healthy peer sends data at every heartbeat.',
       columns: 8,
       unit: 's',
-      queries: [{ expr: `max by (pod, peer) (${of('peer_last_heard_seconds')})`, legend: byPeer }],
+      queries: [
+        { expr: `max by (pod, peer) (${select('peer_last_heard_seconds')})`, legend: byPeer },
+      ],
     }),
-    chart({
+    buildChart({
       title: 'Round trip',
       description: 'The kernel’s smoothed round-trip time on the links with a peer.',
       columns: 8,
       unit: 's',
-      queries: [{ expr: `max by (pod, peer) (${of('peer_rtt_seconds')})`, legend: byPeer }],
+      queries: [{ expr: `max by (pod, peer) (${select('peer_rtt_seconds')})`, legend: byPeer }],
     }),
-    chart({
+    buildChart({
       title: 'Bytes retransmitted',
-      description: 'Bytes retransmitted to each peer per second. This is the earliest sign of packet loss.',
+      description:
+        'Bytes retransmitted to each peer per second. This is the earliest sign of packet loss.',
       columns: 8,
       unit: 'Bps',
       queries: [
         {
-          expr: `sum by (pod, peer) (rate(${of('peer_retransmitted_bytes_total')}[$__rate_interval]))`,
+          expr: `sum by (pod, peer) (rate(${select('peer_retransmitted_bytes_total')}[$__rate_interval]))`,
           legend: byPeer,
         },
       ],
@@ -95,77 +101,79 @@ export function peerRow({ of }: Scope): Panels {
 }
 
 /** Builds the row of queues and TCP counters that reveal network faults and hung servers. */
-export function troubleRow({ of }: Scope): Panels {
+export function buildNetworkRow({ select }: QueryScope): Panels {
   return [
-    chart({
+    buildChart({
       title: 'Stalled links',
-      description: 'Established connections that are retransmitting or whose peer has a zero receive window.',
+      description:
+        'Established connections that are retransmitting or whose peer has a zero receive window.',
       columns: 12,
       queries: [
         {
-          expr: `sum by (pod, port_role) (${of('stalled_links')})`,
+          expr: `sum by (pod, port_role) (${select('stalled_links')})`,
           legend: '{{pod}} {{port_role}}',
         },
       ],
     }),
-    chart({
+    buildChart({
       title: 'Unacknowledged bytes',
       description: 'Sent to peers and clients, not yet acknowledged.',
       columns: 12,
       unit: 'bytes',
       queries: [
         {
-          expr: `sum by (pod, port_role) (${of('unacked_bytes')})`,
+          expr: `sum by (pod, port_role) (${select('unacked_bytes')})`,
           legend: '{{pod}} {{port_role}}',
         },
       ],
     }),
-    chart({
+    buildChart({
       title: 'Accept queue',
-      description: 'Connections that the server has not accepted yet. The value should stay at zero.',
+      description:
+        'Connections that the server has not accepted yet. The value should stay at zero.',
       columns: 12,
       queries: [
         {
-          expr: `sum by (pod, port_role) (${of('accept_queue')})`,
+          expr: `sum by (pod, port_role) (${select('accept_queue')})`,
           legend: '{{pod}} {{port_role}}',
         },
       ],
     }),
-    chart({
+    buildChart({
       title: 'Unread bytes',
       description: 'Received by the kernel, not yet read by the server.',
       columns: 12,
       unit: 'bytes',
       queries: [
         {
-          expr: `sum by (pod, port_role) (${of('unread_bytes')})`,
+          expr: `sum by (pod, port_role) (${select('unread_bytes')})`,
           legend: '{{pod}} {{port_role}}',
         },
       ],
     }),
-    chart({
+    buildChart({
       title: 'Failed attempts and resets',
       description:
         'The pod’s TCP counters, per second. Both rise if a mesh proxy forwards peer traffic to a closed loopback port.',
       columns: 12,
       queries: [
         {
-          expr: `sum by (pod) (rate(${of('tcp_attempt_fails_total')}[$__rate_interval]))`,
+          expr: `sum by (pod) (rate(${select('tcp_attempt_fails_total')}[$__rate_interval]))`,
           legend: '{{pod}} failed attempts',
         },
         {
-          expr: `sum by (pod) (rate(${of('tcp_out_rsts_total')}[$__rate_interval]))`,
+          expr: `sum by (pod) (rate(${select('tcp_out_rsts_total')}[$__rate_interval]))`,
           legend: '{{pod}} resets sent',
         },
       ],
     }),
-    chart({
+    buildChart({
       title: 'Retransmissions',
       description: 'Segments sent again, per second, over all of the pod’s connections.',
       columns: 12,
       queries: [
         {
-          expr: `sum by (pod) (rate(${of('tcp_retrans_segs_total')}[$__rate_interval]))`,
+          expr: `sum by (pod) (rate(${select('tcp_retrans_segs_total')}[$__rate_interval]))`,
           legend: '{{pod}}',
         },
       ],

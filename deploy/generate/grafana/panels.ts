@@ -38,7 +38,7 @@ type QueriedPanel<T> = Builder<Panel> & {
   unit(unit: string): T;
 };
 
-function queried<T extends QueriedPanel<T>>(panel: T, spec: PanelSpec, rows: number): T {
+function configurePanel<T extends QueriedPanel<T>>(panel: T, spec: PanelSpec, rows: number): T {
   const titled = panel
     .title(spec.title)
     .description(spec.description)
@@ -48,41 +48,41 @@ function queried<T extends QueriedPanel<T>>(panel: T, spec: PanelSpec, rows: num
   const withUnit = spec.unit === undefined ? titled : titled.unit(spec.unit);
   return spec.queries.reduce(
     (all, { expr, legend }, index) =>
-      all.withTarget(new DataqueryBuilder().refId(letter(index)).expr(expr).legendFormat(legend)),
+      all.withTarget(new DataqueryBuilder().refId(getRefId(index)).expr(expr).legendFormat(legend)),
     withUnit,
   );
 }
 
-function letter(index: number): string {
+function getRefId(index: number): string {
   return String.fromCharCode(65 + index);
 }
 
 /** Builds a time series panel. */
-export function chart(spec: PanelSpec): TimeseriesBuilder {
-  return queried(new TimeseriesBuilder(), spec, 7).lineWidth(1).fillOpacity(8);
+export function buildChart(spec: PanelSpec): TimeseriesBuilder {
+  return configurePanel(new TimeseriesBuilder(), spec, 7).lineWidth(1).fillOpacity(8);
 }
 
 /** The range of healthy values, as an inclusive minimum or maximum. */
-export type Good = { readonly from: number } | { readonly upTo: number };
+export type HealthyRange = { readonly from: number } | { readonly upTo: number };
 
 /** Builds a stat panel that is green inside the healthy range and red outside it. */
-export function figure(spec: PanelSpec, good: Good): StatBuilder {
+export function buildStat(spec: PanelSpec, healthy: HealthyRange): StatBuilder {
   const steps =
-    'from' in good
+    'from' in healthy
       ? [
           { value: null, color: 'red' },
-          { value: good.from, color: 'green' },
+          { value: healthy.from, color: 'green' },
         ]
       : [
           { value: null, color: 'green' },
-          { value: good.upTo + 1, color: 'red' },
+          { value: healthy.upTo + 1, color: 'red' },
         ];
-  return queried(new StatBuilder(), spec, 4)
+  return configurePanel(new StatBuilder(), spec, 4)
     .noValue('unknown')
     .thresholds(new ThresholdsConfigBuilder().mode(ThresholdsMode.Absolute).steps(steps));
 }
 
-function mappings(states: readonly State[]): ValueMapping[] {
+function buildMappings(states: readonly State[]): ValueMapping[] {
   return [
     {
       type: MappingType.ValueToText,
@@ -101,8 +101,10 @@ function mappings(states: readonly State[]): ValueMapping[] {
 }
 
 /** Builds a state timeline panel with one lane per series. */
-export function timeline(spec: PanelSpec, states: readonly State[]): StateTimelineBuilder {
-  return queried(new StateTimelineBuilder(), spec, 6).mappings(mappings(states)).fillOpacity(70);
+export function buildTimeline(spec: PanelSpec, states: readonly State[]): StateTimelineBuilder {
+  return configurePanel(new StateTimelineBuilder(), spec, 6)
+    .mappings(buildMappings(states))
+    .fillOpacity(70);
 }
 
 /** A column of a table. */
@@ -121,7 +123,7 @@ export interface Column {
 }
 
 /** Builds a table of instant queries. Series with the same labels are merged into one row. */
-export function list(spec: PanelSpec, columns: readonly Column[]): TableBuilder {
+export function buildTable(spec: PanelSpec, columns: readonly Column[]): TableBuilder {
   const panel = new TableBuilder()
     .title(spec.title)
     .description(spec.description)
@@ -129,12 +131,12 @@ export function list(spec: PanelSpec, columns: readonly Column[]): TableBuilder 
     .span(spec.columns)
     .height(7)
     .noValue('none')
-    .transformations(transformations(spec.queries.length, columns));
+    .transformations(buildTransformations(spec.queries.length, columns));
   const withQueries = spec.queries.reduce(
     (all, { expr }, index) =>
       all.withTarget(
         new DataqueryBuilder()
-          .refId(letter(index))
+          .refId(getRefId(index))
           .expr(expr)
           .instant()
           .format(PromQueryFormat.Table),
@@ -146,13 +148,16 @@ export function list(spec: PanelSpec, columns: readonly Column[]): TableBuilder 
       ...(link === undefined
         ? []
         : [{ id: 'links', value: [{ ...link, targetBlank: !link.url.startsWith('/') }] }]),
-      ...(states === undefined ? [] : [{ id: 'mappings', value: mappings(states) }]),
+      ...(states === undefined ? [] : [{ id: 'mappings', value: buildMappings(states) }]),
     ];
     return properties.length === 0 ? all : all.overrideByName(heading, properties);
   }, withQueries);
 }
 
-function transformations(queries: number, columns: readonly Column[]): DataTransformerConfig[] {
+function buildTransformations(
+  queries: number,
+  columns: readonly Column[],
+): DataTransformerConfig[] {
   const fields = columns.map(({ field }) => field);
   const organize = {
     id: 'organize',

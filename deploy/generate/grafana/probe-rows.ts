@@ -1,26 +1,26 @@
-import { chart, timeline } from './panels.ts';
+import { buildChart, buildTimeline } from './panels.ts';
 import type { Panels } from './rows.ts';
-import type { Scope } from './scope.ts';
+import type { QueryScope } from './scope.ts';
 import { VERDICTS } from './states.ts';
 
 /** Builds the row that shows leader changes and each member's verdict over time. */
-export function transitionRow({ of }: Scope): Panels {
+export function buildTransitionRow({ select }: QueryScope): Panels {
   const verdict = VERDICTS.map(
-    ({ value, text }) => `sum by (pod) (${of('verdict', `verdict="${text}"`)}) * ${value}`,
+    ({ value, text }) => `sum by (pod) (${select('verdict', `verdict="${text}"`)}) * ${value}`,
   ).join(' + ');
   return [
-    chart({
+    buildChart({
       title: 'Changes of leader',
       description: 'How often each member gained or lost leadership in the last 15 minutes.',
       columns: 12,
       queries: [
         {
-          expr: `sum by (pod) (changes(${of('member_role', 'role="leader"')}[15m]))`,
+          expr: `sum by (pod) (changes(${select('member_role', 'role="leader"')}[15m]))`,
           legend: '{{pod}}',
         },
       ],
     }),
-    timeline(
+    buildTimeline(
       {
         title: 'Verdict',
         description: 'The probe’s summary for each member.',
@@ -33,32 +33,35 @@ export function transitionRow({ of }: Scope): Panels {
 }
 
 /** Builds the row for optional sources. Its panels are empty without `--ask` or `--certificate`. */
-export function askedRow({ of }: Scope): Panels {
+export function buildOptionalSourcesRow({ select }: QueryScope): Panels {
   return [
-    timeline(
+    buildTimeline(
       {
         title: 'Responses from peer probes',
         description: 'Whether each peer’s probe responds to this probe (--ask peers).',
         columns: 12,
         queries: [
-          { expr: `max by (pod, peer) (${of('peer_probe_up')})`, legend: '{{pod}} to {{peer}}' },
+          {
+            expr: `max by (pod, peer) (${select('peer_probe_up')})`,
+            legend: '{{pod}} to {{peer}}',
+          },
         ],
       },
-      ANSWERS,
+      RESPONSE_STATES,
     ),
-    timeline(
+    buildTimeline(
       {
         title: 'Responses from server and proxy',
         description: 'Whether the server (--ask server) and the mesh proxy (--ask envoy) respond.',
         columns: 12,
         queries: [
-          { expr: `max by (pod) (${of('server_answers')})`, legend: '{{pod}} server' },
-          { expr: `max by (pod) (${of('proxy_answers')})`, legend: '{{pod}} proxy' },
+          { expr: `max by (pod) (${select('server_answers')})`, legend: '{{pod}} server' },
+          { expr: `max by (pod) (${select('proxy_answers')})`, legend: '{{pod}} proxy' },
         ],
       },
-      ANSWERS,
+      RESPONSE_STATES,
     ),
-    chart({
+    buildChart({
       title: 'Time until a certificate expires',
       description:
         'The remaining validity of the certificate in --certificate. A negative value means that it has expired.',
@@ -66,7 +69,7 @@ export function askedRow({ of }: Scope): Panels {
       unit: 's',
       queries: [
         {
-          expr: `max by (pod) (${of('certificate_not_after_timestamp_seconds')}) - time()`,
+          expr: `max by (pod) (${select('certificate_not_after_timestamp_seconds')}) - time()`,
           legend: '{{pod}}',
         },
       ],
@@ -74,44 +77,46 @@ export function askedRow({ of }: Scope): Panels {
   ];
 }
 
-const ANSWERS = [
+const RESPONSE_STATES = [
   { value: 0, text: 'no response', color: 'red' },
   { value: 1, text: 'responding', color: 'green' },
 ];
 
 /** Builds the row that shows the probes' scans, errors and resource usage. */
-export function probeRow(scope: Scope): Panels {
-  return [...scans(scope), ...costs(scope)];
+export function buildProbeRow(scope: QueryScope): Panels {
+  return [...buildScanPanels(scope), ...buildResourcePanels(scope)];
 }
 
-function scans({ of }: Scope): Panels {
+function buildScanPanels({ select }: QueryScope): Panels {
   return [
-    chart({
+    buildChart({
       title: 'Scan duration',
-      description: 'Time to read the socket table. It grows with the number of sockets on the node.',
+      description:
+        'Time to read the socket table. It grows with the number of sockets on the node.',
       columns: 8,
       unit: 's',
-      queries: [{ expr: `max by (pod) (${of('scan_duration_seconds')})`, legend: '{{pod}}' }],
+      queries: [{ expr: `max by (pod) (${select('scan_duration_seconds')})`, legend: '{{pod}}' }],
     }),
-    chart({
+    buildChart({
       title: 'Scans by reason',
       description: 'Per second, over all members.',
       columns: 8,
       queries: [
         {
-          expr: `sum by (reason) (rate(${of('scans_total')}[$__rate_interval]))`,
+          expr: `sum by (reason) (rate(${select('scans_total')}[$__rate_interval]))`,
           legend: '{{reason}}',
         },
       ],
     }),
-    chart({
+    buildChart({
       title: 'Age of the last scan',
-      description: 'If the last scan is more than a minute old, the probe’s metrics are out of date.',
+      description:
+        'If the last scan is more than a minute old, the probe’s metrics are out of date.',
       columns: 8,
       unit: 's',
       queries: [
         {
-          expr: `time() - max by (pod) (${of('last_scan_timestamp_seconds')})`,
+          expr: `time() - max by (pod) (${select('last_scan_timestamp_seconds')})`,
           legend: '{{pod}}',
         },
       ],
@@ -119,36 +124,40 @@ function scans({ of }: Scope): Panels {
   ];
 }
 
-function costs({ of, ofTarget }: Scope): Panels {
+function buildResourcePanels({ select, selectTarget }: QueryScope): Panels {
   return [
-    chart({
+    buildChart({
       title: 'Memory of the probes',
       description: 'Resident memory of each probe’s process.',
       columns: 8,
       unit: 'bytes',
       queries: [
-        { expr: `max by (pod) (${ofTarget('process_resident_memory_bytes')})`, legend: '{{pod}}' },
+        {
+          expr: `max by (pod) (${selectTarget('process_resident_memory_bytes')})`,
+          legend: '{{pod}}',
+        },
       ],
     }),
-    chart({
+    buildChart({
       title: 'CPU of the probes',
       description: 'Share of one core that each probe uses for scans and HTTP requests.',
       columns: 8,
       unit: 'percentunit',
       queries: [
         {
-          expr: `sum by (pod) (rate(${ofTarget('process_cpu_seconds_total')}[$__rate_interval]))`,
+          expr: `sum by (pod) (rate(${selectTarget('process_cpu_seconds_total')}[$__rate_interval]))`,
           legend: '{{pod}}',
         },
       ],
     }),
-    chart({
+    buildChart({
       title: 'Errors of the probes',
-      description: 'Errors of all probes in the last 10 minutes. names-failed counts failed DNS lookups.',
+      description:
+        'Errors of all probes in the last 10 minutes. names-failed counts failed DNS lookups.',
       columns: 8,
       queries: [
         {
-          expr: `sum by (reason) (increase(${of('scan_errors_total')}[10m]))`,
+          expr: `sum by (reason) (increase(${select('scan_errors_total')}[10m]))`,
           legend: '{{reason}}',
         },
       ],

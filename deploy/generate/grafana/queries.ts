@@ -28,7 +28,7 @@ const dashboardSchema = z.looseObject({
 });
 
 /** Extracts all queries from a dashboard's JSON. Grafana variables are not expanded. */
-export function queriesOf(dashboard: string): readonly DashboardQuery[] {
+export function extractQueries(dashboard: string): readonly DashboardQuery[] {
   const { panels, templating, annotations } = dashboardSchema.parse(JSON.parse(dashboard));
   return [
     ...panels.flatMap(({ title, targets }) =>

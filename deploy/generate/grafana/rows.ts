@@ -14,7 +14,7 @@ import { datasource } from './panels.ts';
 export type Panels = readonly Builder<Panel>[];
 
 /** Creates an empty dashboard with the shared data source, time range and refresh interval. */
-export function begun(title: string, uid: string, description: string): DashboardBuilder {
+export function createDashboard(title: string, uid: string, description: string): DashboardBuilder {
   return new DashboardBuilder(title)
     .uid(uid)
     .description(description)
@@ -28,7 +28,10 @@ export function begun(title: string, uid: string, description: string): Dashboar
 }
 
 /** Adds the rows, keyed by title, and returns the dashboard's JSON. */
-export function written(builder: DashboardBuilder, rows: Readonly<Record<string, Panels>>): string {
+export function serializeDashboard(
+  builder: DashboardBuilder,
+  rows: Readonly<Record<string, Panels>>,
+): string {
   for (const [title, panels] of Object.entries(rows)) {
     builder.withRow(new RowBuilder(title));
     for (const panel of panels) builder.withPanel(panel);
@@ -37,7 +40,7 @@ export function written(builder: DashboardBuilder, rows: Readonly<Record<string,
 }
 
 /** Builds a dashboard variable that offers the values of `label` in `series`. */
-export function labelVariable(label: string, series: string): QueryVariableBuilder {
+export function buildLabelVariable(label: string, series: string): QueryVariableBuilder {
   return new QueryVariableBuilder(label)
     .label(`${label.charAt(0).toUpperCase()}${label.slice(1)}`)
     .datasource(datasource)

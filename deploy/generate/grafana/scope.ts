@@ -1,48 +1,50 @@
-import type { RecordingRule, Records } from '../prometheus/records.ts';
-import { recordsOf } from '../prometheus/records.ts';
+import type { RecordingRule, RecordingRules } from '../prometheus/records.ts';
+import { buildRecordingRules } from '../prometheus/records.ts';
 import type { RuleSettings } from '../prometheus/settings.ts';
 
 /** Builds PromQL selectors that are filtered by the dashboard's variables. */
-export interface Scope {
+export interface QueryScope {
   readonly settings: RuleSettings;
-  readonly records: Records;
+  readonly records: RecordingRules;
   /**
    * Selects a probe metric, given without the `quorum_probe_` prefix, with optional extra matchers.
    */
-  of(metric: string, more?: string): string;
+  select(metric: string, matchers?: string): string;
   /**
    * Selects `up` or a process metric. It also matches on `job`, because other targets have them
    * too.
    */
-  ofTarget(metric: string): string;
+  selectTarget(metric: string): string;
   /** Selects the output of a recording rule. */
-  recorded(rule: RecordingRule, more?: string): string;
+  selectRecorded(rule: RecordingRule, matchers?: string): string;
 }
 
 /** Creates the scope that selects exactly one ensemble. */
-export function oneEnsemble(settings: RuleSettings): Scope {
-  return scopeOf(
+export function createEnsembleScope(settings: RuleSettings): QueryScope {
+  return createScope(
     settings,
     settings.by.map((label) => `${label}="$${label}"`),
   );
 }
 
 /** Creates the scope that selects every ensemble in the chosen clusters and namespaces. */
-export function everyEnsemble(settings: RuleSettings): Scope {
-  return scopeOf(
+export function createFleetScope(settings: RuleSettings): QueryScope {
+  return createScope(
     settings,
     settings.by.slice(0, -1).map((label) => `${label}=~"$${label}"`),
   );
 }
 
-function scopeOf(settings: RuleSettings, chosen: readonly string[]): Scope {
-  const selected = (name: string, more: readonly string[]): string =>
-    `${name}{${[...chosen, ...more].join(',')}}`;
+function createScope(settings: RuleSettings, chosen: readonly string[]): QueryScope {
+  const selected = (name: string, matchers: readonly string[]): string =>
+    `${name}{${[...chosen, ...matchers].join(',')}}`;
   return {
     settings,
-    records: recordsOf(settings),
-    of: (metric, more) => selected(`quorum_probe_${metric}`, more === undefined ? [] : [more]),
-    ofTarget: (metric) => selected(metric, [`job="${settings.job}"`]),
-    recorded: ({ record }, more) => selected(record, more === undefined ? [] : [more]),
+    records: buildRecordingRules(settings),
+    select: (metric, matchers) =>
+      selected(`quorum_probe_${metric}`, matchers === undefined ? [] : [matchers]),
+    selectTarget: (metric) => selected(metric, [`job="${settings.job}"`]),
+    selectRecorded: ({ record }, matchers) =>
+      selected(record, matchers === undefined ? [] : [matchers]),
   };
 }

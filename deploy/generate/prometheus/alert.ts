@@ -1,6 +1,6 @@
-import type { Records } from './records.ts';
-import { groupingOf, type RuleSettings } from './settings.ts';
-import type { Words } from './text.ts';
+import type { RecordingRules } from './records.ts';
+import { getGroupingLabels, type RuleSettings } from './settings.ts';
+import type { AnnotationTemplates } from './templates.ts';
 
 /** The names of all alerts. */
 export type AlertName =
@@ -43,19 +43,23 @@ export interface Alert {
   readonly summary: string;
   readonly description: string;
   /** Alerts that inhibit this alert while they fire for the same ensemble. */
-  readonly followsFromEnsemble?: readonly AlertName[];
+  readonly inhibitedByEnsemble?: readonly AlertName[];
   /** Alerts that inhibit this alert while they fire for the same pod. */
-  readonly followsFromPod?: readonly AlertName[];
+  readonly inhibitedByPod?: readonly AlertName[];
 }
 
 /** The inputs from which alerts are built. */
-export interface Makings {
+export interface AlertContext {
   readonly settings: RuleSettings;
-  readonly words: Words;
-  readonly records: Records;
+  readonly templates: AnnotationTemplates;
+  readonly records: RecordingRules;
 }
 
 /** Wraps `expr` in `max by (…)` over the ensemble's labels and any extra labels. */
-export function maxBy(settings: RuleSettings, more: readonly string[], expr: string): string {
-  return `max by (${[...groupingOf(settings), ...more].join(', ')}) (${expr})`;
+export function maxBy(
+  settings: RuleSettings,
+  extraLabels: readonly string[],
+  expr: string,
+): string {
+  return `max by (${[...getGroupingLabels(settings), ...extraLabels].join(', ')}) (${expr})`;
 }

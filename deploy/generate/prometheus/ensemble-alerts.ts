@@ -1,25 +1,25 @@
-import { type Alert, type Makings, maxBy } from './alert.ts';
-import { partialPartition } from './partition-alert.ts';
-import { groupingOf } from './settings.ts';
-import { withoutQuorum } from './systems.ts';
+import { type Alert, type AlertContext, maxBy } from './alert.ts';
+import { buildPartitionAlert } from './partition-alert.ts';
+import { getGroupingLabels } from './settings.ts';
+import { buildImpactTemplate } from './systems.ts';
 
 /** Alerts about an ensemble as a whole. */
-export function ensembleAlerts(makings: Makings): readonly Alert[] {
+export function buildEnsembleAlerts(context: AlertContext): readonly Alert[] {
   return [
-    lost(makings),
-    ...leaders(makings),
-    ...margins(makings),
-    atRisk(makings),
-    partialPartition(makings),
-    flapping(makings),
+    buildLostAlert(context),
+    ...buildLeaderAlerts(context),
+    ...buildMarginAlerts(context),
+    buildAtRiskAlert(context),
+    buildPartitionAlert(context),
+    buildFlappingAlert(context),
   ];
 }
 
 /**
  * This alert has no `for` clause because mesh proxies can close the connections within a minute.
  */
-function atRisk({ settings, words }: Makings): Alert {
-  const found = words.ofEnsemble({
+function buildAtRiskAlert({ settings, templates }: AlertContext): Alert {
+  const found = templates.listInEnsemble({
     metric: 'quorum_probe_finding',
     matchers: 'code="quorum-at-risk"',
     where: ' == 1',
@@ -31,14 +31,14 @@ function atRisk({ settings, words }: Makings): Alert {
     name: 'QuorumAtRisk',
     expr: `${maxBy(settings, [], 'quorum_probe_finding{code="quorum-at-risk"}')} == 1`,
     severity: 'warning',
-    summary: `${words.ensemble} works now but is about to lose its quorum.`,
-    description: `The members of ${words.ensemble} are connected but cannot open new connections to each other. The quorum can be lost at the next election or restart, or within a minute if the mesh drains the connections. Reported by:${found}. Their reports give the cause and the remedy.`,
-    followsFromEnsemble: ['QuorumLost', 'QuorumNoLeader'],
+    summary: `${templates.ensemble} works now but is about to lose its quorum.`,
+    description: `The members of ${templates.ensemble} are connected but cannot open new connections to each other. The quorum can be lost at the next election or restart, or within a minute if the mesh drains the connections. Reported by:${found}. Their reports give the cause and the remedy.`,
+    inhibitedByEnsemble: ['QuorumLost', 'QuorumNoLeader'],
   };
 }
 
-function outOfQuorum({ words }: Makings): string {
-  return words.ofEnsemble({
+function listPodsOutOfQuorum({ templates }: AlertContext): string {
+  return templates.listInEnsemble({
     metric: 'quorum_probe_in_quorum',
     where: ' == 0',
     sortBy: 'pod',
@@ -48,8 +48,8 @@ function outOfQuorum({ words }: Makings): string {
 }
 
 /** Ensemble alerts inhibit the member alerts, so their descriptions list the members' findings. */
-function criticalFindings({ words }: Makings): string {
-  return words.ofEnsemble({
+function listCriticalFindings({ templates }: AlertContext): string {
+  return templates.listInEnsemble({
     metric: 'quorum_probe_finding',
     matchers: 'severity="critical"',
     where: ' == 1',
@@ -59,23 +59,23 @@ function criticalFindings({ words }: Makings): string {
   });
 }
 
-function lost(makings: Makings): Alert {
-  const { settings, words, records } = makings;
+function buildLostAlert(context: AlertContext): Alert {
+  const { settings, templates, records } = context;
   return {
     name: 'QuorumLost',
     expr: `${records.inQuorumMax.record} == 0`,
     for: '1m',
     severity: 'critical',
-    summary: `${words.ensemble} has no quorum.`,
-    description: `None of the scraped members of ${words.ensemble} is in a quorum:${outOfQuorum(makings)}. ${withoutQuorum(settings)} Critical findings:${criticalFindings(makings)}.`,
+    summary: `${templates.ensemble} has no quorum.`,
+    description: `None of the scraped members of ${templates.ensemble} is in a quorum:${listPodsOutOfQuorum(context)}. ${buildImpactTemplate(settings)} Critical findings:${listCriticalFindings(context)}.`,
   };
 }
 
-function leaders({ settings, words, records }: Makings): readonly Alert[] {
+function buildLeaderAlerts({ settings, templates, records }: AlertContext): readonly Alert[] {
   const { roles, votersMax } = records;
-  const of = groupingOf(settings).join(', ');
-  const having = (role: string): string =>
-    words.ofEnsemble({
+  const labels = getGroupingLabels(settings).join(', ');
+  const listPodsWithRole = (role: string): string =>
+    templates.listInEnsemble({
       metric: 'quorum_probe_member_role',
       matchers: `role="${role}"`,
       where: ' == 1',
@@ -88,33 +88,33 @@ function leaders({ settings, words, records }: Makings): readonly Alert[] {
       name: 'QuorumNoLeader',
       // Every member must be scraped, because a missing probe could be the leader's.
       expr: [
-        `sum by (${of}) (${roles.record}{role="leader"}) == 0`,
-        `and sum by (${of}) (${roles.record}{role=~"learner|looking|absent"}) >= ${votersMax.record}`,
-        `unless max by (${of}) (up{job="${settings.job}"} == 0)`,
+        `sum by (${labels}) (${roles.record}{role="leader"}) == 0`,
+        `and sum by (${labels}) (${roles.record}{role=~"learner|looking|absent"}) >= ${votersMax.record}`,
+        `unless max by (${labels}) (up{job="${settings.job}"} == 0)`,
       ].join('\n'),
       for: '1m',
       severity: 'critical',
-      summary: `${words.ensemble} has no leader.`,
-      description: `All members of ${words.ensemble} were scraped and none is the leader. Members in a leader election:${having('looking')}.`,
-      followsFromEnsemble: ['QuorumLost'],
+      summary: `${templates.ensemble} has no leader.`,
+      description: `All members of ${templates.ensemble} were scraped and none is the leader. Members in a leader election:${listPodsWithRole('looking')}.`,
+      inhibitedByEnsemble: ['QuorumLost'],
     },
     {
       name: 'QuorumTwoLeaders',
-      expr: `sum by (${of}) (${roles.record}{role="leader"}) > 1`,
+      expr: `sum by (${labels}) (${roles.record}{role="leader"}) > 1`,
       // A partitioned leader keeps its role until its own timeout expires.
       for: '1m',
       severity: 'critical',
-      summary: `${words.ensemble} has {{ $value }} leaders.`,
-      description: `Several members of ${words.ensemble} act as the leader:${having('leader')}. Either a network partition separates them, or they have different voter lists and this is a split brain.`,
-      followsFromEnsemble: ['QuorumLost'],
+      summary: `${templates.ensemble} has {{ $value }} leaders.`,
+      description: `Several members of ${templates.ensemble} act as the leader:${listPodsWithRole('leader')}. Either a network partition separates them, or they have different voter lists and this is a split brain.`,
+      inhibitedByEnsemble: ['QuorumLost'],
     },
   ];
 }
 
-function margins(makings: Makings): readonly Alert[] {
-  const { words, records } = makings;
+function buildMarginAlerts(context: AlertContext): readonly Alert[] {
+  const { templates, records } = context;
   const { marginMax, votersMax, majorityMax } = records;
-  const unlinked = words.ofEnsemble({
+  const unlinked = templates.listInEnsemble({
     metric: 'quorum_probe_peer_linked',
     where: ' == 0',
     sortBy: 'pod',
@@ -129,30 +129,30 @@ function margins(makings: Makings): readonly Alert[] {
       // minutes to detach its volume, and then the server's startup.
       for: '15m',
       severity: 'critical',
-      summary: `${words.ensemble} loses its quorum with one more failure.`,
-      description: `${words.ensemble} has had only a bare majority of its voters for 15 minutes. Out of quorum:${outOfQuorum(makings)}; critical findings:${criticalFindings(makings)}. Do not restart any other member until they are back.`,
-      followsFromEnsemble: ['QuorumLost', 'QuorumNoLeader', 'QuorumTwoLeaders'],
+      summary: `${templates.ensemble} loses its quorum with one more failure.`,
+      description: `${templates.ensemble} has had only a bare majority of its voters for 15 minutes. Out of quorum:${listPodsOutOfQuorum(context)}; critical findings:${listCriticalFindings(context)}. Do not restart any other member until they are back.`,
+      inhibitedByEnsemble: ['QuorumLost', 'QuorumNoLeader', 'QuorumTwoLeaders'],
     },
     {
       name: 'QuorumMembersMissing',
       expr: `${marginMax.record} < ${votersMax.record} - ${majorityMax.record}\nand ${votersMax.record} >= 3`,
       for: '5m',
       severity: 'warning',
-      summary: `Members of ${words.ensemble} are missing from its quorum.`,
-      description: `${words.ensemble} can lose {{ $value }} more voters. Without a working link:${unlinked}; out of quorum:${outOfQuorum(makings)}.`,
-      followsFromEnsemble: ['QuorumLost', 'QuorumNoLeader', 'QuorumTwoLeaders', 'QuorumMarginZero'],
+      summary: `Members of ${templates.ensemble} are missing from its quorum.`,
+      description: `${templates.ensemble} can lose {{ $value }} more voters. Without a working link:${unlinked}; out of quorum:${listPodsOutOfQuorum(context)}.`,
+      inhibitedByEnsemble: ['QuorumLost', 'QuorumNoLeader', 'QuorumTwoLeaders', 'QuorumMarginZero'],
     },
   ];
 }
 
-function flapping({ settings, words }: Makings): Alert {
+function buildFlappingAlert({ settings, templates }: AlertContext): Alert {
   return {
     name: 'QuorumLeaderFlapping',
     // Each leader change counts twice, once for the old leader and once for the new one. A rolling
     // restart causes two or three leader changes and stays below the threshold.
-    expr: `sum by (${groupingOf(settings).join(', ')}) (changes(quorum_probe_member_role{role="leader"}[15m])) >= 8`,
+    expr: `sum by (${getGroupingLabels(settings).join(', ')}) (changes(quorum_probe_member_role{role="leader"}[15m])) >= 8`,
     severity: 'warning',
-    summary: `${words.ensemble} keeps changing leaders.`,
-    description: `Leadership in ${words.ensemble} was taken or lost {{ $value }} times in 15 minutes. Each change stops writes for the duration of an election.`,
+    summary: `${templates.ensemble} keeps changing leaders.`,
+    description: `Leadership in ${templates.ensemble} was taken or lost {{ $value }} times in 15 minutes. Each change stops writes for the duration of an election.`,
   };
 }

@@ -1,6 +1,6 @@
 import type { Alert, AlertName } from './alert.ts';
-import { alertsOf } from './rules.ts';
-import { groupingOf, type RuleSettings } from './settings.ts';
+import { buildAlerts } from './rules.ts';
+import { getGroupingLabels, type RuleSettings } from './settings.ts';
 
 /** An Alertmanager inhibition rule. A firing source alert mutes target alerts with equal labels. */
 export interface InhibitRule {
@@ -10,22 +10,22 @@ export interface InhibitRule {
 }
 
 /** Builds one inhibition rule for each alert that explains other alerts. */
-export function inhibitRules(settings: RuleSettings): readonly InhibitRule[] {
-  const alerts = alertsOf(settings);
-  const by = groupingOf(settings);
+export function buildInhibitRules(settings: RuleSettings): readonly InhibitRule[] {
+  const alerts = buildAlerts(settings);
+  const by = getGroupingLabels(settings);
   return [
-    ...rulesFor(alerts, by, ({ followsFromEnsemble }) => followsFromEnsemble ?? []),
-    ...rulesFor(alerts, [...by, 'pod'], ({ followsFromPod }) => followsFromPod ?? []),
+    ...buildRules(alerts, by, ({ inhibitedByEnsemble }) => inhibitedByEnsemble ?? []),
+    ...buildRules(alerts, [...by, 'pod'], ({ inhibitedByPod }) => inhibitedByPod ?? []),
   ];
 }
 
-function rulesFor(
+function buildRules(
   alerts: readonly Alert[],
   equal: readonly string[],
-  sourcesOf: (alert: Alert) => readonly AlertName[],
+  getSources: (alert: Alert) => readonly AlertName[],
 ): InhibitRule[] {
   return alerts.flatMap(({ name: source }) => {
-    const targets = alerts.filter((alert) => sourcesOf(alert).includes(source));
+    const targets = alerts.filter((alert) => getSources(alert).includes(source));
     if (targets.length === 0) return [];
     return [
       {
@@ -40,17 +40,17 @@ function rulesFor(
 /**
  * Builds an Alertmanager configuration that sends one page per cause. Users fill in the receivers.
  */
-export function alertmanagerPart(settings: RuleSettings): unknown {
+export function buildAlertmanagerConfig(settings: RuleSettings): unknown {
   return {
     route: {
       receiver: 'tickets',
-      group_by: groupingOf(settings),
+      group_by: getGroupingLabels(settings),
       group_wait: '30s',
       group_interval: '5m',
       repeat_interval: '12h',
       routes: [{ matchers: ['severity="critical"'], receiver: 'pages' }],
     },
     receivers: [{ name: 'pages' }, { name: 'tickets' }],
-    inhibit_rules: inhibitRules(settings),
+    inhibit_rules: buildInhibitRules(settings),
   };
 }

@@ -4,14 +4,14 @@ import { CHECK_STATUSES, MEMBER_ROLES, VERDICTS } from '../../../src/model/vocab
 import { PROFILES } from '../../../src/profiles/index.ts';
 
 /** An entry of `metric_relabel_configs` in a Prometheus scrape configuration. */
-export interface Relabelling {
+export interface RelabelConfig {
   readonly source_labels: readonly string[];
   readonly regex: string;
   readonly action: 'keep' | 'drop';
 }
 
 /** A metric name and its label matchers, as they appear in a query. */
-interface Use {
+interface Selector {
   readonly metric: string;
   readonly matchers: readonly Matcher[];
 }
@@ -40,23 +40,23 @@ const VALUES: Readonly<Record<string, readonly string[]>> = {
  * Builds relabeling rules that drop the metrics and label values that none of `queries` selects.
  * Every query returns the same result with and without these rules.
  */
-export function keepListFor(queries: readonly string[]): readonly Relabelling[] {
-  const uses = queries.flatMap(usesIn);
+export function buildKeepList(queries: readonly string[]): readonly RelabelConfig[] {
+  const selectors = queries.flatMap(findSelectors);
   const names = METRICS.map(({ name }) => name).filter((name) =>
-    uses.some(({ metric }) => metric === name),
+    selectors.some(({ metric }) => metric === name),
   );
   return [
     { source_labels: ['__name__'], regex: names.join('|'), action: 'keep' },
-    ...names.flatMap((name) => unusedValues(name, uses)),
+    ...names.flatMap((name) => dropUnusedValues(name, selectors)),
   ];
 }
 
-function unusedValues(name: string, uses: readonly Use[]): Relabelling[] {
-  const ofMetric = uses.filter(({ metric }) => metric === name);
+function dropUnusedValues(name: string, selectors: readonly Selector[]): RelabelConfig[] {
+  const ofMetric = selectors.filter(({ metric }) => metric === name);
   const labels = METRICS.find((metric) => metric.name === name)?.labels ?? [];
-  return labels.flatMap((label): Relabelling[] => {
+  return labels.flatMap((label): RelabelConfig[] => {
     const unused = (VALUES[label] ?? []).filter((value) =>
-      ofMetric.every(({ matchers }) => matchers.some((each) => refuses(each, label, value))),
+      ofMetric.every(({ matchers }) => matchers.some((each) => excludesValue(each, label, value))),
     );
     if (unused.length === 0) return [];
     const regex = `${name};(${unused.join('|')})`;
@@ -64,7 +64,7 @@ function unusedValues(name: string, uses: readonly Use[]): Relabelling[] {
   });
 }
 
-function refuses(matcher: Matcher, label: string, value: string): boolean {
+function excludesValue(matcher: Matcher, label: string, value: string): boolean {
   // A dashboard variable can expand to any value.
   if (matcher.label !== label || matcher.value.includes('$')) return false;
   const pattern = new RegExp(`^(?:${matcher.value})$`);
@@ -73,15 +73,15 @@ function refuses(matcher: Matcher, label: string, value: string): boolean {
 }
 
 /** Finds the selectors of probe metrics in a query or in an annotation template. */
-function usesIn(query: string): Use[] {
+function findSelectors(query: string): Selector[] {
   return METRICS.flatMap(({ name }) =>
     [...query.matchAll(new RegExp(`(?<![\\w:])${name}(?![\\w:])(?:\\{([^}]*)\\})?`, 'g'))].map(
-      ([, selector = '']) => ({ metric: name, matchers: matchersIn(selector) }),
+      ([, selector = '']) => ({ metric: name, matchers: parseMatchers(selector) }),
     ),
   );
 }
 
-function matchersIn(selector: string): Matcher[] {
+function parseMatchers(selector: string): Matcher[] {
   return [...selector.matchAll(/(\w+)(=~|!~|!=|=)\\?"([^"\\]*)/g)].map(
     ([, label = '', operator = '', value = '']) => ({ label, operator, value }),
   );

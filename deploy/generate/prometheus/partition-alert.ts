@@ -1,11 +1,11 @@
-import { type Alert, type Makings, maxBy } from './alert.ts';
+import { type Alert, type AlertContext, maxBy } from './alert.ts';
 
 const FINDING = 'quorum_probe_finding';
 const CODE = 'code="partial-partition"';
 
 /** Builds the alert for two members that cannot reach each other while a third reaches both. */
-export function partialPartition({ settings, words }: Makings): Alert {
-  const found = words.ofEnsemble({
+export function buildPartitionAlert({ settings, templates }: AlertContext): Alert {
+  const found = templates.listInEnsemble({
     metric: FINDING,
     matchers: CODE,
     where: ' == 1',
@@ -19,8 +19,8 @@ export function partialPartition({ settings, words }: Makings): Alert {
     for: '1m',
     // If the partition breaks the quorum, QuorumLost sends the page.
     severity: 'warning',
-    summary: `${words.ensemble} has a partial network partition.`,
-    description: `Some members of ${words.ensemble} have been unable to reach each other for a minute, while other members reach all of them. Reported by:${found}. Their reports list the affected pairs.`,
-    followsFromEnsemble: ['QuorumLost', 'QuorumNoLeader', 'QuorumTwoLeaders', 'QuorumMarginZero'],
+    summary: `${templates.ensemble} has a partial network partition.`,
+    description: `Some members of ${templates.ensemble} have been unable to reach each other for a minute, while other members reach all of them. Reported by:${found}. Their reports list the affected pairs.`,
+    inhibitedByEnsemble: ['QuorumLost', 'QuorumNoLeader', 'QuorumTwoLeaders', 'QuorumMarginZero'],
   };
 }

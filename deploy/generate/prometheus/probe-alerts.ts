@@ -1,23 +1,23 @@
-import { type Alert, type Makings, maxBy } from './alert.ts';
-import { groupingOf } from './settings.ts';
+import { type Alert, type AlertContext, maxBy } from './alert.ts';
+import { getGroupingLabels } from './settings.ts';
 
 /** Builds the alerts about the probes themselves, on which all other alerts depend. */
-export function probeAlerts(makings: Makings): readonly Alert[] {
-  return [...unseen(makings), ...working(makings)];
+export function buildProbeAlerts(context: AlertContext): readonly Alert[] {
+  return [...buildScrapeAlerts(context), ...buildErrorAlerts(context)];
 }
 
-function unseen({ settings, words }: Makings): readonly Alert[] {
+function buildScrapeAlerts({ settings, templates }: AlertContext): readonly Alert[] {
   const ensemble = settings.by.at(-1) ?? '';
-  const names = groupingOf(settings).slice(settings.by.length - 1);
+  const names = getGroupingLabels(settings).slice(settings.by.length - 1);
   return [
     {
       name: 'QuorumProbeDown',
       expr: `up{job="${settings.job}"} == 0`,
       for: '5m',
       severity: 'warning',
-      summary: `The probe in ${words.pod} cannot be scraped.`,
-      description: `Prometheus has not reached the probe in ${words.pod} for 5 minutes. The state of this member is unknown.`,
-      followsFromEnsemble: ['QuorumLost', 'QuorumMarginZero', 'QuorumMembersMissing'],
+      summary: `The probe in ${templates.pod} cannot be scraped.`,
+      description: `Prometheus has not reached the probe in ${templates.pod} for 5 minutes. The state of this member is unknown.`,
+      inhibitedByEnsemble: ['QuorumLost', 'QuorumMarginZero', 'QuorumMembersMissing'],
     },
     {
       name: 'QuorumProbeAbsent',
@@ -32,21 +32,21 @@ function unseen({ settings, words }: Makings): readonly Alert[] {
       expr: `up{${[`job="${settings.job}"`, ...names.map((label) => `${label}=""`)].join(',')}}`,
       for: '10m',
       severity: 'warning',
-      summary: `The probe in ${words.pod} has no label that names its ensemble.`,
-      description: `The series of ${words.pod} have no "${ensemble}" label. All such pods in a namespace count as one ensemble, so a healthy ensemble can hide the outage of another.`,
+      summary: `The probe in ${templates.pod} has no label that names its ensemble.`,
+      description: `The series of ${templates.pod} have no "${ensemble}" label. All such pods in a namespace count as one ensemble, so a healthy ensemble can hide the outage of another.`,
     },
   ];
 }
 
-function working({ settings, words }: Makings): readonly Alert[] {
+function buildErrorAlerts({ settings, templates }: AlertContext): readonly Alert[] {
   return [
     {
       name: 'QuorumProbeStale',
       expr: 'time() - quorum_probe_last_scan_timestamp_seconds > 60',
       for: '1m',
       severity: 'warning',
-      summary: `The probe in ${words.pod} no longer reads the socket table.`,
-      description: `The last successful scan in ${words.pod} was {{ $value | humanizeDuration }} ago, so its metrics are out of date.`,
+      summary: `The probe in ${templates.pod} no longer reads the socket table.`,
+      description: `The last successful scan in ${templates.pod} was {{ $value | humanizeDuration }} ago, so its metrics are out of date.`,
     },
     {
       name: 'QuorumProbeScanErrors',
@@ -54,16 +54,16 @@ function working({ settings, words }: Makings): readonly Alert[] {
       // A single error keeps the expression true for ten minutes, so only repeated errors fire.
       for: '15m',
       severity: 'warning',
-      summary: `The probe in ${words.pod} keeps reporting errors: {{ $labels.reason }}.`,
-      description: `The probe in ${words.pod} has counted {{ $labels.reason }} errors for 15 minutes. Its reports may be incomplete.`,
-      followsFromPod: ['QuorumProbeStale'],
+      summary: `The probe in ${templates.pod} keeps reporting errors: {{ $labels.reason }}.`,
+      description: `The probe in ${templates.pod} has counted {{ $labels.reason }} errors for 15 minutes. Its reports may be incomplete.`,
+      inhibitedByPod: ['QuorumProbeStale'],
     },
     {
       name: 'QuorumProbeLogDropped',
       expr: `${maxBy(settings, ['pod'], 'increase(quorum_probe_log_lines_dropped_total[15m])')} > 0`,
       severity: 'warning',
-      summary: `The probe in ${words.pod} drops log lines.`,
-      description: `The probe in ${words.pod} dropped {{ $value | humanize }} log lines in 15 minutes because nothing reads its standard output or the disk is full.`,
+      summary: `The probe in ${templates.pod} drops log lines.`,
+      description: `The probe in ${templates.pod} dropped {{ $value | humanize }} log lines in 15 minutes because nothing reads its standard output or the disk is full.`,
     },
   ];
 }

@@ -1,4 +1,9 @@
-import { FORMER_LABEL, groupingOf, hasFormerLabel, type RuleSettings } from './settings.ts';
+import {
+  getGroupingLabels,
+  LEGACY_ENSEMBLE_LABEL,
+  type RuleSettings,
+  supportsLegacyLabel,
+} from './settings.ts';
 
 /** A per-ensemble aggregate that Prometheus evaluates once for the alerts and dashboards. */
 export interface RecordingRule {
@@ -7,7 +12,7 @@ export interface RecordingRule {
 }
 
 /** The recording rules. Their names follow the `level:metric:operations` convention. */
-export interface Records {
+export interface RecordingRules {
   readonly inQuorumMax: RecordingRule;
   readonly inQuorumSum: RecordingRule;
   readonly roles: RecordingRule;
@@ -20,15 +25,15 @@ export interface Records {
 }
 
 /** Builds the recording rules, aggregated by the configured ensemble labels. */
-export function recordsOf(settings: RuleSettings): Records {
+export function buildRecordingRules(settings: RuleSettings): RecordingRules {
   const level = settings.by.join('_');
-  const by = groupingOf(settings);
-  const over = (operation: string, metric: string, expr = metric): RecordingRule => ({
+  const by = getGroupingLabels(settings);
+  const aggregate = (operation: string, metric: string, expr = metric): RecordingRule => ({
     record: `${level}:${metric}:${operation}`,
     expr: `${operation} by (${by.join(', ')}) (${expr})`,
   });
   return {
-    inQuorumMax: over('max', 'quorum_probe_in_quorum'),
+    inQuorumMax: aggregate('max', 'quorum_probe_in_quorum'),
     // `== bool 1` keeps a member in an unknown state (NaN) from turning the sum into NaN.
     inQuorumSum: {
       record: `${level}:quorum_probe_in_quorum:sum`,
@@ -39,11 +44,15 @@ export function recordsOf(settings: RuleSettings): Records {
       expr: `sum by (${[...by, 'role'].join(', ')}) (quorum_probe_member_role)`,
     },
     // Probes of the first release export this value as `quorum_probe_members`.
-    votersMax: over('max', 'quorum_probe_voters', 'quorum_probe_voters or quorum_probe_members'),
-    majorityMax: over('max', 'quorum_probe_majority'),
-    marginMax: over('max', 'quorum_probe_quorum_margin'),
-    readySum: over('sum', 'quorum_probe_ready'),
-    readyCount: over('count', 'quorum_probe_ready'),
+    votersMax: aggregate(
+      'max',
+      'quorum_probe_voters',
+      'quorum_probe_voters or quorum_probe_members',
+    ),
+    majorityMax: aggregate('max', 'quorum_probe_majority'),
+    marginMax: aggregate('max', 'quorum_probe_quorum_margin'),
+    readySum: aggregate('sum', 'quorum_probe_ready'),
+    readyCount: aggregate('count', 'quorum_probe_ready'),
     up: {
       record: `${level}:up:sum`,
       expr: `sum by (${by.join(', ')}) (up{job="${settings.job}"})`,
@@ -54,17 +63,17 @@ export function recordsOf(settings: RuleSettings): Records {
 /**
  * Builds the deprecated recording rules, which users' own dashboards and alerts may still query.
  */
-export function formerRecordsOf(settings: RuleSettings): readonly RecordingRule[] {
-  if (!hasFormerLabel(settings)) return [];
+export function buildLegacyRecordingRules(settings: RuleSettings): readonly RecordingRule[] {
+  if (!supportsLegacyLabel(settings)) return [];
   const record = (operation: string, metric: string, matcher = ''): RecordingRule => ({
-    record: `${FORMER_LABEL}:${metric}:${operation}`,
-    expr: `${operation} by (namespace, ${FORMER_LABEL}) (${metric}{${FORMER_LABEL}!=""${matcher}})`,
+    record: `${LEGACY_ENSEMBLE_LABEL}:${metric}:${operation}`,
+    expr: `${operation} by (namespace, ${LEGACY_ENSEMBLE_LABEL}) (${metric}{${LEGACY_ENSEMBLE_LABEL}!=""${matcher}})`,
   });
   return [
     record('max', 'quorum_probe_in_quorum'),
     {
       ...record('sum', 'quorum_probe_member_role', ',role="leader"'),
-      record: `${FORMER_LABEL}:quorum_probe_leaders:sum`,
+      record: `${LEGACY_ENSEMBLE_LABEL}:quorum_probe_leaders:sum`,
     },
     record('max', 'quorum_probe_members'),
     record('max', 'quorum_probe_majority'),

@@ -18,7 +18,7 @@ export interface RuleSettings {
 const CLUSTER_LABEL = 'cluster';
 
 /** The name of the `ensemble` label in the first release. */
-export const FORMER_LABEL = 'statefulset';
+export const LEGACY_ENSEMBLE_LABEL = 'statefulset';
 
 /** The settings from which the checked-in files are generated. */
 export const DEFAULT_SETTINGS: RuleSettings = {
@@ -32,17 +32,17 @@ export const DEFAULT_SETTINGS: RuleSettings = {
  * Returns the labels that every query groups by. Scrape configurations of the first release set
  * only `statefulset`. Current ones set both `statefulset` and `ensemble` to the same value.
  */
-export function groupingOf({ by }: Pick<RuleSettings, 'by'>): readonly string[] {
-  return hasFormerLabel({ by }) ? [...by, FORMER_LABEL] : by;
+export function getGroupingLabels({ by }: Pick<RuleSettings, 'by'>): readonly string[] {
+  return supportsLegacyLabel({ by }) ? [...by, LEGACY_ENSEMBLE_LABEL] : by;
 }
 
 /** Returns true if the rules must also support the legacy `statefulset` label. */
-export function hasFormerLabel({ by }: Pick<RuleSettings, 'by'>): boolean {
+export function supportsLegacyLabel({ by }: Pick<RuleSettings, 'by'>): boolean {
   return by.at(-1) === 'ensemble';
 }
 
 /** Returns the usage text that is printed after an invalid option. */
-export function usageOf(script: 'rules' | 'dashboard'): string {
+export function formatUsage(script: 'rules' | 'dashboard'): string {
   return `npm run ${script} -- [--by=namespace,ensemble] [--cluster-label=cluster] [--job=quorum-probe]
   [--runbook-url=https://…/RUNBOOK.md] [--page-url=http://{instance}/] [--out=FOLDER]
   --by             labels that identify an ensemble within a cluster; the last is its name
@@ -51,13 +51,13 @@ export function usageOf(script: 'rules' | 'dashboard'): string {
 }
 
 /** The parsed command line. `out` is the output folder, or `null` for the default. */
-export interface Command {
+export interface GeneratorArgs {
   readonly settings: RuleSettings;
   readonly out: string | null;
 }
 
 /** Parses the command line. Throws a one-line error that names the option if a value is invalid. */
-export function commandOf(args: readonly string[]): Command {
+export function parseGeneratorArgs(args: readonly string[]): GeneratorArgs {
   const { values } = parseArgs({
     args: [...args],
     options: {
@@ -73,7 +73,7 @@ export function commandOf(args: readonly string[]): Command {
   const by = [...(cluster === '' ? [] : [cluster]), ...values.by.split(',')];
   for (const label of by) checkLabel(label);
   const runbookUrl = values['runbook-url'].replace(/#.*$/, '');
-  if (!/^https?:$/.test(protocolOf(runbookUrl))) {
+  if (!/^https?:$/.test(parseProtocol(runbookUrl))) {
     throw new Error(
       `--runbook-url ${runbookUrl} is not an HTTP URL. It must begin with https:// or http://`,
     );
@@ -93,9 +93,7 @@ export function commandOf(args: readonly string[]): Command {
 
 function checkLabel(label: string): void {
   if (!/^[a-zA-Z_][a-zA-Z0-9_]*$/.test(label)) {
-    throw new Error(
-      `"${label}" is not a valid label name. Check --by and --cluster-label`,
-    );
+    throw new Error(`"${label}" is not a valid label name. Check --by and --cluster-label`);
   }
   if (['pod', 'job', 'instance'].includes(label)) {
     throw new Error(`the label ${label} does not identify an ensemble. Remove it from --by`);
@@ -106,14 +104,16 @@ function checkPage(url: string, by: readonly string[]): void {
   const known = [...by, 'pod', 'instance'];
   for (const [placeholder, label = ''] of url.matchAll(/\{(\w*)\}/g)) {
     if (!known.includes(label)) {
-      throw new Error(`--page-url has the unknown placeholder ${placeholder}. Use one of {${known.join('}, {')}}`);
+      throw new Error(
+        `--page-url has the unknown placeholder ${placeholder}. Use one of {${known.join('}, {')}}`,
+      );
     }
   }
-  if (!/^https?:$/.test(protocolOf(url.replaceAll(/\{\w+\}/g, 'x')))) {
+  if (!/^https?:$/.test(parseProtocol(url.replaceAll(/\{\w+\}/g, 'x')))) {
     throw new Error(`--page-url ${url} is not an HTTP URL. It must begin with https:// or http://`);
   }
 }
 
-function protocolOf(url: string): string {
+function parseProtocol(url: string): string {
   return URL.canParse(url) ? new URL(url).protocol : '';
 }

@@ -1,18 +1,23 @@
-import { FORMER_LABEL, groupingOf, hasFormerLabel, type RuleSettings } from './settings.ts';
+import {
+  getGroupingLabels,
+  LEGACY_ENSEMBLE_LABEL,
+  type RuleSettings,
+  supportsLegacyLabel,
+} from './settings.ts';
 
 /** Go template fragments for alert annotations. */
-export interface Words {
+export interface AnnotationTemplates {
   /** Expands to `cluster/namespace/ensemble`. Missing labels are omitted. */
   readonly ensemble: string;
   /** Expands to `cluster/namespace/pod`. */
   readonly pod: string;
   /** Returns a template that lists the matching series of the alert's ensemble. */
-  ofEnsemble(listed: Listed): string;
+  listInEnsemble(list: SeriesList): string;
   /** Returns a template that lists the matching series of the alert's pod. */
-  ofPod(listed: Listed): string;
+  listInPod(list: SeriesList): string;
 }
 
-interface Listed {
+interface SeriesList {
   readonly metric: string;
   /** Label matchers in addition to those that select the ensemble or pod. */
   readonly matchers?: string;
@@ -25,29 +30,31 @@ interface Listed {
 }
 
 /** Builds the template fragments for the configured labels. */
-export function wordsOf(settings: RuleSettings): Words {
+export function buildAnnotationTemplates(settings: RuleSettings): AnnotationTemplates {
   const { by } = settings;
   const within = [...by.slice(0, -1), 'pod'];
   const name = by.at(-1) ?? '';
   return {
-    ensemble: pathOf(
+    ensemble: buildPathTemplate(
       by.slice(0, -1),
-      hasFormerLabel(settings) ? `or $labels.${name} $labels.${FORMER_LABEL}` : `$labels.${name}`,
+      supportsLegacyLabel(settings)
+        ? `or $labels.${name} $labels.${LEGACY_ENSEMBLE_LABEL}`
+        : `$labels.${name}`,
     ),
-    pod: pathOf(by.slice(0, -1), '$labels.pod'),
-    ofEnsemble: (listed) => eachOf(listed, groupingOf(settings)),
-    ofPod: (listed) => eachOf(listed, within),
+    pod: buildPathTemplate(by.slice(0, -1), '$labels.pod'),
+    listInEnsemble: (list) => buildListTemplate(list, getGroupingLabels(settings)),
+    listInPod: (list) => buildListTemplate(list, within),
   };
 }
 
-function pathOf(labels: readonly string[], last: string): string {
+function buildPathTemplate(labels: readonly string[], last: string): string {
   const before = labels.map((label) => `{{ with $labels.${label} }}{{ . }}/{{ end }}`);
   return `${before.join('')}{{ ${last} }}`;
 }
 
 /** Builds a template pipeline that queries a metric with the alert's own values for `labels`. */
-export function queryOf(
-  { metric, matchers, where }: Pick<Listed, 'metric' | 'matchers' | 'where'>,
+export function buildQueryTemplate(
+  { metric, matchers, where }: Pick<SeriesList, 'metric' | 'matchers' | 'where'>,
   labels: readonly string[],
 ): string {
   const selector = [matchers, ...labels.map((label) => `${label}=%q`)].filter(Boolean).join(',');
@@ -55,7 +62,7 @@ export function queryOf(
   return `printf ${JSON.stringify(`${metric}{${selector}}${where}`)} ${values} | query`;
 }
 
-function eachOf(listed: Listed, labels: readonly string[]): string {
-  const { sortBy, shown, none } = listed;
-  return `{{ range ${queryOf(listed, labels)} | sortByLabel "${sortBy}" }} ${shown}{{ else }} ${none}{{ end }}`;
+function buildListTemplate(list: SeriesList, labels: readonly string[]): string {
+  const { sortBy, shown, none } = list;
+  return `{{ range ${buildQueryTemplate(list, labels)} | sortByLabel "${sortBy}" }} ${shown}{{ else }} ${none}{{ end }}`;
 }

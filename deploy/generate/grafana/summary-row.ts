@@ -1,80 +1,80 @@
-import { figure, list, timeline } from './panels.ts';
+import { buildStat, buildTable, buildTimeline } from './panels.ts';
 import type { Panels } from './rows.ts';
-import type { Scope } from './scope.ts';
+import type { QueryScope } from './scope.ts';
 import { READY, ROLES } from './states.ts';
 
 /** Builds the row that summarizes an ensemble: vote counts, roles, readiness and findings. */
-export function glanceRow(scope: Scope): Panels {
-  return [...figures(scope), ...timelines(scope), ...tables(scope)];
+export function buildSummaryRow(scope: QueryScope): Panels {
+  return [...buildStats(scope), ...buildTimelines(scope), ...buildTables(scope)];
 }
 
-function figures({ recorded, records }: Scope): Panels {
+function buildStats({ selectRecorded, records }: QueryScope): Panels {
   const columns = 4;
   const { inQuorumSum, majorityMax, votersMax, marginMax, readySum, up } = records;
   return [
-    figure(
+    buildStat(
       {
         title: 'In quorum',
         description: 'Members that are in a quorum according to their own probes.',
         columns,
-        queries: [{ expr: recorded(inQuorumSum), legend: 'members' }],
+        queries: [{ expr: selectRecorded(inQuorumSum), legend: 'members' }],
       },
       { from: 1 },
     ),
-    figure(
+    buildStat(
       {
         title: 'Majority',
         description: 'Voters needed for a quorum.',
         columns,
-        queries: [{ expr: recorded(majorityMax), legend: 'voters' }],
+        queries: [{ expr: selectRecorded(majorityMax), legend: 'voters' }],
       },
       { from: 0 },
     ),
-    figure(
+    buildStat(
       {
         title: 'Voters',
         description: 'The number of voters in the ensemble.',
         columns,
-        queries: [{ expr: recorded(votersMax), legend: 'voters' }],
+        queries: [{ expr: selectRecorded(votersMax), legend: 'voters' }],
       },
       { from: 0 },
     ),
-    figure(
+    buildStat(
       {
         title: 'Margin',
         description: 'How many more voters can fail before the quorum is lost.',
         columns,
-        queries: [{ expr: recorded(marginMax), legend: 'voters' }],
+        queries: [{ expr: selectRecorded(marginMax), legend: 'voters' }],
       },
       { from: 1 },
     ),
-    figure(
+    buildStat(
       {
         title: 'Ready',
         description: 'Pods that the probe reports as ready.',
         columns,
-        queries: [{ expr: recorded(readySum), legend: 'pods' }],
+        queries: [{ expr: selectRecorded(readySum), legend: 'pods' }],
       },
       { from: 1 },
     ),
-    figure(
+    buildStat(
       {
         title: 'Probes',
         description: 'Probes that Prometheus reaches.',
         columns,
-        queries: [{ expr: recorded(up), legend: 'probes' }],
+        queries: [{ expr: selectRecorded(up), legend: 'probes' }],
       },
       { from: 1 },
     ),
   ];
 }
 
-function timelines({ of }: Scope): Panels {
+function buildTimelines({ select }: QueryScope): Panels {
   const role = ROLES.map(
-    ({ value, text }) => `sum by (pod) (${of('member_role', `role="${text}"`)}) * ${value}`,
+    ({ value, text }) => `sum by (pod) (${select('member_role', `role="${text}"`)}) * ${value}`,
   ).join(' + ');
   return [
-    timeline(
+    buildTimeline(
       {
         title: 'Role',
         description: 'The role of each member. A learner is a follower or an observer.',
@@ -83,28 +83,29 @@ function timelines({ of }: Scope): Panels {
       },
       ROLES,
     ),
-    timeline(
+    buildTimeline(
       {
         title: 'Readiness',
-        description: 'A member becomes unready immediately, and becomes ready again once its quorum is stable.',
+        description:
+          'A member becomes unready immediately, and becomes ready again once its quorum is stable.',
         columns: 12,
-        queries: [{ expr: `max by (pod) (${of('ready')})`, legend: '{{pod}}' }],
+        queries: [{ expr: `max by (pod) (${select('ready')})`, legend: '{{pod}}' }],
       },
       READY,
     ),
   ];
 }
 
-function tables({ of, ofTarget, settings }: Scope): Panels {
+function buildTables({ select, selectTarget, settings }: QueryScope): Panels {
   const each = (metric: string): string => `max by (pod, instance) (${metric})`;
   return [
-    list(
+    buildTable(
       {
         title: 'Findings',
         description:
           'Active critical and warning findings. Click a finding to open its runbook section.',
         columns: 8,
-        queries: [{ expr: `${of('finding', 'severity!="info"')} == 1`, legend: '' }],
+        queries: [{ expr: `${select('finding', 'severity!="info"')} == 1`, legend: '' }],
       },
       [
         { field: 'pod', heading: 'Member' },
@@ -119,12 +120,13 @@ function tables({ of, ofTarget, settings }: Scope): Panels {
         },
       ],
     ),
-    list(
+    buildTable(
       {
         title: 'Checks that warn or fail',
-        description: 'Checks that currently warn or fail. Checks with an unknown result are omitted.',
+        description:
+          'Checks that currently warn or fail. Checks with an unknown result are omitted.',
         columns: 8,
-        queries: [{ expr: `${of('check', 'status=~"warn|fail"')} == 1`, legend: '' }],
+        queries: [{ expr: `${select('check', 'status=~"warn|fail"')} == 1`, legend: '' }],
       },
       [
         { field: 'pod', heading: 'Member' },
@@ -132,18 +134,18 @@ function tables({ of, ofTarget, settings }: Scope): Panels {
         { field: 'status', heading: 'Status' },
       ],
     ),
-    list(
+    buildTable(
       {
         title: 'Members',
         description: 'The scraped pods. Click a pod to open its status page.',
         columns: 8,
         queries: [
-          { expr: each(ofTarget('up')), legend: '' },
-          { expr: each(of('ready')), legend: '' },
+          { expr: each(selectTarget('up')), legend: '' },
+          { expr: each(select('ready')), legend: '' },
         ],
       },
       [
-        { field: 'pod', heading: 'Member', link: pageLink(settings.pageUrl, settings.by) },
+        { field: 'pod', heading: 'Member', link: buildPageLink(settings.pageUrl, settings.by) },
         { field: 'instance', heading: 'Address' },
         { field: 'Value #A', heading: 'Probe', states: PROBE },
         { field: 'Value #B', heading: 'Readiness', states: READY },
@@ -161,7 +163,7 @@ const PROBE = [
  * Builds the link to a status page. Grafana fills it in from the table row and the dashboard
  * variables.
  */
-function pageLink(pageUrl: string, by: readonly string[]): { title: string; url: string } {
+function buildPageLink(pageUrl: string, by: readonly string[]): { title: string; url: string } {
   const url = by
     .reduce((all, label) => all.replaceAll(`{${label}}`, `\${${label}}`), pageUrl)
     .replaceAll('{pod}', `\${__data.fields.Member}`)
