@@ -9,8 +9,13 @@ import {
   NOTHING_ASKED,
   type PeerMemory,
 } from '../model/evidence.ts';
-import { NEW_PEER, type PeerHistory, rememberAnswer, rememberHeard } from '../quorum/asked.ts';
-import { rememberSights } from '../report/ensemble/sights.ts';
+import { updateReportTimings } from '../quorum/ensemble/report-timing.ts';
+import {
+  EMPTY_PEER_HISTORY,
+  type PeerHistory,
+  recordPeerReachable,
+  recordPeerResponse,
+} from '../quorum/reachability.ts';
 import { createProxyAsking, type ProxyAskingEdges, type ProxyQuestions } from './proxy-asking.ts';
 
 /** How often the server is asked, and whoever could not be. */
@@ -128,11 +133,11 @@ export async function askMembers(
   for (const { name, voter } of members) {
     if (!voter) continue;
     const answer = answers.get(name);
-    const memory = known.get(name) ?? NEW_PEER;
-    const next = answer === undefined ? memory : rememberAnswer(memory, answer, askedMs);
-    history.set(name, heard.has(name) ? rememberHeard(next) : next);
+    const memory = known.get(name) ?? EMPTY_PEER_HISTORY;
+    const next = answer === undefined ? memory : recordPeerResponse(memory, answer, askedMs);
+    history.set(name, heard.has(name) ? recordPeerReachable(next) : next);
   }
-  const sights = rememberSights(before?.sights, answers, askedMs, edges.clock());
+  const sights = updateReportTimings(before?.sights, answers, askedMs, edges.clock());
   return { answers, history, sights };
 }
 

@@ -1,9 +1,14 @@
 import type { AgentView } from '../model/agent-view.ts';
 import type { Report, StoppingReport, Verdict } from '../model/report.ts';
-import type { Ensemble, JudgeSettings, ScanSettings } from '../model/settings.ts';
+import type { Ensemble, EvaluationSettings, ScanSettings } from '../model/settings.ts';
 import type { Address } from '../model/socket.ts';
-import type { FollowUp } from '../quorum/judge.ts';
-import { EMPTY_MEMORY, type Memory, matteringRows, withoutLosses } from '../quorum/memory.ts';
+import type { FollowUp } from '../quorum/evaluate.ts';
+import {
+  buildRowFilter,
+  type EvaluatorState,
+  INITIAL_STATE,
+  mergeUnconfirmedState,
+} from '../quorum/state.ts';
 import { assess } from '../report/assess.ts';
 import { buildUnobservableReport, markReportStale } from '../report/unobservable.ts';
 import {
@@ -75,7 +80,7 @@ export interface Agent extends AgentView {
  * only after a second scan confirms it.
  */
 export function createAgent(
-  initialSettings: JudgeSettings,
+  initialSettings: EvaluationSettings,
   scan: ScanSettings,
   deps: AgentDependencies,
 ): Agent {
@@ -86,10 +91,10 @@ export function createAgent(
     createInitialObservation(deps, { ...podContext.now(), awakeSinceMs: null }),
     initialSettings,
   );
-  let memory: Memory = EMPTY_MEMORY;
+  let memory: EvaluatorState = INITIAL_STATE;
   /** Whether the last result is withheld until the next scan confirms it. */
   let needsConfirmation = false;
-  let more: FollowUp['more'] = 'none';
+  let more: FollowUp['rescan'] = 'none';
   let polledMs = clock();
   let [publishedMs, awakeSinceMs] = [polledMs, polledMs];
   let stopping = false;
@@ -100,7 +105,7 @@ export function createAgent(
     polledMs = nowMs;
     const context = { ...podContext.now(), awakeSinceMs };
     const settings = { ...initialSettings, ensemble: context.ensemble };
-    const rowFilter = matteringRows(settings, context.names, memory);
+    const rowFilter = buildRowFilter(settings, context.names, memory);
     const observation = await pollSockets({
       context,
       rowFilter,
@@ -111,10 +116,10 @@ export function createAgent(
     const assessment = assess(observation, memory, settings);
     const isFirst = observation.scan.reason === 'start';
     needsConfirmation = !needsConfirmation && (isFirst || isWorse(assessment.report, published));
-    ({ more } = assessment);
-    memory = needsConfirmation ? withoutLosses(memory, assessment.memory) : assessment.memory;
+    ({ rescan: more } = assessment);
+    memory = needsConfirmation ? mergeUnconfirmedState(memory, assessment.state) : assessment.state;
     const report = needsConfirmation ? published : assessment.report;
-    const { unattributed, strangers: unknownAddresses } = assessment;
+    const { unattributed, unknownAddresses: unknownAddresses } = assessment;
     podContext.onScan({ report, unattributed, unknownAddresses });
     if (needsConfirmation) return;
     if (observation.table !== null) totals.recordLinks(assessment.links);

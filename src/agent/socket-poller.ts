@@ -1,18 +1,18 @@
-import { CAPTURE_PORTS, MARKER_PORTS } from '../links/mesh.ts';
+import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../links/mesh.ts';
 import type { ScanReason } from '../model/agent-view.ts';
 import { NOTHING_ASKED } from '../model/evidence.ts';
+import { getErrorMessage } from '../model/format.ts';
 import type { Observation } from '../model/observation.ts';
 import type { Profile } from '../model/profile.ts';
 import type { Counters, ScanReport } from '../model/report.ts';
 import type { ScanSettings } from '../model/settings.ts';
 import {
-  fourTuple,
+  formatFourTuple,
   type Kernel,
-  type Mattering,
+  type RowFilter,
   type Socket,
   type SocketTable,
 } from '../model/socket.ts';
-import { messageOf } from '../model/words.ts';
 import { listTablesInUse, readCounters, TABLE_FILES } from '../sockets/proc.ts';
 import type { SocketSource, SourceReading, TableFile, WatchedPorts } from '../sockets/table.ts';
 import { groupWatchedPorts } from '../sockets/table.ts';
@@ -55,7 +55,7 @@ interface ScanRequest {
   readonly reason: ScanReason;
   readonly counters: Counters;
   readonly files: readonly TableFile[];
-  readonly rowFilter: Mattering;
+  readonly rowFilter: RowFilter;
   readonly context: ObservationContext;
 }
 
@@ -93,7 +93,7 @@ export async function observeSockets(
     reading = await sockets.read(wanted, { sliceMs, clock, pause, meter });
     error = validateTable(reading.table);
   } catch (cause) {
-    error = messageOf(cause);
+    error = getErrorMessage(cause);
   }
   const spent = { durationMs: clock() - nowMs, cpuMs: meter.spentMs() };
   const observation: Observation = {
@@ -144,7 +144,7 @@ function countMalformedRows(malformed: SocketTable['malformed']): number {
 
 /** Lists the profile's ports and those of all supported mesh proxies. */
 export function getWatchedPorts(profile: Profile): WatchedPorts {
-  return groupWatchedPorts(profile, CAPTURE_PORTS, MARKER_PORTS);
+  return groupWatchedPorts(profile, CAPTURE_PORTS, MESH_MARKER_PORTS);
 }
 
 /** Creates the empty observation that is reported until the first scan has been evaluated. */
@@ -177,7 +177,7 @@ export interface PollerDependencies extends ObserveDependencies {
 
 interface PollRequest {
   readonly context: ObservationContext;
-  readonly rowFilter: Mattering;
+  readonly rowFilter: RowFilter;
   /** Whether the last evaluation is waiting for a condition to persist or clear. */
   readonly expectsMore: boolean;
   /** Whether this poll has to confirm the previous result before it is published. */
@@ -320,5 +320,5 @@ function createChangeDetector({
 function fingerprintSocket(row: Socket): string {
   const { state, txQueueBytes, rxQueueBytes, retransmits, unansweredProbes, owner } = row;
   const uid = owner.kind === 'uid' ? owner.uid : '';
-  return `${fourTuple(row)} ${state} ${txQueueBytes} ${rxQueueBytes} ${retransmits} ${unansweredProbes} ${uid}`;
+  return `${formatFourTuple(row)} ${state} ${txQueueBytes} ${rxQueueBytes} ${retransmits} ${unansweredProbes} ${uid}`;
 }

@@ -1,11 +1,11 @@
 import type { AskedEvidence, AskedMember } from '../model/evidence.ts';
 import type { Report, StoppingReport } from '../model/report.ts';
-import { type StopDecision, stopAllowed, type VoterSight } from '../quorum/stop-allowed.ts';
+import { decideStop, type StopDecision, type VoterSight } from '../quorum/stop-allowed.ts';
 
 /** How often what decides is read while an answer is held. */
-const READ_EVERY_MS = 200;
+const POLL_INTERVAL_MS = 200;
 /** A server that has not stopped so long after the answer does not stop. */
-const GOING_FOR_MS = 120_000;
+const STOP_EXPIRY_MS = 120_000;
 
 /** How a question ended. `timed-out` and `given-up` are not permissions; the stop goes on all the same. */
 export interface StopAnswer {
@@ -13,7 +13,7 @@ export interface StopAnswer {
   readonly reason: string;
 }
 
-interface StopEdges {
+interface StopDependencies {
   readonly report: () => Report;
   readonly onReport: (listener: (report: Report) => void) => unknown;
   readonly asked: () => AskedEvidence;
@@ -42,7 +42,7 @@ export interface StopRequests {
   stop(): void;
 }
 
-interface Waiting {
+interface PendingRequest {
   readonly untilMs: number;
   readonly waitMs: number;
   readonly answer: (answer: StopAnswer) => void;
@@ -62,14 +62,14 @@ interface Stop {
 }
 
 /** Holds the questions, and keeps in the report that this member is to stop. */
-export function createStopRequests(edges: StopEdges): StopRequests {
-  const { clock, wallClock, asked } = edges;
-  const waiting = new Set<Waiting>();
+export function createStopRequests(dependencies: StopDependencies): StopRequests {
+  const { clock, wallClock, asked } = dependencies;
+  const waiting = new Set<PendingRequest>();
   let stop: Stop | null = null;
   let stopReading: () => void = () => {};
 
   function begin(): Stop {
-    stopReading = edges.every(READ_EVERY_MS, read);
+    stopReading = dependencies.every(POLL_INTERVAL_MS, read);
     return {
       since: wallClock().toISOString(),
       roundEnds: 0,
@@ -83,7 +83,7 @@ export function createStopRequests(edges: StopEdges): StopRequests {
   function end(): void {
     stop = null;
     stopReading();
-    edges.publish(null);
+    dependencies.publish(null);
   }
 
   function read(): void {
@@ -92,35 +92,36 @@ export function createStopRequests(edges: StopEdges): StopRequests {
     if (atMs !== stop.lastRoundMs) stop.roundEnds += 1;
     stop.lastRoundMs = atMs;
     if (waiting.size > 0) settle(stop);
-    else if (stop.answeredMs !== null && clock() - stop.answeredMs >= GOING_FOR_MS) end();
+    else if (stop.answeredMs !== null && clock() - stop.answeredMs >= STOP_EXPIRY_MS) end();
   }
 
   /** Answers those who may stop now or have waited long enough, and reports that the others are held. */
   function settle(now: Stop): void {
-    const { kind, reason } = decide(edges, now);
-    for (const one of [...waiting]) {
-      const isLate = clock() >= one.untilMs;
+    const { kind, reason } = decide(dependencies, now);
+    for (const request of [...waiting]) {
+      const isLate = clock() >= request.untilMs;
       if (kind === 'held' && !isLate) continue;
-      const late = `not spared within ${one.waitMs / 1000} s: ${reason}`;
+      const late = `not spared within ${request.waitMs / 1000} s: ${reason}`;
       const answer: StopAnswer =
         kind === 'allowed' ? { kind, reason } : { kind: 'timed-out', reason: late };
-      waiting.delete(one);
+      waiting.delete(request);
       now.answeredMs = clock();
       // The others are to know before the server begins to stop.
-      say(now, 'going', answer.reason);
-      one.answer(answer);
+      publishState(now, 'going', answer.reason);
+      request.answer(answer);
     }
-    if (now.answeredMs === null) say(now, 'held', reason);
+    if (now.answeredMs === null) publishState(now, 'held', reason);
   }
 
   /** Puts the stop into the report, where that does not say so already. */
-  function say({ since }: Stop, state: 'held' | 'going', reason: string): void {
-    const said = edges.report().stopping;
-    if (said?.state === state && said.reason === reason && said.since === since) return;
-    edges.publish({ since, state, reason });
+  function publishState({ since }: Stop, state: 'held' | 'going', reason: string): void {
+    const published = dependencies.report().stopping;
+    if (published?.state === state && published.reason === reason && published.since === since)
+      return;
+    dependencies.publish({ since, state, reason });
   }
 
-  edges.onReport(({ inQuorum }) => {
+  dependencies.onReport(({ inQuorum }) => {
     if (stop === null || stop.answeredMs === null) return;
     if (inQuorum === false) stop.hasLeft = true;
     // The server is back in this same pod.
@@ -128,14 +129,14 @@ export function createStopRequests(edges: StopEdges): StopRequests {
   });
 
   return {
-    decide: () => decide(edges, stop),
+    decide: () => decide(dependencies, stop),
     hold(waitMs, answer) {
       stop ??= begin();
-      const one: Waiting = { untilMs: clock() + waitMs, waitMs, answer };
-      waiting.add(one);
+      const request: PendingRequest = { untilMs: clock() + waitMs, waitMs, answer };
+      waiting.add(request);
       settle(stop);
       return () => {
-        if (!waiting.delete(one) || waiting.size > 0) return;
+        if (!waiting.delete(request) || waiting.size > 0) return;
         // Nobody was told that it may stop.
         if (stop?.answeredMs === null) end();
       };
@@ -144,24 +145,24 @@ export function createStopRequests(edges: StopEdges): StopRequests {
       const reason = 'the probe is stopping and cannot hold this any longer';
       stopReading();
       // The server stops with the probe, or just after it: until then the others must count on that.
-      if (stop !== null) say(stop, 'going', reason);
-      for (const one of [...waiting]) {
-        waiting.delete(one);
-        one.answer({ kind: 'given-up', reason });
+      if (stop !== null) publishState(stop, 'going', reason);
+      for (const request of [...waiting]) {
+        waiting.delete(request);
+        request.answer({ kind: 'given-up', reason });
       }
     },
   };
 }
 
 /** The decision of this moment; `stop` is what was begun, `null` where nobody asked for it yet. */
-function decide(edges: StopEdges, stop: Stop | null): StopDecision {
-  const asked = edges.asked();
-  const own = edges.report();
-  return stopAllowed({
+function decide(dependencies: StopDependencies, stop: Stop | null): StopDecision {
+  const asked = dependencies.asked();
+  const own = dependencies.report();
+  return decideStop({
     own,
-    isVoter: edges.isVoter(),
-    outForMs: outForMs(own, edges.wallClock()),
-    others: edges
+    isVoter: dependencies.isVoter(),
+    outForMs: measureTimeOutOfQuorum(own, dependencies.wallClock()),
+    others: dependencies
       .otherMembers()
       .filter(({ voter }) => voter)
       .map(({ name }) => sightDuring(stop, name, asked)),
@@ -171,7 +172,10 @@ function decide(edges: StopEdges, stop: Stop | null): StopDecision {
 }
 
 /** How long a member has been in no quorum; `null` where it is in one, or that is not known. */
-function outForMs({ inQuorum, readiness: { state, since } }: Report, now: Date): number | null {
+function measureTimeOutOfQuorum(
+  { inQuorum, readiness: { state, since } }: Report,
+  now: Date,
+): number | null {
   if (inQuorum !== false || state !== 'out' || since === null) return null;
   return Math.max(0, now.getTime() - Date.parse(since));
 }

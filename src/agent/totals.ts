@@ -3,9 +3,9 @@ import {
   type FullScanReason,
   SCAN_ERRORS,
   type ScanError,
-  verdictChange,
+  toVerdictChangeKey,
 } from '../model/agent-view.ts';
-import { zeros } from '../model/indexes.ts';
+import { createZeroCounts } from '../model/collections.ts';
 import type { Profile } from '../model/profile.ts';
 import type { Verdict } from '../model/report.ts';
 import type { Address } from '../model/socket.ts';
@@ -35,7 +35,7 @@ export interface TotalsRecorder {
 export function createTotals(profile: Profile): TotalsRecorder {
   const ports = profile.ports.flatMap((spec) => spec.ports);
   const scans = { start: 0, change: 0, 'max-age': 0, confirm: 0 };
-  const scanErrors = zeros(SCAN_ERRORS);
+  const scanErrors = createZeroCounts(SCAN_ERRORS);
   const linksOpened = new Map(ports.map((port) => [port, 0]));
   const linksLost = new Map(ports.map((port) => [port, 0]));
   const verdictChanges = new Map<string, number>();
@@ -56,7 +56,7 @@ export function createTotals(profile: Profile): TotalsRecorder {
     },
     recordVerdict(verdict, previous) {
       if (verdict === previous) return;
-      const change = verdictChange(previous, verdict);
+      const change = toVerdictChangeKey(previous, verdict);
       verdictChanges.set(change, (verdictChanges.get(change) ?? 0) + 1);
     },
     countFailedConnects(address, more) {

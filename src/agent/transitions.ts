@@ -1,5 +1,5 @@
+import type { Transition } from '../model/format.ts';
 import type { Report } from '../model/report.ts';
-import type { Transition } from '../model/words.ts';
 
 /** One value that a report holds, such as the role, and what to say of its change. */
 interface Held {

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
+import { getErrorMessage } from '../model/format.ts';
 import type { Certificate } from '../model/report.ts';
-import { messageOf } from '../model/words.ts';
 import { MAX_CONFIG_BYTES, readRegularFile } from '../util/regular-file.ts';
 
 /** A Secret that is renewed shows in its pods after a minute or two. */
@@ -23,7 +23,7 @@ export interface CertificateEdges {
  */
 export async function readCertificate(path: string): Promise<Certificate> {
   const text = await readRegularFile(path, MAX_CONFIG_BYTES).catch((error: unknown) => {
-    const reason = messageOf(error);
+    const reason = getErrorMessage(error);
     throw new Error(
       `certificate file ${path} cannot be read: ${reason}; is it mounted in this container?`,
     );
@@ -52,7 +52,7 @@ function parsed(pem: string, path: string): Certificate {
       notAfter: new Date(validTo).toISOString(),
     };
   } catch (error) {
-    const reason = messageOf(error);
+    const reason = getErrorMessage(error);
     throw new Error(`certificate file ${path} cannot be understood: ${reason}`);
   }
 }
@@ -73,7 +73,7 @@ export async function watchCertificate(path: string, { clock, onTrouble }: Certi
       } catch (error) {
         // The one before may have been renewed since: what it says is no longer known.
         known = null;
-        onTrouble(messageOf(error));
+        onTrouble(getErrorMessage(error));
       }
     },
   };

@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
+import { getErrorMessage } from '../model/format.ts';
 import type { Pem } from '../model/web-config.ts';
-import { messageOf } from '../model/words.ts';
 import { readRegularFile } from '../util/regular-file.ts';
 
 /** Reads the text of a regular file of at most `mostBytes`. Rejects with one line that names it. */
@@ -47,7 +47,7 @@ export async function followFiles<Value>(
       value = await readAnew();
       on.change(value);
     } catch (error) {
-      on.trouble(messageOf(error));
+      on.trouble(getErrorMessage(error));
     }
   }
 

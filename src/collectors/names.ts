@@ -1,4 +1,5 @@
 import { Resolver, lookup as systemLookup } from 'node:dns/promises';
+import { getErrorMessage } from '../model/format.ts';
 import {
   absoluteName,
   isOwnName,
@@ -8,7 +9,6 @@ import {
   siblingName,
 } from '../model/names.ts';
 import type { Address } from '../model/socket.ts';
-import { messageOf } from '../model/words.ts';
 
 /** Between lookups while all is well, and while the member waits for its quorum. */
 const CALM_MS = 30_000;
@@ -43,7 +43,7 @@ export function watchNames({ lookup, isDenied, clock, onFailure }: NamesEdges) {
       return { kind: 'published', addresses: await lookup(name), atMs: askedMs };
     } catch (error) {
       const kept = { addresses: before?.addresses ?? [], atMs: askedMs };
-      const reason = messageOf(error);
+      const reason = getErrorMessage(error);
       if (isNotFound(error)) {
         const earlier = before?.kind === 'unpublished' ? before : null;
         const denied = waiting && (await isDenied(name));

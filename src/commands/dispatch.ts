@@ -83,9 +83,11 @@ async function renderStaticOutput(
 }
 
 async function loadSchema(name: SchemaName): Promise<unknown> {
-  const { hostsReportSchema, publishedSchema, reportSchema } = await import(
-    '../model/report-schema.ts'
-  );
+  const {
+    hostsReportSchema,
+    toPublishedJsonSchema: publishedSchema,
+    reportSchema,
+  } = await import('../model/report-schema.ts');
   switch (name) {
     case 'profile':
       return (await import('../model/profile-schema.ts')).profileJsonSchema();

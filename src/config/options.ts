@@ -1,5 +1,5 @@
 import { MESH_KINDS, type MeshKind } from '../model/link.ts';
-import type { Asked, SocketSourceName } from '../model/settings.ts';
+import type { QuerySource, SocketSourceName } from '../model/settings.ts';
 import { DEFAULT_PROFILE } from '../profiles/index.ts';
 import {
   normalizeHostName,
@@ -87,7 +87,7 @@ function defineFlag(name: string, more: Omit<OptionDetails, 'default'>) {
 
 const KNOWN_MESHES = MESH_KINDS.filter((kind) => kind !== 'unknown');
 const SOCKET_SOURCES: readonly SocketSourceName[] = ['auto', 'proc', 'netlink'];
-const ASKED: readonly Asked[] = ['srvr', 'envoy', 'peers'];
+const ASKED: readonly QuerySource[] = ['srvr', 'envoy', 'peers'];
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
 
 const YES_OR_NO = scalarType((given) => oneOf(['yes', 'no'])(given) === 'yes', 'yes|no');

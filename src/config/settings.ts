@@ -1,8 +1,13 @@
 import { posix } from 'node:path';
 import { UNKNOWN_POD } from '../model/names.ts';
 import type { Profile } from '../model/profile.ts';
-import type { Asked, JudgeSettings, ScanSettings, SocketSourceName } from '../model/settings.ts';
-import { ONE_LOOK } from '../model/settings.ts';
+import type {
+  EvaluationSettings,
+  QuerySource,
+  ScanSettings,
+  SocketSourceName,
+} from '../model/settings.ts';
+import { ONE_SHOT_SETTINGS } from '../model/settings.ts';
 import { type PortOverride, withPorts } from '../profiles/index.ts';
 import { parsePodIdentity, resolveEnsemble } from './ensemble.ts';
 import {
@@ -30,7 +35,7 @@ import { checkPorts } from './values.ts';
 
 /** The settings that `serve` and `scan` share. */
 export interface Settings extends OptionValues<typeof QUERY_OPTIONS & typeof SERVE_OPTIONS> {
-  readonly evaluation: JudgeSettings;
+  readonly evaluation: EvaluationSettings;
   /** The pod's own addresses, or `null` to take them from its interfaces. */
   readonly podAddresses: readonly string[] | null;
   /** The file that lists the members. The ensemble is `unset` until the file has been read. */
@@ -41,7 +46,7 @@ export interface Settings extends OptionValues<typeof QUERY_OPTIONS & typeof SER
   /** Always `proc` for a copied folder or a listing. */
   readonly socketSource: SocketSourceName;
   /** The sources to query over the network. Empty by default. */
-  readonly ask: readonly Asked[];
+  readonly ask: readonly QuerySource[];
   /** One warning for each setting that has no effect. */
   readonly ignored: readonly string[];
 }
@@ -114,12 +119,12 @@ export function resolveScanCommand(
   const live = source.kind === 'proc' && source.live;
   const shared = resolveSharedSettings(settings, host, profile, live);
   const command = { ...shared, ...resolveOutput(settings, live), source };
-  if (live) return { ...command, evaluation: { ...shared.evaluation, ...ONE_LOOK } };
+  if (live) return { ...command, evaluation: { ...shared.evaluation, ...ONE_SHOT_SETTINGS } };
   // A capture comes from another host, so the local host name and network do not apply.
   const podName = parseOption(settings, POD_OPTIONS.podName) ?? 'captured';
   return {
     ...command,
-    evaluation: { ...shared.evaluation, ...ONE_LOOK, podName },
+    evaluation: { ...shared.evaluation, ...ONE_SHOT_SETTINGS, podName },
     socketSource: 'proc',
     ask: [],
     ignored: [],

@@ -2,8 +2,8 @@ import { readFile } from 'node:fs/promises';
 import { Router } from 'express';
 import type { AgentView } from '../model/agent-view.ts';
 import type { EnsembleDocument } from '../model/ensemble.ts';
+import type { Transition } from '../model/format.ts';
 import type { Report } from '../model/report.ts';
-import type { Transition } from '../model/words.ts';
 import { createStreams } from './event-streams.ts';
 import { keepNewest } from './memoize.ts';
 
@@ -33,7 +33,9 @@ async function reportSchemaBytes(): Promise<Buffer> {
     return await readFile(SHIPPED);
   } catch {
     // The file does not exist if the program runs from its TypeScript sources.
-    const { publishedSchema, reportSchema } = await import('../model/report-schema.ts');
+    const { toPublishedJsonSchema: publishedSchema, reportSchema } = await import(
+      '../model/report-schema.ts'
+    );
     return Buffer.from(JSON.stringify(publishedSchema(reportSchema)));
   }
 }

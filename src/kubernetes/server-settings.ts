@@ -1,5 +1,5 @@
 import { parse } from 'yaml';
-import { onceFor } from '../model/indexes.ts';
+import { memoizeByObject } from '../model/collections.ts';
 import type { Setting } from '../profiles/from-settings.ts';
 import type { ConfigMapObject, ContainerObject } from './objects.ts';
 
@@ -30,7 +30,7 @@ export function readServerSettings(
 }
 
 /** Sets share their files, and each is asked for several times. */
-const parseConfigMap = onceFor(({ data }: ConfigMapObject) =>
+const parseConfigMap = memoizeByObject(({ data }: ConfigMapObject) =>
   Object.values(data ?? {}).flatMap(parseConfigFile),
 );
 

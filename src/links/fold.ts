@@ -1,21 +1,33 @@
-import { commonestOf } from '../model/indexes.ts';
-import type { Folded, Link, Listener, ListenerReach, Mesh, MeshKind } from '../model/link.ts';
+import { findMostFrequent } from '../model/collections.ts';
+import type {
+  Link,
+  Listener,
+  ListenerReach,
+  Mesh,
+  MeshKind,
+  ServerSockets,
+} from '../model/link.ts';
 import { isPeerPort, type Profile, peerPorts } from '../model/profile.ts';
 import {
   type Address,
   type Coverage,
   coversListener,
-  fourTuple,
+  formatFourTuple,
+  formatReversedTuple,
   isLoopback,
   isWildcard,
-  reversedTuple,
   type Socket,
   type SocketTable,
 } from '../model/socket.ts';
-import { capturedPeers, inboundLinks, outboundLinks } from './ends.ts';
-import { type Reading, recogniseMesh } from './mesh.ts';
-import { endsOf, foreignTest, type OwnerHints, serverOwnerOf } from './owners.ts';
-import { stateOf } from './stall.ts';
+import { findCapturedPeers, findInboundLinks, findOutboundLinks } from './connections.ts';
+import { detectMesh, type TableContext } from './mesh.ts';
+import {
+  createForeignSocketFilter,
+  createRowClassifier,
+  findServerOwner,
+  type OwnerHints,
+} from './owners.ts';
+import { getLinkState } from './stall.ts';
 
 export interface FoldOptions {
   readonly profile: Profile;
@@ -30,7 +42,7 @@ export interface FoldOptions {
 }
 
 /** Folds socket rows into links: a proxy's extra sockets become part of the connection they carry. */
-export function fold(table: SocketTable, options: FoldOptions): Folded {
+export function foldSockets(table: SocketTable, options: FoldOptions): ServerSockets {
   const { profile, memberAddresses } = options;
   const watchedPorts = new Set(profile.ports.flatMap((spec) => spec.ports));
   const podAddresses = options.podAddresses ?? guessPodAddresses(table, watchedPorts);
@@ -40,30 +52,30 @@ export function fold(table: SocketTable, options: FoldOptions): Folded {
     own.has(address) || (isLoopback(address) && !podIsLoopback);
   const plain = { table, profile, watchedPorts, peerPorts: new Set(peerPorts(profile)) };
   const unmeshed = { ...plain, own, isOwn, memberAddresses };
-  const mesh = recogniseMesh(unmeshed, options.mesh, options.wasPassthrough);
+  const mesh = detectMesh(unmeshed, options.mesh, options.wasPassthrough);
   const reading = { ...unmeshed, mesh };
-  const owner = serverOwnerOf(reading, options.owner);
-  const isForeign = foreignTest(reading, owner);
+  const owner = findServerOwner(reading, options.owner);
+  const isForeign = createForeignSocketFilter(reading, owner);
   const watched = table.listeners.filter(({ local }) => watchedPorts.has(local.port));
   const foreign = [...watched, ...table.connections].filter(isForeign);
-  const dialledByForeigners = new Set(foreign.map(reversedTuple));
+  const dialledByForeigners = new Set(foreign.map(formatReversedTuple));
   // A closing row with inode 0 is an orphan: the application has let go of it, so it is no link.
   const rows = table.connections.filter(
     (row) =>
-      (row.accepted || stateOf(row) !== 'closing') &&
+      (row.accepted || getLinkState(row) !== 'closing') &&
       !isForeign(row) &&
-      !dialledByForeigners.has(fourTuple(row)),
+      !dialledByForeigners.has(formatFourTuple(row)),
   );
-  const ends = { ...reading, rows, endOf: endsOf(reading) };
+  const ends = { ...reading, rows, classifyRow: createRowClassifier(reading) };
   const links = profile.ports
     .filter(isPeerPort)
     .flatMap(({ role, ports }) =>
       ports.flatMap((port) => [
-        ...inboundLinks(ends, { role, port }),
-        ...outboundLinks(ends, { role, port }),
+        ...findInboundLinks(ends, { role, port }),
+        ...findOutboundLinks(ends, { role, port }),
       ]),
     );
-  const clients = clientLinks(table, profile, mesh);
+  const clients = countClientLinks(table, profile, mesh);
   return {
     podAddresses,
     mesh,
@@ -71,11 +83,11 @@ export function fold(table: SocketTable, options: FoldOptions): Folded {
       watched.filter((row) => !isForeign(row)),
       reading,
     ),
-    provenRoles: provenRoles(profile, table.coverage, links, clients),
+    provenRoles: inferListeningRoles(profile, table.coverage, links, clients),
     // Those within the pod, a script's, go to no member.
     links: links.filter(({ peer }) => peer === null || !isOwn(peer)),
     coverage: table.coverage,
-    capturedPeers: mesh.kind === 'none' ? [] : capturedPeers(ends),
+    capturedPeers: mesh.kind === 'none' ? [] : findCapturedPeers(ends),
     owner,
     foreign,
     clientLinks: clients,
@@ -83,19 +95,19 @@ export function fold(table: SocketTable, options: FoldOptions): Folded {
 }
 
 /** Established connections on the application's side of each clients' port. */
-function clientLinks(table: SocketTable, { ports }: Profile, mesh: Mesh): Map<number, number> {
+function countClientLinks(table: SocketTable, { ports }: Profile, mesh: Mesh): Map<number, number> {
   const proxy = mesh.proxyOwner.kind === 'uid' ? mesh.proxyOwner.uid : null;
-  const linksOn = (port: number): number => {
+  const countLinks = (port: number): number => {
     const byUid = [...(table.ports.get(port)?.inboundByUid ?? [])];
     const own = byUid.filter(([uid]) => uid !== proxy || byUid.length === 1);
     return own.reduce((sum, [, rows]) => sum + rows, 0);
   };
   const clients = ports.filter((spec) => !isPeerPort(spec)).flatMap((spec) => spec.ports);
-  return new Map(clients.map((port) => [port, linksOn(port)]));
+  return new Map(clients.map((port) => [port, countLinks(port)]));
 }
 
 /** A connection that came in on a port shows that it is listened on, where its listeners were not read. */
-function provenRoles(
+function inferListeningRoles(
   profile: Profile,
   coverage: Coverage,
   links: readonly Link[],
@@ -111,7 +123,7 @@ function provenRoles(
 }
 
 /** The application's listeners on the watched ports, one for each port that has any. */
-function foldListeners(rows: readonly Socket[], { profile, own, isOwn }: Reading): Listener[] {
+function foldListeners(rows: readonly Socket[], { profile, own, isOwn }: TableContext): Listener[] {
   return profile.ports.flatMap(({ role, ports }) =>
     ports.flatMap((port): Listener[] => {
       const here = rows.filter(
@@ -121,22 +133,22 @@ function foldListeners(rows: readonly Socket[], { profile, own, isOwn }: Reading
       const limits = here.flatMap(({ acceptQueueLimit }) => acceptQueueLimit ?? []);
       return [
         {
-          ...{ port, role, reach: reachOf(here, own), rows: here },
+          ...{ port, role, reach: getListenerReach(here, own), rows: here },
           addresses: here.map(({ local }) => local.address),
-          acceptQueue: total(here.map(({ rxQueueBytes }) => rxQueueBytes)),
-          acceptQueueLimit: limits.length === here.length ? total(limits) : null,
+          acceptQueue: addUp(here.map(({ rxQueueBytes }) => rxQueueBytes)),
+          acceptQueueLimit: limits.length === here.length ? addUp(limits) : null,
         },
       ];
     }),
   );
 }
 
-function total(numbers: readonly number[]): number {
+function addUp(numbers: readonly number[]): number {
   return numbers.reduce((sum, one) => sum + one, 0);
 }
 
 /** The widest reach of several listeners on one port. */
-function reachOf(rows: readonly Socket[], own: ReadonlySet<Address>): ListenerReach {
+function getListenerReach(rows: readonly Socket[], own: ReadonlySet<Address>): ListenerReach {
   const addresses = rows.map(({ local }) => local.address);
   if (addresses.some(isWildcard)) return 'wildcard';
   return addresses.some((address) => own.has(address) || !isLoopback(address)) ? 'pod' : 'loopback';
@@ -150,11 +162,13 @@ function guessPodAddresses(
   { listeners, connections }: SocketTable,
   watchedPorts: ReadonlySet<number>,
 ): Address[] {
-  const specificOf = (rows: readonly Socket[]): Address[] =>
+  const listSpecificAddresses = (rows: readonly Socket[]): Address[] =>
     rows
       .map(({ local }) => local.address)
       .filter((address) => !isWildcard(address) && !isLoopback(address));
-  const listening = specificOf(listeners.filter(({ local }) => watchedPorts.has(local.port)));
+  const listening = listSpecificAddresses(
+    listeners.filter(({ local }) => watchedPorts.has(local.port)),
+  );
   if (listening.length > 0) return [...new Set(listening)];
-  return commonestOf(specificOf(connections)).slice(0, 1);
+  return findMostFrequent(listSpecificAddresses(connections)).slice(0, 1);
 }

@@ -1,13 +1,13 @@
-import { groupBy } from '../model/indexes.ts';
+import { groupBy } from '../model/collections.ts';
 import type { Mesh, MeshInbound, MeshKind } from '../model/link.ts';
 import type { Profile } from '../model/profile.ts';
 import {
   type Address,
   coversListener,
+  formatOwner,
   isLoopback,
   isPassthroughSource,
   type Owner,
-  ownerName,
   type Socket,
   type SocketTable,
 } from '../model/socket.ts';
@@ -33,11 +33,11 @@ const ISTIO_SIDECAR_PORTS: readonly number[] = [15020, 15021, 15090, 15000];
 /** The admin ports of Kuma's Envoy and of Linkerd's proxy, and Consul's or ambient's DNS. */
 const OTHER_MARKERS: readonly number[] = [9901, 4190, 4191, 15003];
 /** Ports whose listeners tell which mesh there is, beside those that take connections in. */
-export const MARKER_PORTS: readonly number[] = [...ISTIO_SIDECAR_PORTS, ...OTHER_MARKERS];
-const OF_A_PROXY: ReadonlySet<number> = new Set([...CAPTURE_PORTS, ...MARKER_PORTS]);
+export const MESH_MARKER_PORTS: readonly number[] = [...ISTIO_SIDECAR_PORTS, ...OTHER_MARKERS];
+const PROXY_PORTS: ReadonlySet<number> = new Set([...CAPTURE_PORTS, ...MESH_MARKER_PORTS]);
 
 /** One reading of the tables, with what tells its rows apart. */
-export interface Reading {
+export interface TableContext {
   readonly table: SocketTable;
   readonly profile: Profile;
   readonly watchedPorts: ReadonlySet<number>;
@@ -55,19 +55,19 @@ export interface Reading {
  * Recognises the mesh proxy of this pod by its listeners, or takes the configured kind, and tells how
  * it hands inbound connections to the application by the rows it left.
  */
-export function recogniseMesh(
-  reading: Reading,
+export function detectMesh(
+  context: TableContext,
   configured: 'auto' | MeshKind,
   wasPassthrough: boolean,
 ): Mesh {
-  const { table, peerPorts } = reading;
+  const { table, peerPorts } = context;
   const rows = [...table.connections, ...table.timeWaits];
   const isPassthrough = rows.some(
     ({ local, remote }) =>
       (peerPorts.has(local.port) && isPassthroughSource(remote.address)) ||
       (peerPorts.has(remote.port) && isPassthroughSource(local.address)),
   );
-  const recognised = kindByListeners(table.listeners);
+  const recognised = detectMeshKind(table.listeners);
   // A proxy dials from an address of its own, but only a listener that takes connections in makes it one.
   // A listing may leave that listener out; the kernel's table, which names owners, does not.
   const named = table.listeners.some(({ owner }) => owner.kind === 'uid');
@@ -77,12 +77,12 @@ export function recogniseMesh(
   const kind = configured === 'auto' ? byRows : configured;
   if (kind === 'none') return { kind, inbound: 'none', proxyOwner: { kind: 'unknown' } };
   // A proxy keeps its way of delivery for as long as it lives, also while no peer is connected.
-  const isStill = isPassthrough || wasPassthrough;
-  const inbound = isStill ? 'passthrough' : inboundByRows(reading, rows, kind);
-  return { kind, inbound, proxyOwner: ownerOfCapture(table.listeners) };
+  const usesPassthrough = isPassthrough || wasPassthrough;
+  const inbound = usesPassthrough ? 'passthrough' : detectInboundMode(context, rows, kind);
+  return { kind, inbound, proxyOwner: findProxyOwner(table.listeners) };
 }
 
-function kindByListeners(listeners: readonly Socket[]): MeshKind {
+function detectMeshKind(listeners: readonly Socket[]): MeshKind {
   const ports = new Set(listeners.map((row) => row.local.port));
   const any = (...wanted: readonly number[]): boolean => wanted.some((port) => ports.has(port));
   if (any(4143) && any(4140, 4190, 4191)) return 'linkerd';
@@ -99,24 +99,24 @@ function kindByListeners(listeners: readonly Socket[]): MeshKind {
  * The proxy is its capture listeners' owner: uid 1337 by default, but not under TPROXY or OpenShift. Another
  * process may listen on one of these ports too: the proxy is who holds most of them.
  */
-function ownerOfCapture(listeners: readonly Socket[]): Owner {
+function findProxyOwner(listeners: readonly Socket[]): Owner {
   const held = listeners.filter(
-    ({ local, owner }) => OF_A_PROXY.has(local.port) && ownerName(owner) !== null,
+    ({ local, owner }) => PROXY_PORTS.has(local.port) && formatOwner(owner) !== null,
   );
-  const portsOf = (rows: readonly Socket[]) => new Set(rows.map(({ local }) => local.port));
-  const [most] = [...groupBy(held, ({ owner }) => ownerName(owner)).values()]
+  const listPorts = (rows: readonly Socket[]) => new Set(rows.map(({ local }) => local.port));
+  const [most] = [...groupBy(held, ({ owner }) => formatOwner(owner)).values()]
     .filter((rows) => rows.some(({ local }) => CAPTURE_PORTS.includes(local.port)))
-    .sort((a, b) => portsOf(b).size - portsOf(a).size);
+    .sort((a, b) => listPorts(b).size - listPorts(a).size);
   return most?.[0]?.owner ?? { kind: 'unknown' };
 }
 
-function inboundByRows(
-  { peerPorts, own }: Reading,
+function detectInboundMode(
+  { peerPorts, own }: TableContext,
   rows: readonly Socket[],
   kind: MeshKind,
 ): MeshInbound {
   const toPeerPort = rows.filter((row) => peerPorts.has(row.remote.port));
-  if (toPeerPort.some((row) => isSpoofed(row, own))) return 'original-source';
+  if (toPeerPort.some((row) => hasForeignLocalAddress(row, own))) return 'original-source';
   const isWithin = ({ local, remote }: Socket): boolean =>
     isLoopback(local.address) && isLoopback(remote.address);
   if (toPeerPort.some(isWithin)) return 'loopback';
@@ -124,6 +124,6 @@ function inboundByRows(
 }
 
 /** A row whose local address is not the pod's: a proxy that dials with the peer's own source address. */
-export function isSpoofed({ local }: Socket, own: ReadonlySet<Address>): boolean {
+export function hasForeignLocalAddress({ local }: Socket, own: ReadonlySet<Address>): boolean {
   return !own.has(local.address) && !isLoopback(local.address);
 }

@@ -1,4 +1,4 @@
-import { groupBy } from '../model/indexes.ts';
+import { groupBy } from '../model/collections.ts';
 import type { LinkState, StallKind } from '../model/link.ts';
 import type { Address, Socket, TcpState } from '../model/socket.ts';
 
@@ -12,7 +12,7 @@ const STALLED_RETRANSMITS = 3;
 const SILENT_PROBES = 2;
 
 /** Why an ESTABLISHED row is stalled, or `null`. */
-export function stallOf(row: Socket): StallKind | null {
+export function detectStall(row: Socket): StallKind | null {
   if (row.state !== 'established') return null;
   if (row.timer === 'keepalive' && row.unansweredProbes >= SILENT_PROBES) return 'retransmission';
   if (row.txQueueBytes === 0) return null;
@@ -22,15 +22,15 @@ export function stallOf(row: Socket): StallKind | null {
 
 /** Data went unanswered for a time-out or two: ordinary loss, or the beginning of a stall. */
 export function isStalling(row: Socket): boolean {
-  return row.state === 'established' && row.retransmits > 0 && stallOf(row) === null;
+  return row.state === 'established' && row.retransmits > 0 && detectStall(row) === null;
 }
 
 /** The link state that one row alone tells. */
-export function stateOf(row: Socket): LinkState {
+export function getLinkState(row: Socket): LinkState {
   switch (row.state) {
     case 'established':
       if (!row.accepted) return 'connecting';
-      return stallOf(row) === null ? 'up' : 'stalled';
+      return detectStall(row) === null ? 'up' : 'stalled';
     case 'syn_sent':
     case 'syn_recv':
       return 'connecting';
@@ -42,20 +42,20 @@ export function stateOf(row: Socket): LinkState {
 const WORST_FIRST: readonly LinkState[] = ['closing', 'connecting', 'stalled', 'up'];
 
 /** The state that holds a path of several connections back. */
-export function worstOf(a: LinkState, b: LinkState): LinkState {
+export function pickWorseState(a: LinkState, b: LinkState): LinkState {
   return WORST_FIRST.indexOf(a) <= WORST_FIRST.indexOf(b) ? a : b;
 }
 
 /** Rows by remote address, the best of each last, where it is popped first. */
-export function byRemote(rows: readonly Socket[]): Map<Address, Socket[]> {
+export function groupByRemoteAddress(rows: readonly Socket[]): Map<Address, Socket[]> {
   const groups = groupBy(rows, ({ remote }) => remote.address);
-  for (const group of groups.values()) group.sort(worstFirst);
+  for (const group of groups.values()) group.sort(compareWorstFirst);
   return groups;
 }
 
 /** Orders rows so that the best stand last. */
-export function worstFirst(a: Socket, b: Socket): number {
-  return WORST_FIRST.indexOf(stateOf(a)) - WORST_FIRST.indexOf(stateOf(b));
+export function compareWorstFirst(a: Socket, b: Socket): number {
+  return WORST_FIRST.indexOf(getLinkState(a)) - WORST_FIRST.indexOf(getLinkState(b));
 }
 
 /** States in which the peer's FIN has come; the kernel counts it as one byte until the end is read. */
@@ -65,6 +65,6 @@ const AFTER_FIN: ReadonlySet<TcpState> = new Set(['close_wait', 'last_ack', 'clo
  * Bytes that the application has not read. A connection of a pool that its peer has closed shows one, the FIN,
  * for as long as the pool does not look at it (`tcp_fin` in `net/ipv4/tcp_input.c` advances `rcv_nxt`).
  */
-export function unreadOf({ state, rxQueueBytes }: Socket): number {
+export function countUnreadBytes({ state, rxQueueBytes }: Socket): number {
   return AFTER_FIN.has(state) ? Math.max(0, rxQueueBytes - 1) : rxQueueBytes;
 }

@@ -39,7 +39,7 @@ export interface AgentTotals {
 }
 
 /** The name under which changes from one verdict to another are counted. */
-export function verdictChange(from: Verdict, to: Verdict): string {
+export function toVerdictChangeKey(from: Verdict, to: Verdict): string {
   return `${from} ${to}`;
 }
 

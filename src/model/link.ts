@@ -105,7 +105,7 @@ export type ServerOwner =
   | { readonly kind: 'unnamed' };
 
 /** What one reading of the tables says, mesh folded away. */
-export interface Folded {
+export interface ServerSockets {
   readonly podAddresses: readonly Address[];
   readonly mesh: Mesh;
   readonly listeners: readonly Listener[];

@@ -410,7 +410,7 @@ export const hostsReportSchema = z
  * The JSON Schema, draft 2020-12, as it is published: later releases add fields and values, and whoever checks what they
  * write by this one lets them pass. The values of today are its examples.
  */
-export function publishedSchema(type: z.ZodType): unknown {
+export function toPublishedJsonSchema(type: z.ZodType): unknown {
   const open = (_: string, value: unknown): unknown => {
     if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
     const { additionalProperties, enum: values, ...rest }: Record<string, unknown> = { ...value };

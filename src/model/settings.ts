@@ -49,7 +49,7 @@ export function isQuorum({ groups }: VoteWeights, voters: ReadonlySet<string>): 
 }
 
 /** Names of all voters. */
-export function votersOf({ groups }: VoteWeights): string[] {
+export function listWeightedVoters({ groups }: VoteWeights): string[] {
   return groups.flatMap(({ weights }) => [...weights.keys()]);
 }
 
@@ -99,10 +99,10 @@ export type ServiceName =
 /** How the socket table is read: `auto` begins with /proc and goes on with netlink once both agree. */
 export type SocketSourceName = 'auto' | 'proc' | 'netlink';
 
-export type Asked = 'server' | 'srvr' | 'envoy' | 'peers';
+export type QuerySource = 'server' | 'srvr' | 'envoy' | 'peers';
 
 /** What the pure judging needs to know; the same for the agent and for one look. */
-export interface JudgeSettings {
+export interface EvaluationSettings {
   readonly profile: Profile;
   /** What shows that it is this system; absent where the profile was chosen. */
   readonly profileBy?: string;
@@ -125,4 +125,4 @@ export interface JudgeSettings {
 }
 
 /** What one look alone is judged by: it believes what it sees, and nothing has to settle or persist. */
-export const ONE_LOOK = { settleMs: 0, persistMs: 0, bootstrap: false } as const;
+export const ONE_SHOT_SETTINGS = { settleMs: 0, persistMs: 0, bootstrap: false } as const;

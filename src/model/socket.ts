@@ -1,4 +1,4 @@
-import { zeros } from './indexes.ts';
+import { createZeroCounts } from './collections.ts';
 
 /**
  * TCP states by the kernel's lower-case names, in the order of their numbers from 1 on
@@ -21,8 +21,8 @@ export const TCP_STATES = [
 export type TcpState = (typeof TCP_STATES)[number];
 
 /** A count of rows for each state, all of them still 0. */
-export function countsByState(): Record<TcpState, number> {
-  return zeros(TCP_STATES);
+export function createStateCounts(): Record<TcpState, number> {
+  return createZeroCounts(TCP_STATES);
 }
 
 /**
@@ -48,7 +48,7 @@ export type Owner =
   | { readonly kind: 'unknown' };
 
 /** An owner by the words in which people read of it; `null` where the row names none. */
-export function ownerName(owner: Owner): string | null {
+export function formatOwner(owner: Owner): string | null {
   switch (owner.kind) {
     case 'uid':
       return `uid ${owner.uid}`;
@@ -63,7 +63,7 @@ export function ownerName(owner: Owner): string | null {
  * What the kernel says of an ESTABLISHED connection where it is asked by netlink (`struct tcp_info`); `null` for
  * what this kernel does not say, or has not measured yet.
  */
-export interface Vitals {
+export interface TcpInfo {
   /** Since data last came, or since the connection was made. */
   readonly lastHeardMs: number | null;
   /** Since data was last sent, or since the connection was made. */
@@ -117,7 +117,7 @@ export interface Socket {
   /** False while the connection waits in its listener's accept queue: ESTABLISHED with inode 0. */
   readonly accepted: boolean;
   /** Absent where the row came from /proc or a listing, or is neither ESTABLISHED nor destroyed. */
-  readonly vitals?: Vitals;
+  readonly vitals?: TcpInfo;
   /** Of a listener: how many connections may wait to be accepted. Absent where the row does not say it, as in /proc. */
   readonly acceptQueueLimit?: number;
   /** By what the kernel is asked after this one connection. Absent where the row did not come by netlink, or is of another kind. */
@@ -163,27 +163,27 @@ export interface SocketTable {
 }
 
 /** Which rows matter, as far as that is known before the table is read. */
-export interface Mattering {
+export interface RowFilter {
   /** Uids of the server and of its mesh proxy; empty where they are not known yet. */
   readonly uids: ReadonlySet<number>;
   /** Whether an address is a member's, or one that stands in for members; `null` where members have no addresses. */
   readonly isMember: ((address: Address) => boolean) | null;
 }
 
-export const ALL_MATTER: Mattering = { uids: new Set(), isMember: null };
+export const KEEP_ALL_ROWS: RowFilter = { uids: new Set(), isMember: null };
 
 /** The row's identity in the kernel's table. */
-export function fourTuple(row: Pick<Socket, 'local' | 'remote'>): string {
+export function formatFourTuple(row: Pick<Socket, 'local' | 'remote'>): string {
   return `${row.local.address}|${row.local.port}|${row.remote.address}|${row.remote.port}`;
 }
 
 /** The identity of the other end's row, where both ends are in the table. */
-export function reversedTuple({ local, remote }: Pick<Socket, 'local' | 'remote'>): string {
-  return fourTuple({ local: remote, remote: local });
+export function formatReversedTuple({ local, remote }: Pick<Socket, 'local' | 'remote'>): string {
+  return formatFourTuple({ local: remote, remote: local });
 }
 
 /** The ports of which one kind of row was read: every port, or these. */
-export type Extent = 'every-port' | ReadonlySet<number>;
+export type CoveredPorts = 'every-port' | ReadonlySet<number>;
 
 /** How much of the pod's socket table was read. What lies outside it is not known, and never absent. */
 export type Coverage =
@@ -193,13 +193,13 @@ export type Coverage =
   /** A pasted listing, which may leave out a kind of row or all rows of a port. */
   | {
       readonly kind: 'listing';
-      readonly listeners: Extent;
-      readonly connections: Extent;
+      readonly listeners: CoveredPorts;
+      readonly connections: CoveredPorts;
       /** `stated`: the command in the paste says so; `assumed`: nothing in the rows contradicts it. */
       readonly basis: 'stated' | 'assumed';
     };
 
-export const WHOLE: Coverage = { kind: 'whole' };
+export const FULL_COVERAGE: Coverage = { kind: 'whole' };
 
 /** Whether a listener of the port would have been seen, had there been one. */
 export function coversListener(coverage: Coverage, port: number): boolean {
@@ -213,7 +213,7 @@ export function coversConnections(coverage: Coverage, port: number): boolean {
   return coverage.kind === 'whole';
 }
 
-function covers(extent: Extent, port: number): boolean {
+function covers(extent: CoveredPorts, port: number): boolean {
   return extent === 'every-port' || extent.has(port);
 }
 
@@ -240,7 +240,7 @@ export function isPassthroughSource(address: Address): boolean {
 export type Kernel = 'linux' | 'gvisor' | 'unknown';
 
 /** What `/proc/version` names: gVisor says so, or gives the one build date that it always prints. */
-export function kernelOf(version: string): Kernel {
+export function detectKernel(version: string): Kernel {
   if (/gvisor|#1 SMP Sun Jan 10 15:06:54 PST 2016/i.test(version)) return 'gvisor';
   return version.startsWith('Linux version') ? 'linux' : 'unknown';
 }

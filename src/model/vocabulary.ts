@@ -19,7 +19,7 @@ export const MEMBER_ROLES = [
 export type MemberRole = (typeof MEMBER_ROLES)[number];
 
 /** A role as people say it: `learner` is the word of reports, for those without a vote too. */
-export function roleWord(role: string): string {
+export function formatRole(role: string): string {
   return role === 'learner' ? 'follower' : role;
 }
 

@@ -1,11 +1,11 @@
-import type { Folded, Link } from '../model/link.ts';
+import type { Link, ServerSockets } from '../model/link.ts';
 import { electionPort, needsMajority, type PortSpec, quorumPort } from '../model/profile.ts';
 import { coversConnections, coversListener } from '../model/socket.ts';
-import { requiredPorts } from './members.ts';
-import type { Look } from './stages.ts';
+import type { EvaluationInput } from './input.ts';
+import { listRequiredPorts } from './members.ts';
 
 /** Why it cannot be judged whether this member is in a quorum, with the reason for people. */
-const UNSEEN = {
+const UNKNOWN_REASONS = {
   owner:
     'the listeners and the connections with other members belong to different users: set --server-uid',
   'ensemble-size': 'the ensemble size is unknown: set --members or --ensemble-size',
@@ -23,35 +23,35 @@ const UNSEEN = {
   'whose-votes':
     'votes have weights, and it is not known whose links these are (a mesh hides it, or an address does not belong to a member)',
 } as const;
-type Unseen = keyof typeof UNSEEN;
+type UnknownReason = keyof typeof UNKNOWN_REASONS;
 
 /** Whether this member is in a quorum. What needs the unseen is unknown, and says what was not seen. */
 export type Membership =
   | { readonly kind: 'in' }
   | { readonly kind: 'out' }
-  | { readonly kind: 'unknown'; readonly unseen: Unseen };
+  | { readonly kind: 'unknown'; readonly reason: UnknownReason };
 
-export const IN: Membership = { kind: 'in' };
-export const OUT: Membership = { kind: 'out' };
+export const IN_QUORUM: Membership = { kind: 'in' };
+export const OUT_OF_QUORUM: Membership = { kind: 'out' };
 
-export function unknownFor(unseen: Unseen): Membership {
-  return { kind: 'unknown', unseen };
+export function createUnknownMembership(reason: UnknownReason): Membership {
+  return { kind: 'unknown', reason };
 }
 
 /** Membership by votes; unknown where nobody said how many make a majority. */
-export function byVotes(votes: number, majority: number | null): Membership {
-  if (majority === null) return unknownFor('ensemble-size');
-  return votes >= majority ? IN : OUT;
+export function compareWithMajority(votes: number, majority: number | null): Membership {
+  if (majority === null) return createUnknownMembership('ensemble-size');
+  return votes >= majority ? IN_QUORUM : OUT_OF_QUORUM;
 }
 
 /** As reports and peers have it: `null` where it is unknown. */
-export function inQuorumOf({ kind }: Membership): boolean | null {
+export function toInQuorumFlag({ kind }: Membership): boolean | null {
   return kind === 'unknown' ? null : kind === 'in';
 }
 
 /** What was not seen, as a reason for people. */
-export function unseenText(unseen: Unseen): string {
-  return UNSEEN[unseen];
+export function describeUnknownReason(reason: UnknownReason): string {
+  return UNKNOWN_REASONS[reason];
 }
 
 /**
@@ -59,40 +59,40 @@ export function unseenText(unseen: Unseen): string {
  * who votes, and in a system without a majority), and `unmatched` how many of them are linked from addresses that
  * no member is known by.
  */
-type Place =
+type RoleDetails =
   | { readonly role: 'leader'; readonly votes: number | null; readonly unmatched: number }
   | { readonly role: 'learner'; readonly leader: Link }
   | { readonly role: 'member'; readonly votes: number | null; readonly unmatched: number }
   | { readonly role: 'looking' | 'standalone' | 'absent' | 'unknown' };
 
 /** What a quorum rule makes of them. */
-export type Outcome = Place & {
+export type RuleResult = RoleDetails & {
   readonly inQuorum: Membership;
   /** What the quorum rests on; a change of it means that the member joined anew. */
   readonly basis: string;
 };
 
 /** Whether a port of the role listens; `not-seen` where the listeners of its ports were not all read. */
-export type Listening = 'open' | 'closed' | 'not-seen';
+export type ListenerState = 'open' | 'closed' | 'not-seen';
 
 /** A listener that was not read is proven by a connection that came in on its port. */
-export function listeningOf(folded: Folded, { role, ports }: PortSpec): Listening {
-  if (isListening(folded, role)) return 'open';
-  const seen = ports.every((port) => coversListener(folded.coverage, port));
+export function getListenerState(sockets: ServerSockets, { role, ports }: PortSpec): ListenerState {
+  if (isListening(sockets, role)) return 'open';
+  const seen = ports.every((port) => coversListener(sockets.coverage, port));
   return seen ? 'closed' : 'not-seen';
 }
 
-export function isListening({ listeners, provenRoles }: Folded, role: string): boolean {
+export function isListening({ listeners, provenRoles }: ServerSockets, role: string): boolean {
   return provenRoles.has(role) || listeners.some((listener) => listener.role === role);
 }
 
 /** Whether every connection of the role's ports was read, so that one that is not there is absent. */
-export function seesConnections({ coverage }: Folded, { ports }: PortSpec): boolean {
+export function coversAllConnections({ coverage }: ServerSockets, { ports }: PortSpec): boolean {
   return ports.every((port) => coversConnections(coverage, port));
 }
 
 /** What it is called that something was not read. */
-export function unseenBy({ coverage }: Folded): Unseen {
+export function getCoverageGapReason({ coverage }: ServerSockets): UnknownReason {
   return coverage.kind === 'truncated' ? 'truncated' : 'not-listed';
 }
 
@@ -100,39 +100,46 @@ export function unseenBy({ coverage }: Folded): Unseen {
  * An outcome without what it cannot know. Rows that were read stand, and so does what rests on them;
  * what rests on rows that are not there is unknown where they were not all read.
  */
-export function asFarAsSeen(
-  { folded, settings: { profile }, members }: Look,
-  outcome: Outcome,
-): Outcome {
-  if (folded.coverage.kind === 'whole') return outcome;
-  const inQuorum = unknownFor(unseenBy(folded));
-  const unknown: Outcome = { role: 'unknown', inQuorum, basis: 'none' };
-  if (outcome.role === 'absent') {
-    const required = requiredPorts(profile, members);
+export function markUnknownIfRowsMissing(
+  { sockets, settings: { profile }, members }: EvaluationInput,
+  result: RuleResult,
+): RuleResult {
+  if (sockets.coverage.kind === 'whole') return result;
+  const inQuorum = createUnknownMembership(getCoverageGapReason(sockets));
+  const unknown: RuleResult = { role: 'unknown', inQuorum, basis: 'none' };
+  if (result.role === 'absent') {
+    const required = listRequiredPorts(profile, members);
     const watched = required.length > 0 ? required : profile.ports;
-    const areClosed = watched.every((spec) => listeningOf(folded, spec) === 'closed');
+    const areClosed = watched.every((spec) => getListenerState(sockets, spec) === 'closed');
     if (!areClosed) return unknown;
   }
   const [carrying, electing] = [quorumPort(profile), electionPort(profile)];
-  if (carrying === null || electing === null) return outcome;
+  if (carrying === null || electing === null) return result;
   // A leader's, a learner's and a member's role show themselves; others follow from what is not there.
-  if (outcome.role === 'looking' || outcome.role === 'standalone' || outcome.role === 'unknown') {
+  if (result.role === 'looking' || result.role === 'standalone' || result.role === 'unknown') {
     const areSeen = [carrying, electing].every(
-      (spec) => listeningOf(folded, spec) !== 'not-seen' && seesConnections(folded, spec),
+      (spec) =>
+        getListenerState(sockets, spec) !== 'not-seen' && coversAllConnections(sockets, spec),
     );
     if (!areSeen) return unknown;
   }
   // Without a majority a member belongs to the cluster because no link of it is in trouble.
-  const restsOnAbsence = outcome.inQuorum.kind === 'out' || !needsMajority(profile.quorum);
-  return restsOnAbsence && !seesConnections(folded, carrying) ? { ...outcome, inQuorum } : outcome;
+  const restsOnAbsence = result.inQuorum.kind === 'out' || !needsMajority(profile.quorum);
+  return restsOnAbsence && !coversAllConnections(sockets, carrying)
+    ? { ...result, inQuorum }
+    : result;
 }
 
 /** Voters together with this member, itself included; `null` where this role does not know. */
-export function votesOf(standing: Outcome): number | null {
-  return standing.role === 'leader' || standing.role === 'member' ? standing.votes : null;
+export function getVotes(quorumStatus: RuleResult): number | null {
+  return quorumStatus.role === 'leader' || quorumStatus.role === 'member'
+    ? quorumStatus.votes
+    : null;
 }
 
 /** How many votes rest on links from addresses that no member is known by. */
-export function unmatchedVotes(standing: Outcome): number {
-  return standing.role === 'leader' || standing.role === 'member' ? standing.unmatched : 0;
+export function countUnmatchedVotes(quorumStatus: RuleResult): number {
+  return quorumStatus.role === 'leader' || quorumStatus.role === 'member'
+    ? quorumStatus.unmatched
+    : 0;
 }

@@ -1,11 +1,11 @@
-import { onceFor } from '../model/indexes.ts';
-import type { Folded, Link } from '../model/link.ts';
+import { memoizeByObject } from '../model/collections.ts';
+import type { Link, ServerSockets } from '../model/link.ts';
 import type { Profile } from '../model/profile.ts';
 import { quorumPort } from '../model/profile.ts';
-import { isOnlyLook } from './held.ts';
+import { isOneShot } from './conditions.ts';
 
 /** A queue of bytes or connections that was not seen to fall since its first reading. */
-interface Undrained {
+interface QueueState {
   readonly sinceMs: number;
   /** When it was last read. */
   readonly seenMs: number;
@@ -15,30 +15,33 @@ interface Undrained {
   readonly level: number;
 }
 
-export type UndrainedQueues = ReadonlyMap<string, Undrained>;
+export type QueueStates = ReadonlyMap<string, QueueState>;
 
 /** Names of the queues that are followed. */
-export const linkUnread = onceFor((link: Link): string => `unread ${link.key}`);
-export const portBacklog = (port: number): string => `backlog ${port}`;
+export const getReceiveQueueKey = memoizeByObject((link: Link): string => `unread ${link.key}`);
+export const getAcceptQueueKey = (port: number): string => `backlog ${port}`;
 
 /** Readings in a row, none lower than the one before, that show that nobody works on a queue. */
-const LEAST_READINGS = 10;
+const MIN_STUCK_READINGS = 10;
 
 /** Readings further apart say nothing of the time between; scans without a reason are 5 s apart. */
-const MOST_APART_MS = 4_000;
+const MAX_READING_GAP_MS = 4_000;
 
 /** A single ping may wait for a moment; more in the only look there is means that nobody reads, or nobody answers. */
-export const MORE_THAN_A_PING_BYTES = 64;
+export const MIN_BACKLOG_BYTES = 64;
 
 /** Every queue that holds something now, by name, with its level. */
-export function queueLevels({ links, listeners }: Folded, persistMs: number): Map<string, number> {
-  const least = persistMs === 0 ? MORE_THAN_A_PING_BYTES : 1;
+export function readQueueLevels(
+  { links, listeners }: ServerSockets,
+  persistMs: number,
+): Map<string, number> {
+  const minBytes = persistMs === 0 ? MIN_BACKLOG_BYTES : 1;
   const levels = new Map<string, number>();
   for (const link of links) {
-    if (link.unreadBytes >= least) levels.set(linkUnread(link), link.unreadBytes);
+    if (link.unreadBytes >= minBytes) levels.set(getReceiveQueueKey(link), link.unreadBytes);
   }
   for (const { port, acceptQueue } of listeners) {
-    if (acceptQueue > 0) levels.set(portBacklog(port), acceptQueue);
+    if (acceptQueue > 0) levels.set(getAcceptQueueKey(port), acceptQueue);
   }
   return levels;
 }
@@ -48,23 +51,23 @@ export function queueLevels({ links, listeners }: Folded, persistMs: number): Ma
  * accepts, so a fall begins the queue anew; so does a long time without a reading, in which it may have
  * been empty, unless it was known to stand by then.
  */
-export function carryQueues(
-  before: UndrainedQueues,
+export function updateQueues(
+  before: QueueStates,
   levels: ReadonlyMap<string, number>,
   nowMs: number,
   persistMs: number,
-): UndrainedQueues {
-  const queues = new Map<string, Undrained>();
+): QueueStates {
+  const queues = new Map<string, QueueState>();
   levels.forEach((level, name) => {
     const earlier = before.get(name);
-    const goesOn =
+    const hasNotDrained =
       earlier !== undefined &&
       level >= earlier.level &&
-      (nowMs - earlier.seenMs <= MOST_APART_MS || stands(earlier, persistMs));
+      (nowMs - earlier.seenMs <= MAX_READING_GAP_MS || isStuck(earlier, persistMs));
     queues.set(name, {
-      sinceMs: goesOn ? earlier.sinceMs : nowMs,
+      sinceMs: hasNotDrained ? earlier.sinceMs : nowMs,
       seenMs: nowMs,
-      readings: goesOn ? earlier.readings + 1 : 1,
+      readings: hasNotDrained ? earlier.readings + 1 : 1,
       level,
     });
   });
@@ -72,24 +75,24 @@ export function carryQueues(
 }
 
 /** The queues of a look, and how long one may last. */
-interface Undraining {
-  readonly queues: UndrainedQueues;
+interface QueueHistory {
+  readonly queues: QueueStates;
   readonly persistMs: number;
 }
 
 /** Whether the queue is known to stand: never seen to fall for as long as one may last. A single scan believes what it sees. */
-export function isUndrained({ queues, persistMs }: Undraining, name: string): boolean {
+export function isQueueStuck({ queues, persistMs }: QueueHistory, name: string): boolean {
   const queue = queues.get(name);
-  return queue !== undefined && (persistMs === 0 || stands(queue, persistMs));
+  return queue !== undefined && (persistMs === 0 || isStuck(queue, persistMs));
 }
 
-function stands({ sinceMs, seenMs, readings }: Undrained, persistMs: number): boolean {
-  return readings >= LEAST_READINGS && seenMs - sinceMs >= persistMs;
+function isStuck({ sinceMs, seenMs, readings }: QueueState, persistMs: number): boolean {
+  return readings >= MIN_STUCK_READINGS && seenMs - sinceMs >= persistMs;
 }
 
 /** Whether more readings soon would tell of a queue if anybody works on it. */
-export function mayStand(queues: UndrainedQueues, persistMs: number): boolean {
-  return persistMs > 0 && [...queues.values()].some((queue) => !stands(queue, persistMs));
+export function hasUndecidedQueue(queues: QueueStates, persistMs: number): boolean {
+  return persistMs > 0 && [...queues.values()].some((queue) => !isStuck(queue, persistMs));
 }
 
 /**
@@ -98,18 +101,22 @@ export function mayStand(queues: UndrainedQueues, persistMs: number): boolean {
  * and only where every member is linked with every other: such links carry little and often, while a busy
  * leader always has something of its followers unread.
  */
-export function hangs(folded: Folded, profile: Profile, given: Undraining): boolean {
+export function detectHungServer(
+  sockets: ServerSockets,
+  profile: Profile,
+  history: QueueHistory,
+): boolean {
   // An optional port may be another program's.
   const own = profile.ports.filter(({ listens }) => listens !== 'optional').map(({ role }) => role);
-  const backlogged = folded.listeners.some(
-    ({ role, port }) => own.includes(role) && isUndrained(given, portBacklog(port)),
+  const backlogged = sockets.listeners.some(
+    ({ role, port }) => own.includes(role) && isQueueStuck(history, getAcceptQueueKey(port)),
   );
-  const carrying = quorumPort(profile)?.role;
-  const links = folded.links.filter(({ role }) => role === carrying);
-  const unread = links.filter((link) => isUndrained(given, linkUnread(link)));
-  const peersOf = (some: readonly Link[]): number => new Set(some.map(({ peer }) => peer)).size;
-  const readsNobody = links.length > 0 && peersOf(unread) === peersOf(links);
-  return isOnlyLook(given)
-    ? profile.quorum.kind === 'pairwise' && backlogged && readsNobody
-    : backlogged || readsNobody;
+  const quorumRole = quorumPort(profile)?.role;
+  const links = sockets.links.filter(({ role }) => role === quorumRole);
+  const unread = links.filter((link) => isQueueStuck(history, getReceiveQueueKey(link)));
+  const countPeers = (some: readonly Link[]): number => new Set(some.map(({ peer }) => peer)).size;
+  const readsNoPeer = links.length > 0 && countPeers(unread) === countPeers(links);
+  return isOneShot(history)
+    ? profile.quorum.kind === 'pairwise' && backlogged && readsNoPeer
+    : backlogged || readsNoPeer;
 }

@@ -1,11 +1,11 @@
 import { isOwnName, type NameAnswer, type PodIdentity } from '../model/names.ts';
 import { isPeerPort } from '../model/profile.ts';
 import { type Readiness, readyWithoutQuorum } from '../model/readiness.ts';
-import { freshWord, reachOf } from './asked.ts';
-import { noteHeld } from './held.ts';
-import { leaderServes, type Member, requiredPorts } from './members.ts';
+import { noteHeld } from './conditions.ts';
+import type { Bootstrap, ReadinessInput } from './evaluation.ts';
+import { doesLeaderServeClients, listRequiredPorts, type Member } from './members.ts';
 import { isListening } from './membership.ts';
-import type { Bootstrap, Situation } from './scene.ts';
+import { evaluateReachability, getFreshServerResponse } from './reachability.ts';
 
 /** What readiness is remembered by. */
 export interface ReadinessMemory {
@@ -28,13 +28,13 @@ type Judged = Readiness extends infer Kind
  * ready.
  */
 export function judgeReadiness(
-  situation: Situation,
+  situation: ReadinessInput,
   before: ReadinessMemory,
 ): Pick<ReadinessMemory, 'readiness' | 'bootstrap'> {
-  const { settings, folded, members, observation } = situation;
+  const { settings, sockets, members, observation } = situation;
   const { nowMs } = observation;
-  const required = requiredPorts(settings.profile, members);
-  const portsListen = required.every(({ role }) => isListening(folded, role));
+  const required = listRequiredPorts(settings.profile, members);
+  const portsListen = required.every(({ role }) => isListening(sockets, role));
   const byItself = byQuorum(situation, before.readiness);
   const bootstrap = nextBootstrap(situation, before, byItself.kind === 'ready', portsListen);
   const judged =
@@ -50,17 +50,17 @@ export function judgeReadiness(
  * Ready once the quorum has held for the settling time, or the server says that it serves; not while it
  * says that it does not. Kept as long as the quorum holds, and lost at once with it.
  */
-function byQuorum(situation: Situation, before: Readiness): Judged {
-  const { standing, persistence, observation, settings } = situation;
+function byQuorum(situation: ReadinessInput, before: Readiness): Judged {
+  const { quorumStatus, history, observation, settings } = situation;
   const { nowMs } = observation;
-  if (standing.inQuorum.kind === 'unknown') return { kind: 'unknown' };
-  if (standing.inQuorum.kind === 'out') return { kind: 'out' };
+  if (quorumStatus.inQuorum.kind === 'unknown') return { kind: 'unknown' };
+  if (quorumStatus.inQuorum.kind === 'out') return { kind: 'out' };
   // Joining anew begins it again.
-  const joined = noteHeld(persistence, `in quorum as ${standing.basis}`);
-  if (standing.serving === 'not-seen') return { kind: 'unknown' };
-  const fresh = freshWord(observation);
+  const joined = noteHeld(history, `in quorum as ${quorumStatus.basis}`);
+  if (quorumStatus.serving === 'not-seen') return { kind: 'unknown' };
+  const fresh = getFreshServerResponse(observation);
   // A leader that does not serve clients says so for as long as it leads.
-  const mayBeMute = standing.role === 'leader' && !leaderServes(settings);
+  const mayBeMute = quorumStatus.role === 'leader' && !doesLeaderServeClients(settings);
   if (fresh?.answer.kind === 'not-serving' && !mayBeMute) return { kind: 'awaiting-server' };
   if (before.kind === 'ready' && readyWithoutQuorum(before) === null && joined.readings > 1)
     return before;
@@ -73,7 +73,7 @@ function byQuorum(situation: Situation, before: Readiness): Judged {
 
 /** Ready all the same, for the sake of peers that can only be found, or created, while this member is. */
 function orWithoutQuorum(
-  situation: Situation,
+  situation: ReadinessInput,
   byItself: Judged,
   { kind }: Bootstrap,
   portsListen: boolean,
@@ -97,12 +97,12 @@ const BOOTSTRAP_MS = 600_000;
  * or for ten minutes.
  */
 function nextBootstrap(
-  { settings, members, standing, observation: { nowMs } }: Situation,
+  { settings, members, quorumStatus, observation: { nowMs } }: ReadinessInput,
   { bootstrap: before, everInQuorum }: ReadinessMemory,
   isReadyAnyway: boolean,
   portsListen: boolean,
 ): Bootstrap {
-  const isIn = standing.inQuorum.kind === 'in';
+  const isIn = quorumStatus.inQuorum.kind === 'in';
   const isLost = everInQuorum && !isIn;
   if (!settings.bootstrap || before.kind === 'ended' || isReadyAnyway || isLost) {
     return { kind: 'ended' };
@@ -183,18 +183,18 @@ export function goneSince(answer: NameAnswer | null, nowMs: number): number | nu
  * The pod that a member waits for which is in no settled quorum, where the ports listen on which the others look for it. A pod
  * has gone where DNS denied its name in two looks, while it knows this pod's own; whoever answers is there.
  */
-function awaitedPodOf(situation: Situation): string | null {
-  const { settings, folded, members, standing, observation, majority } = situation;
+function awaitedPodOf(situation: ReadinessInput): string | null {
+  const { settings, sockets, members, quorumStatus, observation, majority } = situation;
   const { nowMs } = observation;
-  const dialled = requiredPorts(settings.profile, members).filter(isPeerPort);
-  if (standing.role === 'absent' || !dialled.every(({ role }) => isListening(folded, role))) {
+  const dialled = listRequiredPorts(settings.profile, members).filter(isPeerPort);
+  if (quorumStatus.role === 'absent' || !dialled.every(({ role }) => isListening(sockets, role))) {
     return null;
   }
   const isPublished = members.some(({ self, answer }) => self && answer?.kind === 'published');
   const others = members
     .filter(({ self }) => !self)
     .map((member): OtherMember => {
-      const mayBeGone = isPublished && reachOf(situation, member) !== 'answered';
+      const mayBeGone = isPublished && evaluateReachability(situation, member) !== 'answered';
       const goneSinceMs = mayBeGone ? goneSince(member.answer, nowMs) : null;
       return { name: member.name, hasVote: !member.observer, goneSinceMs };
     });

@@ -42,7 +42,7 @@ const OUT_FOR_LONG_MS = 60_000;
  * Decides whether the ensemble can spare this member. What is not known is allowed: a stop is held for a
  * reason that can be named, or not at all. Of several that want to stop the lowest name goes first.
  */
-export function stopAllowed(evidence: StopEvidence): StopDecision {
+export function decideStop(evidence: StopEvidence): StopDecision {
   const { own, isVoter, outForMs, rounds } = evidence;
   const { size, majority } = own.quorum;
   if (!isVoter) return allowed('this member has no vote');

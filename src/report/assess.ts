@@ -1,14 +1,14 @@
 import type { Observation } from '../model/observation.ts';
 import type { Report } from '../model/report.ts';
-import type { JudgeSettings } from '../model/settings.ts';
-import { type FollowUp, followUpOf, judge, NOTHING_TO_DO } from '../quorum/judge.ts';
-import { type Memory, remember } from '../quorum/memory.ts';
+import type { EvaluationSettings } from '../model/settings.ts';
+import { evaluate, type FollowUp, NO_FOLLOW_UP, planFollowUp } from '../quorum/evaluate.ts';
+import { buildNextState, type EvaluatorState } from '../quorum/state.ts';
+import { buildReport } from './build-report.ts';
 import { buildUnobservableReport } from './unobservable.ts';
-import { writeReport } from './write-report.ts';
 
 export interface Assessment extends FollowUp {
   readonly report: Report;
-  readonly memory: Memory;
+  readonly state: EvaluatorState;
 }
 
 /**
@@ -17,16 +17,16 @@ export interface Assessment extends FollowUp {
  */
 export function assess(
   observation: Observation,
-  memory: Memory,
-  settings: JudgeSettings,
+  state: EvaluatorState,
+  settings: EvaluationSettings,
 ): Assessment {
   const { table } = observation;
   if (table === null) {
     // What was known before is kept for the next scan.
-    return { ...NOTHING_TO_DO, report: buildUnobservableReport(observation, settings), memory };
+    return { ...NO_FOLLOW_UP, report: buildUnobservableReport(observation, settings), state };
   }
-  const scene = judge(table, observation, memory, settings);
-  const report = writeReport(scene);
+  const evaluation = evaluate(table, observation, state, settings);
+  const report = buildReport(evaluation);
   // Last, since findings say what holds now.
-  return { ...followUpOf(scene), report, memory: remember(memory, scene) };
+  return { ...planFollowUp(evaluation), report, state: buildNextState(state, evaluation) };
 }

@@ -2,17 +2,17 @@ import type { Link } from '../model/link.ts';
 import { isPeerPort, needsMajority, type PortSpec, type Profile } from '../model/profile.ts';
 import { type Check, type CheckStatus, type Finding, NOT_APPLICABLE } from '../model/report.ts';
 import { coversConnections, coversListener } from '../model/socket.ts';
-import { isMute } from '../quorum/links.ts';
+import type { Evaluation } from '../quorum/evaluation.ts';
+import { hasHeartbeatTimedOut } from '../quorum/links.ts';
 import { mustListen } from '../quorum/members.ts';
 import {
-  listeningOf,
-  seesConnections,
-  unseenBy,
-  unseenText,
-  votesOf,
+  coversAllConnections,
+  describeUnknownReason,
+  getCoverageGapReason,
+  getListenerState,
+  getVotes,
 } from '../quorum/membership.ts';
-import type { Scene } from '../quorum/scene.ts';
-import type { Standing } from '../quorum/standing.ts';
+import type { QuorumStatus } from '../quorum/quorum-status.ts';
 import { formatRolePorts } from './format.ts';
 
 /** How an expectation came out, and why. */
@@ -20,7 +20,7 @@ type Result = readonly [CheckStatus, string];
 
 interface Expectation {
   readonly name: string;
-  readonly judge: (scene: Scene, findings: readonly Finding[]) => Result;
+  readonly judge: (evaluation: Evaluation, findings: readonly Finding[]) => Result;
 }
 
 /** The closed list of checks for a profile: one for each port role, then what they come to. */
@@ -28,7 +28,7 @@ function expectationsOf({ ports, quorum }: Profile): readonly Expectation[] {
   return [
     ...ports.map((spec) => ({
       name: `${spec.role}-port`,
-      judge: (scene: Scene) => portCheck(scene, spec),
+      judge: (evaluation: Evaluation) => portCheck(evaluation, spec),
     })),
     ...(quorum.kind !== 'none' ? [{ name: 'quorum-link', judge: quorumLinkCheck }] : []),
     ...(needsMajority(quorum) ? [{ name: 'majority', judge: majorityCheck }] : []),
@@ -43,9 +43,9 @@ export function listCheckNames(profile: Profile): string[] {
   return expectationsOf(profile).map(({ name }) => name);
 }
 
-export function runChecks(scene: Scene, findings: readonly Finding[]): Check[] {
-  return expectationsOf(scene.settings.profile).map(({ name, judge }) => {
-    const [status, reason] = judge(scene, findings);
+export function runChecks(evaluation: Evaluation, findings: readonly Finding[]): Check[] {
+  return expectationsOf(evaluation.settings.profile).map(({ name, judge }) => {
+    const [status, reason] = judge(evaluation, findings);
     return { name, status, reason };
   });
 }
@@ -58,21 +58,21 @@ const PEER_TROUBLE: ReadonlySet<string> = new Set([
   'peer-connecting',
 ]);
 
-function peersCheck(scene: Scene, findings: readonly Finding[]): Result {
-  const { folded, settings, peers, members, standing } = scene;
+function peersCheck(evaluation: Evaluation, findings: readonly Finding[]): Result {
+  const { sockets, settings, peers, members, quorumStatus } = evaluation;
   const trouble = findings.find(({ code }) => PEER_TROUBLE.has(code));
   if (trouble !== undefined) return ['warn', trouble.summary];
   const between = settings.profile.ports.filter(isPeerPort);
-  if (!between.every((spec) => seesConnections(folded, spec))) {
-    return ['unknown', unseenText(unseenBy(folded))];
+  if (!between.every((spec) => coversAllConnections(sockets, spec))) {
+    return ['unknown', describeUnknownReason(getCoverageGapReason(sockets))];
   }
   const needed = peers.filter(({ status }) => status !== 'unknown').length;
-  if (standing.role === 'absent' || (needed === 0 && members.length > 0)) {
+  if (quorumStatus.role === 'absent' || (needed === 0 && members.length > 0)) {
     return ['pass', `${NOT_APPLICABLE}: no link with a peer is required in this state`];
   }
   // Without a quorum that alone is a finding, and not each peer that is missing from it.
   const linked = peers.filter(({ status }) => status === 'linked').length;
-  if (standing.inQuorum.kind === 'out' && linked < needed) {
+  if (quorumStatus.inQuorum.kind === 'out' && linked < needed) {
     return ['warn', `${linked} of ${needed} are linked`];
   }
   return members.length === 0
@@ -80,7 +80,7 @@ function peersCheck(scene: Scene, findings: readonly Finding[]): Result {
     : ['pass', 'every peer that this role needs is linked'];
 }
 
-function queuesCheck({ observation }: Scene, findings: readonly Finding[]): Result {
+function queuesCheck({ observation }: Evaluation, findings: readonly Finding[]): Result {
   const waiting = findings.find(
     ({ code }) => code === 'accept-queue-backlog' || code === 'unread-bytes',
   );
@@ -92,7 +92,7 @@ function queuesCheck({ observation }: Scene, findings: readonly Finding[]): Resu
   ];
 }
 
-function scanCheck({ table, observation, settings }: Scene): Result {
+function scanCheck({ table, observation, settings }: Evaluation): Result {
   const { coverage, rowsRead } = table;
   const malformed = Object.values(table.malformed).reduce((sum, rows) => sum + rows, 0);
   const ports = settings.profile.ports.flatMap((spec) => spec.ports);
@@ -111,62 +111,65 @@ function scanCheck({ table, observation, settings }: Scene): Result {
 }
 
 /** Whether the ports of a role are as this member needs them. */
-function portCheck(scene: Scene, spec: PortSpec): Result {
-  const ports = formatRolePorts(scene, spec.role);
-  const listener = scene.folded.listeners.find((candidate) => candidate.role === spec.role);
+function portCheck(evaluation: Evaluation, spec: PortSpec): Result {
+  const ports = formatRolePorts(evaluation, spec.role);
+  const listener = evaluation.sockets.listeners.find((candidate) => candidate.role === spec.role);
   if (listener !== undefined) {
-    const shut = listener.reach === 'loopback' && scene.folded.mesh.inbound !== 'loopback';
+    const shut = listener.reach === 'loopback' && evaluation.sockets.mesh.inbound !== 'loopback';
     return shut && isPeerPort(spec)
       ? ['fail', `port ${listener.port} listens only on loopback`]
       : ['pass', `port ${listener.port} listens (${listener.reach})`];
   }
-  if (scene.folded.provenRoles.has(spec.role)) {
+  if (evaluation.sockets.provenRoles.has(spec.role)) {
     return ['pass', `connections came in on port ${ports}; its listener was not listed`];
   }
   if (spec.listens === 'optional') return ['pass', `port ${ports} is optional`];
-  if (listeningOf(scene.folded, spec) === 'not-seen') {
-    return ['unknown', `whether port ${ports} is open: ${unseenText(unseenBy(scene.folded))}`];
+  if (getListenerState(evaluation.sockets, spec) === 'not-seen') {
+    return [
+      'unknown',
+      `whether port ${ports} is open: ${describeUnknownReason(getCoverageGapReason(evaluation.sockets))}`,
+    ];
   }
   if (spec.listens === 'leader') {
     return ['pass', `port ${ports} is closed; only the leader listens`];
   }
-  if (!mustListen(spec, scene.members)) {
+  if (!mustListen(spec, evaluation.members)) {
     return ['pass', `port ${ports} is closed; only voters listen`];
   }
-  return isPeerPort(spec) && scene.size === 1
+  return isPeerPort(spec) && evaluation.size === 1
     ? ['pass', 'an ensemble of one needs no peer port']
     : ['fail', `nothing listens on port ${ports}`];
 }
 
 /** What the links make of this member, with the reason where they were seen. */
-function byLinks({ inQuorumByLinks }: Standing, reason: string): Result {
+function byLinks({ inQuorumByLinks }: QuorumStatus, reason: string): Result {
   const { kind } = inQuorumByLinks;
-  if (kind === 'unknown') return ['unknown', unseenText(inQuorumByLinks.unseen)];
+  if (kind === 'unknown') return ['unknown', describeUnknownReason(inQuorumByLinks.reason)];
   return [kind === 'in' ? 'pass' : 'fail', reason];
 }
 
 /** Whether the links that the quorum rests on are there. */
-function quorumLinkCheck(scene: Scene): Result {
-  const { standing, peers } = scene;
-  switch (standing.role) {
+function quorumLinkCheck(evaluation: Evaluation): Result {
+  const { quorumStatus, peers } = evaluation;
+  switch (quorumStatus.role) {
     case 'leader':
     case 'member': {
       const linked = peers.filter(({ status }) => status === 'linked').length;
-      const others = standing.votes === null ? linked : Math.max(0, standing.votes - 1);
-      return byLinks(standing, `other members linked: ${others}`);
+      const others = quorumStatus.votes === null ? linked : Math.max(0, quorumStatus.votes - 1);
+      return byLinks(quorumStatus, `other members linked: ${others}`);
     }
     case 'learner':
-      return learnerCheck(scene, standing.leader);
+      return learnerCheck(evaluation, quorumStatus.leader);
     case 'standalone':
       return ['pass', 'an ensemble of one needs no link'];
     default:
-      return byLinks(standing, `no link to a leader (${standing.role})`);
+      return byLinks(quorumStatus, `no link to a leader (${quorumStatus.role})`);
   }
 }
 
-function learnerCheck({ persistence }: Scene, link: Link): Result {
+function learnerCheck({ history }: Evaluation, link: Link): Result {
   const to = `link to ${link.peer ?? 'the leader'}:${link.port}`;
-  if (isMute(link, persistence)) {
+  if (hasHeartbeatTimedOut(link, history)) {
     return ['fail', `${to} is ${link.state}, and nothing arrives on it any more`];
   }
   if (link.state !== 'up' && link.stall !== 'zero-window') {
@@ -178,13 +181,16 @@ function learnerCheck({ persistence }: Scene, link: Link): Result {
 }
 
 /** Whether this member is in the company of a majority. */
-function majorityCheck({ standing, majority, size }: Scene, findings: readonly Finding[]): Result {
+function majorityCheck(
+  { quorumStatus, majority, size }: Evaluation,
+  findings: readonly Finding[],
+): Result {
   const isolated = findings.find(({ code }) => code === 'isolated');
   if (isolated !== undefined) return ['fail', isolated.summary];
-  const { role, inQuorumByLinks } = standing;
-  const votes = votesOf(standing);
+  const { role, inQuorumByLinks } = quorumStatus;
+  const votes = getVotes(quorumStatus);
   return byLinks(
-    standing,
+    quorumStatus,
     votes === null || majority === null
       ? `${inQuorumByLinks.kind === 'in' ? '' : 'not '}linked with a majority (${role})`
       : `${votes} of ${size ?? votes} voters, ${majority} needed`,

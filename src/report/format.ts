@@ -1,6 +1,6 @@
 import type { Endpoint, Socket } from '../model/socket.ts';
-import { memberAt } from '../quorum/members.ts';
-import type { Scene } from '../quorum/scene.ts';
+import type { Evaluation } from '../quorum/evaluation.ts';
+import { findMemberByAddress } from '../quorum/members.ts';
 
 /** An endpoint as `ss` prints it: IPv6 addresses in brackets. */
 export function formatEndpoint({ address, port }: Endpoint): string {
@@ -47,21 +47,24 @@ export function formatEvidence(
 }
 
 /** A member's name for an address, with the address, or the address alone; `null` where a mesh hides it. */
-export function formatPeer(scene: Scene, address: string | null): string {
+export function formatPeer(evaluation: Evaluation, address: string | null): string {
   if (address === null) return 'a peer';
-  const member = memberAt(scene.members, address);
+  const member = findMemberByAddress(evaluation.members, address);
   return member === undefined || member.literal ? address : `${member.name} (${address})`;
 }
 
 /** Ports of a role as operators write them: `2181` or `2181 and 2281`. */
-export function formatRolePorts(scene: Scene, role: string): string {
-  const spec = scene.settings.profile.ports.find((candidate) => candidate.role === role);
+export function formatRolePorts(evaluation: Evaluation, role: string): string {
+  const spec = evaluation.settings.profile.ports.find((candidate) => candidate.role === role);
   return spec === undefined ? role : spec.ports.join(' or ');
 }
 
 /** The rows of every link between members, or the words for none. */
-export function formatLinkEvidence(scene: Scene): string[] {
-  return formatEvidence(scene.folded.links, 'no connection with any member on the peer ports');
+export function formatLinkEvidence(evaluation: Evaluation): string[] {
+  return formatEvidence(
+    evaluation.sockets.links,
+    'no connection with any member on the peer ports',
+  );
 }
 
 /** Names and addresses in one sentence; whoever opens connections makes as many as they like. */

@@ -1,7 +1,7 @@
 import type { EnvoyAnswer, PeerAnswer, SrvrAnswer } from '../model/evidence.ts';
 import type { Observation } from '../model/observation.ts';
 import type { AskedReport, Report } from '../model/report.ts';
-import type { JudgeSettings } from '../model/settings.ts';
+import type { EvaluationSettings } from '../model/settings.ts';
 import { SCHEMA_VERSION } from '../model/vocabulary.ts';
 
 /** What a report says whether or not the sockets could be read. */
@@ -13,7 +13,7 @@ type Observed = Pick<
 
 export function reportObservation(
   observation: Observation,
-  { profile, profileBy }: JudgeSettings,
+  { profile, profileBy }: EvaluationSettings,
 ): Observed {
   const { at, counters, interfaces, node, certificate, asked, scan } = observation;
   const { srvr, envoy, peers } = asked;

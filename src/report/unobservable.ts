@@ -1,15 +1,18 @@
 import type { Observation } from '../model/observation.ts';
 import type { Report } from '../model/report.ts';
-import type { JudgeSettings } from '../model/settings.ts';
-import { countsByState } from '../model/socket.ts';
-import { majorityOf, resolveMembers, voterCount } from '../quorum/members.ts';
+import type { EvaluationSettings } from '../model/settings.ts';
+import { createStateCounts } from '../model/socket.ts';
+import { createUnknownEnsemble } from '../quorum/ensemble/summary.ts';
+import { countVoters, getMajoritySize, resolveMembers } from '../quorum/members.ts';
 import { listCheckNames } from './checks.ts';
-import { unseenEnsemble } from './ensemble/report-ensemble.ts';
 import { type FindingDraft, finalizeFindings } from './findings/finding.ts';
 import { reportObservation } from './observed.ts';
 
 /** The report of a scan that saw nothing. */
-export function buildUnobservableReport(observation: Observation, settings: JudgeSettings): Report {
+export function buildUnobservableReport(
+  observation: Observation,
+  settings: EvaluationSettings,
+): Report {
   const { ensemble, podName, profile } = settings;
   const { names, scan } = observation;
   const addresses = [...(observation.podAddresses ?? [])];
@@ -18,7 +21,7 @@ export function buildUnobservableReport(observation: Observation, settings: Judg
     ...reportObservation(observation, settings),
     member: { name: podName, addresses },
     quorum: {
-      ...{ size: voterCount(ensemble), majority: majorityOf(settings) },
+      ...{ size: countVoters(ensemble), majority: getMajoritySize(settings) },
       ...{ votes: null, margin: null },
     },
     checks: listCheckNames(profile).map((name) => ({
@@ -28,7 +31,14 @@ export function buildUnobservableReport(observation: Observation, settings: Judg
     })),
     ports: profile.ports.flatMap(({ role, ports }) =>
       ports.map((port) => ({
-        ...{ port, role, listener: null, unreadBytes: 0, unackedBytes: 0, states: countsByState() },
+        ...{
+          port,
+          role,
+          listener: null,
+          unreadBytes: 0,
+          unackedBytes: 0,
+          states: createStateCounts(),
+        },
         links: { inbound: 0, outbound: 0, stalled: 0, connecting: 0, expected: null },
       })),
     ),
@@ -72,7 +82,7 @@ function withoutSight(
     verdict: 'unknown',
     quorum: { ...seen.quorum, votes: null, margin: null },
     peers: seen.peers.map((peer) => ({ ...peer, status: 'unknown', vitals: null })),
-    ensemble: unseenEnsemble(seen.quorum.size),
+    ensemble: createUnknownEnsemble(seen.quorum.size),
     checks: seen.checks.map(({ name }) => ({
       ...{ name, reason },
       status: name === 'scan' && error !== null ? 'fail' : 'unknown',

@@ -1,4 +1,4 @@
-import type { Endpoint, Socket, TcpState, Vitals } from '../model/socket.ts';
+import type { Endpoint, Socket, TcpInfo, TcpState } from '../model/socket.ts';
 import { formatAddress, getSocketOwner, STATE_BY_NUMBER, TIMER_BY_NUMBER } from './proc-row.ts';
 import type { RowQueues, TableRow } from './table.ts';
 
@@ -163,7 +163,7 @@ interface ParsedTcpInfo {
   readonly retransmits: number;
   /** Keepalive or window probes not yet answered (`icsk_probes_out`). */
   readonly unansweredProbes: number;
-  readonly vitals: Vitals;
+  readonly vitals: TcpInfo;
 }
 
 /**

@@ -1,7 +1,7 @@
 import { endianness } from 'node:os';
 import {
   type BriefConnection,
-  fourTuple,
+  formatFourTuple,
   type PortCounts,
   type Socket,
   type SocketTable,
@@ -214,9 +214,9 @@ export function recordShortLivedConnections(
   shown: readonly Socket[],
   nowMs: number,
 ): readonly BriefConnection[] {
-  const known = new Set(destroyed.length === 0 ? [] : shown.map(fourTuple));
+  const known = new Set(destroyed.length === 0 ? [] : shown.map(formatFourTuple));
   const added = destroyed
-    .filter((socket) => hasTransferredData(socket) && !known.has(fourTuple(socket)))
+    .filter((socket) => hasTransferredData(socket) && !known.has(formatFourTuple(socket)))
     .map(({ local, remote }): BriefConnection => ({ local, remote, goneMs: nowMs }));
   return [
     ...before.filter(({ goneMs }) => nowMs - goneMs < SHORT_LIVED_RETENTION_MS),

@@ -1,6 +1,6 @@
 import { endianness } from 'node:os';
 import { getSystemErrorName } from 'node:util';
-import { messageOf } from '../model/words.ts';
+import { getErrorMessage } from '../model/format.ts';
 
 /** A non-blocking NETLINK_SOCK_DIAG socket. Each call returns a byte count or a negative errno. */
 export interface Netlink {
@@ -45,7 +45,7 @@ export async function openNetlink(): Promise<OpenedNetlink> {
   try {
     return open(loaded);
   } catch (error) {
-    const reason = messageOf(error);
+    const reason = getErrorMessage(error);
     return { kind: 'denied', reason: `the C library cannot be called: ${reason}` };
   }
 }

@@ -2,7 +2,7 @@ import { closeSync, readSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { join } from 'node:path';
 import type { Counters } from '../model/report.ts';
-import { type Kernel, kernelOf } from '../model/socket.ts';
+import { detectKernel, type Kernel } from '../model/socket.ts';
 import {
   createTooLargeError,
   type OpenFile,
@@ -163,7 +163,7 @@ const MAX_VERSION_BYTES = 4_096;
 /** Identifies the kernel from `/proc/version`, which a capture may lack. */
 export async function readKernel(root: string): Promise<Kernel> {
   try {
-    return kernelOf(await readRegularFile(`${root}/version`, MAX_VERSION_BYTES));
+    return detectKernel(await readRegularFile(`${root}/version`, MAX_VERSION_BYTES));
   } catch {
     return 'unknown';
   }

@@ -1,6 +1,6 @@
+import { getErrorMessage } from '../model/format.ts';
 import type { SocketSourceName } from '../model/settings.ts';
-import { fourTuple, type SocketTable } from '../model/socket.ts';
-import { messageOf } from '../model/words.ts';
+import { formatFourTuple, type SocketTable } from '../model/socket.ts';
 import { type OpenedNetlink, openNetlink } from './netlink.ts';
 import { createNetlinkTable, type NetlinkTable } from './netlink-table.ts';
 import { readTables, TABLE_FILES } from './proc.ts';
@@ -75,14 +75,14 @@ export async function openNetlinkSource(open: SourceDependencies['open']): Promi
       return await table.read(request, timing);
     } catch (error) {
       close();
-      throw new Error(`the socket table cannot be read by netlink: ${messageOf(error)}`);
+      throw new Error(`the socket table cannot be read by netlink: ${getErrorMessage(error)}`);
     }
   }
 
   try {
     await read(TRIAL, TRIAL_TIMING);
   } catch (error) {
-    throw new Error(`${messageOf(error)}; use --socket-source auto or proc`);
+    throw new Error(`${getErrorMessage(error)}; use --socket-source auto or proc`);
   }
   close();
   return { canRefresh: () => table?.canRefresh() ?? false, read };
@@ -151,7 +151,7 @@ export function createAutoSource(root: string, deps: SourceDependencies): Socket
       try {
         if (netlink !== null) return await netlink.read(request, timing);
       } catch (error) {
-        fallBackToProc('netlink-failed', messageOf(error));
+        fallBackToProc('netlink-failed', getErrorMessage(error));
       }
       return proc.read(request, timing);
     },
@@ -224,5 +224,5 @@ function listListeners({ listeners }: SocketTable): ReadonlySet<string> {
 }
 
 function listConnections({ connections }: SocketTable): ReadonlySet<string> {
-  return new Set(connections.filter(({ state }) => state === 'established').map(fourTuple));
+  return new Set(connections.filter(({ state }) => state === 'established').map(formatFourTuple));
 }

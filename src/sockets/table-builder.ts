@@ -1,13 +1,13 @@
 import {
-  ALL_MATTER,
-  countsByState,
-  fourTuple,
-  type Mattering,
+  createStateCounts,
+  FULL_COVERAGE,
+  formatFourTuple,
+  KEEP_ALL_ROWS,
   type PortCounts,
+  type RowFilter,
   type Socket,
   type SocketTable,
   type TcpState,
-  WHOLE,
 } from '../model/socket.ts';
 import type { TableBuilderOptions, TableRow, WatchedPorts } from './table.ts';
 
@@ -23,7 +23,7 @@ const MAX_PENDING_CONNECTS = 32;
 
 /** Builds a `SocketTable` of bounded size. The /proc and netlink readers share this builder. */
 export function createTableBuilder(options: TableBuilderOptions) {
-  const { watched, rowCap, rowFilter: rowFilter = ALL_MATTER } = options;
+  const { watched, rowCap, rowFilter: rowFilter = KEEP_ALL_ROWS } = options;
   const kindOfPort = classifyPorts(watched);
   const ports = createPortCounter([...watched.counted, ...watched.peer, ...watched.capture]);
   const listeners = createListenerStore(rowCap, watched);
@@ -77,7 +77,7 @@ export function createTableBuilder(options: TableBuilderOptions) {
       coverage:
         connections.isTruncated() || listeners.isTruncated()
           ? { kind: 'truncated', listenersMissing: listeners.isTruncated() }
-          : WHOLE,
+          : FULL_COVERAGE,
     }),
   };
 }
@@ -160,7 +160,7 @@ function createPortCounter(ports: readonly number[]) {
 
 function createPortCounts(): MutablePortCounts {
   return {
-    states: countsByState(),
+    states: createStateCounts(),
     inboundByUid: new Map(),
     passthrough: { open: 0, timeWait: 0 },
     unreadBytes: 0,
@@ -205,7 +205,7 @@ export function createListenerStore(
       if (others >= maxRows && !watched.has(row.localPort)) return 'counted';
       const socket = row.socket();
       if (typeof socket === 'string') return { unreadable: socket };
-      const key = fourTuple(socket);
+      const key = formatFourTuple(socket);
       const twin = rows.get(key);
       // Envoy's workers share a port with one socket each (SO_REUSEPORT), so their queues are
       // summed.
@@ -236,7 +236,7 @@ type Kind = 'member' | 'unknown' | 'foreign' | 'captured';
  * Keeps connections with a separate quota for members, unknown addresses, other users and the mesh
  * proxy, so that a flood of one kind cannot displace the others.
  */
-function createConnectionStore(maxRows: number, { uids, isMember }: Mattering) {
+function createConnectionStore(maxRows: number, { uids, isMember }: RowFilter) {
   const unknownQuota = isMember === null ? 0 : Math.floor(maxRows / 4);
   const quota: Record<Kind, number> = {
     member: maxRows - unknownQuota,
@@ -253,7 +253,7 @@ function createConnectionStore(maxRows: number, { uids, isMember }: Mattering) {
   function keep(row: TableRow, classify: (socket: Socket) => Kind): AddResult {
     const socket = row.socket();
     if (typeof socket === 'string') return { unreadable: socket };
-    const key = fourTuple(socket);
+    const key = formatFourTuple(socket);
     if (rows.has(key)) return 'repeated';
     const kind = classify(socket);
     if (quota[kind] > 0 && !(kind === 'member' && exceedsMemberLimit(row))) {

@@ -1,5 +1,5 @@
 import { isPeerPort, type Profile } from '../model/profile.ts';
-import type { Mattering, Socket, SocketTable, TcpState } from '../model/socket.ts';
+import type { RowFilter, Socket, SocketTable, TcpState } from '../model/socket.ts';
 import type { ReadTiming } from './timing.ts';
 
 /** A socket's queue sizes in bytes and its owner's uid, which is -1 if unknown. */
@@ -82,7 +82,7 @@ export interface TableBuilderOptions {
   readonly watched: WatchedPorts;
   /** Maximum number of rows kept for the ports between members. */
   readonly rowCap: number;
-  readonly rowFilter?: Mattering;
+  readonly rowFilter?: RowFilter;
 }
 
 export type TableFile = 'tcp' | 'tcp6';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Names } from '../../src/model/names.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { listens, member, PEERS, POD, row, unanswered } from '../links/rows.ts';
-import { codes } from '../quorum/judging.ts';
+import { listCodes } from '../quorum/scans.ts';
 import { endsAtProxy } from '../quorum/zookeeper-rows.ts';
 import { fileText } from '../sockets/kernel-text.ts';
 import { podFolder } from './pod.ts';
@@ -187,7 +187,7 @@ test('tables of zero bytes, or of a header alone, are unknown: a member that is 
     await watching.pass(1_500);
     const report = watching.agent.report();
     assert.deepEqual([report.verdict, report.role, report.ready], ['unknown', 'unknown', false]);
-    assert.deepEqual(codes(report), ['stale-scan']);
+    assert.deepEqual(listCodes(report), ['stale-scan']);
     pod.shows(LEARNER);
     await watching.pass(1_500);
     assert.equal(watching.agent.report().ready, true);

@@ -9,10 +9,10 @@ import type {
   ServingAnswer,
   SrvrAnswer,
 } from '../../src/model/evidence.ts';
-import { judgeIsolation } from '../../src/quorum/asked.ts';
-import { wholeReport } from '../../src/report/ensemble/ensemble.ts';
+import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
+import { detectIsolation } from '../../src/quorum/reachability.ts';
 import { leaderReport } from '../http/sample-report.ts';
-import { AS_EVER } from '../quorum/asked-evidence.ts';
+import { DEFAULT_ENVOY_PORT } from '../quorum/asked-evidence.ts';
 import { createFakeClock, createFakeSource, type FakeClock } from './fakes.ts';
 
 const SERVING: ServingAnswer = {
@@ -37,7 +37,7 @@ const TIMEOUT: PeerAnswer = { kind: 'timeout', reason: 'no answer' };
 const answered = (changes: Parameters<typeof leaderReport>[0] = {}): PeerAnswer => ({
   kind: 'answered',
   rttMs: 1,
-  report: wholeReport(leaderReport(changes)),
+  report: toMemberReport(leaderReport(changes)),
 });
 const both = (answer: PeerAnswer): ReadonlyMap<string, PeerAnswer> =>
   new Map(MEMBERS.map(({ name }) => [name, answer]));
@@ -50,7 +50,9 @@ function proxyDelivering(kind: 'loopback' | 'unknown'): EnvoyAnswer {
     version: '1.30.1',
     istioVersion: '1.22.1',
     redirection: 'told',
-    ports: new Map([[3888, { ...AS_EVER, delivery, mtls: 'strict', causes: [], sidecar: null }]]),
+    ports: new Map([
+      [3888, { ...DEFAULT_ENVOY_PORT, delivery, mtls: 'strict', causes: [], sidecar: null }],
+    ]),
     connectFailures: [],
     missing: [],
     tooLong: [],
@@ -298,5 +300,5 @@ test('after the stop nothing is asked any more', async () => {
 function isolation(asked: Asking, time: FakeClock): string {
   const history = asked.evidence().peers?.answer.history;
   assert.ok(history);
-  return judgeIsolation(history, time.clock(), 'hub', null).kind;
+  return detectIsolation(history, time.clock(), 'hub', null).kind;
 }

@@ -4,7 +4,7 @@ import { createStopRequests, type StopAnswer } from '../../src/agent/stop-reques
 import type { PeerAnswer } from '../../src/model/evidence.ts';
 import { type AskedEvidence, NOTHING_ASKED } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
-import { wholeReport } from '../../src/report/ensemble/ensemble.ts';
+import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
 import { leaderReport } from '../http/sample-report.ts';
 
 const OTHERS = ['zk-0', 'zk-2'];
@@ -60,7 +60,7 @@ function member(own: Partial<Report> = {}) {
         const changes = answers[name];
         if (changes === undefined) return [name, timeout];
         const other = leaderReport({ member: { name, addresses: [] }, ...changes });
-        return [name, { kind: 'answered', rttMs: 1, report: wholeReport(other) }];
+        return [name, { kind: 'answered', rttMs: 1, report: toMemberReport(other) }];
       });
       const history = new Map(
         all.map(([name, { kind }]) => [

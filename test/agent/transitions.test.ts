@@ -5,8 +5,8 @@ import {
   NO_TRANSITIONS,
   recordReport,
 } from '../../src/agent/transitions.ts';
+import type { Transition } from '../../src/model/format.ts';
 import type { Report } from '../../src/model/report.ts';
-import type { Transition } from '../../src/model/words.ts';
 import { leaderReport, lookingReport } from '../http/sample-report.ts';
 
 /** Notes reports a second apart and gives the transitions of each. */

@@ -8,10 +8,10 @@ import {
 import { createTotals } from '../../src/agent/totals.ts';
 import { NOTHING_ASKED } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
-import type { JudgeSettings, ScanSettings } from '../../src/model/settings.ts';
+import type { EvaluationSettings, ScanSettings } from '../../src/model/settings.ts';
 import { createProcSource } from '../../src/sockets/source.ts';
 import { POD } from '../links/rows.ts';
-import { AGENT } from '../quorum/judging.ts';
+import { AGENT } from '../quorum/scans.ts';
 import type { PodFolder } from './pod.ts';
 
 export const SCAN: ScanSettings = {
@@ -49,7 +49,7 @@ export interface Watching {
 export function watch(
   pod: PodFolder,
   changes: Partial<AgentDependencies> & {
-    readonly judge?: Partial<JudgeSettings>;
+    readonly judge?: Partial<EvaluationSettings>;
     readonly around?: () => Partial<PodContext>;
     readonly scan?: Partial<ScanSettings>;
   } = {},

@@ -1,5 +1,5 @@
 import { setImmediate as pause } from 'node:timers/promises';
-import { CAPTURE_PORTS, MARKER_PORTS } from '../../src/links/mesh.ts';
+import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../../src/links/mesh.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { openNetlink } from '../../src/sockets/netlink.ts';
 import { readTables, TABLE_FILES } from '../../src/sockets/proc.ts';
@@ -12,7 +12,7 @@ import {
 import { createCpuMeter } from '../../src/sockets/timing.ts';
 
 const OPTIONS = {
-  watched: groupWatchedPorts(zookeeper, CAPTURE_PORTS, MARKER_PORTS),
+  watched: groupWatchedPorts(zookeeper, CAPTURE_PORTS, MESH_MARKER_PORTS),
   rowCap: 4_096,
 };
 const TIMING = {

@@ -9,10 +9,10 @@ import { NO_TIMELINE } from '../../src/http/page/timeline.ts';
 import type { PageState } from '../../src/http/page/view.ts';
 import type { Report } from '../../src/model/report.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { viewEnsemble } from '../../src/report/ensemble/ensemble.ts';
-import { reportEnsemble } from '../../src/report/ensemble/report-ensemble.ts';
+import { reportEnsemble } from '../../src/quorum/ensemble/summary.ts';
+import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
 import { NOW, NOW_MS } from '../http/page/states.ts';
-import { lookAt, named } from '../quorum/judging.ts';
+import { listByName, scanCapture } from '../quorum/scans.ts';
 import { answered, PODS } from '../report/captured-ensemble.ts';
 import { CAPTURES } from '../support/captures.ts';
 import { launch } from './chromium.ts';
@@ -46,10 +46,10 @@ async function stateOf(moment: string, pod: number, asks: boolean): Promise<Page
   );
   const reports = await Promise.all(
     PODS.map((address, at) =>
-      lookAt(
+      scanCapture(
         `${CAPTURES}/zookeeper/${moment}/${at}`,
         address,
-        { ensemble: named(...MEMBERS), podName: `zk-${at}` },
+        { ensemble: listByName(...MEMBERS), podName: `zk-${at}` },
         { names, at: NOW },
       ),
     ),
@@ -60,7 +60,7 @@ async function stateOf(moment: string, pod: number, asks: boolean): Promise<Page
     at === pod ? [] : [[MEMBERS[at] ?? '', answered(report)] as const],
   );
   const answers = asks ? new Map(others) : null;
-  const ensemble = viewEnsemble({ own, answers, profile: zookeeper, observers: new Set() });
+  const ensemble = buildEnsembleView({ own, answers, profile: zookeeper, observers: new Set() });
   const { ensemble: judged } = reportEnsemble(ensemble, zookeeper.quorum, {
     at: NOW,
   });

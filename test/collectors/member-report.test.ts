@@ -7,7 +7,7 @@ import { readMemberReport } from '../../src/collectors/peers.ts';
 import type { MemberReport } from '../../src/model/evidence.ts';
 import { LINK_STATES } from '../../src/model/link.ts';
 import { MEMBER_ROLES, SCHEMA_VERSION, VERDICTS } from '../../src/model/vocabulary.ts';
-import { wholeReport } from '../../src/report/ensemble/ensemble.ts';
+import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
 import { blankReport, leaderReport, lookingReport } from '../http/sample-report.ts';
 
 const REPORT: unknown = JSON.parse(JSON.stringify(leaderReport()));
@@ -40,7 +40,7 @@ test('only what the picture of the members needs is kept of a report', () => {
 });
 
 test('what is read of a report of this release is what its own probe would take of it', () => {
-  const { links, peers, ...own } = wholeReport(leaderReport());
+  const { links, peers, ...own } = toMemberReport(leaderReport());
   const read = understood(REPORT);
   assert.deepEqual({ ...read, links: [], peers: [] }, { ...own, links: [], peers: [] });
   assert.equal(read.links.entries.length, links.entries.length);

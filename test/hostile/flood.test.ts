@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CAPTURE_PORTS, MARKER_PORTS } from '../../src/links/mesh.ts';
+import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../../src/links/mesh.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { Ensemble } from '../../src/model/settings.ts';
 import type { Socket, SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { EMPTY_MEMORY, type Memory, matteringRows } from '../../src/quorum/memory.ts';
+import { buildRowFilter, type EvaluatorState, INITIAL_STATE } from '../../src/quorum/state.ts';
 import { assess } from '../../src/report/assess.ts';
 import { createTableScanner } from '../../src/sockets/proc.ts';
 import { groupWatchedPorts } from '../../src/sockets/table.ts';
 import { listens, PEERS, POD, row } from '../links/rows.ts';
-import { AGENT, at, ofSize } from '../quorum/judging.ts';
 import { observe } from '../quorum/observation.ts';
+import { AGENT, createSizedEnsemble, listByAddress } from '../quorum/scans.ts';
 import { LEADER, LEARNER } from '../quorum/zookeeper-rows.ts';
 import { familyOf, fileText } from '../sockets/kernel-text.ts';
 
@@ -20,21 +20,21 @@ const CROWD = 4_500;
 
 /** The agent's scans of the same rows, a second apart; each begins with what the one before has learned. */
 function watch(rows: readonly Socket[], before: readonly Socket[], ensemble: Ensemble): Report {
-  let memory: Memory = EMPTY_MEMORY;
+  let memory: EvaluatorState = INITIAL_STATE;
   const settings = { ...AGENT, ensemble };
   let report: Report | null = null;
   for (let nowMs = 0; nowMs < 11_000; nowMs += 1_000) {
     const present = nowMs < 8_000 ? before : rows;
-    const table = scanned(present, matteringRows(settings, new Map(), memory));
+    const table = scanned(present, buildRowFilter(settings, new Map(), memory));
     const assessment = assess({ ...observe(table), nowMs }, memory, settings);
-    ({ memory, report } = assessment);
+    ({ state: memory, report } = assessment);
   }
   assert.ok(report);
   return report;
 }
 
-function scanned(rows: readonly Socket[], matters: ReturnType<typeof matteringRows>): SocketTable {
-  const watched = groupWatchedPorts(zookeeper, CAPTURE_PORTS, MARKER_PORTS);
+function scanned(rows: readonly Socket[], matters: ReturnType<typeof buildRowFilter>): SocketTable {
+  const watched = groupWatchedPorts(zookeeper, CAPTURE_PORTS, MESH_MARKER_PORTS);
   const scanner = createTableScanner({
     watched,
     rowCap: 4_096,
@@ -81,15 +81,15 @@ const FLOODS: Readonly<Record<string, readonly Socket[]>> = {
 
 for (const [what, flood] of Object.entries(FLOODS)) {
   test(`${what}, ahead of the rows that matter, take no healthy member out`, () => {
-    const leader = watch([...flood, ...LEADER], LEADER, at(POD, ...PEERS));
+    const leader = watch([...flood, ...LEADER], LEADER, listByAddress(POD, ...PEERS));
     assert.deepEqual([leader.role, leader.ready, leader.quorum.votes], ['leader', true, 3]);
-    const learner = watch([...flood, ...LEARNER], LEARNER, at(POD, ...PEERS));
+    const learner = watch([...flood, ...LEARNER], LEARNER, listByAddress(POD, ...PEERS));
     assert.deepEqual([learner.role, learner.ready], ['learner', true]);
   });
 
   test(`${what} make no member without a quorum ready`, () => {
     const alone = LEADER.filter(({ state }) => state === 'listen');
-    const report = watch([...flood, ...alone], alone, at(POD, ...PEERS));
+    const report = watch([...flood, ...alone], alone, listByAddress(POD, ...PEERS));
     assert.equal(report.ready, false);
     assert.notEqual(report.verdict, 'healthy');
   });
@@ -97,6 +97,6 @@ for (const [what, flood] of Object.entries(FLOODS)) {
 
 test('where the members are a number alone, one crowded address leaves room for the others', () => {
   const flood = FLOODS['connections from one foreign host to the server'] ?? [];
-  const report = watch([...flood, ...LEADER], LEADER, ofSize(3));
+  const report = watch([...flood, ...LEADER], LEADER, createSizedEnsemble(3));
   assert.deepEqual([report.role, report.ready], ['leader', true]);
 });

@@ -12,16 +12,16 @@ import { reportSchema } from '../../src/model/report-schema.ts';
 import type { Ensemble } from '../../src/model/settings.ts';
 import { REACHES } from '../../src/model/vocabulary.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
+import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
 import { listCheckNames } from '../../src/report/checks.ts';
-import { viewEnsemble } from '../../src/report/ensemble/ensemble.ts';
 import { parseExposition } from '../http/metrics/parse.ts';
 import { HOSTILE } from '../http/page/hostile.ts';
 import { NOW_MS } from '../http/page/states.ts';
 import { BUILD, TOTALS } from '../http/sample-report.ts';
 import { PEERS as PEER_NAMES, POD } from '../links/rows.ts';
 import { peers, SERVING, silent, srvr } from '../quorum/asked-evidence.ts';
-import { at, named, ofSize, run } from '../quorum/judging.ts';
 import { published, unpublished } from '../quorum/observation.ts';
+import { createSizedEnsemble, listByAddress, listByName, startScans } from '../quorum/scans.ts';
 import { ADDRESSES, anyRows } from './any-rows.ts';
 import { iterations } from './iterations.ts';
 
@@ -32,13 +32,13 @@ const NAMES = ['zk-0.zk', 'zk-1.zk', `zk-2.${'x'.repeat(200)}`, HOSTILE] as cons
 
 const address = fc.constantFrom(POD, ...ADDRESSES);
 const ensemble: fc.Arbitrary<Ensemble> = fc.oneof(
-  fc.uniqueArray(address, { minLength: 1 }).map((some) => at(...some)),
+  fc.uniqueArray(address, { minLength: 1 }).map((some) => listByAddress(...some)),
   fc
     .uniqueArray(fc.constantFrom(...NAMES, '*zk-3.zk'), { minLength: 1 })
-    .map((some) => named(...some)),
+    .map((some) => listByName(...some)),
   fc
     .tuple(fc.integer({ min: 1, max: 7 }), fc.nat(2))
-    .map(([size, observers]) => ofSize(size, observers)),
+    .map(([size, observers]) => createSizedEnsemble(size, observers)),
   fc.constant<Ensemble>({ kind: 'unset' }),
 );
 
@@ -137,14 +137,14 @@ function campaign(profile: Profile, runs: number, check: (campaign: Campaign) =>
   });
   fc.assert(
     fc.property(settings, fc.array(step, { minLength: 1, maxLength: 7 }), (given, steps) => {
-      const scans = run({ ...given, profile });
+      const scans = startScans({ ...given, profile });
       let nowMs = 100_000;
       const names = new Map<string, NameAnswer>();
       for (const { rows, afterMs, name, answer, peer, timeouts, knowsPod, ...asked } of steps) {
         nowMs += afterMs;
         names.set(name, { ...answer, atMs: nowMs });
         const answers = new Map(peer === null ? [] : [[PEER_NAMES[0], peer]]);
-        const report = scans.look(nowMs, rows, {
+        const report = scans.scan(nowMs, rows, {
           names: new Map(names),
           podAddresses: knowsPod ? [POD] : null,
           asked: {
@@ -175,7 +175,7 @@ function assertPage({ report, profile }: Campaign): void {
       timeline: NO_TIMELINE,
       probePort: 4888,
       transitions: [],
-      ensemble: viewEnsemble({ own: report, answers: null, profile, observers: new Set() }),
+      ensemble: buildEnsembleView({ own: report, answers: null, profile, observers: new Set() }),
       runbookUrl: null,
     },
     '',

@@ -1,8 +1,8 @@
 import { type NameAnswer, UNKNOWN_POD } from '../../src/model/names.ts';
 import type { Profile } from '../../src/model/profile.ts';
 import type { Report } from '../../src/model/report.ts';
-import type { Ensemble, JudgeSettings } from '../../src/model/settings.ts';
-import { EMPTY_MEMORY, type Memory } from '../../src/quorum/memory.ts';
+import type { Ensemble, EvaluationSettings } from '../../src/model/settings.ts';
+import { type EvaluatorState, INITIAL_STATE } from '../../src/quorum/state.ts';
 import { assess } from '../../src/report/assess.ts';
 import { PEERS, POD } from '../links/rows.ts';
 import { observe, published } from '../quorum/observation.ts';
@@ -30,7 +30,7 @@ export function createEvaluator(
   given: { membership?: Membership; pace?: Pace; knowsPod?: boolean; members?: number } = {},
 ): Evaluator {
   const { membership = 'literal', pace = 'agent', knowsPod = true, members = 5_000 } = given;
-  const settings: JudgeSettings = {
+  const settings: EvaluationSettings = {
     profile,
     ensemble: ensembleOf(membership, members),
     podName: POD,
@@ -48,13 +48,13 @@ export function createEvaluator(
   );
   const seen = observe(crowd.rows(profile, count), { names }, profile);
   const observation = { ...seen, podAddresses: knowsPod ? seen.podAddresses : null };
-  let memory: Memory = EMPTY_MEMORY;
+  let memory: EvaluatorState = INITIAL_STATE;
   let nowMs = 0;
   return {
     once() {
       nowMs += 5_000;
       const assessment = assess({ ...observation, nowMs }, memory, settings);
-      if (pace === 'agent') ({ memory } = assessment);
+      if (pace === 'agent') ({ state: memory } = assessment);
       return assessment.report;
     },
   };

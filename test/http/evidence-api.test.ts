@@ -3,7 +3,7 @@ import { type ClientRequest, type IncomingMessage, request } from 'node:http';
 import { type TestContext, test } from 'node:test';
 import { evidenceRouter } from '../../src/http/api.ts';
 import type { EnsembleDocument } from '../../src/model/ensemble.ts';
-import type { Transition } from '../../src/model/words.ts';
+import type { Transition } from '../../src/model/format.ts';
 import { fakeView, leaderReport } from './sample-report.ts';
 import { type Serving, serve, until } from './serving.ts';
 

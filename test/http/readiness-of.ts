@@ -2,8 +2,8 @@ import { formatPrimaryFinding } from '../../src/model/findings.ts';
 import type { ReadinessReport } from '../../src/model/readiness.ts';
 import type { Report } from '../../src/model/report.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { type OwnReport, viewEnsemble } from '../../src/report/ensemble/ensemble.ts';
-import { reportEnsemble } from '../../src/report/ensemble/report-ensemble.ts';
+import { reportEnsemble } from '../../src/quorum/ensemble/summary.ts';
+import { buildEnsembleView, type LocalReport } from '../../src/quorum/ensemble/view.ts';
 
 /** What follows from the rest of a report. */
 type Derived = 'readiness' | 'ensemble';
@@ -17,9 +17,9 @@ export function withReadiness(report: ReportWithoutReadiness): Report {
   return { ...ready, ensemble: report.ensemble ?? ensembleOf(ready) };
 }
 
-function ensembleOf(report: OwnReport): Report['ensemble'] {
+function ensembleOf(report: LocalReport): Report['ensemble'] {
   const own = { own: report, answers: null, profile: zookeeper, observers: new Set<string>() };
-  return reportEnsemble(viewEnsemble(own), zookeeper.quorum, report).ensemble;
+  return reportEnsemble(buildEnsembleView(own), zookeeper.quorum, report).ensemble;
 }
 
 function readinessOf(report: ReportWithoutReadiness): ReadinessReport {

@@ -1,7 +1,7 @@
 import type { Watched } from '../../src/http/health.ts';
 import { type AgentTotals, type AgentView, SCAN_ERRORS } from '../../src/model/agent-view.ts';
+import { createZeroCounts } from '../../src/model/collections.ts';
 import type { FindingCode } from '../../src/model/findings.ts';
-import { zeros } from '../../src/model/indexes.ts';
 import type { Check, Finding, PortReport, Report } from '../../src/model/report.ts';
 import { withReadiness } from './readiness-of.ts';
 
@@ -221,7 +221,7 @@ function port(number: number, role: string, figures: PortFigures): PortReport {
 
 export const TOTALS: AgentTotals = {
   scans: { start: 1, change: 20, 'max-age': 300, confirm: 2 },
-  scanErrors: zeros(SCAN_ERRORS),
+  scanErrors: createZeroCounts(SCAN_ERRORS),
   linksOpened: new Map([[2888, 9]]),
   linksLost: new Map([[2888, 5]]),
   verdictChanges: new Map([['healthy degraded', 2]]),

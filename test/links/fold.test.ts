@@ -1,15 +1,16 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { type FoldOptions, fold } from '../../src/links/fold.ts';
-import { CAPTURE_PORTS, MARKER_PORTS } from '../../src/links/mesh.ts';
-import type { Folded, Link } from '../../src/model/link.ts';
+import { type FoldOptions, foldSockets } from '../../src/links/fold.ts';
+import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../../src/links/mesh.ts';
+import type { Link, ServerSockets } from '../../src/model/link.ts';
 import type { Socket, SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { createTableScanner } from '../../src/sockets/proc.ts';
 import { groupWatchedPorts } from '../../src/sockets/table.ts';
 import {
   APP,
+  buildTable,
   istioSidecar,
   listens,
   member,
@@ -18,7 +19,6 @@ import {
   POD,
   PROXY,
   row,
-  tableOf,
   unanswered,
   withoutUids,
 } from './rows.ts';
@@ -28,9 +28,9 @@ const [PEER, OTHER] = PEERS;
 function folded(
   table: SocketTable | readonly Socket[],
   options: Partial<FoldOptions> = {},
-): Folded {
-  const whole = 'listeners' in table ? table : tableOf(table);
-  return fold(whole, {
+): ServerSockets {
+  const whole = 'listeners' in table ? table : buildTable(table);
+  return foldSockets(whole, {
     profile: zookeeper,
     podAddresses: [POD],
     mesh: 'auto',
@@ -48,14 +48,14 @@ function lines({ links }: { readonly links: readonly Link[] }): string[] {
   );
 }
 
-function captured({ capturedPeers }: Folded): string[] {
+function captured({ capturedPeers }: ServerSockets): string[] {
   return capturedPeers.map(({ address }) => address);
 }
 
 /** A table of the rows captured in the namespaces of two pods, 10.96.8.10 (A) and 10.96.8.11 (B). */
 function capture(name: string): SocketTable {
   const scanner = createTableScanner({
-    watched: groupWatchedPorts(zookeeper, CAPTURE_PORTS, MARKER_PORTS),
+    watched: groupWatchedPorts(zookeeper, CAPTURE_PORTS, MESH_MARKER_PORTS),
     rowCap: 4096,
     littleEndian: true,
   });
@@ -301,7 +301,7 @@ test('the same rows without uids fold to the same links', () => {
     ...dialled(OTHER, 3888, 41_010),
     ...accepted(PEER, 2888, 40_000),
   ];
-  const table = tableOf(rows);
+  const table = buildTable(rows);
   assert.deepEqual(lines(folded(withoutUids(table))), lines(folded(table)));
 });
 
@@ -382,7 +382,7 @@ test('Linkerd: the proxy dials from the pod address, so the peer behind each lin
     row('127.0.0.1:4140', `${POD}:41000`, proxy),
     row(`${POD}:41001`, `${OTHER}:4143`, proxy),
   ];
-  const table = tableOf(rows);
+  const table = buildTable(rows);
   for (const shown of [table, withoutUids(table)]) {
     const result = folded(shown);
     assert.equal(result.mesh.kind, 'linkerd');
@@ -429,7 +429,7 @@ test('Istio of before 1.10 delivers to a wildcard listener from loopback', () =>
     row('127.0.0.1:45104', '127.0.0.1:3888', PROXY),
     row('127.0.0.1:3888', '127.0.0.1:45104'),
   ];
-  const table = tableOf(rows);
+  const table = buildTable(rows);
   for (const shown of [table, withoutUids(table)]) {
     const result = folded(shown);
     assert.equal(result.mesh.inbound, 'loopback');

@@ -1,4 +1,4 @@
-import { CAPTURE_PORTS, MARKER_PORTS } from '../../src/links/mesh.ts';
+import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../../src/links/mesh.ts';
 import type { Profile } from '../../src/model/profile.ts';
 import type { Owner, Socket, SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
@@ -70,12 +70,12 @@ export function istioSidecar(uid: number = PROXY): Socket[] {
 }
 
 /** The table that the scanner reads from these rows, printed as the kernel prints them. */
-export function tableOf(
+export function buildTable(
   rows: readonly Socket[],
   rowCap = 4096,
   profile: Profile = zookeeper,
 ): SocketTable {
-  const watched = groupWatchedPorts(profile, CAPTURE_PORTS, MARKER_PORTS);
+  const watched = groupWatchedPorts(profile, CAPTURE_PORTS, MESH_MARKER_PORTS);
   const scanner = createTableScanner({ watched, rowCap, littleEndian: true });
   for (const family of ['tcp', 'tcp6'] as const) {
     scanner.push(Buffer.from(fileText(rows.filter((one) => familyOf(one) === family))));

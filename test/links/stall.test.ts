@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { stallOf, stateOf, unreadOf } from '../../src/links/stall.ts';
+import { countUnreadBytes, detectStall, getLinkState } from '../../src/links/stall.ts';
 import { read } from '../commands/scan/listings/reading.ts';
 import { row } from './rows.ts';
 
 const idle = row('10.0.0.1:40000', '10.0.0.3:2888', 1000, { timer: 'keepalive' });
 
 test('keepalive probes that go unanswered show a silent peer, a single one does not', () => {
-  assert.equal(stateOf(idle), 'up');
-  assert.equal(stateOf({ ...idle, unansweredProbes: 1 }), 'up');
-  assert.equal(stateOf({ ...idle, unansweredProbes: 2 }), 'stalled');
-  assert.equal(stallOf({ ...idle, unansweredProbes: 2 }), 'retransmission');
+  assert.equal(getLinkState(idle), 'up');
+  assert.equal(getLinkState({ ...idle, unansweredProbes: 1 }), 'up');
+  assert.equal(getLinkState({ ...idle, unansweredProbes: 2 }), 'stalled');
+  assert.equal(detectStall({ ...idle, unansweredProbes: 2 }), 'retransmission');
 });
 
 test('the timers of ss and netstat show them', () => {
@@ -21,7 +21,7 @@ test('the timers of ss and netstat show them', () => {
     const [socket] = read(line).sockets;
     assert.ok(socket);
     assert.equal(socket.unansweredProbes, 4, line);
-    assert.equal(stateOf(socket), 'stalled', line);
+    assert.equal(getLinkState(socket), 'stalled', line);
   }
 });
 
@@ -30,7 +30,7 @@ test("a peer's FIN is no unread byte, though the kernel counts it as one", () =>
   const line = 'CLOSE-WAIT 1 0 10.96.6.11:54396 10.96.7.10:8300 timer:(keepalive,12sec,0)';
   const [closed] = read(line).sockets;
   assert.ok(closed);
-  assert.equal(unreadOf(closed), 0);
-  assert.equal(unreadOf({ ...closed, rxQueueBytes: 58 }), 57);
-  assert.equal(unreadOf({ ...idle, rxQueueBytes: 1 }), 1);
+  assert.equal(countUnreadBytes(closed), 0);
+  assert.equal(countUnreadBytes({ ...closed, rxQueueBytes: 58 }), 57);
+  assert.equal(countUnreadBytes({ ...idle, rxQueueBytes: 1 }), 1);
 });

@@ -1,7 +1,7 @@
-import type { Socket, SocketTable, Vitals } from '../../src/model/socket.ts';
+import type { Socket, SocketTable, TcpInfo } from '../../src/model/socket.ts';
 
 /** Vitals of a healthy connection between two nodes of one rack. */
-export const VITALS: Vitals = {
+export const VITALS: TcpInfo = {
   lastHeardMs: 620,
   lastSentMs: 1,
   rttMs: 0.5,
@@ -21,7 +21,7 @@ export const VITALS: Vitals = {
 /** The table as netlink gives it: ESTABLISHED rows have the vitals of a healthy connection with what `of` changes. */
 export function withVitals(
   table: SocketTable,
-  of: (row: Socket) => Partial<Vitals> | null,
+  of: (row: Socket) => Partial<TcpInfo> | null,
 ): SocketTable {
   return {
     ...table,

@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { type Heard, hear, isSilent, patienceOf, silentForMs } from '../../src/quorum/heartbeat.ts';
+import {
+  getSilenceThresholds,
+  type HeartbeatState,
+  isSilent,
+  measureSilenceMs,
+  updateHeartbeat,
+} from '../../src/quorum/heartbeat.ts';
 import { phiDetector, SUSPECTS } from './phi-accrual.ts';
 
 interface Phase {
@@ -21,13 +27,13 @@ type Detector = (nowMs: number, heardAtMs: number) => boolean;
 
 function ours(): Detector {
   const heartbeat = { from: 'every-peer', everyMs: 1_000, bearsMs: 10_000 } as const;
-  let heard: Heard | null = null;
+  let heard: HeartbeatState | null = null;
   let awakeSinceMs: number | null = null;
   return (nowMs, heardAtMs) => {
     awakeSinceMs ??= nowMs - 60_000;
     const age = { ageMs: nowMs - heardAtMs, nowMs, awakeSinceMs };
-    heard = hear(heard, age, heartbeat);
-    return isSilent(heard, silentForMs(age), patienceOf(heartbeat));
+    heard = updateHeartbeat(heard, age, heartbeat);
+    return isSilent(heard, measureSilenceMs(age), getSilenceThresholds(heartbeat));
   };
 }
 

@@ -2,13 +2,20 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Profile } from '../../src/model/profile.ts';
 import type { Report } from '../../src/model/report.ts';
-import type { JudgeSettings } from '../../src/model/settings.ts';
+import type { EvaluationSettings } from '../../src/model/settings.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
 import { rabbitmq } from '../../src/profiles/rabbitmq.ts';
 import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
 import { listens, PEERS, POD, row, unanswered } from '../links/rows.ts';
-import { codes, finding, held, lastReport, ONE_LOOK, ofSize } from './judging.ts';
+import {
+  createSizedEnsemble,
+  getFinding,
+  getLastReport,
+  listCodes,
+  ONE_SHOT,
+  repeatScan,
+} from './scans.ts';
 
 const [FIRST, SECOND] = PEERS;
 
@@ -17,10 +24,10 @@ function watch(
   profile: Profile,
   rows: readonly Socket[],
   seconds = 0,
-  known: Partial<JudgeSettings> = {},
+  known: Partial<EvaluationSettings> = {},
 ): Report {
   const persistMs = seconds === 0 ? 0 : 10_000;
-  return lastReport(held(rows, seconds), { ...ONE_LOOK, persistMs, profile, ...known });
+  return getLastReport(repeatScan(rows, seconds), { ...ONE_SHOT, persistMs, profile, ...known });
 }
 
 const bothWays = (peer: string, port: number): Socket[] => [
@@ -38,16 +45,19 @@ test('a link that the peer let go of long ago does not hide that the peer is gon
     assert.equal(report.ready, true);
     assert.equal(report.verdict, 'degraded');
     assert.match(
-      finding(report, 'peer-missing').summary,
+      getFinding(report, 'peer-missing').summary,
       new RegExp(`^Not linked with this member: ${FIRST}`),
     );
-    assert.match(finding(report, 'peer-missing').cause, /An inbound link alone may be left over/);
+    assert.match(
+      getFinding(report, 'peer-missing').cause,
+      /An inbound link alone may be left over/,
+    );
   }
   const [dialling] = bothWays(FIRST, 26_379).map((one): Socket => ({ ...one, state: 'syn_sent' }));
   assert.ok(dialling);
   const opening = watch(redisSentinel, [...rows, dialling]);
   assert.deepEqual(statuses(opening), ['connecting', 'linked']);
-  assert.deepEqual(codes(opening), ['peer-connecting']);
+  assert.deepEqual(listCodes(opening), ['peer-connecting']);
 });
 
 const unread = (one: Socket, bytes: number): Socket => ({ ...one, rxQueueBytes: bytes });
@@ -67,9 +77,9 @@ test('a process that neither accepts nor reads holds no link, and is told to be 
   for (const report of [watch(etcd, standsStill(88, 1)), watch(etcd, standsStill(6, 1), 12)]) {
     assert.deepEqual(statuses(report), ['stalled', 'stalled']);
     assert.equal(report.ready, false);
-    assert.deepEqual(codes(report), ['no-quorum', 'accept-queue-backlog', 'unread-bytes']);
-    assert.match(finding(report, 'no-quorum').cause, /own process is hung/);
-    assert.match(finding(report, 'no-quorum').remedy, /^Check this process/);
+    assert.deepEqual(listCodes(report), ['no-quorum', 'accept-queue-backlog', 'unread-bytes']);
+    assert.match(getFinding(report, 'no-quorum').cause, /own process is hung/);
+    assert.match(getFinding(report, 'no-quorum').remedy, /^Check this process/);
   }
 });
 
@@ -77,7 +87,7 @@ test('a process that has read none of its peers for long holds no link, whether 
   const report = watch(etcd, standsStill(88, 0), 12);
   assert.deepEqual(statuses(report), ['stalled', 'stalled']);
   assert.equal(report.ready, false);
-  assert.match(finding(report, 'no-quorum').cause, /own process is hung/);
+  assert.match(getFinding(report, 'no-quorum').cause, /own process is hung/);
 });
 
 test('either sign alone at one look, or for a moment only, leaves the links what they are', () => {
@@ -95,34 +105,34 @@ test('either sign alone at one look, or for a moment only, leaves the links what
 test('what another process of the pod listens on does not make an absent server run', () => {
   const report = watch(rabbitmq, [listens('*:4369')]);
   assert.equal(report.role, 'absent');
-  assert.deepEqual(codes(report), ['client-port-closed']);
-  const one = finding(report, 'client-port-closed');
+  assert.deepEqual(listCodes(report), ['client-port-closed']);
+  const one = getFinding(report, 'client-port-closed');
   assert.match(one.summary, /AMQP port 5672 or 5671, inter-node port 25672/);
   assert.match(one.evidence[0] ?? '', /LISTEN \*:4369/);
   const beside = watch(redisSentinel, [listens('*:6379')]);
-  assert.deepEqual([beside.role, codes(beside)], ['absent', ['peer-port-closed']]);
-  assert.match(finding(beside, 'peer-port-closed').cause, /not running/);
+  assert.deepEqual([beside.role, listCodes(beside)], ['absent', ['peer-port-closed']]);
+  assert.match(getFinding(beside, 'peer-port-closed').cause, /not running/);
   const nothing = watch(redisSentinel, []);
-  assert.deepEqual([nothing.role, codes(nothing)], ['absent', ['client-port-closed']]);
-  assert.match(finding(nothing, 'client-port-closed').summary, /sentinel port 26379/);
+  assert.deepEqual([nothing.role, listCodes(nothing)], ['absent', ['client-port-closed']]);
+  assert.match(getFinding(nothing, 'client-port-closed').summary, /sentinel port 26379/);
 });
 
 test('a member that is alone is told whether nothing comes back at all, or the others hold no link', () => {
   const dialled = [FIRST, SECOND].flatMap((peer) => bothWays(peer, 2380));
   const listening = [listens('*:2379'), listens('*:2380')];
-  for (const known of [{}, { ensemble: ofSize(3) }]) {
+  for (const known of [{}, { ensemble: createSizedEnsemble(3) }]) {
     const cut = watch(etcd, [...listening, ...dialled.map((one) => unanswered(one, 4))], 0, known);
     assert.match(
-      finding(cut, 'no-quorum').cause,
+      getFinding(cut, 'no-quorum').cause,
       /not even a refusal: more likely this pod is cut off/,
     );
-    assert.match(finding(cut, 'no-quorum').remedy, /^Check this pod's own node/);
-    assert.match(finding(cut, 'stalled-link').summary, /^Not answering/);
-    const last = finding(watch(etcd, listening, 0, known), 'no-quorum');
+    assert.match(getFinding(cut, 'no-quorum').remedy, /^Check this pod's own node/);
+    assert.match(getFinding(cut, 'stalled-link').summary, /^Not answering/);
+    const last = getFinding(watch(etcd, listening, 0, known), 'no-quorum');
     assert.match(last.cause, /^Not linked: .* Either down/);
   }
   const [one] = dialled;
   assert.ok(one);
-  const mixed = finding(watch(etcd, [...listening, unanswered(one, 4)]), 'no-quorum');
+  const mixed = getFinding(watch(etcd, [...listening, unanswered(one, 4)]), 'no-quorum');
   assert.match(mixed.cause, /^Not linked: /);
 });

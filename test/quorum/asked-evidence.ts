@@ -53,7 +53,7 @@ export function peers(
 }
 
 /** What a port of the mesh's own defaults has besides. */
-export const AS_EVER = {
+export const DEFAULT_ENVOY_PORT = {
   protocol: 'tcp',
   triesAgain: true,
   sending: { kind: 'tls', rule: null },
@@ -65,11 +65,14 @@ export function admin(
   more: { readonly sidecar?: ResourceName; readonly redirection?: 'told' | 'not-told' } = {},
 ): Pick<AskedEvidence, 'envoy'> {
   const sidecar = more.sidecar ?? null;
-  const port: EnvoyPort = { ...AS_EVER, delivery, mtls: 'strict', causes, sidecar };
-  return adminOf(new Map([2181, 2888, 3888].map((number) => [number, port])), more.redirection);
+  const port: EnvoyPort = { ...DEFAULT_ENVOY_PORT, delivery, mtls: 'strict', causes, sidecar };
+  return createEnvoyEvidence(
+    new Map([2181, 2888, 3888].map((number) => [number, port])),
+    more.redirection,
+  );
 }
 
-export function adminOf(
+export function createEnvoyEvidence(
   ports: ReadonlyMap<number, EnvoyPort>,
   redirection: 'told' | 'not-told' = 'told',
 ): Pick<AskedEvidence, 'envoy'> {

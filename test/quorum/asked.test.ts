@@ -5,7 +5,16 @@ import type { Report } from '../../src/model/report.ts';
 import { POD } from '../links/rows.ts';
 import { answered } from '../report/captured-ensemble.ts';
 import { peers, SERVING, silent, srvr } from './asked-evidence.ts';
-import { AGENT, at, codes, held, lastReport, ONE_LOOK, reports, type Step } from './judging.ts';
+import {
+  AGENT,
+  getLastReport,
+  listByAddress,
+  listCodes,
+  ONE_SHOT,
+  repeatScan,
+  runScans,
+  type Step,
+} from './scans.ts';
 import { LEADER, LEARNER, LOOKING, OTHER, PEER } from './zookeeper-rows.ts';
 
 const failing = ({ checks }: Report): string[] =>
@@ -15,19 +24,19 @@ for (const [role, rows] of [
   ['leader', LEADER],
   ['learner', LEARNER],
 ] as const) {
-  const ready = held(rows, 10);
+  const ready = repeatScan(rows, 10);
   const after = (history: readonly PeerMemory[]): Report =>
-    lastReport([...ready, { rows, atMs: 11_000, asked: peers(history) }]);
+    getLastReport([...ready, { rows, atMs: 11_000, asked: peers(history) }]);
 
   test(`a ${role} that most of its peers let time out is not ready, and the cause is its cut network`, () => {
-    assert.equal(lastReport(ready).ready, true);
+    assert.equal(getLastReport(ready).ready, true);
     const report = after([silent(10_000, 2), silent(10_000, 2)]);
     assert.equal(report.ready, false);
     assert.equal(report.inQuorum, false);
     assert.equal(report.verdict, 'broken');
     assert.equal(report.role, role);
     assert.equal(report.findings[0]?.code, 'isolated');
-    assert.ok(!codes(report).includes('no-quorum'), 'the links are whole');
+    assert.ok(!listCodes(report).includes('no-quorum'), 'the links are whole');
     assert.deepEqual(failing(report), ['majority']);
   });
 
@@ -43,15 +52,15 @@ for (const [role, rows] of [
     for (const history of connected) {
       const report = after(history);
       assert.equal(report.ready, true, JSON.stringify(history));
-      assert.ok(!codes(report).includes('isolated'));
+      assert.ok(!listCodes(report).includes('isolated'));
     }
   });
 }
 
 test('a learner of five whose leader answers is in its quorum, whoever else it cannot reach', () => {
   const [others, silence] = [['10.96.8.1', '10.96.8.2'], silent(10_000, 2)];
-  const ensemble = at(POD, PEER, OTHER, ...others);
-  const learns = held(LEARNER, 10);
+  const ensemble = listByAddress(POD, PEER, OTHER, ...others);
+  const learns = repeatScan(LEARNER, 10);
   const cutFrom = (...names: readonly string[]): Step => {
     const history = [PEER, OTHER, ...others].map(
       (name) => [name, names.includes(name) ? silence : silent(10_000, 0)] as const,
@@ -59,16 +68,16 @@ test('a learner of five whose leader answers is in its quorum, whoever else it c
     const answer = { answers: new Map(), history: new Map(history), sights: new Map() };
     return { rows: LEARNER, atMs: 11_000, asked: { peers: { answer, atMs: 11_000 } } };
   };
-  const bridged = lastReport([...learns, cutFrom(OTHER, ...others)], { ensemble });
+  const bridged = getLastReport([...learns, cutFrom(OTHER, ...others)], { ensemble });
   assert.equal(bridged.ready, true);
-  assert.ok(!codes(bridged).includes('isolated'));
-  assert.equal(lastReport([...learns, cutFrom(PEER, ...others)], { ensemble }).ready, false);
+  assert.ok(!listCodes(bridged).includes('isolated'));
+  assert.equal(getLastReport([...learns, cutFrom(PEER, ...others)], { ensemble }).ready, false);
 });
 
 test('who was cut off and is back settles anew', () => {
   const cut = { rows: LEARNER, asked: peers([silent(9_000, 2), silent(9_000, 2)]) };
-  const all = reports([
-    ...held(LEARNER, 10),
+  const all = runScans([
+    ...repeatScan(LEARNER, 10),
     { ...cut, atMs: 11_000 },
     { rows: LEARNER, atMs: 12_000 },
     { rows: LEARNER, atMs: 16_999 },
@@ -82,9 +91,9 @@ test('who was cut off and is back settles anew', () => {
 
 test('a closed client port is told as that, never as a broken link with the leader', () => {
   const rows = LEARNER.filter(({ local }) => local.port !== 2181);
-  const report = lastReport(held(rows, 10));
+  const report = getLastReport(repeatScan(rows, 10));
   assert.equal(report.ready, false);
-  assert.deepEqual(codes(report), ['client-port-closed', 'keepalive-off']);
+  assert.deepEqual(listCodes(report), ['client-port-closed', 'keepalive-off']);
 });
 
 test('the server saying that it serves gives readiness before the time to settle', () => {
@@ -93,13 +102,13 @@ test('the server saying that it serves gives readiness before the time to settle
     { rows: LEARNER, atMs: 1_000 },
     { rows: LEARNER, atMs: 1_200 },
   ];
-  assert.equal(lastReport(joined).ready, false);
+  assert.equal(getLastReport(joined).ready, false);
   const said = { rows: LEARNER, atMs: 1_400, asked: srvr(SERVING, 1_300) };
-  assert.equal(lastReport([...joined, said]).ready, true);
+  assert.equal(getLastReport([...joined, said]).ready, true);
 });
 
 test('what the server said before the member joined gives nothing', () => {
-  const report = lastReport([
+  const report = getLastReport([
     { rows: LOOKING, atMs: 0 },
     { rows: LEARNER, atMs: 1_000 },
     { rows: LEARNER, atMs: 1_200 },
@@ -115,14 +124,14 @@ test('the server saying that it does not serve holds readiness back, as long as 
     atMs: second * 1_000,
     asked: srvr({ kind: 'not-serving' }, second * 1_000),
   }));
-  assert.ok(reports(steps).every(({ ready }) => !ready));
+  assert.ok(runScans(steps).every(({ ready }) => !ready));
   const stale = { rows: LEARNER, asked: srvr({ kind: 'not-serving' }, 19_000) };
   const late = [
     { ...stale, atMs: 29_000 },
     { ...stale, atMs: 29_001 },
   ];
   assert.deepEqual(
-    reports([...steps, ...late])
+    runScans([...steps, ...late])
       .slice(-2)
       .map(({ ready }) => ready),
     [false, true],
@@ -131,16 +140,18 @@ test('the server saying that it does not serve holds readiness back, as long as 
 
 test('once given, readiness is not taken by the server alone: that is a finding', () => {
   const steps = [
-    ...held(LEARNER, 10),
-    ...held(LEARNER, 20, { asked: srvr({ kind: 'not-serving' }, 11_000) }).map((step, at) => ({
-      ...step,
-      atMs: 11_000 + at * 1_000,
-    })),
+    ...repeatScan(LEARNER, 10),
+    ...repeatScan(LEARNER, 20, { asked: srvr({ kind: 'not-serving' }, 11_000) }).map(
+      (step, at) => ({
+        ...step,
+        atMs: 11_000 + at * 1_000,
+      }),
+    ),
   ];
-  const all = reports(steps);
+  const all = runScans(steps);
   assert.equal(all.at(-1)?.ready, true);
   assert.equal(all.at(-1)?.verdict, 'degraded');
-  const first = all.findIndex((report) => codes(report).includes('srvr-disagrees'));
+  const first = all.findIndex((report) => listCodes(report).includes('srvr-disagrees'));
   assert.equal(steps[first]?.atMs, 26_000);
 });
 
@@ -162,10 +173,10 @@ for (const [title, rows, answer, since] of [
 ] as const) {
   test(`${title}: a finding after 15 s, at once for one look`, () => {
     const asked = srvr(answer, 0);
-    const all = reports(held(rows, 17, { asked }));
-    const first = all.findIndex((report) => codes(report).includes('srvr-disagrees'));
+    const all = runScans(repeatScan(rows, 17, { asked }));
+    const first = all.findIndex((report) => listCodes(report).includes('srvr-disagrees'));
     assert.equal(first, since + 15);
-    assert.ok(codes(lastReport([{ rows, asked }], ONE_LOOK)).includes('srvr-disagrees'));
+    assert.ok(listCodes(getLastReport([{ rows, asked }], ONE_SHOT)).includes('srvr-disagrees'));
   });
 }
 
@@ -182,13 +193,13 @@ for (const [title, rows, answer] of [
   ],
 ] as const) {
   test(`${title}, which is no disagreement`, () => {
-    const report = lastReport(held(rows, 40, { asked: srvr(answer, 0) }));
-    assert.ok(!codes(report).includes('srvr-disagrees'));
+    const report = getLastReport(repeatScan(rows, 40, { asked: srvr(answer, 0) }));
+    assert.ok(!listCodes(report).includes('srvr-disagrees'));
   });
 }
 
 test('two leaders and another list of members are found through the peers that answer', () => {
-  const own = lastReport([{ rows: LEADER }], ONE_LOOK);
+  const own = getLastReport([{ rows: LEADER }], ONE_SHOT);
   const second = {
     ...own,
     member: { name: 'zk-1', addresses: [PEER] },
@@ -211,8 +222,12 @@ test('two leaders and another list of members are found through the peers that a
     ],
   };
   const asked = peers([silent(0, 0)], new Map([[PEER, answered(second)]]));
-  const report = lastReport([...held(LEADER, 10), { rows: LEADER, atMs: 11_000, asked }]);
-  assert.deepEqual(codes(report), ['duplicate-leader', 'member-list-mismatch', 'keepalive-off']);
+  const report = getLastReport([...repeatScan(LEADER, 10), { rows: LEADER, atMs: 11_000, asked }]);
+  assert.deepEqual(listCodes(report), [
+    'duplicate-leader',
+    'member-list-mismatch',
+    'keepalive-off',
+  ]);
   assert.match(
     report.findings[0]?.summary ?? '',
     /: 10\.96\.6\.11, pod\. With a majority: 10\.96\.6\.11, pod\.$/,
@@ -226,8 +241,8 @@ test('two leaders and another list of members are found through the peers that a
 
 test('no answer of a source makes a verdict better than the sockets do', () => {
   const serving = srvr(SERVING, 0);
-  assert.equal(lastReport(held(LOOKING, 20, { asked: serving })).ready, false);
-  assert.equal(lastReport(held(LOOKING, 20, { asked: serving })).verdict, 'broken');
+  assert.equal(getLastReport(repeatScan(LOOKING, 20, { asked: serving })).ready, false);
+  assert.equal(getLastReport(repeatScan(LOOKING, 20, { asked: serving })).verdict, 'broken');
   const unread = { table: null, asked: serving };
-  assert.equal(lastReport(held(LEARNER, 20, unread), AGENT).verdict, 'unknown');
+  assert.equal(getLastReport(repeatScan(LEARNER, 20, unread), AGENT).verdict, 'unknown');
 });

@@ -4,8 +4,8 @@ import type { NameAnswer, PodIdentity } from '../../src/model/names.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { awaitedPod, type OtherMember } from '../../src/quorum/readiness.ts';
 import { member, row } from '../links/rows.ts';
-import { named, type Run, run } from './judging.ts';
 import { published, unpublished } from './observation.ts';
+import { listByName, type ScanSequence, startScans } from './scans.ts';
 
 const MINUTE = 60_000;
 
@@ -57,9 +57,9 @@ const ADDRESSES = ['10.0.0.1', '10.0.0.2', '10.0.0.3'] as const;
 const LOOKING = member(ADDRESSES[0], 'other');
 const LEARNER = [...LOOKING, row(`${ADDRESSES[0]}:40000`, `${ADDRESSES[1]}:2888`)];
 
-function probe(bootstrap = false): Run {
-  return run({
-    ensemble: named('zk-0.zk', 'zk-1.zk', 'zk-2.zk'),
+function probe(bootstrap = false): ScanSequence {
+  return startScans({
+    ensemble: listByName('zk-0.zk', 'zk-1.zk', 'zk-2.zk'),
     podName: 'zk-0',
     identity: IDENTITY,
     bootstrap,
@@ -81,8 +81,8 @@ function answered(nowMs: number, said: readonly Said[]): ReadonlyMap<string, Nam
   );
 }
 
-function look(zk: Run, nowMs: number, rows: readonly Socket[], ...said: readonly Said[]) {
-  return zk.look(nowMs, rows, { names: answered(nowMs, said), podAddresses: [ADDRESSES[0]] });
+function look(zk: ScanSequence, nowMs: number, rows: readonly Socket[], ...said: readonly Said[]) {
+  return zk.scan(nowMs, rows, { names: answered(nowMs, said), podAddresses: [ADDRESSES[0]] });
 }
 
 const GONE = { deniedSinceMs: 0 };
@@ -132,8 +132,8 @@ test('what DNS said last is soon no word any more', () => {
   const zk = probe();
   const names = answered(3_000, ['published', GONE, GONE]);
   const seen = { names, podAddresses: [ADDRESSES[0]] };
-  assert.equal(zk.look(13_000, LOOKING, seen).ready, true);
-  assert.equal(zk.look(13_001, LOOKING, seen).ready, false);
+  assert.equal(zk.scan(13_000, LOOKING, seen).ready, true);
+  assert.equal(zk.scan(13_001, LOOKING, seen).ready, false);
 });
 
 test('a member whose ports do not listen is not ready for anybody', () => {

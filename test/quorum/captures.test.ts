@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { CAPTURES } from '../support/captures.ts';
-import { lookAt } from './judging.ts';
+import { scanCapture } from './scans.ts';
 
 const MEMBERS = ['10.96.8.10', '10.96.6.11', '10.96.7.10'];
 
@@ -18,7 +18,7 @@ for (const line of expectations) {
     line.split('\t');
   test(titleOf(scenario, moment, pod, { role, ready, finding }), async () => {
     const root = `${CAPTURES}/zookeeper/${scenario}/${moment}/${pod}`;
-    const report = await lookAt(root, MEMBERS[Number(pod)] ?? '');
+    const report = await scanCapture(root, MEMBERS[Number(pod)] ?? '');
     if (role !== '*') assert.equal(report.role, role);
     if (ready !== '*') assert.equal(String(report.ready), ready);
     const codes: string[] = report.findings.map(({ code }) => code);

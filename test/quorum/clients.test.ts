@@ -15,7 +15,15 @@ import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
 import { vault } from '../../src/profiles/vault.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { istioSidecar, listens, PEERS, POD, PROXY, row } from '../links/rows.ts';
-import { at, finding, held, lastReport, named, ofSize, reportOf } from './judging.ts';
+import {
+  createSizedEnsemble,
+  getFinding,
+  getLastReport,
+  listByAddress,
+  listByName,
+  repeatScan,
+  scanOnce,
+} from './scans.ts';
 
 const [FIRST, SECOND] = PEERS;
 const CLIENTS = Array.from({ length: 12 }, (_, index) => `10.0.9.${7 + index}`);
@@ -57,8 +65,8 @@ const hidden = (port: number, ...peers: readonly string[]): Socket[] => [
   ]),
 ];
 
-const KNOWN = at(POD, FIRST, SECOND);
-const NAMES = named('pod', 'other-1', 'other-2');
+const KNOWN = listByAddress(POD, FIRST, SECOND);
+const NAMES = listByName('pod', 'other-1', 'other-2');
 
 type Says = 'ready' | 'not ready' | 'unknown';
 interface Case {
@@ -95,7 +103,7 @@ const CASES: readonly Case[] = [
     says: 'one of a size, with client agents that may be servers',
     profile: consul,
     rows: from(8300, 1, ...CLIENTS),
-    ensemble: ofSize(3),
+    ensemble: createSizedEnsemble(3),
     expected: 'unknown',
     votes: null,
   },
@@ -122,7 +130,7 @@ const CASES: readonly Case[] = [
       ...to(8300, 3, FIRST, SECOND),
       ...from(8300, 1, ...CLIENTS),
     ],
-    ensemble: ofSize(3),
+    ensemble: createSizedEnsemble(3),
     expected: 'ready',
     role: 'leader',
     votes: 3,
@@ -138,7 +146,7 @@ const CASES: readonly Case[] = [
     says: 'the same by its size alone',
     profile: consul,
     rows: [...from(8300, 3, FIRST), ...to(8300, 1, FIRST), ...from(8300, 2, ...CLIENTS)],
-    ensemble: ofSize(3),
+    ensemble: createSizedEnsemble(3),
     expected: 'ready',
     role: 'learner',
   },
@@ -171,7 +179,7 @@ const CASES: readonly Case[] = [
     says: 'the same by its size alone',
     profile: hazelcast,
     rows: [...from(5701, 1, ...CLIENTS), ...tries(5701, FIRST, SECOND)],
-    ensemble: ofSize(3),
+    ensemble: createSizedEnsemble(3),
     expected: 'unknown',
   },
   {
@@ -192,7 +200,7 @@ const CASES: readonly Case[] = [
     says: 'the same by its size alone',
     profile: kafkaKraft,
     rows: from(9093, 1, ...CLIENTS),
-    ensemble: ofSize(3),
+    ensemble: createSizedEnsemble(3),
     expected: 'unknown',
     votes: null,
   },
@@ -200,14 +208,14 @@ const CASES: readonly Case[] = [
     says: 'fewer clients than a majority of a larger ensemble needs',
     profile: kafkaKraft,
     rows: from(9093, 3, '10.0.9.7'),
-    ensemble: ofSize(5),
+    ensemble: createSizedEnsemble(5),
     expected: 'not ready',
   },
   {
     says: 'a Kafka follower with more clients on its port than links with controllers',
     profile: kafkaKraft,
     rows: [...to(9093, 2, FIRST), ...from(9093, 1, FIRST, ...CLIENTS)],
-    ensemble: ofSize(3),
+    ensemble: createSizedEnsemble(3),
     expected: 'ready',
     role: 'learner',
   },
@@ -219,7 +227,7 @@ const CASES: readonly Case[] = [
       ...to(9093, 1, FIRST, SECOND),
       ...from(9093, 2, ...CLIENTS),
     ],
-    ensemble: ofSize(3),
+    ensemble: createSizedEnsemble(3),
     expected: 'ready',
     role: 'leader',
     votes: 3,
@@ -228,7 +236,7 @@ const CASES: readonly Case[] = [
     says: 'an Elasticsearch master among more nodes than there are masters',
     profile: elasticsearch,
     rows: both(9300, 13, '10.0.9.7', '10.0.9.8', '10.0.9.9'),
-    ensemble: ofSize(3),
+    ensemble: createSizedEnsemble(3),
     expected: 'unknown',
     votes: null,
   },
@@ -257,7 +265,7 @@ const CASES: readonly Case[] = [
     says: 'an Elasticsearch master that reaches data nodes and tries the other masters in vain',
     profile: elasticsearch,
     rows: [...both(9300, 13, '10.0.9.7', '10.0.9.8'), ...tries(9300, FIRST, SECOND)],
-    ensemble: ofSize(3),
+    ensemble: createSizedEnsemble(3),
     expected: 'unknown',
     votes: null,
   },
@@ -265,7 +273,7 @@ const CASES: readonly Case[] = [
     says: 'one that is linked with both others and still tries the former address of one',
     profile: elasticsearch,
     rows: [...both(9300, 13, FIRST, SECOND), ...tries(9300, '10.0.9.7')],
-    ensemble: ofSize(3),
+    ensemble: createSizedEnsemble(3),
     expected: 'ready',
   },
   {
@@ -308,21 +316,21 @@ const CASES: readonly Case[] = [
     says: 'a sentinel that has nobody but clients',
     profile: redisSentinel,
     rows: from(26_379, 2, ...CLIENTS),
-    ensemble: ofSize(3),
+    ensemble: createSizedEnsemble(3),
     expected: 'not ready',
   },
   {
     says: 'a NATS server among more than there are in the ensemble',
     profile: nats,
     rows: from(6222, 4, ...CLIENTS),
-    ensemble: ofSize(3),
+    ensemble: createSizedEnsemble(3),
     expected: 'unknown',
   },
   {
     says: 'a NATS server whose mesh hides the four routes of each other one',
     profile: nats,
     rows: hidden(6222, FIRST, FIRST, FIRST, FIRST, SECOND, SECOND, SECOND, SECOND),
-    ensemble: ofSize(3),
+    ensemble: createSizedEnsemble(3),
     expected: 'ready',
     votes: 3,
   },
@@ -330,14 +338,14 @@ const CASES: readonly Case[] = [
     says: 'a RabbitMQ node among more than there are in the cluster',
     profile: rabbitmq,
     rows: from(25_672, 1, ...CLIENTS),
-    ensemble: ofSize(3),
+    ensemble: createSizedEnsemble(3),
     expected: 'unknown',
   },
   {
     says: 'a ZooKeeper leader with more learners than the ensemble has',
     profile: zookeeper,
     rows: [listens(`${POD}:2888`), ...from(2888, 1, ...CLIENTS)],
-    ensemble: ofSize(3),
+    ensemble: createSizedEnsemble(3),
     expected: 'unknown',
     role: 'leader',
   },
@@ -345,7 +353,7 @@ const CASES: readonly Case[] = [
     says: 'the same with its observers told',
     profile: zookeeper,
     rows: [listens(`${POD}:2888`), ...from(2888, 1, ...CLIENTS)],
-    ensemble: ofSize(3, 10),
+    ensemble: createSizedEnsemble(3, 10),
     expected: 'ready',
     votes: 3,
   },
@@ -359,7 +367,10 @@ for (const { says, profile, rows, ensemble = KNOWN, expected, role, votes } of C
   test(`${says} (${profile.name}, ${by}): ${expected}`, () => {
     const changes = { profile, ensemble };
     const table = [...listening, ...rows];
-    for (const report of [reportOf(table, changes), lastReport(held(table, 20), changes)]) {
+    for (const report of [
+      scanOnce(table, changes),
+      getLastReport(repeatScan(table, 20), changes),
+    ]) {
       const inQuorum = { ready: true, 'not ready': false, unknown: null }[expected];
       assert.deepEqual([report.ready, report.inQuorum], [inQuorum === true, inQuorum]);
       if (role !== undefined) assert.equal(report.role, role);
@@ -370,8 +381,8 @@ for (const { says, profile, rows, ensemble = KNOWN, expected, role, votes } of C
 
 test('clients are not said to be members that wait for a leader', () => {
   const rows = [listens('*:8300'), ...from(8300, 1, ...CLIENTS)];
-  const report = reportOf(rows, { profile: consul, ensemble: KNOWN });
-  assert.match(finding(report, 'no-quorum').cause, /^Not linked: /);
+  const report = scanOnce(rows, { profile: consul, ensemble: KNOWN });
+  assert.match(getFinding(report, 'no-quorum').cause, /^Not linked: /);
 });
 
 test('one look takes no stranger for a member whose name has an address', () => {
@@ -393,7 +404,7 @@ test('one look takes no stranger for a member whose name has an address', () => 
     const listening = profile.ports
       .filter(({ listens: by }) => by === 'every-member' || by === 'voters')
       .map(({ ports: [port] }) => listens(`*:${port}`));
-    const report = reportOf([...listening, ...rows], { profile, ensemble: NAMES }, { names });
+    const report = scanOnce([...listening, ...rows], { profile, ensemble: NAMES }, { names });
     assert.deepEqual([report.ready, report.inQuorum], [false, false], profile.name);
   }
 });

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Report } from '../../src/model/report.ts';
-import type { Coverage, Extent, Socket, SocketTable } from '../../src/model/socket.ts';
+import type { Coverage, CoveredPorts, Socket, SocketTable } from '../../src/model/socket.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
-import { listens, PEERS, POD, row, tableOf } from '../links/rows.ts';
-import { at, codes, type ONE_LOOK, reportOf } from './judging.ts';
+import { buildTable, listens, PEERS, POD, row } from '../links/rows.ts';
+import { listByAddress, listCodes, type ONE_SHOT, scanOnce } from './scans.ts';
 import { LEADER, LEARNER, LOOKING, PEER } from './zookeeper-rows.ts';
 
 /** What an absence would have to be claimed for. */
@@ -13,14 +13,14 @@ const OF_ABSENCE = ['client-port-closed', 'peer-port-closed', 'no-quorum', 'peer
 function cut(
   rows: readonly Socket[],
   coverage: Coverage,
-  profile?: typeof ONE_LOOK.profile,
+  profile?: typeof ONE_SHOT.profile,
 ): SocketTable {
-  return { ...tableOf(rows, 4096, profile), coverage };
+  return { ...buildTable(rows, 4096, profile), coverage };
 }
 
 function listing(
-  listeners: Extent,
-  connections: Extent,
+  listeners: CoveredPorts,
+  connections: CoveredPorts,
   basis: 'stated' | 'assumed' = 'stated',
 ): Coverage {
   return { kind: 'listing', listeners, connections, basis };
@@ -28,7 +28,7 @@ function listing(
 
 function claimsNothing(report: Report): void {
   assert.deepEqual(
-    codes(report).filter((code) => OF_ABSENCE.includes(code)),
+    listCodes(report).filter((code) => OF_ABSENCE.includes(code)),
     [],
   );
   assert.ok(
@@ -39,7 +39,7 @@ function claimsNothing(report: Report): void {
 
 test('a listing of listeners alone knows a leader and not whether it has a quorum', () => {
   const rows = LEADER.filter(({ state }) => state === 'listen');
-  const report = reportOf(cut(rows, listing('every-port', new Set())));
+  const report = scanOnce(cut(rows, listing('every-port', new Set())));
   assert.deepEqual([report.role, report.inQuorum, report.ready], ['leader', null, false]);
   assert.equal(report.readiness.state, 'unknown');
   assert.equal(report.verdict, 'unknown');
@@ -47,14 +47,14 @@ test('a listing of listeners alone knows a leader and not whether it has a quoru
 });
 
 test('a listing of listeners alone does not know that nobody is followed', () => {
-  const report = reportOf(cut(LOOKING, listing('every-port', new Set())));
+  const report = scanOnce(cut(LOOKING, listing('every-port', new Set())));
   assert.deepEqual([report.role, report.inQuorum], ['unknown', null]);
   claimsNothing(report);
 });
 
 test('a listing without listeners knows a learner, and whom its connections prove to listen', () => {
   const rows = LEARNER.filter(({ state }) => state !== 'listen');
-  const report = reportOf(cut(rows, listing(new Set(), 'every-port')));
+  const report = scanOnce(cut(rows, listing(new Set(), 'every-port')));
   assert.deepEqual([report.role, report.inQuorum], ['learner', true]);
   assert.equal(report.readiness.state, 'unknown');
   const status = (name: string) => report.checks.find((check) => check.name === name)?.status;
@@ -65,7 +65,7 @@ test('a listing without listeners knows a learner, and whom its connections prov
 
 test('connections that came in on the quorum port prove a leader whose listeners were not listed', () => {
   const rows = LEADER.filter(({ state }) => state !== 'listen');
-  const report = reportOf(cut(rows, listing(new Set(), 'every-port')));
+  const report = scanOnce(cut(rows, listing(new Set(), 'every-port')));
   assert.deepEqual([report.role, report.inQuorum], ['leader', true]);
   claimsNothing(report);
 });
@@ -75,7 +75,7 @@ test('rows of one port say nothing of the others', () => {
     LEARNER.filter(({ local, remote }) => local.port === port || remote.port === port);
   for (const port of [2181, 2888, 3888]) {
     const ports = new Set([port]);
-    const report = reportOf(cut(only(port), listing(ports, ports)));
+    const report = scanOnce(cut(only(port), listing(ports, ports)));
     assert.equal(report.readiness.state, 'unknown', String(port));
     claimsNothing(report);
   }
@@ -88,26 +88,26 @@ test('a stalled link that was read is a fact also where other rows were not', ()
     retransmits: 5,
   });
   const ports = new Set([2888]);
-  const report = reportOf(cut([stalled], listing(ports, ports)));
+  const report = scanOnce(cut([stalled], listing(ports, ports)));
   assert.deepEqual([report.role, report.inQuorum, report.ready], ['learner', false, false]);
-  assert.ok(codes(report).includes('stalled-link'));
+  assert.ok(listCodes(report).includes('stalled-link'));
 });
 
 test('a peer port on loopback alone keeps others out, whatever else was listed', () => {
   const rows = [listens('*:2379'), listens('127.0.0.1:2380')];
-  const report = reportOf(cut(rows, listing('every-port', new Set()), etcd), {
+  const report = scanOnce(cut(rows, listing('every-port', new Set()), etcd), {
     profile: etcd,
     ensemble: { kind: 'size', voters: 3, observers: 0 },
   });
   assert.equal(report.inQuorum, false);
-  assert.ok(codes(report).includes('loopback-only-listener'));
+  assert.ok(listCodes(report).includes('loopback-only-listener'));
 });
 
 test('truncation makes no quorum unknown, and leaves a quorum that was seen', () => {
   const truncated: Coverage = { kind: 'truncated', listenersMissing: false };
-  const leader = reportOf(cut(LEADER, truncated));
+  const leader = scanOnce(cut(LEADER, truncated));
   assert.deepEqual([leader.inQuorum, leader.ready], [true, true]);
-  const lonely = reportOf(
+  const lonely = scanOnce(
     cut(
       LEADER.filter(({ state }) => state === 'listen'),
       truncated,
@@ -115,14 +115,14 @@ test('truncation makes no quorum unknown, and leaves a quorum that was seen', ()
   );
   assert.deepEqual([lonely.role, lonely.inQuorum], ['leader', null]);
   claimsNothing(lonely);
-  const looking = reportOf(cut(LOOKING, truncated));
+  const looking = scanOnce(cut(LOOKING, truncated));
   assert.deepEqual([looking.role, looking.inQuorum], ['unknown', null]);
   claimsNothing(looking);
 });
 
 test('what is taken to be absent by assumption is suspected', () => {
   const coverage = listing('every-port', 'every-port', 'assumed');
-  const report = reportOf(cut(LOOKING, coverage), { ensemble: at(POD, ...PEERS) });
+  const report = scanOnce(cut(LOOKING, coverage), { ensemble: listByAddress(POD, ...PEERS) });
   const finding = report.findings.find(({ code }) => code === 'no-quorum');
   assert.equal(finding?.certainty, 'suspected');
   assert.deepEqual([report.role, report.inQuorum], ['looking', false]);

@@ -2,14 +2,23 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Profile } from '../../src/model/profile.ts';
 import type { Report } from '../../src/model/report.ts';
-import type { JudgeSettings } from '../../src/model/settings.ts';
+import type { EvaluationSettings } from '../../src/model/settings.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { kafkaKraft } from '../../src/profiles/kafka-kraft.ts';
-import { EMPTY_MEMORY } from '../../src/quorum/memory.ts';
+import { INITIAL_STATE } from '../../src/quorum/state.ts';
 import { assess } from '../../src/report/assess.ts';
-import { istioSidecar, listens, member, PEERS, POD, PROXY, row, tableOf } from '../links/rows.ts';
-import { codes, ONE_LOOK, ofSize, reportOf, run } from './judging.ts';
+import {
+  buildTable,
+  istioSidecar,
+  listens,
+  member,
+  PEERS,
+  POD,
+  PROXY,
+  row,
+} from '../links/rows.ts';
 import { observe } from './observation.ts';
+import { createSizedEnsemble, listCodes, ONE_SHOT, scanOnce, startScans } from './scans.ts';
 import { LEARNER, LOOKING, PEER } from './zookeeper-rows.ts';
 
 const [FIRST, SECOND] = PEERS;
@@ -24,7 +33,7 @@ const hidden = (port: number, count: number): Socket[] =>
 const captured = (peer: string, changes: Partial<Socket> = {}): Socket =>
   row(`${POD}:15006`, `${peer}:40000`, PROXY, changes);
 
-const ensemble = ofSize(5);
+const ensemble = createSizedEnsemble(5);
 const LEADER = [
   ...member(POD, 'leader'),
   ...istioSidecar(),
@@ -35,13 +44,13 @@ const LEADER = [
 test('behind a mesh a voter is missing by number, whatever clients come and go', () => {
   const leaving = captured('10.96.9.99', { state: 'close_wait' });
   for (const rows of [LEADER, [...LEADER, leaving]]) {
-    assert.ok(codes(reportOf(rows, { ensemble })).includes('peer-missing'));
+    assert.ok(listCodes(scanOnce(rows, { ensemble })).includes('peer-missing'));
   }
-  const agent = run({ ensemble });
+  const agent = startScans({ ensemble });
   const reports = Array.from({ length: 20 }, (_, second) =>
-    agent.look(second * 1000, [...LEADER, captured(`10.96.9.${50 + second}`)]),
+    agent.scan(second * 1000, [...LEADER, captured(`10.96.9.${50 + second}`)]),
   );
-  assert.ok(codes(reports.at(-1) ?? assert.fail()).includes('peer-missing'));
+  assert.ok(listCodes(reports.at(-1) ?? assert.fail()).includes('peer-missing'));
 });
 
 test('behind a mesh a controller that dials peers in vain does not count hidden links as theirs', () => {
@@ -56,7 +65,7 @@ test('behind a mesh a controller that dials peers in vain does not count hidden 
       ...[listens('*:9092'), listens('*:9093'), ...istioSidecar()],
       ...[...hidden(9093, 1), captured(FIRST), ...dialling],
     ],
-    ONE_LOOK,
+    ONE_SHOT,
   );
   assert.deepEqual([report.role, report.ready], ['looking', false]);
 });
@@ -70,7 +79,7 @@ test('a controller left with one other of five is looking, whoever of the two di
   );
   const company = [1, 2].map((index) => row(`${POD}:${45_000 + index}`, `${FIRST}:9093`));
   const report = looked(kafkaKraft, [listens('*:9092'), listens('*:9093'), ...company, ...silent], {
-    ...ONE_LOOK,
+    ...ONE_SHOT,
     ensemble,
   });
   assert.deepEqual([report.role, report.ready], ['looking', false]);
@@ -83,25 +92,25 @@ test('a stray connection that nobody reads does not take the only link of a foll
     ...member(POD, 'leader'),
     ...[FIRST, SECOND].flatMap((peer) => [row(`${POD}:2888`, `${peer}:45001`), stray(peer)]),
   ];
-  const agent = run({});
-  const reports = Array.from({ length: 15 }, (_, second) => agent.look(second * 1000, rows));
+  const agent = startScans({});
+  const reports = Array.from({ length: 15 }, (_, second) => agent.scan(second * 1000, rows));
   const last = reports.at(-1) ?? assert.fail();
   assert.equal(last.ready, true);
-  assert.ok(codes(last).includes('unread-bytes'));
+  assert.ok(listCodes(last).includes('unread-bytes'));
 });
 
-function looked(profile: Profile, rows: readonly Socket[], settings: JudgeSettings): Report {
-  const observation = observe(tableOf(rows, 4096, profile));
-  return assess(observation, EMPTY_MEMORY, { ...settings, profile }).report;
+function looked(profile: Profile, rows: readonly Socket[], settings: EvaluationSettings): Report {
+  const observation = observe(buildTable(rows, 4096, profile));
+  return assess(observation, INITIAL_STATE, { ...settings, profile }).report;
 }
 
 test('how a mesh delivers is known on while no peer is connected, and goes with the mesh', () => {
-  const scans = run();
+  const scans = startScans();
   const mesh = [...LOOKING, ...istioSidecar()];
   const learner = [...mesh, row(`${POD}:40000`, `${PEER}:2888`)];
   const election = row(`${POD}:3888`, '127.0.0.6:40001');
   const inbound = [[...learner, election], learner, LEARNER].map(
-    (rows, at) => scans.look(at * 1_000, rows).mesh.inbound,
+    (rows, at) => scans.scan(at * 1_000, rows).mesh.inbound,
   );
   assert.deepEqual(inbound, ['passthrough', 'passthrough', 'none']);
 });

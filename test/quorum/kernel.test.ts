@@ -1,26 +1,26 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { kernelOf } from '../../src/model/socket.ts';
-import { reportOf } from './judging.ts';
+import { detectKernel } from '../../src/model/socket.ts';
+import { scanOnce } from './scans.ts';
 import { LEARNER } from './zookeeper-rows.ts';
 
 test('gVisor names itself, or prints the one build date that it always has', () => {
   const ofLinux = 'Linux version 6.18.44 (gcc 14.2.0) #1 SMP PREEMPT_DYNAMIC Mon Nov 9 2026';
-  assert.equal(kernelOf(ofLinux), 'linux');
-  assert.equal(kernelOf('Linux version 4.4.0 #1 SMP Sun Jan 10 15:06:54 PST 2016'), 'gvisor');
+  assert.equal(detectKernel(ofLinux), 'linux');
+  assert.equal(detectKernel('Linux version 4.4.0 #1 SMP Sun Jan 10 15:06:54 PST 2016'), 'gvisor');
   assert.equal(
-    kernelOf('Linux version 4.19.0-gvisor #1 SMP Sun Jan 10 15:06:54 PST 2016'),
+    detectKernel('Linux version 4.19.0-gvisor #1 SMP Sun Jan 10 15:06:54 PST 2016'),
     'gvisor',
   );
-  assert.equal(kernelOf(''), 'unknown');
+  assert.equal(detectKernel(''), 'unknown');
 });
 
 test('where the kernel prints no queues and timers, that they are in order is not known', () => {
-  const report = reportOf(LEARNER, {}, { kernel: 'gvisor' });
+  const report = scanOnce(LEARNER, {}, { kernel: 'gvisor' });
   const queues = report.checks.find(({ name }) => name === 'queues');
   assert.equal(queues?.status, 'unknown');
   assert.match(queues?.reason ?? '', /^gVisor reports no queues and no timers/);
   assert.deepEqual([report.role, report.ready], ['learner', true]);
-  const onLinux = reportOf(LEARNER).checks.find(({ name }) => name === 'queues');
+  const onLinux = scanOnce(LEARNER).checks.find(({ name }) => name === 'queues');
   assert.equal(onLinux?.status, 'pass');
 });

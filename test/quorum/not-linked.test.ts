@@ -4,7 +4,7 @@ import type { Report } from '../../src/model/report.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { cassandra } from '../../src/profiles/cassandra.ts';
 import { listens, PEERS, POD, row, unanswered } from '../links/rows.ts';
-import { codes, reportOf, reports as reportsOf } from './judging.ts';
+import { listCodes, runScans as reportsOf, scanOnce } from './scans.ts';
 
 const [FIRST, SECOND] = PEERS;
 const OPEN = [listens('*:9042'), listens(`${POD}:7000`)];
@@ -45,8 +45,8 @@ test('a peer dialled again and again stays missing between two attempts', () => 
   ]).slice(2);
   assert.ok(between.every(({ ready }) => ready));
   assert.ok(between.every(({ verdict }) => verdict === 'degraded'));
-  assert.deepEqual(between.slice(0, 2).map(codes), [['stalled-link'], ['stalled-link']]);
-  assert.ok(between.slice(2).every((report) => codes(report).includes('peer-missing')));
+  assert.deepEqual(between.slice(0, 2).map(listCodes), [['stalled-link'], ['stalled-link']]);
+  assert.ok(between.slice(2).every((report) => listCodes(report).includes('peer-missing')));
 });
 
 test('a peer that each attempt gives up soon, and dials again, is told of without a break', () => {
@@ -63,16 +63,16 @@ test('a peer that each attempt gives up soon, and dials again, is told of withou
     [3000, dialled(42_003)],
   ]);
   assert.deepEqual(
-    reports.map((report) => codes(report).includes('peer-connecting')),
+    reports.map((report) => listCodes(report).includes('peer-connecting')),
     [true, true, true],
   );
 });
 
 test('one look at links of one direction alone tells of the peer, as an attempt does', () => {
   const rest = [...OPEN, ...to(SECOND), ...from(SECOND), ...from(FIRST)];
-  const look = (rows: readonly Socket[]): Report => reportOf(rows, { profile: cassandra });
-  assert.deepEqual(codes(look(rest)), ['peer-missing']);
-  assert.deepEqual(codes(look([...rest, attempt(FIRST, 42_001)])), ['peer-connecting']);
+  const look = (rows: readonly Socket[]): Report => scanOnce(rows, { profile: cassandra });
+  assert.deepEqual(listCodes(look(rest)), ['peer-missing']);
+  assert.deepEqual(listCodes(look([...rest, attempt(FIRST, 42_001)])), ['peer-connecting']);
 });
 
 test('a link that is left unread condemns the idle ones with the same peer', () => {
@@ -91,7 +91,7 @@ test('a link that is left unread condemns the idle ones with the same peer', () 
   const [last] = reports.slice(-1);
   assert.ok(last);
   assert.equal(statusOf(last, FIRST), 'stalled');
-  assert.ok(codes(last).includes('unread-bytes'));
+  assert.ok(listCodes(last).includes('unread-bytes'));
 });
 
 test('a gossiping member whose attempts are short is cut off while one is under way', () => {
@@ -123,5 +123,5 @@ test('a gossiping member that never was linked is the first to start, whomever i
   }
   assert.equal(reports.at(-1)?.ready, true);
   // One look knows of no earlier one: it judges what it sees.
-  assert.equal(reportOf(trying, { profile: cassandra }).ready, false);
+  assert.equal(scanOnce(trying, { profile: cassandra }).ready, false);
 });

@@ -5,20 +5,20 @@ import type { Profile } from '../../src/model/profile.ts';
 import type { Counters } from '../../src/model/report.ts';
 import type { Socket, SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { POD, tableOf } from '../links/rows.ts';
+import { buildTable, POD } from '../links/rows.ts';
 
 /** What a scan brought beyond its table. */
-export interface Seen extends Partial<Omit<Observation, 'asked'>> {
+export interface ObservationOverrides extends Partial<Omit<Observation, 'asked'>> {
   readonly asked?: Partial<AskedEvidence>;
 }
 
 /** One scan of a quiet pod that brought these rows, or this table; `seen` makes it another one. */
 export function observe(
   rows: readonly Socket[] | SocketTable,
-  { asked, nowMs = 0, ...seen }: Seen = {},
+  { asked, nowMs = 0, ...overrides }: ObservationOverrides = {},
   profile: Profile = zookeeper,
 ): Observation {
-  const table = 'listeners' in rows ? rows : tableOf(rows, 4096, profile);
+  const table = 'listeners' in rows ? rows : buildTable(rows, 4096, profile);
   const at = new Date(Date.UTC(2026, 0, 1) + nowMs).toISOString();
   return {
     nowMs,
@@ -47,7 +47,7 @@ export function observe(
       error: null,
       listing: null,
     },
-    ...seen,
+    ...overrides,
   };
 }
 

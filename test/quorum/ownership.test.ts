@@ -5,7 +5,7 @@ import type { Socket } from '../../src/model/socket.ts';
 import { kafkaKraft } from '../../src/profiles/kafka-kraft.ts';
 import { rabbitmq } from '../../src/profiles/rabbitmq.ts';
 import { APP, istioSidecar, listens, member, PEERS, POD, PROXY, row } from '../links/rows.ts';
-import { at, codes, reportOf, run } from './judging.ts';
+import { listByAddress, listCodes, scanOnce, startScans } from './scans.ts';
 import { LEADER, LEARNER, LOOKING } from './zookeeper-rows.ts';
 
 const [PEER, OTHER] = PEERS;
@@ -13,14 +13,14 @@ const MATE = 2000;
 
 /** What the agent reports after scanning the same rows once a second. */
 function after(seconds: number, rows: readonly Socket[], before: readonly Socket[] = []): Report {
-  const zk = run();
+  const zk = startScans();
   let nowMs = 0;
   if (before.length > 0) {
-    for (; nowMs < 10_000; nowMs += 1_000) zk.look(nowMs, before);
+    for (; nowMs < 10_000; nowMs += 1_000) zk.scan(nowMs, before);
   }
   const end = nowMs + seconds * 1_000;
-  for (; nowMs < end; nowMs += 1_000) zk.look(nowMs, rows);
-  return zk.look(nowMs, rows);
+  for (; nowMs < end; nowMs += 1_000) zk.scan(nowMs, rows);
+  return zk.scan(nowMs, rows);
 }
 
 function standingOf({ role, ready, verdict }: Report): readonly [string, boolean, string] {
@@ -52,7 +52,7 @@ test("a port that another container took before the server opened it is not the 
 test('nor does one to a host that is no member', () => {
   const report = after(20, [...LOOKING, row(`${POD}:40000`, '8.8.8.8:2888', MATE)]);
   assert.deepEqual(standingOf(report), ['looking', false, 'broken']);
-  assert.ok(codes(report).includes('foreign-sockets'));
+  assert.ok(listCodes(report).includes('foreign-sockets'));
 });
 
 test('a follower that lost its leader is not held ready by a connection of another container', () => {
@@ -64,7 +64,7 @@ test('a listener of another container makes no leader of a healthy follower', ()
   for (const address of ['127.0.0.1', '*', POD]) {
     const report = after(5, [...LEARNER, listens(`${address}:2888`, MATE)], LEARNER);
     assert.deepEqual(standingOf(report), ['learner', true, 'healthy'], address);
-    assert.ok(codes(report).includes('foreign-sockets'));
+    assert.ok(listCodes(report).includes('foreign-sockets'));
   }
 });
 
@@ -121,9 +121,9 @@ test('where root listens and two other users are connected nothing is known', ()
 
 test('--server-uid settles whose the rows are', () => {
   const rows = [...member(POD, 'other', 0), row(`${POD}:40000`, `${PEER}:2888`, APP)];
-  const named = reportOf(rows, { serverUids: [0, APP] });
+  const named = scanOnce(rows, { serverUids: [0, APP] });
   assert.deepEqual(standingOf(named), ['learner', true, 'healthy']);
-  const other = reportOf(rows, { serverUids: [0] });
+  const other = scanOnce(rows, { serverUids: [0] });
   assert.deepEqual(standingOf(other), ['looking', false, 'broken']);
 });
 
@@ -133,9 +133,9 @@ test('two connections from 127.0.0.6 without a proxy in the pod are no members b
     row(`${POD}:25672`, `127.0.0.6:${port}`),
     row(`127.0.0.6:${port}`, `${POD}:25672`, MATE),
   ]);
-  const report = reportOf([...server, ...hidden], {
+  const report = scanOnce([...server, ...hidden], {
     profile: rabbitmq,
-    ensemble: at(POD, ...PEERS),
+    ensemble: listByAddress(POD, ...PEERS),
   });
   assert.equal(report.ready, false);
   assert.equal(report.mesh.kind, 'none');
@@ -147,7 +147,7 @@ test("beside a real proxy, another container's connections from 127.0.0.6 are no
     row(`127.0.0.6:${port}`, `${POD}:2888`, MATE),
   ]);
   const outer = [row(`${POD}:15006`, `${PEER}:1`, PROXY), row(`${POD}:15006`, `${OTHER}:2`, PROXY)];
-  const report = reportOf([...member(POD, 'leader'), ...istioSidecar(), ...outer, ...faked]);
+  const report = scanOnce([...member(POD, 'leader'), ...istioSidecar(), ...outer, ...faked]);
   assert.deepEqual([report.quorum.votes, report.ready], [1, false]);
 });
 
@@ -189,7 +189,7 @@ test('whom a server that binds as root runs as is not mistaken for another conta
   ]);
   const lost = after(10, [...asRoot, mates], linked);
   assert.deepEqual([lost.ready, lost.verdict], [false, 'unknown']);
-  assert.ok(codes(lost).includes('mixed-owners'));
+  assert.ok(listCodes(lost).includes('mixed-owners'));
 });
 
 test("another container that holds all of the server's ports on a loopback address takes no member out", () => {
@@ -204,9 +204,9 @@ test("another container that holds all of the server's ports on a loopback addre
   assert.deepEqual(standingOf(after(20, rows)), ['learner', true, 'healthy']);
   const controllers = [listens('127.0.0.1:9093', MATE), listens(`${POD}:9093`)];
   const fetching = PEERS.map((peer) => row(`${POD}:9093`, `${peer}:50000`));
-  const kraft = run({ profile: kafkaKraft });
+  const kraft = startScans({ profile: kafkaKraft });
   for (let nowMs = 0; nowMs < 10_000; nowMs += 1_000) {
-    kraft.look(nowMs, [...controllers, ...fetching]);
+    kraft.scan(nowMs, [...controllers, ...fetching]);
   }
   assert.deepEqual(standingOf(kraft.last().report), ['leader', true, 'healthy']);
 });

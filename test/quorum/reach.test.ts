@@ -3,23 +3,23 @@ import { test } from 'node:test';
 import type { PeerAnswer, PeerMemory } from '../../src/model/evidence.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import type { Reach } from '../../src/model/vocabulary.ts';
-import { APP, member, PEERS, POD, row, tableOf, unanswered } from '../links/rows.ts';
+import { APP, buildTable, member, PEERS, POD, row, unanswered } from '../links/rows.ts';
 import { withVitals } from '../links/vitals.ts';
 import { peers, silent } from './asked-evidence.ts';
-import { reportOf } from './judging.ts';
-import type { Seen } from './observation.ts';
+import type { ObservationOverrides } from './observation.ts';
+import { scanOnce } from './scans.ts';
 
 const [PEER] = PEERS;
 const ALONE = member(POD, 'other');
 const TIMEOUT: PeerAnswer = { kind: 'timeout', reason: 'no answer' };
 const NO_REPORT: PeerAnswer = { kind: 'not-understood', rttMs: 1, reason: 'of another release' };
 
-function reach(rows: readonly Socket[], seen: Seen = {}): Reach | undefined {
-  const report = reportOf([...ALONE, ...rows], {}, seen);
+function reach(rows: readonly Socket[], seen: ObservationOverrides = {}): Reach | undefined {
+  const report = scanOnce([...ALONE, ...rows], {}, seen);
   return report.peers.find(({ name }) => name === PEER)?.reach;
 }
 
-function asked(answer: PeerAnswer, memory: PeerMemory): Seen {
+function asked(answer: PeerAnswer, memory: PeerMemory): ObservationOverrides {
   return { asked: peers([memory], new Map([[PEER, answer]])) };
 }
 
@@ -48,7 +48,7 @@ test('two questions to a probe that answered before go unanswered; one, or one t
 });
 
 test('one question without an answer leaves the last answer standing for three seconds', () => {
-  const later = (atMs: number): Seen => {
+  const later = (atMs: number): ObservationOverrides => {
     const { peers: known } = peers([silent(0, 1)], new Map([[PEER, TIMEOUT]]));
     return { asked: { peers: known === null ? null : { ...known, atMs } } };
   };
@@ -72,8 +72,8 @@ test('a probe that answers, in whatever release, shows that the peer is reached'
 
 test('data heard within seconds on one link shows that the peer is reached, whatever another one says', () => {
   const rows = [...ALONE, unanswered(row(`${POD}:3`, `${PEER}:2888`), 5), link];
-  const heard = (lastHeardMs: number): Seen => ({
-    table: withVitals(tableOf(rows), () => ({ lastHeardMs })),
+  const heard = (lastHeardMs: number): ObservationOverrides => ({
+    table: withVitals(buildTable(rows), () => ({ lastHeardMs })),
   });
   assert.equal(reach([], heard(500)), 'answered');
   assert.equal(reach([], heard(9_000)), 'data-unanswered');

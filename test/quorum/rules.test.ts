@@ -13,6 +13,7 @@ import { rabbitmq } from '../../src/profiles/rabbitmq.ts';
 import { redisCluster } from '../../src/profiles/redis-cluster.ts';
 import { vault } from '../../src/profiles/vault.ts';
 import {
+  buildTable,
   istioSidecar,
   listens,
   orphan,
@@ -20,11 +21,10 @@ import {
   POD,
   PROXY,
   row,
-  tableOf,
   unanswered,
 } from '../links/rows.ts';
 import { withVitals } from '../links/vitals.ts';
-import { at, codes, held, reportOf, reports } from './judging.ts';
+import { listByAddress, listCodes, repeatScan, runScans, scanOnce } from './scans.ts';
 
 const [FIRST, SECOND] = PEERS;
 const THREE = [POD, FIRST, SECOND];
@@ -55,8 +55,10 @@ function look(
   members: readonly string[] = THREE,
   observers: readonly string[] = [],
 ): Report {
-  const ensemble = at(...members.map((one) => (observers.includes(one) ? `*${one}` : one)));
-  return reportOf(rows, { profile, ensemble });
+  const ensemble = listByAddress(
+    ...members.map((one) => (observers.includes(one) ? `*${one}` : one)),
+  );
+  return scanOnce(rows, { profile, ensemble });
 }
 
 test('a pair that dials both ways is linked only with links of both directions', () => {
@@ -75,7 +77,7 @@ test('a pair that dials both ways is linked only with links of both directions',
   ]);
   assert.equal(halves.ready, false);
   assert.equal(halves.quorum.votes, 1);
-  assert.ok(codes(halves).includes('no-quorum'));
+  assert.ok(listCodes(halves).includes('no-quorum'));
 });
 
 test('where a pair holds several connections, fewer than the least of them are no link', () => {
@@ -97,7 +99,7 @@ test('a peer that was given up is missing, however long its own links stay open'
   ]);
   assert.equal(report.ready, true);
   assert.equal(report.peers.find(({ name }) => name === FIRST)?.status, 'missing');
-  assert.deepEqual(codes(report), ['peer-missing']);
+  assert.deepEqual(listCodes(report), ['peer-missing']);
 });
 
 test('one link on which data goes unanswered condemns the idle ones with the same peer', () => {
@@ -110,7 +112,7 @@ test('one link on which data goes unanswered condemns the idle ones with the sam
   ]);
   assert.equal(report.ready, false);
   assert.equal(report.peers.find(({ name }) => name === FIRST)?.status, 'stalled');
-  assert.ok(codes(report).includes('stalled-link'));
+  assert.ok(listCodes(report).includes('stalled-link'));
 });
 
 test('two time-outs tell of a peer while another is silent already, and of no peer alone', () => {
@@ -134,7 +136,7 @@ test('a peer that dialled anew after the silence began is linked again', () => {
   assert.ok(old);
   const base = [...listening(rabbitmq), ...links('from', SECOND, 25_672)];
   const fresh = row(`${POD}:25672`, `${FIRST}:51234`);
-  const [, , cut, , last] = reports(
+  const [, , cut, , last] = runScans(
     [
       [...base, old],
       [...base, old],
@@ -153,7 +155,7 @@ test('bytes left unread for longer than a queue may last do not count as a link'
   const [unread] = links('to', FIRST, 25_672).map((one) => ({ ...one, rxQueueBytes: 99 }));
   assert.ok(unread);
   const rows = [...listening(rabbitmq), unread];
-  const all = reports(held(rows, 10), { profile: rabbitmq });
+  const all = runScans(repeatScan(rows, 10), { profile: rabbitmq });
   assert.deepEqual(
     all.map(({ inQuorum }) => inQuorum),
     [false, ...Array.from({ length: 9 }, () => true), false],
@@ -261,15 +263,18 @@ test('idle connections that a lost election left do not make a leader of a follo
     ...links('from', FIRST, 8300, 2),
     ...links('to', FIRST, 8300, 3),
   ];
-  const given = tableOf(rows, 4096, consul);
+  const given = buildTable(rows, 4096, consul);
   const table = withVitals(given, ({ local }) => ({
     lastHeardMs: local.port === 8300 ? 84 : 70_000,
   }));
-  const follower = reportOf(table, { profile: consul, ensemble: at(...THREE) });
+  const follower = scanOnce(table, { profile: consul, ensemble: listByAddress(...THREE) });
   assert.deepEqual([follower.role, follower.ready], ['learner', true]);
   // Where nothing was heard for long, the numbers are all there is to go by.
   const quiet = withVitals(given, () => ({ lastHeardMs: 70_000 }));
-  assert.equal(reportOf(quiet, { profile: consul, ensemble: at(...THREE) }).role, 'leader');
+  assert.equal(
+    scanOnce(quiet, { profile: consul, ensemble: listByAddress(...THREE) }).role,
+    'leader',
+  );
 });
 
 test('in a star a controller without links looks, and one that leads too few has no quorum', () => {
@@ -283,7 +288,7 @@ test('in a star a controller without links looks, and one that leads too few has
   ]);
   assert.equal(cut.role, 'leader');
   assert.equal(cut.inQuorum, false);
-  assert.ok(codes(cut).includes('leader-without-quorum'));
+  assert.ok(listCodes(cut).includes('leader-without-quorum'));
 });
 
 test('what an election left behind is no link with a leader while others are being tried', () => {
@@ -292,13 +297,13 @@ test('what an election left behind is no link with a leader while others are bei
   const trying = row(`${POD}:45000`, `${FIRST}:9093`, undefined, { state: 'syn_sent' });
   const cut = look(kafkaKraft, [...left, trying]);
   assert.equal(cut.role, 'looking');
-  assert.ok(codes(cut).includes('no-quorum'));
+  assert.ok(listCodes(cut).includes('no-quorum'));
 });
 
 /** Links of a Kafka server between 3.9 and 4.1 with a peer: the followers fetch, and the leader says each second that it leads. */
 const heardBothWays = (...peers: readonly string[]): SocketTable =>
   withVitals(
-    tableOf(
+    buildTable(
       [...listening(kafkaKraft), ...peers.flatMap((peer) => bothWays(peer, 9093))],
       4096,
       kafkaKraft,
@@ -307,10 +312,10 @@ const heardBothWays = (...peers: readonly string[]): SocketTable =>
   );
 
 test('a leader that dials its followers too is told from them, also while one of them is gone', () => {
-  const settings = { profile: kafkaKraft, ensemble: at(...THREE) };
-  const leader = reportOf(heardBothWays(FIRST, SECOND), settings);
+  const settings = { profile: kafkaKraft, ensemble: listByAddress(...THREE) };
+  const leader = scanOnce(heardBothWays(FIRST, SECOND), settings);
   assert.deepEqual([leader.role, leader.ready, leader.quorum.votes], ['leader', true, 3]);
-  const follower = reportOf(heardBothWays(FIRST), settings);
+  const follower = scanOnce(heardBothWays(FIRST), settings);
   assert.deepEqual([follower.role, follower.ready], ['learner', true]);
   const left = heardBothWays(SECOND);
   const gone = row(`${POD}:45000`, `${FIRST}:9093`, undefined, {
@@ -318,26 +323,29 @@ test('a leader that dials its followers too is told from them, also while one of
     retransmits: 2,
   });
   const table = { ...left, connections: [...left.connections, gone] };
-  const alone = reportOf(table, settings);
+  const alone = scanOnce(table, settings);
   assert.deepEqual([alone.role, alone.ready, alone.quorum.votes], ['leader', true, 2]);
 });
 
 test('a leader that hangs, and whose followers have left, is no follower by what an election left behind', () => {
   // Whom it asked for votes keeps that connection open for ten minutes.
   const table = withVitals(
-    tableOf([...listening(kafkaKraft), ...links('to', SECOND, 9093)], 4096, kafkaKraft),
+    buildTable([...listening(kafkaKraft), ...links('to', SECOND, 9093)], 4096, kafkaKraft),
     () => ({ lastHeardMs: 60_000 }),
   );
-  const { inQuorum, ready } = reportOf(table, { profile: kafkaKraft, ensemble: at(...THREE) });
+  const { inQuorum, ready } = scanOnce(table, {
+    profile: kafkaKraft,
+    ensemble: listByAddress(...THREE),
+  });
   assert.deepEqual([inQuorum, ready], [false, false]);
 });
 
 test('a controller that reaches the others and not its leader is no follower of theirs for long', () => {
-  const settings = { profile: kafkaKraft, ensemble: at(...THREE) };
+  const settings = { profile: kafkaKraft, ensemble: listByAddress(...THREE) };
   const asking = [...listening(kafkaKraft), ...links('to', SECOND, 9093)];
   const dialling = row(`${POD}:45000`, `${FIRST}:9093`, undefined, { state: 'syn_sent' });
-  const all = reports(
-    [...held(asking, 10), ...held([...asking, dialling], 30)].map((step, second) => ({
+  const all = runScans(
+    [...repeatScan(asking, 10), ...repeatScan([...asking, dialling], 30)].map((step, second) => ({
       ...step,
       atMs: second * 1_000,
     })),
@@ -385,7 +393,7 @@ test('a peer whose kernel answers no first segment is not linked, whatever idle 
   ]);
   assert.equal(cut.role, 'looking');
   assert.equal(cut.ready, false);
-  assert.ok(codes(cut).includes('peer-connecting'));
+  assert.ok(listCodes(cut).includes('peer-connecting'));
 });
 
 test('a broker without a vote needs no controller port, only its link to the active controller', () => {
@@ -396,7 +404,7 @@ test('a broker without a vote needs no controller port, only its link to the act
   assert.equal(broker.ready, true);
   const controller = look(kafkaKraft, rows, members, ['10.96.9.12']);
   assert.equal(controller.ready, false);
-  assert.ok(codes(controller).includes('peer-port-closed'));
+  assert.ok(listCodes(controller).includes('peer-port-closed'));
 });
 
 test('a running Vault without its cluster port may be sealed, which is named first', () => {
@@ -413,7 +421,7 @@ test('a gossiping member is alone at first, and cut off when nobody answers what
   const trying = row(`${POD}:45000`, `${SECOND}:7000`, undefined, { state: 'syn_sent' });
   const cut = look(cassandra, [...listening(cassandra), unanswered(silent, 3), trying]);
   assert.equal(cut.ready, false);
-  assert.ok(codes(cut).includes('no-quorum'));
+  assert.ok(listCodes(cut).includes('no-quorum'));
   assert.equal(cut.quorum.majority, null);
   const some = look(cassandra, [...listening(cassandra), ...bothWays(FIRST, 7000), { ...trying }]);
   assert.equal(some.ready, true);
@@ -425,7 +433,7 @@ test('short-lived links are never waited for, and those that ended are no churn'
     row(`${POD}:11443`, `${FIRST}:${50_000 + index}`, undefined, { state: 'time_wait' }),
   );
   const report = look(nifi, [...listening(nifi), ...ended]);
-  assert.deepEqual(codes(report), []);
+  assert.deepEqual(listCodes(report), []);
   assert.equal(report.ready, true);
   assert.equal(report.verdict, 'healthy');
   assert.deepEqual(
@@ -440,7 +448,7 @@ test('who tries to reach somebody over short-lived links in vain stays ready, an
   const report = look(nifi, [...listening(nifi), trying]);
   assert.equal(report.ready, true);
   assert.equal(report.verdict, 'degraded');
-  assert.deepEqual(codes(report), ['peer-connecting']);
+  assert.deepEqual(listCodes(report), ['peer-connecting']);
 });
 
 test('where votes move with failovers, no count is given that cannot be', () => {

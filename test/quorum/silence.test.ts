@@ -2,23 +2,30 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { AskedEvidence } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
-import type { JudgeSettings } from '../../src/model/settings.ts';
-import type { Socket, Vitals } from '../../src/model/socket.ts';
+import type { EvaluationSettings } from '../../src/model/settings.ts';
+import type { Socket, TcpInfo } from '../../src/model/socket.ts';
 import { elasticsearch } from '../../src/profiles/elasticsearch.ts';
 import { kafkaKraft } from '../../src/profiles/kafka-kraft.ts';
 import {
+  buildTable,
   istioSidecar,
   listens,
   member,
   POD,
   PROXY,
   row,
-  tableOf,
   unanswered,
 } from '../links/rows.ts';
 import { withVitals } from '../links/vitals.ts';
 import { peers, silent } from './asked-evidence.ts';
-import { at, codes, finding, type Run, run, status } from './judging.ts';
+import {
+  getCheckStatus,
+  getFinding,
+  listByAddress,
+  listCodes,
+  type ScanSequence,
+  startScans,
+} from './scans.ts';
 import { LEADER, LEARNER, OTHER, PEER } from './zookeeper-rows.ts';
 
 const TICK_MS = 250;
@@ -41,19 +48,19 @@ interface Watch {
   readonly heard?: LastHeard;
   readonly awakeSinceMs?: number;
   readonly asked?: Partial<AskedEvidence>;
-  readonly changes?: Partial<Vitals>;
+  readonly changes?: Partial<TcpInfo>;
 }
 
 /** Scans each 250 ms from one moment up to and with another, and gives the last report. */
-function watch(scans: Run, fromMs: number, toMs: number, seen: Watch = {}): Report {
+function watch(scans: ScanSequence, fromMs: number, toMs: number, seen: Watch = {}): Report {
   const { rows = LEARNER, heard = everySecond, awakeSinceMs = 0, asked = {}, changes } = seen;
   let report: Report | null = null;
   for (let nowMs = fromMs; nowMs <= toMs; nowMs += TICK_MS) {
-    const table = withVitals(tableOf(rows, 4096, scans.profile), ({ remote }) => ({
+    const table = withVitals(buildTable(rows, 4096, scans.profile), ({ remote }) => ({
       ...changes,
       lastHeardMs: nowMs - heard(nowMs, remote.address),
     }));
-    report = scans.look(nowMs, rows, { table, awakeSinceMs, asked });
+    report = scans.scan(nowMs, rows, { table, awakeSinceMs, asked });
   }
   assert.ok(report !== null);
   return report;
@@ -61,7 +68,7 @@ function watch(scans: Run, fromMs: number, toMs: number, seen: Watch = {}): Repo
 
 /** The first moment after `fromMs` at which a report is as wanted, watching up to `toMs`; `null` where none is. */
 function firstWhere(
-  scans: Run,
+  scans: ScanSequence,
   [fromMs, toMs]: readonly [number, number],
   isWanted: (report: Report) => boolean,
   seen: Watch,
@@ -72,11 +79,11 @@ function firstWhere(
   return null;
 }
 
-const isFound = (report: Report): boolean => codes(report).includes('silent-peer');
+const isFound = (report: Report): boolean => listCodes(report).includes('silent-peer');
 const isOut = (report: Report): boolean => !report.ready;
 
-function ready(changes: Partial<JudgeSettings> = {}, seen: Watch = {}): Run {
-  const scans = run(changes);
+function ready(changes: Partial<EvaluationSettings> = {}, seen: Watch = {}): ScanSequence {
+  const scans = startScans(changes);
   assert.equal(watch(scans, 0, 20_000, seen).ready, true);
   return scans;
 }
@@ -90,8 +97,8 @@ test('a leader that falls silent is found within 3 s and costs readiness after 0
   assert.equal(outMs, 28_000);
   const report = watch(scans, 28_250, 28_250, { heard });
   assert.equal(report.inQuorum, false);
-  assert.equal(status(report, 'quorum-link'), 'fail');
-  assert.match(finding(report, 'no-quorum').summary, /no longer hears anything from it/);
+  assert.equal(getCheckStatus(report, 'quorum-link'), 'fail');
+  assert.match(getFinding(report, 'no-quorum').summary, /no longer hears anything from it/);
   assert.equal(report.peers.find(({ name }) => name === PEER)?.status, 'stalled');
 });
 
@@ -131,7 +138,7 @@ test('a leader counts a silent follower out only after 0.8 of what the system be
   const heard = until(20_000);
   const report = watch(scans, 20_250, 27_750, { rows: LEADER, heard });
   assert.equal(report.ready, true);
-  assert.match(finding(report, 'silent-peer').summary, /^Silent for /);
+  assert.match(getFinding(report, 'silent-peer').summary, /^Silent for /);
   assert.equal(firstWhere(scans, [28_000, 40_000], isOut, { rows: LEADER, heard }), 28_000);
 });
 
@@ -139,7 +146,10 @@ test("one follower's silence leaves a leader of three its majority", () => {
   const scans = ready({}, { rows: LEADER });
   const report = watch(scans, 20_250, 32_000, { rows: LEADER, heard: until(20_000, [PEER]) });
   assert.equal(report.ready, true);
-  assert.match(finding(report, 'silent-peer').summary, new RegExp(`^Silent for .*: ${PEER}\\.$`));
+  assert.match(
+    getFinding(report, 'silent-peer').summary,
+    new RegExp(`^Silent for .*: ${PEER}\\.$`),
+  );
   assert.equal(report.quorum.votes, 2);
 });
 
@@ -150,7 +160,7 @@ test('a leader that has sent nothing itself is told to look at its own process',
     heard: until(20_000),
     changes: { lastSentMs: 4_000 },
   });
-  assert.match(finding(report, 'silent-peer').cause, /own process is hung/);
+  assert.match(getFinding(report, 'silent-peer').cause, /own process is hung/);
 });
 
 test("the agent's own break is nobody's silence", () => {
@@ -166,7 +176,7 @@ test("the agent's own break is nobody's silence", () => {
 });
 
 test('silence on election links, and of a peer that was never seen to speak at its heartbeat, is nothing', () => {
-  const mute = run();
+  const mute = startScans();
   assert.equal(firstWhere(mute, [0, 60_000], isFound, { heard: () => 0 }), null);
   const quiet = ready({}, { rows: LEADER });
   const onElection: LastHeard = (nowMs) => everySecond(nowMs, PEER);
@@ -179,19 +189,22 @@ test('silence on election links, and of a peer that was never seen to speak at i
 test('without vitals nothing changes', () => {
   const scans = ready();
   let report: Report | null = null;
-  for (let nowMs = 20_250; nowMs < 60_000; nowMs += TICK_MS) report = scans.look(nowMs, LEARNER);
+  for (let nowMs = 20_250; nowMs < 60_000; nowMs += TICK_MS) report = scans.scan(nowMs, LEARNER);
   assert.deepEqual([report?.ready, report && isFound(report)], [true, false]);
 });
 
 test('one scan knows no heartbeat, and calls nobody silent', () => {
-  const table = withVitals(tableOf(LEARNER), () => ({ lastHeardMs: 60_000 }));
-  const report = run({ settleMs: 0, persistMs: 0 }).look(0, LEARNER, { table, awakeSinceMs: null });
+  const table = withVitals(buildTable(LEARNER), () => ({ lastHeardMs: 60_000 }));
+  const report = startScans({ settleMs: 0, persistMs: 0 }).scan(0, LEARNER, {
+    table,
+    awakeSinceMs: null,
+  });
   assert.equal(isFound(report), false);
   assert.equal(report.ready, true);
 });
 
 test('a members file that sets a longer tick makes the judging as patient as the system', () => {
-  const ensemble = at(POD, PEER, OTHER);
+  const ensemble = listByAddress(POD, PEER, OTHER);
   assert.ok(ensemble.kind === 'members');
   const slow = { ...ensemble, heartbeat: { everyMs: 3_000, bearsMs: 30_000 } };
   const heard: LastHeard = (nowMs) => Math.min(nowMs - (nowMs % 3_000), 18_000);
@@ -202,7 +215,7 @@ test('a members file that sets a longer tick makes the judging as patient as the
 
 test('of a system that pings less often than the profile says, silence says nothing', () => {
   const every4 = (nowMs: number): number => nowMs - (nowMs % 4_000);
-  const scans = run();
+  const scans = startScans();
   assert.equal(watch(scans, 0, 60_000, { heard: every4 }).ready, true);
   assert.equal(firstWhere(scans, [60_250, 100_000], isFound, { heard: every4 }), null);
   const heard: LastHeard = (nowMs) => Math.min(every4(nowMs), 100_000);

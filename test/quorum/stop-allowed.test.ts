@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { type StopEvidence, stopAllowed, type VoterSight } from '../../src/quorum/stop-allowed.ts';
+import { decideStop, type StopEvidence, type VoterSight } from '../../src/quorum/stop-allowed.ts';
 
 type Answered = Extract<VoterSight, { kind: 'answered' }>;
 
@@ -42,7 +42,7 @@ function decide(others: readonly VoterSight[], given: Given = {}): string {
     others,
     rounds: given.rounds === undefined ? 2 : given.rounds,
   };
-  const { kind, reason } = stopAllowed(evidence);
+  const { kind, reason } = decideStop(evidence);
   return `${kind}: ${reason}`;
 }
 

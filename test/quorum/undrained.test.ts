@@ -1,26 +1,26 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Socket } from '../../src/model/socket.ts';
-import { withoutLosses } from '../../src/quorum/memory.ts';
 import {
-  carryQueues,
-  isUndrained,
-  mayStand,
-  type UndrainedQueues,
+  hasUndecidedQueue,
+  isQueueStuck,
+  type QueueStates,
+  updateQueues,
 } from '../../src/quorum/queues.ts';
+import { mergeUnconfirmedState } from '../../src/quorum/state.ts';
 import { POD, row } from '../links/rows.ts';
 import { randomNumbers } from '../support/random.ts';
-import { run } from './judging.ts';
+import { startScans } from './scans.ts';
 import { LEARNER, PEER } from './zookeeper-rows.ts';
 
 const PERSIST_MS = 10_000;
 const NAME = 'unread one link';
 
 /** Readings of one queue: its level at each moment; none where it is empty. */
-function follow(readings: readonly (readonly [atMs: number, level: number])[]): UndrainedQueues {
-  let queues: UndrainedQueues = new Map();
+function follow(readings: readonly (readonly [atMs: number, level: number])[]): QueueStates {
+  let queues: QueueStates = new Map();
   for (const [atMs, level] of readings) {
-    queues = carryQueues(
+    queues = updateQueues(
       queues,
       level > 0 ? new Map([[NAME, level]]) : new Map(),
       atMs,
@@ -29,8 +29,8 @@ function follow(readings: readonly (readonly [atMs: number, level: number])[]): 
   }
   return queues;
 }
-const stands = (queues: UndrainedQueues): boolean =>
-  isUndrained({ queues, persistMs: PERSIST_MS }, NAME);
+const stands = (queues: QueueStates): boolean =>
+  isQueueStuck({ queues, persistMs: PERSIST_MS }, NAME);
 const each = (stepMs: number, untilMs: number, level: (at: number) => number) =>
   Array.from(
     { length: Math.floor(untilMs / stepMs) + 1 },
@@ -80,14 +80,14 @@ test('a queue that is known to stand needs no further readings in between, until
 });
 
 test('one look believes what it sees', () => {
-  const queues = carryQueues(new Map(), new Map([[NAME, 1]]), 0, 0);
-  assert.equal(isUndrained({ queues, persistMs: 0 }, NAME), true);
-  assert.equal(mayStand(queues, 0), false);
+  const queues = updateQueues(new Map(), new Map([[NAME, 1]]), 0, 0);
+  assert.equal(isQueueStuck({ queues, persistMs: 0 }, NAME), true);
+  assert.equal(hasUndecidedQueue(queues, 0), false);
 });
 
 test('more readings are wanted of a queue until it fell or is known to stand', () => {
   const wants = (levels: readonly (readonly [number, number])[]) =>
-    mayStand(follow(levels), PERSIST_MS);
+    hasUndecidedQueue(follow(levels), PERSIST_MS);
   assert.equal(wants([]), false);
   assert.equal(wants([[0, 57]]), true);
   assert.equal(
@@ -106,11 +106,11 @@ test('a busy link with unread bytes at most scans is not taken for a hang in a w
     for (const share of [0.1, 0.3, 0.5, 0.8]) {
       for (const costMs of [1, 100]) {
         const random = randomNumbers(scanMs * share + costMs);
-        let queues: UndrainedQueues = new Map();
+        let queues: QueueStates = new Map();
         let hangs = 0;
         const read = (atMs: number): void => {
           const level = random() < share ? 1 + Math.floor(random() * 65_536) : 0;
-          queues = carryQueues(
+          queues = updateQueues(
             queues,
             level > 0 ? new Map([[NAME, level]]) : new Map(),
             atMs,
@@ -120,12 +120,12 @@ test('a busy link with unread bytes at most scans is not taken for a hang in a w
         };
         for (let atMs = 0; atMs < WEEK_MS; atMs += scanMs) {
           read(atMs);
-          let again = mayStand(queues, PERSIST_MS);
+          let again = hasUndecidedQueue(queues, PERSIST_MS);
           for (let nowMs = atMs; again && nowMs < atMs + scanMs; ) {
             // As the agent does: no more than 2 % of a core.
             nowMs += Math.max(1_000, costMs / 0.02);
             read(nowMs);
-            again = mayStand(queues, PERSIST_MS);
+            again = hasUndecidedQueue(queues, PERSIST_MS);
           }
         }
         assert.equal(hangs, 0, `scan each ${scanMs} ms, unread at ${share} of the readings`);
@@ -142,11 +142,11 @@ test('what a look saw move on is remembered as such, also where the look is not 
     { timer: 'window-probe', txQueueBytes: 44 },
     { rxQueueBytes: 100 },
   ] as const) {
-    const scans = run();
-    for (let nowMs = 0; nowMs < 9_000; nowMs += 500) scans.look(nowMs, waiting(changes));
-    const before = scans.last().memory;
-    scans.look(9_000, waiting({}));
-    const { held, queues } = withoutLosses(before, scans.last().memory);
+    const scans = startScans();
+    for (let nowMs = 0; nowMs < 9_000; nowMs += 500) scans.scan(nowMs, waiting(changes));
+    const before = scans.last().state;
+    scans.scan(9_000, waiting({}));
+    const { held, queues } = mergeUnconfirmedState(before, scans.last().state);
     const isHeldUp = (what: string) => /^(?:stalled|unread) /.test(what);
     assert.ok([...before.held.keys(), ...before.queues.keys()].some(isHeldUp));
     assert.deepEqual([...held.keys(), ...queues.keys()].filter(isHeldUp), []);

@@ -4,11 +4,11 @@ import type { Report } from '../../src/model/report.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { kafkaKraft } from '../../src/profiles/kafka-kraft.ts';
 import { listens, member, POD, row } from '../links/rows.ts';
-import { at, codes, named, run } from './judging.ts';
 import { published, unpublished } from './observation.ts';
+import { listByAddress, listByName, listCodes, startScans } from './scans.ts';
 
 const [TWO, THREE] = ['10.0.0.2', '10.0.0.3'];
-const NAMED = named('zk-0', 'zk-1', 'zk-2');
+const NAMED = listByName('zk-0', 'zk-1', 'zk-2');
 
 function leads(...from: readonly string[]): Socket[] {
   return [
@@ -23,7 +23,7 @@ type Names = Readonly<Record<string, readonly string[] | null>>;
 
 /** What the agent reports after a minute of the same rows, with names that are looked up again and again. */
 function afterAMinute(rows: readonly Socket[], ensemble = NAMED, names: Names = {}): Report {
-  const zk = run({ ensemble, podName: 'zk-0' });
+  const zk = startScans({ ensemble, podName: 'zk-0' });
   let report: Report | null = null;
   for (let nowMs = 0; nowMs <= 60_000; nowMs += 2_000) {
     const answers = Object.entries(names).map(
@@ -33,7 +33,7 @@ function afterAMinute(rows: readonly Socket[], ensemble = NAMED, names: Names = 
           addresses === null ? unpublished(nowMs, 0) : published(nowMs, ...addresses),
         ] as const,
     );
-    report = zk.look(nowMs, rows, { names: new Map(answers) });
+    report = zk.scan(nowMs, rows, { names: new Map(answers) });
   }
   assert.ok(report);
   return report;
@@ -50,11 +50,11 @@ const RIGHT: readonly (readonly [string, Report])[] = [
   ],
   [
     'by ClusterIPs given as addresses',
-    afterAMinute(leads(TWO, THREE), at('10.96.0.10', '10.96.0.11', '10.96.0.12')),
+    afterAMinute(leads(TWO, THREE), listByAddress('10.96.0.10', '10.96.0.11', '10.96.0.12')),
   ],
   [
     'behind one NAT address',
-    afterAMinute(leads('192.168.1.5', '192.168.1.5'), at(POD, TWO, THREE)),
+    afterAMinute(leads('192.168.1.5', '192.168.1.5'), listByAddress(POD, TWO, THREE)),
   ],
   [
     'by a wildcard in DNS',
@@ -68,13 +68,16 @@ const RIGHT: readonly (readonly [string, Report])[] = [
     "one of whom has this pod's own address",
     afterAMinute(leads(TWO), NAMED, { 'zk-0': [POD], 'zk-1': [POD], 'zk-2': [THREE] }),
   ],
-  ['by the other address family', afterAMinute(leads('fd00::2', 'fd00::3'), at(POD, TWO, THREE))],
+  [
+    'by the other address family',
+    afterAMinute(leads('fd00::2', 'fd00::3'), listByAddress(POD, TWO, THREE)),
+  ],
 ];
 
 for (const [how, report] of RIGHT) {
   test(`a leader whose peers are named ${how} is ready, with a warning that names them`, () => {
     assert.deepEqual([report.role, report.ready, report.verdict], ['leader', true, 'degraded']);
-    assert.ok(codes(report).includes('members-unmatched'), codes(report).join());
+    assert.ok(listCodes(report).includes('members-unmatched'), listCodes(report).join());
   });
 }
 
@@ -88,7 +91,7 @@ test('a stranger at the quorum port is no voter while a follower is unpublished 
 });
 
 test('two strangers are no voters of five while no name is published', () => {
-  const five = named('zk-0', 'zk-1', 'zk-2', 'zk-3', 'zk-4');
+  const five = listByName('zk-0', 'zk-1', 'zk-2', 'zk-3', 'zk-4');
   const none = Object.fromEntries(['zk-0', 'zk-1', 'zk-2', 'zk-3', 'zk-4'].map((n) => [n, null]));
   assert.equal(afterAMinute(leads('10.9.9.1', '10.9.9.2'), five, none).ready, false);
 });
@@ -99,12 +102,12 @@ test('two names with one address are one voter for each that is linked there', (
 });
 
 test('a scanner beside healthy followers changes nothing', () => {
-  const report = afterAMinute(leads(TWO, THREE, '10.9.9.1'), at(POD, TWO, THREE));
+  const report = afterAMinute(leads(TWO, THREE, '10.9.9.1'), listByAddress(POD, TWO, THREE));
   assert.deepEqual([report.ready, report.verdict, report.quorum.votes], [true, 'healthy', 3]);
 });
 
 test('the word of the server that it leads tells the links of its followers from strangers', () => {
-  const zk = run({ ensemble: at(POD, TWO, THREE), podName: 'zk-0' });
+  const zk = startScans({ ensemble: listByAddress(POD, TWO, THREE), podName: 'zk-0' });
   const answer = {
     kind: 'serving',
     mode: 'leader',
@@ -120,7 +123,7 @@ test('the word of the server that it leads tells the links of its followers from
   let report: Report | null = null;
   for (let nowMs = 0; nowMs <= 12_000; nowMs += 1_000) {
     const srvr = { answer, atMs: nowMs };
-    report = zk.look(nowMs, leads('10.9.9.1'), { asked: { srvr } });
+    report = zk.scan(nowMs, leads('10.9.9.1'), { asked: { srvr } });
   }
   assert.deepEqual([report?.ready, report?.verdict], [true, 'degraded']);
 });
@@ -129,17 +132,17 @@ test('the word of the server that it leads tells the links of its followers from
 function onceGone(
   before: readonly Socket[],
   after: readonly Socket[],
-  ...given: Parameters<typeof run>
+  ...given: Parameters<typeof startScans>
 ): Report {
-  const scans = run(...given);
-  for (let nowMs = 0; nowMs < 10_000; nowMs += 1_000) scans.look(nowMs, before);
-  for (let nowMs = 10_000; nowMs < 30_000; nowMs += 1_000) scans.look(nowMs, after);
+  const scans = startScans(...given);
+  for (let nowMs = 0; nowMs < 10_000; nowMs += 1_000) scans.scan(nowMs, before);
+  for (let nowMs = 10_000; nowMs < 30_000; nowMs += 1_000) scans.scan(nowMs, after);
   return scans.last().report;
 }
 
 test('observers and brokers that nobody listed are no voters in the place of members that are gone', () => {
   const others = ['10.0.0.21', '10.0.0.22'];
-  const settings = { ensemble: at(POD, TWO, THREE), podName: POD };
+  const settings = { ensemble: listByAddress(POD, TWO, THREE), podName: POD };
   const zk = onceGone(leads(TWO, THREE, ...others), leads(...others), settings);
   assert.deepEqual([zk.ready, zk.quorum.votes], [false, 1]);
   const active = (...from: readonly string[]): Socket[] => [
@@ -152,14 +155,14 @@ test('observers and brokers that nobody listed are no voters in the place of mem
 });
 
 test('members behind NAT count beside one that came in from its own address', () => {
-  const ensemble = at(POD, TWO, THREE, '10.0.0.4', '10.0.0.5');
+  const ensemble = listByAddress(POD, TWO, THREE, '10.0.0.4', '10.0.0.5');
   const nat = ['192.168.1.5', '192.168.1.5', '192.168.1.5'];
   const report = onceGone(leads(TWO, ...nat), leads(...nat), { ensemble, podName: POD });
   assert.deepEqual([report.ready, report.quorum.votes], [true, 4]);
 });
 
 test('a stranger beside a majority takes the place of no member that goes', () => {
-  const ensemble = at(POD, TWO, THREE, '10.0.0.4', '10.0.0.5');
+  const ensemble = listByAddress(POD, TWO, THREE, '10.0.0.4', '10.0.0.5');
   const stranger = '10.9.9.1';
   assert.equal(afterAMinute(leads(TWO, THREE, stranger), ensemble).quorum.votes, 3);
   const report = onceGone(leads(TWO, THREE, stranger), leads(TWO, stranger), { ensemble });
@@ -167,7 +170,7 @@ test('a stranger beside a majority takes the place of no member that goes', () =
 });
 
 test('an observer whose name has no address votes for nobody', () => {
-  const ensemble = named('zk-0', 'zk-1', 'zk-2', '*zk-3');
+  const ensemble = listByName('zk-0', 'zk-1', 'zk-2', '*zk-3');
   const names = { 'zk-0': [POD], 'zk-1': [TWO], 'zk-2': null, 'zk-3': null };
   const observer = '10.0.0.9';
   const votesOf = (...from: readonly string[]) =>

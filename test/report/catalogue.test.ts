@@ -4,12 +4,13 @@ import { test } from 'node:test';
 import type { EnvoyPort, LoopbackCause } from '../../src/model/evidence.ts';
 import { FINDING_CODES, type FindingCode } from '../../src/model/findings.ts';
 import type { Report } from '../../src/model/report.ts';
-import type { Socket, Vitals } from '../../src/model/socket.ts';
+import type { Socket, TcpInfo } from '../../src/model/socket.ts';
 import { elasticsearch } from '../../src/profiles/elasticsearch.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
 import { redisCluster } from '../../src/profiles/redis-cluster.ts';
 import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
 import {
+  buildTable,
   istioSidecar,
   listens,
   member,
@@ -17,24 +18,30 @@ import {
   POD,
   PROXY,
   row,
-  tableOf,
   unanswered,
 } from '../links/rows.ts';
 import { withVitals } from '../links/vitals.ts';
-import { admin, adminOf, peers, SERVING, silent, srvr } from '../quorum/asked-evidence.ts';
+import {
+  admin,
+  createEnvoyEvidence,
+  peers,
+  SERVING,
+  silent,
+  srvr,
+} from '../quorum/asked-evidence.ts';
+import { counters } from '../quorum/observation.ts';
 import {
   AGENT,
-  at,
-  codes,
-  held,
-  lastReport,
-  lookAt,
-  ONE_LOOK,
-  reports,
-  run,
+  getLastReport,
+  listByAddress,
+  listCodes,
+  ONE_SHOT,
+  repeatScan,
+  runScans,
   type Step,
-} from '../quorum/judging.ts';
-import { counters } from '../quorum/observation.ts';
+  scanCapture,
+  startScans,
+} from '../quorum/scans.ts';
 import {
   endsAtProxy,
   LEADER,
@@ -49,7 +56,7 @@ import { answered, capturedReports, PODS } from './captured-ensemble.ts';
 import { momentsOf, tableOfMember } from './istio-captures.ts';
 
 const once = (rows: readonly Socket[], step: Partial<Step> = {}): Report =>
-  lastReport([{ rows, ...step }], ONE_LOOK);
+  getLastReport([{ rows, ...step }], ONE_SHOT);
 
 async function captured(moment: string, pod: 0 | 1 | 2): Promise<Report> {
   const report = (await capturedReports(moment))[pod];
@@ -99,7 +106,7 @@ function failingHandshakes(): Report {
     remote: { address: PEER, port: 3888 },
     goneMs: at * 2_000,
   }));
-  return once(LOOKING, { atMs: 12_000, table: { ...tableOf(LOOKING), brief } });
+  return once(LOOKING, { atMs: 12_000, table: { ...buildTable(LOOKING), brief } });
 }
 
 function otherList(): Step {
@@ -132,8 +139,8 @@ function unpublished(): Report {
     literal: false,
     observer: false,
   }));
-  return lastReport([{ rows: LOOKING, names }], {
-    ...ONE_LOOK,
+  return getLastReport([{ rows: LOOKING, names }], {
+    ...ONE_SHOT,
     ensemble: { kind: 'members', members },
   });
 }
@@ -146,10 +153,10 @@ function unreadable(): Report {
 
 /** A leader that pinged each second, and is heard no more. */
 function silentLeader(): Report {
-  const scans = run();
+  const scans = startScans();
   const look = (nowMs: number, heardMs: number): Report => {
-    const table = withVitals(tableOf(LEARNER), () => ({ lastHeardMs: nowMs - heardMs }));
-    return scans.look(nowMs, LEARNER, { table });
+    const table = withVitals(buildTable(LEARNER), () => ({ lastHeardMs: nowMs - heardMs }));
+    return scans.scan(nowMs, LEARNER, { table });
   };
   for (let nowMs = 0; nowMs < 10_000; nowMs += 500) look(nowMs, nowMs);
   look(12_600, 10_000);
@@ -157,12 +164,12 @@ function silentLeader(): Report {
 }
 
 /** A leader that sends 20 segments a second, with these figures besides. */
-function exchanging(figures: (at: { readonly second: number }) => Partial<Vitals>): Report {
-  const scans = run();
+function exchanging(figures: (at: { readonly second: number }) => Partial<TcpInfo>): Report {
+  const scans = startScans();
   const look = (second: number): Report => {
     const sent = { sentSegments: second * 20, sentBytes: second * 20 * 1_448 };
-    const table = withVitals(tableOf(LEADER), () => ({ ...sent, ...figures({ second }) }));
-    return scans.look(second * 1_000, LEADER, { table });
+    const table = withVitals(buildTable(LEADER), () => ({ ...sent, ...figures({ second }) }));
+    return scans.scan(second * 1_000, LEADER, { table });
   };
   for (let second = 0; second < 40; second += 1) look(second);
   return look(40);
@@ -191,7 +198,7 @@ function plainUnderStrict() {
     ...{ mtls: 'strict', causes: [], sidecar: null, protocol: 'tcp', triesAgain: false },
     sending: { kind: 'plain', rule: null },
   };
-  return adminOf(new Map([2888, 3888].map((number) => [number, port])));
+  return createEnvoyEvidence(new Map([2888, 3888].map((number) => [number, port])));
 }
 
 /** What brings each finding about; rows of a real pod where there are any of it. */
@@ -204,27 +211,28 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'loopback-only-listener': () => once([listens('*:2181'), listens('127.0.0.1:3888')]),
   'exhausted-passthrough-ports': () => once([...MESHED, ...passthroughClients(25_500)]),
   isolated: () => once(LEARNER, { asked: peers([silent(0, 2), silent(0, 2)]) }),
-  'partial-partition': () => lastReport([cutPair()], ONE_LOOK),
+  'partial-partition': () => getLastReport([cutPair()], ONE_SHOT),
   'handshake-fails': () => failingHandshakes(),
-  'duplicate-leader': () => lastReport([secondLeader()], ONE_LOOK),
+  'duplicate-leader': () => getLastReport([secondLeader()], ONE_SHOT),
   'leader-without-quorum': () =>
     once(LEADER.filter(({ local, state }) => local.port !== 2888 || state === 'listen')),
   'no-quorum': () => captured('none-basic/two-down-12', 0),
   'quorum-at-risk': () => once([...istioSidecar(), ...LEARNER], { asked: plainUnderStrict() }),
   'service-mismatch': () =>
-    lastReport([{ rows: LEARNER }], {
-      ...ONE_LOOK,
+    getLastReport([{ rows: LEARNER }], {
+      ...ONE_SHOT,
       service: { from: 'option', name: 'zok' },
       identity: { kind: 'known', pod: 'zk-0', service: 'zk', namespace: 'data', domain: 'local' },
     }),
-  'not-a-member': () => lastReport([{ rows: LEARNER }], { ...ONE_LOOK, ensemble: at(PEER) }),
+  'not-a-member': () =>
+    getLastReport([{ rows: LEARNER }], { ...ONE_SHOT, ensemble: listByAddress(PEER) }),
   'members-unresolved': unpublished,
   'bootstrap-unpublished': unpublished,
   'stalled-link': () => captured('none-cut-follower/cut-4', 2),
   'silent-peer': silentLeader,
   'mtu-black-hole': () => {
     const rows = [...LOOKING, unanswered(row(`${POD}:40000`, `${PEER}:2888`), 4, 5_000)];
-    return once(rows, { table: withVitals(tableOf(rows), () => ({ sackedSegments: 1 })) });
+    return once(rows, { table: withVitals(buildTable(rows), () => ({ sackedSegments: 1 })) });
   },
   'lossy-link': () =>
     exchanging(({ second }) => ({
@@ -240,7 +248,7 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'accept-queue-backlog': () => once([listens('*:2181', 1001, 3), ...LEARNER.slice(1)]),
   'unread-bytes': () => captured('none-hung/stopped-6', 0),
   'srvr-disagrees': () => once(LEARNER, { asked: srvr({ ...SERVING, mode: 'leader' }, 0) }),
-  'member-list-mismatch': () => lastReport([otherList()], ONE_LOOK),
+  'member-list-mismatch': () => getLastReport([otherList()], ONE_SHOT),
   'stale-peer-address': () => once([...LEARNER, row(`${POD}:40001`, '10.96.9.9:3888')]),
   'certificate-expiring': () => once(LEARNER, { certificate: SOON }),
   'members-unmatched': () =>
@@ -267,7 +275,7 @@ for (const { code, severity } of FINDING_CODES) {
   test(`${code} is found where it is, ${severity}, with all that a finding tells`, async () => {
     const report = await CASES[code]();
     const finding = report.findings.find((one) => one.code === code);
-    assert.ok(finding, codes(report).join());
+    assert.ok(finding, listCodes(report).join());
     assert.equal(finding.severity, severity);
     assert.ok(finding.evidence.length > 0);
     for (const text of [finding.summary, finding.cause, finding.remedy, ...finding.evidence]) {
@@ -295,7 +303,7 @@ for (const profile of [elasticsearch, etcd, redisCluster, redisSentinel]) {
   test(`no healthy ${profile.title} shows more than that either`, async () => {
     for (const [pod, address] of PODS.entries()) {
       const root = `${CAPTURES}/others/${profile.name}/healthy/${pod}`;
-      assertQuiet(await lookAt(root, address, { profile }), address);
+      assertQuiet(await scanCapture(root, address, { profile }), address);
     }
   });
 }
@@ -351,7 +359,7 @@ test('the admin naming the original destination, or none, withdraws it', () => {
     { kind: 'original-destination', source: '127.0.0.6' },
     { kind: 'catch-all' },
   ] as const) {
-    assert.ok(!codes(looped({ asked: admin(delivery) })).includes('mesh-loopback-delivery'));
+    assert.ok(!listCodes(looped({ asked: admin(delivery) })).includes('mesh-loopback-delivery'));
   }
 });
 
@@ -367,9 +375,9 @@ test('an admin that knows nothing, or failed, leaves it to the counters', () => 
 
 test('a link to an address that no member has is stale after a minute, whatever was known before', () => {
   const rows = [...LEARNER, row(`${POD}:40001`, '10.96.9.9:3888')];
-  const all = reports(held(rows, 61), AGENT);
+  const all = runScans(repeatScan(rows, 61), AGENT);
   assert.equal(
-    all.findIndex((report) => codes(report).includes('stale-peer-address')),
+    all.findIndex((report) => listCodes(report).includes('stale-peer-address')),
     60,
   );
   const finding = all[60]?.findings.find(({ code }) => code === 'stale-peer-address');
@@ -397,13 +405,13 @@ test('while a name is not published its member may be anywhere: no address is st
     { name: 'zk-2', literal: false, observer: false },
   ];
   const settings = { ...AGENT, ensemble: { kind: 'members', members } } as const;
-  const all = reports(held(rows, 90, { names }), settings);
-  assert.ok(all.every((report) => !codes(report).includes('stale-peer-address')));
+  const all = runScans(repeatScan(rows, 90, { names }), settings);
+  assert.ok(all.every((report) => !listCodes(report).includes('stale-peer-address')));
 });
 
 test('a way that ends at the local proxy is suspected after its time, and confirmed by connect failures', () => {
-  const all = reports(held(endsAtProxy(), 12), AGENT);
-  const first = all.findIndex((report) => codes(report).includes('proxy-missing-upstream'));
+  const all = runScans(repeatScan(endsAtProxy(), 12), AGENT);
+  const first = all.findIndex((report) => listCodes(report).includes('proxy-missing-upstream'));
   assert.equal(first, 10);
   const { findings } = once(endsAtProxy(), { asked: admin({ kind: 'catch-all' }) });
   const confirmed = findings.find(({ code }) => code === 'proxy-missing-upstream');
@@ -414,5 +422,5 @@ test('a way that ends at the local proxy is suspected after its time, and confir
 test("passthrough's source ports are no concern before nine tenths of them are used", () => {
   const some = once([...MESHED, ...passthroughClients(2_000)]);
   assert.equal(some.mesh.inbound, 'passthrough');
-  assert.ok(!codes(some).includes('exhausted-passthrough-ports'));
+  assert.ok(!listCodes(some).includes('exhausted-passthrough-ports'));
 });

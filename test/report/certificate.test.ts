@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { codes, finding, reportOf } from '../quorum/judging.ts';
+import { getFinding, listCodes, scanOnce } from '../quorum/scans.ts';
 import { LEARNER } from '../quorum/zookeeper-rows.ts';
 
 const DAY_MS = 86_400_000;
@@ -26,16 +26,18 @@ for (const [days, left, isFound] of [
   [90, -1, true],
 ] as const) {
   test(`a certificate of ${days} days of which ${left} are left is ${isFound ? 'reported' : 'good'}`, () => {
-    const report = reportOf(LEARNER, {}, { certificate: certificate(days, left) });
-    assert.equal(codes(report).includes('certificate-expiring'), isFound);
+    const report = scanOnce(LEARNER, {}, { certificate: certificate(days, left) });
+    assert.equal(listCodes(report).includes('certificate-expiring'), isFound);
     assert.equal(report.certificate?.subject, 'CN=zk-0');
   });
 }
 
 test('the finding says how long is left, or how long it is over', () => {
   const summary = (days: number, left: number): string =>
-    finding(reportOf(LEARNER, {}, { certificate: certificate(days, left) }), 'certificate-expiring')
-      .summary;
+    getFinding(
+      scanOnce(LEARNER, {}, { certificate: certificate(days, left) }),
+      'certificate-expiring',
+    ).summary;
   assert.equal(
     summary(90, 3),
     'The certificate of CN=zk-0 expires in 3 days, on 2026-01-04T00:00:00.000Z.',
@@ -45,7 +47,7 @@ test('the finding says how long is left, or how long it is over', () => {
 });
 
 test('without a file nothing is said of certificates', () => {
-  const report = reportOf(LEARNER);
-  assert.ok(!codes(report).includes('certificate-expiring'));
+  const report = scanOnce(LEARNER);
+  assert.ok(!listCodes(report).includes('certificate-expiring'));
   assert.equal(report.certificate, null);
 });

@@ -4,8 +4,8 @@ import fc from 'fast-check';
 import type { Report } from '../../src/model/report.ts';
 import type { BriefConnection, Socket } from '../../src/model/socket.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
-import { istioSidecar, listens, member, PEERS, POD, row, tableOf } from '../links/rows.ts';
-import { codes, run } from '../quorum/judging.ts';
+import { buildTable, istioSidecar, listens, member, PEERS, POD, row } from '../links/rows.ts';
+import { listCodes, startScans } from '../quorum/scans.ts';
 
 const [PEER, OTHER] = PEERS;
 const LOOKING = member(POD, 'other');
@@ -31,15 +31,15 @@ function seen(
   rows: readonly Socket[] = LOOKING,
   nowMs = 10_000,
 ): Report {
-  const table = tableOf(rows);
-  const scans = run();
-  scans.look(nowMs - 1_000, rows);
-  return scans.look(nowMs, rows, {
+  const table = buildTable(rows);
+  const scans = startScans();
+  scans.scan(nowMs - 1_000, rows);
+  return scans.scan(nowMs, rows, {
     table: brief === undefined ? table : { ...table, brief },
   });
 }
 
-const finds = (report: Report): boolean => codes(report).includes('handshake-fails');
+const finds = (report: Report): boolean => listCodes(report).includes('handshake-fails');
 
 test('five links in a row that open, carry something and end at once are a handshake that fails', () => {
   const report = seen(to(every(5)));
@@ -66,15 +66,15 @@ test('an election leaves one link of each pair, whose others are normal', () => 
   const rows = [...LOOKING, row(`${POD}:3888`, `${PEER}:50000`)];
   const brief = to(every(20, 100));
   assert.ok(!finds(seen(brief, rows)));
-  const first = run().look(10_000, rows, { table: { ...tableOf(rows), brief } });
+  const first = startScans().scan(10_000, rows, { table: { ...buildTable(rows), brief } });
   assert.ok(!finds(first), 'it was opened just now, and may live');
 });
 
 test('a link that lived within the last minute, as before a restart of the peer, ends the row', () => {
   const linked = [...LOOKING, row(`${POD}:3888`, `${PEER}:50000`)];
-  const scans = run();
+  const scans = startScans();
   const look = (nowMs: number, rows: readonly Socket[], brief: readonly BriefConnection[]) =>
-    scans.look(nowMs, rows, { table: { ...tableOf(rows), brief } });
+    scans.scan(nowMs, rows, { table: { ...buildTable(rows), brief } });
   look(0, linked, []);
   look(2_000, linked, []);
   const brief = (untilMs: number) => to(Array.from({ length: 8 }, (_, at) => untilMs - at * 1_000));
@@ -105,9 +105,9 @@ test('behind a mesh every connection ends at the proxy, so nothing is said', () 
 
 test('a system whose members dial each other both ways is judged by its own port', () => {
   const rows = [listens('*:2379'), listens(`${POD}:2380`)];
-  const table = { ...tableOf(rows, 4096, etcd), brief: to(every(6), PEER, 2380) };
-  const report = run({ profile: etcd }).look(10_000, rows, { table });
-  assert.ok(finds(report), codes(report).join());
+  const table = { ...buildTable(rows, 4096, etcd), brief: to(every(6), PEER, 2380) };
+  const report = startScans({ profile: etcd }).scan(10_000, rows, { table });
+  assert.ok(finds(report), listCodes(report).join());
 });
 
 test('any brief connections: a healthy learner, and one that knows no members, never says it', () => {
@@ -124,9 +124,9 @@ test('any brief connections: a healthy learner, and one that knows no members, n
         isInbound ? from([goneMs], peer) : to([goneMs], peer, port),
       );
       assert.ok(!finds(seen(brief, learner)));
-      const table = { ...tableOf(LOOKING), brief };
-      const alone = run({ ensemble: { kind: 'size', voters: 3, observers: 0 } });
-      assert.ok(!finds(alone.look(10_000, LOOKING, { table })));
+      const table = { ...buildTable(LOOKING), brief };
+      const alone = startScans({ ensemble: { kind: 'size', voters: 3, observers: 0 } });
+      assert.ok(!finds(alone.scan(10_000, LOOKING, { table })));
     }),
     { numRuns: 50 },
   );

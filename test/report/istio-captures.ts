@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { PROXY_LIMITS } from '../../src/collectors/bounded.ts';
 import { askEnvoy } from '../../src/collectors/envoy/admin.ts';
-import { CAPTURE_PORTS, MARKER_PORTS } from '../../src/links/mesh.ts';
+import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../../src/links/mesh.ts';
 import { peerPorts } from '../../src/model/profile.ts';
 import type { SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
@@ -97,7 +97,7 @@ export function tablesOf({ tcp, tcp6 }: CapturedMember): readonly string[] {
 }
 
 export function tableOfMember(member: CapturedMember): SocketTable {
-  const watched = groupWatchedPorts(zookeeper, CAPTURE_PORTS, MARKER_PORTS);
+  const watched = groupWatchedPorts(zookeeper, CAPTURE_PORTS, MESH_MARKER_PORTS);
   const scanner = createTableScanner({ watched, rowCap: 4_096, littleEndian: true });
   for (const text of tablesOf(member)) {
     scanner.push(Buffer.from(text));

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Report } from '../../src/model/report.ts';
 import { peers, silent } from '../quorum/asked-evidence.ts';
-import { at, codes, finding, reportOf, run } from '../quorum/judging.ts';
 import { counters } from '../quorum/observation.ts';
+import { getFinding, listByAddress, listCodes, scanOnce, startScans } from '../quorum/scans.ts';
 import { answered } from './captured-ensemble.ts';
 import {
   askedOf,
@@ -24,13 +24,13 @@ async function reportsOf(
 ): Promise<readonly (readonly [CapturedMember, Report])[]> {
   const [moment] = momentsOf(situation);
   assert.ok(moment);
-  const ensemble = at(...moment.members.map(({ address }) => address));
+  const ensemble = listByAddress(...moment.members.map(({ address }) => address));
   return Promise.all(
     moment.members.map(async (member) => {
       const isAsked = t !== null && member.listeners !== undefined;
       const asked = isAsked ? await askedOf(t, member, excluded) : {};
       const seen = { asked, podAddresses: [member.address], ...NO_COUNTERS };
-      return [member, reportOf(tableOfMember(member), { ensemble }, seen)] as const;
+      return [member, scanOnce(tableOfMember(member), { ensemble }, seen)] as const;
     }),
   );
 }
@@ -59,7 +59,7 @@ for (const [situation, cause, remedy] of [
   test(`what will end the quorum is named while it stands: ${situation}`, async (t) => {
     for (const [member, report] of await reportsOf(situation, t)) {
       if (member.listeners === undefined) continue;
-      const risk = finding(report, 'quorum-at-risk');
+      const risk = getFinding(report, 'quorum-at-risk');
       assert.match(risk.summary, /^The quorum stands only on old connections: /);
       assert.match(risk.cause, cause);
       assert.match(risk.remedy, remedy);
@@ -102,7 +102,7 @@ test('ports that the whole mesh excludes inbound are suspected, though the proxy
 test('ports that are outside the mesh in both directions are no mistake of it', async (t) => {
   const both = { inbound: '2888,3888,4888', outbound: '2888,3888' };
   for (const [, report] of await reportsOf('excluded-inbound-only', t, both)) {
-    assert.ok(!codes(report).some((code) => /^mesh-|^slow-/.test(code)));
+    assert.ok(!listCodes(report).some((code) => /^mesh-|^slow-/.test(code)));
   }
 });
 
@@ -111,7 +111,7 @@ test('the tables alone never blame dead members before the mesh', async () => {
     for (const [, report] of await reportsOf(situation)) {
       assert.deepEqual(loud(report), ['no-quorum']);
       assert.match(
-        finding(report, 'no-quorum').cause,
+        getFinding(report, 'no-quorum').cause,
         /^Not linked: .*\. The mesh may be the reason/,
       );
     }
@@ -131,7 +131,7 @@ test('members that are down or cut off are not taken for a mistake of the mesh',
   for (const asked of [null, t]) {
     for (const situation of ['two-servers-down', 'one-member-cut-off']) {
       for (const [, report] of await reportsOf(situation, asked)) {
-        assert.ok(!codes(report).some((code) => /^mesh-|^quorum-at-risk/.test(code)));
+        assert.ok(!listCodes(report).some((code) => /^mesh-|^quorum-at-risk/.test(code)));
       }
     }
   }
@@ -142,7 +142,7 @@ test('a healthy ensemble shows nothing but how long its elections take', async (
     for (const [, report] of await reportsOf(situation, t)) {
       assert.deepEqual(loud(report), []);
       assert.equal(report.verdict, 'healthy');
-      const { remedy } = finding(report, 'slow-elections');
+      const { remedy } = getFinding(report, 'slow-elections');
       const filter = JSON.parse(remedy.slice(remedy.indexOf('{'), remedy.lastIndexOf('}') + 1));
       assert.equal(filter.kind, 'EnvoyFilter');
     }
@@ -157,9 +157,9 @@ test('the member without a sidecar is named where the probes ask one another', a
   const others = peers([silent(0, 0)], new Map([[address, answered(report)]]));
   const asked = { ...(await askedOf(t, member)), ...others };
   const seen = { asked, podAddresses: [member.address], ...NO_COUNTERS };
-  const ensemble = at(member.address, follower[0].address, address);
-  const said = reportOf(tableOfMember(member), { ensemble }, seen);
-  assert.match(finding(said, 'quorum-at-risk').cause, new RegExp(`No sidecar in ${address}`));
+  const ensemble = listByAddress(member.address, follower[0].address, address);
+  const said = scanOnce(tableOfMember(member), { ensemble }, seen);
+  assert.match(getFinding(said, 'quorum-at-risk').cause, new RegExp(`No sidecar in ${address}`));
 });
 
 /** Findings that a start, an election or a repair may show: each is true while it lasts. */
@@ -178,16 +178,18 @@ for (const situation of ['starting', 'electing', 'after-cut-healed']) {
       const [proxy] = momentsOf('healthy-strict')[0]?.members ?? [];
       const asked = 'asks' in more && proxy !== undefined ? await askedOf(t, proxy) : {};
       const moments = momentsOf(situation);
-      const ensemble = at(...(moments.at(-1)?.members ?? []).map(({ address }) => address));
-      const runs = new Map<string, ReturnType<typeof run>>();
+      const ensemble = listByAddress(
+        ...(moments.at(-1)?.members ?? []).map(({ address }) => address),
+      );
+      const runs = new Map<string, ReturnType<typeof startScans>>();
       for (const { atMs, members } of moments) {
         const failed = attemptFails === null ? null : attemptFails + atMs / 500;
         const known = counters({ activeOpens: 20, attemptFails: failed, outRsts });
         for (const member of members) {
-          const scans = runs.get(member.name) ?? run({ ensemble, mesh });
+          const scans = runs.get(member.name) ?? startScans({ ensemble, mesh });
           runs.set(member.name, scans);
           const seen = { asked, podAddresses: [member.address], counters: known };
-          const report = scans.look(atMs, tableOfMember(member), seen);
+          const report = scans.scan(atMs, tableOfMember(member), seen);
           const blamed = loud(report).filter((code) => !STATES.includes(code));
           assert.deepEqual(blamed, [], `${member.name} at ${atMs}`);
           if (situation !== 'starting') continue;

@@ -4,13 +4,13 @@ import type { EnvoyPort } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { istioSidecar, listens, POD, row } from '../links/rows.ts';
-import { AS_EVER, admin, adminOf } from '../quorum/asked-evidence.ts';
-import { lastReport, ONE_LOOK, type Step } from '../quorum/judging.ts';
+import { admin, createEnvoyEvidence, DEFAULT_ENVOY_PORT } from '../quorum/asked-evidence.ts';
 import { counters } from '../quorum/observation.ts';
+import { getLastReport, ONE_SHOT, type Step } from '../quorum/scans.ts';
 import { LOOKING, PEER } from '../quorum/zookeeper-rows.ts';
 
 const once = (rows: readonly Socket[], step: Partial<Step> = {}): Report =>
-  lastReport([{ rows, ...step }], ONE_LOOK);
+  getLastReport([{ rows, ...step }], ONE_SHOT);
 
 const LOOPED = [...istioSidecar(), ...LOOKING];
 const FAILING = { attemptFails: 9, outRsts: 12 };
@@ -43,7 +43,7 @@ test("a connection from a peer's own address makes what the admin says a suspici
 });
 
 test('ports that the redirection leaves out are never said to be delivered to loopback', () => {
-  const more = { ...AS_EVER, causes: [], sidecar: null };
+  const more = { ...DEFAULT_ENVOY_PORT, causes: [], sidecar: null };
   const said: EnvoyPort = { ...more, delivery: toLoopback, mtls: 'strict' };
   const past: EnvoyPort = { ...said, delivery: { kind: 'not-captured' }, mtls: 'not-captured' };
   for (const ports of [
@@ -54,7 +54,7 @@ test('ports that the redirection leaves out are never said to be delivered to lo
       [3888, past],
     ]),
   ]) {
-    const asked = adminOf(ports);
+    const asked = createEnvoyEvidence(ports);
     for (const report of [looped({ asked }), once(LOOPED, { asked })]) {
       assert.equal(loopbackFinding(report), undefined);
     }

@@ -4,12 +4,12 @@ import type { EnvoyPort } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { istioSidecar, POD, PROXY, row } from '../links/rows.ts';
-import { AS_EVER, admin, adminOf } from '../quorum/asked-evidence.ts';
-import { codes, finding, lastReport, ONE_LOOK, type Step } from '../quorum/judging.ts';
+import { admin, createEnvoyEvidence, DEFAULT_ENVOY_PORT } from '../quorum/asked-evidence.ts';
+import { getFinding, getLastReport, listCodes, ONE_SHOT, type Step } from '../quorum/scans.ts';
 import { LEARNER, LOOKING } from '../quorum/zookeeper-rows.ts';
 
 const once = (rows: readonly Socket[], step: Partial<Step> = {}): Report =>
-  lastReport([{ rows, ...step }], ONE_LOOK);
+  getLastReport([{ rows, ...step }], ONE_SHOT);
 
 const LOOPED = [...istioSidecar(), ...LOOKING];
 
@@ -27,7 +27,7 @@ test('a peer port that falls to a STRICT catch-all is in no Service, unless a Si
     [LOOPED, admin({ kind: 'original-destination', source: '127.0.0.6' })],
     [[...istioSidecar(), ...LEARNER], asked],
   ] as const) {
-    assert.ok(!codes(once(rows, { asked: other })).includes('port-in-no-service'));
+    assert.ok(!listCodes(once(rows, { asked: other })).includes('port-in-no-service'));
   }
 });
 
@@ -44,14 +44,14 @@ test('a port that peers are linked on is known to them, whatever the catch-all t
 
 test('a proxy that does not know the filter for quick elections gets the other way, with its order', () => {
   const late: EnvoyPort = {
-    ...AS_EVER,
+    ...DEFAULT_ENVOY_PORT,
     delivery: { kind: 'original-destination', source: '127.0.0.6' },
     mtls: 'strict',
     causes: [],
     sidecar: null,
     triesAgain: false,
   };
-  const asked = adminOf(new Map([[2888, late]]));
-  const { remedy } = finding(once([...istioSidecar(), ...LEARNER], { asked }), 'slow-elections');
+  const asked = createEnvoyEvidence(new Map([[2888, late]]));
+  const { remedy } = getFinding(once([...istioSidecar(), ...LEARNER], { asked }), 'slow-elections');
   assert.match(remedy, /^Take the ports .* add 2888 to .*let them take plain text before that/);
 });

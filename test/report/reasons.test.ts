@@ -2,23 +2,23 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Profile } from '../../src/model/profile.ts';
 import type { Check, Report } from '../../src/model/report.ts';
-import type { JudgeSettings } from '../../src/model/settings.ts';
+import type { EvaluationSettings } from '../../src/model/settings.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { cassandra } from '../../src/profiles/cassandra.ts';
 import { nifi } from '../../src/profiles/nifi.ts';
 import { redisCluster } from '../../src/profiles/redis-cluster.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { listens, PEERS, POD, row } from '../links/rows.ts';
-import { codes, finding, ofSize, reportOf } from '../quorum/judging.ts';
+import { createSizedEnsemble, getFinding, listCodes, scanOnce } from '../quorum/scans.ts';
 
 const [FIRST, SECOND] = PEERS;
 
 function look(
   profile: Profile,
   rows: readonly Socket[],
-  changes: Partial<JudgeSettings> = {},
+  changes: Partial<EvaluationSettings> = {},
 ): Report {
-  return reportOf(rows, { ...changes, profile });
+  return scanOnce(rows, { ...changes, profile });
 }
 
 function checkOf({ checks }: Report, name: string): Check {
@@ -73,8 +73,8 @@ test('a member that no other can reach is not ready, also where no majority is a
   ] as const) {
     const report = look(profile, local(ports));
     assert.equal(report.ready, false);
-    assert.ok(codes(report).includes('loopback-only-listener'));
-    assert.equal(look(profile, local(ports), { ensemble: ofSize(1) }).ready, true);
+    assert.ok(listCodes(report).includes('loopback-only-listener'));
+    assert.equal(look(profile, local(ports), { ensemble: createSizedEnsemble(1) }).ready, true);
   }
 });
 
@@ -83,12 +83,12 @@ test('links of one direction alone are told as such, and nobody is called down',
   const [out = [], into = []] = [0, 1].map((way) =>
     bothWays(16_379).filter((_, index) => index % 2 === way),
   );
-  const comes = finding(look(redisCluster, [...listening, ...into]), 'no-quorum');
+  const comes = getFinding(look(redisCluster, [...listening, ...into]), 'no-quorum');
   assert.match(
     comes.cause,
     /^Only links that the other end opened are up with: 10\.96\.6\.11, 10\.96\.7\.10\./,
   );
-  const goes = finding(look(redisCluster, [...listening, ...out]), 'no-quorum');
+  const goes = getFinding(look(redisCluster, [...listening, ...out]), 'no-quorum');
   assert.match(
     goes.cause,
     /^Only links that this member opened are up with: 10\.96\.6\.11, 10\.96\.7\.10\./,
@@ -97,7 +97,9 @@ test('links of one direction alone are told as such, and nobody is called down',
 
 test('where more are linked than the ensemble has, it is not known who votes', () => {
   const listening = [listens('*:6379'), listens('*:16379')];
-  const report = look(redisCluster, [...listening, ...bothWays(16_379)], { ensemble: ofSize(2) });
+  const report = look(redisCluster, [...listening, ...bothWays(16_379)], {
+    ensemble: createSizedEnsemble(2),
+  });
   assert.deepEqual([report.ready, report.inQuorum, report.verdict], [false, null, 'unknown']);
   assert.equal(checkOf(report, 'majority').status, 'unknown');
   assert.match(checkOf(report, 'majority').reason, /^more members are linked .* --observers$/);

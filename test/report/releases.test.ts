@@ -8,11 +8,15 @@ import type { EnsembleView } from '../../src/model/ensemble.ts';
 import type { PeerAnswer } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { judgeIsolation, NEW_PEER, rememberAnswer } from '../../src/quorum/asked.ts';
-import { viewEnsemble } from '../../src/report/ensemble/ensemble.ts';
-import { rememberSights } from '../../src/report/ensemble/sights.ts';
+import { updateReportTimings } from '../../src/quorum/ensemble/report-timing.ts';
+import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
+import {
+  detectIsolation,
+  EMPTY_PEER_HISTORY,
+  recordPeerResponse,
+} from '../../src/quorum/reachability.ts';
 import { detectEnsembleFindings } from '../../src/report/findings/ensemble.ts';
-import { capturedReports, documentOf, PODS } from './captured-ensemble.ts';
+import { buildDocument, capturedReports, PODS } from './captured-ensemble.ts';
 
 /** Asked a second apart: the peers' second reports were certainly made after this member's own standing. */
 const ASKED_MS = 60_000;
@@ -38,10 +42,10 @@ function together(own: Report, peers: ReadonlyMap<string, unknown>) {
         ),
       ]),
     );
-  const first = rememberSights(undefined, at(1), ASKED_MS, ASKED_MS);
+  const first = updateReportTimings(undefined, at(1), ASKED_MS, ASKED_MS);
   const answers = at(2);
-  const sights = rememberSights(first, answers, ASKED_MS + 1_000, ASKED_MS + 1_000);
-  const view = viewEnsemble({ own, answers, profile: zookeeper, observers: new Set() });
+  const sights = updateReportTimings(first, answers, ASKED_MS + 1_000, ASKED_MS + 1_000);
+  const view = buildEnsembleView({ own, answers, profile: zookeeper, observers: new Set() });
   const codes = detectEnsembleFindings(
     view,
     { roleSinceMs: 0, listSinceMs: 0, sights },
@@ -91,7 +95,7 @@ test('a peer of a newer release is read as far as it is understood, and what it 
   const answers = new Map(
     [...peersOf([newer, leader])].map(([name, one]) => [name, answerWith(one)]),
   );
-  const document = documentOf({ own, answers, profile: zookeeper, observers: new Set() });
+  const document = buildDocument({ own, answers, profile: zookeeper, observers: new Set() });
   const text = ensembleTable(document, { colour: false, width: 100 });
   assert.match(text, /^10\.96\.6\.11: its probe is of another release; /m);
 });
@@ -132,10 +136,10 @@ test('a report of which nothing is understood proves the network, and nothing el
   const timeout: PeerAnswer = { kind: 'timeout', reason: 'no answer' };
   const after = (...answers: readonly PeerAnswer[]) => {
     const memory = answers.reduce(
-      (one, next, at) => rememberAnswer(one, next, at * 1000),
-      NEW_PEER,
+      (one, next, at) => recordPeerResponse(one, next, at * 1000),
+      EMPTY_PEER_HISTORY,
     );
-    return judgeIsolation(new Map([['a', memory]]), answers.length * 1000, 'hub', null).kind;
+    return detectIsolation(new Map([['a', memory]]), answers.length * 1000, 'hub', null).kind;
   };
   assert.equal(after(timeout, timeout, answer, answer), 'connected');
   assert.equal(after(answer, timeout, answer, timeout), 'connected');

@@ -4,11 +4,11 @@ import { test } from 'node:test';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import * as z from 'zod';
 import type { Report } from '../../src/model/report.ts';
-import { publishedSchema, reportSchema } from '../../src/model/report-schema.ts';
+import { reportSchema, toPublishedJsonSchema } from '../../src/model/report-schema.ts';
 import { buildUnobservableReport } from '../../src/report/unobservable.ts';
 import { PEERS, POD } from '../links/rows.ts';
-import { AGENT, lookAt } from '../quorum/judging.ts';
 import { observe } from '../quorum/observation.ts';
+import { AGENT, scanCapture } from '../quorum/scans.ts';
 import { CAPTURES } from '../support/captures.ts';
 
 const MEMBERS = [POD, ...PEERS];
@@ -35,7 +35,7 @@ test('the report of every capture is valid by the JSON Schema', async () => {
   for (const line of lines) {
     const [scenario = '', moment = '', pod = ''] = line.split('\t');
     const root = `${CAPTURES}/zookeeper/${scenario}/${moment}/${pod}`;
-    const report = await lookAt(root, MEMBERS[Number(pod)] ?? '');
+    const report = await scanCapture(root, MEMBERS[Number(pod)] ?? '');
     assertValid(report, `${scenario} ${moment} ${pod}`);
   }
 });
@@ -46,7 +46,7 @@ test('the report of a look that saw nothing is valid by the JSON Schema', () => 
 
 test('the published schema lets pass what a later release adds, and no more', () => {
   const published = new Ajv2020({ formats: { 'date-time': isInstant } }).compile(
-    Object(publishedSchema(reportSchema)),
+    Object(toPublishedJsonSchema(reportSchema)),
   );
   const report = buildUnobservableReport(observe([]), AGENT);
   const later = { ...report.quorum, weight: 1 };

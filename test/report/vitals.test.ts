@@ -2,22 +2,22 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Report } from '../../src/model/report.ts';
 import type { Socket, SocketTable } from '../../src/model/socket.ts';
-import { APP, istioSidecar, member, PEERS, POD, PROXY, row, tableOf } from '../links/rows.ts';
+import { APP, buildTable, istioSidecar, member, PEERS, POD, PROXY, row } from '../links/rows.ts';
 import { VITALS, withVitals } from '../links/vitals.ts';
-import { reportOf } from '../quorum/judging.ts';
+import { scanOnce } from '../quorum/scans.ts';
 
 /** The table of these rows by netlink: each connection of `uid` was heard of so long ago. */
 function byNetlink(
   rows: readonly Socket[],
   heardMs: Readonly<Record<number, number>>,
 ): SocketTable {
-  return withVitals(tableOf(rows), ({ owner }) =>
+  return withVitals(buildTable(rows), ({ owner }) =>
     owner.kind === 'uid' ? { lastHeardMs: heardMs[owner.uid] ?? 0 } : null,
   );
 }
 
 function linksOf(table: SocketTable | readonly Socket[]): Report['links'] {
-  return reportOf(table).links;
+  return scanOnce(table).links;
 }
 
 const LEARNER = [...member(POD, 'other'), row(`${POD}:40000`, `${PEERS[0]}:2888`)];

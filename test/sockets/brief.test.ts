@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Socket, Vitals } from '../../src/model/socket.ts';
+import type { Socket, TcpInfo } from '../../src/model/socket.ts';
 import {
   createDestroyedSocketSink,
   recordShortLivedConnections,
 } from '../../src/sockets/netlink-table.ts';
 import type { TableRow } from '../../src/sockets/table.ts';
-import { row, tableOf } from '../links/rows.ts';
+import { buildTable, row } from '../links/rows.ts';
 import { withVitals } from '../links/vitals.ts';
 
 const LINK = row('10.96.8.10:40000', '10.96.6.11:3888');
 
 /** As it is destroyed, with what it carried. */
-function destroyed(figures: Partial<Vitals>, link: Socket = LINK): Socket {
-  const [socket] = withVitals(tableOf([link]), () => figures).connections;
+function destroyed(figures: Partial<TcpInfo>, link: Socket = LINK): Socket {
+  const [socket] = withVitals(buildTable([link]), () => figures).connections;
   assert.ok(socket);
   return { ...socket, state: 'close' };
 }

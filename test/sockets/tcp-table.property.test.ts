@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import ipaddr from 'ipaddr.js';
 import {
   type Endpoint,
-  fourTuple,
+  formatFourTuple,
   type Socket,
   type SocketTable,
   type TcpState,
@@ -69,7 +69,7 @@ const connection: fc.Arbitrary<Socket> = fc
     accepted: uid !== null,
   }));
 
-const connections = fc.uniqueArray(connection, { maxLength: 12, selector: fourTuple });
+const connections = fc.uniqueArray(connection, { maxLength: 12, selector: formatFourTuple });
 
 test('valid rows are read back as they were printed', () => {
   fc.assert(
@@ -109,7 +109,7 @@ test('no bytes make the scanner fail, or lose the rows that follow on lines of t
       (garbage, family) => {
         const good = Buffer.from(rowText(LINK, { family }));
         const table = scan([...garbage, Buffer.of(MARK), good]);
-        assert.ok(table.connections.some((one) => fourTuple(one) === fourTuple(LINK)));
+        assert.ok(table.connections.some((one) => formatFourTuple(one) === formatFourTuple(LINK)));
       },
     ),
   );
@@ -118,7 +118,7 @@ test('no bytes make the scanner fail, or lose the rows that follow on lines of t
 test('a valid row with any one byte changed is read or refused, and its neighbours are read', () => {
   fc.assert(
     fc.property(connection, fc.nat(), fc.integer({ min: 0, max: 255 }), (one, at, byte) => {
-      fc.pre(byte !== MARK && fourTuple(one) !== fourTuple(LINK));
+      fc.pre(byte !== MARK && formatFourTuple(one) !== formatFourTuple(LINK));
       const text = Buffer.from(rowText(one, { family: familyOf(one) }));
       // The newline stays: without it two rows become one line.
       text[at % (text.length - 1)] = byte;

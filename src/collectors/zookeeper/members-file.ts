@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
+import { getErrorMessage } from '../../model/format.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { Ensemble } from '../../model/settings.ts';
-import { messageOf } from '../../model/words.ts';
 import { MAX_CONFIG_BYTES, readRegularFile } from '../../util/regular-file.ts';
 import { oneAtATime, stampOf } from '../followed-file.ts';
 import { parseMembersFile, unwatchedPort } from './read-members-file.ts';
@@ -78,7 +78,7 @@ export async function watchMembersFile(path: string, podName: string, edges: Mem
       if (next === null) return;
       ensemble = next;
     } catch (error) {
-      edges.onTrouble(messageOf(error));
+      edges.onTrouble(getErrorMessage(error));
     }
     seen = stamp;
   }

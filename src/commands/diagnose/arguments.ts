@@ -3,7 +3,7 @@ import { parseCommandLine, parseOptions } from '../../config/sources.ts';
 import { quote, UsageError } from '../../config/usage-error.ts';
 import { AUTO_PROFILE } from '../../config/values.ts';
 import type { Profile } from '../../model/profile.ts';
-import type { JudgeSettings } from '../../model/settings.ts';
+import type { EvaluationSettings } from '../../model/settings.ts';
 import type { PortOverride } from '../../profiles/index.ts';
 
 /** What `diagnose` is to do. */
@@ -32,7 +32,7 @@ export interface Overrides {
   readonly members: readonly string[] | null;
   readonly observers: readonly string[];
   readonly size: number | null;
-  readonly mesh: JudgeSettings['mesh'];
+  readonly mesh: EvaluationSettings['mesh'];
 }
 
 /** What only a cluster can be asked with. */

@@ -1,5 +1,5 @@
+import { groupBy } from '../../model/collections.ts';
 import { SYMPTOMS_HEADING } from '../../model/findings.ts';
-import { groupBy } from '../../model/indexes.ts';
 import {
   applyStyle,
   formatTable,

@@ -7,7 +7,7 @@ import {
 } from '../../config/sources.ts';
 import { quote, UsageError } from '../../config/usage-error.ts';
 import { AUTO_PROFILE } from '../../config/values.ts';
-import type { Asked } from '../../model/settings.ts';
+import type { QuerySource } from '../../model/settings.ts';
 import { type EnvOverrides, HEALTH_PORT, PROBE_PORT, type SidecarOptions } from './sidecar.ts';
 
 /** What `inject` is to do. */
@@ -29,7 +29,7 @@ export interface AddProbeOptions extends SidecarOptions {
   /** Whether a manifest that shows several systems is an error. */
   readonly auto: boolean;
   /** `null` unless given. */
-  readonly ask: readonly Asked[] | null;
+  readonly ask: readonly QuerySource[] | null;
   /** Ports and members as the user gave them. */
   readonly overrides: EnvOverrides;
   /** Whether to print a policy for the pods of operators instead. */

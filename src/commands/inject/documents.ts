@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { findPasteArtifact } from '../../config/config-file.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { tryParseJson } from '../../kubernetes/objects.ts';
-import { messageOf } from '../../model/words.ts';
+import { getErrorMessage } from '../../model/format.ts';
 import { parseStatefulSet, type StatefulSet } from './manifest.ts';
 
 /** One document of a stream with the text that belongs to it; all texts together are the input. */
@@ -95,7 +95,7 @@ function parseValue(own: string, line: number, stream: string, source: string): 
     return document.toJS();
   } catch (fault) {
     // It would grow beyond measure by its aliases.
-    const reason = messageOf(fault);
+    const reason = getErrorMessage(fault);
     throw new UsageError(`${source} cannot be read: ${reason}; give rendered manifests`);
   }
 }

@@ -2,7 +2,7 @@ import { withErrorContext } from '../../config/sources.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { checkPorts, getBuiltInProfile, portOverride } from '../../config/values.ts';
 import { isProven } from '../../model/profile.ts';
-import type { Asked } from '../../model/settings.ts';
+import type { QuerySource } from '../../model/settings.ts';
 import { PROFILES } from '../../profiles/index.ts';
 import { recogniseContainers } from '../../profiles/recognise.ts';
 import { summarizeContainer } from '../diagnose/collect/pods.ts';
@@ -183,7 +183,7 @@ export function planSidecar(
   }
   // Members whose probes are secured can only be asked with a file that the Secret may not have.
   const asksPeers = hold || (gate && webConfigSecret === null);
-  const usual: readonly Asked[] = [
+  const usual: readonly QuerySource[] = [
     ...(gate && profile.ownWord !== null ? [profile.ownWord] : []),
     ...(asksPeers ? ['peers' as const] : []),
   ];

@@ -1,4 +1,4 @@
-import type { Asked } from '../../model/settings.ts';
+import type { QuerySource } from '../../model/settings.ts';
 
 /** A value as JSON and YAML know it. */
 export type Json =
@@ -44,7 +44,7 @@ export interface MembershipConfig {
 /** What a probe beside one server is to do. */
 export interface SidecarPlan extends SidecarOptions, MembershipConfig {
   readonly profile: string;
-  readonly ask: readonly Asked[];
+  readonly ask: readonly QuerySource[];
 }
 
 /** What an injection puts in one place of a StatefulSet: keys from there down; the key of a list's entry is its `name`. */

@@ -2,12 +2,12 @@ import {
   type EnsembleDocument,
   type EnsembleMember,
   type EnsembleView,
-  ensembleLine,
-  type LinkSign,
-  linkSign,
+  formatEnsembleLine,
+  getLinkStatus,
+  type LinkStatus,
 } from '../../model/ensemble.ts';
-import { roleWord } from '../../model/vocabulary.ts';
-import { memberNames, type ShortName } from '../../model/words.ts';
+import { createNameShortener, type NameShortener } from '../../model/format.ts';
+import { formatRole } from '../../model/vocabulary.ts';
 import {
   alignColumns,
   applyStyle,
@@ -45,8 +45,8 @@ export function linkMatrices(document: EnsembleDocument, form: TerminalFormat): 
   ];
 }
 
-function calling({ members }: EnsembleDocument): ShortName {
-  const short = memberNames(members);
+function calling({ members }: EnsembleDocument): NameShortener {
+  const short = createNameShortener(members);
   return (name) => sanitizeLine(short(name)).replaceAll(' ', '?').slice(0, 64);
 }
 
@@ -57,17 +57,17 @@ const VERDICT_COLOURS: Readonly<Record<EnsembleDocument['verdict'], Style>> = {
   unknown: 'yellow',
 };
 
-function headline(document: EnsembleDocument, called: ShortName, form: TerminalFormat): string {
+function headline(document: EnsembleDocument, called: NameShortener, form: TerminalFormat): string {
   const { verdict, members } = document;
   const answered = members.filter(({ report }) => report !== null).length;
   const word = applyStyle(verdict.toUpperCase(), form, VERDICT_COLOURS[verdict]);
   return [
-    `${word}  ${sanitizeLine(ensembleLine(document, Date.parse(document.at)))}`,
+    `${word}  ${sanitizeLine(formatEnsembleLine(document, Date.parse(document.at)))}`,
     `${leaderWords(document, called)}; ${answered} of ${members.length} members report`,
   ].join('\n');
 }
 
-function leaderWords({ leaders }: EnsembleView, called: ShortName): string {
+function leaderWords({ leaders }: EnsembleView, called: NameShortener): string {
   const names = leaders.map(called);
   if (names.length === 0) return 'no leader seen';
   return names.length === 1 ? `${names[0]} leads` : `${names.join(' and ')} both lead`;
@@ -82,7 +82,7 @@ function legend({ roles }: EnsembleView, { width }: TerminalFormat): string {
 
 function memberRow(
   { name, self, voter, probe, rttMs, report }: EnsembleMember,
-  called: ShortName,
+  called: NameShortener,
 ): readonly Cell[] {
   const asked: Cell =
     probe === 'answered' && rttMs !== null
@@ -94,10 +94,10 @@ function memberRow(
     report.inQuorum === null ? ['?', 'dim'] : report.inQuorum ? ['in', 'green'] : ['out', 'red'];
   const ready: Cell =
     report.ready === null ? ['?', 'dim'] : report.ready ? ['yes', 'green'] : ['no', 'red'];
-  return [title, [roleWord(report.role)], quorum, ready, asked];
+  return [title, [formatRole(report.role)], quorum, ready, asked];
 }
 
-const SIGNS: Readonly<Record<LinkSign, Cell>> = {
+const SIGNS: Readonly<Record<LinkStatus, Cell>> = {
   linked: ['up', 'green'],
   'one-sided': ['one-sided', 'red'],
   troubled: ['troubled', 'yellow'],
@@ -107,12 +107,17 @@ const SIGNS: Readonly<Record<LinkSign, Cell>> = {
 };
 
 /** Formats one matrix. Each row shows how that member sees its connections to the others. */
-function matrix(role: string, view: EnsembleView, called: ShortName, form: TerminalFormat): string {
+function matrix(
+  role: string,
+  view: EnsembleView,
+  called: NameShortener,
+  form: TerminalFormat,
+): string {
   const names = view.members.map(({ name }) => name);
   const rows = names.map((from): readonly Cell[] => [
     [called(from)],
     ...names.map(
-      (to): Cell => (from === to ? ['.', 'dim'] : SIGNS[linkSign(view, role, from, to)]),
+      (to): Cell => (from === to ? ['.', 'dim'] : SIGNS[getLinkStatus(view, role, from, to)]),
     ),
   ]);
   const head: readonly Cell[] = [
@@ -124,7 +129,7 @@ function matrix(role: string, view: EnsembleView, called: ShortName, form: Termi
 
 function noteLines(
   { links, mismatches, members }: EnsembleView,
-  called: ShortName,
+  called: NameShortener,
 ): readonly string[] {
   const oneSided = links
     .filter((link) => link.oneSided)

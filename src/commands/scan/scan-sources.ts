@@ -10,9 +10,9 @@ import type { AskedEvidence, AskedMember, AskedPeers } from '../../model/evidenc
 import type { Names } from '../../model/names.ts';
 import type { Observation } from '../../model/observation.ts';
 import { clientPort, type Profile, peerPorts } from '../../model/profile.ts';
-import type { JudgeSettings } from '../../model/settings.ts';
-import { namesToLookUp } from '../../quorum/members.ts';
-import { EMPTY_MEMORY, matteringRows } from '../../quorum/memory.ts';
+import type { EvaluationSettings } from '../../model/settings.ts';
+import { listNamesToResolve } from '../../quorum/members.ts';
+import { buildRowFilter, INITIAL_STATE } from '../../quorum/state.ts';
 import { assertReadable, readCounters, readKernel, TABLE_FILES } from '../../sockets/proc.ts';
 import { openSource } from '../../sockets/source.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
@@ -26,7 +26,7 @@ type ProcSource = Extract<ScanSource, { kind: 'proc' }>;
 /** Scans a proc file system, or a copy of one, once. Throws if it has no readable socket table. */
 export async function observeProc(
   command: ScanCommand,
-  judge: JudgeSettings,
+  judge: EvaluationSettings,
   source: ProcSource,
 ): Promise<Observation> {
   assertReadable(source.root);
@@ -51,7 +51,7 @@ export async function observeProc(
       reason: 'start',
       counters: readCounters(source.root),
       files: TABLE_FILES,
-      rowFilter: matteringRows(judge, names, EMPTY_MEMORY),
+      rowFilter: buildRowFilter(judge, names, INITIAL_STATE),
       context: {
         ...EMPTY_CONTEXT, names, podAddresses,
         interfaces: source.live ? interfaces.interfaces() : [],
@@ -63,7 +63,7 @@ export async function observeProc(
   return { ...observation, asked: await askOnce(command, judge, observation) };
 }
 
-async function lookUpOnce({ ensemble, identity }: JudgeSettings): Promise<Names> {
+async function lookUpOnce({ ensemble, identity }: EvaluationSettings): Promise<Names> {
   const names = watchNames({
     // A single DNS lookup cannot prove that a pod does not exist.
     isDenied: () => Promise.resolve(false),
@@ -72,14 +72,14 @@ async function lookUpOnce({ ensemble, identity }: JudgeSettings): Promise<Names>
     onFailure: () => {},
   });
   const tooLong = new Promise<void>((resolve) => setTimeout(resolve, NAMES_MS).unref());
-  await Promise.race([names.poll(namesToLookUp(ensemble), true, true), tooLong]);
+  await Promise.race([names.poll(listNamesToResolve(ensemble), true, true), tooLong]);
   return names.answers();
 }
 
 /** Queries the sources that `--ask` enables, once each and in parallel. */
 async function askOnce(
   { ask, listen, envoyAdmin, peerClientConfig, ensemble: wantsEnsemble }: ScanCommand,
-  { ensemble, podName, profile }: JudgeSettings,
+  { ensemble, podName, profile }: EvaluationSettings,
   { names, podAddresses }: Pick<Observation, 'names' | 'podAddresses'>,
 ): Promise<AskedEvidence> {
   const port = clientPort(profile);

@@ -1,6 +1,6 @@
 import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../model/findings.ts';
 import type { Finding, Report } from '../../model/report.ts';
-import { roleWord } from '../../model/vocabulary.ts';
+import { formatRole } from '../../model/vocabulary.ts';
 import { applyStyle, formatTable, type Style, type TerminalFormat } from '../../util/terminal.ts';
 import { wrap, wrapWithIndent } from '../../util/text-layout.ts';
 
@@ -43,7 +43,7 @@ function headline(report: Report, form: TerminalFormat): readonly string[] {
   const { kind, inbound } = report.mesh;
   const delivery = inbound === 'unknown' ? '' : ` (${inbound})`;
   const mesh = kind === 'none' || kind === 'unknown' ? '' : `, mesh ${kind}${delivery}`;
-  const text = `${where}: ${roleWord(report.role)}, ${quorum}, ${report.profile}${mesh}, verdict ${report.verdict}`;
+  const text = `${where}: ${formatRole(report.role)}, ${quorum}, ${report.profile}${mesh}, verdict ${report.verdict}`;
   return labelled(state, text, form, style);
 }
 

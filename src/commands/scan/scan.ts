@@ -1,7 +1,7 @@
 import type { AutoScan, ScanCommand } from '../../config/settings.ts';
 import { describeFileError, UsageError } from '../../config/usage-error.ts';
 import { getBuiltInProfile } from '../../config/values.ts';
-import { ensembleDocument } from '../../model/ensemble.ts';
+import { buildEnsembleDocument } from '../../model/ensemble.ts';
 import type { Observation } from '../../model/observation.ts';
 import type { HostReport, Report } from '../../model/report.ts';
 import { withPorts } from '../../profiles/index.ts';
@@ -12,9 +12,9 @@ import {
   recogniseListeners,
   TELLING_PORTS,
 } from '../../profiles/recognise.ts';
-import { EMPTY_MEMORY } from '../../quorum/memory.ts';
+import { buildEnsembleView } from '../../quorum/ensemble/view.ts';
+import { INITIAL_STATE } from '../../quorum/state.ts';
 import { assess } from '../../report/assess.ts';
-import { viewEnsemble } from '../../report/ensemble/ensemble.ts';
 import { assertReadable, readTables, TABLE_FILES } from '../../sockets/proc.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
 import { readInput } from '../../util/regular-file.ts';
@@ -48,7 +48,7 @@ export async function scan(
   const { evaluation: judge } = command;
   const reports = hosts.map(({ name, observation }) => ({
     name,
-    report: assess(observation, EMPTY_MEMORY, judge).report,
+    report: assess(observation, INITIAL_STATE, judge).report,
   }));
   const [first] = reports;
   const [own] = hosts;
@@ -127,7 +127,10 @@ function ensembleText(
   const { ensemble, podName, profile } = judge;
   const answers = asked.peers?.answer.answers ?? null;
   const observers = observersOf(podName, { ensemble, names, podAddresses });
-  const document = ensembleDocument(own, viewEnsemble({ own, answers, profile, observers }));
+  const document = buildEnsembleDocument(
+    own,
+    buildEnsembleView({ own, answers, profile, observers }),
+  );
   if (output === 'json') return `${JSON.stringify(document, null, 2)}\n`;
   const table = ensembleTable(document, form);
   return document.verdict === 'degraded' && !allowDegraded

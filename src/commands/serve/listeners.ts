@@ -7,7 +7,7 @@ import { evidenceRouter } from '../../http/api.ts';
 import { type AppOptions, createApp, createHealthApp } from '../../http/app.ts';
 import { ensembleOf, type PageSources, pageView } from '../../http/page/view.ts';
 import { type HttpServer, listen, type ServerMaker } from '../../http/server.ts';
-import { ensembleDocument } from '../../model/ensemble.ts';
+import { buildEnsembleDocument } from '../../model/ensemble.ts';
 import { listCheckNames } from '../../report/checks.ts';
 import { readPackageVersion } from '../../util/version.ts';
 import type { WatchedSurroundings } from './surroundings.ts';
@@ -83,7 +83,7 @@ export function createApps(sources: AppDependencies): Apps {
     },
   };
   const ensemble = () =>
-    asked().peers === null ? null : ensembleDocument(agent.report(), ensembleOf(shown));
+    asked().peers === null ? null : buildEnsembleDocument(agent.report(), ensembleOf(shown));
   return {
     app: createApp(agent, {
       ...sources,

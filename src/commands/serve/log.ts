@@ -4,8 +4,8 @@ import sonic from 'sonic-boom';
 import { NO_FINDING, type TransitionHistory } from '../../agent/transitions.ts';
 import type { ServeCommand } from '../../config/settings.ts';
 import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../model/findings.ts';
+import { formatTransitionValue, isNotableTransition, type Transition } from '../../model/format.ts';
 import type { Finding, Report } from '../../model/report.ts';
-import { isNews, type Transition, valueWords } from '../../model/words.ts';
 
 export type Log = Logger;
 
@@ -156,7 +156,7 @@ export function logTransitions(
   }
 
   chronicle.onTransition((transition) => {
-    if (!isNews(transition)) return;
+    if (!isNotableTransition(transition)) return;
     const { kind, from, to, lastedMs, detail } = transition;
     // Findings come and go by themselves: one that flickers must not silence the others.
     const what = kind === 'finding' ? `finding ${to === NO_FINDING ? from : to}` : kind;
@@ -175,8 +175,8 @@ export function logTransitions(
 }
 
 function changeWords({ kind, from, to }: Transition): string {
-  const now = valueWords(kind, to);
-  return kind === 'ready' ? now : `${kind}: ${valueWords(kind, from)} to ${now}`;
+  const now = formatTransitionValue(kind, to);
+  return kind === 'ready' ? now : `${kind}: ${formatTransitionValue(kind, from)} to ${now}`;
 }
 
 function isWorse({ kind, to }: Transition, findings: readonly Finding[]): boolean {

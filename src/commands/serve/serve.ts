@@ -5,8 +5,8 @@ import { trackTransitions } from '../../agent/transitions.ts';
 import { untilRested } from '../../collectors/zookeeper/members-file.ts';
 import { isHostProc, type ServeCommand } from '../../config/settings.ts';
 import type { ScanError } from '../../model/agent-view.ts';
-import type { JudgeSettings } from '../../model/settings.ts';
-import { messageOf } from '../../model/words.ts';
+import { getErrorMessage } from '../../model/format.ts';
+import type { EvaluationSettings } from '../../model/settings.ts';
 import { assertReadable, readKernel } from '../../sockets/proc.ts';
 import { openSource } from '../../sockets/source.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
@@ -42,7 +42,7 @@ export async function serve(command: ServeCommand, io: ServeIo): Promise<number>
     if (typeof running !== 'string') await running.stop(await signalled);
     return 0;
   } catch (error) {
-    io.error(`quorum-probe: ${messageOf(error)}\n`);
+    io.error(`quorum-probe: ${getErrorMessage(error)}\n`);
     return 2;
   } finally {
     await log.flush(LOG_FLUSH_TIMEOUT_MS);
@@ -153,7 +153,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
   };
 }
 
-function logStartup(log: Log, { port, healthPort }: Listeners, judge: JudgeSettings): void {
+function logStartup(log: Log, { port, healthPort }: Listeners, judge: EvaluationSettings): void {
   const { profile, podName: member, service } = judge;
   const name = service.from === 'none' ? null : service.name;
   const fields = { profile: profile.name, member, service: name, serviceFrom: service.from };

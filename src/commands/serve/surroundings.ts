@@ -11,12 +11,12 @@ import { portsFromFile } from '../../collectors/zookeeper/read-members-file.ts';
 import type { ServeCommand, Settings } from '../../config/settings.ts';
 import type { ScanError } from '../../model/agent-view.ts';
 import type { AskedEvidence, AskedMember } from '../../model/evidence.ts';
+import { getErrorMessage } from '../../model/format.ts';
 import { clientPort, peerPorts } from '../../model/profile.ts';
 import type { NodeLoad } from '../../model/report.ts';
 import type { Address } from '../../model/socket.ts';
-import { messageOf } from '../../model/words.ts';
 import { withPorts } from '../../profiles/index.ts';
-import { namesToLookUp, observerNames, resolveMembers } from '../../quorum/members.ts';
+import { listNamesToResolve, listObserverNames, resolveMembers } from '../../quorum/members.ts';
 import { readSettings } from '../../util/regular-file.ts';
 
 interface SurroundingsEdges {
@@ -101,12 +101,16 @@ export async function watchSurroundings(
   function read(): void {
     void members.poll();
     void certificate.poll();
-    void names.poll(namesToLookUp(members.ensemble()), last === null || isWaiting(last), isUrgent);
+    void names.poll(
+      listNamesToResolve(members.ensemble()),
+      last === null || isWaiting(last),
+      isUrgent,
+    );
     isUrgent = false;
     try {
       interfaces.refresh();
     } catch (error) {
-      const reason = messageOf(error);
+      const reason = getErrorMessage(error);
       onTrouble('interfaces-unreadable', 'interfaces', reason);
     }
   }
@@ -187,7 +191,7 @@ export async function withFilePorts<Command extends Settings>(command: Command):
       evaluation: { ...judge, ensemble, profile: withPorts(profile, override) },
     };
   } catch (error) {
-    const reason = messageOf(error);
+    const reason = getErrorMessage(error);
     throw new Error(`members file ${membersFile}: ${reason}`);
   }
 }
@@ -230,7 +234,7 @@ export function observersOf(
   podName: string,
   { ensemble, names, podAddresses }: Pick<PodContext, 'ensemble' | 'names' | 'podAddresses'>,
 ): ReadonlySet<string> {
-  return observerNames(resolveMembers(ensemble, names, podName, podAddresses ?? []), podName);
+  return listObserverNames(resolveMembers(ensemble, names, podName, podAddresses ?? []), podName);
 }
 
 /** Only configured members are ever asked. */

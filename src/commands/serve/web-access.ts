@@ -3,8 +3,8 @@ import { followFiles, pemText, type ReadText } from '../../collectors/followed-f
 import type { ServeCommand } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import type { TlsMaterial, TlsServerMaker } from '../../http/tls.ts';
+import { getErrorMessage } from '../../model/format.ts';
 import type { TlsServerConfig, WebConfig } from '../../model/web-config.ts';
-import { messageOf } from '../../model/words.ts';
 import { MAX_CONFIG_BYTES } from '../../util/regular-file.ts';
 
 /** How often the files are checked for new certificates and passwords. */
@@ -145,7 +145,7 @@ async function readTlsMaterial(
   try {
     checkMaterial(material);
   } catch (error) {
-    const reason = messageOf(error);
+    const reason = getErrorMessage(error);
     throw new UsageError(
       `${path}: certificate, key and client_ca of tls_server_config cannot be used: ${reason}; give PEM files that belong together`,
     );

@@ -1,4 +1,4 @@
-import { verdictChange } from '../../model/agent-view.ts';
+import { toVerdictChangeKey } from '../../model/agent-view.ts';
 import { FINDING_SEVERITIES } from '../../model/findings.ts';
 import type { PeerReport } from '../../model/report.ts';
 import { CHECK_STATUSES, MEMBER_ROLES, STOP_STATES, VERDICTS } from '../../model/vocabulary.ts';
@@ -19,7 +19,7 @@ const verdictChanges: Series = {
   samples: ({ totals }) =>
     VERDICTS.flatMap((from) =>
       VERDICTS.filter((to) => to !== from).map((to) =>
-        sample({ from, to }, totals.verdictChanges.get(verdictChange(from, to)) ?? 0),
+        sample({ from, to }, totals.verdictChanges.get(toVerdictChangeKey(from, to)) ?? 0),
       ),
     ),
 };

@@ -1,5 +1,11 @@
+import { groupBy } from '../../model/collections.ts';
 import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../model/findings.ts';
-import { groupBy } from '../../model/indexes.ts';
+import {
+  formatDuration,
+  formatTransitionValue,
+  isNotableTransition,
+  type Transition,
+} from '../../model/format.ts';
 import {
   type CheckStatus,
   type Finding,
@@ -7,7 +13,6 @@ import {
   NOT_APPLICABLE,
   type Report,
 } from '../../model/report.ts';
-import { duration, isNews, type Transition, valueWords } from '../../model/words.ts';
 import { type Markup, mark, markup, NOTHING } from './markup.ts';
 import type { PageState } from './view.ts';
 import { clockTime, counted, phaseOf, seesSockets } from './words.ts';
@@ -73,7 +78,9 @@ const NO_FINDING = 'none';
 
 /** The last changes, the newest first: those of one moment together, whose time is a link to it. */
 export function eventsSection({ transitions }: PageState): Markup {
-  const moments = [...groupBy(transitions.filter(isNews), ({ at }) => at)].toReversed();
+  const moments = [
+    ...groupBy(transitions.filter(isNotableTransition), ({ at }) => at),
+  ].toReversed();
   if (moments.length === 0) return NOTHING;
   const items = moments.slice(0, MOST_EVENTS).map(([at, changes]) => {
     const details = new Set(changes.map(({ detail }) => detail).filter((detail) => detail !== ''));
@@ -85,13 +92,13 @@ export function eventsSection({ transitions }: PageState): Markup {
 
 /** A finding begins or is resolved; everything else goes from one value to another. */
 function words({ kind, from, to, lastedMs }: Transition): Markup {
-  const after = lastedMs === null ? '' : ` after ${duration(lastedMs)}`;
+  const after = lastedMs === null ? '' : ` after ${formatDuration(lastedMs)}`;
   if (kind === 'finding') {
     return to === NO_FINDING
       ? markup`<strong>${from}</strong> resolved${after}`
       : markup`<strong>${to}</strong> found`;
   }
-  const [before, now] = [valueWords(kind, from), valueWords(kind, to)];
+  const [before, now] = [formatTransitionValue(kind, from), formatTransitionValue(kind, to)];
   if (kind === 'ready') return markup`<strong>${now}</strong>${after}`;
   return markup`${kind} ${before} <span aria-hidden="true">→</span><span class="unseen">to</span> <strong>${now}</strong>${after}`;
 }

@@ -1,4 +1,4 @@
-import { groupBy } from '../../model/indexes.ts';
+import { groupBy } from '../../model/collections.ts';
 import type { MemberRole, PeerReport, Report } from '../../model/report.ts';
 import type { PageState } from './view.ts';
 

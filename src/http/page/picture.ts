@@ -1,8 +1,8 @@
-import { type EnsembleLink, jointSign } from '../../model/ensemble.ts';
+import { type EnsembleLink, getCombinedLinkStatus } from '../../model/ensemble.ts';
+import { formatDuration, type NameShortener } from '../../model/format.ts';
 import { isPeerPort } from '../../model/profile.ts';
 import type { CheckStatus, PortReport, Report } from '../../model/report.ts';
-import { roleWord } from '../../model/vocabulary.ts';
-import { duration, type ShortName } from '../../model/words.ts';
+import { formatRole } from '../../model/vocabulary.ts';
 import { type Lane, type LaneState, type PeerFigure, peerFigures } from './lanes.ts';
 import { type Markup, markup, NOTHING, STAR } from './markup.ts';
 import { STAGE_WORDS, standingOf } from './timeline.ts';
@@ -44,13 +44,13 @@ function drawProxy({ mesh }: Report): Markup {
 }
 
 /** This member: name, role, what the server says of itself, and each port with its listener and its load. */
-function drawMember(state: PageState, short: ShortName): Markup {
+function drawMember(state: PageState, short: NameShortener): Markup {
   const { report } = state;
   const { mode = null, version = null } = report.asked.srvr ?? {};
   const word = [mode, version].filter((one) => one !== null).join(', ');
   return markup`<div class="member ${toneOf(report)}"><p class="tag">this member</p>
 <p class="name">${short(report.member.name)}</p>
-<p class="role">${report.role === 'leader' ? STAR : NOTHING}${roleWord(report.role)}</p>
+<p class="role">${report.role === 'leader' ? STAR : NOTHING}${formatRole(report.role)}</p>
 ${word === '' ? NOTHING : markup`<p class="tag">the server says: ${word}</p>`}
 <ul class="ports">${servingPorts(report).map((port) => drawPort(state, port))}</ul></div>`;
 }
@@ -106,7 +106,7 @@ function listenerWords({ listener }: PortReport): string {
 }
 
 /** A peer with the lines that lead to it, and what its own probe says where that is asked. */
-function drawPeer({ report, ensemble }: PageState, peer: PeerFigure, short: ShortName): Markup {
+function drawPeer({ report, ensemble }: PageState, peer: PeerFigure, short: NameShortener): Markup {
   const { name, addresses, status, role, lanes } = peer;
   const words = statusWords(peer);
   const member = ensemble.members.find((one) => one.name === name);
@@ -116,7 +116,7 @@ function drawPeer({ report, ensemble }: PageState, peer: PeerFigure, short: Shor
 <ul class="lanes">${lanes.map(drawLane)}</ul>
 <div class="box"><p class="name" title="${name}">${role === 'leader' ? STAR : NOTHING}${short(name)}</p>
 ${others === '' ? NOTHING : markup`<p class="address">${others}</p>`}
-<p class="status">${role === 'unknown' || role === 'absent' ? '' : `${roleWord(role)} · `}${words}</p>${told === null ? NOTHING : markup`<p class="stage ${told}">${member?.voter === false ? 'observer · ' : ''}${STAGE_WORDS[told]}</p>`}</div></li>`;
+<p class="status">${role === 'unknown' || role === 'absent' ? '' : `${formatRole(role)} · `}${words}</p>${told === null ? NOTHING : markup`<p class="stage ${told}">${member?.voter === false ? 'observer · ' : ''}${STAGE_WORDS[told]}</p>`}</div></li>`;
 }
 
 const NO_LINK_NEEDED = 'no link needed';
@@ -155,12 +155,14 @@ function laneWords({ state, links }: Lane): string {
       const rttMs = longest(links.map(({ vitals }) => vitals?.rttMs));
       const heardMs = longest(links.map(({ vitals }) => vitals?.lastHeardMs));
       const trip = rttMs === null ? [] : [`${rttMs.toFixed(rttMs < 10 ? 1 : 0)} ms`];
-      return [...trip, ...(heardMs === null ? [] : [`heard ${duration(heardMs)} ago`])].join(' · ');
+      return [...trip, ...(heardMs === null ? [] : [`heard ${formatDuration(heardMs)} ago`])].join(
+        ' · ',
+      );
     }
     case 'stalled': {
       const stalledMs = longest(links.map((link) => link.stalledMs));
       const bytes = links.reduce((sum, { unackedBytes }) => sum + unackedBytes, 0);
-      const since = stalledMs === null ? '' : ` ${duration(stalledMs)}`;
+      const since = stalledMs === null ? '' : ` ${formatDuration(stalledMs)}`;
       return `stalled${since}${bytes > 0 ? ` · ${size(bytes)}` : ''}`;
     }
     case 'idle':
@@ -180,10 +182,11 @@ function longest(times: readonly (number | null | undefined)[]): number | null {
 }
 
 /** Needed links that do not work by what the members say together, those among other members too. */
-function brokenLinks({ ensemble }: PageState, short: ShortName): Markup {
+function brokenLinks({ ensemble }: PageState, short: NameShortener): Markup {
   const broken = ensemble.links.filter(
     (link) =>
-      link.need !== 'not-needed' && ['missing', 'one-sided', 'troubled'].includes(jointSign(link)),
+      link.need !== 'not-needed' &&
+      ['missing', 'one-sided', 'troubled'].includes(getCombinedLinkStatus(link)),
   );
   if (!ensemble.asked || broken.length === 0) return NOTHING;
   return markup`<h3>Links that do not work</h3><ul class="broken-links">${broken
@@ -191,10 +194,10 @@ function brokenLinks({ ensemble }: PageState, short: ShortName): Markup {
     .map((link) => drawBroken(link, short))}</ul>`;
 }
 
-function drawBroken(link: EnsembleLink, short: ShortName): Markup {
+function drawBroken(link: EnsembleLink, short: NameShortener): Markup {
   const { between, role, sight, oneSided } = link;
   const [a, b] = between;
   const who = oneSided ? `: only ${short(sight[0] === 'up' ? a : b)} has it` : '';
-  const sign = jointSign(link);
+  const sign = getCombinedLinkStatus(link);
   return markup`<li class="${sign}"><strong>${short(a)} – ${short(b)}</strong> ${role} ${sign}${who}</li>`;
 }

@@ -1,6 +1,6 @@
-import { ensembleLine } from '../../model/ensemble.ts';
+import { formatEnsembleLine } from '../../model/ensemble.ts';
+import { formatDuration, getFirstDnsLabel } from '../../model/format.ts';
 import type { Report } from '../../model/report.ts';
-import { duration, firstLabel } from '../../model/words.ts';
 import { checksSection, eventsSection, findingsSection } from './findings.ts';
 import { type Markup, mark, markup, NOTHING, TITLE_SIGN, unsafeMarkup } from './markup.ts';
 import { picture } from './picture.ts';
@@ -35,13 +35,13 @@ export function renderPage(state: PageState, script: string): string {
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
-<title>${TITLE_SIGN[tone]} ${stateWord(report)} · ${firstLabel(report.member.name)}</title>
+<title>${TITLE_SIGN[tone]} ${stateWord(report)} · ${getFirstDnsLabel(report.member.name)}</title>
 <link rel="icon" href="data:,">
 <style>${unsafeMarkup(style)}</style>
 </head>
 <body>
 <header>
-<p class="who"><strong title="${report.member.name}">${firstLabel(report.member.name)}</strong><span>${profile.title} · quorum-probe</span></p>
+<p class="who"><strong title="${report.member.name}">${getFirstDnsLabel(report.member.name)}</strong><span>${profile.title} · quorum-probe</span></p>
 <p id="stream"><span class="dot" aria-hidden="true"></span><span id="stream-words">State of ${at} · <a href="">reload</a></span></p>
 </header>
 <main>
@@ -107,7 +107,7 @@ function together({ report, ensemble: { asked }, nowMs }: PageState): Markup {
   const [tone, word] = isElecting
     ? (['settling', 'electing'] as const)
     : ([ensemble.verdict, ensemble.verdict] as const);
-  return markup`<p class="together ${tone}">${mark(tone)}<span><strong>Ensemble ${word}</strong> ${ensembleLine(ensemble, nowMs)}</span></p>`;
+  return markup`<p class="together ${tone}">${mark(tone)}<span><strong>Ensemble ${word}</strong> ${formatEnsembleLine(ensemble, nowMs)}</span></p>`;
 }
 
 /** Kinds of changes by which the headline changes. */
@@ -119,7 +119,7 @@ function sinceWords({ report, transitions, nowMs }: PageState): Markup {
   const since = last?.at ?? report.readiness.since;
   const heldMs = since === null ? Number.NaN : nowMs - Date.parse(since);
   if (since === null || !(heldMs >= 1_000)) return NOTHING;
-  return markup` <small>for ${duration(heldMs)}</small>`;
+  return markup` <small>for ${formatDuration(heldMs)}</small>`;
 }
 
 /** Readiness in a word, and its colour. */

@@ -1,7 +1,7 @@
 import type { MemberReport, PeerAnswer } from '../../model/evidence.ts';
+import type { NameShortener } from '../../model/format.ts';
+import { formatDuration } from '../../model/format.ts';
 import type { Report } from '../../model/report.ts';
-import type { ShortName } from '../../model/words.ts';
-import { duration } from '../../model/words.ts';
 import { type Markup, markup, NOTHING } from './markup.ts';
 
 /** The time that one column stands for: what happened within it is shown by the worst of it. */
@@ -147,7 +147,7 @@ export const STAGE_WORDS: Readonly<Record<Stage, string>> = {
 };
 
 /** Each member's role, readiness and silence over the last half hour; empty before the first scan. */
-export function timelineSection(timeline: Timeline, nowMs: number, short: ShortName): Markup {
+export function timelineSection(timeline: Timeline, nowMs: number, short: NameShortener): Markup {
   const rows = [...timeline]
     .map(([name, runs]) => ({ name, runs: drawnRuns(runs, nowMs) }))
     .filter(({ runs }) => runs.length > 0)
@@ -189,7 +189,9 @@ function spoken(runs: readonly Run[]): string {
     const columns = runs
       .filter((run) => run.stage === stage)
       .reduce((sum, { from, to }) => sum + to - from, 0);
-    return columns === 0 ? [] : [`${STAGE_WORDS[stage]} for ${duration(columns * COLUMN_MS)}`];
+    return columns === 0
+      ? []
+      : [`${STAGE_WORDS[stage]} for ${formatDuration(columns * COLUMN_MS)}`];
   });
   return `of the last 30 minutes: ${parts.join(', ')}`;
 }

@@ -1,10 +1,10 @@
 import type { AgentView } from '../../model/agent-view.ts';
 import type { EnsembleView } from '../../model/ensemble.ts';
 import type { AskedEvidence } from '../../model/evidence.ts';
+import type { Transition } from '../../model/format.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { Report } from '../../model/report.ts';
-import type { Transition } from '../../model/words.ts';
-import { viewEnsemble } from '../../report/ensemble/ensemble.ts';
+import { buildEnsembleView } from '../../quorum/ensemble/view.ts';
 import { NO_TIMELINE, rememberStandings, standingsIn, type Timeline } from './timeline.ts';
 
 /** Everything the status page shows, at one moment. */
@@ -76,5 +76,5 @@ export function ensembleOf({
 }: Pick<PageSources, 'view' | 'asked' | 'profile' | 'observers'>): EnsembleView {
   const { peers } = asked();
   const answers = peers?.answer.answers ?? null;
-  return viewEnsemble({ own: view.report(), answers, profile, observers: observers() });
+  return buildEnsembleView({ own: view.report(), answers, profile, observers: observers() });
 }

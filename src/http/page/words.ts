@@ -1,8 +1,8 @@
 import { groupFindingsByCause } from '../../model/findings.ts';
+import { createNameShortener, type NameShortener } from '../../model/format.ts';
 import type { Profile } from '../../model/profile.ts';
 import { readinessText } from '../../model/readiness.ts';
 import type { CheckStatus, MemberRole, Report } from '../../model/report.ts';
-import { memberNames, type ShortName } from '../../model/words.ts';
 import type { Tone } from './markup.ts';
 import type { PageState } from './view.ts';
 
@@ -107,6 +107,6 @@ function sentence(text: string): string {
 }
 
 /** What a member is called on the page: its pod, where that tells it from the others. */
-export function namesIn({ report, ensemble }: PageState): ShortName {
-  return memberNames([...report.peers, report.member, ...ensemble.members]);
+export function namesIn({ report, ensemble }: PageState): NameShortener {
+  return createNameShortener([...report.peers, report.member, ...ensemble.members]);
 }

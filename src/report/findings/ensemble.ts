@@ -1,18 +1,22 @@
 import type { EnsembleView } from '../../model/ensemble.ts';
+import { createNameShortener } from '../../model/format.ts';
 import type { Advice, Profile } from '../../model/profile.ts';
-import { memberNames } from '../../model/words.ts';
-import type { Isolation } from '../../quorum/asked.ts';
-import type { Scene } from '../../quorum/scene.ts';
-import { type PartialPartition, partitionWords } from '../ensemble/partition.ts';
-import { isInside } from '../ensemble/report-ensemble.ts';
-import { contemporaries, type Moments, madeAfter } from '../ensemble/sights.ts';
+import { describePartition, type PartialPartition } from '../../quorum/ensemble/partition.ts';
+import {
+  findConcurrentLeaders,
+  isReportNewerThan,
+  type ReportTimeline,
+} from '../../quorum/ensemble/report-timing.ts';
+import { reportsQuorum } from '../../quorum/ensemble/summary.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import type { Isolation } from '../../quorum/reachability.ts';
 import { formatNames, truncateList } from '../format.ts';
 import type { FindingDraft } from './finding.ts';
 
 /** What the members' reports say together and none of them alone, as far as they are of the same time. */
 export function detectEnsembleFindings(
   view: EnsembleView,
-  moments: Moments,
+  moments: ReportTimeline,
   advice: Advice,
 ): FindingDraft[] {
   const found = [duplicateLeader(view, moments, advice), memberListMismatch(view, moments, advice)];
@@ -25,13 +29,13 @@ export function detectEnsembleFindings(
  */
 function duplicateLeader(
   { members }: EnsembleView,
-  moments: Moments,
+  moments: ReportTimeline,
   advice: Advice,
 ): FindingDraft | null {
   const claiming = members.filter(
     ({ report }) => report?.role === 'leader' && report.schema === 'same',
   );
-  const leading = contemporaries(claiming, moments);
+  const leading = findConcurrentLeaders(claiming, moments);
   if (leading.length === 0) return null;
   const withMajority = leading.filter(({ report }) => report?.inQuorum === true);
   return {
@@ -50,11 +54,11 @@ function duplicateLeader(
 
 function memberListMismatch(
   view: EnsembleView,
-  moments: Moments,
+  moments: ReportTimeline,
   { memberList, memberListChanges }: Advice,
 ): FindingDraft | null {
   const mismatches = view.mismatches.filter(({ name }) =>
-    madeAfter(moments, name, moments.listSinceMs),
+    isReportNewerThan(moments, name, moments.listSinceMs),
   );
   if (mismatches.length === 0) return null;
   return {
@@ -74,9 +78,9 @@ function memberListMismatch(
 }
 
 /** This member hears of no majority any more, before its own sockets notice. */
-export function isolated(scene: Scene): FindingDraft | null {
-  const { observation, settings, standing } = scene;
-  return buildIsolationFinding(standing.isolation, observation.nowMs, settings.profile.advice);
+export function isolated(evaluation: Evaluation): FindingDraft | null {
+  const { observation, settings, quorumStatus } = evaluation;
+  return buildIsolationFinding(quorumStatus.isolation, observation.nowMs, settings.profile.advice);
 }
 
 export function buildIsolationFinding(
@@ -107,8 +111,8 @@ export function buildPartitionFindings(
   profile: Pick<Profile, 'title'>,
 ): FindingDraft[] {
   if (partition === null) return [];
-  const short = memberNames(view.members);
-  const isHeld = view.members.some(isInside);
+  const short = createNameShortener(view.members);
+  const isHeld = view.members.some(reportsQuorum);
   const seen = view.reaches.filter(({ from, to }) =>
     partition.pairs.some(({ between }) => between.includes(from) && between.includes(to)),
   );
@@ -117,7 +121,7 @@ export function buildPartitionFindings(
       code: 'partial-partition',
       ...(isHeld ? { weight: 'lesser' as const } : {}),
       certainty: partition.certainty,
-      summary: `${partitionWords(partition, short)}.`,
+      summary: `${describePartition(partition, short)}.`,
       evidence: truncateList(
         seen.map(({ from, to, reach }) => `${short(from)} on ${short(to)}: ${reach}`),
       ),

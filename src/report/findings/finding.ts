@@ -1,6 +1,6 @@
 import { FINDING_CODES, type FindingCode, REDUCED_SEVERITIES } from '../../model/findings.ts';
 import type { Finding } from '../../model/report.ts';
-import type { Scene } from '../../quorum/scene.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
 
 /** A diagnosed cause before its severity is added. */
 export interface FindingDraft {
@@ -22,15 +22,15 @@ export type Explanation = Pick<FindingDraft, 'cause' | 'remedy'>;
  * where nothing contradicts it, and that is an assumption. A listener of another owner than the server's
  * may be the server all the same, come back as another user.
  */
-export function getAbsenceCertainty({ folded }: Scene): FindingDraft['certainty'] {
-  const { coverage, foreign } = folded;
+export function getAbsenceCertainty({ sockets }: Evaluation): FindingDraft['certainty'] {
+  const { coverage, foreign } = sockets;
   const isAssumed = coverage.kind === 'listing' && coverage.basis === 'assumed';
   const othersListen = foreign.some(({ state }) => state === 'listen');
   return isAssumed || othersListen ? 'suspected' : 'confirmed';
 }
 
 /** Looks for one cause; `null` where the scene does not show it. */
-export type Detector = (scene: Scene) => FindingDraft | readonly FindingDraft[] | null;
+export type Detector = (evaluation: Evaluation) => FindingDraft | readonly FindingDraft[] | null;
 
 /** Diagnoses as findings of the report, in the catalogue's order. */
 export function finalizeFindings(diagnoses: readonly FindingDraft[]): Finding[] {

@@ -1,7 +1,7 @@
 import type { FindingCode } from '../../model/findings.ts';
 import type { Finding, NodeLoad } from '../../model/report.ts';
-import { holdsFor } from '../../quorum/held.ts';
-import type { Scene } from '../../quorum/scene.ts';
+import { holdsFor } from '../../quorum/conditions.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
 import { isolated } from './ensemble.ts';
 import { type Detector, type FindingDraft, finalizeFindings } from './finding.ts';
 import { linkFindings } from './links.ts';
@@ -23,10 +23,13 @@ const FINDS: readonly Detector[] = [
 ];
 
 /** Every cause that the scene, and the members together, show; the one to read first in front. */
-export function detectFindings(scene: Scene, together: readonly FindingDraft[]): Finding[] {
-  const shortage = shortageOf(scene.observation.node);
-  const isPassing = isStarting(scene) || isElecting(scene);
-  const found = [...FINDS.flatMap((find) => find(scene) ?? []), ...together];
+export function detectFindings(
+  evaluation: Evaluation,
+  together: readonly FindingDraft[],
+): Finding[] {
+  const shortage = shortageOf(evaluation.observation.node);
+  const isPassing = isStarting(evaluation) || isElecting(evaluation);
+  const found = [...FINDS.flatMap((find) => find(evaluation) ?? []), ...together];
   const findings = finalizeFindings(
     found.map((one): FindingDraft => {
       if (isPassing && PASSING.has(one.code)) return { ...one, weight: 'lesser' };
@@ -36,7 +39,7 @@ export function detectFindings(scene: Scene, together: readonly FindingDraft[]):
   // Some servers open their client port only in a quorum: what keeps them out of it comes first then.
   const cause = findings.find(({ code }) => code === 'no-quorum');
   const isConsequence =
-    scene.standing.role === 'member' && findings[0]?.code === 'client-port-closed';
+    evaluation.quorumStatus.role === 'member' && findings[0]?.code === 'client-port-closed';
   return cause !== undefined && isConsequence
     ? [cause, ...findings.filter((finding) => finding !== cause)]
     : findings;
@@ -54,17 +57,18 @@ const START_MS = 30_000;
 /** Elections are over within this, also where a member that is gone must first be given up. */
 const ELECTION_MS = 10_000;
 
-function isStarting({ standing, persistence }: Scene): boolean {
-  return standing.role !== 'absent' && !holdsFor(persistence, 'server runs', START_MS);
+function isStarting({ quorumStatus, history }: Evaluation): boolean {
+  return quorumStatus.role !== 'absent' && !holdsFor(history, 'server runs', START_MS);
 }
 
 /** Whether a majority is together and elects. */
-function isElecting(scene: Scene): boolean {
-  const { standing, majority } = scene;
-  const { role } = standing;
+function isElecting(evaluation: Evaluation): boolean {
+  const { quorumStatus, majority } = evaluation;
+  const { role } = quorumStatus;
   if (role !== 'looking' && role !== 'leader') return false;
-  const isTogether = majority === null || countLinksUp(scene, scene.folded.links) + 1 >= majority;
-  return isTogether && !holdsFor(scene.persistence, `role ${role}`, ELECTION_MS);
+  const isTogether =
+    majority === null || countLinksUp(evaluation, evaluation.sockets.links) + 1 >= majority;
+  return isTogether && !holdsFor(evaluation.history, `role ${role}`, ELECTION_MS);
 }
 
 /** Findings of silence, hangs and slow peers, which a node that is short of CPU or memory explains too. */

@@ -1,22 +1,22 @@
-import { stallOf } from '../../links/stall.ts';
+import { detectStall } from '../../links/stall.ts';
 import { isOpen } from '../../model/link.ts';
 import { dialsBothWays, isPeerPort } from '../../model/profile.ts';
 import type { Counters } from '../../model/report.ts';
 import type { Address, Socket } from '../../model/socket.ts';
-import type { Silence } from '../../quorum/heartbeat.ts';
-import { holdsFor, isOnlyLook } from '../../quorum/held.ts';
+import { holdsFor, isOneShot } from '../../quorum/conditions.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import type { PeerSilence } from '../../quorum/heartbeat.ts';
 import {
-  isAttempt,
+  getLinksByRole,
+  groupRoleRowsByPeer,
   isLinkSeenTwice,
+  isPendingConnect,
   isSeenTwice,
   isUsable,
-  linksWithPeers,
-  rowsByPeerOn,
 } from '../../quorum/links.ts';
-import { formerMember, observerCount } from '../../quorum/members.ts';
-import { seesConnections } from '../../quorum/membership.ts';
-import type { Scene } from '../../quorum/scene.ts';
-import { votersMissing } from '../../quorum/standing.ts';
+import { countObservers, findFormerMember } from '../../quorum/members.ts';
+import { coversAllConnections } from '../../quorum/membership.ts';
+import { countMissingVoters } from '../../quorum/quorum-status.ts';
 import {
   formatEvidence,
   formatLinkEvidence,
@@ -48,27 +48,27 @@ export const linkFindings: readonly Detector[] = [
   keepaliveOff,
 ];
 
-function stalledLink(scene: Scene): FindingDraft | null {
-  const { persistence, folded, named, members, standing } = scene;
-  const links = scene.folded.links.filter(
-    (link) => link.state === 'stalled' && !isUsable(link, persistence),
+function stalledLink(evaluation: Evaluation): FindingDraft | null {
+  const { history, sockets, addressHistory: named, members, quorumStatus } = evaluation;
+  const links = evaluation.sockets.links.filter(
+    (link) => link.state === 'stalled' && !isUsable(link, history),
   );
-  const captured = folded.capturedPeers.flatMap(({ rows }) =>
-    rows.filter((row) => stallOf(row) === 'retransmission'),
+  const captured = sockets.capturedPeers.flatMap(({ rows }) =>
+    rows.filter((row) => detectStall(row) === 'retransmission'),
   );
   const rows = [
-    ...links.flatMap((link) => link.rows.filter((row) => stallOf(row) !== null)),
+    ...links.flatMap((link) => link.rows.filter((row) => detectStall(row) !== null)),
     ...captured,
-  ].filter((row) => swallows(scene, row) === null);
+  ].filter((row) => swallows(evaluation, row) === null);
   if (rows.length === 0) return null;
-  const names = formatNames(rows.map(({ remote }) => formatPeer(scene, remote.address)));
+  const names = formatNames(rows.map(({ remote }) => formatPeer(evaluation, remote.address)));
   const bytes = rows.reduce((sum, row) => sum + row.txQueueBytes, 0);
   const found = {
     code: 'stalled-link',
     certainty: 'confirmed',
     evidence: formatSockets(rows),
   } as const;
-  if (rows.every((row) => stallOf(row) === 'zero-window')) {
+  if (rows.every((row) => detectStall(row) === 'zero-window')) {
     return {
       ...found,
       summary: `Not reading any more: ${names}. A closed window holds back ${bytes} bytes.`,
@@ -77,10 +77,10 @@ function stalledLink(scene: Scene): FindingDraft | null {
     };
   }
   const moved = rows.flatMap(
-    ({ remote }) => formerMember(named, members, remote.address)?.member.name ?? [],
+    ({ remote }) => findFormerMember(named, members, remote.address)?.member.name ?? [],
   );
   // Seen on a real cluster after a cut: a server writes on to the address of a pod that was replaced meanwhile.
-  const mustRestart = moved.length === rows.length && standing.inQuorum.kind !== 'in';
+  const mustRestart = moved.length === rows.length && quorumStatus.inQuorum.kind !== 'in';
   return {
     ...found,
     summary: `Not answering on an open connection: ${names}. ${bytes === 0 ? 'Keepalive probes' : `${bytes} bytes of data`} are sent again and again.`,
@@ -93,14 +93,14 @@ function stalledLink(scene: Scene): FindingDraft | null {
 }
 
 /** Peers that were heard at each heartbeat and are heard no more. */
-function silentPeer(scene: Scene): FindingDraft | null {
-  const { persistence, folded, silences: all, settings, standing } = scene;
-  const role = persistence.quorumRole ?? '';
-  const rows = rowsByPeerOn(folded, role);
+function silentPeer(evaluation: Evaluation): FindingDraft | null {
+  const { history, sockets, silences: all, settings, quorumStatus } = evaluation;
+  const role = history.quorumRole ?? '';
+  const rows = groupRoleRowsByPeer(sockets, role);
   const rowsOf = (peer: Address): readonly Socket[] => rows.get(peer) ?? [];
   // Where the kernel has seen that the peer does not answer, `stalled-link` says it already.
   const silences = all.filter(
-    ({ peers }) => !peers.some((peer) => rowsOf(peer).some((row) => stallOf(row) !== null)),
+    ({ peers }) => !peers.some((peer) => rowsOf(peer).some((row) => detectStall(row) !== null)),
   );
   const [first] = silences;
   if (first === undefined) return null;
@@ -109,14 +109,16 @@ function silentPeer(scene: Scene): FindingDraft | null {
   const { title, advice } = settings.profile;
   // A leader that sends nothing either may be the silent one.
   const isOwn =
-    standing.role === 'leader' &&
+    quorumStatus.role === 'leader' &&
     peers.every((peer) =>
-      rowsOf(peer).every(({ vitals }) => (vitals?.lastSentMs ?? 0) >= first.patience.findsAfterMs),
+      rowsOf(peer).every(({ vitals }) => (vitals?.lastSentMs ?? 0) >= first.thresholds.warnAfterMs),
     );
   return {
     code: 'silent-peer',
-    certainty: silences.some(({ second }) => second !== null) ? 'confirmed' : 'suspected',
-    summary: `Silent for ${seconds(leastMs)} on port ${formatRolePorts(scene, role)}, where something comes at least every ${seconds(first.patience.everyMs)} in health: ${formatNames(peers.map((peer) => formatPeer(scene, peer)))}.`,
+    certainty: silences.some(({ corroboration: second }) => second !== null)
+      ? 'confirmed'
+      : 'suspected',
+    summary: `Silent for ${seconds(leastMs)} on port ${formatRolePorts(evaluation, role)}, where something comes at least every ${seconds(first.thresholds.everyMs)} in health: ${formatNames(peers.map((peer) => formatPeer(evaluation, peer)))}.`,
     evidence: truncateList([...formatSockets(peers.flatMap(rowsOf)), ...silences.map(silenceText)]),
     cause: isOwn
       ? `${title} in this pod has sent these peers nothing in that time, and they only answer: this member's own process is hung.`
@@ -125,14 +127,17 @@ function silentPeer(scene: Scene): FindingDraft | null {
   };
 }
 
-function silenceText({ silentMs, patience, second, withdraws }: Silence): string {
+function silenceText({
+  silentMs,
+  thresholds: patience,
+  corroboration: second,
+  hasTimedOut: withdraws,
+}: PeerSilence): string {
   const signs = {
     unacknowledged: ', and data to it is being retransmitted too',
     'probe-silent': ', and its probe does not answer either',
   };
-  const until = withdraws
-    ? ''
-    : ` after ${seconds(patience.withdrawsAfterMs)}, sooner with a second sign`;
+  const until = withdraws ? '' : ` after ${seconds(patience.timeoutMs)}, sooner with a second sign`;
   return `last heard ${seconds(silentMs)} ago${second === null ? '' : signs[second]}: the link counts as broken${until}`;
 }
 
@@ -140,15 +145,15 @@ function seconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
 }
 
-function peerConnecting(scene: Scene): FindingDraft | null {
-  const links = scene.folded.links.filter(
-    (link) => isAttempt(link) && isLinkSeenTwice(link, scene.persistence),
+function peerConnecting(evaluation: Evaluation): FindingDraft | null {
+  const links = evaluation.sockets.links.filter(
+    (link) => isPendingConnect(link) && isLinkSeenTwice(link, evaluation.history),
   );
   if (links.length === 0) return null;
   const rows = links.flatMap((link) => link.rows);
   const waiting = rows.filter(({ state }) => state === 'syn_sent');
   const peers = links.flatMap(({ peer, port }) =>
-    peer === null ? [] : `${formatPeer(scene, peer)} on port ${port}`,
+    peer === null ? [] : `${formatPeer(evaluation, peer)} on port ${port}`,
   );
   return {
     code: 'peer-connecting',
@@ -163,10 +168,10 @@ function peerConnecting(scene: Scene): FindingDraft | null {
 }
 
 /** Only a peer that this role needs: a learner needs its leader alone. Without a quorum that alone is told. */
-function peerMissing(scene: Scene): FindingDraft | null {
-  const { standing, members, settings } = scene;
-  const { role, inQuorum } = standing;
-  const missing = members.length > 0 ? missingByName(scene) : missingByNumber(scene);
+function peerMissing(evaluation: Evaluation): FindingDraft | null {
+  const { quorumStatus, members, settings } = evaluation;
+  const { role, inQuorum } = quorumStatus;
+  const missing = members.length > 0 ? missingByName(evaluation) : missingByNumber(evaluation);
   if (missing === null || inQuorum.kind === 'out') return null;
   if (role !== 'leader' && role !== 'member') return null;
   const leftover = settings.profile.ports.some(dialsBothWays)
@@ -174,10 +179,10 @@ function peerMissing(scene: Scene): FindingDraft | null {
     : '';
   return {
     code: 'peer-missing',
-    certainty: getAbsenceCertainty(scene),
+    certainty: getAbsenceCertainty(evaluation),
     summary: `Not linked with this member: ${missing}.`,
-    evidence: formatLinkEvidence(scene),
-    cause: `${mayRefuse(scene) ? 'Refused by the mesh (a pod without a sidecar, for one), down' : 'Down'}, still starting, cut off from this member, or not configured with it.${leftover}`,
+    evidence: formatLinkEvidence(evaluation),
+    cause: `${mayRefuse(evaluation) ? 'Refused by the mesh (a pod without a sidecar, for one), down' : 'Down'}, still starting, cut off from this member, or not configured with it.${leftover}`,
     remedy: `Check the pods first (kubectl get pod, kubectl logs). If they run, check their own probes and the network policies between them and this pod.${members.length > 0 ? '' : ' With --members, or --service and --replicas, this probe names who is missing.'}`,
   };
 }
@@ -186,16 +191,16 @@ function peerMissing(scene: Scene): FindingDraft | null {
  * One that has been dialled in vain for long is missing too, whether or not an attempt is under way just now; in a single scan,
  * only if none is.
  */
-function missingByName(scene: Scene): string | null {
-  const { persistence, folded, peers } = scene;
-  const attempts = new Set(folded.links.filter(isAttempt).map(({ peer }) => peer));
+function missingByName(evaluation: Evaluation): string | null {
+  const { history, sockets, peers } = evaluation;
+  const attempts = new Set(sockets.links.filter(isPendingConnect).map(({ peer }) => peer));
   // Names that nobody ever had are told by themselves.
-  const lost = new Set(lostNames(scene).map(({ name }) => name));
+  const lost = new Set(lostNames(evaluation).map(({ name }) => name));
   const missing = peers.filter(({ name, addresses, status }) => {
     if (status === 'linked' || status === 'unknown') return false;
-    if (!holdsFor(persistence, `not linked ${name}`, persistence.persistMs)) return false;
+    if (!holdsFor(history, `not linked ${name}`, history.persistMs)) return false;
     const isTried = addresses.some((address) => attempts.has(address));
-    return status !== 'stalled' && !lost.has(name) && !(isTried && isOnlyLook(persistence));
+    return status !== 'stalled' && !lost.has(name) && !(isTried && isOneShot(history));
   });
   const names = missing.map(({ name, addresses }) =>
     addresses.length === 0 || addresses.includes(name) ? name : `${name} (${addresses.join(', ')})`,
@@ -204,13 +209,13 @@ function missingByName(scene: Scene): string | null {
 }
 
 /** Where only the size of the ensemble is known, that one is missing shows, but not which. */
-function missingByNumber(scene: Scene): string | null {
-  const { settings, persistence, size } = scene;
+function missingByNumber(evaluation: Evaluation): string | null {
+  const { settings, history, size } = evaluation;
   const { profile, ensemble } = settings;
-  const missing = votersMissing(scene, scene.standing);
-  if (missing === 0 || !holdsFor(persistence, 'voters missing', persistence.persistMs)) return null;
+  const missing = countMissingVoters(evaluation, evaluation.quorumStatus);
+  if (missing === 0 || !holdsFor(history, 'voters missing', history.persistMs)) return null;
   // By numbers alone an observer that is gone looks like a voter.
-  return observerCount(ensemble) > 0 || profile.quorum.kind === 'gossip'
+  return countObservers(ensemble) > 0 || profile.quorum.kind === 'gossip'
     ? `${missing} of the other members`
     : `${missing} of the ${(size ?? 1) - 1} other voters`;
 }
@@ -219,7 +224,12 @@ function missingByNumber(scene: Scene): string | null {
 const CHURN = 10;
 
 /** Connections between members that end soon after they began. */
-function connectionChurn({ samples, observation, settings, table }: Scene): FindingDraft | null {
+function connectionChurn({
+  counterSamples: samples,
+  observation,
+  settings,
+  table,
+}: Evaluation): FindingDraft | null {
   const { counters } = observation;
   const before = samples[0]?.counters ?? counters;
   const failuresIn = ({ attemptFails, estabResets }: Counters): number =>
@@ -249,16 +259,16 @@ function connectionChurn({ samples, observation, settings, table }: Scene): Find
 }
 
 /** Election links carry nothing between elections: whoever closes silent connections closes them. */
-function idleElectionLinks(scene: Scene): FindingDraft | null {
-  const { standing, settings, folded, size } = scene;
+function idleElectionLinks(evaluation: Evaluation): FindingDraft | null {
+  const { quorumStatus, settings, sockets, size } = evaluation;
   const spec = settings.profile.ports.find(
     ({ mayBeIdleCut, links }) => mayBeIdleCut && links.kind === 'pairwise' && !links.bothWays,
   );
-  if (spec === undefined || standing.inQuorum.kind !== 'in' || size === null) return null;
-  const open = linksWithPeers(folded, spec.role).filter(isOpen);
+  if (spec === undefined || quorumStatus.inQuorum.kind !== 'in' || size === null) return null;
+  const open = getLinksByRole(sockets, spec.role).filter(isOpen);
   const wanted = size - 1;
-  if (open.length >= wanted || !seesConnections(folded, spec)) return null;
-  const port = formatRolePorts(scene, spec.role);
+  if (open.length >= wanted || !coversAllConnections(sockets, spec)) return null;
+  const port = formatRolePorts(evaluation, spec.role);
   return {
     code: 'idle-election-links',
     certainty: 'confirmed',
@@ -270,17 +280,17 @@ function idleElectionLinks(scene: Scene): FindingDraft | null {
   };
 }
 
-function keepaliveOff(scene: Scene): FindingDraft | null {
-  const { ports, title, advice } = scene.settings.profile;
-  if (scene.folded.mesh.kind !== 'none' || advice.keepalive === null) return null;
+function keepaliveOff(evaluation: Evaluation): FindingDraft | null {
+  const { ports, title, advice } = evaluation.settings.profile;
+  if (evaluation.sockets.mesh.kind !== 'none' || advice.keepalive === null) return null;
   const roles = ports
     .filter((spec) => spec.mayBeIdleCut && isPeerPort(spec))
     .map(({ role }) => role);
-  const rows = scene.folded.links
+  const rows = evaluation.sockets.links
     .filter(({ role, state }) => roles.includes(role) && state === 'up')
     .flatMap((link) => link.rows)
     .filter(({ timer, owner }) => timer === 'none' && owner.kind === 'uid')
-    .filter((row) => isSeenTwice(row, scene.persistence));
+    .filter((row) => isSeenTwice(row, evaluation.history));
   if (rows.length === 0) return null;
   return {
     code: 'keepalive-off',

@@ -2,20 +2,20 @@ import type { Link } from '../../model/link.ts';
 import { fullNameOf, isOwnService } from '../../model/names.ts';
 import { quorumPort } from '../../model/profile.ts';
 import { readyWithoutQuorum } from '../../model/readiness.ts';
-import { holdsFor, isOnlyLook } from '../../quorum/held.ts';
-import { isLinkSeenTwice, linksWithPeers } from '../../quorum/links.ts';
+import { holdsFor, isOneShot } from '../../quorum/conditions.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import type { LinkHistory } from '../../quorum/input.ts';
+import { getLinksByRole, isLinkSeenTwice } from '../../quorum/links.ts';
 import {
+  DNS_CONFIRMATION_MS,
   type FormerMember,
-  formerMember,
+  findFormerMember,
+  findMemberByAddress,
+  listRequiredPorts,
   type Member,
-  memberAt,
-  requiredPorts,
-  SURE_MS,
 } from '../../quorum/members.ts';
-import { isListening, unmatchedVotes } from '../../quorum/membership.ts';
+import { countUnmatchedVotes, isListening } from '../../quorum/membership.ts';
 import { hiddenSelf } from '../../quorum/readiness.ts';
-import type { Scene } from '../../quorum/scene.ts';
-import type { Persistence } from '../../quorum/stages.ts';
 import { formatEvidence, formatNames, formatRolePorts, truncateList } from '../format.ts';
 import type { Detector, FindingDraft } from './finding.ts';
 
@@ -48,7 +48,7 @@ function resolved(members: readonly Member[]): string[] {
   );
 }
 
-function serviceMismatch({ settings: { service, identity } }: Scene): FindingDraft | null {
+function serviceMismatch({ settings: { service, identity } }: Evaluation): FindingDraft | null {
   if (service.from !== 'option' || identity.kind === 'unknown') return null;
   if (isOwnService(service.name, identity)) return null;
   return {
@@ -68,19 +68,19 @@ function isUnresolved({ literal, addresses, answer }: Member): boolean {
 }
 
 /** None of the members is this pod, all of them being asked for or given by address. */
-function notAMember({ members, folded, settings, persistence }: Scene): FindingDraft | null {
+function notAMember({ members, sockets, settings, history }: Evaluation): FindingDraft | null {
   const isStranger =
     members.length > 0 &&
-    folded.podAddresses.length > 0 &&
+    sockets.podAddresses.length > 0 &&
     members.every(({ self, literal, answer }) => !self && (literal || answer !== null));
   // A member without an address yet may be this one.
   const isUnsure = members.some(isUnresolved);
-  const neededMs = isUnsure ? UNRESOLVED_MS : persistence.persistMs;
-  if (!isStranger || !holdsFor(persistence, 'not a member', neededMs)) return null;
+  const neededMs = isUnsure ? UNRESOLVED_MS : history.persistMs;
+  if (!isStranger || !holdsFor(history, 'not a member', neededMs)) return null;
   return {
     code: 'not-a-member',
     certainty: isUnsure ? 'suspected' : 'confirmed',
-    summary: `This pod, ${fullNameOf(settings.identity) ?? settings.podName} (${formatNames(folded.podAddresses)}), is not in its own list of members.`,
+    summary: `This pod, ${fullNameOf(settings.identity) ?? settings.podName} (${formatNames(sockets.podAddresses)}), is not in its own list of members.`,
     evidence: resolved(members),
     cause:
       'The list of members belongs to another ensemble, is out of date, or has this pod under a name or address that it does not have.',
@@ -90,21 +90,21 @@ function notAMember({ members, folded, settings, persistence }: Scene): FindingD
 }
 
 /** The members whose names never resolved, for too long to be still on their way. */
-export function lostNames({ members, persistence }: Scene): Member[] {
+export function lostNames({ members, history }: Evaluation): Member[] {
   return members.filter(
     (member) =>
-      isUnresolved(member) && holdsFor(persistence, `never resolved ${member.name}`, UNRESOLVED_MS),
+      isUnresolved(member) && holdsFor(history, `never resolved ${member.name}`, UNRESOLVED_MS),
   );
 }
 
-function membersUnresolved(scene: Scene): FindingDraft | null {
-  const lost = lostNames(scene);
+function membersUnresolved(evaluation: Evaluation): FindingDraft | null {
+  const lost = lostNames(evaluation);
   if (lost.length === 0) return null;
   const isSilent = lost.every(({ answer }) => answer?.kind === 'failed');
-  const full = fullNameOf(scene.settings.identity);
+  const full = fullNameOf(evaluation.settings.identity);
   return {
     code: 'members-unresolved',
-    certainty: isOnlyLook(scene.persistence) || isSilent ? 'suspected' : 'confirmed',
+    certainty: isOneShot(evaluation.history) || isSilent ? 'suspected' : 'confirmed',
     summary: `Not resolved to an address since the probe started: ${formatNames(lost.map(({ name }) => name))}.`,
     evidence: resolved(lost),
     cause: isSilent
@@ -115,21 +115,21 @@ function membersUnresolved(scene: Scene): FindingDraft | null {
 }
 
 /** Readiness that waits for peers which name resolution hides until they are ready. */
-function hiddenUntilReady(scene: Scene): FindingDraft | null {
-  const { readiness, members, standing, settings, folded } = scene;
+function hiddenUntilReady(evaluation: Evaluation): FindingDraft | null {
+  const { readiness, members, quorumStatus, settings, sockets } = evaluation;
   const bootstrap = readyWithoutQuorum(readiness)?.by === 'bootstrap';
   const { identity, profile } = settings;
   // Being ready publishes the name: the rule goes on, and so does what it says.
   const self = bootstrap ? members.find((member) => member.self) : hiddenSelf(members, identity);
-  if ((!bootstrap && standing.inQuorum.kind === 'in') || self == null) return null;
+  if ((!bootstrap && quorumStatus.inQuorum.kind === 'in') || self == null) return null;
   const hidden = members.filter(({ answer }) => answer?.kind === 'unpublished');
-  const required = requiredPorts(profile, members);
-  const closed = required.find(({ role }) => !isListening(folded, role));
+  const required = listRequiredPorts(profile, members);
+  const closed = required.find(({ role }) => !isListening(sockets, role));
   // A server that waits for its own name before it listens for the others.
   const cannotBind =
     closed === undefined || bootstrap
       ? ''
-      : ` Nothing listens on port ${formatRolePorts(scene, closed.role)}, so the bootstrap rule does not apply: a server that binds to its own name cannot do so while that name is not published. If the service must stay as it is, use the members' full names (${fullNameOf(identity) ?? "the pod's stands in its /etc/hosts"}), or set ${profile.advice.listenEverywhere}.`;
+      : ` Nothing listens on port ${formatRolePorts(evaluation, closed.role)}, so the bootstrap rule does not apply: a server that binds to its own name cannot do so while that name is not published. If the service must stay as it is, use the members' full names (${fullNameOf(identity) ?? "the pod's stands in its /etc/hosts"}), or set ${profile.advice.listenEverywhere}.`;
   return {
     code: 'bootstrap-unpublished',
     certainty: bootstrap ? 'confirmed' : 'suspected',
@@ -146,15 +146,15 @@ function hiddenUntilReady(scene: Scene): FindingDraft | null {
 function namesGone({
   members,
   peers,
-  standing,
+  quorumStatus,
   observation: { nowMs },
-}: Scene): FindingDraft | null {
+}: Evaluation): FindingDraft | null {
   const linked = peers.flatMap(({ name, status }) => (status === 'linked' ? [name] : []));
   const gone = members.filter(
     ({ name, answer }) =>
       answer?.kind === 'unpublished' && nowMs - answer.sinceMs >= GONE_MS && linked.includes(name),
   );
-  if (gone.length === 0 || standing.inQuorum.kind !== 'in') return null;
+  if (gone.length === 0 || quorumStatus.inQuorum.kind !== 'in') return null;
   return {
     code: 'quorum-at-risk',
     certainty: 'confirmed',
@@ -168,19 +168,19 @@ function namesGone({
 }
 
 /** Links that go out to addresses that no member has any more, all of them being known. */
-function staleAddresses(scene: Scene): FindingDraft | null {
-  const { members, folded, named, persistence, settings } = scene;
+function staleAddresses(evaluation: Evaluation): FindingDraft | null {
+  const { members, sockets, addressHistory: named, history, settings } = evaluation;
   const { resolvesNames, staleAddress } = settings.profile.advice;
   const allKnown = members.every(
     ({ literal, self, answer }) => literal || self || answer?.kind === 'published',
   );
   if (members.length === 0 || !allKnown) return null;
-  const stale = folded.links.flatMap((link) => {
+  const stale = sockets.links.flatMap((link) => {
     const { direction, peer: address } = link;
     if (direction === 'inbound' || address === null) return [];
-    if (folded.podAddresses.includes(address) || memberAt(members, address)) return [];
-    const former = formerMember(named, members, address);
-    if (!isStale(link, former, persistence) || !isLinkSeenTwice(link, persistence)) return [];
+    if (sockets.podAddresses.includes(address) || findMemberByAddress(members, address)) return [];
+    const former = findFormerMember(named, members, address);
+    if (!isStale(link, former, history) || !isLinkSeenTwice(link, history)) return [];
     const now =
       former === null
         ? null
@@ -199,20 +199,20 @@ function staleAddresses(scene: Scene): FindingDraft | null {
 }
 
 /** What two lookups say of a member is sure; an address of which nothing was known must last longer. */
-function isStale(link: Link, former: FormerMember | null, persistence: Persistence): boolean {
-  if (holdsFor(persistence, `stranger ${link.key}`, STALE_MS)) return true;
+function isStale(link: Link, former: FormerMember | null, history: LinkHistory): boolean {
+  if (holdsFor(history, `stranger ${link.key}`, STALE_MS)) return true;
   const answer = former?.member.answer;
-  return answer?.kind === 'published' && answer.atMs >= (former?.leftMs ?? 0) + SURE_MS;
+  return answer?.kind === 'published' && answer.atMs >= (former?.leftMs ?? 0) + DNS_CONFIRMATION_MS;
 }
 
 /** Peers come from other addresses than the list of members has. */
-function membersUnmatched(scene: Scene): FindingDraft | null {
-  const { persistence, folded, members, peers } = scene;
-  const port = quorumPort(scene.settings.profile);
-  if (unmatchedVotes(scene.standing) === 0 || port === null) return null;
-  if (!holdsFor(persistence, 'members unmatched', persistence.persistMs)) return null;
-  const links = linksWithPeers(folded, port.role).filter(
-    ({ peer }) => peer !== null && memberAt(members, peer) === undefined,
+function membersUnmatched(evaluation: Evaluation): FindingDraft | null {
+  const { history, sockets, members, peers } = evaluation;
+  const port = quorumPort(evaluation.settings.profile);
+  if (countUnmatchedVotes(evaluation.quorumStatus) === 0 || port === null) return null;
+  if (!holdsFor(history, 'members unmatched', history.persistMs)) return null;
+  const links = getLinksByRole(sockets, port.role).filter(
+    ({ peer }) => peer !== null && findMemberByAddress(members, peer) === undefined,
   );
   const unlinked = new Set(peers.flatMap(({ name, status }) => (status === 'linked' ? [] : name)));
   const missing = members.filter(({ name }) => unlinked.has(name));

@@ -1,7 +1,7 @@
 import type { EnvoyPort } from '../../model/evidence.ts';
 import type { FindingCode } from '../../model/findings.ts';
 import { peerPorts } from '../../model/profile.ts';
-import type { Scene } from '../../quorum/scene.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
 import { formatNames, formatSentence } from '../format.ts';
 import type { Explanation, FindingDraft } from './finding.ts';
 import { howLoopedBy, isListenedOn, pastTheProxy, proxyAdmin } from './loopback-delivery.ts';
@@ -13,7 +13,7 @@ import {
 
 /** A setting of the mesh that harms the members' next connections, as this member's own proxy shows it. */
 interface Mistake {
-  readonly isMade: (port: EnvoyPort, number: number, scene: Scene) => boolean;
+  readonly isMade: (port: EnvoyPort, number: number, evaluation: Evaluation) => boolean;
   /** Its finding while there is a quorum, and without one; `null` where another finding tells it then. */
   readonly codes: readonly [FindingCode, FindingCode | null];
   /** What it does; `ports` is such as `ports 2888 and 3888`. */
@@ -22,7 +22,7 @@ interface Mistake {
   readonly ends: string;
   /** What the proxy's admin shows. */
   readonly shown: string;
-  readonly why: (port: EnvoyPort, ports: readonly number[], scene: Scene) => Explanation;
+  readonly why: (port: EnvoyPort, ports: readonly number[], evaluation: Evaluation) => Explanation;
 }
 
 /**
@@ -41,7 +41,7 @@ const MISTAKES: readonly Mistake[] = [
       `the mesh proxy delivers new connections to ${ports} to 127.0.0.1, where nothing listens`,
     ends: WITH_THE_LISTENER,
     shown: 'inbound clusters are STATIC, 127.0.0.1',
-    why: (_, __, scene) => howLoopedBy(scene),
+    why: (_, __, evaluation) => howLoopedBy(evaluation),
   },
   {
     isMade: ({ protocol }) => protocol === 'http',
@@ -109,24 +109,26 @@ const MISTAKES: readonly Mistake[] = [
       `the mesh proxy takes connections to ${ports} before the new leader listens there, and closes them again`,
     ends: 'An election takes 20 to 60 s instead of one, since the leader waits for its followers in vain',
     shown: 'no backoff_options in the inbound tcp_proxy',
-    why: (_, ports, scene) => ({
+    why: (_, ports, evaluation) => ({
       cause:
         'The follower takes the connection for its leader, and looks for another one when the proxy closes it.',
-      remedy: adviseFasterElections(ports, proxyAdmin(scene)?.istioVersion ?? null),
+      remedy: adviseFasterElections(ports, proxyAdmin(evaluation)?.istioVersion ?? null),
     }),
   },
 ];
 
 /** The mistakes of the mesh's configuration: faults without a quorum, and a risk while there still is one. */
-export function meshMistakes(scene: Scene): FindingDraft[] {
-  const admin = proxyAdmin(scene);
-  const { inQuorum } = scene.standing;
+export function meshMistakes(evaluation: Evaluation): FindingDraft[] {
+  const admin = proxyAdmin(evaluation);
+  const { inQuorum } = evaluation.quorumStatus;
   if (admin === null || inQuorum.kind === 'unknown') return [];
   const isIn = inQuorum.kind === 'in';
   return MISTAKES.flatMap((mistake): FindingDraft[] => {
-    const made = peerPorts(scene.settings.profile).flatMap((number) => {
+    const made = peerPorts(evaluation.settings.profile).flatMap((number) => {
       const port = admin.ports.get(number);
-      return port !== undefined && mistake.isMade(port, number, scene) ? [{ number, port }] : [];
+      return port !== undefined && mistake.isMade(port, number, evaluation)
+        ? [{ number, port }]
+        : [];
     });
     const [first] = made;
     const code = mistake.codes[isIn ? 0 : 1];
@@ -140,7 +142,7 @@ export function meshMistakes(scene: Scene): FindingDraft[] {
         certainty: code === 'port-in-no-service' ? 'suspected' : 'confirmed',
         summary: summaryOf(code, does, mistake.ends),
         evidence: [`the proxy's admin interface, ${ports}: ${mistake.shown}`],
-        ...mistake.why(first.port, numbers, scene),
+        ...mistake.why(first.port, numbers, evaluation),
       },
     ];
   });
@@ -154,23 +156,31 @@ function summaryOf(code: FindingCode, does: string, ends: string): string {
 }
 
 /** Whether the server listens on this port, and not where the proxy delivers to. */
-function isDeliveredToNobody({ delivery }: EnvoyPort, number: number, scene: Scene): boolean {
-  const listener = scene.folded.listeners.find(({ port }) => port === number);
+function isDeliveredToNobody(
+  { delivery }: EnvoyPort,
+  number: number,
+  evaluation: Evaluation,
+): boolean {
+  const listener = evaluation.sockets.listeners.find(({ port }) => port === number);
   return (
     delivery.kind === 'loopback' &&
     listener?.reach === 'pod' &&
-    !isListenedOn(scene, delivery.port) &&
-    pastTheProxy(scene, [number]).length === 0
+    !isListenedOn(evaluation, delivery.port) &&
+    pastTheProxy(evaluation, [number]).length === 0
   );
 }
 
 /** A Sidecar with an ingress leaves ports to the catch-all too, which Services may name all the same. */
-function isInNoService({ delivery, mtls }: EnvoyPort, number: number, scene: Scene): boolean {
+function isInNoService(
+  { delivery, mtls }: EnvoyPort,
+  number: number,
+  evaluation: Evaluation,
+): boolean {
   return (
     delivery.kind === 'catch-all' &&
     mtls === 'strict' &&
-    [...(proxyAdmin(scene)?.ports.values() ?? [])].every(({ sidecar }) => sidecar === null) &&
-    !scene.folded.links.some(({ port, state }) => port === number && state === 'up')
+    [...(proxyAdmin(evaluation)?.ports.values() ?? [])].every(({ sidecar }) => sidecar === null) &&
+    !evaluation.sockets.links.some(({ port, state }) => port === number && state === 'up')
   );
 }
 
@@ -178,7 +188,7 @@ function isInNoService({ delivery, mtls }: EnvoyPort, number: number, scene: Sce
 function isOpenedTooLate(
   { triesAgain, mtls, sending }: EnvoyPort,
   number: number,
-  { settings: { profile } }: Scene,
+  { settings: { profile } }: Evaluation,
 ): boolean {
   return (
     profile.ports.some(({ listens, ports }) => listens === 'leader' && ports.includes(number)) &&
@@ -195,7 +205,7 @@ const LEFT_OUT =
 function whyPlain(
   { sending }: EnvoyPort,
   ports: readonly number[],
-  { observation }: Scene,
+  { observation }: Evaluation,
 ): Explanation {
   const { kind, rule } = sending;
   // Members whose own probes say that there is no mesh in their pods.

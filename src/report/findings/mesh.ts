@@ -1,9 +1,9 @@
 import type { MeshKind } from '../../model/link.ts';
 import { peerPorts } from '../../model/profile.ts';
 import { isLoopback } from '../../model/socket.ts';
-import { holdsFor } from '../../quorum/held.ts';
+import { holdsFor } from '../../quorum/conditions.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
 import { isLinkSeenTwice } from '../../quorum/links.ts';
-import type { Scene } from '../../quorum/scene.ts';
 import {
   formatEvidence,
   formatLinkEvidence,
@@ -32,23 +32,24 @@ export const meshFindings: readonly Detector[] = [
 const WITHOUT_PROXY: ReadonlySet<MeshKind> = new Set(['none', 'unknown', 'istio-ambient']);
 
 /** Whether this member is in no quorum and has no link with another one. */
-function isAlone(scene: Scene): boolean {
-  const isLinked = scene.folded.links.some(({ state }) => state === 'up');
-  return scene.standing.inQuorum.kind === 'out' && !isLinked;
+function isAlone(evaluation: Evaluation): boolean {
+  const isLinked = evaluation.sockets.links.some(({ state }) => state === 'up');
+  return evaluation.quorumStatus.inQuorum.kind === 'out' && !isLinked;
 }
 
 /** This pod has no proxy, and those of the others may refuse what it sends. */
-function outsideOfIt(scene: Scene): FindingDraft | null {
-  const answers = [...(scene.observation.asked.peers?.answer.answers ?? [])];
+function outsideOfIt(evaluation: Evaluation): FindingDraft | null {
+  const answers = [...(evaluation.observation.asked.peers?.answer.answers ?? [])];
   const inMesh = answers.flatMap(([name, answer]) =>
     answer.kind === 'answered' && !WITHOUT_PROXY.has(answer.report.mesh ?? 'none') ? [name] : [],
   );
-  if (scene.folded.mesh.kind !== 'none' || inMesh.length === 0 || !isAlone(scene)) return null;
+  if (evaluation.sockets.mesh.kind !== 'none' || inMesh.length === 0 || !isAlone(evaluation))
+    return null;
   return {
     code: 'mesh-refuses-peers',
     certainty: 'suspected',
     summary: `This pod has no mesh sidecar, and these members have one: ${formatNames(inMesh)}. Where mutual TLS is STRICT they refuse this one.`,
-    evidence: formatLinkEvidence(scene),
+    evidence: formatLinkEvidence(evaluation),
     cause: 'The pod was made before the injection was switched on, or is left out of it.',
     remedy: adviseAddingSidecar('this pod'),
   };
@@ -62,23 +63,23 @@ const CLOSED = 3;
  * excluded inbound, while the peers' own proxies still speak the mesh's TLS to it. The proxy does not tell of ports that the
  * whole mesh excludes.
  */
-function takenInPastTheProxy(scene: Scene): FindingDraft | null {
-  const { table, folded, settings, persistence } = scene;
-  if (folded.mesh.inbound !== 'unknown' || !isAlone(scene)) return null;
+function takenInPastTheProxy(evaluation: Evaluation): FindingDraft | null {
+  const { table, sockets, settings, history } = evaluation;
+  if (sockets.mesh.inbound !== 'unknown' || !isAlone(evaluation)) return null;
   const ports = peerPorts(settings.profile);
   const closed = table.timeWaits.filter(
     ({ local, remote }) =>
       ports.includes(local.port) &&
       !isLoopback(remote.address) &&
-      !folded.podAddresses.includes(remote.address),
+      !sockets.podAddresses.includes(remote.address),
   );
   const found = [...new Set(closed.map(({ local }) => local.port))];
-  const admin = proxyAdmin(scene);
+  const admin = proxyAdmin(evaluation);
   const isOutside =
     admin !== null && found.every((port) => admin.ports.get(port)?.sending.kind === 'past');
-  const isNamed = meshMistakes(scene).some(({ code }) => code === 'mesh-refuses-peers');
+  const isNamed = meshMistakes(evaluation).some(({ code }) => code === 'mesh-refuses-peers');
   if (closed.length < CLOSED || isOutside || isNamed) return null;
-  if (!holdsFor(persistence, 'closed past the proxy', persistence.persistMs)) return null;
+  if (!holdsFor(history, 'closed past the proxy', history.persistMs)) return null;
   return {
     code: 'mesh-refuses-peers',
     certainty: 'suspected',
@@ -91,18 +92,18 @@ function takenInPastTheProxy(scene: Scene): FindingDraft | null {
 }
 
 /** The application's socket is open, but only as far as the proxy in its own pod. */
-function missingUpstream(scene: Scene): FindingDraft | null {
-  const { persistence } = scene;
-  const links = scene.folded.links.filter(
+function missingUpstream(evaluation: Evaluation): FindingDraft | null {
+  const { history } = evaluation;
+  const links = evaluation.sockets.links.filter(
     (link) =>
       link.path === 'unattributed' &&
-      holdsFor(persistence, `unattributed ${link.key}`, persistence.persistMs) &&
+      holdsFor(history, `unattributed ${link.key}`, history.persistMs) &&
       link.state === 'up' &&
-      isLinkSeenTwice(link, persistence),
+      isLinkSeenTwice(link, history),
   );
   if (links.length === 0) return null;
-  const peers = links.map(({ peer, port }) => `${formatPeer(scene, peer)} port ${port}`);
-  const failures = (proxyAdmin(scene)?.connectFailures ?? []).filter(
+  const peers = links.map(({ peer, port }) => `${formatPeer(evaluation, peer)} port ${port}`);
+  const failures = (proxyAdmin(evaluation)?.connectFailures ?? []).filter(
     (one) =>
       one.failures > 0 && links.some(({ peer, port }) => peer === one.address && port === one.port),
   );
@@ -133,7 +134,7 @@ const SOURCE_PORTS = 28_232;
 const EXHAUSTED_SHARE = 0.9;
 
 /** Istio dials the application from the one address 127.0.0.6: its source ports can run out. */
-function exhaustedPorts({ settings, table }: Scene): FindingDraft | null {
+function exhaustedPorts({ settings, table }: Evaluation): FindingDraft | null {
   const used = settings.profile.ports
     .flatMap(({ ports }) => ports)
     .flatMap((port) => {

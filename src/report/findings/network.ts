@@ -1,12 +1,17 @@
-import { stallOf } from '../../links/stall.ts';
-import { fourTuple, type Socket } from '../../model/socket.ts';
-import { reachOf } from '../../quorum/asked.ts';
-import { isOnlyLook, noteHeld } from '../../quorum/held.ts';
-import { linksWithPeers, rowStalled, rowsByPeer } from '../../quorum/links.ts';
-import { memberAt } from '../../quorum/members.ts';
-import type { Scene } from '../../quorum/scene.ts';
-import { type PeerStanding, portOfInterest } from '../../quorum/standing.ts';
-import { BRIEF_MS, type Exchanged, exchangedWithin, trafficKey } from '../../quorum/traffic.ts';
+import { detectStall } from '../../links/stall.ts';
+import { formatFourTuple, type Socket } from '../../model/socket.ts';
+import { isOneShot, noteHeld } from '../../quorum/conditions.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { getLinksByRole, groupRowsByPeer, rowStalled } from '../../quorum/links.ts';
+import { findMemberByAddress } from '../../quorum/members.ts';
+import { type ConfiguredPeer, getRelevantPort } from '../../quorum/quorum-status.ts';
+import { evaluateReachability } from '../../quorum/reachability.ts';
+import {
+  getTrafficKey,
+  MIN_STABLE_LINK_MS,
+  measureRecentTraffic,
+  type RecentTraffic,
+} from '../../quorum/traffic.ts';
 import { formatEndpoint, formatNames, formatPeer, formatSockets, truncateList } from '../format.ts';
 import type { Detector, FindingDraft } from './finding.ts';
 
@@ -29,7 +34,7 @@ type SmallOnesPass = 'sacked' | 'heard' | null;
 
 function smallOnesPass(row: Socket, stalledMs: number): SmallOnesPass {
   const { vitals } = row;
-  if (vitals === undefined || stallOf(row) !== 'retransmission') return null;
+  if (vitals === undefined || detectStall(row) !== 'retransmission') return null;
   const { segmentBytes, sackedSegments, lastHeardMs } = vitals;
   if (segmentBytes === null || row.txQueueBytes < segmentBytes) return null;
   if ((sackedSegments ?? 0) > 0) return 'sacked';
@@ -40,19 +45,19 @@ function smallOnesPass(row: Socket, stalledMs: number): SmallOnesPass {
  * Whether the large segment was sent again since small ones pass, and lost again: after a cut that is healed it waits for
  * its next turn, which may take half a minute. One scan alone suspects it at once.
  */
-export function swallows({ persistence }: Scene, row: Socket): SmallOnesPass {
-  const { held, nowMs } = persistence;
+export function swallows({ history }: Evaluation, row: Socket): SmallOnesPass {
+  const { held, nowMs } = history;
   const passes = smallOnesPass(row, nowMs - (held.get(rowStalled(row))?.sinceMs ?? nowMs));
-  if (passes === null || isOnlyLook(persistence)) return passes;
-  const name = `small ones pass ${fourTuple(row)}`;
-  const { sinceMs } = noteHeld(persistence, name);
-  return noteHeld(persistence, `${name} ${row.retransmits}`).sinceMs > sinceMs ? passes : null;
+  if (passes === null || isOneShot(history)) return passes;
+  const name = `small ones pass ${formatFourTuple(row)}`;
+  const { sinceMs } = noteHeld(history, name);
+  return noteHeld(history, `${name} ${row.retransmits}`).sinceMs > sinceMs ? passes : null;
 }
 
-function mtuBlackHole(scene: Scene): FindingDraft | null {
-  const swallowed = [...rowsByPeer(scene.folded)].flatMap(([peer, rows]) =>
+function mtuBlackHole(evaluation: Evaluation): FindingDraft | null {
+  const swallowed = [...groupRowsByPeer(evaluation.sockets)].flatMap(([peer, rows]) =>
     rows.flatMap((row) => {
-      const passes = swallows(scene, row);
+      const passes = swallows(evaluation, row);
       return passes === null ? [] : [{ peer, row, passes }];
     }),
   );
@@ -61,7 +66,7 @@ function mtuBlackHole(scene: Scene): FindingDraft | null {
   return {
     code: 'mtu-black-hole',
     certainty: swallowed.some(({ passes }) => passes === 'sacked') ? 'confirmed' : 'suspected',
-    summary: `Full-size packets to ${formatNames(swallowed.map(({ peer }) => formatPeer(scene, peer)))} are lost, while small ones get through: the first ${vitals.segmentBytes ?? 0} waiting bytes keep being retransmitted.`,
+    summary: `Full-size packets to ${formatNames(swallowed.map(({ peer }) => formatPeer(evaluation, peer)))} are lost, while small ones get through: the first ${vitals.segmentBytes ?? 0} waiting bytes keep being retransmitted.`,
     evidence: truncateList(
       swallowed.flatMap(({ row, passes }) => [...formatSockets([row]), sizes(row, passes)]),
     ),
@@ -83,17 +88,17 @@ function sizes({ vitals }: Socket, passes: SmallOnesPass): string {
 interface Exchange {
   readonly name: string;
   readonly rows: readonly Socket[];
-  readonly exchanged: Exchanged;
+  readonly exchanged: RecentTraffic;
 }
 
 /** The exchanges of the last `withinMs`, without those of peers whose links stall altogether. */
-function exchangesOf(scene: Scene, withinMs: number): readonly Exchange[] {
-  const { members, persistence, traffic, folded } = scene;
-  return [...rowsByPeer(folded)].flatMap(([peer, rows]) => {
-    const known = traffic.get(trafficKey(members, peer));
-    if (known === undefined || rows.some((row) => stallOf(row) === 'retransmission')) return [];
-    const exchanged = exchangedWithin(known, withinMs, persistence.nowMs);
-    return [{ name: formatPeer(scene, peer), rows, exchanged }];
+function exchangesOf(evaluation: Evaluation, withinMs: number): readonly Exchange[] {
+  const { members, history, traffic, sockets } = evaluation;
+  return [...groupRowsByPeer(sockets)].flatMap(([peer, rows]) => {
+    const known = traffic.get(getTrafficKey(members, peer));
+    if (known === undefined || rows.some((row) => detectStall(row) === 'retransmission')) return [];
+    const exchanged = measureRecentTraffic(known, withinMs, history.nowMs);
+    return [{ name: formatPeer(evaluation, peer), rows, exchanged }];
   });
 }
 
@@ -114,12 +119,12 @@ function isLossy({ exchanged }: Exchange): boolean {
   );
 }
 
-function lossShare({ sentBytes, retransmittedBytes }: Exchanged): number {
+function lossShare({ sentBytes, retransmittedBytes }: RecentTraffic): number {
   return sentBytes === 0 ? 0 : retransmittedBytes / sentBytes;
 }
 
-function lossyLink(scene: Scene): FindingDraft | null {
-  const found = exchangesOf(scene, LOSS_MS).filter(isLossy);
+function lossyLink(evaluation: Evaluation): FindingDraft | null {
+  const found = exchangesOf(evaluation, LOSS_MS).filter(isLossy);
   if (found.length === 0) return null;
   const worst = Math.max(...found.map(({ exchanged }) => lossShare(exchanged)));
   return {
@@ -144,8 +149,8 @@ const SLOW_MS = 20_000;
 const SLOW_LEAST_MS = 10_000;
 const SLOW_SHARE = 0.5;
 
-function slowPeer(scene: Scene): FindingDraft | null {
-  const found = exchangesOf(scene, SLOW_MS).filter(
+function slowPeer(evaluation: Evaluation): FindingDraft | null {
+  const found = exchangesOf(evaluation, SLOW_MS).filter(
     ({ exchanged: { elapsedMs, windowLimitedMs } }) =>
       elapsedMs >= SLOW_LEAST_MS && windowLimitedMs >= SLOW_SHARE * elapsedMs,
   );
@@ -176,21 +181,24 @@ const WITHIN_MS = 60_000;
  * leaves one link of each pair, a peer that is down refuses, and a cut answers nothing: none of these comes here.
  * Behind a mesh the server's own connection ends at the proxy, whatever the reason, so nothing is said.
  */
-function handshakeFails(scene: Scene): FindingDraft | null {
-  const { folded, settings, standing, table, peers, members, persistence } = scene;
-  const port = portOfInterest(settings.profile, standing);
-  if (folded.mesh.kind !== 'none' || port === null || table.brief === undefined) return null;
+function handshakeFails(evaluation: Evaluation): FindingDraft | null {
+  const { sockets, settings, quorumStatus, table, peers, members, history } = evaluation;
+  const port = getRelevantPort(settings.profile, quorumStatus);
+  if (sockets.mesh.kind !== 'none' || port === null || table.brief === undefined) return null;
   const { ports, role } = port;
   const brief = table.brief.filter(
     ({ local, remote, goneMs }) =>
-      persistence.nowMs - goneMs < WITHIN_MS &&
+      history.nowMs - goneMs < WITHIN_MS &&
       (ports.includes(local.port) || ports.includes(remote.port)),
   );
   const failing = peers.flatMap((peer) => {
-    const own = brief.filter(({ remote }) => memberAt(members, remote.address)?.name === peer.name);
+    const own = brief.filter(
+      ({ remote }) => findMemberByAddress(members, remote.address)?.name === peer.name,
+    );
     const [first] = own;
-    if (first === undefined || own.length < IN_A_ROW || !isNeeded(scene, role, peer)) return [];
-    const name = formatPeer(scene, first.remote.address);
+    if (first === undefined || own.length < IN_A_ROW || !isNeeded(evaluation, role, peer))
+      return [];
+    const name = formatPeer(evaluation, first.remote.address);
     const example = `${formatEndpoint(first.local)} ${formatEndpoint(first.remote)}`;
     const line = `${name}: connections that ended between two readings of the table: ${own.length}, such as ${example}`;
     return [{ name, line }];
@@ -199,7 +207,7 @@ function handshakeFails(scene: Scene): FindingDraft | null {
   return {
     code: 'handshake-fails',
     certainty: 'suspected',
-    summary: `Connections with ${formatNames(failing.map(({ name }) => name))} open, carry some data and end within ${BRIEF_MS / 1_000} s, and none has stayed open in the last ${WITHIN_MS / 1_000} s.`,
+    summary: `Connections with ${formatNames(failing.map(({ name }) => name))} open, carry some data and end within ${MIN_STABLE_LINK_MS / 1_000} s, and none has stayed open in the last ${WITHIN_MS / 1_000} s.`,
     evidence: truncateList(failing.map(({ line }) => line)),
     cause:
       'The two ends reach each other, but do not accept each other: a certificate that has expired, is not valid yet, or was issued for other names or by a CA that the other end does not trust; TLS on only one end; another secret, cookie, user or password; or another cluster name or release.',
@@ -208,13 +216,13 @@ function handshakeFails(scene: Scene): FindingDraft | null {
 }
 
 /** Whether this role needs the peer and has no link with it that may live, and nothing shows that the way to it is cut. */
-function isNeeded(scene: Scene, role: string, peer: PeerStanding): boolean {
+function isNeeded(evaluation: Evaluation, role: string, peer: ConfiguredPeer): boolean {
   if (peer.status !== 'missing' && peer.status !== 'connecting') return false;
-  const isUp = linksWithPeers(scene.folded, role).some(
+  const isUp = getLinksByRole(evaluation.sockets, role).some(
     (link) => link.state === 'up' && peer.addresses.includes(link.peer ?? ''),
   );
-  const livedMs = scene.lived.get(peer.name) ?? Number.NEGATIVE_INFINITY;
-  if (isUp || scene.persistence.nowMs - livedMs < WITHIN_MS) return false;
-  const reach = reachOf(scene, peer);
+  const livedMs = evaluation.lastStableLinks.get(peer.name) ?? Number.NEGATIVE_INFINITY;
+  if (isUp || evaluation.history.nowMs - livedMs < WITHIN_MS) return false;
+  const reach = evaluateReachability(evaluation, peer);
   return reach === 'answered' || reach === 'unknown';
 }

@@ -1,13 +1,13 @@
 import type { ServerMode } from '../../model/evidence.ts';
+import { formatDuration } from '../../model/format.ts';
 import { isPeerPort, type PortSpec } from '../../model/profile.ts';
 import type { MemberRole } from '../../model/report.ts';
-import { coversListener, ownerName } from '../../model/socket.ts';
-import { duration } from '../../model/words.ts';
-import { holdsFor } from '../../quorum/held.ts';
-import { leaderServes, requiredPorts } from '../../quorum/members.ts';
-import { inQuorumOf, listeningOf } from '../../quorum/membership.ts';
-import { isUndrained, linkUnread, portBacklog } from '../../quorum/queues.ts';
-import type { Scene } from '../../quorum/scene.ts';
+import { coversListener, formatOwner } from '../../model/socket.ts';
+import { holdsFor } from '../../quorum/conditions.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { doesLeaderServeClients, listRequiredPorts } from '../../quorum/members.ts';
+import { getListenerState, toInQuorumFlag } from '../../quorum/membership.ts';
+import { getAcceptQueueKey, getReceiveQueueKey, isQueueStuck } from '../../quorum/queues.ts';
 import {
   formatEvidence,
   formatNames,
@@ -36,8 +36,8 @@ export const serverFindings: readonly Detector[] = [
   certificateExpiring,
 ];
 
-function listenerEvidence({ folded }: Scene): string[] {
-  return formatEvidence(folded.listeners, 'no LISTEN row on any watched port');
+function listenerEvidence({ sockets }: Evaluation): string[] {
+  return formatEvidence(sockets.listeners, 'no LISTEN row on any watched port');
 }
 
 function checkServer({ role }: PortSpec): string {
@@ -45,73 +45,73 @@ function checkServer({ role }: PortSpec): string {
 }
 
 /** No port that the server must open is open: whatever else listens here may be another process's. */
-function nothingListens(scene: Scene): FindingDraft | null {
-  const { profile } = scene.settings;
-  const required = requiredPorts(profile, scene.members);
+function nothingListens(evaluation: Evaluation): FindingDraft | null {
+  const { profile } = evaluation.settings;
+  const required = listRequiredPorts(profile, evaluation.members);
   const forClients = required.find((spec) => !isPeerPort(spec));
   // A member without a vote may have no port that it must open.
   const closed = required.length > 0 ? required : profile.ports;
   const spec = forClients ?? closed[0];
-  if (scene.standing.role !== 'absent' || spec === undefined) return null;
+  if (evaluation.quorumStatus.role !== 'absent' || spec === undefined) return null;
   const ports = closed
-    .map(({ role, title }) => `${title} ${formatRolePorts(scene, role)}`)
+    .map(({ role, title }) => `${title} ${formatRolePorts(evaluation, role)}`)
     .join(', ');
-  const { listeners } = scene.folded;
+  const { listeners } = evaluation.sockets;
   const open = listeners.map(({ role, port }) => `${role} port ${port}`).join(', ');
   return {
     code:
       forClients !== undefined || listeners.length === 0
         ? 'client-port-closed'
         : 'peer-port-closed',
-    certainty: getAbsenceCertainty(scene),
+    certainty: getAbsenceCertainty(evaluation),
     summary: `${profile.title} is not listening on any of its ports: ${ports}.`,
-    evidence: listenerEvidence(scene),
+    evidence: listenerEvidence(evaluation),
     cause: `The server process is not running, has not started yet, or uses other ports.${open === '' ? '' : ` Whoever listens here (${open}) is another process, or a member without a vote (--observers).`}`,
     remedy: checkServer(spec),
   };
 }
 
-function clientPortClosed(scene: Scene): FindingDraft | null {
-  const { profile } = scene.settings;
-  const spec = requiredPorts(profile, scene.members).find((port) => !isPeerPort(port));
-  if (scene.standing.role === 'absent' || spec === undefined) return null;
-  if (listeningOf(scene.folded, spec) !== 'closed') return null;
+function clientPortClosed(evaluation: Evaluation): FindingDraft | null {
+  const { profile } = evaluation.settings;
+  const spec = listRequiredPorts(profile, evaluation.members).find((port) => !isPeerPort(port));
+  if (evaluation.quorumStatus.role === 'absent' || spec === undefined) return null;
+  if (getListenerState(evaluation.sockets, spec) !== 'closed') return null;
   return {
     code: 'client-port-closed',
-    certainty: getAbsenceCertainty(scene),
-    summary: `${profile.title} is not listening on its ${spec.title} ${formatRolePorts(scene, spec.role)}.`,
-    evidence: listenerEvidence(scene),
+    certainty: getAbsenceCertainty(evaluation),
+    summary: `${profile.title} is not listening on its ${spec.title} ${formatRolePorts(evaluation, spec.role)}.`,
+    evidence: listenerEvidence(evaluation),
     cause: 'The server is starting, uses another port number, or opens this port only in a quorum.',
     remedy: checkServer(spec),
   };
 }
 
-function peerPortsClosed(scene: Scene): FindingDraft[] {
-  const { standing, settings, folded, size } = scene;
-  if (standing.role === 'absent' || size === 1) return [];
-  const closed = requiredPorts(settings.profile, scene.members).filter(
-    (spec) => isPeerPort(spec) && listeningOf(folded, spec) === 'closed',
+function peerPortsClosed(evaluation: Evaluation): FindingDraft[] {
+  const { quorumStatus, settings, sockets, size } = evaluation;
+  if (quorumStatus.role === 'absent' || size === 1) return [];
+  const closed = listRequiredPorts(settings.profile, evaluation.members).filter(
+    (spec) => isPeerPort(spec) && getListenerState(sockets, spec) === 'closed',
   );
-  const isIn = standing.inQuorum.kind === 'in';
+  const isIn = quorumStatus.inQuorum.kind === 'in';
   return closed.map((spec) => ({
     code: isIn ? 'quorum-at-risk' : 'peer-port-closed',
-    certainty: getAbsenceCertainty(scene),
+    certainty: getAbsenceCertainty(evaluation),
     summary: isIn
-      ? `This member is in the quorum by old connections, and may not come back after the next election: it no longer listens on its ${spec.title} ${formatRolePorts(scene, spec.role)}.`
-      : `This server is not listening on its ${spec.title} ${formatRolePorts(scene, spec.role)}: no other member can reach it there.`,
-    evidence: listenerEvidence(scene),
-    cause: `${spec.closedWhile === undefined ? '' : `${spec.closedWhile} Otherwise: `}The server ${folded.listeners.length > 0 ? '' : 'does not run, '}runs alone (its configuration lacks the other members), could not bind the port, or uses another port number.`,
+      ? `This member is in the quorum by old connections, and may not come back after the next election: it no longer listens on its ${spec.title} ${formatRolePorts(evaluation, spec.role)}.`
+      : `This server is not listening on its ${spec.title} ${formatRolePorts(evaluation, spec.role)}: no other member can reach it there.`,
+    evidence: listenerEvidence(evaluation),
+    cause: `${spec.closedWhile === undefined ? '' : `${spec.closedWhile} Otherwise: `}The server ${sockets.listeners.length > 0 ? '' : 'does not run, '}runs alone (its configuration lacks the other members), could not bind the port, or uses another port number.`,
     remedy: `Check that the configuration lists every member (${settings.profile.advice.memberList}), and look for a failed bind in the server's log. If it uses another port, set --ports ${spec.role}=PORT.`,
   }));
 }
 
-function loopbackOnly({ folded, settings, standing }: Scene): FindingDraft | null {
+function loopbackOnly({ sockets, settings, quorumStatus }: Evaluation): FindingDraft | null {
   const { ports, title, advice } = settings.profile;
   const between = ports.filter(isPeerPort);
-  const shut = folded.listeners.filter(
+  const shut = sockets.listeners.filter(
     ({ reach, role }) => reach === 'loopback' && between.some((spec) => spec.role === role),
   );
-  if (standing.role === 'absent' || folded.mesh.inbound === 'loopback') return null;
+  if (quorumStatus.role === 'absent' || sockets.mesh.inbound === 'loopback') return null;
   if (shut.length === 0) return null;
   const isDefault = between.some(
     ({ role, defaultBind }) => defaultBind === 'loopback' && shut.some((one) => one.role === role),
@@ -119,7 +119,7 @@ function loopbackOnly({ folded, settings, standing }: Scene): FindingDraft | nul
   return {
     code: 'loopback-only-listener',
     // What hides rows may hide a listener on another address.
-    certainty: shut.every(({ port }) => coversListener(folded.coverage, port))
+    certainty: shut.every(({ port }) => coversListener(sockets.coverage, port))
       ? 'confirmed'
       : 'suspected',
     summary: `Listening only on loopback, where no other pod can connect: ${formatNames(shut.map(({ role, port }) => `${role} port ${port}`))}.`,
@@ -131,9 +131,9 @@ function loopbackOnly({ folded, settings, standing }: Scene): FindingDraft | nul
   };
 }
 
-function acceptQueueBacklog({ folded, persistence }: Scene): FindingDraft | null {
-  const waiting = folded.listeners.filter(({ port }) =>
-    isUndrained(persistence, portBacklog(port)),
+function acceptQueueBacklog({ sockets, history }: Evaluation): FindingDraft | null {
+  const waiting = sockets.listeners.filter(({ port }) =>
+    isQueueStuck(history, getAcceptQueueKey(port)),
   );
   if (waiting.length === 0) return null;
   const where = waiting.map(
@@ -151,13 +151,13 @@ function acceptQueueBacklog({ folded, persistence }: Scene): FindingDraft | null
   };
 }
 
-function unreadBytes(scene: Scene): FindingDraft | null {
-  const links = scene.folded.links.filter((link) =>
-    isUndrained(scene.persistence, linkUnread(link)),
+function unreadBytes(evaluation: Evaluation): FindingDraft | null {
+  const links = evaluation.sockets.links.filter((link) =>
+    isQueueStuck(evaluation.history, getReceiveQueueKey(link)),
   );
   if (links.length === 0) return null;
   const bytes = links.reduce((sum, link) => sum + link.unreadBytes, 0);
-  const peers = links.map(({ peer }) => formatPeer(scene, peer));
+  const peers = links.map(({ peer }) => formatPeer(evaluation, peer));
   return {
     code: 'unread-bytes',
     certainty: 'confirmed',
@@ -173,13 +173,13 @@ function unreadBytes(scene: Scene): FindingDraft | null {
  * The listeners' owner holds no connection while somebody else holds some with members, or several owners hold a part of the
  * ports each.
  */
-function mixedOwners({ folded: { owner, listeners, links } }: Scene): FindingDraft | null {
+function mixedOwners({ sockets: { owner, listeners, links } }: Evaluation): FindingDraft | null {
   if (owner.kind !== 'unproven') return null;
   const { names, others, trusted } = owner;
   if (others.size === 0 && (trusted || names.size < 2)) return null;
   const connected = links
     .flatMap(({ rows }) => rows)
-    .filter((row) => others.has(ownerName(row.owner) ?? ''));
+    .filter((row) => others.has(formatOwner(row.owner) ?? ''));
   return {
     code: 'mixed-owners',
     certainty: 'suspected',
@@ -193,9 +193,9 @@ function mixedOwners({ folded: { owner, listeners, links } }: Scene): FindingDra
 }
 
 /** Sockets that another process of the pod holds on the watched ports. */
-function foreignSockets({ folded: { owner, foreign } }: Scene): FindingDraft | null {
+function foreignSockets({ sockets: { owner, foreign } }: Evaluation): FindingDraft | null {
   if (foreign.length === 0 || owner.kind === 'unnamed') return null;
-  const names = foreign.flatMap((row) => ownerName(row.owner) ?? []);
+  const names = foreign.flatMap((row) => formatOwner(row.owner) ?? []);
   return {
     code: 'foreign-sockets',
     certainty: 'confirmed',
@@ -211,16 +211,16 @@ function foreignSockets({ folded: { owner, foreign } }: Scene): FindingDraft | n
 /** How long server and sockets may say different things: elections and syncs take their time. */
 const DISAGREEMENT_MS = 15_000;
 
-function serverDisagrees(scene: Scene): FindingDraft | null {
-  const said = contradiction(scene);
-  if (said === null || !holdsFor(scene.persistence, 'server disagrees', DISAGREEMENT_MS))
+function serverDisagrees(evaluation: Evaluation): FindingDraft | null {
+  const said = contradiction(evaluation);
+  if (said === null || !holdsFor(evaluation.history, 'server disagrees', DISAGREEMENT_MS))
     return null;
-  const { role, inQuorum } = scene.standing;
+  const { role, inQuorum } = evaluation.quorumStatus;
   return {
     code: 'srvr-disagrees',
     certainty: 'confirmed',
     summary: `The sockets show a ${role} that is ${inQuorum.kind === 'in' ? '' : 'not '}in a quorum, but the server ${said}.`,
-    evidence: [`srvr: the server ${said}`, ...formatEvidence(scene.folded.links)],
+    evidence: [`srvr: the server ${said}`, ...formatEvidence(evaluation.sockets.links)],
     cause:
       'The server is still syncing with its leader, is hung, or serves on ports that the probe does not watch.',
     remedy:
@@ -229,10 +229,10 @@ function serverDisagrees(scene: Scene): FindingDraft | null {
 }
 
 /** What the server says that contradicts its sockets, as a clause; `null` where nothing does. */
-function contradiction({ observation, standing, settings }: Scene): string | null {
+function contradiction({ observation, quorumStatus, settings }: Evaluation): string | null {
   const answer = observation.asked.srvr?.answer;
-  const { role } = standing;
-  const inQuorum = inQuorumOf(standing.inQuorum);
+  const { role } = quorumStatus;
+  const inQuorum = toInQuorumFlag(quorumStatus.inQuorum);
   if (answer === undefined || inQuorum === null) return null;
   if (answer.kind === 'serving') {
     return fits(answer.mode, role, inQuorum) ? null : `reports itself as ${answer.mode}`;
@@ -241,7 +241,7 @@ function contradiction({ observation, standing, settings }: Scene): string | nul
   if (answer.kind === 'failed') {
     return answer.reason === 'timeout' ? 'accepts connections without answering' : null;
   }
-  const mayRefuse = role === 'leader' && !leaderServes(settings);
+  const mayRefuse = role === 'leader' && !doesLeaderServeClients(settings);
   return answer.kind === 'not-serving' && !mayRefuse ? 'says that it serves no requests' : null;
 }
 
@@ -255,13 +255,16 @@ const DAY_MS = 86_400_000;
 /** Soon enough to renew by hand, and not so soon that a certificate of a few hours is always about to expire. */
 const AHEAD = { mostMs: 14 * DAY_MS, shareOfLife: 0.2 };
 
-function certificateExpiring({ observation: { certificate, at } }: Scene): FindingDraft | null {
+function certificateExpiring({
+  observation: { certificate, at },
+}: Evaluation): FindingDraft | null {
   if (certificate === null) return null;
   const { subject, notBefore, notAfter } = certificate;
   const leftMs = Date.parse(notAfter) - Date.parse(at);
   const lifeMs = Date.parse(notAfter) - Date.parse(notBefore);
   if (leftMs > Math.min(AHEAD.mostMs, lifeMs * AHEAD.shareOfLife)) return null;
-  const when = leftMs > 0 ? `expires in ${duration(leftMs)}` : `expired ${duration(-leftMs)} ago`;
+  const when =
+    leftMs > 0 ? `expires in ${formatDuration(leftMs)}` : `expired ${formatDuration(-leftMs)} ago`;
   return {
     code: 'certificate-expiring',
     certainty: 'confirmed',

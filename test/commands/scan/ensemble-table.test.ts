@@ -5,10 +5,10 @@ import { ensembleTable } from '../../../src/commands/scan/ensemble-table.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
 import { leaderReport } from '../../http/sample-report.ts';
 import {
+  buildDocument,
+  buildEvidence,
   capturedDocument,
   capturedReports,
-  documentOf,
-  evidenceOf,
 } from '../../report/captured-ensemble.ts';
 
 const PLAIN = { colour: false, width: 100 };
@@ -44,7 +44,7 @@ test('a one-sided link is marked in both cells and told below', async () => {
   const [own, learner, leader] = await capturedReports('none-basic/healthy');
   assert.ok(own && learner && leader);
   const forgetful = { ...leader, links: leader.links.filter(({ peer }) => peer !== '10.96.6.11') };
-  const text = ensembleTable(documentOf(evidenceOf([own, learner, forgetful])), PLAIN);
+  const text = ensembleTable(buildDocument(buildEvidence([own, learner, forgetful])), PLAIN);
   assert.match(text, /^10\.96\.6\.11 +\. +one-sided +-$/m);
   assert.match(text, /^10\.96\.7\.10 +one-sided +\. +up$/m);
   assert.match(
@@ -56,7 +56,7 @@ test('a one-sided link is marked in both cells and told below', async () => {
 test('members that did not answer show how, and nothing else', async () => {
   const [own] = await capturedReports('none-basic/healthy');
   assert.ok(own);
-  const view = documentOf({
+  const view = buildDocument({
     own,
     answers: new Map([['10.96.6.11', { kind: 'timeout', reason: 'no answer' }]]),
     profile: zookeeper,
@@ -90,7 +90,7 @@ test('a name with control characters cannot steer the terminal', async () => {
     ],
   });
   const text = ensembleTable(
-    documentOf({ own, answers: new Map(), profile: zookeeper, observers: new Set() }),
+    buildDocument({ own, answers: new Map(), profile: zookeeper, observers: new Set() }),
     PLAIN,
   );
   assert.ok([...text].every((character) => character === '\n' || character >= ' '));

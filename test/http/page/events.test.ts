@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Transition } from '../../../src/model/words.ts';
+import type { Transition } from '../../../src/model/format.ts';
 import { NOW, pageState, sectionOf } from './states.ts';
 
 /** The lines of a part, as they are read. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PageState } from '../../../src/http/page/view.ts';
-import { viewEnsemble } from '../../../src/report/ensemble/ensemble.ts';
-import { capturedReports, evidenceOf } from '../../report/captured-ensemble.ts';
+import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
+import { buildEvidence, capturedReports } from '../../report/captured-ensemble.ts';
 import { link, pageState, STATES, sectionOf } from './states.ts';
 
 const pictureOf = (state: PageState): string => sectionOf(state, 'picture');
@@ -11,7 +11,7 @@ const pictureOf = (state: PageState): string => sectionOf(state, 'picture');
 async function captured(moment: string): Promise<PageState> {
   const [dead, own, leader] = await capturedReports(moment);
   assert.ok(dead && own && leader);
-  return pageState(own, { ensemble: viewEnsemble(evidenceOf([own, dead, leader])) });
+  return pageState(own, { ensemble: buildEnsembleView(buildEvidence([own, dead, leader])) });
 }
 
 test('a dead voter and the link that it lacks stand on another follower’s page', async () => {
@@ -33,10 +33,10 @@ test('the picture marks this member and who leads, and names no link that nobody
 test('a leader whose probe is silent keeps its star, and the link that this member has with it its line', async () => {
   const [other, own, leader] = await capturedReports('none-basic/healthy');
   assert.ok(other && own && leader);
-  const evidence = evidenceOf([own, other, leader]);
+  const evidence = buildEvidence([own, other, leader]);
   const silent = { kind: 'timeout', reason: 'no answer' } as const;
   const answers = new Map(evidence.answers).set(leader.member.addresses[0] ?? '', silent);
-  const text = pictureOf(pageState(own, { ensemble: viewEnsemble({ ...evidence, answers }) }));
+  const text = pictureOf(pageState(own, { ensemble: buildEnsembleView({ ...evidence, answers }) }));
   assert.match(text, />probe silent</);
   assert.equal(text.split('class="star"').length, 2);
   assert.match(text, /class="lane up outbound"/);

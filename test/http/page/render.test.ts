@@ -11,7 +11,7 @@ import {
 import type { PageState } from '../../../src/http/page/view.ts';
 import { FINDING_CODES } from '../../../src/model/findings.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { viewEnsemble } from '../../../src/report/ensemble/ensemble.ts';
+import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
 import { answered } from '../../report/captured-ensemble.ts';
 import { HOSTILE, hostileState } from './hostile.ts';
 import {
@@ -77,7 +77,10 @@ test('nine members that are asked and never stand still make a page under 120 Ki
     own.peers.map(({ name }) => [name, answered({ ...own, role: 'learner' })]),
   );
   const evidence = { own, answers, profile: zookeeper, observers: new Set<string>() };
-  const page = renderPage(pageState(own, { ensemble: viewEnsemble(evidence), timeline }), SCRIPT);
+  const page = renderPage(
+    pageState(own, { ensemble: buildEnsembleView(evidence), timeline }),
+    SCRIPT,
+  );
   assert.ok(Buffer.byteLength(page) < 2 * MOST_BYTES, `${Buffer.byteLength(page)} bytes`);
 });
 

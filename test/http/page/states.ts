@@ -10,8 +10,8 @@ import type { EnsembleLink, EnsembleMember, EnsembleView } from '../../../src/mo
 import type { FindingCode } from '../../../src/model/findings.ts';
 import type { Check, Finding, PeerReport, PortReport, Report } from '../../../src/model/report.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { viewEnsemble } from '../../../src/report/ensemble/ensemble.ts';
-import { reportEnsemble } from '../../../src/report/ensemble/report-ensemble.ts';
+import { reportEnsemble } from '../../../src/quorum/ensemble/summary.ts';
+import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
 import { type ReportWithoutReadiness, withReadiness } from '../readiness-of.ts';
 
 /** A fixed moment, so that pictures and texts are the same in every run. */
@@ -211,7 +211,7 @@ export function timelineOf(members: Readonly<Record<string, Steps>>): Timeline {
 export function pageState(report: Partial<Report>, more: Partial<PageState> = {}): PageState {
   const own = withReadiness({ ...leader, ...report });
   const seen = { own, answers: null, profile: zookeeper, observers: new Set<string>() };
-  const view = more.ensemble ?? viewEnsemble(seen);
+  const view = more.ensemble ?? buildEnsembleView(seen);
   const { ensemble } = reportEnsemble(view, zookeeper.quorum, own);
   return {
     nowMs: NOW_MS,

@@ -12,7 +12,7 @@ import {
   standingsIn,
   type Timeline,
 } from '../../../src/http/page/timeline.ts';
-import type { TroubleReport } from '../../../src/model/ensemble.ts';
+import type { EnsembleProblem } from '../../../src/model/ensemble.ts';
 import type { PeerAnswer } from '../../../src/model/evidence.ts';
 import { answered } from '../../report/captured-ensemble.ts';
 import { leaderReport, lookingReport } from '../sample-report.ts';
@@ -101,7 +101,7 @@ test('this member stands as it reports, and the others as their probes answer', 
   assert.deepEqual([...standingsIn(own, null).keys()], ['zk-2']);
 });
 
-function absent(name: string): TroubleReport {
+function absent(name: string): EnsembleProblem {
   return { kind: 'absent', members: [name], text: `${name} absent`, since: '' };
 }
 

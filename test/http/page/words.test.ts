@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { clockTime, headline, size, why } from '../../../src/http/page/words.ts';
-import { duration, firstLabel, memberNames } from '../../../src/model/words.ts';
+import {
+  createNameShortener,
+  formatDuration,
+  getFirstDnsLabel,
+} from '../../../src/model/format.ts';
 import { pageState, STATES } from './states.ts';
 
 test('durations have at most two units', () => {
@@ -15,7 +19,7 @@ test('durations have at most two units', () => {
     [7_260_000, '2 h 1 min'],
     [200_000_000, '2 days'],
   ];
-  for (const [ms, words] of cases) assert.equal(duration(ms), words);
+  for (const [ms, words] of cases) assert.equal(formatDuration(ms), words);
 });
 
 test('sizes are binary', () => {
@@ -26,13 +30,13 @@ test('sizes are binary', () => {
 });
 
 test('a name loses its domain and an address keeps all its parts', () => {
-  assert.equal(firstLabel('zk-0.zk-headless.prod.svc.cluster.local'), 'zk-0');
-  assert.equal(firstLabel('10.96.8.10'), '10.96.8.10');
-  assert.equal(firstLabel('fd00::1'), 'fd00::1');
+  assert.equal(getFirstDnsLabel('zk-0.zk-headless.prod.svc.cluster.local'), 'zk-0');
+  assert.equal(getFirstDnsLabel('10.96.8.10'), '10.96.8.10');
+  assert.equal(getFirstDnsLabel('fd00::1'), 'fd00::1');
 });
 
 test('a first label that two members share tells nobody apart', () => {
-  const short = memberNames(
+  const short = createNameShortener(
     ['zk-0.a.prod', 'zk-0.b.prod', 'zk-1.a.prod', '10.0.0.1', 'fd00::1'].map((name) => ({ name })),
   );
   assert.equal(short('zk-0.a.prod'), 'zk-0.a.prod');
@@ -43,7 +47,7 @@ test('a first label that two members share tells nobody apart', () => {
 
 test('a member that is known by its address is called by its pod, where its probe names one of its own', () => {
   const pods = ['zk-0', 'zk-1', 'zk-1', null];
-  const short = memberNames(pods.map((pod, n) => ({ name: `10.0.0.${n}`, pod })));
+  const short = createNameShortener(pods.map((pod, n) => ({ name: `10.0.0.${n}`, pod })));
   assert.deepEqual(
     pods.map((_, n) => short(`10.0.0.${n}`)),
     ['zk-0', '10.0.0.1', '10.0.0.2', '10.0.0.3'],

@@ -1,9 +1,9 @@
 import type { EnsembleDocument } from '../../../model/ensemble.ts';
 import type { MemberReport, PeerAnswer } from '../../../model/evidence.ts';
 import type { Report } from '../../../model/report.ts';
-import type { JudgeSettings } from '../../../model/settings.ts';
-import { viewEnsemble, wholeReport } from '../../../report/ensemble/ensemble.ts';
-import { reportEnsemble } from '../../../report/ensemble/report-ensemble.ts';
+import type { EvaluationSettings } from '../../../model/settings.ts';
+import { reportEnsemble } from '../../../quorum/ensemble/summary.ts';
+import { buildEnsembleView, toMemberReport } from '../../../quorum/ensemble/view.ts';
 import type { Collection } from '../collect/collection.ts';
 import { findCauses } from './causes.ts';
 import { type EvaluatedMember, evaluateMember, isDown, type ObservedMember } from './members.ts';
@@ -20,7 +20,7 @@ export interface EnsembleEvidence
   /** In their order, those of whom nothing was got included. */
   readonly members: readonly ObservedMember[];
   /** Settings for one look; the pod's name is each member's own. */
-  readonly settings: JudgeSettings;
+  readonly settings: EvaluationSettings;
   /** By what the profile is known. */
   readonly profileBy: string;
 }
@@ -63,7 +63,7 @@ export function analyzeEnsemble(evidence: EnsembleEvidence): EnsembleDiagnosis {
 /** Those in a mesh are judged once more where others are not: what their proxies do follows from it. */
 function evaluateMembers(
   observed: readonly ObservedMember[],
-  settings: JudgeSettings,
+  settings: EvaluationSettings,
 ): EvaluatedMember[] {
   const members = observed.map((member) => evaluateMember(member, settings));
   const unmeshed = members.filter(({ report }) => report?.mesh.kind === 'none');
@@ -87,7 +87,7 @@ function buildEnsembleDocument(
     others.map((member): [string, PeerAnswer] => [member.name, toPeerResponse(member)]),
   );
   const configured = ensemble.kind === 'members' ? ensemble.members : [];
-  const view = viewEnsemble({
+  const view = buildEnsembleView({
     own: addDiscoveredPeers(own.report, others),
     answers,
     profile,
@@ -110,7 +110,11 @@ function addDiscoveredPeers(report: Report, others: readonly EvaluatedMember[]):
 function toPeerResponse(member: EvaluatedMember): PeerAnswer {
   const { report, probe, unread } = member;
   const memberReport =
-    report === null ? (isDown(member) ? createAbsentReport(member) : probe) : wholeReport(report);
+    report === null
+      ? isDown(member)
+        ? createAbsentReport(member)
+        : probe
+      : toMemberReport(report);
   return memberReport === null
     ? { kind: 'not-asked', reason: unread ?? 'it was not read' }
     : { kind: 'answered', rttMs: 0, report: memberReport };

@@ -1,5 +1,5 @@
+import { groupBy } from '../../../model/collections.ts';
 import { SYMPTOM_CODES } from '../../../model/findings.ts';
-import { groupBy } from '../../../model/indexes.ts';
 import { formatSockets } from '../../../report/format.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import {

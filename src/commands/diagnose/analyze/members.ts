@@ -3,9 +3,9 @@ import type { Observation } from '../../../model/observation.ts';
 import type { Profile } from '../../../model/profile.ts';
 import { quorumPort } from '../../../model/profile.ts';
 import type { Report } from '../../../model/report.ts';
-import type { JudgeSettings } from '../../../model/settings.ts';
-import { fourTuple, type Socket } from '../../../model/socket.ts';
-import { EMPTY_MEMORY } from '../../../quorum/memory.ts';
+import type { EvaluationSettings } from '../../../model/settings.ts';
+import { formatFourTuple, type Socket } from '../../../model/socket.ts';
+import { INITIAL_STATE } from '../../../quorum/state.ts';
 import { assess } from '../../../report/assess.ts';
 import type { PodFacts, ReadFailure, ResourceFinding } from '../collect/collection.ts';
 import type { TimedSocketTable } from './paths.ts';
@@ -39,18 +39,22 @@ export interface EvaluatedMember extends ObservedMember {
 /** Judges one member by the same function as one look at it, with the counters of the first read in mind. */
 export function evaluateMember(
   member: ObservedMember,
-  settings: JudgeSettings,
+  settings: EvaluationSettings,
   asked: Partial<AskedEvidence> = {},
 ): EvaluatedMember {
   const own = { ...settings, podName: member.name };
-  let memory = EMPTY_MEMORY;
+  let memory = INITIAL_STATE;
   let report: Report | null = null;
   for (const read of member.reads) {
     const observation = { ...read.observation, asked: { ...read.observation.asked, ...asked } };
     // What is carried is the counters: each read is judged by what it shows itself.
     const sample = { atMs: observation.nowMs, counters: observation.counters };
-    const samples = memory.samples.length === 0 ? [] : [...memory.samples, sample];
-    ({ memory, report } = assess(observation, { ...EMPTY_MEMORY, samples }, own));
+    const samples = memory.counterSamples.length === 0 ? [] : [...memory.counterSamples, sample];
+    ({ state: memory, report } = assess(
+      observation,
+      { ...INITIAL_STATE, counterSamples: samples },
+      own,
+    ));
   }
   return { ...member, report };
 }
@@ -65,16 +69,19 @@ export function findHungSockets({ reads }: EvaluatedMember, profile: Profile): r
   const [first, second] = reads.map(({ table }) => table);
   if (!first || !second) return [];
   const before = new Map(
-    [...first.listeners, ...first.connections].map((row) => [fourTuple(row), row.rxQueueBytes]),
+    [...first.listeners, ...first.connections].map((row) => [
+      formatFourTuple(row),
+      row.rxQueueBytes,
+    ]),
   );
   // Something was unread or not accepted in both reads, and not less at the second.
   const isQueued = (row: Socket): boolean => {
-    const level = before.get(fourTuple(row)) ?? 0;
+    const level = before.get(formatFourTuple(row)) ?? 0;
     return level > 0 && row.rxQueueBytes >= level;
   };
   // More came and nothing was read, or the peer has given up and even that was not noticed.
   const isStale = (row: Socket): boolean =>
-    row.state === 'close_wait' || row.rxQueueBytes > (before.get(fourTuple(row)) ?? 0);
+    row.state === 'close_wait' || row.rxQueueBytes > (before.get(formatFourTuple(row)) ?? 0);
   const watched = profile.ports.flatMap((spec) => spec.ports);
   // Their links always carry something while a member is in a quorum.
   const quorumPorts = quorumPort(profile)?.ports ?? [];

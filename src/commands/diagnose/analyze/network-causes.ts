@@ -1,8 +1,8 @@
 import {
-  type PairWord,
-  partialPartition,
-  partitionWords,
-} from '../../../report/ensemble/partition.ts';
+  describePartition,
+  findPartialPartition,
+  type PairReachability,
+} from '../../../quorum/ensemble/partition.ts';
 import { explainPartition, PARTITION_REMEDY } from '../../../report/findings/ensemble.ts';
 import { describeOtherMembers, joinWithAnd } from '../../../util/terminal.ts';
 import { type AnalysisContext, createCause } from './members.ts';
@@ -133,7 +133,7 @@ function groupConnectedMembers(
   return groups;
 }
 
-const REACHABILITY: Readonly<Record<NetworkPath['kind'], PairWord>> = {
+const REACHABILITY: Readonly<Record<NetworkPath['kind'], PairReachability>> = {
   connected: 'meet',
   cut: 'cut',
   'one-way': 'cut-by-one',
@@ -149,16 +149,16 @@ export function findPartialPartitionCause(
 ): { readonly causes: readonly Cause[]; readonly paths: readonly NetworkPath[] } {
   const pairs = paths.map(({ between, kind, otherArrives }) => ({
     between,
-    word: otherArrives ? 'unknown' : REACHABILITY[kind],
+    reachability: otherArrives ? 'unknown' : REACHABILITY[kind],
   }));
-  const partition = partialPartition(pairs);
+  const partition = findPartialPartition(pairs);
   // What one end alone shows may be one direction: that is said path by path.
-  if (partition === null || !partition.pairs.some(({ word }) => word === 'cut')) {
+  if (partition === null || !partition.pairs.some(({ reachability: word }) => word === 'cut')) {
     return { causes: [], paths: [] };
   }
   const cut = partition.pairs.map(({ between }) => between);
   const own = paths.filter(({ between }) => cut.includes(between));
-  const description = partitionWords(partition, (name) => name);
+  const description = describePartition(partition, (name) => name);
   return {
     paths: own,
     causes: [

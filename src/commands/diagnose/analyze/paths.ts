@@ -1,9 +1,9 @@
-import { isStalling, stallOf } from '../../../links/stall.ts';
+import { detectStall, isStalling } from '../../../links/stall.ts';
 import type { MeshKind } from '../../../model/link.ts';
 import {
   type Address,
-  fourTuple,
-  reversedTuple,
+  formatFourTuple,
+  formatReversedTuple,
   type Socket,
   type SocketTable,
 } from '../../../model/socket.ts';
@@ -125,8 +125,8 @@ function matchConnections(here: PathEndpoint, there: PathEndpoint): MatchedConne
   return [...(now ?? [])].map(([tuple, row]) => ({
     row,
     before: before?.get(tuple),
-    other: otherNow?.get(reversedTuple(row)),
-    otherBefore: otherBefore?.get(reversedTuple(row)),
+    other: otherNow?.get(formatReversedTuple(row)),
+    otherBefore: otherBefore?.get(formatReversedTuple(row)),
   }));
 }
 
@@ -144,7 +144,7 @@ function isHalfOpen({ row, before, other, otherBefore }: MatchedConnection): boo
 
 function isUpAtBothEnds({ row, other }: MatchedConnection): boolean {
   if (row.state !== 'established' || other?.state !== 'established') return false;
-  return stallOf(row) === null && stallOf(other) === null;
+  return detectStall(row) === null && detectStall(other) === null;
 }
 
 /** Rows of one end towards the other by their four-tuple, those in TIME_WAIT too: it knows of them. */
@@ -158,14 +158,14 @@ function indexSocketsToPeer(
   return new Map(
     [...timeWaits, ...connections]
       .filter(({ local, remote }) => here.has(local.address) && there.has(remote.address))
-      .map((row) => [fourTuple(row), row]),
+      .map((row) => [formatFourTuple(row), row]),
   );
 }
 
 /** Sent again and again without an answer: stalled now, or at it in both reads. */
 function isUnacknowledged(row: Socket, before: Socket | undefined): boolean {
   if (row.state === 'established') {
-    if (stallOf(row) === 'retransmission') return true;
+    if (detectStall(row) === 'retransmission') return true;
     return isStalling(row) && before !== undefined && before.txQueueBytes > 0 && isStalling(before);
   }
   const closing = row.state === 'fin_wait1' || row.state === 'last_ack' || row.state === 'closing';

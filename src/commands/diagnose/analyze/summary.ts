@@ -1,4 +1,4 @@
-import { type EnsembleDocument, ensembleLine } from '../../../model/ensemble.ts';
+import { type EnsembleDocument, formatEnsembleLine } from '../../../model/ensemble.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import type { Collection } from '../collect/collection.ts';
 import { type EvaluatedMember, isDown } from './members.ts';
@@ -28,7 +28,7 @@ export function summarizeDiagnosis(input: SummaryInput): string {
   const parts = [
     leading.length > 0 || health === 'unknown'
       ? describeQuorum(ensemble, leading)
-      : ensembleLine(ensemble, Date.parse(ensemble.at)),
+      : formatEnsembleLine(ensemble, Date.parse(ensemble.at)),
     ...leading.slice(0, arePrimary ? 2 : 1).map(({ headline }) => headline),
     ...(health === 'unknown' ? describeMissingData(input) : []),
   ];

@@ -3,9 +3,9 @@ import { quote, UsageError } from '../../../config/usage-error.ts';
 import type { AskedEvidence } from '../../../model/evidence.ts';
 import { type Names, UNKNOWN_POD } from '../../../model/names.ts';
 import type { Profile } from '../../../model/profile.ts';
-import type { Ensemble, JudgeSettings } from '../../../model/settings.ts';
-import { ONE_LOOK } from '../../../model/settings.ts';
-import { kernelOf } from '../../../model/socket.ts';
+import type { Ensemble, EvaluationSettings } from '../../../model/settings.ts';
+import { ONE_SHOT_SETTINGS } from '../../../model/settings.ts';
+import { detectKernel } from '../../../model/socket.ts';
 import { PROFILES } from '../../../profiles/index.ts';
 import { parseCounterGroup, parseCounters } from '../../../sockets/counters.ts';
 import type { EnsembleEvidence } from '../analyze/analyze.ts';
@@ -39,7 +39,7 @@ export function decodeCollection(collection: Collection, overrides: Overrides): 
 }
 
 /** What the judging of one look needs, for each member of a collection. */
-function buildEvaluationSettings(collection: Collection, overrides: Overrides): JudgeSettings {
+function buildEvaluationSettings(collection: Collection, overrides: Overrides): EvaluationSettings {
   return {
     profile: resolveProfile(collection.profile, overrides),
     ensemble: buildMemberList(collection, overrides.observers),
@@ -49,7 +49,7 @@ function buildEvaluationSettings(collection: Collection, overrides: Overrides): 
     leaderServes: null,
     mesh: overrides.mesh,
     serverUids: [],
-    ...ONE_LOOK,
+    ...ONE_SHOT_SETTINGS,
   };
 }
 
@@ -122,7 +122,7 @@ function decodeRead(
       counters: parseCounters(text('net/snmp'), text('net/netstat')),
       podAddresses: pod.facts.addresses.length > 0 ? pod.facts.addresses : null,
       asked: buildQueryResults(pod, endMs),
-      kernel: kernelOf(text('version') ?? ''),
+      kernel: detectKernel(text('version') ?? ''),
       scan: { ...summarizeScan(table), at, durationMs: endMs - startMs },
     },
   };

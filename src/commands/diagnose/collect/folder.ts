@@ -3,7 +3,7 @@ import { mkdir, readdir, realpath, writeFile } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
 import { parseNarrowJson } from '../../../collectors/bounded.ts';
 import { quote, UsageError } from '../../../config/usage-error.ts';
-import { messageOf } from '../../../model/words.ts';
+import { getErrorMessage } from '../../../model/format.ts';
 import { readBytes } from '../../../util/regular-file.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import {
@@ -173,5 +173,5 @@ async function readVerified(
 /** The file system's errors are codes; those of a file that is none, or too long, say themselves what is wrong. */
 function describeFileError(error: unknown): string {
   if (error instanceof Error && 'code' in error) return String(error.code);
-  return sanitizeLine(messageOf(error));
+  return sanitizeLine(getErrorMessage(error));
 }

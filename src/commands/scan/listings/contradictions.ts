@@ -1,4 +1,4 @@
-import { groupBy } from '../../../model/indexes.ts';
+import { groupBy } from '../../../model/collections.ts';
 import { isPeerPort, type Profile, perPairOf } from '../../../model/profile.ts';
 import type { Socket } from '../../../model/socket.ts';
 import type { HostListing } from './hosts.ts';

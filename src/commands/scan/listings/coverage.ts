@@ -1,5 +1,5 @@
 import type { Profile } from '../../../model/profile.ts';
-import type { Coverage, Extent, Socket } from '../../../model/socket.ts';
+import type { Coverage, CoveredPorts, Socket } from '../../../model/socket.ts';
 import { type KnownSection, shows } from './asked-for.ts';
 import type { Asked } from './command.ts';
 import {
@@ -62,7 +62,7 @@ export function coverageOf(
   if (moved.length > 0) gaps.add('moved');
   for (const port of [...unheld, ...moved]) extents.listeners.delete(port);
   contradictions(host, ports, { stated, unfiltered }, extents, gaps);
-  const extentOf = (set: ReadonlySet<number>): Extent =>
+  const extentOf = (set: ReadonlySet<number>): CoveredPorts =>
     unfiltered && [...ports.all, ...capture].every((port) => set.has(port)) ? 'every-port' : set;
   return {
     coverage: {

@@ -1,6 +1,11 @@
 import { CAPTURE_PORTS } from '../../../links/mesh.ts';
-import { commonestOf } from '../../../model/indexes.ts';
-import { type Address, fourTuple, reversedTuple, type Socket } from '../../../model/socket.ts';
+import { findMostFrequent } from '../../../model/collections.ts';
+import {
+  type Address,
+  formatFourTuple,
+  formatReversedTuple,
+  type Socket,
+} from '../../../model/socket.ts';
 import { type AskedSection, newestOf } from './asked-for.ts';
 import { sameHost } from './host-names.ts';
 import { hasRows, type Section } from './section.ts';
@@ -95,7 +100,7 @@ function ownAddresses(rows: readonly Socket[], meshed: boolean): Set<Address> {
     .map(({ local }) => local.address);
   const own = new Set(addresses.filter(isSpecific));
   if (!meshed || own.size > 0) return own;
-  return new Set(commonestOf(rows.map(({ local }) => local.address).filter(isSpecific)));
+  return new Set(findMostFrequent(rows.map(({ local }) => local.address).filter(isSpecific)));
 }
 
 function isName(address: Address): boolean {
@@ -107,13 +112,13 @@ function isSpecific(address: Address): boolean {
 }
 
 function isMirrored(a: readonly Socket[], b: readonly Socket[]): boolean {
-  const seen = new Set(a.filter((row) => !isListener(row)).map(fourTuple));
+  const seen = new Set(a.filter((row) => !isListener(row)).map(formatFourTuple));
   return b.some(
     (row) =>
       isSpecific(row.local.address) &&
       isSpecific(row.remote.address) &&
       row.local.address !== row.remote.address &&
-      seen.has(reversedTuple(row)),
+      seen.has(formatReversedTuple(row)),
   );
 }
 
@@ -123,7 +128,7 @@ function hostOf(group: readonly Section[]): HostListing {
   const places = new Map<string, number>();
   let duplicates = 0;
   const add = (socket: Socket, isNewest: boolean): void => {
-    const key = fourTuple(socket);
+    const key = formatFourTuple(socket);
     const place = places.get(key) ?? sockets.length;
     const known = sockets[place];
     if (known === undefined && !isNewest) return;

@@ -1,4 +1,4 @@
-import { commonestOf } from '../../../model/indexes.ts';
+import { findMostFrequent } from '../../../model/collections.ts';
 import { isPeerPort, type Profile } from '../../../model/profile.ts';
 import type { ListingReport } from '../../../model/report.ts';
 import type { Coverage } from '../../../model/socket.ts';
@@ -49,7 +49,7 @@ export function reportListing(
  */
 function offPortsNote({ sockets }: HostListing, profile: Profile): string {
   const ports = sockets.flatMap(({ local, remote }) => [...new Set([local.port, remote.port])]);
-  const [shared, another] = commonestOf(ports.filter((one) => one !== 0));
+  const [shared, another] = findMostFrequent(ports.filter((one) => one !== 0));
   const role = profile.ports.find(isPeerPort)?.role ?? 'ROLE';
   const port = another === undefined ? 'PORT' : shared;
   const own = list(portsOf(profile).all);

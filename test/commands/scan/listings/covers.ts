@@ -6,7 +6,7 @@ import { hostsOf } from '../../../../src/commands/scan/listings/hosts.ts';
 import { parseListing } from '../../../../src/commands/scan/listings/listing.ts';
 import { CAPTURE_PORTS } from '../../../../src/links/mesh.ts';
 import type { Profile } from '../../../../src/model/profile.ts';
-import type { Extent } from '../../../../src/model/socket.ts';
+import type { CoveredPorts } from '../../../../src/model/socket.ts';
 import { zookeeper } from '../../../../src/profiles/zookeeper.ts';
 
 /** What the only host of a listing shows, in one line: `every-port` or ports of the profile, `-` for none. */
@@ -32,7 +32,7 @@ export function covers(text: string, profile: Profile = zookeeper): Covers {
     return { listeners: 'every-port', connections: 'every-port', basis: 'whole', gaps: words };
   }
   const own = profile.ports.flatMap(({ ports }) => ports);
-  const named = (extent: Extent): string => {
+  const named = (extent: CoveredPorts): string => {
     if (extent === 'every-port') return extent;
     return own.filter((port) => extent.has(port)).join(' ') || '-';
   };

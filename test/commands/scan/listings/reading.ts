@@ -1,7 +1,7 @@
 import { hostsOf } from '../../../../src/commands/scan/listings/hosts.ts';
 import { parseListing } from '../../../../src/commands/scan/listings/listing.ts';
 import { tableOfHost } from '../../../../src/commands/scan/observe-listing.ts';
-import { type Socket, WHOLE } from '../../../../src/model/socket.ts';
+import { FULL_COVERAGE, type Socket } from '../../../../src/model/socket.ts';
 import type { WatchedPorts } from '../../../../src/sockets/table.ts';
 
 /** What a listing says of all its hosts together. */
@@ -21,7 +21,7 @@ export function read(text: string): Read {
   const hosts = hostsOf(sections);
   const malformed: Record<string, number> = {};
   for (const host of hosts) {
-    for (const [reason, rows] of Object.entries(tableOfHost(host, NONE, WHOLE).malformed)) {
+    for (const [reason, rows] of Object.entries(tableOfHost(host, NONE, FULL_COVERAGE).malformed)) {
       malformed[reason] = (malformed[reason] ?? 0) + rows;
     }
   }

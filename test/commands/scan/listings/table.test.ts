@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { hostsOf } from '../../../../src/commands/scan/listings/hosts.ts';
 import { parseListing } from '../../../../src/commands/scan/listings/listing.ts';
 import { tableOfHost } from '../../../../src/commands/scan/observe-listing.ts';
-import { type SocketTable, WHOLE } from '../../../../src/model/socket.ts';
+import { FULL_COVERAGE, type SocketTable } from '../../../../src/model/socket.ts';
 import { createTableScanner } from '../../../../src/sockets/proc.ts';
 import type { WatchedPorts } from '../../../../src/sockets/table.ts';
 import { CAPTURES } from '../../../support/captures.ts';
@@ -25,7 +25,7 @@ function tableOf(text: string): SocketTable {
   assert.ok(hosts.length <= 1);
   const [host] = hosts;
   if (host === undefined) return createTableScanner({ watched, rowCap: 1 }).table();
-  return tableOfHost(host, watched, WHOLE);
+  return tableOfHost(host, watched, FULL_COVERAGE);
 }
 
 const captures = [fixtures, CAPTURES].flatMap((folder) =>

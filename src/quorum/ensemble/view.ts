@@ -1,26 +1,26 @@
+import { groupBy } from '../../model/collections.ts';
 import type {
   EnsembleLink,
   EnsembleMember,
   EnsembleView,
   LinkNeed,
-  LinkSight,
   MemberListMismatch,
   MemberReach,
+  ObservedLinkState,
 } from '../../model/ensemble.ts';
 import type { MemberPeer, MemberReport, PeerAnswer } from '../../model/evidence.ts';
-import { groupBy } from '../../model/indexes.ts';
+import { getFirstDnsLabel } from '../../model/format.ts';
 import { isPeerPort, type PortSpec, type Profile } from '../../model/profile.ts';
 import type { MemberRole, Report } from '../../model/report.ts';
 import type { Address } from '../../model/socket.ts';
-import { firstLabel } from '../../model/words.ts';
-import { isUnanswered, MOST_PAIRED } from './partition.ts';
+import { isUnanswered, MAX_MATRIX_MEMBERS } from './partition.ts';
 
 /** This member's report, as far as it is known before the members are put together. */
-export type OwnReport = Omit<Report, 'ensemble'>;
+export type LocalReport = Omit<Report, 'ensemble'>;
 
 /** What is asked of `viewEnsemble`. */
 export interface EnsembleEvidence {
-  readonly own: OwnReport;
+  readonly own: LocalReport;
   /** The answers of the peers' probes, by the peers' names in the own report; `null` where nobody is asked. */
   readonly answers: ReadonlyMap<string, PeerAnswer> | null;
   readonly profile: Pick<Profile, 'ports'>;
@@ -29,7 +29,7 @@ export interface EnsembleEvidence {
 }
 
 /** What other members would read of a report of this release. */
-export function wholeReport(report: OwnReport): MemberReport {
+export function toMemberReport(report: LocalReport): MemberReport {
   const { at, member, role, inQuorum, ready, verdict, links, peers } = report;
   const { size, votes } = report.quorum;
   return {
@@ -43,7 +43,7 @@ export function wholeReport(report: OwnReport): MemberReport {
 }
 
 /** Puts this member's report and its peers' side by side. */
-export function viewEnsemble(evidence: EnsembleEvidence): EnsembleView {
+export function buildEnsembleView(evidence: EnsembleEvidence): EnsembleView {
   const { own, profile } = evidence;
   const reports = reportsByName(evidence);
   const nameOf = knownNames(own, reports);
@@ -108,7 +108,7 @@ function standingIn(report: MemberReport): EnsembleMember['report'] {
 }
 
 function reportsByName({ own, answers }: EnsembleEvidence): ReadonlyMap<string, MemberReport> {
-  const reports = new Map<string, MemberReport>([[own.member.name, wholeReport(own)]]);
+  const reports = new Map<string, MemberReport>([[own.member.name, toMemberReport(own)]]);
   for (const [name, answer] of answers ?? []) {
     if (answer.kind === 'answered' && name !== own.member.name) reports.set(name, answer.report);
   }
@@ -119,7 +119,7 @@ function reportsByName({ own, answers }: EnsembleEvidence): ReadonlyMap<string, 
 function sightsOf(
   reports: ReadonlyMap<string, MemberReport>,
   nameOf: Naming,
-): (member: string, other: string, role: string) => LinkSight {
+): (member: string, other: string, role: string) => ObservedLinkState {
   const keyOf = (role: string, peer: string | null): string => `${role} ${peer ?? ''}`;
   const links = new Map(
     [...reports].map(([name, report]) => [
@@ -172,7 +172,7 @@ function pairsSeen(
 ): readonly (readonly [string, string])[] {
   const names = members.map(({ name }) => name);
   const self = own.member.name;
-  if (answers === null || names.length > MOST_PAIRED) {
+  if (answers === null || names.length > MAX_MATRIX_MEMBERS) {
     const selfAt = names.indexOf(self);
     return names.flatMap((name, at) =>
       name === self ? [] : [at < selfAt ? ([name, self] as const) : ([self, name] as const)],
@@ -183,7 +183,7 @@ function pairsSeen(
 
 /** Members whose reports have other lists of members than this one's. */
 function mismatchesOf(
-  own: OwnReport,
+  own: LocalReport,
   reports: ReadonlyMap<string, MemberReport>,
   nameOf: Naming,
 ): readonly MemberListMismatch[] {
@@ -209,7 +209,7 @@ type Naming = (text: string) => string;
  * list of members goes first; then what a member says of itself; then the addresses that others give
  * with a name; last a name whose first label, the pod's, is one member's alone.
  */
-function knownNames(own: OwnReport, reports: ReadonlyMap<string, MemberReport>): Naming {
+function knownNames(own: LocalReport, reports: ReadonlyMap<string, MemberReport>): Naming {
   const names = new Map<string, string>();
   const learn = (texts: readonly string[], name: string): void => {
     for (const text of texts) if (!names.has(text)) names.set(text, name);
@@ -227,9 +227,12 @@ function knownNames(own: OwnReport, reports: ReadonlyMap<string, MemberReport>):
       if (known !== undefined) learn([name], known);
     }
   }
-  const byLabel = groupBy([own.member.name, ...own.peers.map(({ name }) => name)], firstLabel);
+  const byLabel = groupBy(
+    [own.member.name, ...own.peers.map(({ name }) => name)],
+    getFirstDnsLabel,
+  );
   return (text) => {
-    const [alike, ...others] = byLabel.get(firstLabel(text)) ?? [];
+    const [alike, ...others] = byLabel.get(getFirstDnsLabel(text)) ?? [];
     return names.get(text) ?? (others.length === 0 ? (alike ?? text) : text);
   };
 }

@@ -1,21 +1,21 @@
+import { groupBy } from '../../model/collections.ts';
 import {
   type EnsembleLink,
   type EnsembleMember,
+  type EnsembleProblem,
   type EnsembleReport,
   type EnsembleView,
-  jointSign,
-  type TroubleReport,
+  getCombinedLinkStatus,
 } from '../../model/ensemble.ts';
-import { groupBy } from '../../model/indexes.ts';
+import { createNameShortener, type NameShortener } from '../../model/format.ts';
 import type { QuorumRule } from '../../model/profile.ts';
 import { needsMajority } from '../../model/profile.ts';
-import { memberNames, type ShortName } from '../../model/words.ts';
-import { beginLook, type Lasting, noteHeld } from '../../quorum/held.ts';
-import { formatNames } from '../format.ts';
-import { lastingPartition, type PartialPartition, partitionWords } from './partition.ts';
+import { formatNames } from '../../report/format.ts';
+import { beginLook, type ConditionTracker, noteHeld } from '../conditions.ts';
+import { describePartition, findLastingPartition, type PartialPartition } from './partition.ts';
 
 /** One thing that keeps the ensemble from being whole, without its duration. */
-type Trouble = Omit<TroubleReport, 'since'>;
+type Trouble = Omit<EnsembleProblem, 'since'>;
 
 /** Troubles that a report holds; a larger ensemble than any in use has no more worth reading. */
 const MOST_TROUBLES = 32;
@@ -25,14 +25,14 @@ export function reportEnsemble(
   view: EnsembleView,
   rule: QuorumRule,
   { at }: { readonly at: string },
-  lasting: Lasting = beginLook(new Map(), { nowMs: 0, persistMs: 0 }),
+  lasting: ConditionTracker = beginLook(new Map(), { nowMs: 0, persistMs: 0 }),
 ): { readonly ensemble: EnsembleReport; readonly partition: PartialPartition | null } {
-  const partition = lastingPartition(view, lasting);
+  const partition = findLastingPartition(view, lasting);
   const standings = standingsOf(view, rule);
   const voters = votersOf(view, standings);
   const troubles = troublesOf(view, rule, standings, partition);
   const verdict = verdictOf(view, voters, troubles);
-  const isSeen = view.members.some(isInside);
+  const isSeen = view.members.some(reportsQuorum);
   // Without a quorum only where each member stands is told: links and counts are missing with it.
   const told =
     verdict === 'broken' || !isSeen
@@ -56,13 +56,13 @@ export function reportEnsemble(
 }
 
 /** The state of an ensemble of which this probe can see nothing. */
-export function unseenEnsemble(size: number | null): EnsembleReport {
+export function createUnknownEnsemble(size: number | null): EnsembleReport {
   const summary = 'The state of the ensemble is not known: this probe cannot see its own member';
   return { verdict: 'unknown', summary, size, inQuorum: null, spare: null, troubles: [] };
 }
 
 /** Whether a member's own report, which was understood, says that it is in a quorum. */
-export function isInside({ report }: EnsembleMember): boolean {
+export function reportsQuorum({ report }: EnsembleMember): boolean {
   return report?.inQuorum === true && report.verdict !== 'unknown';
 }
 
@@ -75,7 +75,7 @@ type Standings = ReadonlyMap<string, Standing>;
 
 function standingsOf(view: EnsembleView, rule: QuorumRule): Standings {
   const { members, quorum } = view;
-  const inside = new Set(members.filter(isInside).map(({ name }) => name));
+  const inside = new Set(members.filter(reportsQuorum).map(({ name }) => name));
   const ends = view.links
     .filter(({ role }) => 'port' in rule && role === rule.port)
     .flatMap((link) => link.between.map((name) => ({ name, link })));
@@ -112,7 +112,7 @@ function bySight(
 
 /** The voters that the one leader in a quorum counts, or any member where the others have no names. */
 function votesCounted({ members, leaders, quorum: { size } }: EnsembleView): number | null {
-  const inside = members.filter(isInside);
+  const inside = members.filter(reportsQuorum);
   const [leader, ...others] = inside.filter(({ name }) => leaders.includes(name));
   if (leader !== undefined && others.length === 0) return leader.report?.votes ?? null;
   const isNamed = size === null || members.filter(({ voter }) => voter).length >= size;
@@ -153,7 +153,7 @@ function verdictOf(
 ): EnsembleReport['verdict'] {
   // Also while one still takes itself for a follower of the quorum that the others have left.
   if (inQuorum + unseen < (majority ?? 1)) return 'broken';
-  if (!view.members.some(isInside)) return 'unknown';
+  if (!view.members.some(reportsQuorum)) return 'unknown';
   if (troubles.some(({ kind }) => kind !== 'unseen')) return 'degraded';
   return troubles.length === 0 && size !== null && inQuorum >= size ? 'healthy' : 'unknown';
 }
@@ -166,7 +166,7 @@ function troublesOf(
   partition: PartialPartition | null,
 ): Trouble[] {
   const { members, leaders, mismatches } = view;
-  const short = memberNames(members);
+  const short = createNameShortener(members);
   const called = ({ name, voter }: EnsembleMember): string =>
     voter ? short(name) : `${short(name)} (observer)`;
   const being = (wanted: Standing) => members.filter(({ name }) => standings.get(name) === wanted);
@@ -180,7 +180,7 @@ function troublesOf(
     ...(leaders.length > 1
       ? [trouble('leaders', leaders, `${formatNames(leaders.map(short))} lead at the same time`)]
       : []),
-    ...(partition === null ? [] : [trouble('cut', cut, partitionWords(partition, short))]),
+    ...(partition === null ? [] : [trouble('cut', cut, describePartition(partition, short))]),
     ...being('absent').map((one) => trouble('absent', [one.name], `${called(one)} absent`)),
     ...being('out').map((one) => {
       const where = one.report?.role === 'looking' ? 'looking for a leader' : out;
@@ -213,10 +213,14 @@ function trouble(kind: Trouble['kind'], members: readonly string[], text: string
 }
 
 /** Needed links between members that are both in the quorum; of the others more is said already. */
-function linkTroubles({ links }: EnsembleView, standings: Standings, short: ShortName): Trouble[] {
+function linkTroubles(
+  { links }: EnsembleView,
+  standings: Standings,
+  short: NameShortener,
+): Trouble[] {
   return links.flatMap((link) => {
     const { role, between, need } = link;
-    const sign = jointSign(link);
+    const sign = getCombinedLinkStatus(link);
     if (need !== 'needed' || sign === 'linked' || sign === 'unknown') return [];
     if (between.some((name) => standings.get(name) !== 'in')) return [];
     const said = sign === 'one-sided' ? 'seen by one end only' : sign;
@@ -262,7 +266,7 @@ function summaryOf(
       ? 'No quorum'
       : `No quorum: it needs ${majority} of ${size} voters`;
   }
-  if (!members.some(isInside)) {
+  if (!members.some(reportsQuorum)) {
     if (members.some(({ self, report }) => self && report?.verdict === 'unknown')) {
       return 'The state of the ensemble is not known';
     }

@@ -1,28 +1,28 @@
-import type { Folded, ServerOwner } from '../model/link.ts';
+import type { ServerOwner, ServerSockets } from '../model/link.ts';
 import type { Names } from '../model/names.ts';
 import type { Observation } from '../model/observation.ts';
 import type { Readiness } from '../model/readiness.ts';
-import type { JudgeSettings } from '../model/settings.ts';
-import { type Address, isPassthroughSource, type Mattering, ownerName } from '../model/socket.ts';
-import type { HeldConditions } from './held.ts';
+import type { EvaluationSettings } from '../model/settings.ts';
+import { type Address, formatOwner, isPassthroughSource, type RowFilter } from '../model/socket.ts';
+import type { HeldConditions } from './conditions.ts';
+import type { CounterSample, Evaluation, PeerRecords } from './evaluation.ts';
 import { isOfRowIn, isUsable } from './links.ts';
-import { type Member, memberAddresses, resolveMembers } from './members.ts';
-import { unmatchedVotes } from './membership.ts';
-import type { UndrainedQueues } from './queues.ts';
+import { listMemberAddresses, type Member, resolveMembers } from './members.ts';
+import { countUnmatchedVotes } from './membership.ts';
+import type { QueueStates } from './queues.ts';
 import type { ReadinessMemory } from './readiness.ts';
-import type { Carried, CounterSample, Scene } from './scene.ts';
 
 /** What the judging must remember from one scan to the next; a plain value, kept by the caller. */
-export interface Memory extends ReadinessMemory, Carried {
+export interface EvaluatorState extends ReadinessMemory, PeerRecords {
   readonly held: HeldConditions;
   /** Bytes and connections that were not seen to drain. */
-  readonly queues: UndrainedQueues;
+  readonly queues: QueueStates;
   /** True once a link with another member carried. */
   readonly everLinked: boolean;
   /** Whether peers came from other addresses than their names have. */
-  readonly unmatched: boolean;
+  readonly hadUnmatchedVotes: boolean;
   /** Addresses of members that links came in from. */
-  readonly placed: ReadonlySet<Address>;
+  readonly confirmedAddresses: ReadonlySet<Address>;
   /** Who the server runs as, once its listeners' owner was seen on a connection with a peer port; empty before. */
   readonly serverOwners: readonly string[];
   /** Who a server that binds as root was taken to run as, while it was ready; empty before. */
@@ -33,19 +33,19 @@ export interface Memory extends ReadinessMemory, Carried {
   readonly passthrough: boolean;
 }
 
-export const EMPTY_MEMORY: Memory = {
+export const INITIAL_STATE: EvaluatorState = {
   held: new Map(),
   queues: new Map(),
-  hearing: new Map(),
+  heartbeats: new Map(),
   traffic: new Map(),
-  lived: new Map(),
-  samples: [],
+  lastStableLinks: new Map(),
+  counterSamples: [],
   everInQuorum: false,
   bootstrap: { kind: 'waiting' },
   everLinked: false,
-  unmatched: false,
-  named: new Map(),
-  placed: new Set(),
+  hadUnmatchedVotes: false,
+  addressHistory: new Map(),
+  confirmedAddresses: new Set(),
   serverOwners: [],
   trustedOwners: [],
   proxyOwner: null,
@@ -54,26 +54,40 @@ export const EMPTY_MEMORY: Memory = {
 };
 
 /** What the next scan is judged with. */
-export function remember(before: Memory, now: Scene): Memory {
-  const { observation, folded, standing, persistence, members } = now;
-  const { hearing, traffic, lived, named, readiness, bootstrap } = now;
-  const isIn = standing.inQuorum.kind === 'in';
-  const { owner } = folded;
+export function buildNextState(before: EvaluatorState, now: Evaluation): EvaluatorState {
+  const { observation, sockets, quorumStatus, history, members } = now;
+  const {
+    heartbeats: hearing,
+    traffic,
+    lastStableLinks: lived,
+    addressHistory: named,
+    readiness,
+    bootstrap,
+  } = now;
+  const isIn = quorumStatus.inQuorum.kind === 'in';
+  const { owner } = sockets;
   return {
-    ...{ hearing, traffic, lived, named, readiness, bootstrap },
-    held: persistence.held,
-    queues: persistence.queues,
-    samples: keepSamples(before.samples, observation),
-    unmatched: unmatchedVotes(standing) > 0 || (before.unmatched && !isIn),
-    placed: placedAddresses(folded, members, before.placed),
-    proxyOwner: ownerName(folded.mesh.proxyOwner),
-    passthrough: folded.mesh.inbound === 'passthrough',
+    ...{
+      heartbeats: hearing,
+      traffic,
+      lastStableLinks: lived,
+      addressHistory: named,
+      readiness,
+      bootstrap,
+    },
+    held: history.held,
+    queues: history.queues,
+    counterSamples: updateCounterSamples(before.counterSamples, observation),
+    hadUnmatchedVotes: countUnmatchedVotes(quorumStatus) > 0 || (before.hadUnmatchedVotes && !isIn),
+    confirmedAddresses: updateConfirmedAddresses(sockets, members, before.confirmedAddresses),
+    proxyOwner: formatOwner(sockets.mesh.proxyOwner),
+    passthrough: sockets.mesh.inbound === 'passthrough',
     serverOwners:
       owner.kind === 'known' && owner.by === 'link' ? [...owner.names] : before.serverOwners,
-    trustedOwners: trustedOwners(owner, before.trustedOwners, readiness),
+    trustedOwners: updateTrustedOwners(owner, before.trustedOwners, readiness),
     everInQuorum: before.everInQuorum || isIn,
     // One with a client of the port counts: a member takes clients once it has joined.
-    everLinked: before.everLinked || folded.links.some((link) => isUsable(link, persistence)),
+    everLinked: before.everLinked || sockets.links.some((link) => isUsable(link, history)),
   };
 }
 
@@ -82,7 +96,10 @@ export function remember(before: Memory, now: Scene): Memory {
  * forgotten at once, it would have to settle anew, and its peer to keep a heartbeat before its silence tells. Of the
  * rows that it saw it is right.
  */
-export function withoutLosses(before: Memory, after: Memory): Memory {
+export function mergeUnconfirmedState(
+  before: EvaluatorState,
+  after: EvaluatorState,
+): EvaluatorState {
   const { readiness, bootstrap } = before;
   const missed = <Kept>(known: ReadonlyMap<string, Kept>): [string, Kept][] =>
     [...known].filter(([what]) => !isOfRowIn(after.held, what));
@@ -90,12 +107,12 @@ export function withoutLosses(before: Memory, after: Memory): Memory {
     ...{ ...after, readiness, bootstrap },
     held: new Map([...missed(before.held), ...after.held]),
     queues: new Map([...missed(before.queues), ...after.queues]),
-    hearing: new Map([...before.hearing, ...after.hearing]),
+    heartbeats: new Map([...before.heartbeats, ...after.heartbeats]),
   };
 }
 
 /** The first owner of connections that readiness was rested on, where the listeners are root's. */
-function trustedOwners(
+function updateTrustedOwners(
   owner: ServerOwner,
   before: readonly string[],
   { kind }: Readiness,
@@ -105,8 +122,8 @@ function trustedOwners(
 }
 
 /** The members' present addresses that links came in from, now or in an earlier scan: those names are right. */
-function placedAddresses(
-  { links }: Folded,
+function updateConfirmedAddresses(
+  { links }: ServerSockets,
   members: readonly Member[],
   before: ReadonlySet<Address>,
 ): ReadonlySet<Address> {
@@ -116,16 +133,16 @@ function placedAddresses(
   return new Set(present.filter((address) => cameIn.has(address) || before.has(address)));
 }
 
-const SAMPLES_FOR_MS = 120_000;
-const SAMPLES_APART_MS = 2000;
+const SAMPLE_RETENTION_MS = 120_000;
+const SAMPLE_INTERVAL_MS = 2000;
 
-function keepSamples(
+function updateCounterSamples(
   samples: readonly CounterSample[],
   { nowMs, counters }: Observation,
 ): CounterSample[] {
-  const recent = samples.filter((sample) => nowMs - sample.atMs <= SAMPLES_FOR_MS);
+  const recent = samples.filter((sample) => nowMs - sample.atMs <= SAMPLE_RETENTION_MS);
   const newest = recent.at(-1);
-  if (newest !== undefined && nowMs - newest.atMs < SAMPLES_APART_MS) return recent;
+  if (newest !== undefined && nowMs - newest.atMs < SAMPLE_INTERVAL_MS) return recent;
   return [...recent, { atMs: nowMs, counters }];
 }
 
@@ -133,24 +150,24 @@ function keepSamples(
  * Which rows of the next table matter: those of the server's and its proxy's owners, once they are known,
  * and those with members, where each member has an address.
  */
-export function matteringRows(
-  { ensemble, serverUids }: Pick<JudgeSettings, 'ensemble' | 'serverUids'>,
+export function buildRowFilter(
+  { ensemble, serverUids }: Pick<EvaluationSettings, 'ensemble' | 'serverUids'>,
   names: Names,
-  { serverOwners, proxyOwner }: Pick<Memory, 'serverOwners' | 'proxyOwner'>,
-): Mattering {
-  const server = serverUids.length > 0 ? serverUids : serverOwners.flatMap(uidOf);
-  const uids = new Set(server.length === 0 ? [] : [...server, ...uidOf(proxyOwner ?? '')]);
+  { serverOwners, proxyOwner }: Pick<EvaluatorState, 'serverOwners' | 'proxyOwner'>,
+): RowFilter {
+  const server = serverUids.length > 0 ? serverUids : serverOwners.flatMap(parseUid);
+  const uids = new Set(server.length === 0 ? [] : [...server, ...parseUid(proxyOwner ?? '')]);
   // Rows of a member that is known by no address yet could not be told from a stranger's.
   const isLocated = resolveMembers(ensemble, names, '', []).every(
     ({ addresses }) => addresses.length > 0,
   );
-  const addresses = isLocated ? memberAddresses(ensemble, names) : null;
+  const addresses = isLocated ? listMemberAddresses(ensemble, names) : null;
   const isMember = (address: Address): boolean =>
     addresses?.has(address) === true || isPassthroughSource(address);
   return { uids, isMember: addresses === null ? null : isMember };
 }
 
-function uidOf(owner: string): number[] {
+function parseUid(owner: string): number[] {
   const digits = /^uid (\d{1,10})$/.exec(owner)?.[1];
   return digits === undefined ? [] : [Number(digits)];
 }

@@ -5,21 +5,21 @@ import type { EnsembleView } from '../../src/model/ensemble.ts';
 import type { PeerAnswer } from '../../src/model/evidence.ts';
 import { REACHES, type Reach } from '../../src/model/vocabulary.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { beginLook, type HeldConditions } from '../../src/quorum/held.ts';
-import { viewEnsemble } from '../../src/report/ensemble/ensemble.ts';
+import { beginLook, type HeldConditions } from '../../src/quorum/conditions.ts';
 import {
-  lastingPartition,
-  type Pair,
-  type PairWord,
+  combineReachability,
+  findLastingPartition,
+  findPartialPartition,
+  listMemberPairs,
+  type MemberPair,
+  type PairReachability,
   type PartialPartition,
-  pairsOf,
-  pairWord,
-  partialPartition,
-} from '../../src/report/ensemble/partition.ts';
-import { reportEnsemble } from '../../src/report/ensemble/report-ensemble.ts';
+} from '../../src/quorum/ensemble/partition.ts';
+import { reportEnsemble } from '../../src/quorum/ensemble/summary.ts';
+import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
 import { buildPartitionFindings } from '../../src/report/findings/ensemble.ts';
 import { leaderReport } from '../http/sample-report.ts';
-import { answered } from './captured-ensemble.ts';
+import { answered } from '../report/captured-ensemble.ts';
 
 const ALL = [1, 2, 3, 4, 5].map((n) => `zk-${n}`);
 
@@ -65,7 +65,7 @@ function viewOf(says: Saying, members: Members = {}): EnsembleView {
       name,
       unasked.includes(name) ? { kind: 'timeout', reason: 'no answer' } : answered(report(name)),
     ]);
-  return viewEnsemble({
+  return buildEnsembleView({
     own: report(self),
     answers: new Map(answers),
     profile: zookeeper,
@@ -74,7 +74,7 @@ function viewOf(says: Saying, members: Members = {}): EnsembleView {
 }
 
 const once = (view: EnsembleView) =>
-  lastingPartition(view, beginLook(new Map(), { nowMs: 0, persistMs: 0 }));
+  findLastingPartition(view, beginLook(new Map(), { nowMs: 0, persistMs: 0 }));
 
 /** What one look after the other says. */
 function watching(): (nowMs: number, view: EnsembleView) => PartialPartition | null {
@@ -82,7 +82,7 @@ function watching(): (nowMs: number, view: EnsembleView) => PartialPartition | n
   return (nowMs, view) => {
     const lasting = beginLook(held, { nowMs, persistMs: 10_000 });
     held = lasting.held;
-    return lastingPartition(view, lasting);
+    return findLastingPartition(view, lasting);
   };
 }
 
@@ -176,11 +176,11 @@ test('what is said of a member whose address the members disagree on is unknown'
 });
 
 test('an older probe says nothing of its reach, so that its pairs are suspected at most', () => {
-  assert.equal(pairWord('probe-unanswered', 'unasked'), 'cut-by-one');
-  assert.equal(pairWord('unasked', 'unasked'), 'unknown');
+  assert.equal(combineReachability('probe-unanswered', 'unasked'), 'cut-by-one');
+  assert.equal(combineReachability('unasked', 'unasked'), 'unknown');
 });
 
-const anyWord = fc.constantFrom<PairWord>('meet', 'cut', 'cut-by-one', 'unknown');
+const anyWord = fc.constantFrom<PairReachability>('meet', 'cut', 'cut-by-one', 'unknown');
 const anyPairs = fc
   .integer({ min: 2, max: 6 })
   .chain((size) =>
@@ -189,12 +189,12 @@ const anyPairs = fc
       maxLength: (size * (size - 1)) / 2,
     }),
   )
-  .map((words): Pair[] => {
+  .map((words): MemberPair[] => {
     const size = (1 + Math.sqrt(1 + 8 * words.length)) / 2;
-    const pairs: Pair[] = [];
+    const pairs: MemberPair[] = [];
     for (let a = 0; a < size; a += 1) {
       for (let b = a + 1; b < size; b += 1) {
-        pairs.push({ between: [`m${a}`, `m${b}`], word: words[pairs.length] ?? 'unknown' });
+        pairs.push({ between: [`m${a}`, `m${b}`], reachability: words[pairs.length] ?? 'unknown' });
       }
     }
     return pairs;
@@ -203,12 +203,14 @@ const anyPairs = fc
 test('any pairs: each named pair is cut, each hub meets both ends of one of them', () => {
   fc.assert(
     fc.property(anyPairs, (pairs) => {
-      const partition = partialPartition(pairs);
+      const partition = findPartialPartition(pairs);
       if (partition === null) return;
       const wordOf = (a: string, b: string) =>
-        pairs.find(({ between }) => between.includes(a) && between.includes(b))?.word;
+        pairs.find(({ between }) => between.includes(a) && between.includes(b))?.reachability;
       assert.ok(partition.hubs.length > 0 && partition.pairs.length > 0);
-      assert.ok(partition.pairs.every(({ word }) => word === 'cut' || word === 'cut-by-one'));
+      assert.ok(
+        partition.pairs.every(({ reachability: word }) => word === 'cut' || word === 'cut-by-one'),
+      );
       for (const hub of partition.hubs) {
         assert.ok(
           partition.pairs.some(({ between }) =>
@@ -216,7 +218,7 @@ test('any pairs: each named pair is cut, each hub meets both ends of one of them
           ),
         );
       }
-      const sure = partition.pairs.every(({ word }) => word === 'cut');
+      const sure = partition.pairs.every(({ reachability: word }) => word === 'cut');
       assert.equal(partition.certainty, sure ? 'confirmed' : 'suspected');
     }),
   );
@@ -225,10 +227,10 @@ test('any pairs: each named pair is cut, each hub meets both ends of one of them
 test('any pairs: without one that is cut on positive evidence there is no partition', () => {
   fc.assert(
     fc.property(anyPairs, (pairs) => {
-      const quiet = pairs.map(({ between, word }): Pair => {
-        return { between, word: word === 'meet' ? 'meet' : 'unknown' };
+      const quiet = pairs.map(({ between, reachability: word }): MemberPair => {
+        return { between, reachability: word === 'meet' ? 'meet' : 'unknown' };
       });
-      assert.equal(partialPartition(quiet), null);
+      assert.equal(findPartialPartition(quiet), null);
     }),
   );
 });
@@ -237,8 +239,8 @@ test('any two words: their order does not matter, and two ends that were asked m
   const said = fc.constantFrom<Reach | 'unasked'>(...REACHES, 'unasked');
   fc.assert(
     fc.property(said, said, (a, b) => {
-      const word = pairWord(a, b);
-      assert.equal(word, pairWord(b, a));
+      const word = combineReachability(a, b);
+      assert.equal(word, combineReachability(b, a));
       if (word === 'cut') assert.ok(a.endsWith('-unanswered') && b.endsWith('-unanswered'));
       if (word === 'cut-by-one') assert.ok([a, b].includes('unasked'));
     }),
@@ -251,7 +253,7 @@ test('any sayings: whoever puts them together sees the same cut pairs', () => {
     fc.property(sayings, (words) => {
       const says: Saying = (from, to) =>
         words[ALL.indexOf(from) * 5 + ALL.indexOf(to)] ?? 'unknown';
-      const seen = ALL.map((self) => pairsOf(viewOf(says, { self })));
+      const seen = ALL.map((self) => listMemberPairs(viewOf(says, { self })));
       for (const pairs of seen) assert.deepEqual(pairs, seen[0]);
     }),
     { numRuns: 30 },
@@ -269,9 +271,9 @@ test('thousands of configured members of whom one does not answer cost no more t
     })),
   });
   for (const answers of [null, new Map<string, PeerAnswer>()]) {
-    const view = viewEnsemble({ own, answers, profile: zookeeper, observers: new Set() });
+    const view = buildEnsembleView({ own, answers, profile: zookeeper, observers: new Set() });
     assert.ok(view.links.length <= view.roles.length * names.length);
-    assert.deepEqual(pairsOf(view), []);
+    assert.deepEqual(listMemberPairs(view), []);
   }
 });
 

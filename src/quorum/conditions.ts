@@ -14,7 +14,7 @@ export type HeldConditions = ReadonlyMap<string, Held>;
  * What has lasted, at one look. Whoever says `noteHeld` or `holdsFor` says that it is so now, and the next look knows of
  * nothing else: so it is said at each look that shows it, and never of what is not so.
  */
-export interface Lasting {
+export interface ConditionTracker {
   readonly nowMs: number;
   /** How long what one look shows must last to count; 0 where one look is all there is. */
   readonly persistMs: number;
@@ -26,18 +26,18 @@ export interface Lasting {
 /** Begins a look. */
 export function beginLook(
   before: HeldConditions,
-  { nowMs, persistMs }: Pick<Lasting, 'nowMs' | 'persistMs'>,
-): Lasting {
+  { nowMs, persistMs }: Pick<ConditionTracker, 'nowMs' | 'persistMs'>,
+): ConditionTracker {
   return { nowMs, persistMs, before, held: new Map() };
 }
 
 /** Whether nothing is known of the time before, nor will be of that after: then what is seen counts. */
-export function isOnlyLook({ persistMs }: Pick<Lasting, 'persistMs'>): boolean {
+export function isOneShot({ persistMs }: Pick<ConditionTracker, 'persistMs'>): boolean {
   return persistMs === 0;
 }
 
 /** Says that something holds now, and gives since when. */
-export function noteHeld({ before, held, nowMs }: Lasting, what: string): Held {
+export function noteHeld({ before, held, nowMs }: ConditionTracker, what: string): Held {
   const known = held.get(what);
   if (known !== undefined) return known;
   const earlier = before.get(what);
@@ -47,12 +47,12 @@ export function noteHeld({ before, held, nowMs }: Lasting, what: string): Held {
 }
 
 /** Since when this member has had its role. */
-export function holdsRole(lasting: Lasting, role: MemberRole): Held {
+export function holdsRole(lasting: ConditionTracker, role: MemberRole): Held {
   return noteHeld(lasting, `role ${role}`);
 }
 
 /** Says that something holds now, and whether it has for so long. One look grants it always. */
-export function holdsFor(lasting: Lasting, what: string, ms: number): boolean {
+export function holdsFor(lasting: ConditionTracker, what: string, ms: number): boolean {
   const { sinceMs } = noteHeld(lasting, what);
-  return isOnlyLook(lasting) || lasting.nowMs - sinceMs >= ms;
+  return isOneShot(lasting) || lasting.nowMs - sinceMs >= ms;
 }

@@ -1,11 +1,11 @@
 import type { Readiness } from '../model/readiness.ts';
 import type { Counters } from '../model/report.ts';
 import type { SocketTable } from '../model/socket.ts';
-import type { Hearing, Silence } from './heartbeat.ts';
-import type { NamedAddresses } from './members.ts';
-import type { LookWithPeers } from './peers.ts';
-import type { PeerStanding, Standing } from './standing.ts';
-import type { Lived, Traffic } from './traffic.ts';
+import type { HeartbeatsByPeer, PeerSilence } from './heartbeat.ts';
+import type { AddressHistory } from './members.ts';
+import type { RuleInput } from './peers.ts';
+import type { ConfiguredPeer, QuorumStatus } from './quorum-status.ts';
+import type { LastStableLinks, TrafficByPeer } from './traffic.ts';
 
 /** One sample of the kernel's counters. */
 export interface CounterSample {
@@ -14,26 +14,26 @@ export interface CounterSample {
 }
 
 /** What one scan is judged by and leaves to the next. */
-export interface Carried {
+export interface PeerRecords {
   /** Addresses that members' names had, at this scan or before. */
-  readonly named: NamedAddresses;
+  readonly addressHistory: AddressHistory;
   /** When the peers were last heard, where the kernel says it. */
-  readonly hearing: Hearing;
+  readonly heartbeats: HeartbeatsByPeer;
   /** Samples of the last two minutes, oldest first. */
-  readonly samples: readonly CounterSample[];
+  readonly counterSamples: readonly CounterSample[];
   /** What was exchanged with each peer, where the kernel says it. */
-  readonly traffic: Traffic;
+  readonly traffic: TrafficByPeer;
   /** When a link with each member last lived for longer than a handshake takes. */
-  readonly lived: Lived;
+  readonly lastStableLinks: LastStableLinks;
 }
 
 /** Where this member stands at one moment, with all that it was judged by. */
-export interface Situation extends LookWithPeers, Carried {
+export interface ReadinessInput extends RuleInput, PeerRecords {
   readonly table: SocketTable;
-  readonly standing: Standing;
-  readonly peers: readonly PeerStanding[];
+  readonly quorumStatus: QuorumStatus;
+  readonly peers: readonly ConfiguredPeer[];
   /** Peers that were heard at each heartbeat and are heard no more. */
-  readonly silences: readonly Silence[];
+  readonly silences: readonly PeerSilence[];
 }
 
 /** How far the bootstrap rule has come in this process; once ended, it is never applied again. */
@@ -43,7 +43,7 @@ export type Bootstrap =
   | { readonly kind: 'ended' };
 
 /** The same with what it means for clients: all that was judged, and all that the report explains. */
-export interface Scene extends Situation {
+export interface Evaluation extends ReadinessInput {
   readonly readiness: Readiness;
   readonly bootstrap: Bootstrap;
 }

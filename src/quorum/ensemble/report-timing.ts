@@ -11,7 +11,7 @@ const SCAN_MS = 1_000;
  * it. A probe serves its last report until it makes another, also while it is being stopped: a report is as old as it
  * may be, until one that differs from it shows that it was made after the question before.
  */
-export function rememberSights(
+export function updateReportTimings(
   before: ReadonlyMap<string, PeerSight> = new Map(),
   answers: ReadonlyMap<string, PeerAnswer>,
   askedMs: number,
@@ -35,7 +35,7 @@ export function rememberSights(
 }
 
 /** Since when this member has been what it is, and on this member's clock what its peers' reports are worth. */
-export interface Moments {
+export interface ReportTimeline {
   readonly roleSinceMs: number;
   /** Since when it has had its present list of members. */
   readonly listSinceMs: number;
@@ -43,28 +43,28 @@ export interface Moments {
 }
 
 /** Whether a peer's report was made after a moment. */
-export function madeAfter({ sights }: Moments, name: string, atMs: number): boolean {
+export function isReportNewerThan({ sights }: ReportTimeline, name: string, atMs: number): boolean {
   return (sights.get(name)?.madeAfterMs ?? NEVER) >= atMs;
 }
 
 /** Those of the leaders who led at the same moment as another of them. */
-export function contemporaries(
+export function findConcurrentLeaders(
   leaders: readonly EnsembleMember[],
-  moments: Moments,
+  timeline: ReportTimeline,
 ): readonly EnsembleMember[] {
   // From its first report that was received as a leader's to when its newest one was made at the earliest.
   const leads = leaders.map((leader) => {
-    const sight = moments.sights.get(leader.name);
-    const fromMs = sight?.leadsSinceMs ?? Number.POSITIVE_INFINITY;
-    return { leader, fromMs, toMs: sight?.madeAfterMs ?? NEVER };
+    const timing = timeline.sights.get(leader.name);
+    const fromMs = timing?.leadsSinceMs ?? Number.POSITIVE_INFINITY;
+    return { leader, fromMs, toMs: timing?.madeAfterMs ?? NEVER };
   });
-  const isBeside = (one: (typeof leads)[number], other: (typeof leads)[number]): boolean => {
+  const overlaps = (one: (typeof leads)[number], other: (typeof leads)[number]): boolean => {
     // This member leads now: a peer that led when its report was made, after that had begun, led beside it.
-    if (one.leader.self) return other.toMs >= moments.roleSinceMs;
-    if (other.leader.self) return one.toMs >= moments.roleSinceMs;
+    if (one.leader.self) return other.toMs >= timeline.roleSinceMs;
+    if (other.leader.self) return one.toMs >= timeline.roleSinceMs;
     return Math.max(one.fromMs, other.fromMs) <= Math.min(one.toMs, other.toMs);
   };
   return leads
-    .filter((one) => leads.some((other) => other !== one && isBeside(one, other)))
+    .filter((one) => leads.some((other) => other !== one && overlaps(one, other)))
     .map(({ leader }) => leader);
 }

@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ensembleLine, jointSign, linkSign } from '../../src/model/ensemble.ts';
+import {
+  formatEnsembleLine,
+  getCombinedLinkStatus,
+  getLinkStatus,
+} from '../../src/model/ensemble.ts';
 import { ensembleDocumentSchema } from '../../src/model/ensemble-schema.ts';
 import type { PeerAnswer } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
@@ -8,22 +12,28 @@ import { reportSchema } from '../../src/model/report-schema.ts';
 import { cassandra } from '../../src/profiles/cassandra.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { beginLook } from '../../src/quorum/held.ts';
-import type { EnsembleEvidence } from '../../src/report/ensemble/ensemble.ts';
-import { viewEnsemble } from '../../src/report/ensemble/ensemble.ts';
-import { reportEnsemble } from '../../src/report/ensemble/report-ensemble.ts';
+import { beginLook } from '../../src/quorum/conditions.ts';
+import { reportEnsemble } from '../../src/quorum/ensemble/summary.ts';
+import type { EnsembleEvidence } from '../../src/quorum/ensemble/view.ts';
+import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
 import { leaderReport, lookingReport } from '../http/sample-report.ts';
-import { answered, capturedReports, documentOf, evidenceOf, PODS } from './captured-ensemble.ts';
+import {
+  answered,
+  buildDocument,
+  buildEvidence,
+  capturedReports,
+  PODS,
+} from '../report/captured-ensemble.ts';
 
 /** The captured members from the view of each of them, with the answers of the others. */
 async function everyView(moment: string): Promise<readonly EnsembleEvidence[]> {
   const reports = await capturedReports(moment);
-  return reports.map((own) => evidenceOf([own, ...reports.filter((one) => one !== own)]));
+  return reports.map((own) => buildEvidence([own, ...reports.filter((one) => one !== own)]));
 }
 
 function lineOf(evidence: EnsembleEvidence): string {
-  const document = documentOf(evidence);
-  return `${document.verdict}: ${ensembleLine(document, 0)}`;
+  const document = buildDocument(evidence);
+  return `${document.verdict}: ${formatEnsembleLine(document, 0)}`;
 }
 
 test('a healthy ensemble is whole in the eyes of every member that asks the others', async () => {
@@ -65,17 +75,17 @@ test('a dead follower whose probe is gone with it shows all the same', async () 
       [PODS[0], answer],
       [PODS[2], answered(leader)],
     ]);
-    const view = viewEnsemble({ ...evidenceOf([follower]), answers });
-    const line = lineOf({ ...evidenceOf([follower]), answers });
+    const view = buildEnsembleView({ ...buildEvidence([follower]), answers });
+    const line = lineOf({ ...buildEvidence([follower]), answers });
     assert.match(line, /^degraded: 2 of 3 voters in quorum; .+; 10\.96\.8\.10 absent$/);
     const link = view.links.find(
       ({ role, between }) =>
         role === 'quorum' && between.includes(PODS[0]) && between.includes(PODS[2]),
     );
-    assert.equal(link && jointSign(link), 'missing');
+    assert.equal(link && getCombinedLinkStatus(link), 'missing');
     // Red from both ends, although the dead one reports nothing.
-    assert.equal(linkSign(view, 'quorum', PODS[0], PODS[2]), 'missing');
-    assert.equal(linkSign(view, 'quorum', PODS[2], PODS[0]), 'missing');
+    assert.equal(getLinkStatus(view, 'quorum', PODS[0], PODS[2]), 'missing');
+    assert.equal(getLinkStatus(view, 'quorum', PODS[2], PODS[0]), 'missing');
   }
 });
 
@@ -161,7 +171,7 @@ test('two leaders at once and another list of members keep an ensemble from bein
     member: { name: 'zk-1', addresses: [] },
     peers: [{ name: 'zk-9.zk', addresses: [], status: 'unknown', reach: 'unknown', vitals: null }],
   });
-  const document = documentOf(
+  const document = buildDocument(
     five(
       leaderReport(),
       new Map([
@@ -183,8 +193,11 @@ test('a system without a majority counts members, and one of full links by its o
     links: leaderReport().links.map((link) => ({ ...link, role: 'internode', port: 7000 })),
   });
   const rows = (own: Report, profile: typeof cassandra): string => {
-    const view = viewEnsemble({ own, answers: null, profile, observers: new Set() });
-    return ensembleLine(reportEnsemble(view, profile.quorum, own).ensemble, Date.parse(own.at));
+    const view = buildEnsembleView({ own, answers: null, profile, observers: new Set() });
+    return formatEnsembleLine(
+      reportEnsemble(view, profile.quorum, own).ensemble,
+      Date.parse(own.at),
+    );
   };
   const port = 'port' in cassandra.quorum ? cassandra.quorum.port : '';
   const gossip = { ...member, links: member.links.map((link) => ({ ...link, role: port })) };
@@ -201,7 +214,7 @@ test('a system without a majority counts members, and one of full links by its o
 test('how long a member has been absent is counted from when it was first seen so', async () => {
   const [, evidence] = await everyView('none-basic/follower-down-3s');
   assert.ok(evidence);
-  const view = viewEnsemble(evidence);
+  const view = buildEnsembleView(evidence);
   const at = (seconds: number) => new Date(seconds * 1_000).toISOString();
   const first = beginLook(new Map(), { nowMs: 5_000, persistMs: 10_000 });
   reportEnsemble(view, zookeeper.quorum, { at: at(100) }, first);
@@ -209,10 +222,10 @@ test('how long a member has been absent is counted from when it was first seen s
   const later = reportEnsemble(view, zookeeper.quorum, { at: at(340) }, next);
   assert.equal(later.ensemble.troubles[0]?.since, at(100));
   assert.equal(
-    ensembleLine(later.ensemble, 352_000),
+    formatEnsembleLine(later.ensemble, 352_000),
     '2 of 3 voters in quorum; one more failure loses it; 10.96.8.10 absent for 4 min 12 s',
   );
-  const whole = viewEnsemble({ ...evidence, answers: new Map() });
+  const whole = buildEnsembleView({ ...evidence, answers: new Map() });
   const gone = beginLook(next.held, { nowMs: 250_000, persistMs: 10_000 });
   reportEnsemble(whole, zookeeper.quorum, { at: at(345) }, gone);
   assert.ok(![...gone.held.keys()].some((key) => key.includes('absent')));
@@ -226,7 +239,7 @@ test('a probe that cannot see its own member knows nothing of the ensemble', asy
     ...{ role: 'unknown', inQuorum: null, verdict: 'unknown', links: [] },
   };
   assert.match(
-    lineOf({ ...evidenceOf([own]), own: blind, answers: null }),
+    lineOf({ ...buildEvidence([own]), own: blind, answers: null }),
     /^unknown: The state of the ensemble is not known; /,
   );
 });
@@ -234,7 +247,7 @@ test('a probe that cannot see its own member knows nothing of the ensemble', asy
 test('what is printed and served keeps to the schema that is shipped', async () => {
   for (const moment of ['none-basic/healthy', 'none-basic/two-down-12', 'none-observer/healthy']) {
     for (const evidence of await everyView(moment)) {
-      const document = documentOf(evidence);
+      const document = buildDocument(evidence);
       assert.deepEqual(ensembleDocumentSchema.parse(structuredClone(document)), document);
       assert.ok(reportSchema.parse(evidence.own));
     }

@@ -1,13 +1,13 @@
-import { groupBy } from './indexes.ts';
-import { roleWord } from './vocabulary.ts';
+import { groupBy } from './collections.ts';
+import { formatRole } from './vocabulary.ts';
 
 /** What an error says, whatever was thrown. */
-export function messageOf(thrown: unknown): string {
+export function getErrorMessage(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown);
 }
 
 /** A duration for people, in at most two units. */
-export function duration(ms: number): string {
+export function formatDuration(ms: number): string {
   const seconds = ms / 1000;
   if (seconds < 1) return `${Math.round(ms)} ms`;
   if (seconds < 10) return `${seconds.toFixed(1)} s`;
@@ -20,28 +20,28 @@ export function duration(ms: number): string {
 }
 
 /** The name that a member bears in drawings and sentences. */
-export type ShortName = (name: string) => string;
+export type NameShortener = (name: string) => string;
 
 /**
  * Names without what they have in common: `zk-0` for `zk-0.zk.prod.svc` where no other member has that first label.
  * A member that is configured by its address is called by its pod, where its own probe names one that no other has.
  */
-export function memberNames(
+export function createNameShortener(
   members: readonly { readonly name: string; readonly pod?: string | null }[],
-): ShortName {
+): NameShortener {
   const isAddress = /^[\d.]+$|:/;
   const full = new Map(
     members.map(({ name, pod }) => [name, isAddress.test(name) ? (pod ?? name) : name]),
   );
-  const byLabel = groupBy(full.values(), firstLabel);
+  const byLabel = groupBy(full.values(), getFirstDnsLabel);
   return (name) => {
-    const short = firstLabel(full.get(name) ?? name);
+    const short = getFirstDnsLabel(full.get(name) ?? name);
     return (byLabel.get(short)?.length ?? 0) > 1 ? name : short;
   };
 }
 
 /** A host's first label; an address, or what is no host name, as it is. */
-export function firstLabel(name: string): string {
+export function getFirstDnsLabel(name: string): string {
   const [first = name, ...more] = name.split('.');
   return more.length > 0 && /[a-z]/i.test(first) && /^[a-z0-9.-]+$/i.test(name) ? first : name;
 }
@@ -59,15 +59,15 @@ export interface Transition {
 }
 
 /** Whether people are told: that a pod has no mesh is no news when the probe begins to look. */
-export function isNews({ kind, from, to }: Transition): boolean {
+export function isNotableTransition({ kind, from, to }: Transition): boolean {
   return !(kind === 'mesh' && from.startsWith('unknown/') && to.startsWith('none/'));
 }
 
 /** A value of a transition as people say it. */
-export function valueWords(kind: Transition['kind'], value: string): string {
+export function formatTransitionValue(kind: Transition['kind'], value: string): string {
   switch (kind) {
     case 'role':
-      return roleWord(value);
+      return formatRole(value);
     case 'ready':
       return value.replace('-', ' ');
     case 'mesh': {

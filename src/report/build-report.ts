@@ -18,38 +18,43 @@ import type {
   Report,
   Verdict,
 } from '../model/report.ts';
-import { countsByState } from '../model/socket.ts';
-import { reachOf } from '../quorum/asked.ts';
-import { holdsRole, noteHeld } from '../quorum/held.ts';
-import { linksWithPeers, outerRow, rowsByPeer, stalledForMs } from '../quorum/links.ts';
-import { memberAt, observerCount, observerNames } from '../quorum/members.ts';
-import { inQuorumOf, votesOf } from '../quorum/membership.ts';
-import type { Scene } from '../quorum/scene.ts';
-import type { Standing } from '../quorum/standing.ts';
+import { createStateCounts } from '../model/socket.ts';
+import { holdsRole, noteHeld } from '../quorum/conditions.ts';
+import type { ReportTimeline } from '../quorum/ensemble/report-timing.ts';
+import { reportEnsemble } from '../quorum/ensemble/summary.ts';
+import { buildEnsembleView, type LocalReport } from '../quorum/ensemble/view.ts';
+import type { Evaluation } from '../quorum/evaluation.ts';
+import {
+  getLinksByRole,
+  getPeerFacingRow,
+  getStallDurationMs,
+  groupRowsByPeer,
+} from '../quorum/links.ts';
+import { countObservers, findMemberByAddress, listObserverNames } from '../quorum/members.ts';
+import { getVotes, toInQuorumFlag } from '../quorum/membership.ts';
+import type { QuorumStatus } from '../quorum/quorum-status.ts';
+import { evaluateReachability } from '../quorum/reachability.ts';
 import { runChecks } from './checks.ts';
-import { type OwnReport, viewEnsemble } from './ensemble/ensemble.ts';
-import { reportEnsemble } from './ensemble/report-ensemble.ts';
-import type { Moments } from './ensemble/sights.ts';
 import { buildPartitionFindings, detectEnsembleFindings } from './findings/ensemble.ts';
 import type { FindingDraft } from './findings/finding.ts';
 import { detectFindings } from './findings/index.ts';
 import { reportObservation } from './observed.ts';
 
 /** The report, with what the members' reports say together where their probes are asked. */
-export function writeReport(scene: Scene): Report {
-  const alone = write(scene, []);
-  const { asked } = scene.observation;
-  const { profile, podName } = scene.settings;
+export function buildReport(evaluation: Evaluation): Report {
+  const alone = write(evaluation, []);
+  const { asked } = evaluation.observation;
+  const { profile, podName } = evaluation.settings;
   const answers = asked.peers?.answer.answers ?? null;
-  const observers = observerNames(scene.members, podName);
-  const view = viewEnsemble({ own: alone, answers, profile, observers });
+  const observers = listObserverNames(evaluation.members, podName);
+  const view = buildEnsembleView({ own: alone, answers, profile, observers });
   const { ensemble, partition } = reportEnsemble(
     view,
     profile.quorum,
-    scene.observation,
-    scene.persistence,
+    evaluation.observation,
+    evaluation.history,
   );
-  const moments = momentsOf(scene);
+  const moments = momentsOf(evaluation);
   const together =
     asked.peers === null
       ? []
@@ -57,59 +62,64 @@ export function writeReport(scene: Scene): Report {
           ...buildPartitionFindings(partition, view, profile),
           ...detectEnsembleFindings(view, moments, profile.advice),
         ];
-  const own = together.length === 0 ? alone : write(scene, together);
+  const own = together.length === 0 ? alone : write(evaluation, together);
   return { ...own, ensemble };
 }
 
-function momentsOf({ settings: { ensemble }, standing, persistence, observation }: Scene): Moments {
+function momentsOf({
+  settings: { ensemble },
+  quorumStatus,
+  history,
+  observation,
+}: Evaluation): ReportTimeline {
   const names = ensemble.kind === 'members' ? ensemble.members.map(({ name }) => name) : [];
   return {
     sights: observation.asked.peers?.answer.sights ?? new Map(),
-    roleSinceMs: holdsRole(persistence, standing.role).sinceMs,
-    listSinceMs: noteHeld(persistence, `members ${names.join(' ')}`).sinceMs,
+    roleSinceMs: holdsRole(history, quorumStatus.role).sinceMs,
+    listSinceMs: noteHeld(history, `members ${names.join(' ')}`).sinceMs,
   };
 }
 
-function write(scene: Scene, together: readonly FindingDraft[]): OwnReport {
-  const { observation, settings, folded, standing, readiness } = scene;
-  const findings = detectFindings(scene, together);
-  const checks = runChecks(scene, findings);
+function write(evaluation: Evaluation, together: readonly FindingDraft[]): LocalReport {
+  const { observation, settings, sockets, quorumStatus, readiness } = evaluation;
+  const findings = detectFindings(evaluation, together);
+  const checks = runChecks(evaluation, findings);
   return {
     ...reportObservation(observation, settings),
-    member: { name: settings.podName, addresses: folded.podAddresses.slice(0, ADDRESS_CAP) },
-    role: standing.role,
-    inQuorum: inQuorumOf(standing.inQuorum),
+    member: { name: settings.podName, addresses: sockets.podAddresses.slice(0, ADDRESS_CAP) },
+    role: quorumStatus.role,
+    inQuorum: toInQuorumFlag(quorumStatus.inQuorum),
     ready: readiness.kind === 'ready',
     readiness: reportReadiness(readiness, observation, checks, findings),
     bootstrap: readyWithoutQuorum(readiness) !== null,
-    verdict: verdictOf(standing, readiness, checks, findings),
-    quorum: quorumOf(scene),
+    verdict: verdictOf(quorumStatus, readiness, checks, findings),
+    quorum: quorumOf(evaluation),
     checks,
     findings,
-    ports: reportPorts(scene),
-    links: reportLinks(scene),
-    peers: reportPeers(scene),
-    mesh: { kind: folded.mesh.kind, inbound: folded.mesh.inbound },
+    ports: reportPorts(evaluation),
+    links: reportLinks(evaluation),
+    peers: reportPeers(evaluation),
+    mesh: { kind: sockets.mesh.kind, inbound: sockets.mesh.inbound },
   };
 }
 
 function verdictOf(
-  standing: Standing,
+  quorumStatus: QuorumStatus,
   readiness: Readiness,
   checks: Report['checks'],
   findings: Report['findings'],
 ): Verdict {
   if (readyWithoutQuorum(readiness) !== null) return 'degraded';
   if (readiness.kind === 'unknown') return 'unknown';
-  if (standing.inQuorum.kind === 'out') return 'broken';
+  if (quorumStatus.inQuorum.kind === 'out') return 'broken';
   const flawed =
     checks.some((check) => check.status === 'warn' || check.status === 'fail') ||
     findings.some((finding) => finding.severity !== 'info');
   return flawed ? 'degraded' : 'healthy';
 }
 
-function quorumOf({ standing, size, majority }: Scene): Report['quorum'] {
-  const votes = standing.role === 'standalone' ? 1 : votesOf(standing);
+function quorumOf({ quorumStatus, size, majority }: Evaluation): Report['quorum'] {
+  const votes = quorumStatus.role === 'standalone' ? 1 : getVotes(quorumStatus);
   const margin =
     votes !== null && majority !== null && size !== null ? Math.min(votes, size) - majority : null;
   return { size, majority, votes, margin };
@@ -152,13 +162,13 @@ function whyNot(checks: readonly Check[], findings: readonly Finding[]): string 
 const ADDRESS_CAP = 16;
 
 /** Every watched port, listening or not. */
-function reportPorts(scene: Scene): PortReport[] {
-  const { table, folded, settings } = scene;
+function reportPorts(evaluation: Evaluation): PortReport[] {
+  const { table, sockets, settings } = evaluation;
   return settings.profile.ports.flatMap((spec) =>
     spec.ports.map((port): PortReport => {
-      const listener = folded.listeners.find((candidate) => candidate.port === port);
+      const listener = sockets.listeners.find((candidate) => candidate.port === port);
       const counts = table.ports.get(port);
-      const links = linksWithPeers(folded, spec.role).filter((link) => link.port === port);
+      const links = getLinksByRole(sockets, spec.role).filter((link) => link.port === port);
       const open = links.filter(isOpen);
       // Links with clients are counted, and not kept.
       const counted = isPeerPort(spec) ? links : [counts ?? { unreadBytes: 0, unackedBytes: 0 }];
@@ -169,15 +179,15 @@ function reportPorts(scene: Scene): PortReport[] {
         links: {
           inbound: isPeerPort(spec)
             ? open.filter(({ direction }) => direction === 'inbound').length
-            : (folded.clientLinks.get(port) ?? 0),
+            : (sockets.clientLinks.get(port) ?? 0),
           outbound: open.filter(({ direction }) => direction === 'outbound').length,
-          stalled: stalledLinks(scene, links),
+          stalled: stalledLinks(evaluation, links),
           connecting: links.filter(({ state }) => state === 'connecting').length,
-          expected: expectedLinks(scene, spec, port),
+          expected: expectedLinks(evaluation, spec, port),
         },
         unreadBytes: counted.reduce((sum, one) => sum + one.unreadBytes, 0),
         unackedBytes: counted.reduce((sum, one) => sum + one.unackedBytes, 0),
-        states: { ...(counts?.states ?? countsByState()) },
+        states: { ...(counts?.states ?? createStateCounts()) },
       };
     }),
   );
@@ -191,27 +201,27 @@ function reportListener(listener: Listener): PortReport['listener'] {
 const LINK_CAP = 200;
 
 /** Links on peer ports for the report, the troubled ones first where there are too many. */
-function reportLinks({ folded, members, persistence }: Scene): Report['links'] {
-  return folded.links
+function reportLinks({ sockets, members, history }: Evaluation): Report['links'] {
+  return sockets.links
     .toSorted((a, b) => Number(a.state === 'up') - Number(b.state === 'up'))
     .slice(0, LINK_CAP)
     .map((link) => {
       const { role, port, direction, peer, state, unackedBytes } = link;
       return {
         ...{ role, port, direction, state, unackedBytes },
-        peer: peer === null ? null : (memberAt(members, peer)?.name ?? peer),
-        stalledMs: state === 'stalled' ? stalledForMs(link, persistence) : null,
-        vitals: outerRow(link)?.vitals ?? null,
+        peer: peer === null ? null : (findMemberByAddress(members, peer)?.name ?? peer),
+        stalledMs: state === 'stalled' ? getStallDurationMs(link, history) : null,
+        vitals: getPeerFacingRow(link)?.vitals ?? null,
       };
     });
 }
 
 /** The configured peers with what the kernel says of their links. */
-function reportPeers(scene: Scene): PeerReport[] {
-  const rows = rowsByPeer(scene.folded);
-  return scene.peers.map((peer) => {
-    const known = { ...peer, reach: reachOf(scene, peer) };
-    const total = scene.traffic.get(peer.name)?.total;
+function reportPeers(evaluation: Evaluation): PeerReport[] {
+  const rows = groupRowsByPeer(evaluation.sockets);
+  return evaluation.peers.map((peer) => {
+    const known = { ...peer, reach: evaluateReachability(evaluation, peer) };
+    const total = evaluation.traffic.get(peer.name)?.total;
     if (total === undefined) return { ...known, vitals: null };
     const vitals = peer.addresses
       .flatMap((address) => rows.get(address) ?? [])
@@ -228,22 +238,22 @@ function reportPeers(scene: Scene): PeerReport[] {
 
 /** Links a healthy member of this role holds on the port. */
 function expectedLinks(
-  { settings, standing, size }: Scene,
+  { settings, quorumStatus, size }: Evaluation,
   spec: PortSpec,
   port: number,
 ): number | null {
   const rule = settings.profile.quorum;
   const perPair = perPairOf(spec);
   if (perPair === null || size === null || spec.ports[0] !== port) return null;
-  const others = (size - 1 + observerCount(settings.ensemble)) * perPair.usual;
+  const others = (size - 1 + countObservers(settings.ensemble)) * perPair.usual;
   if (spec.links.kind !== 'hub') return dialsBothWays(spec) ? 2 * others : others;
   if (rule.kind !== 'hub' || rule.port !== spec.role) return null;
   const byRole: Partial<Record<MemberRole, number>> = { leader: others, learner: 1, standalone: 0 };
-  return byRole[standing.role] ?? null;
+  return byRole[quorumStatus.role] ?? null;
 }
 
 /** Behind a proxy the stall shows on its outer rows: one link of each peer that does not acknowledge. */
-function stalledLinks({ quorumPeers }: Scene, links: readonly Link[]): number {
+function stalledLinks({ quorumPeers }: Evaluation, links: readonly Link[]): number {
   const own = links.filter(({ state }) => state === 'stalled').length;
   const hidden = links.filter((link) => link.peer === null && isOpen(link)).length;
   const peers = quorumPeers.captured.filter(({ status }) => status === 'stalled').length;

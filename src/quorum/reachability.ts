@@ -1,23 +1,27 @@
-import { stallOf } from '../links/stall.ts';
+import { detectStall } from '../links/stall.ts';
 import type { AskedEvidence, PeerAnswer, PeerMemory } from '../model/evidence.ts';
 import type { Observation } from '../model/observation.ts';
 import type { QuorumRule } from '../model/profile.ts';
 import { needsMajority } from '../model/profile.ts';
-import { isQuorum, type QuorumVerifier, votersOf } from '../model/settings.ts';
+import { isQuorum, listWeightedVoters, type QuorumVerifier } from '../model/settings.ts';
 import type { Address, Socket } from '../model/socket.ts';
 import type { Reach } from '../model/vocabulary.ts';
-import { rowsByPeer } from './links.ts';
-import { memberAt, verifierOf } from './members.ts';
-import type { Outcome } from './membership.ts';
-import type { Look, Snapshot } from './stages.ts';
+import type { EvaluationInput, Snapshot } from './input.ts';
+import { groupRowsByPeer } from './links.ts';
+import { findMemberByAddress, getQuorumVerifier } from './members.ts';
+import type { RuleResult } from './membership.ts';
 
-export const NEW_PEER: PeerMemory = { lastAnswerMs: null, timeouts: 0, silentSinceMs: null };
+export const EMPTY_PEER_HISTORY: PeerMemory = {
+  lastAnswerMs: null,
+  timeouts: 0,
+  silentSinceMs: null,
+};
 
 /** By configured name: every voting peer, asked or not. */
 export type PeerHistory = ReadonlyMap<string, PeerMemory>;
 
 /** Adds one answer, to a question asked at `askedMs`. */
-export function rememberAnswer(
+export function recordPeerResponse(
   memory: PeerMemory,
   answer: PeerAnswer,
   askedMs: number,
@@ -36,7 +40,7 @@ export function rememberAnswer(
 }
 
 /** Adds that the peer's packets arrive all the same, such as its own questions or another port's answers. */
-export function rememberHeard(memory: PeerMemory): PeerMemory {
+export function recordPeerReachable(memory: PeerMemory): PeerMemory {
   return { ...memory, timeouts: 0, silentSinceMs: null };
 }
 
@@ -48,13 +52,13 @@ export type Isolation =
 const ANSWERED_WITHIN_MS = 30_000;
 
 /** One lost SYN, sent again after a second, is one time-out. */
-const TIMEOUTS_NEEDED = 2;
+const MIN_TIMEOUTS = 2;
 
 /**
  * A cut silences all at once. Who fell silent longer before may be a pod that was replaced, which is asked at its old address
  * until DNS has the new one.
  */
-const TOGETHER_MS = 5_000;
+const SIMULTANEOUS_WITHIN_MS = 5_000;
 
 /**
  * Whether this member is cut off: a majority of its voting peers, each of which answered within the
@@ -63,7 +67,7 @@ const TOGETHER_MS = 5_000;
  * end, so it proves the network. Where no majority is needed, either half of a divided system serves
  * on: there, all peers must be silent. Where votes have weights, those that are left must be no quorum; an oracle is not heard.
  */
-export function judgeIsolation(
+export function detectIsolation(
   history: PeerHistory,
   nowMs: number,
   rule: QuorumRule['kind'],
@@ -73,13 +77,15 @@ export function judgeIsolation(
     isSilent(memory, nowMs) ? [{ name, sinceMs: memory.silentSinceMs ?? nowMs }] : [],
   );
   const lastMs = Math.max(...silences.map(({ sinceMs }) => sinceMs));
-  const together = silences.filter(({ sinceMs }) => lastMs - sinceMs <= TOGETHER_MS);
+  const together = silences.filter(({ sinceMs }) => lastMs - sinceMs <= SIMULTANEOUS_WITHIN_MS);
   const silent = together.map(({ name }) => name);
   const isMajority = needsMajority({ kind: rule });
   const needed = isMajority ? Math.floor(history.size / 2) + 1 : Math.max(1, history.size);
-  const isCut =
-    verifier === null ? silent.length >= needed : silent.length > 0 && !isLeft(verifier, silent);
-  if (!isCut) return { kind: 'connected' };
+  const isIsolated =
+    verifier === null
+      ? silent.length >= needed
+      : silent.length > 0 && !hasQuorumWithout(verifier, silent);
+  if (!isIsolated) return { kind: 'connected' };
   return { kind: 'isolated', silent, sinceMs: Math.min(...together.map(({ sinceMs }) => sinceMs)) };
 }
 
@@ -87,29 +93,32 @@ export function judgeIsolation(
  * The same for the peers that this member asks; without any to ask nothing speaks for it. Whom its leader still answers
  * belongs to that one's majority, whoever else is out of reach.
  */
-export function isolationOf(
+export function evaluateIsolation(
   { observation, settings, members }: Snapshot,
-  outcome: Outcome,
+  result: RuleResult,
 ): Isolation {
   const { asked, nowMs } = observation;
   const { profile, ensemble } = settings;
   if (asked.peers === null) return { kind: 'connected' };
   const { history } = asked.peers.answer;
   const leader =
-    outcome.role === 'learner' ? memberAt(members, outcome.leader.peer ?? '') : undefined;
+    result.role === 'learner' ? findMemberByAddress(members, result.leader.peer ?? '') : undefined;
   if (leader !== undefined && history.get(leader.name)?.timeouts === 0)
     return { kind: 'connected' };
-  return judgeIsolation(history, nowMs, profile.quorum.kind, verifierOf(ensemble));
+  return detectIsolation(history, nowMs, profile.quorum.kind, getQuorumVerifier(ensemble));
 }
 
 /** Whether the voters that are not silent could still be a quorum. */
-function isLeft(verifier: QuorumVerifier, silent: readonly string[]): boolean {
+function hasQuorumWithout(verifier: QuorumVerifier, silent: readonly string[]): boolean {
   if (verifier.kind === 'oracle') return true;
-  return isQuorum(verifier, new Set(votersOf(verifier).filter((name) => !silent.includes(name))));
+  return isQuorum(
+    verifier,
+    new Set(listWeightedVoters(verifier).filter((name) => !silent.includes(name))),
+  );
 }
 
 function isSilent({ lastAnswerMs, timeouts }: PeerMemory, nowMs: number): boolean {
-  if (lastAnswerMs === null || timeouts < TIMEOUTS_NEEDED) return false;
+  if (lastAnswerMs === null || timeouts < MIN_TIMEOUTS) return false;
   return nowMs - lastAnswerMs <= ANSWERED_WITHIN_MS;
 }
 
@@ -117,22 +126,22 @@ function isSilent({ lastAnswerMs, timeouts }: PeerMemory, nowMs: number): boolea
 const UNANSWERED_SYNS = 2;
 
 /** Data that came in within this time shows that the way from the peer, and that of the acknowledgements, works. */
-const HEARD_WITHIN_MS = 3_000;
+const RECEIVING_WITHIN_MS = 3_000;
 
 /** A probe on a busy node may miss a question: until it misses another, its last answer counts for so long. */
-const ANSWER_LASTS_MS = 3_000;
+const RESPONSE_VALID_MS = 3_000;
 
 /**
  * Whether what this member sends to a peer is answered. Only positive signs count: the kernel's own, which sent
  * the same several times over seconds, and two rounds of questions to a probe that answered before. That no link
  * is there is no sign, nor is one connection that goes unanswered while the peer is heard on another.
  */
-export function reachOf(
-  { folded, observation }: Pick<Look, 'folded' | 'observation'>,
+export function evaluateReachability(
+  { sockets, observation }: Pick<EvaluationInput, 'sockets' | 'observation'>,
   { name, addresses }: { readonly name: string; readonly addresses: readonly Address[] },
 ): Reach {
-  const rows = addresses.flatMap((address) => rowsByPeer(folded).get(address) ?? []);
-  if (rows.some(isHeard)) return 'answered';
+  const rows = addresses.flatMap((address) => groupRowsByPeer(sockets).get(address) ?? []);
+  if (rows.some(isReceiving)) return 'answered';
   const isAttemptUnanswered = ({ state, retransmits }: Socket): boolean =>
     state === 'syn_sent' && retransmits >= UNANSWERED_SYNS;
   if (rows.some(isAttemptUnanswered)) return 'connection-unanswered';
@@ -140,29 +149,32 @@ export function reachOf(
   const memory = asked?.answer.history.get(name);
   const answer = asked?.answer.answers.get(name)?.kind;
   if (answer === 'answered' || answer === 'not-understood') return 'answered';
-  if (rows.some((row) => stallOf(row) === 'retransmission')) return 'data-unanswered';
+  if (rows.some((row) => detectStall(row) === 'retransmission')) return 'data-unanswered';
   if (asked === null || memory === undefined || memory.lastAnswerMs === null) return 'unknown';
   // A question that this process could not put in time changes nothing.
   if (answer !== 'timeout' && answer !== 'not-asked') return 'unknown';
-  if (memory.timeouts >= TIMEOUTS_NEEDED) return 'probe-unanswered';
-  return asked.atMs - memory.lastAnswerMs <= ANSWER_LASTS_MS ? 'answered' : 'unknown';
+  if (memory.timeouts >= MIN_TIMEOUTS) return 'probe-unanswered';
+  return asked.atMs - memory.lastAnswerMs <= RESPONSE_VALID_MS ? 'answered' : 'unknown';
 }
 
-function isHeard(row: Socket): boolean {
+function isReceiving(row: Socket): boolean {
   const ageMs = row.state === 'established' ? (row.vitals?.lastHeardMs ?? null) : null;
-  return ageMs !== null && ageMs <= HEARD_WITHIN_MS && stallOf(row) === null;
+  return ageMs !== null && ageMs <= RECEIVING_WITHIN_MS && detectStall(row) === null;
 }
 
 /** How long the server's own word counts. */
 const SRVR_FRESH_MS = 10_000;
 
 /** The server's answer to the question how it is, where it is fresh. */
-export function freshWord({ nowMs, asked: { srvr } }: Observation): AskedEvidence['srvr'] {
+export function getFreshServerResponse({
+  nowMs,
+  asked: { srvr },
+}: Observation): AskedEvidence['srvr'] {
   return srvr !== null && nowMs - srvr.atMs <= SRVR_FRESH_MS ? srvr : null;
 }
 
 /** Whether the server itself says that it leads and serves. */
-export function saysItLeads(observation: Observation): boolean {
-  const answer = freshWord(observation)?.answer;
+export function isLeaderByServerStatus(observation: Observation): boolean {
+  const answer = getFreshServerResponse(observation)?.answer;
   return answer?.kind === 'serving' && answer.mode === 'leader';
 }

@@ -1,18 +1,18 @@
-import type { Folded } from '../model/link.ts';
+import type { ServerSockets } from '../model/link.ts';
 import type { Observation } from '../model/observation.ts';
-import type { JudgeSettings } from '../model/settings.ts';
+import type { EvaluationSettings } from '../model/settings.ts';
 import type { Address } from '../model/socket.ts';
-import type { Lasting } from './held.ts';
+import type { ConditionTracker } from './conditions.ts';
 import type { Member } from './members.ts';
-import type { UndrainedQueues } from './queues.ts';
+import type { QueueStates } from './queues.ts';
 
 /** What has lasted, as the judging of links needs it. */
-export interface Persistence extends Lasting {
-  readonly queues: UndrainedQueues;
+export interface LinkHistory extends ConditionTracker {
+  readonly queues: QueueStates;
   /** Whether this server's own process seems to stand still. */
-  readonly hangs: boolean;
+  readonly isServerHung: boolean;
   /** Peers that fell silent for so long that their links on the port of the quorum count as broken. */
-  readonly mute: ReadonlySet<Address>;
+  readonly timedOutPeers: ReadonlySet<Address>;
   /** That port's role; `null` in a system without a quorum. */
   readonly quorumRole: string | null;
   /** Whether a link with another member has carried, now or in an earlier scan; a single scan takes it for granted. */
@@ -24,9 +24,9 @@ export interface Persistence extends Lasting {
  * `LookWithPeers` who is at the other ends, and `Situation` and `Scene` where this member stands.
  */
 export interface Snapshot {
-  readonly settings: JudgeSettings;
+  readonly settings: EvaluationSettings;
   readonly observation: Observation;
-  readonly folded: Folded;
+  readonly sockets: ServerSockets;
   readonly members: readonly Member[];
   /** Voters of the ensemble; `null` where their number is not known. */
   readonly size: number | null;
@@ -35,10 +35,10 @@ export interface Snapshot {
 }
 
 /** The same with what has lasted: all that the quorum's rules judge by. */
-export interface Look extends Snapshot {
-  readonly persistence: Persistence;
+export interface EvaluationInput extends Snapshot {
+  readonly history: LinkHistory;
   /** Whether peers came from other addresses than their names have before. */
-  readonly unmatchedBefore: boolean;
+  readonly hadUnmatchedVotes: boolean;
   /** Addresses of members that links came in from before. */
-  readonly placedBefore: ReadonlySet<Address>;
+  readonly confirmedAddresses: ReadonlySet<Address>;
 }

@@ -1,5 +1,5 @@
 /** Makes `compute` work once for each object, for indexes over values that never change; the object's end frees them. */
-export function onceFor<Key extends object, Value extends NonNullable<unknown>>(
+export function memoizeByObject<Key extends object, Value extends NonNullable<unknown>>(
   compute: (key: Key) => Value,
 ): (key: Key) => Value {
   const known = new WeakMap<Key, Value>();
@@ -15,11 +15,11 @@ export function onceFor<Key extends object, Value extends NonNullable<unknown>>(
 /** Groups items by a key, in their order. */
 export function groupBy<Item, Key>(
   items: Iterable<Item>,
-  keyOf: (item: Item) => Key,
+  getKey: (item: Item) => Key,
 ): Map<Key, Item[]> {
   const groups = new Map<Key, Item[]>();
   for (const item of items) {
-    const key = keyOf(item);
+    const key = getKey(item);
     const group = groups.get(key);
     if (group === undefined) groups.set(key, [item]);
     else group.push(item);
@@ -28,13 +28,13 @@ export function groupBy<Item, Key>(
 }
 
 /** The item that is there most often, as often as it is; nothing where there is none. */
-export function commonestOf<Item>(items: Iterable<Item>): readonly Item[] {
+export function findMostFrequent<Item>(items: Iterable<Item>): readonly Item[] {
   const groups = [...groupBy(items, (item) => item).values()];
   return groups.sort((one, other) => other.length - one.length)[0] ?? [];
 }
 
 /** A count for each key, all of them still 0. */
-export function zeros<Key extends string>(keys: readonly Key[]): Record<Key, number>;
-export function zeros(keys: readonly string[]) {
+export function createZeroCounts<Key extends string>(keys: readonly Key[]): Record<Key, number>;
+export function createZeroCounts(keys: readonly string[]) {
   return Object.fromEntries(keys.map((key) => [key, 0]));
 }

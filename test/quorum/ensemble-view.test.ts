@@ -2,22 +2,27 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { type EnsembleView, linkSign } from '../../src/model/ensemble.ts';
+import { type EnsembleView, getLinkStatus } from '../../src/model/ensemble.ts';
 import type { Profile } from '../../src/model/profile.ts';
 import type { Report } from '../../src/model/report.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { rabbitmq } from '../../src/profiles/rabbitmq.ts';
 import { redisCluster } from '../../src/profiles/redis-cluster.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { viewEnsemble } from '../../src/report/ensemble/ensemble.ts';
-import type { Moments } from '../../src/report/ensemble/sights.ts';
+import type { ReportTimeline } from '../../src/quorum/ensemble/report-timing.ts';
+import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
 import {
   buildIsolationFinding,
   detectEnsembleFindings,
 } from '../../src/report/findings/ensemble.ts';
 import { blankReport, leaderReport } from '../http/sample-report.ts';
+import {
+  answered,
+  buildEvidence,
+  capturedReports,
+  capturedView,
+} from '../report/captured-ensemble.ts';
 import { CAPTURES } from '../support/captures.ts';
-import { answered, capturedReports, capturedView, evidenceOf } from './captured-ensemble.ts';
 
 const captures = join(CAPTURES, 'zookeeper');
 const moments = readdirSync(captures).flatMap((name) =>
@@ -72,7 +77,7 @@ test('a link that one end alone has is one-sided', async () => {
   const [own, leader, other] = await capturedReports('none-basic/healthy');
   assert.ok(own && leader && other);
   const forgetful = { ...other, links: other.links.filter(({ role }) => role !== 'quorum') };
-  const oneSided = viewEnsemble(evidenceOf([own, leader, forgetful])).links.filter(
+  const oneSided = buildEnsembleView(buildEvidence([own, leader, forgetful])).links.filter(
     (link) => link.oneSided,
   );
   assert.equal(oneSided.length, 2);
@@ -84,8 +89,8 @@ test('a link that one end alone has is one-sided', async () => {
 test('without an answer, or from a probe that could not look, nothing is known of a link', async () => {
   const [own, first, second] = await capturedReports('none-basic/healthy');
   assert.ok(own && first && second);
-  const evidence = evidenceOf([own, { ...first, links: [], verdict: 'unknown' }]);
-  const view = viewEnsemble(evidence);
+  const evidence = buildEvidence([own, { ...first, links: [], verdict: 'unknown' }]);
+  const view = buildEnsembleView(evidence);
   assert.deepEqual(
     view.members.map(({ name, probe, report }) => [name, probe, report?.role ?? null]),
     [
@@ -118,7 +123,7 @@ function reportOf(ordinal: number, changes: Partial<Report> = {}): Report {
 }
 
 /** Every peer's report is younger than what it is compared with. */
-const YOUNG: Moments = {
+const YOUNG: ReportTimeline = {
   roleSinceMs: 0,
   listSinceMs: 0,
   sights: new Map(
@@ -130,7 +135,7 @@ const YOUNG: Moments = {
 };
 
 function viewFrom(own: Report, ...others: readonly (readonly [string, Report])[]): EnsembleView {
-  return viewEnsemble({
+  return buildEnsembleView({
     own,
     answers: new Map(others.map(([name, report]) => [name, answered(report)])),
     profile: { ports: zookeeper.ports.filter(({ role }) => role === 'quorum') },
@@ -141,7 +146,7 @@ function viewFrom(own: Report, ...others: readonly (readonly [string, Report])[]
 const signs = (view: EnsembleView, role: string): string[] => {
   const names = view.members.map(({ name }) => name);
   return names.flatMap((from, at) =>
-    names.slice(at + 1).map((to) => linkSign(view, role, from, to)),
+    names.slice(at + 1).map((to) => getLinkStatus(view, role, from, to)),
   );
 };
 
@@ -162,7 +167,7 @@ function apart(profile: Profile, ...roles: readonly Report['role'][]): EnsembleV
     }),
   );
   assert.ok(own);
-  return viewEnsemble({
+  return buildEnsembleView({
     own,
     answers: new Map(peers.map((report, at) => [`zk-${at + 1}.zk`, answered(report)])),
     profile,

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { AskedPeers, PeerAnswer } from '../../src/model/evidence.ts';
 import type { MemberRole, Report } from '../../src/model/report.ts';
-import { wholeReport } from '../../src/report/ensemble/ensemble.ts';
-import { rememberSights } from '../../src/report/ensemble/sights.ts';
+import { updateReportTimings } from '../../src/quorum/ensemble/report-timing.ts';
+import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
 import { PEERS, POD } from '../links/rows.ts';
-import { at, codes, type Run, run } from '../quorum/judging.ts';
-import { LEADER, LEARNER } from '../quorum/zookeeper-rows.ts';
+import { listByAddress, listCodes, type ScanSequence, startScans } from './scans.ts';
+import { LEADER, LEARNER } from './zookeeper-rows.ts';
 
 const [PEER, OTHER] = PEERS;
 const REFUSED: PeerAnswer = { kind: 'refused', reason: 'ECONNREFUSED' };
@@ -21,20 +21,24 @@ interface PeerProbe {
 }
 
 /** Puts questions to the peers each second, and looks four times a second, as the agent does. */
-function watch(zk: Run, peers: readonly PeerProbe[], rows: (nowMs: number) => typeof LEADER) {
-  const own = run({ ensemble: at(POD, ...PEERS) }).look(0, LEARNER);
+function watch(
+  zk: ScanSequence,
+  peers: readonly PeerProbe[],
+  rows: (nowMs: number) => typeof LEADER,
+) {
+  const own = startScans({ ensemble: listByAddress(POD, ...PEERS) }).scan(0, LEARNER);
   const seen: { readonly atMs: number; readonly codes: readonly string[] }[] = [];
   let asked: AskedPeers = { answers: new Map(), history: new Map(), sights: new Map() };
   for (let nowMs = 0; nowMs <= 60_000; nowMs += 250) {
     if (nowMs % 1_000 === 0) {
       const answers = new Map(peers.map((peer) => [peer.name, answerOf(peer, own, nowMs)]));
-      const sights = rememberSights(asked.sights, answers, nowMs, nowMs + 100);
+      const sights = updateReportTimings(asked.sights, answers, nowMs, nowMs + 100);
       asked = { answers, history: new Map(), sights };
     }
-    const report = zk.look(nowMs, rows(nowMs), {
+    const report = zk.scan(nowMs, rows(nowMs), {
       asked: { peers: { answer: asked, atMs: nowMs } },
     });
-    seen.push({ atMs: nowMs, codes: codes(report) });
+    seen.push({ atMs: nowMs, codes: listCodes(report) });
   }
   return (code: string) => seen.filter((one) => one.codes.includes(code)).map(({ atMs }) => atMs);
 }
@@ -61,11 +65,11 @@ function answerOf(peer: PeerProbe, own: Report, nowMs: number): PeerAnswer {
       vitals: null,
     })),
   };
-  return { kind: 'answered', rttMs: 1, report: wholeReport(report) };
+  return { kind: 'answered', rttMs: 1, report: toMemberReport(report) };
 }
 
-function member(): Run {
-  return run({ ensemble: at(POD, ...PEERS) });
+function member(): ScanSequence {
+  return startScans({ ensemble: listByAddress(POD, ...PEERS) });
 }
 
 const FOLLOWS: PeerProbe['roleAt'] = () => 'learner';
@@ -126,7 +130,7 @@ test('two other members that both go on leading are found as well', () => {
 
 test('a list of members is compared with reports that are younger than it', () => {
   const other: PeerProbe = { name: OTHER, roleAt: FOLLOWS };
-  const zk = run({ ensemble: at(POD, ...PEERS, '10.96.9.9') });
+  const zk = startScans({ ensemble: listByAddress(POD, ...PEERS, '10.96.9.9') });
   const found = watch(zk, [other], () => LEARNER);
   const [first = Number.POSITIVE_INFINITY] = found('member-list-mismatch');
   assert.ok(first >= 5_000 && first <= 12_000, `${first}`);
@@ -135,10 +139,10 @@ test('a list of members is compared with reports that are younger than it', () =
 });
 
 test('one scan has no report whose age is known', () => {
-  const zk = run({ ensemble: at(POD, ...PEERS), persistMs: 0, settleMs: 0 });
-  const answers = new Map([[PEER, answerOf({ name: PEER, roleAt: LEADS }, zk.look(0, LEADER), 0)]]);
-  const sights = rememberSights(undefined, answers, 0, 100);
+  const zk = startScans({ ensemble: listByAddress(POD, ...PEERS), persistMs: 0, settleMs: 0 });
+  const answers = new Map([[PEER, answerOf({ name: PEER, roleAt: LEADS }, zk.scan(0, LEADER), 0)]]);
+  const sights = updateReportTimings(undefined, answers, 0, 100);
   const asked = { peers: { answer: { answers, history: new Map(), sights }, atMs: 100 } };
-  const report = run({ persistMs: 0, settleMs: 0 }).look(0, LEADER, { asked });
-  assert.ok(!codes(report).includes('duplicate-leader'));
+  const report = startScans({ persistMs: 0, settleMs: 0 }).scan(0, LEADER, { asked });
+  assert.ok(!listCodes(report).includes('duplicate-leader'));
 });

@@ -13,12 +13,19 @@ import {
   row,
   unanswered,
 } from '../links/rows.ts';
-import { at, named, ofSize, reportOf, run, status } from './judging.ts';
-import { published, type Seen, unpublished } from './observation.ts';
+import { type ObservationOverrides, published, unpublished } from './observation.ts';
+import {
+  createSizedEnsemble,
+  getCheckStatus,
+  listByAddress,
+  listByName,
+  scanOnce,
+  startScans,
+} from './scans.ts';
 
 const [PEER, OTHER] = PEERS;
 const UNSET: Ensemble = { kind: 'unset' };
-const THREE = ofSize(3);
+const THREE = createSizedEnsemble(3);
 
 const CLIENT = listens('*:2181');
 const ELECTION = listens(`${POD}:3888`);
@@ -33,7 +40,7 @@ interface Case {
   readonly role: string;
   readonly inQuorum: boolean | null;
   readonly votes?: number | null;
-  readonly seen?: Seen;
+  readonly seen?: ObservationOverrides;
 }
 
 const CASES: readonly Case[] = [
@@ -48,7 +55,7 @@ const CASES: readonly Case[] = [
   {
     says: 'the client port alone, one voter',
     rows: [CLIENT],
-    ensemble: ofSize(1),
+    ensemble: createSizedEnsemble(1),
     role: 'standalone',
     inQuorum: true,
     votes: 1,
@@ -72,7 +79,7 @@ const CASES: readonly Case[] = [
   {
     says: 'client and election port, one voter',
     rows: [CLIENT, ELECTION],
-    ensemble: ofSize(1),
+    ensemble: createSizedEnsemble(1),
     role: 'looking',
     inQuorum: false,
   },
@@ -149,7 +156,7 @@ const CASES: readonly Case[] = [
   {
     says: 'two links of one peer',
     rows: [...member(POD, 'leader'), FROM(PEER), FROM(PEER, 2)],
-    ensemble: ofSize(5),
+    ensemble: createSizedEnsemble(5),
     role: 'leader',
     inQuorum: false,
     votes: 2,
@@ -157,7 +164,7 @@ const CASES: readonly Case[] = [
   {
     says: 'the quorum port with two of four others',
     rows: [...member(POD, 'leader'), FROM(PEER), FROM(OTHER)],
-    ensemble: ofSize(5),
+    ensemble: createSizedEnsemble(5),
     role: 'leader',
     inQuorum: true,
     votes: 3,
@@ -165,7 +172,7 @@ const CASES: readonly Case[] = [
   {
     says: 'an ensemble of two with the other',
     rows: [...member(POD, 'leader'), FROM(PEER)],
-    ensemble: ofSize(2),
+    ensemble: createSizedEnsemble(2),
     role: 'leader',
     inQuorum: true,
     votes: 2,
@@ -173,7 +180,7 @@ const CASES: readonly Case[] = [
   {
     says: 'an ensemble of two without the other',
     rows: member(POD, 'leader'),
-    ensemble: ofSize(2),
+    ensemble: createSizedEnsemble(2),
     role: 'leader',
     inQuorum: false,
     votes: 1,
@@ -181,7 +188,7 @@ const CASES: readonly Case[] = [
   {
     says: 'an ensemble of one that elects itself',
     rows: member(POD, 'leader'),
-    ensemble: ofSize(1),
+    ensemble: createSizedEnsemble(1),
     role: 'leader',
     inQuorum: true,
     votes: 1,
@@ -204,7 +211,7 @@ const CASES: readonly Case[] = [
   {
     says: 'an observer is no voter, by number',
     rows: [...member(POD, 'leader'), FROM(PEER)],
-    ensemble: ofSize(3, 1),
+    ensemble: createSizedEnsemble(3, 1),
     role: 'leader',
     inQuorum: false,
     votes: 1,
@@ -212,7 +219,7 @@ const CASES: readonly Case[] = [
   {
     says: 'an observer is no voter, by address',
     rows: [...member(POD, 'leader'), FROM(OTHER)],
-    ensemble: at(POD, PEER, '10.96.8.12', `*${OTHER}`),
+    ensemble: listByAddress(POD, PEER, '10.96.8.12', `*${OTHER}`),
     role: 'leader',
     inQuorum: false,
     votes: 1,
@@ -220,7 +227,7 @@ const CASES: readonly Case[] = [
   {
     says: 'an address that is no member is no voter',
     rows: [...member(POD, 'leader'), FROM('10.99.9.9')],
-    ensemble: at(POD, ...PEERS),
+    ensemble: listByAddress(POD, ...PEERS),
     role: 'leader',
     inQuorum: false,
     votes: 1,
@@ -242,7 +249,7 @@ const CASES: readonly Case[] = [
   {
     says: 'a member with two addresses is one voter',
     rows: [...member(POD, 'leader'), FROM('10.1.1.1'), FROM('10.1.1.2')],
-    ensemble: named('zk-0', 'zk-1', 'zk-2', 'zk-3', 'zk-4'),
+    ensemble: listByName('zk-0', 'zk-1', 'zk-2', 'zk-3', 'zk-4'),
     seen: { names: new Map([['zk-1', published(0, '10.1.1.1', '10.1.1.2')]]) },
     role: 'leader',
     inQuorum: false,
@@ -251,7 +258,7 @@ const CASES: readonly Case[] = [
   {
     says: 'a new address may be that of a member whose name is not looked up yet',
     rows: [...member(POD, 'leader'), FROM('10.1.1.9')],
-    ensemble: named('zk-0', 'zk-1', 'zk-2'),
+    ensemble: listByName('zk-0', 'zk-1', 'zk-2'),
     role: 'leader',
     inQuorum: true,
     votes: 2,
@@ -259,7 +266,7 @@ const CASES: readonly Case[] = [
   {
     says: 'a stranger is no voter because the name of a member is not published',
     rows: [...member(POD, 'leader'), FROM('10.1.1.9')],
-    ensemble: named('zk-0', 'zk-1', 'zk-2'),
+    ensemble: listByName('zk-0', 'zk-1', 'zk-2'),
     seen: {
       names: new Map([
         ['zk-1', published(0, PEER)],
@@ -279,7 +286,7 @@ const CASES: readonly Case[] = [
       FROM('10.1.1.9'),
       FROM(PEER),
     ],
-    ensemble: named('zk-0', 'zk-1', 'zk-2'),
+    ensemble: listByName('zk-0', 'zk-1', 'zk-2'),
     seen: { names: new Map([['zk-1', published(-1, PEER)]]) },
     role: 'leader',
     inQuorum: true,
@@ -289,7 +296,7 @@ const CASES: readonly Case[] = [
 
 for (const { says, rows, ensemble = THREE, role, inQuorum, votes, seen = {} } of CASES) {
   test(`${says}: ${role}, in quorum ${inQuorum}`, () => {
-    const report = reportOf(rows, { ensemble, podName: 'zk-0' }, seen);
+    const report = scanOnce(rows, { ensemble, podName: 'zk-0' }, seen);
     assert.deepEqual([report.role, report.inQuorum], [role, inQuorum]);
     assert.equal(report.ready, inQuorum === true);
     if (votes !== undefined) assert.equal(report.quorum.votes, votes);
@@ -297,19 +304,19 @@ for (const { says, rows, ensemble = THREE, role, inQuorum, votes, seen = {} } of
 }
 
 test('an address that appeared before every name had its last answer is no member', () => {
-  const zk = run({ ensemble: named('zk-0', 'zk-1', 'zk-2'), podName: 'zk-0' });
+  const zk = startScans({ ensemble: listByName('zk-0', 'zk-1', 'zk-2'), podName: 'zk-0' });
   const rows = [...member(POD, 'leader'), FROM('10.1.1.9')];
-  const names = (atMs: number): Seen => ({
+  const names = (atMs: number): ObservationOverrides => ({
     names: new Map([
       ['zk-1', published(atMs, PEER)],
       ['zk-2', published(atMs, OTHER)],
     ]),
   });
-  zk.look(1_000, rows, names(0));
-  assert.equal(zk.look(1_200, rows, names(0)).inQuorum, true);
-  assert.deepEqual(zk.last().strangers, ['10.1.1.9']);
-  assert.equal(zk.look(2_000, rows, names(1_500)).inQuorum, false);
-  assert.deepEqual(zk.last().strangers, []);
+  zk.scan(1_000, rows, names(0));
+  assert.equal(zk.scan(1_200, rows, names(0)).inQuorum, true);
+  assert.deepEqual(zk.last().unknownAddresses, ['10.1.1.9']);
+  assert.equal(zk.scan(2_000, rows, names(1_500)).inQuorum, false);
+  assert.deepEqual(zk.last().unknownAddresses, []);
 });
 
 const SIDECAR = [...istioSidecar(), ...member(POD, 'leader')];
@@ -327,63 +334,63 @@ function hidden(links: number, peers: readonly Socket[]): Socket[] {
   ];
 }
 const OUTER = (peer: string): Socket => row(`${POD}:15006`, `${peer}:7`, PROXY);
-const FIVE = at(POD, ...PEERS, '10.96.8.12', '10.96.8.13');
+const FIVE = listByAddress(POD, ...PEERS, '10.96.8.12', '10.96.8.13');
 
 test('behind a mesh there are no more votes than links', () => {
-  const report = reportOf(hidden(1, [OUTER(PEER), OUTER(OTHER), OUTER('10.96.8.12')]), {
+  const report = scanOnce(hidden(1, [OUTER(PEER), OUTER(OTHER), OUTER('10.96.8.12')]), {
     ensemble: FIVE,
   });
   assert.deepEqual([report.quorum.votes, report.inQuorum], [2, false]);
 });
 
 test('behind a mesh there are no more votes than peers on the capture port', () => {
-  const report = reportOf(hidden(3, [OUTER(PEER), OUTER('10.99.9.9')]), { ensemble: FIVE });
+  const report = scanOnce(hidden(3, [OUTER(PEER), OUTER('10.99.9.9')]), { ensemble: FIVE });
   assert.deepEqual([report.quorum.votes, report.inQuorum], [2, false]);
 });
 
 test('behind a mesh a peer that does not acknowledge is no vote', () => {
-  const report = reportOf(hidden(2, [unanswered(OUTER(PEER), 3), OUTER(OTHER)]), {
+  const report = scanOnce(hidden(2, [unanswered(OUTER(PEER), 3), OUTER(OTHER)]), {
     ensemble: FIVE,
   });
   assert.deepEqual([report.quorum.votes, report.inQuorum], [2, false]);
 });
 
 test('behind a mesh observers are taken from the links and from the peers', () => {
-  const ensemble = at(POD, ...PEERS, '*10.96.8.12');
+  const ensemble = listByAddress(POD, ...PEERS, '*10.96.8.12');
   const peers = [OUTER(PEER), OUTER('10.96.8.12')];
-  assert.equal(reportOf(hidden(2, peers), { ensemble }).quorum.votes, 2);
-  assert.equal(reportOf(hidden(1, [OUTER('10.96.8.12')]), { ensemble }).quorum.votes, 1);
-  assert.equal(reportOf(hidden(2, peers), { ensemble: ofSize(3, 1) }).quorum.votes, 2);
+  assert.equal(scanOnce(hidden(2, peers), { ensemble }).quorum.votes, 2);
+  assert.equal(scanOnce(hidden(1, [OUTER('10.96.8.12')]), { ensemble }).quorum.votes, 1);
+  assert.equal(scanOnce(hidden(2, peers), { ensemble: createSizedEnsemble(3, 1) }).quorum.votes, 2);
 });
 
 test('a peer that dials past the mesh is not counted once more on the capture port', () => {
   const rows = hidden(1, [OUTER(PEER), FROM(PEER)]);
-  assert.equal(reportOf(rows, { ensemble: FIVE }).quorum.votes, 2);
+  assert.equal(scanOnce(rows, { ensemble: FIVE }).quorum.votes, 2);
 });
 
 test('a crowd of clients on the capture port takes no vote away', () => {
   const crowd = Array.from({ length: 2_100 }, (_, index) =>
     OUTER(`10.97.${index >> 8}.${index & 255}`),
   );
-  const report = reportOf(hidden(2, [...crowd, OUTER(PEER), OUTER(OTHER)]), {
-    ensemble: at(POD, ...PEERS),
+  const report = scanOnce(hidden(2, [...crowd, OUTER(PEER), OUTER(OTHER)]), {
+    ensemble: listByAddress(POD, ...PEERS),
   });
   assert.equal(report.scan.truncated, true);
   assert.deepEqual([report.quorum.votes, report.ready], [3, true]);
-  assert.equal(status(report, 'scan'), 'warn');
+  assert.equal(getCheckStatus(report, 'scan'), 'warn');
   assert.ok(!report.findings.some(({ code }) => code === 'peer-missing'));
 });
 
 test('margin is the number of voters that may still be lost', () => {
-  const all = reportOf([...member(POD, 'leader'), FROM(PEER), FROM(OTHER)], { ensemble: THREE });
+  const all = scanOnce([...member(POD, 'leader'), FROM(PEER), FROM(OTHER)], { ensemble: THREE });
   assert.deepEqual(all.quorum, { size: 3, majority: 2, votes: 3, margin: 1 });
-  const one = reportOf(member(POD, 'leader'), { ensemble: ofSize(5) });
+  const one = scanOnce(member(POD, 'leader'), { ensemble: createSizedEnsemble(5) });
   assert.deepEqual(one.quorum, { size: 5, majority: 3, votes: 1, margin: -2 });
-  const learner = reportOf([CLIENT, ELECTION, TO(PEER)], { ensemble: THREE });
+  const learner = scanOnce([CLIENT, ELECTION, TO(PEER)], { ensemble: THREE });
   assert.deepEqual(learner.quorum, { size: 3, majority: 2, votes: null, margin: null });
 });
 
 test('a quorum port that another pod of the namespace listens on makes no leader', () => {
-  assert.equal(reportOf([CLIENT, ELECTION, listens('10.96.6.11:2888'), QUORUM]).role, 'leader');
-  assert.equal(reportOf([CLIENT, ELECTION, listens('10.96.6.11:2888')]).role, 'looking');
+  assert.equal(scanOnce([CLIENT, ELECTION, listens('10.96.6.11:2888'), QUORUM]).role, 'leader');
+  assert.equal(scanOnce([CLIENT, ELECTION, listens('10.96.6.11:2888')]).role, 'looking');
 });
