@@ -98,7 +98,7 @@ function partOf(path: string): string {
   return path.split('/')[0] ?? '';
 }
 
-test('every part of the sources has its place, and may import only what stands above it', () => {
+test('the import table covers every source folder and is ordered by layer', () => {
   const order = [...MAY_IMPORT.keys()];
   assert.deepEqual(new Set(sources.map(({ part }) => part)), new Set(order));
   for (const [part, others] of MAY_IMPORT) {
@@ -106,7 +106,7 @@ test('every part of the sources has its place, and may import only what stands a
   }
 });
 
-test('CONTRIBUTING draws the parts as they are', () => {
+test('CONTRIBUTING documents the same import table', () => {
   const page = readFileSync(join(SOURCES, '../CONTRIBUTING.md'), 'utf8').split('\n## ')[1] ?? '';
   const named = (cell: string | undefined) =>
     [...(cell ?? '').matchAll(/`(\w+)`/g)].map(([, name = '']) => name);
@@ -132,7 +132,7 @@ test('imports go one way', () => {
   assert.deepEqual(against, []);
 });
 
-test('no file imports itself through others, not even for types', () => {
+test('there are no import cycles, including type imports', () => {
   const byPath = new Map(sources.map((source) => [source.path, source]));
   const done = new Set<string>();
   const visit = (path: string, way: readonly string[]): void => {
@@ -146,7 +146,7 @@ test('no file imports itself through others, not even for types', () => {
   for (const { path } of sources) visit(path, []);
 });
 
-test('what judges only computes: no files, no network, no clock, no timers', () => {
+test('the core uses no files, network, clock or timers', () => {
   for (const { path, part, imports, text } of sources) {
     const allowed = PURE.get(part);
     if (allowed === undefined) continue;
@@ -158,7 +158,7 @@ test('what judges only computes: no files, no network, no clock, no timers', () 
   }
 });
 
-test("the agent loads nothing of the tools for a person's machine", () => {
+test('the sidecar loads no code of the other commands', () => {
   const byPath = new Map(sources.map((source) => [source.path, source]));
   const loaded = new Set<string>();
   const visit = (path: string): void => {
@@ -176,7 +176,7 @@ test("the agent loads nothing of the tools for a person's machine", () => {
   );
 });
 
-test('one part starts a process, which the agent never loads, and the libraries that might, or that call the C library, are loaded in one place each', () => {
+test('child processes, threads and native libraries are each used in only one file', () => {
   const importing = (pattern: RegExp): string[] =>
     sources
       .filter(({ imports }) =>
@@ -190,7 +190,7 @@ test('one part starts a process, which the agent never loads, and the libraries 
   assert.deepEqual(importing(/^koffi/), ['sockets/netlink.ts']);
 });
 
-test("node:http is required by one file and imported by none: an import loads Node's web client too", () => {
+test('node:http is required rather than imported, because an import also loads undici', () => {
   const importing = sources.filter(({ imports }) =>
     imports.some(({ from, kind }) => /^(?:node:)?https?$/.test(from) && kind !== 'type'),
   );

@@ -58,7 +58,7 @@ function shell(script: string) {
   return { status, stdout, stderr };
 }
 
-test('an output longer than a pipe holds arrives whole, however late it is read', (t) => {
+test('output larger than the pipe buffer reaches a slow reader completely', (t) => {
   // What a full pipe of 64 KiB did not take at once was lost at the exit.
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-main-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
@@ -75,7 +75,7 @@ test('an output longer than a pipe holds arrives whole, however late it is read'
   assert.doesNotThrow(() => JSON.parse(stdout));
 });
 
-test('an output that finds no room is one line on stderr and exit code 2', () => {
+test('a full disk gives one error line and exit code 2', () => {
   for (const command of ['--help', 'schema', 'profiles']) {
     const { status, stderr } = shell(`$PROGRAM ${command} > /dev/full`);
     assert.equal(status, 2, command);
@@ -83,12 +83,12 @@ test('an output that finds no room is one line on stderr and exit code 2', () =>
   }
 });
 
-test('whoever reads the beginning of an output may go then', () => {
+test('a reader may close the output pipe early', () => {
   const { stdout, stderr } = shell('{ $PROGRAM schema; echo $? >&2; } | head -c 9');
   assert.deepEqual([stdout.length, stderr], [9, '0\n']);
 });
 
-test('what is no file, or too long, is refused in one line and waited for by nothing', (t) => {
+test('special and oversized files are rejected in one line without blocking', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-main-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   const long = join(folder, 'long');
@@ -120,7 +120,7 @@ test('what is no file, or too long, is refused in one line and waited for by not
   }
 });
 
-test('settings come through a pipe, whether it has a name or not', () => {
+test('a configuration can be read from a named or anonymous pipe', () => {
   const scan = `$PROGRAM scan --json --proc ${CAPTURES}/zookeeper/none-ipv4/healthy/0`;
   const profile = '$PROGRAM profiles --show etcd';
   const members = "printf 'server.1=zk-1:2888:3888\\nserver.2=zk-2:2888:3888\\n'";
@@ -140,7 +140,7 @@ test('settings come through a pipe, whether it has a name or not', () => {
   }
 });
 
-test('a listing comes through a pipe too, whether it has a name or not', () => {
+test('a listing can be read from a named or anonymous pipe', () => {
   const row = 'tcp 0 0 10.9.9.9:2181 0.0.0.0:* LISTEN';
   const scan = '$PROGRAM scan --json --ensemble-size 3 --input';
   for (const script of [

@@ -73,7 +73,7 @@ const files = readdirSync(SOURCES, { recursive: true, encoding: 'utf8' }).filter
   (path) => /\.(?:ts|js)$/.test(path) && !path.startsWith('profiles/'),
 );
 
-test('no system is named outside its profile, but by what speaks its protocol', () => {
+test('only profiles and protocol adapters name a system', () => {
   assert.ok(files.length > 100);
   const named = files.flatMap((path) =>
     readFileSync(join(SOURCES, path), 'utf8')
@@ -88,7 +88,7 @@ test('no system is named outside its profile, but by what speaks its protocol', 
   assert.deepEqual(named, []);
 });
 
-test('the alerts name a system only where they take its words from its profile', () => {
+test('alerts name a system only in text generated from its profile', () => {
   const rules = readFileSync(join(SOURCES, '../deploy/prometheus/rules.yaml'), 'utf8');
   const own = rules.split('\n').filter((line) => !/ if eq \$system "/.test(line));
   assert.deepEqual(
@@ -97,11 +97,11 @@ test('the alerts name a system only where they take its words from its profile',
   );
 });
 
-test('the names that are looked for are those of the profiles', () => {
+test('the search pattern covers every profile', () => {
   for (const name of PROFILES.keys()) assert.match(name, new RegExp(TERMS.source, 'i'));
 });
 
-test('every place that may name a system exists, and does', () => {
+test('every exception in the allow list is still needed', () => {
   for (const [place, { terms, because }] of ALLOWED) {
     const holds = files
       .filter((path) => (place.endsWith('/') ? path.startsWith(place) : path === place))
@@ -114,7 +114,7 @@ test('every place that may name a system exists, and does', () => {
   }
 });
 
-test('the word mesh is the service mesh: no shape of links and no quorum rule has it', () => {
+test('"mesh" refers only to service meshes, not to link topologies or quorum rules', () => {
   for (const { ports, quorum } of PROFILES.values()) {
     for (const kind of [quorum.kind, ...ports.map(({ links }) => links.kind)]) {
       assert.doesNotMatch(kind, /mesh/);

@@ -47,7 +47,7 @@ test('before the first scan the report is unknown, not ready, and says why', (t)
   assert.equal(agent.alive(), true);
 });
 
-test('a learner is one after two scans, and ready when its link has held for the settling time', async (t) => {
+test('a follower is recognized after two scans and is ready after the settle time', async (t) => {
   const watching = watch(podFolder(t, LEARNER));
   await watching.agent.start();
   assert.deepEqual(watching.published, []);
@@ -61,7 +61,7 @@ test('a learner is one after two scans, and ready when its link has held for the
   assert.deepEqual(roles(watching), ['learner not ready healthy', 'learner ready healthy']);
 });
 
-test('a row that one scan misses costs nothing', async (t) => {
+test('a row that one scan misses does not affect readiness', async (t) => {
   const pod = podFolder(t, LEARNER);
   const watching = watch(pod);
   await ready(watching);
@@ -91,7 +91,7 @@ test('a link that the confirming scan misses too is lost, within 1.2 s', async (
   assert.equal(watching.agent.totals().linksOpened.get(2888), 1);
 });
 
-test('a link dialled anew settles anew', async (t) => {
+test('a reconnect restarts the settle time', async (t) => {
   const pod = podFolder(t, LEARNER);
   const watching = watch(pod);
   await ready(watching);
@@ -119,7 +119,7 @@ test('a peer that leaves data unanswered is stalled after repeated retransmissio
   assert.ok(findings.some(({ code }) => code === 'stalled-link'));
 });
 
-test('a listener that vanished takes readiness within 1.2 s', async (t) => {
+test('a closed listener makes the member unready within 1.2 s', async (t) => {
   const pod = podFolder(t, LEADER);
   const watching = watch(pod);
   await ready(watching);
@@ -128,7 +128,7 @@ test('a listener that vanished takes readiness within 1.2 s', async (t) => {
   assert.equal(watching.agent.report().ready, false);
 });
 
-test('a connection seen once is no peer', async (t) => {
+test('a connection seen in only one scan does not count as a peer', async (t) => {
   const alone = [...member(POD, 'leader'), ...ELECTION];
   const pod = podFolder(t, alone);
   const watching = watch(pod);
@@ -176,7 +176,7 @@ test('a table without one readable row is unknown, not empty', async (t) => {
   assert.ok(watching.agent.totals().scanErrors['table-malformed'] >= 2);
 });
 
-test('tables of zero bytes, or of a header alone, are unknown: a member that is gone leaves other rows', async (t) => {
+test('an empty or header-only table gives an unknown verdict', async (t) => {
   for (const text of ['', fileText([])]) {
     const pod = podFolder(t, LEARNER);
     const watching = watch(pod);
@@ -194,7 +194,7 @@ test('tables of zero bytes, or of a header alone, are unknown: a member that is 
   }
 });
 
-test('one attempt that fails between two good ones shows in the counter alone', async (t) => {
+test('a single failed scan only increments the error counter', async (t) => {
   const pod = podFolder(t, LEARNER);
   const watching = watch(pod);
   await ready(watching);
@@ -207,7 +207,7 @@ test('one attempt that fails between two good ones shows in the counter alone', 
   assert.ok(watching.published.every(({ report }) => report.verdict === 'healthy'));
 });
 
-test('a report older than twice the cap is unknown, and a loop without an attempt for 60 s is dead', async (t) => {
+test('a report expires after twice the maximum interval, and liveness fails after 60 s without a poll', async (t) => {
   const watching = watch(podFolder(t, LEARNER));
   await ready(watching);
   watching.freeze(29_000);
@@ -251,7 +251,7 @@ test('while things change a scan comes once a second', async (t) => {
   assert.ok(later.every((scan) => scan.endsWith('change')));
 });
 
-test('what a scan costs stretches the interval to its share of a core, one hiccup does not', async (t) => {
+test('expensive scans lengthen the interval, but a single outlier does not', async (t) => {
   const pod = podFolder(t, LEARNER);
   const watching = watch(pod);
   await ready(watching);
@@ -272,7 +272,7 @@ test('what a scan costs stretches the interval to its share of a core, one hiccu
   assert.equal(await change(50), 10);
 });
 
-test("the probe's own connections are no change", async (t) => {
+test("the probe's own connections do not trigger a scan", async (t) => {
   const pod = podFolder(t, LEARNER);
   const own = { accepted: 0, open: 0 };
   const watching = watch(pod, { ownConnections: () => ({ ...own }) });
@@ -290,7 +290,7 @@ test("the probe's own connections are no change", async (t) => {
   assert.ok(watching.scans.slice(before).every((scan) => scan.endsWith('max-age')));
 });
 
-test('where no counter can be read every second may have brought a change', async (t) => {
+test('if the counters are unreadable, the table is scanned every second', async (t) => {
   const pod = podFolder(t, LEARNER);
   for (const file of ['snmp', 'sockstat', 'sockstat6'] as const) pod.breaks(file, null);
   const watching = watch(pod);
@@ -309,7 +309,7 @@ test('a protocol without a socket in use is not read', async (t) => {
   assert.equal(watching.agent.totals().scanErrors['table-malformed'], 0);
 });
 
-test('a copied folder, whose files may be of several moments, is read whole', async (t) => {
+test('both tables of a capture are read regardless of its sockstat files', async (t) => {
   const pod = podFolder(t, LEARNER);
   pod.breaks('sockstat', 'TCP: inuse 0 orphan 0 tw 0 alloc 0 mem 0\n');
   const blinded = watch(pod);
@@ -320,7 +320,7 @@ test('a copied folder, whose files may be of several moments, is read whole', as
   assert.equal(watching.agent.report().role, 'learner');
 });
 
-test('an address that no name has is handed back until the names are looked up again', async (t) => {
+test('an unknown address is reported to the resolver until the names are resolved again', async (t) => {
   let answeredMs = -1;
   const watching = watch(podFolder(t, LEARNER), {
     judge: {
@@ -352,7 +352,7 @@ test('an address that no name has is handed back until the names are looked up a
   assert.ok(watching.seen.length > 1);
 });
 
-test('a stopped agent says so and scans no more', async (t) => {
+test('a stopped agent reports that it is stopping and no longer scans', async (t) => {
   const watching = watch(podFolder(t, LEARNER));
   await ready(watching);
   watching.agent.stop();
@@ -362,7 +362,7 @@ test('a stopped agent says so and scans no more', async (t) => {
   assert.equal(watching.scans.length, before);
 });
 
-test('a listener of reports that went away is not called any more', async (t) => {
+test('an unsubscribed report listener is no longer called', async (t) => {
   const watching = watch(podFolder(t, LEARNER));
   let calls = 0;
   const end = watching.agent.onReport(() => {
@@ -376,7 +376,7 @@ test('a listener of reports that went away is not called any more', async (t) =>
   assert.equal(calls, before);
 });
 
-test('a crowd on the client port is not kept in memory', async (t) => {
+test('client connections are not kept in memory', async (t) => {
   const clients: Socket[] = Array.from({ length: 3_000 }, (_, at) =>
     row(`${POD}:2181`, `10.97.${at >> 8}.${at & 255}:5`),
   );
@@ -387,7 +387,7 @@ test('a crowd on the client port is not kept in memory', async (t) => {
   assert.equal(watching.agent.report().scan.truncated, false);
 });
 
-test('a fault of the judging is counted and told, and the watching goes on', async (t) => {
+test('an evaluation error is counted and reported, and polling continues', async (t) => {
   const faults: unknown[] = [];
   const looked = (): Names => new Map();
   let names = looked;

@@ -1,10 +1,10 @@
 import { setImmediate as turn } from 'node:timers/promises';
 
-/** A clock and timers that move when the test lets them. */
+/** A clock and timers that the test advances. */
 export interface FakeClock {
   readonly clock: () => number;
   readonly schedule: (work: () => void, afterMs: number) => void;
-  /** Lets time pass, timers firing as they fall due and answers arriving in between. */
+  /** Advances the clock, firing due timers and resolving pending promises in between. */
   pass(ms: number): Promise<void>;
 }
 
@@ -30,15 +30,15 @@ export function createFakeClock(): FakeClock {
   };
 }
 
-/** Enough turns of the event loop for a chain of answers that are already there. */
+/** Runs the event loop until chains of resolved promises have finished. */
 async function settle(): Promise<void> {
   for (let turns = 0; turns < 5; turns += 1) await turn();
 }
 
-/** A source that gives the answer it was told to, or keeps who asks waiting while it was told none. */
+/** A source that returns a preset response, or blocks until the test sets one. */
 export interface FakeSource<Answer> {
   readonly askedAtMs: readonly number[];
-  /** The most questions that were ever under way at once. */
+  /** The highest number of concurrent requests so far. */
   most(): number;
   says(answer: Answer | null): void;
   ask(): Promise<Answer>;

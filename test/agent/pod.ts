@@ -5,7 +5,7 @@ import type { TestContext } from 'node:test';
 import type { Socket } from '../../src/model/socket.ts';
 import { familyOf, fileText } from '../sockets/kernel-text.ts';
 
-/** What of the kernel's counters a test moves. */
+/** The kernel counters that a test changes. */
 export interface Moved {
   readonly activeOpens?: number;
   readonly passiveOpens?: number;
@@ -14,18 +14,18 @@ export interface Moved {
   readonly retransSegs?: number;
 }
 
-/** A folder in the shape of a pod's `/proc`, whose tables a test writes anew. */
+/** A directory that mimics a pod's `/proc`. */
 export interface PodFolder {
   readonly root: string;
-  /** Writes the tables, and the counters as the kernel moves them when a connection was opened. */
+  /** Writes the tables and updates the counters as if a connection had been opened. */
   shows(rows: readonly Socket[], moved?: Moved): void;
-  /** Writes the tables alone: bytes that stay unread move no counter. */
+  /** Writes only the tables, because a growing receive queue changes no counter. */
   showsQuietly(rows: readonly Socket[]): void;
-  /** Takes a file away, or writes it as given. */
+  /** Deletes a file or replaces its contents. */
   breaks(file: 'tcp' | 'tcp6' | 'snmp' | 'sockstat' | 'sockstat6', text: string | null): void;
 }
 
-/** Tables are written thousands of times, and a file written anew may go to the disk each time. */
+/** The tests rewrite the tables thousands of times, so they prefer a memory file system. */
 const SCRATCH = isWritable('/dev/shm') ? '/dev/shm' : tmpdir();
 
 const SNMP = ['ActiveOpens', 'PassiveOpens', 'AttemptFails', 'EstabResets', 'CurrEstab'] as const;

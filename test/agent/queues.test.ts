@@ -20,7 +20,7 @@ async function readyOn(watching: Watching): Promise<void> {
   assert.equal(watching.agent.report().ready, true);
 }
 
-test('a busy follower with bytes unread at most readings stays ready, and is read a few times as often', async (t) => {
+test('a busy follower with a fluctuating receive queue stays ready', async (t) => {
   for (const share of [0.1, 0.5, 0.8]) {
     const random = randomNumbers(share * 1_000);
     const pod = podFolder(t, follower(0));
@@ -64,7 +64,7 @@ test('a follower that stops reading is found in 10 to 12 s of the first scan tha
   }
 });
 
-test('connections that nobody accepts are found as bytes are', async (t) => {
+test('an accept queue that is not drained is detected like unread bytes', async (t) => {
   const pod = podFolder(t, follower(0));
   const watching = watch(pod);
   await readyOn(watching);

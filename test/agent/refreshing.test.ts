@@ -55,7 +55,7 @@ async function msUntilUnready(watching: Watching): Promise<number> {
   return watching.nowMs() - fromMs;
 }
 
-test('after a change each look is judged, and where nothing changes one in five seconds', async (t) => {
+test('every poll is evaluated after a change, and one every five seconds otherwise', async (t) => {
   const { watching } = await refreshing(t);
   await ready(watching);
   const soon = await reportsIn(watching, 5_000);
@@ -65,7 +65,7 @@ test('after a change each look is judged, and where nothing changes one in five 
   assert.ok(later >= 3 && later <= 5, `${later}`);
 });
 
-test('between readings of the whole table the known links are shown as they are, with their vitals', async (t) => {
+test('known connections and their TCP info are refreshed between full scans', async (t) => {
   const { watching } = await refreshing(t);
   await ready(watching);
   const scans = watching.scans.length;
@@ -76,7 +76,7 @@ test('between readings of the whole table the known links are shown as they are,
   assert.ok(links.length > 0 && links.every(({ vitals }) => vitals !== null));
 });
 
-test('while a peer is silent for longer than its heartbeat, each look is judged', async (t) => {
+test('every poll is evaluated while a peer misses its heartbeat', async (t) => {
   const { watching, shows } = await refreshing(t);
   await ready(watching);
   await watching.pass(20_000);
@@ -86,7 +86,7 @@ test('while a peer is silent for longer than its heartbeat, each look is judged'
   assert.equal(heardAgo(watching), 1_200);
 });
 
-test('a silence that begins after one look has missed the row costs readiness as soon as any other', async (t) => {
+test('a silent peer is detected on time even if one scan missed its row', async (t) => {
   const { watching, shows } = await refreshing(t);
   const showsHeard = (agoMs: number) =>
     shows(LEARNER.map((one) => (one === TO_LEADER ? silentFor(one, agoMs) : one)));
@@ -104,7 +104,7 @@ test('a silence that begins after one look has missed the row costs readiness as
   assert.equal(watching.agent.report().ready, false);
 });
 
-test('a lost link, a stall and a listener that vanished are told within 1.2 s, although no counter moved', async (t) => {
+test('a lost connection, a stall and a closed listener are reported within 1.2 s without a counter change', async (t) => {
   for (const rows of [
     [...LISTENERS, ...ELECTION],
     [...LISTENERS, unanswered(TO_LEADER, 3), ...ELECTION],
@@ -119,7 +119,7 @@ test('a lost link, a stall and a listener that vanished are told within 1.2 s, a
   }
 });
 
-test('a peer that has let data wait for a time-out is looked at again soon', async (t) => {
+test('a retransmission timeout speeds up polling', async (t) => {
   const { watching, shows } = await refreshing(t);
   await ready(watching);
   await watching.pass(30_000);
@@ -130,7 +130,7 @@ test('a peer that has let data wait for a time-out is looked at again soon', asy
   assert.ok(tookMs <= 500, `${tookMs}`);
 });
 
-test('a link that replaced another is found with the loss, and counts when it was seen twice', async (t) => {
+test('a replacement connection counts after two scans', async (t) => {
   const { watching, shows } = await refreshing(t);
   await ready(watching);
   shows([...LISTENERS, ...ELECTION, row(`${POD}:40001`, `${PEER}:2888`)]);
@@ -150,7 +150,7 @@ test('a new link is found by the counters, and is known from then on', async (t)
   assert.equal(watching.agent.report().links.length, 3);
 });
 
-test('however often links come and go, whole tables take no more than their share of a core', async (t) => {
+test('full scans stay within their CPU budget under connection churn', async (t) => {
   const { watching, moves } = await refreshing(t);
   await ready(watching);
   watching.costs(100);

@@ -32,20 +32,20 @@ export interface Watching {
   readonly published: readonly { readonly atMs: number; readonly report: Report }[];
   /** When each scan began, and why. */
   readonly scans: readonly string[];
-  /** What the agent handed back after each scan. */
+  /** The feedback that the agent gave the collectors after each scan. */
   readonly seen: readonly ScanFeedback[];
   nowMs(): number;
-  /** Lets time pass, the agent's timers firing as they fall due. */
+  /** Advances the clock and fires the agent's timers. */
   pass(ms: number): Promise<void>;
   /** Lets time pass until the next scan is done. */
   untilScan(): Promise<void>;
-  /** Lets time pass without the agent getting any of it. */
+  /** Advances the clock without firing timers, as if the process were suspended. */
   freeze(ms: number): void;
-  /** What each further scan costs. */
+  /** Sets the CPU cost of later scans. */
   costs(cpuMs: number): void;
 }
 
-/** An agent on a folder, with a clock and timers of the test's own. */
+/** Creates an agent with a fake /proc and a fake clock. */
 export function watch(
   pod: PodFolder,
   changes: Partial<AgentDependencies> & {

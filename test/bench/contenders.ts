@@ -4,12 +4,12 @@ import { type Cost, measureCost, measureProgramCost } from './cost.ts';
 import { readBare } from './floor.ts';
 import { scanByNetlink, scanOnce, scanOthersByNetlink } from './ours.ts';
 
-/** One way to get all TCP sockets of the namespace that the bench runs in. */
+/** A tool or method that lists the TCP sockets of the current network namespace. */
 export interface Contender {
   readonly name: string;
   /** Programs that it needs besides Node. */
   readonly needs: readonly string[];
-  /** Once, weighed. */
+  /** Runs it once and measures the cost. */
   run(): Promise<Cost>;
 }
 
@@ -35,7 +35,7 @@ export const CONTENDERS: readonly Contender[] = [
   },
 ];
 
-/** The programs that a contender lacks here. */
+/** Lists the required programs that are not installed. */
 export function missingFor(contender: Contender): string[] {
   return contender.needs.filter((tool) => !isInstalled(tool));
 }

@@ -19,7 +19,7 @@ test("bash's times are read from the last line", () => {
   assert.throws(() => parseTimes('bash: ss: command not found'), /bash's time said/);
 });
 
-test('work is weighed in CPU time of this process and of the children it waits for', async () => {
+test('the measured CPU time includes child processes', async () => {
   const own = await measureCost(() => spin(50));
   assert.ok(own.wallMs > 5 && own.cpuMs > 5, JSON.stringify(own));
   const child = 'while (process.cpuUsage().user < 100_000);';
@@ -27,7 +27,7 @@ test('work is weighed in CPU time of this process and of the children it waits f
   assert.ok(others.wallMs > 20 && others.cpuMs > 20, JSON.stringify(others));
 });
 
-test('a running process is weighed over all its threads', () => {
+test('the CPU time of a process includes all its threads', () => {
   const before = readCpuMs(process.pid);
   spin(50);
   assert.ok(readCpuMs(process.pid) - before > 5);

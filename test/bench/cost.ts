@@ -4,13 +4,13 @@ import { promisify } from 'node:util';
 
 const run = promisify(execFile);
 
-/** What one run took; CPU time is user and system time of all threads. */
+/** The cost of one run. CPU time is the user and system time of all threads. */
 export interface Cost {
   readonly wallMs: number;
   readonly cpuMs: number;
 }
 
-/** Runs `work` in this process and weighs it, with the child processes that it waits for. */
+/** Measures `work`, including the child processes that it waits for. */
 export async function measureCost(work: () => unknown): Promise<Cost> {
   const childrenBeforeMs = childrenCpuMs();
   const cpuBefore = process.cpuUsage();
@@ -21,7 +21,7 @@ export async function measureCost(work: () => unknown): Promise<Cost> {
   return { wallMs, cpuMs: (user + system) / 1_000 + childrenCpuMs() - childrenBeforeMs };
 }
 
-/** Runs a program with its output thrown away; bash's `time` has getrusage's figures to 1 ms. */
+/** Measures a program with bash's `time`, which has a resolution of 1 ms. */
 export async function measureProgramCost(command: string): Promise<Cost> {
   const timed = `TIMEFORMAT='%R %U %S'; time ${command} > /dev/null`;
   const { stderr } = await run('bash', ['-c', timed], { env: { ...process.env, LC_ALL: 'C' } });

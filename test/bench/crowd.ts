@@ -1,15 +1,15 @@
 import { ownProgram, type Program, startProgram } from '../support/programs.ts';
 import { type Namespace, openNamespace } from './network.ts';
 
-/** A namespace that holds many TCP sockets: clients of servers on ZooKeeper's client port, both ends. */
+/** A network namespace that holds both ends of many connections on the client port. */
 export interface Crowd {
   readonly namespace: Namespace;
-  /** Opens connections until that many sockets are there; there is no way back. */
+  /** Opens connections until the namespace has this many sockets. */
   growTo(sockets: number): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Two descriptors a connection: below the usual hard limit of 20,000 files a process. */
+/** Each connection takes two descriptors, and a process is usually limited to 20,000. */
 const CONNECTIONS_PER_HOLDER = 8_000;
 
 export async function openCrowd(): Promise<Crowd> {

@@ -5,7 +5,7 @@ import { measureFleet } from './fleet.ts';
 
 const skip = skipWithout('prometheus');
 
-test('a pretended fleet is scraped whole and by the keep-list, loses its quorums, and is gone then', {
+test('a fake fleet is measured with and without the keep list, healthy and without a quorum', {
   skip,
 }, async () => {
   const plan = { pods: 31, intervalSeconds: 1, rounds: 4 };

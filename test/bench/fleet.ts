@@ -9,7 +9,7 @@ import { readCpuMs } from './cost.ts';
 import { statusMiB } from './memory.ts';
 import { figure, markdown, median } from './table.ts';
 
-/** A fleet to be scraped: how many pods, how often, and whether whole. */
+/** The size of a fleet and its scrape settings. */
 export interface FleetPlan {
   readonly pods: number;
   readonly intervalSeconds: number;
@@ -18,11 +18,11 @@ export interface FleetPlan {
   readonly rounds: number;
 }
 
-/** What one state of a fleet costs its Prometheus. */
+/** The resources that Prometheus uses for a fleet in one state. */
 export interface FleetCost {
   readonly series: number;
   readonly residentMiB: number;
-  /** That one evaluation of all groups of rules took, one group after the other. */
+  /** The time to evaluate all rule groups once. */
   readonly ruleSeconds: number;
   /** CPU time of the whole Prometheus from one scrape of all pods to the next. */
   readonly cpuSeconds: number;
@@ -33,7 +33,7 @@ export interface FleetCost {
 const UNMEASURED = 2;
 const DISCOVERY_MS = 30_000;
 
-/** What pretended fleets cost a real Prometheus, healthy and with every quorum lost, as Markdown. */
+/** Measures a real Prometheus that scrapes fake fleets, and returns a Markdown table. */
 export async function benchFleet(plans: readonly FleetPlan[]): Promise<string> {
   const rows: string[][] = [];
   for (const plan of plans) {
@@ -111,7 +111,7 @@ function scrapeConfig(fleet: Fleet, port: number, isKeepList: boolean): unknown 
   };
 }
 
-/** @throws where a pod is not scraped within three intervals and the time Prometheus needs to find targets. */
+/** Throws if a pod is not scraped within three intervals after target discovery. */
 async function allScraped(prometheus: LocalPrometheus, plan: FleetPlan): Promise<void> {
   await prometheus.until(
     `sum(up{job="${DEFAULT_SETTINGS.job}"})`,

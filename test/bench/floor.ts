@@ -3,8 +3,8 @@ import { closeSync, openSync, readSync } from 'node:fs';
 const BUFFER = Buffer.allocUnsafe(64 * 1024);
 
 /**
- * Reads both tables to the end and looks at nothing: what the kernel takes at least.
- * Resolves to the longest single read, in milliseconds.
+ * Reads both tables without parsing them, as a lower bound. Returns the longest read in
+ * milliseconds.
  */
 export function readBare(): number {
   let longestMs = 0;

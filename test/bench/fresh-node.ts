@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { run } from '../support/programs.ts';
 
-/** A Node whose pages nobody holds yet: as on a machine where no other pod runs the image, they are all billed. */
+/** An uncached copy of Node.js, so that all its pages are charged to the measured cgroup. */
 export interface FreshNode {
   readonly path: string;
   remove(): void;
@@ -14,7 +14,7 @@ export async function freshNode(path: string): Promise<FreshNode> {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-bench-'));
   const copy = join(folder, 'node');
   copyFileSync(path, copy);
-  // For whatever user the measured process runs as.
+  // The measured process may run as another user.
   chmodSync(folder, 0o755);
   await run('sync', [copy]);
   // With a count of 0, dd reads nothing and drops what is cached of the whole file.

@@ -17,7 +17,7 @@ const COMMANDS: Readonly<Record<string, string[]>> = {
 };
 const PROBE_INTERVAL_MS = 5_000;
 
-/** Pods side by side, each probed as the kubelet does, in all of which nothing happens. */
+/** Idle pods that run side by side and receive readiness probes. */
 export interface IdlePods {
   /** Measures all of them at once over `ms`, after `warmUpMs`. */
   measure(label: string, warmUpMs: number, ms: number): Promise<void>;

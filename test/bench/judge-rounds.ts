@@ -1,6 +1,6 @@
 /**
- * `judge-rounds.ts ROUNDS EVERY literal|thousands`: lets the judging of a full table be done by every profile for each EVERYth
- * way in which a neighbour fills it, and says the longest as JSON.
+ * Measures the evaluation of flooded socket tables for each profile and prints JSON. Arguments:
+ * ROUNDS, EVERY (use every nth flood pattern), and `literal` or `thousands`.
  */
 import { PROFILES } from '../../src/profiles/index.ts';
 import { CROWDS } from '../hostile/crowds.ts';
@@ -8,12 +8,12 @@ import { createEvaluator, type Membership } from '../hostile/judging.ts';
 import { measureCost } from './cost.ts';
 import { median } from './table.ts';
 
-/** What one profile's judging took, medians in milliseconds of CPU time. */
+/** The median CPU times of one profile's evaluation. */
 export interface Judged {
   readonly profile: string;
   readonly crowd: string;
   readonly cpuMs: number;
-  /** The middle one of all crowds. */
+  /** The median over all flood patterns. */
   readonly usualCpuMs: number;
 }
 

@@ -6,7 +6,7 @@ import { figure, markdown } from './table.ts';
 /** TypeScript is compiled in the same process, which needs more memory than the image gives. */
 const FLAGS = IMAGE_FLAGS.filter((flag) => !flag.startsWith('--max-old-space-size'));
 
-/** What judging costs where a neighbour has filled the table, by profile, as Markdown. */
+/** Measures the evaluation of a flooded table for each profile, and returns a Markdown table. */
 export async function benchJudge(rounds: number, every: number): Promise<string> {
   const few = await judged(rounds, every, 'literal');
   const many = await judged(rounds, every, 'thousands');

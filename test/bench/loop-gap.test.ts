@@ -8,7 +8,7 @@ function hold(forMs: number): void {
   while (performance.now() < end);
 }
 
-test('the longest hold counts, not the sum of holds between pauses', async () => {
+test('the longest block of the event loop is reported, not the sum', async () => {
   const gapMs = await longestGapMs(async () => {
     for (const heldMs of [5, 60, 5]) {
       hold(heldMs);

@@ -8,7 +8,7 @@ export interface MemoryCgroup {
   inside(command: readonly string[]): string[];
   /** The processes inside. */
   pids(): number[];
-  /** What Kubernetes bills and evicts by: usage without the page cache that is the first to go. */
+  /** The working set, which Kubernetes uses for eviction: usage minus inactive page cache. */
   workingSetMiB(): number;
   /** How often the limit was met and made the kernel reclaim. */
   limitHits(): number;
@@ -43,7 +43,7 @@ const V2: Version = {
 const MIB = 2 ** 20;
 let made = 0;
 
-/** What is missing to make memory cgroups, or `null`. */
+/** Returns the reason why memory cgroups cannot be created, or `null`. */
 export function whyNoMemoryCgroup(): string | null {
   try {
     const version = present();

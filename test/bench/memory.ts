@@ -17,7 +17,7 @@ export interface MemoryPlan {
   readonly readersSeconds: number;
 }
 
-/** What the manifests give the container, in MiB. */
+/** The container's memory limit in the manifests. */
 export const CONTAINER_LIMIT_MIB = Number(
   /limits:\s+memory: (\d+)Mi/.exec(
     readFileSync(
@@ -130,7 +130,7 @@ async function inWorstPod(
       residentMiB: statusMiB(pod.pid, 'VmRSS'),
       workingSetMiB: cgroup.workingSetMiB(),
     }));
-    // A second round, since a collection before its time would lower the figures above.
+    // This needs a second round, because a forced garbage collection would lower the figures above.
     const liveMiB = await liveUnderReaders(pod);
     return [
       Math.max(...highest.map(({ residentMiB }) => residentMiB)).toFixed(0),
@@ -164,7 +164,7 @@ async function underReaders<Sample>(
   return samples;
 }
 
-/** The most that is alive after a collection, in MiB, while readers wait for their answers. */
+/** Returns the peak live heap in MiB while requests are in flight. */
 async function liveUnderReaders(pod: Pod): Promise<number> {
   const readers = startReaders(pod, COLLECTIONS * 2);
   const live: number[] = [];
@@ -176,7 +176,9 @@ async function liveUnderReaders(pod: Pod): Promise<number> {
   return Math.max(...live);
 }
 
-/** Collects the agent's garbage; resolves to what is left, in MiB. The agent runs with `LIVE_HEAP`. */
+/**
+ * Forces a garbage collection and returns the live heap in MiB. The agent must preload `LIVE_HEAP`.
+ */
 export async function liveHeapOf(pod: Pod): Promise<number> {
   process.kill(pod.pid, 'SIGUSR2');
   for (;;) {

@@ -1,6 +1,6 @@
 /**
- * `naive.ts PORT INTERVAL_MS`: answers every request, and reads both tables whole each interval
- * (0: never) as cheaply as Node can, looking at nothing.
+ * A bare HTTP server for comparison. Arguments: PORT and INTERVAL_MS. It reads both socket tables
+ * at that interval without parsing them, or never if the interval is 0.
  */
 import { createServer } from 'node:http';
 import { untilStdinEnds } from '../support/programs.ts';

@@ -10,7 +10,7 @@ export interface Namespace {
   close(): Promise<void>;
 }
 
-/** What is missing to make namespaces, or `null`. */
+/** Returns the reason why namespaces cannot be created, or `null`. */
 export function whyNoNamespaces(): string | null {
   if (process.getuid?.() !== 0) return 'root is needed to make network namespaces';
   const missing = ['unshare', 'nsenter', 'ip'].filter((tool) => !isInstalled(tool));
@@ -29,7 +29,7 @@ export async function openNamespace(): Promise<Namespace> {
   };
 }
 
-/** Joins two namespaces by a virtual cable, as a node and a pod are; `subnet` is a /30 such as `10.9.1`. */
+/** Connects two namespaces with a veth pair. `subnet` is the prefix of a /30, such as `10.9.1`. */
 export async function joinNamespaces(
   node: Namespace,
   pod: Namespace,

@@ -6,12 +6,12 @@ import { run } from '../support/programs.ts';
 const DOCKERFILE = new URL('../../Dockerfile', import.meta.url);
 const RUNTIME = /^ARG RUNTIME_IMAGE=\S*\/nodejs(\d+)-/m;
 
-/** The majors that are measured: the oldest that is supported, the one between, the image's. */
+/** Lists the major versions of Node.js to measure. */
 export function measuredMajors(): number[] {
   return [20, 24, imageMajor()];
 }
 
-/** The major that the image carries, from the Dockerfile. */
+/** Reads the image's major version of Node.js from the Dockerfile. */
 export function imageMajor(): number {
   const major = RUNTIME.exec(readFileSync(DOCKERFILE, 'utf8'))?.[1];
   if (major === undefined) throw new Error(`the Dockerfile names no base image as ${RUNTIME}`);
@@ -23,7 +23,7 @@ export interface NodeRelease {
   readonly path: string;
 }
 
-/** The running Node where it is of that major, else one that npm fetches; rejects where npm cannot. */
+/** Returns a Node.js of the given major version, and downloads it with npm if necessary. */
 export async function nodeRelease(major: number): Promise<NodeRelease> {
   if (process.versions.node.startsWith(`${major}.`)) {
     return { name: `Node ${process.versions.node}`, path: process.execPath };

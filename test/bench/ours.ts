@@ -27,25 +27,25 @@ const NO_CLIENTS = { ...OPTIONS, watched: { ...OPTIONS.watched, counted: [] } };
 
 let netlink: Promise<SocketSource> | null = null;
 
-/** The same by netlink. */
+/** Runs one full scan through netlink. */
 export async function scanByNetlink(): Promise<TableReading> {
   netlink ??= openNetlinkSource(openNetlink);
   return (await netlink).read({ ...OPTIONS, ...WHOLE }, TIMING);
 }
 
-/** By netlink without the crowd's port, as where the crowd belongs to another container: the kernel filters it. */
+/** Scans through netlink without the flooded port, so that the kernel filters those sockets out. */
 export async function scanOthersByNetlink(): Promise<TableReading> {
   netlink ??= openNetlinkSource(openNetlink);
   return (await netlink).read({ ...NO_CLIENTS, ...WHOLE }, TIMING);
 }
 
-/** A tick: the listeners, and what became of the connections of the last scan by netlink. */
+/** Refreshes the listeners and the connections of the last netlink scan. */
 export async function watchKnown(): Promise<unknown> {
   netlink ??= openNetlinkSource(openNetlink);
   return (await netlink).read({ ...OPTIONS, ...WHOLE, whole: false }, TIMING);
 }
 
-/** One full scan as the agent does it; the crowd's sockets are on the watched client port. */
+/** Runs one full scan of /proc, including the flooded client port. */
 export function scanOnce(): Promise<TableReading> {
   return readTables('/proc', TABLE_FILES, OPTIONS, TIMING);
 }

@@ -7,7 +7,7 @@ import { figure, markdown } from './table.ts';
 
 const TABS = 5;
 
-/** What open tabs of the status page cost the agent: CPU a second and resident memory. */
+/** Measures the CPU and memory cost of open status pages. */
 export async function benchPage(warmUpMs: number, idleMs: number): Promise<string> {
   const pod = await openPod(agentCommand(process.execPath));
   try {

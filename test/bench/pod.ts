@@ -13,12 +13,12 @@ export interface Pod {
   readonly namespace: Namespace;
   /** The measured process. */
   readonly pid: number;
-  /** The next line that the measured process says; rejects when it ended instead. */
+  /** Returns the next output line of the measured process, or rejects if it exits. */
   nextLine(): Promise<string>;
   close(): Promise<void>;
 }
 
-/** `program` is one of the bench that says a line once the ensemble stands. */
+/** `program` starts the ensemble and prints a line once it is up. */
 export async function openPod(
   command: readonly string[],
   program = ownProgram('bench/ensemble.ts'),

@@ -1,11 +1,11 @@
-/** `scan-rounds.ts ROUNDS`: weighs every contender once a round, here; says the results as one JSON line. */
+/** Measures every contender ROUNDS times and prints the results as one JSON line. */
 import { CONTENDERS, missingFor } from './contenders.ts';
 import type { Cost } from './cost.ts';
 import { readBare } from './floor.ts';
 import { longestGapMs } from './loop-gap.ts';
 import { scanByNetlink, scanOnce } from './ours.ts';
 
-/** What one namespace's rounds gave, by contender; they take turns, so that drift meets all alike. */
+/** The results for each contender. The contenders alternate, so that noise affects them equally. */
 export interface ScanRounds {
   readonly costs: Readonly<Record<string, readonly Cost[]>>;
   /** By round, in milliseconds: the event loop's longest gap during our scans, and the longest bare read. */
@@ -16,7 +16,7 @@ export interface ScanRounds {
   }[];
 }
 
-/** A contender that took this much CPU time in all is not asked again: some need 10 s a run. */
+/** A contender is skipped after this much CPU time, because some need 10 s per run. */
 const BUDGET_MS = 8_000;
 
 const rounds = Number(process.argv[2]);
@@ -25,7 +25,7 @@ const entrants = CONTENDERS.filter((contender) => missingFor(contender).length =
 );
 const loop: { gapMs: number; netlinkGapMs: number; readMs: number }[] = [];
 
-// The round before the first warms up; only what is too slow for another keeps its cost.
+// Round -1 is a warm-up. It counts only for contenders that are too slow to run again.
 for (let round = -1; round < rounds; round += 1) {
   for (const entrant of entrants.filter(({ spentMs }) => spentMs < BUDGET_MS)) {
     const cost = await entrant.run();

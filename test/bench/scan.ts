@@ -4,7 +4,7 @@ import type { Crowd } from './crowd.ts';
 import type { ScanRounds } from './scan-rounds.ts';
 import { figure, markdown, median } from './table.ts';
 
-/** Lets the contenders run beside crowds of growing size and gives the tables as Markdown. */
+/** Measures the contenders on socket tables of growing size, and returns Markdown tables. */
 export async function benchScan(
   crowd: Crowd,
   sizes: readonly { readonly sockets: number; readonly rounds: number }[],

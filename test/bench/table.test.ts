@@ -10,7 +10,7 @@ test('the median is the middle value, or the mean of the middle two, and leaves 
   assert.deepEqual(values, [9, 1, 5]);
 });
 
-test('figures keep the digits that say something', () => {
+test('figures are rounded to their significant digits', () => {
   assert.deepEqual([0.0519, 3.14, 41.7, 1250, Number.NaN].map(figure), [
     '0.05',
     '3.1',

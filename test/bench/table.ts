@@ -1,4 +1,4 @@
-/** The middle value, or the mean of the two in the middle; NaN of nothing. */
+/** Returns the median, or NaN for an empty list. */
 export function median(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b);
   const middle = Math.floor(sorted.length / 2);
@@ -7,7 +7,7 @@ export function median(values: readonly number[]): number {
   return (low + high) / 2;
 }
 
-/** Three significant digits where they say something: 0.052, 3.1, 42, 1250. */
+/** Rounds to at most three significant digits: 0.052, 3.1, 42, 1250. */
 export function figure(value: number): string {
   if (!Number.isFinite(value)) return '–';
   if (value >= 10) return value.toFixed(0);

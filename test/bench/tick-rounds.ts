@@ -1,13 +1,10 @@
-/**
- * `tick-rounds.ts ROUNDS`: beside a quiet ensemble of its own, weighs what the agent does four times a second
- * where netlink serves; says the results as one JSON line.
- */
+/** Measures the netlink refresh of an idle ensemble ROUNDS times and prints one JSON line. */
 import { startStandIn } from '../demo/stand-in.ts';
 import { type Cost, measureCost } from './cost.ts';
 import { scanByNetlink, watchKnown } from './ours.ts';
 import { ENSEMBLE } from './pod.ts';
 
-/** What ticks took, each the mean of a number of them: one is too short to be weighed. */
+/** Each value is the mean of many refreshes, because a single one is too short to measure. */
 export interface TickRounds {
   readonly links: number;
   readonly costs: readonly Cost[];

@@ -3,7 +3,7 @@ import { openNamespace } from './network.ts';
 import { figure, markdown, median } from './table.ts';
 import type { TickRounds } from './tick-rounds.ts';
 
-/** What one tick costs in a quiet pod, whatever neighbours the host has meanwhile; a row of the result. */
+/** Measures one refresh in an idle pod and returns a table row. */
 export async function measureTicks(label: string, rounds: number): Promise<readonly string[]> {
   const namespace = await openNamespace();
   const worker = startProgram(namespace.inside(ownProgram('bench/tick-rounds.ts', `${rounds}`)));

@@ -26,7 +26,7 @@ function grown(value: unknown): unknown {
   return { ...Object.fromEntries(entries), addedLater: { by: ['a newer probe'] } };
 }
 
-test('only what the picture of the members needs is kept of a report', () => {
+test('only the fields that the ensemble view needs are kept', () => {
   const report = understood(REPORT);
   assert.deepEqual(report.links.entries[0], { role: 'quorum', peer: 'zk-0.zk', state: 'up' });
   assert.deepEqual(report.peers.entries[0], {
@@ -39,7 +39,7 @@ test('only what the picture of the members needs is kept of a report', () => {
   assert.ok(JSON.stringify(report).length < JSON.stringify(REPORT).length / 4);
 });
 
-test('what is read of a report of this release is what its own probe would take of it', () => {
+test('a peer reads the same values from a report as the probe that wrote it', () => {
   const { links, peers, ...own } = toMemberReport(leaderReport());
   const read = understood(REPORT);
   assert.deepEqual({ ...read, links: [], peers: [] }, { ...own, links: [], peers: [] });
@@ -65,11 +65,11 @@ test('the reports that the first release wrote are read whole', () => {
   assert.ok(read.every(({ links, peers }) => links.isWhole && peers.isWhole));
 });
 
-test("a newer probe's further fields, wherever they are, change nothing", () => {
+test('unknown fields from a newer probe are ignored', () => {
   assert.deepEqual(readMemberReport(grown(REPORT)), readMemberReport(REPORT));
 });
 
-test('a field that is missing, or of another shape, is unknown, and takes nothing from the others', () => {
+test('a missing or malformed field becomes unknown without affecting the others', () => {
   const UNKNOWN: Partial<Record<string, Partial<MemberReport>>> = {
     at: { at: null },
     member: { member: { name: null, addresses: [] } },
@@ -90,7 +90,7 @@ test('a field that is missing, or of another shape, is unknown, and takes nothin
   }
 });
 
-test('new words are unknown, and a list with an entry that is not understood is not whole', () => {
+test('new enum values become unknown, and an invalid entry marks its list as incomplete', () => {
   const report = understood({
     ...leaderReport(),
     role: 'witness',
@@ -117,7 +117,7 @@ test('new words are unknown, and a list with an entry that is not understood is 
   });
 });
 
-test('of another schema version all is read that is understood, and no list is whole', () => {
+test('known fields of another schema version are read, but its lists count as incomplete', () => {
   for (const schemaVersion of [0, 2, 9]) {
     const report = understood({ ...leaderReport(), schemaVersion });
     assert.equal(report.schema, 'other');
@@ -127,13 +127,13 @@ test('of another schema version all is read that is understood, and no list is w
   }
 });
 
-test('a report of which nothing is understood is still the report of a probe', () => {
+test('a report without known fields is still recognized as a report', () => {
   for (const value of [{ schemaVersion: 2 }, { schemaVersion: 3, standing: { place: 'ahead' } }]) {
     assert.equal(readMemberReport(value).kind, 'not-understood');
   }
 });
 
-test('text that would steer a terminal, or is longer than any name, is not taken', () => {
+test('control characters and overlong names are rejected', () => {
   for (const name of ['\u001b[2J', 'a'.repeat(300)]) {
     const report = understood({ ...leaderReport(), peers: [{ name, addresses: [name] }] });
     assert.deepEqual(report.peers, { entries: [], isWhole: false });
@@ -169,7 +169,7 @@ test('the first release can read what this one reports', () => {
   assert.equal(SCHEMA_VERSION, 1);
 });
 
-test('whatever a stranger sends is read or refused', () => {
+test('arbitrary JSON is parsed or rejected without throwing', () => {
   fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       assert.equal(readMemberReport(value).kind, 'none');
@@ -177,7 +177,7 @@ test('whatever a stranger sends is read or refused', () => {
   );
 });
 
-test('whatever stands in the fields, what is read has the shape of a report', () => {
+test('arbitrary field values yield a well-formed report', () => {
   const anyReport = fc.dictionary(
     fc.constantFrom(...Object.keys(leaderReport())),
     fc.oneof(fc.jsonValue(), fc.constantFrom('leader', 'healthy', true, [], [{}])),

@@ -164,7 +164,7 @@ for (const [title, entry] of [
   ['lists', '[]'],
   ['numbers', '1'],
 ] as const) {
-  test(`a quarter of a megabyte of empty ${title} is refused before it can hold this process`, async (t) => {
+  test(`256 KiB of empty ${title} is rejected before it can block the process`, async (t) => {
     const links = Array.from({ length: 80_000 }, () => entry).join(',');
     const report = REPORT.replace(/"links":\[.*?\]/, `"links":[${links}]`);
     assert.ok(report.length < PEER_LIMITS.maxBytes && report.length > 150_000);
@@ -181,7 +181,7 @@ for (const [title, field] of [
   ['a name of sixty thousand letters', { name: 'a'.repeat(60_000) }],
   ['a name that would steer a terminal', { name: '\u001b[2J' }],
 ] as const) {
-  test(`${title} is no member's`, async (t) => {
+  test(`${title} is not accepted as a member's report`, async (t) => {
     const report = leaderReport({
       peers: [{ addresses: [], status: 'linked', reach: 'unknown', vitals: null, ...field }],
     });
@@ -192,19 +192,19 @@ for (const [title, field] of [
   });
 }
 
-test('a closed port is a refusal, never a time-out', async () => {
+test('a closed port is reported as refused, not as a timeout', async () => {
   const server = await hostileServer(() => undefined);
   await server.close();
   assert.equal((await ask(server.port)).kind, 'refused');
 });
 
-test('a name in place of an address that nobody has is no time-out of a peer', async () => {
+test('a name that does not resolve is not reported as a timeout', async () => {
   const target = { name: 'zk-1.zk', address: 'no-such-host.invalid', port: 4888 };
   const answers = await queryPeers([target], { ...PEER_LIMITS, timeoutMs: 5000 });
   assert.equal(answers.get('zk-1.zk')?.kind, 'not-asked');
 });
 
-test('a time-out noticed late, because this process stood still, is no evidence', async (t) => {
+test('a timeout is ignored if this process was suspended', async (t) => {
   const server = await serve(t, () => undefined);
   const answering = ask(server.port, 100);
   await new Promise((resolve) => setImmediate(resolve));
@@ -213,7 +213,7 @@ test('a time-out noticed late, because this process stood still, is no evidence'
   assert.equal((await answering).kind, 'not-asked');
 });
 
-test('peers are asked side by side, but no more at a time than allowed', async (t) => {
+test('peers are queried concurrently, up to the limit', async (t) => {
   let waiting = 0;
   let most = 0;
   const server = await serve(t, (socket) => {

@@ -9,7 +9,7 @@ import { makeFifo } from '../support/pipe.ts';
 
 const PROGRAM = fileURLToPath(new URL('exiting-program.ts', import.meta.url));
 
-test('a thread that waits for ever in open() of a pipe does not hold up the end', (t) => {
+test('a thread that is blocked on a pipe does not delay the exit', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-ending-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   const pipe = join(folder, 'pipe');

@@ -1,7 +1,7 @@
 import { open } from 'node:fs';
 import { exitProcess } from '../../src/commands/process.ts';
 
-// Run by ending.test.ts: a thread of the pool waits for the other end of the named pipe, for ever.
+// exit.test.ts runs this program, which blocks a pool thread on a named pipe and then exits.
 const [, , pipe = '', code = ''] = process.argv;
 open(pipe, 'r', () => {});
 await exitProcess(Number(code));

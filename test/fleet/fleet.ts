@@ -1,9 +1,9 @@
 import { type Growing, MEMBERS, type PodState, podExposition } from './pods.ts';
 
-/** Many pretended pods, in ensembles of three, that all lose their quorum at once. */
+/** Fake pods in ensembles of three, which can all lose their quorum at once. */
 export interface Fleet {
   readonly pods: readonly FleetPod[];
-  /** What a pod shows now; `null` for a path of none. */
+  /** Returns the metrics of the pod at `path`, or `null` for an unknown path. */
   answer(path: string): Promise<string | null>;
   /** From now on no member of any ensemble is in a quorum. */
   lose(): void;
@@ -14,7 +14,7 @@ export interface FleetPod {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** Where the figures that grow stand in a written scrape. */
+/** Placeholders for the counters in a rendered scrape. */
 const PLACES: Growing = {
   nowSeconds: 1_600_000_007,
   cpuSeconds: 987_654_321.25,
@@ -26,7 +26,7 @@ const PLACES: Growing = {
 /** A pod scans about each 5 s, and uses about 2 ms of CPU in a second. */
 const RATES = { scans: 0.2, cpuSeconds: 0.002 };
 
-/** Of so many pods; what their metrics look like is written once, for each state and place in an ensemble. */
+/** Creates `count` fake pods. Their metrics are rendered once for each state and ordinal. */
 export async function createFakeFleet(count: number): Promise<Fleet> {
   const startedMs = Date.now();
   const healthy = await writtenOnce((index) =>

@@ -14,10 +14,9 @@ import {
   WATCHED,
 } from '../http/sample-report.ts';
 
-/** The members of each pretended ensemble. */
 export const MEMBERS = ['zk-0', 'zk-1', 'zk-2'] as const;
 
-/** What one pretended pod shows at a scrape, as far as it matters to rules and panels. */
+/** The state of a fake pod that alerts and dashboards depend on. */
 export interface PodState {
   readonly member: (typeof MEMBERS)[number];
   readonly role: 'leader' | 'learner' | 'looking' | 'unknown';
@@ -41,7 +40,7 @@ export interface Growing {
   readonly logLinesDropped: number;
 }
 
-/** Writes a pod's metrics as the agent would, in the registry of its own that such a pod has. */
+/** Renders a pod's metrics with the agent's own code. */
 export function podExposition(): (state: PodState, growing: Growing) => Promise<string> {
   const failed = (): never => {
     throw new Error('a metric could not be collected');

@@ -2,13 +2,13 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import * as z from 'zod';
 
-/** Many pretended probes behind one port of the loopback, each under a path of its own. */
+/** Fake probes that share one loopback port, each under its own path. */
 export interface Targets {
   readonly port: number;
   close(): void;
 }
 
-/** What is scraped at a path; `null` where nothing answers. */
+/** Returns the metrics for a path, or `null` if that target is down. */
 export type Answering = (path: string) => Promise<string | null>;
 
 const addressSchema = z.object({ port: z.int() });

@@ -12,9 +12,9 @@ import { IMAGE_FLAGS } from '../support/image-flags.ts';
 
 const LEARNER = [...member(POD, 'other'), row(`${POD}:40000`, `${PEERS[0]}:2888`)];
 
-/** What one health request on a connection of its own came to. */
+/** The result of one health request over a new connection. */
 export interface Probe {
-  /** The status; 0 for an answer that did not come whole. */
+  /** The HTTP status, or 0 if the response was incomplete. */
   readonly status: number;
   readonly tookMs: number;
 }
@@ -24,20 +24,19 @@ export interface HostileAgent {
   readonly port: number;
   readonly healthPort: number;
   isRunning(): boolean;
-  /** The most memory that was resident so far. */
+  /** The peak resident memory so far. */
   peakBytes(): number;
   openFiles(): number;
-  /** What a kubelet does: a new connection, one request. */
+  /** Sends one request over a new connection, as the kubelet does. */
   probe(path: string, port?: number): Promise<Probe>;
 }
 
-/** What it is started with, where that is not usual. */
 export interface Started {
   readonly rows?: readonly Socket[];
   readonly more?: readonly string[];
 }
 
-/** Starts it, and ends it at the test's end. Resolves when it is ready. */
+/** Starts the agent for the duration of the test, and resolves when it is ready. */
 export async function startAgent(
   t: TestContext,
   program: BuiltProgram,

@@ -7,10 +7,10 @@ const V4 = ['10.0.0.1', '10.0.0.2', '10.0.0.3', '10.9.9.9', '127.0.0.1', '127.0.
 const V6 = ['fd00::1', 'fd00::2', '::1', '::6', '2001:db8::ff'] as const;
 const MESH_PORTS = [15_001, 15_006, 15_008, 15_020, 15_000, 4143, 4140] as const;
 
-/** The addresses that the rows are of, for members and names to be among them. */
+/** The addresses used in generated rows and member lists. */
 export const ADDRESSES: readonly string[] = [...V4, ...V6];
 
-/** Rows of all states between a few addresses and ports, so that they meet each other. */
+/** Generates rows from a small set of addresses and ports, so that rows often match each other. */
 export function anyRows(profile: Profile, most: number): fc.Arbitrary<Socket[]> {
   const watched = profile.ports.flatMap(({ ports }) => ports);
   const port = fc.oneof(

@@ -1,6 +1,6 @@
 /**
- * `clients.ts PORT COUNT`: so many clients, each on a connection of its own, that ask for every path in
- * turn again as soon as they are answered; says each second how many answers there were.
+ * Runs COUNT clients that request every path on PORT in a loop, and prints the response count each
+ * second.
  */
 import { Agent, get } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';

@@ -1,11 +1,9 @@
 import { connect, type Socket } from 'node:net';
 
 /**
- * A crowd of clients from one address, in a process of its own: each sends its text, reads nothing or
- * all, and connects again as soon as it is put out. Prints `ready` when all have connected once.
- *
- * Arguments: the port, how many clients, what each sends (JSON), `reads` or `unread`, and a text that
- * is sent again and again, each byte on its own (JSON), or nothing.
+ * Runs many clients from one address that reconnect whenever they are disconnected. Prints `ready`
+ * when all have connected. Arguments: the port, the number of clients, the request (JSON), `reads`
+ * or `unread`, and optionally a text (JSON) to repeat byte by byte.
  */
 const [port = '', many = '', text = '""', reading = 'reads', drip = '""'] = process.argv.slice(2);
 const first: string = JSON.parse(text);

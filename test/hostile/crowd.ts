@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { TestContext } from 'node:test';
 
-/** Clients from one address, which connect again as soon as they are put out. */
+/** Clients from one address that reconnect whenever they are disconnected. */
 export interface Crowd {
   readonly many: number;
   readonly sends: string;
@@ -10,7 +10,7 @@ export interface Crowd {
   readonly drips?: string;
 }
 
-/** Starts a crowd and waits until all of it has connected. */
+/** Starts the clients and waits until all have connected. */
 export async function crowd(
   t: TestContext,
   port: number,

@@ -2,20 +2,20 @@ import { isPeerPort, type Profile } from '../../src/model/profile.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { APP, listens, PEERS, POD, PROXY, row, unanswered } from '../links/rows.ts';
 
-/** The uid of a container beside the server that makes rows as it likes. */
+/** The uid of another container in the pod that floods the socket table. */
 const NEIGHBOUR = 2000;
 
-/** One way in which a neighbour fills the table. */
+/** A pattern of sockets that floods the table. */
 export interface Crowd {
   readonly name: string;
-  /** Rows in the number asked for, beside the server's own listeners. */
+  /** Generates `count` rows in addition to the server's listeners. */
   readonly rows: (profile: Profile, count: number) => readonly Socket[];
 }
 
 /** The rows of one index, on a port between members. */
 type RowAt = (index: number, port: number) => Socket;
 
-/** Distinct addresses that are no member's. */
+/** Returns distinct addresses that belong to no member. */
 export function strangerAt(index: number): string {
   return `10.${100 + (index >> 16)}.${(index >> 8) & 255}.${index & 255}`;
 }
@@ -99,7 +99,7 @@ function attempt(one: Socket): Socket {
   return { ...unanswered(one, 1), state: 'syn_sent' };
 }
 
-/** Behind what looks like a proxy, the shapes that meet its rows. */
+/** Flood patterns that imitate the rows of a mesh proxy. */
 const BEHIND_PROXY: Readonly<Record<string, RowAt>> = {
   'behind a proxy, out to one peer': out,
   'behind a proxy, out to all addresses': outAnywhere,
@@ -124,11 +124,10 @@ const BEHIND_PROXY: Readonly<Record<string, RowAt>> = {
   }),
 };
 
-/** Every way, for a test or a measurement that goes through all of them. */
 export const CROWDS: readonly Crowd[] = [
   ...Object.entries(SHAPES).flatMap(([name, rowAt]) => [
     { name, rows: beside(own, rowAt) },
-    // A system whose leader alone listens on its quorum port judges its learners by other rules.
+    // If only the leader listens on the quorum port, followers are evaluated by different rules.
     { name: `${name}, as a learner`, rows: beside(ownAsLearner, rowAt) },
   ]),
   ...Object.entries(BEHIND_PROXY).map(([name, rowAt]) => ({
@@ -152,7 +151,7 @@ function ownAsLearner(profile: Profile): Socket[] {
     .flatMap(({ ports }) => ports.map((port) => listens(`*:${port}`)));
 }
 
-/** The port whose links decide, and the others between members in turn with it. */
+/** Alternates between the quorum port and the other peer ports. */
 function portsOf({ ports, quorum }: Profile): number[] {
   const peer = ports.filter(isPeerPort);
   const deciding = peer.filter(({ role }) => quorum.kind !== 'none' && role === quorum.port);

@@ -80,7 +80,7 @@ const FLOODS: Readonly<Record<string, readonly Socket[]>> = {
 };
 
 for (const [what, flood] of Object.entries(FLOODS)) {
-  test(`${what}, ahead of the rows that matter, take no healthy member out`, () => {
+  test(`${what} ahead of the server's rows do not make a healthy member unready`, () => {
     const leader = watch([...flood, ...LEADER], LEADER, listByAddress(POD, ...PEERS));
     assert.deepEqual([leader.role, leader.ready, leader.quorum.votes], ['leader', true, 3]);
     const learner = watch([...flood, ...LEARNER], LEARNER, listByAddress(POD, ...PEERS));
@@ -95,7 +95,7 @@ for (const [what, flood] of Object.entries(FLOODS)) {
   });
 }
 
-test('where the members are a number alone, one crowded address leaves room for the others', () => {
+test('with only --ensemble-size, a flood from one address does not displace the others', () => {
   const flood = FLOODS['connections from one foreign host to the server'] ?? [];
   const report = watch([...flood, ...LEADER], LEADER, createSizedEnsemble(3));
   assert.deepEqual([report.role, report.ready], ['leader', true]);

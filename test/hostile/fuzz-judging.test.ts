@@ -212,7 +212,7 @@ async function assertMetrics({ report, profile }: Campaign): Promise<void> {
 }
 
 for (const profile of PROFILES.values()) {
-  test(`${profile.name}: whatever a table, names and asked evidence hold, the report is whole and consistent`, () => {
+  test(`${profile.name}: arbitrary input yields a complete and consistent report`, () => {
     campaign(profile, 250, (one) => {
       assertConsistent(one);
       // As others receive it.

@@ -61,7 +61,7 @@ test('the scanner reads what a plain parser reads, whole and in pieces of any si
   );
 });
 
-test('a table torn at any byte is read as if it were whole', () => {
+test('a table split at any byte gives the same result', () => {
   fc.assert(
     fc.property(files, (texts) => {
       const longest = Math.max(...texts.map((text) => text.length));
@@ -88,7 +88,7 @@ test('a table that ends at any byte shows no row that was not there', () => {
   );
 });
 
-test('bytes that are no table at all are counted as malformed, and nothing is thrown', () => {
+test('random bytes are counted as malformed without throwing', () => {
   const change = fc.record({ at: fc.nat(5_000), byte: fc.oneof(fc.nat(255), fc.constant(0x0a)) });
   fc.assert(
     fc.property(files, fc.array(change, { minLength: 1, maxLength: 5 }), (texts, changes) => {

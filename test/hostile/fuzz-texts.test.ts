@@ -142,7 +142,7 @@ const READERS: readonly {
 ];
 
 for (const { of, text, read, runs } of READERS) {
-  test(`${of} may hold anything: reading it is quick, and nothing is thrown but a problem in words`, () => {
+  test(`arbitrary text in ${of} is parsed quickly or rejected with a usage error`, () => {
     fc.assert(
       fc.property(damaged(text), (foreign) => {
         const beganMs = performance.now();

@@ -26,7 +26,7 @@ function isMet(crowd: number, shape: number): boolean {
 }
 
 for (const [shape, profile] of [...SHAPES.values()].entries()) {
-  test(`${profile.name}: judging takes time in proportion to what a neighbour puts into the table`, () => {
+  test(`${profile.name}: evaluation time grows linearly with the socket table`, () => {
     const outgrown = CROWDS.flatMap((crowd, at) => {
       if (!isMet(at, shape)) return [];
       const membership = MEMBERSHIPS[at % MEMBERSHIPS.length] ?? 'literal';

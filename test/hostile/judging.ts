@@ -8,21 +8,21 @@ import { PEERS, POD } from '../links/rows.ts';
 import { observe, published } from '../quorum/observation.ts';
 import { type Crowd, strangerAt } from './crowds.ts';
 
-/** Who belongs to the ensemble, as an operator configures it. */
+/** How the member list is configured. */
 export type Membership = 'literal' | 'named' | 'counted' | 'thousands';
 
 export const MEMBERSHIPS: readonly Membership[] = ['literal', 'named', 'counted', 'thousands'];
 
-/** A judging of one crowd, ready to be done again and again. */
+/** Evaluates one flooded table repeatedly. */
 export interface Evaluator {
-  /** One look, 5 s after the one before, as the agent judges it. */
+  /** Evaluates one scan, 5 s after the previous one. */
   once(): Report;
 }
 
-/** `look-once` judges without a past, as `scan` does. */
+/** `look-once` evaluates without history, as `scan` does. */
 export type Pace = 'agent' | 'look-once';
 
-/** `knowsPod`: the pod's own addresses are told, not guessed from the rows. */
+/** With `knowsPod`, the pod's addresses are given instead of inferred from the rows. */
 export function createEvaluator(
   profile: Profile,
   crowd: Crowd,
@@ -87,17 +87,16 @@ function ensembleOf(membership: Membership, members: number): Ensemble {
   }
 }
 
-/** How many times the rows are made more, and by how many times judging them may take longer for it. */
+/** The factor by which the input grows, and the factor by which the time may grow. */
 const MORE = 8;
 const LONGER = 24;
-/** Less cannot be told from nothing. */
+/** Shorter times are measurement noise. */
 const LEAST_MS = 1;
 const RUNS = 3;
 
 /**
- * Says how judging of so many rows, and members where they are thousands, grows out of proportion; `null`
- * where it does not. Eight times the rows take 8 times as long where time is linear, and 64 times where it
- * is quadratic.
+ * Returns a description if evaluation time grows faster than linearly, otherwise `null`. Eight
+ * times the rows take 64 times as long if the algorithm is quadratic.
  */
 export function findExcessGrowth(
   profile: Profile,
@@ -108,7 +107,7 @@ export function findExcessGrowth(
   const few = costMs(profile, crowd, count / MORE, given);
   const allowedMs = Math.max(few, LEAST_MS) * LONGER;
   let many = Number.POSITIVE_INFINITY;
-  // A busy machine makes one measurement long; a quadratic judgement makes all of them long.
+  // Noise slows down one measurement, but a quadratic algorithm slows down all of them.
   for (let tried = 0; tried < 3 && many > allowedMs; tried += 1) {
     many = Math.min(many, costMs(profile, crowd, count, given));
   }
@@ -124,7 +123,7 @@ function costMs(
   given: Parameters<typeof createEvaluator>[3],
 ): number {
   const judging = createEvaluator(profile, crowd, count, { members: count, ...given });
-  // The first scan begins what the others carry on.
+  // The first scan initializes the state.
   judging.once();
   return measureBestMs(() => judging.once(), RUNS);
 }

@@ -1,6 +1,6 @@
 /**
- * `killed-leader.ts PORT`: a stand-in ensemble whose leader ends for each line `kill`. Says for how long
- * after that the agent on PORT still called its member ready, in milliseconds.
+ * Runs a stand-in ensemble and kills its leader for each input line `kill`. Prints how many
+ * milliseconds the agent on PORT stayed ready.
  */
 import { get } from 'node:http';
 import { createInterface } from 'node:readline';
@@ -28,7 +28,7 @@ for await (const line of createInterface({ input: process.stdin })) {
 }
 process.exit(0);
 
-/** How long it took until the agent answered so; the time to give up where it never did. */
+/** Returns the time until the agent responds with `status`, or the timeout if it never does. */
 async function msUntil(status: number): Promise<number> {
   const beganMs = performance.now();
   for (;;) {

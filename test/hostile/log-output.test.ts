@@ -83,7 +83,7 @@ function droppedIn(metrics: string): number {
   return Number(DROPPED.exec(metrics)?.[1]);
 }
 
-test('a full pipe that nobody reads: every probe is answered, lines are dropped, counted, and said once it is read', async (t) => {
+test('a full log pipe does not block probes, and the dropped lines are counted and reported', async (t) => {
   const pipe = makePipe(t);
   pipe.fill();
   const agent = await starts(t, pipe.writeEnd);
@@ -101,13 +101,13 @@ test('a full pipe that nobody reads: every probe is answered, lines are dropped,
   assert.ok((await agent.stops()) < 8_000);
 });
 
-test('a socket that nobody reads holds up nothing', async (t) => {
+test('an unread log socket does not block the probe', async (t) => {
   const agent = await starts(t, 'pipe');
   await agent.changesUntil((metrics, changes) => droppedIn(metrics) > 0 || changes > 40);
   assert.ok((await agent.stops()) < 8_000);
 });
 
-test('a pipe whose reader went costs lines and nothing else', async (t) => {
+test('a closed log pipe only loses log lines', async (t) => {
   const pipe = makePipe(t);
   const agent = await starts(t, pipe.writeEnd);
   pipe.closeReader();
@@ -115,7 +115,7 @@ test('a pipe whose reader went costs lines and nothing else', async (t) => {
   assert.ok((await agent.stops()) < 8_000);
 });
 
-test('a disk without room costs lines and nothing else', async (t) => {
+test('a full disk only loses log lines', async (t) => {
   const full = openSync('/dev/full', 'w');
   t.after(() => closeSync(full));
   const agent = await starts(t, full);

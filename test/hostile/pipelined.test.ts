@@ -23,7 +23,7 @@ before(() => {
   program = buildProgram();
 });
 
-test('3 KB of requests in one write end nobody else’s connection, and keep no probe waiting', async (t) => {
+test('3 KB of pipelined requests do not affect other connections or delay probes', async (t) => {
   const agent = await startAgent(t, program);
   const stream = await rawClient(t, agent.port);
   stream.send(requestText('/api/v1/stream'));
@@ -42,7 +42,7 @@ test('3 KB of requests in one write end nobody else’s connection, and keep no 
   assert.ok([stream, waiting].every((client) => !client.isClosed()));
 });
 
-test('120 connections with as many requests as a write takes, which nobody reads, are bounded', async (t) => {
+test('120 connections that pipeline requests without reading use bounded resources', async (t) => {
   const agent = await startAgent(t, program);
   for (const path of ['/metrics', '/', '/api/v1/report', '/livez']) {
     const clients: RawClient[] = [];

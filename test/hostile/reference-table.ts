@@ -3,7 +3,7 @@ import type { Owner, Socket, SocketTimer } from '../../src/model/socket.ts';
 import { TCP_STATES } from '../../src/model/socket.ts';
 import type { WatchedPorts } from '../../src/sockets/table.ts';
 
-/** What the scanner is compared with: line by line, with a regular expression, in no hurry. */
+/** The result of a simple regular-expression parser that the scanner is compared with. */
 export interface ReferenceTable {
   readonly listeners: readonly Socket[];
   readonly connections: readonly Socket[];

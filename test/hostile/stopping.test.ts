@@ -13,7 +13,7 @@ const SILENT_DNS = fileURLToPath(new URL('silent-dns.mjs', import.meta.url));
 
 const isRoot = process.getuid?.() === 0 ? {} : { skip: 'namespaces of its own need root' };
 
-test('a DNS server that never answers does not hold up the end', isRoot, (t) => {
+test('a silent DNS server does not delay the shutdown', isRoot, (t) => {
   const pod = podFolder(t, member(POD, 'other'));
   const resolver = join(pod.root, 'resolv.conf');
   writeFileSync(resolver, 'nameserver 127.0.0.1\nsearch a.example b.example\noptions ndots:5\n');

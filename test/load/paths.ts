@@ -1,4 +1,4 @@
-/** Every path whose answer ends. */
+/** All paths that do not stream. */
 export const READ_PATHS: readonly string[] = [
   '/metrics',
   '/api/v1/report',
@@ -11,5 +11,5 @@ export const READ_PATHS: readonly string[] = [
   '/healthz',
 ];
 
-/** Paths that are answered with server-sent events until somebody closes. */
+/** Paths that stream server-sent events. */
 export const STREAM_PATHS: readonly string[] = ['/api/v1/events', '/api/v1/stream'];

@@ -1,7 +1,7 @@
 /**
- * `readers.ts ORIGIN COUNT SECONDS`: that many clients at once, each on a connection of its own for each request,
- * go over every path for that long; every eighth opens streams instead and leaves them after a second.
- * Then writes how many answers had which status as a line of JSON; `lost` counts requests without one.
+ * Runs COUNT clients against ORIGIN for SECONDS, with a new connection per request. Every eighth
+ * client opens streams instead. Prints the count of each HTTP status as JSON; `lost` counts
+ * requests without a response.
  */
 import { get, type IncomingMessage } from 'node:http';
 import { finished } from 'node:stream/promises';

@@ -9,10 +9,10 @@ export const WORST_MEMBERS: readonly string[] = Array.from(
 export const WORST_PORT = 4888;
 export const WORST_ORIGIN = `http://${WORST_MEMBERS[0]}:${WORST_PORT}`;
 
-/** Preloaded, it lets SIGUSR2 measure what is alive. */
+/** A preload script that prints the live heap on SIGUSR2. */
 export const LIVE_HEAP = fileURLToPath(new URL('live-heap.mjs', import.meta.url));
 
-/** The options of an agent that asks everybody and has a configuration file, which brings zod and a YAML parser. */
+/** Enables all collectors and a configuration file, which loads zod and the YAML parser. */
 export function worstArguments(): string[] {
   const { client, quorum, election } = ZOOKEEPER_PORTS;
   return [
@@ -27,7 +27,7 @@ export function worstArguments(): string[] {
   ];
 }
 
-/** Reads the line that `live-heap.mjs` writes; `null` where the line is another. */
+/** Parses a line written by `live-heap.mjs`. Returns `null` for other lines. */
 export function liveHeapMiB(line: string): number | null {
   const match = /^\{"liveHeapBytes":(\d+)\}$/.exec(line);
   return match === null ? null : Number(match[1]) / 2 ** 20;

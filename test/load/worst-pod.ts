@@ -1,8 +1,6 @@
 /**
- * `worst-pod.ts`: the busiest pod that an agent may meet, in the namespace that it is run in: nine members in
- * ZooKeeper's shape, of which the leader goes and comes; 4,000 sockets on the watched member's ports; a
- * server that answers `srvr`, a mesh proxy's admin, and a probe beside every other member. Says `up`, and
- * runs until its standard input ends.
+ * Simulates a worst-case pod: nine members with a flapping leader, 4,000 sockets, a `srvr`
+ * endpoint, an Envoy admin port and peer probes. Prints `up` and runs until standard input closes.
  */
 import { readFileSync } from 'node:fs';
 import { createServer as createHttpServer, type Server } from 'node:http';

@@ -1,6 +1,6 @@
 /**
- * `clients.ts ORIGIN`: what asks one agent in a soak. Probes each second, scrapes each 5 s, every path each
- * 5 s, streams that come and go. Writes what it met from its start as a line of JSON each second, without end.
+ * Generates the soak test's load on ORIGIN: probes every second, all other paths every 5 s, and
+ * short-lived streams. Prints cumulative counts as JSON every second.
  */
 import { get, type IncomingMessage } from 'node:http';
 import { finished } from 'node:stream/promises';
@@ -71,7 +71,7 @@ async function keepStreaming(streamer: number): Promise<never> {
   }
 }
 
-/** The status of an answer that came whole; `null` where none did. */
+/** Returns the HTTP status, or `null` if the response was incomplete. */
 async function statusOf(path: string, timeoutMs: number): Promise<number | null> {
   try {
     const response = await open(path, timeoutMs);

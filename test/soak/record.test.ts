@@ -24,12 +24,12 @@ function samples(change: (number: number) => Partial<SoakSample> = () => ({})): 
   }));
 }
 
-test('a soak whose figures stay where they are after the first quarter has no fault', () => {
+test('a soak test passes if usage is stable after the first quarter', () => {
   const warming = samples((number) => ({ liveHeapMiB: number < 10 ? 10 + number / 2 : 15 }));
   assert.deepEqual(faultsOf(warming, WELL), []);
 });
 
-test('a heap and files that grow on, and clients without an answer, are faults', () => {
+test('a soak test fails on a growing heap, leaked descriptors or unanswered requests', () => {
   const leaking = samples((number) => ({ liveHeapMiB: 15 + number / 10, files: 24 + number }));
   assert.deepEqual(faultsOf(leaking, { ...WELL, probesUnanswered: 2, scrapesFailed: 1 }), [
     'the live heap grew by 2.00 MiB',
@@ -39,7 +39,7 @@ test('a heap and files that grow on, and clients without an answer, are faults',
   ]);
 });
 
-test('a soak that saw nothing is no good soak', () => {
+test('a soak test without samples fails', () => {
   assert.ok(faultsOf([], WELL).length > 0);
   assert.ok(faultsOf(samples(), { ...WELL, probes: 0 }).length > 0);
 });

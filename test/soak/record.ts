@@ -1,6 +1,6 @@
 import { markdown, median } from '../bench/table.ts';
 
-/** The agent at one moment of a soak; the figures but the heap's are of just before the collection. */
+/** One sample of the agent. All values except the live heap are taken before garbage collection. */
 export interface SoakSample {
   readonly atSeconds: number;
   /** After a collection. */
@@ -11,7 +11,7 @@ export interface SoakSample {
   readonly files: number;
 }
 
-/** What the clients of a soak met, from its start. */
+/** The clients' cumulative counts. */
 export interface ClientCounts {
   readonly probes: number;
   /** Probes that had no answer within a second. */
@@ -39,7 +39,7 @@ export function growth(samples: readonly SoakSample[], figure: keyof SoakSample)
   return quarter(3) - quarter(1);
 }
 
-/** What a soak must not show; empty where all is well. */
+/** Lists the reasons why the soak test failed, if any. */
 export function faultsOf(samples: readonly SoakSample[], counts: ClientCounts): string[] {
   const heap = growth(samples, 'liveHeapMiB');
   const files = growth(samples, 'files');

@@ -9,7 +9,7 @@ import type { SoakSample } from './record.ts';
 const POLL_MS = 50;
 const COLLECTION_MS = 10_000;
 
-/** Measures an agent that runs alone in `cgroup` with `LIVE_HEAP`; rejects where it is no longer that process. */
+/** Samples an agent that runs in `cgroup` with `LIVE_HEAP`. Rejects if the agent has restarted. */
 export async function takeSample(of: {
   readonly member: Member;
   readonly cgroup: MemoryCgroup;
@@ -30,7 +30,7 @@ export async function takeSample(of: {
   return { ...sample, liveHeapMiB: await collected(member, pid) };
 }
 
-/** Collects the agent's garbage; what is left stands in its log. */
+/** Forces a garbage collection and reads the live heap from the agent's log. */
 async function collected(member: Member, pid: number): Promise<number> {
   const before = (await figuresIn(member)).length;
   process.kill(pid, 'SIGUSR2');

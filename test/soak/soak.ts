@@ -1,8 +1,7 @@
 /**
- * `npm run soak -- [--minutes 60] [--json FILE]`: one agent beside real ZooKeeper, on the image's Node with the
- * image's flags, in a memory cgroup with the container's limit, asked by everybody while its peers are killed
- * and restarted. Needs what the lab needs (root, ZooKeeper). Prints a table; exit 1 where memory or files
- * grow, a probe has no answer, or the agent ends.
+ * `npm run soak -- [--minutes 60] [--json FILE]` runs one agent under load next to a real ZooKeeper
+ * whose peers keep restarting. It uses the image's Node.js, flags and memory limit, and needs root.
+ * It exits with 1 if memory or descriptors leak, a probe fails, or the agent exits.
  */
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -44,7 +43,7 @@ process.exit();
 async function soak(forMs: number, json: string | undefined): Promise<number> {
   const release = await nodeRelease(imageMajor());
   const node = await freshNode(release.path);
-  // Where the agent's own user may read it, as the checkout perhaps may not.
+  // The script is copied because the agent's user may be unable to read the checkout.
   const preload = join(dirname(node.path), 'live-heap.mjs');
   copyFileSync(LIVE_HEAP, preload);
   const cgroup = openMemoryCgroup(CONTAINER_LIMIT_MIB);
@@ -63,7 +62,7 @@ async function soak(forMs: number, json: string | undefined): Promise<number> {
   try {
     await startTogether(ensemble);
     await waitUntilSettled(ensemble);
-    // After each sample, so that a soak that is ended early has something to show.
+    // Results are saved after each sample, in case the run is interrupted.
     const keep = (soFar: Partial<Watched>): void => {
       const figures = { node: release.name, flags: IMAGE_FLAGS, ...soFar };
       if (json !== undefined) writeFileSync(json, `${JSON.stringify(figures, null, 1)}\n`);
@@ -92,7 +91,7 @@ interface Watch {
   readonly ensemble: Ensemble;
   readonly cgroup: MemoryCgroup;
   readonly forMs: number;
-  /** Called after each sample with all there are. */
+  /** Called after each sample with the results so far. */
   readonly keep: (soFar: Partial<Watched>) => void;
 }
 

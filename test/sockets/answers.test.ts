@@ -96,7 +96,7 @@ const PIECES = recorded.exchanges.flatMap(({ pieces }) =>
   pieces.map((piece) => Buffer.from(piece, 'base64')),
 );
 
-test('no bytes make the reader fail, and its rows are as many as fit into them', () => {
+test('arbitrary bytes never make the reader throw or invent rows', () => {
   const mutated = fc
     .tuple(
       fc.constantFrom(...PIECES),
@@ -120,7 +120,7 @@ test('no bytes make the reader fail, and its rows are as many as fit into them',
   );
 });
 
-test('a piece that ends within a message is never a whole answer', () => {
+test('a chunk that ends inside a message is never a complete response', () => {
   const [first = Buffer.alloc(0)] = PIECES;
   const sequence = first.readUInt32LE(8);
   const lengths: number[] = [];
@@ -133,7 +133,7 @@ test('a piece that ends within a message is never a whole answer', () => {
   }
 });
 
-test('the errors that the kernel answers are values', () => {
+test('kernel errors are returned rather than thrown', () => {
   for (const errno of [1, 2, 13, 22, 105]) {
     assert.deepEqual(read(errorMessage(errno, LITTLE)).piece.end, { kind: 'refused', errno });
   }
@@ -144,14 +144,14 @@ test('the errors that the kernel answers are values', () => {
   assert.equal(read(message(99, Buffer.alloc(8), LITTLE)).piece.end.kind, 'garbled');
 });
 
-test('a dump that the kernel calls interrupted says so', () => {
+test('an interrupted dump is flagged', () => {
   const writing = { ...LITTLE, flags: 0x12 };
   const link = row('10.0.0.1:3888', '10.0.0.2:40000');
   assert.equal(read(rowMessage(link, writing)).piece.interrupted, true);
   assert.equal(read(rowMessage(link, LITTLE)).piece.interrupted, false);
 });
 
-test('messages of another request are passed over', () => {
+test('messages for another request are skipped', () => {
   const other = rowMessage(row('10.0.0.1:3888', '10.0.0.2:40000'), { ...LITTLE, sequence: 6 });
   const taken = read(Buffer.concat([other, errorMessage(1, { ...LITTLE, sequence: 6 })]));
   assert.deepEqual(taken.sockets, []);
@@ -164,7 +164,7 @@ test("a listener's queue limit is read, and not taken for unacknowledged bytes",
   assert.deepEqual(one, { ...listener, acceptQueueLimit: 511 });
 });
 
-test('rows that cannot be are refused by reason', () => {
+test('malformed rows are counted by reason', () => {
   const good = rowMessage(row('10.0.0.1:3888', '10.0.0.2:40000'), LITTLE);
   const changed = (at: number, value: number): Buffer => {
     const bytes = Buffer.from(good);
@@ -188,7 +188,7 @@ test('a timer that only newer kernels know hides no connection', () => {
   }
 });
 
-test('a tcp_info of any length gives what it has', () => {
+test('a short tcp_info yields the fields that it contains', () => {
   const link = { ...row('10.0.0.1:3888', '10.0.0.2:40000'), retransmits: 4 };
   const of = (infoBytes: number, socket: Socket = link): Socket => {
     const [one] = read(rowMessage(socket, { ...LITTLE, infoBytes })).sockets;
@@ -206,7 +206,7 @@ test('a tcp_info of any length gives what it has', () => {
   assert.equal(of(232, { ...link, state: 'syn_sent' }).vitals, undefined);
 });
 
-test("a real kernel's figures of a connection are read", () => {
+test('the TCP info recorded from a real kernel is parsed', () => {
   const sockets = PIECES.flatMap((piece) => read(piece, true, piece.readUInt32LE(8)).sockets);
   const sender = sockets.find(
     (one) => typeof one !== 'string' && one.remote.port === 3889 && one.vitals?.sentBytes === 8,

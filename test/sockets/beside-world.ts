@@ -1,7 +1,7 @@
 /**
- * `beside-world.ts PROGRAM`, run in a network namespace of its own: lets the built agent watch a stand-in ensemble
- * by /proc and by netlink at once, while the leader is lost, another is elected and the lost one comes back. Says
- * what each of the two answers once they have come to rest, as JSON, a line for each step.
+ * Runs two agents, one on /proc and one on netlink, against a stand-in ensemble that loses and
+ * regains its leader. Prints both results as a JSON line for each step. It needs its own network
+ * namespace.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { reportSchema } from '../../src/model/report-schema.ts';
@@ -15,7 +15,8 @@ const [program = ''] = process.argv.slice(2);
 const SOURCES = ['proc', 'netlink'] as const;
 const SETTLE_MS = 1_000;
 
-// A signal alone would end this process without the end of the agents, whose output the tests then wait for.
+// Without this handler the agents would outlive the process, and the test would wait for their
+// output.
 process.on('SIGTERM', () => process.exit(0));
 
 const standIn = await startStandIn({ addresses: MEMBERS.map((address) => `::ffff:${address}`) });
@@ -36,7 +37,7 @@ await standIn.restore();
 await rests('the lost one is back', (answer) => answer.ready && answer.links.length === 3);
 process.exit(0);
 
-/** Waits until both answer as is wanted, and the same as a second before; says the answers. */
+/** Waits until both agents report the expected state for a second, then prints their results. */
 async function rests(step: string, isWanted: (answer: Answer) => boolean): Promise<void> {
   for (let before = ''; ; ) {
     const answers = await Promise.all(agents.map(({ url }) => ask(url)));

@@ -1,9 +1,9 @@
 import type { Report } from '../../src/model/report.ts';
 
-/** What must not depend on where the socket table comes from. */
+/** The report fields that must not depend on the socket source. */
 export type Answer = ReturnType<typeof answerOf>;
 
-/** What both ways answered once they had come to rest. */
+/** The stable results of both sources. */
 export interface Step {
   readonly step: string;
   readonly proc: Answer;

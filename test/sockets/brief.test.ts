@@ -30,7 +30,7 @@ function rowOf(socket: Socket): TableRow {
   };
 }
 
-test('a connection that carried something and that no reading had shown is brief', () => {
+test('a connection that transferred data between two scans is recorded as short-lived', () => {
   const spoken = destroyed({ sentBytes: 300 });
   assert.deepEqual(
     recordShortLivedConnections([], [spoken], [], 5).map(({ remote, goneMs }) => [
@@ -46,14 +46,14 @@ test('a connection that carried something and that no reading had shown is brief
   );
 });
 
-test('one that was refused, or only opened and closed again, is not', () => {
+test('a refused or empty connection is not recorded', () => {
   const refused = destroyed({ sentBytes: 0, receivedBytes: 0 });
   const bare = destroyed({ sentBytes: 0, receivedBytes: 1 });
   const unknown = { ...LINK, state: 'close' } as const;
   assert.deepEqual(recordShortLivedConnections([], [refused, bare, unknown], [], 0), []);
 });
 
-test('they are forgotten after a minute, and a crowd of them is bounded', () => {
+test('short-lived connections expire after a minute and are limited in number', () => {
   const [first] = recordShortLivedConnections([], [destroyed({ sentBytes: 1 })], [], 0);
   assert.ok(first);
   assert.deepEqual(recordShortLivedConnections([first], [], [], 59_000), [first]);
@@ -64,7 +64,7 @@ test('they are forgotten after a minute, and a crowd of them is bounded', () => 
   assert.equal(recordShortLivedConnections([], crowd, [], 0).length, 256);
 });
 
-test('of a storm on the watched ports 64 are taken over, and none of other ports', () => {
+test('at most 64 destroyed sockets are kept, and only from watched ports', () => {
   const sink = createDestroyedSocketSink({ peer: [3888], capture: [15_006] });
   sink.keep(rowOf(row('10.96.8.10:8080', '10.0.0.1:1')));
   assert.equal(sink.sawWatched(), false);

@@ -38,19 +38,19 @@ test('a file that is missing, empty or without values gives null, never 0', () =
   }
 });
 
-test('a value that is no count is null, and the others are read', () => {
+test('an invalid counter is null, and the others are still parsed', () => {
   const counters = parseCounters('Tcp: ActiveOpens OutRsts RetransSegs\nTcp: -5 x 7\n', null);
   assert.deepEqual([counters.activeOpens, counters.outRsts, counters.retransSegs], [null, null, 7]);
 });
 
-test('sockets in use are read by protocol, of which one is the beginning of the other', () => {
+test('TCP and TCP6 socket counts are not confused', () => {
   const text = 'sockets: used 300\nTCP6: inuse 4\nTCP: inuse 9 orphan 0 tw 3 alloc 12 mem 1\n';
   assert.equal(parseInUse(text, 'TCP'), 9);
   assert.equal(parseInUse(text, 'TCP6'), 4);
   assert.equal(parseInUse('TCP: tw 3\n', 'TCP'), null);
 });
 
-test("interface counters are read with the name's colon close to the bytes or not", () => {
+test('interface counters are parsed with or without a space after the colon', () => {
   const interfaces =
     parseInterfaceCounters(`Inter-|   Receive                            |  Transmit
  face |bytes    packets errs drop fifo frame compressed multicast|bytes    packets errs drop fifo colls carrier compressed
@@ -65,7 +65,7 @@ test("interface counters are read with the name's colon close to the bytes or no
   });
 });
 
-test('no text makes them fail', () => {
+test('arbitrary text never makes the counter parsers throw', () => {
   fc.assert(
     fc.property(fc.string(), fc.string(), (one, other) => {
       parseCounters(`Tcp: ${one}\nTcp: ${other}`, `TcpExt: ${one}\nTcpExt: ${other}`);
@@ -75,7 +75,7 @@ test('no text makes them fail', () => {
   );
 });
 
-test('a line of net/dev that fits nothing is refused at once: each digit once doubled the time', () => {
+test('a malformed line of net/dev is rejected without exponential backtracking', () => {
   const started = process.cpuUsage().user;
   for (const line of [`eth0: ${'1'.repeat(60)}x`, `eth0:${'1 '.repeat(50_000)}x`]) {
     assert.equal(parseInterfaceCounters(line).size, 0);

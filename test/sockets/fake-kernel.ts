@@ -5,15 +5,15 @@ import { doneMessage, errorMessage, rowMessage, type Writing } from './messages.
 
 const LISTEN_ONLY = 1 << 10;
 
-/** The pieces that a kernel answers a request with. */
+/** Returns the chunks of the kernel's response to a request. */
 export type Answer = (request: Buffer, writing: Writing) => Buffer[];
 
-/** A netlink socket of a kernel that answers as it is told, with all that it was asked. */
+/** Creates a fake netlink socket that records its requests. */
 export function fakeNetlink(answer: Answer): {
   readonly netlink: Netlink;
   readonly requests: Buffer[];
   readonly isClosed: () => boolean;
-  /** Lets the kernel say that a socket was destroyed, or give an error number. */
+  /** Queues a destroy notification or an errno. */
   readonly destroys: (event: Socket | number) => void;
 } {
   const requests: Buffer[] = [];
@@ -46,7 +46,7 @@ export function fakeNetlink(answer: Answer): {
   };
 }
 
-/** The next of the pieces, or -EAGAIN; an error number where one stands there. */
+/** Delivers the next chunk or errno, or -EAGAIN if the queue is empty. */
 function taken(pieces: (Buffer | number)[], into: Uint8Array): number {
   const piece = pieces.shift() ?? -11;
   if (typeof piece === 'number') return piece;
@@ -57,7 +57,7 @@ function taken(pieces: (Buffer | number)[], into: Uint8Array): number {
 const DUMP = 0x300;
 const ENOENT = 2;
 
-/** Answers with rows as a kernel would whose /proc `fileText` writes: with the same inodes. */
+/** Responds with the given rows, using the same inodes as `fileText`. */
 export function answering(rows: readonly Socket[]): Answer {
   return (request, writing) => {
     const family = request[16] === 2 ? 'tcp' : 'tcp6';
@@ -72,7 +72,7 @@ export function answering(rows: readonly Socket[]): Answer {
   };
 }
 
-/** The row that a lookup asks after, told from others by its ends and its cookie. */
+/** Finds the row that matches a lookup's endpoints and cookie. */
 function found(rows: readonly Socket[], request: Buffer, writing: Writing): Buffer {
   const messages = rows.map((row, slot) => rowMessage(row, { ...writing, inode: 4711 + slot }));
   const asked = request.subarray(24, 72);

@@ -7,14 +7,13 @@ const ROW = 20;
 const DONE = 3;
 const ERROR = 2;
 
-/** How the kernel would write its messages. */
+/** Options for encoding fake kernel messages. */
 export interface Writing {
   readonly littleEndian: boolean;
   readonly sequence: number;
-  /** Of the `tcp_info` that goes with each row; 0 for none. */
+  /** The size of each row's `tcp_info`, or 0 to omit it. */
   readonly infoBytes?: number;
   readonly flags?: number;
-  /** Of a held socket. */
   readonly inode?: number;
 }
 

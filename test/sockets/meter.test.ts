@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createCpuMeter } from '../../src/sockets/timing.ts';
 
-test('what others use between two parts is not charged', () => {
+test('CPU time used while the meter is paused is not counted', () => {
   let cpuMs = 100;
   const meter = createCpuMeter(() => cpuMs);
   meter.begin();

@@ -45,7 +45,7 @@ test('a recorded dump gives the table that /proc showed at the same moment', asy
 
 const readingOf = (answer: Answer) => read(fakeNetlink(answer).netlink);
 
-test('a kernel whose filter knows no equality is asked by ranges, once and for all', async () => {
+test('range filters are used once the kernel rejects the equality filter', async () => {
   const { netlink, requests } = fakeNetlink((request, writing) =>
     request.length > 72 && request[76] === 11
       ? [errorMessage(22, writing)]
@@ -56,7 +56,7 @@ test('a kernel whose filter knows no equality is asked by ranges, once and for a
   assert.deepEqual(filters, [11, 2, 2]);
 });
 
-test('a kernel without IPv6 has no rows of it, and one without TCP diagnosis fails', async () => {
+test('missing IPv6 support is tolerated, but missing TCP diagnostics is an error', async () => {
   const without = (family: number) => (request: Buffer, writing: Writing) => [
     request[16] === family ? errorMessage(2, writing) : doneMessage(writing),
   ];
@@ -64,7 +64,7 @@ test('a kernel without IPv6 has no rows of it, and one without TCP diagnosis fai
   assert.equal(await readingOf(without(2)), 'the kernel answered ENOENT');
 });
 
-test('what the kernel refuses, cuts short or never ends is a failure and no table', async () => {
+test('a rejected, truncated or endless dump is an error', async () => {
   const big = Buffer.alloc(70_000);
   const failures: [Answer, RegExp][] = [
     [(_request, writing) => [errorMessage(1, writing)], /EPERM/],
@@ -84,14 +84,14 @@ test('what the kernel refuses, cuts short or never ends is a failure and no tabl
   }
 });
 
-test('a dump that the kernel interrupts again and again is no table', async () => {
+test('a repeatedly interrupted dump is an error', async () => {
   const reading = await readingOf((_request, writing) => [
     doneMessage({ ...writing, flags: 0x10 }),
   ]);
   assert.equal(reading, 'the kernel interrupted 3 dumps in a row');
 });
 
-test('no answer of a kernel makes a reading fail otherwise than by its value', async () => {
+test('arbitrary kernel responses yield a table or a handled error', async () => {
   const change = fc.tuple(fc.nat(), fc.nat(), fc.nat(255));
   const changes = fc.array(change, { minLength: 1, maxLength: 6 });
   await fc.assert(
@@ -114,7 +114,7 @@ test('no answer of a kernel makes a reading fail otherwise than by its value', a
   );
 });
 
-test('requests are as the kernel of this machine took them', async () => {
+test('requests match those that a real kernel accepted', async () => {
   const requests: Buffer[] = [];
   await read(replay(recorded.exchanges, requests));
   const unnumbered = (request: Buffer): string => {

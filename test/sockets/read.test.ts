@@ -73,7 +73,7 @@ test('tcp6 may be missing, tcp may not', async (t) => {
   assert.throws(() => assertReadable(without), /ENOENT/);
 });
 
-test('what is no file in the place of one fails in one line, and is waited for by nothing', async (t) => {
+test('a table that is not a regular file fails in one line without blocking', async (t) => {
   for (const [file, place, expected] of [
     ['tcp', makeFifo, /net\/tcp is a pipe; give a regular file/],
     ['tcp6', makeFifo, /net\/tcp6 is a pipe; give a regular file/],
@@ -94,7 +94,7 @@ test('what is no file in the place of one fails in one line, and is waited for b
   }
 });
 
-test('counters that are no file, or too long, are not known, and are waited for by nothing', (t) => {
+test('special or oversized counter files give unknown counters without blocking', (t) => {
   for (const place of [
     makeFifo,
     (path: string) => mkdirSync(path),
@@ -134,7 +134,7 @@ test('a long table is read in slices, and the loop runs between them', async (t)
   assert.equal(sliced.longestHoldMs, 5);
 });
 
-test('a slice that is not used up is not given back', async (t) => {
+test('a scan does not yield before its time slice is used up', async (t) => {
   const root = folder(t, { tcp: fileText(LONG) });
   const some = timing(12, 5);
   await readTables(root, ['tcp'], OPTIONS, some);

@@ -1,4 +1,4 @@
-/** `record.ts FILE`: writes one moment of a real kernel's table, by both ways, as a fixture. Needs root. */
+/** Records a real socket table through /proc and netlink into the fixture FILE. It needs root. */
 import { writeFileSync } from 'node:fs';
 import { recordWorld } from './recording.ts';
 

@@ -2,7 +2,7 @@ import type { SocketTable } from '../../src/model/socket.ts';
 import type { Netlink } from '../../src/sockets/netlink.ts';
 import { ownProgram, startProgram } from '../support/programs.ts';
 
-/** What the world of `world.ts` is read with. */
+/** The ports on which `world.ts` opens sockets. */
 export const WATCHED = {
   counted: [2181],
   peer: [2888, 3888, 3889],
@@ -16,7 +16,7 @@ export interface Exchange {
   readonly pieces: string[];
 }
 
-/** One moment of a real kernel's table, by both ways. */
+/** A real socket table, recorded through both /proc and netlink. */
 export interface Recording {
   readonly tcp: string;
   readonly tcp6: string;
@@ -25,7 +25,9 @@ export interface Recording {
   readonly table: PortableTable;
 }
 
-/** A netlink socket that answers its requests in turn with what was recorded, and adds them to `requests`. */
+/**
+ * Creates a netlink socket that replays recorded responses and appends its requests to `requests`.
+ */
 export function replay(exchanges: readonly Exchange[], requests: Buffer[] = []): Netlink {
   let turn = -1;
   let pieces: Buffer[] = [];
@@ -64,7 +66,7 @@ function renumbered(piece: Buffer, sequence: number): Buffer {
 
 export type PortableTable = ReturnType<typeof portable>;
 
-/** A table without what only one way tells, or each counts in its own way, its maps as lists, in an order of its own. */
+/** Normalizes a table for comparison by sorting it and removing source-specific fields. */
 export function portable({ ports, rowsRead: _rowsRead, brief: _brief, ...rest }: SocketTable) {
   const sorted = <T>(rows: readonly T[]): T[] =>
     [...rows].sort((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1));
@@ -81,7 +83,7 @@ export function portable({ ports, rowsRead: _rowsRead, brief: _brief, ...rest }:
   };
 }
 
-/** A link into the void: the address answers to nobody, and is looked for by nobody. */
+/** These commands create a black-hole address inside the namespace. */
 const PREPARE = [
   'ip link set lo up',
   'ip link add v0 type veth peer name v1',
@@ -91,7 +93,9 @@ const PREPARE = [
   'ip neighbour add 10.9.9.9 lladdr 02:00:00:00:00:09 dev v0',
 ].join(' && ');
 
-/** Reads the world of `world.ts` in a network namespace of its own so many times; needs root. */
+/**
+ * Runs `world.ts` in a new network namespace and records its table `times` times. It needs root.
+ */
 export async function recordWorld(times: number): Promise<Recording[]> {
   const world = startProgram([
     ...['unshare', '--net', 'sh', '-c', `${PREPARE} && exec "$@"`, 'sh'],

@@ -53,7 +53,7 @@ async function watching(rows: readonly Socket[] = ROWS) {
 const ends = (rows: readonly Socket[]): string[] =>
   rows.map(({ local, remote }) => `${local.port} ${remote.port}`);
 
-test('a refresh shows listeners and links as they are now, each with its vitals', async () => {
+test('a refresh returns current listeners and connections with their TCP info', async () => {
   const { shows, sees } = await watching();
   const slow = { ...LINK, txQueueBytes: 44, timer: 'retransmit', retransmits: 2 } as const;
   shows([listens('10.96.8.10:3888', 1001, 3), INBOUND, slow, CLIENT, listens('*:2181')]);
@@ -74,7 +74,7 @@ test('a refresh shows listeners and links as they are now, each with its vitals'
   assert.equal(table.ports.get(2181)?.states.established, 1, 'clients are as they were counted');
 });
 
-test('a refresh asks for listeners and known links alone, so that no table of connections is walked', async () => {
+test('a refresh does not dump the connection table', async () => {
   const { requests, sees } = await watching();
   requests.length = 0;
   await sees();
@@ -86,7 +86,7 @@ test('a refresh asks for listeners and known links alone, so that no table of co
   assert.equal(requests.length, 4);
 });
 
-test('a link that is gone is missing, and that is a reason for a scan, once', async () => {
+test('a closed connection is removed and triggers one full scan', async () => {
   const { shows, sees } = await watching();
   shows(ROWS.filter((one) => one !== LINK));
   const gone = await sees();
@@ -107,7 +107,7 @@ test('an inbound link that is gone is not mistaken for the listener that the ker
   assert.equal(moved, true);
 });
 
-test('another socket with the same ends, in another cookie, is another link', async () => {
+test('a socket with the same endpoints but another cookie is a different connection', async () => {
   const { answers, sees } = await watching();
   answers((request, writing) =>
     answering(ROWS)(request, writing).map((message) => {
@@ -120,7 +120,7 @@ test('another socket with the same ends, in another cookie, is another link', as
   assert.equal(moved, true);
 });
 
-test('ends that another socket has taken over are no link: the kernel calls their cookie stale', async () => {
+test('a stale cookie means that the connection is gone', async () => {
   const { answers, sees } = await watching();
   answers((request, writing) =>
     (request.readUInt16LE(6) & DUMP) === 0
@@ -130,7 +130,7 @@ test('ends that another socket has taken over are no link: the kernel calls thei
   assert.deepEqual((await sees()).table.connections, []);
 });
 
-test('a link that begins to close is shown so, and is a reason for a scan', async () => {
+test('a closing connection is updated and triggers a full scan', async () => {
   const { shows, sees } = await watching();
   shows(ROWS.map((one) => (one === LINK ? { ...one, state: 'close_wait' } : one)));
   const { table, moved } = await sees();
@@ -141,7 +141,7 @@ test('a link that begins to close is shown so, and is a reason for a scan', asyn
   assert.equal(moved, true);
 });
 
-test('a connection that came since is not shown: only a scan finds it', async () => {
+test('a refresh does not discover new connections', async () => {
   const { shows, sees } = await watching();
   shows([...ROWS, row('10.96.8.10:48900', '10.96.7.10:3888')]);
   const { table, moved } = await sees();
@@ -149,7 +149,7 @@ test('a connection that came since is not shown: only a scan finds it', async ()
   assert.equal(moved, false);
 });
 
-test('bytes that wait on a port between members are counted anew at each refresh', async () => {
+test('a refresh updates the queued bytes of peer ports', async () => {
   const { shows, sees } = await watching();
   shows(ROWS.map((one) => (one === INBOUND ? { ...one, rxQueueBytes: 700 } : one)));
   assert.equal((await sees()).table.ports.get(3888)?.unreadBytes, 700);
@@ -157,7 +157,7 @@ test('bytes that wait on a port between members are counted anew at each refresh
   assert.equal((await sees()).table.ports.get(3888)?.unreadBytes, 0);
 });
 
-test('a socket that was destroyed on a port between members is a reason for a scan, and others are not', async () => {
+test('only sockets destroyed on peer ports trigger a full scan', async () => {
   const { destroys, sees } = await watching();
   destroys({ ...CLIENT, state: 'close' });
   assert.equal((await sees()).moved, false);
@@ -166,7 +166,7 @@ test('a socket that was destroyed on a port between members is a reason for a sc
   assert.equal((await sees()).moved, false);
 });
 
-test('events that the kernel lost, or more than a refresh takes, are a reason for a scan', async () => {
+test('lost or excessive notifications trigger a full scan', async () => {
   const { destroys, sees } = await watching();
   destroys(-105);
   assert.equal((await sees()).moved, true);
@@ -176,7 +176,7 @@ test('events that the kernel lost, or more than a refresh takes, are a reason fo
   assert.equal((await sees()).moved, false, 'the rest');
 });
 
-test('before the first reading, and by /proc, there is nothing to refresh: all is read', async (t) => {
+test('the first scan and every /proc scan read the whole table', async (t) => {
   const { netlink } = fakeNetlink(answering(ROWS));
   for (const source of [
     await openNetlinkSource(async () => ({ kind: 'open', netlink })),
@@ -208,7 +208,7 @@ async function served(t: TestContext, then: Answer) {
   return { source, said };
 }
 
-test('a kernel that refuses a refresh is not asked again soon: /proc serves', async (t) => {
+test('a rejected refresh falls back to /proc', async (t) => {
   const { source, said } = await served(t, (_request, writing) => [errorMessage(13, writing)]);
   assert.equal((await source.read(KNOWN, TIMING)).source, 'proc');
   assert.equal(source.canRefresh(), false);
@@ -233,7 +233,7 @@ function shortRow(sequence: number): Buffer {
 }
 
 for (const [what, bad] of BAD) {
-  test(`a lookup that is answered with ${what} makes /proc serve, and no link vanishes`, async (t) => {
+  test(`a lookup that returns ${what} falls back to /proc without losing connections`, async (t) => {
     const { source, said } = await served(t, (request, writing) =>
       (request.readUInt16LE(6) & DUMP) === 0
         ? bad(request, writing)

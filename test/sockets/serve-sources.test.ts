@@ -69,7 +69,7 @@ async function afterLine(agent: Serving, isWanted: (line: LogLine) => boolean) {
   }
 }
 
-test('the agent goes on with netlink once it agrees with /proc, as an ordinary user too', {
+test('an unprivileged agent switches to netlink once it agrees with /proc', {
   skip: notRoot,
   timeout: 60_000,
 }, async (t) => {
@@ -90,7 +90,7 @@ function readableBy(_t: TestContext): string[] {
   return tried.status === 0 ? AS_IN_A_POD : ['setpriv', '--no-new-privs', '--bounding-set=-all'];
 }
 
-test('where netlink is denied, /proc serves, and it is said once and counted', {
+test('if netlink is denied, the fallback to /proc is logged once and counted', {
   skip: noPython,
   timeout: 60_000,
 }, async (t) => {
@@ -107,7 +107,7 @@ test('where netlink is denied, /proc serves, and it is said once and counted', {
   );
 });
 
-test('where the kernel answers each request with an error, /proc serves, and it is said once and counted', {
+test('if the kernel rejects all requests, the fallback to /proc is logged once and counted', {
   skip: noPython,
   timeout: 60_000,
 }, async (t) => {
@@ -123,7 +123,7 @@ test('where the kernel answers each request with an error, /proc serves, and it 
   assert.deepEqual(reasons, ['the kernel answered EPERM']);
 });
 
-test('where koffi is not installed, /proc serves, and that is no fault', {
+test('if koffi is not installed, /proc is used without an error', {
   timeout: 60_000,
 }, async (t) => {
   const agent = await serves(t, { program: withoutKoffi(t) });
@@ -156,7 +156,7 @@ function withoutKoffi(t: TestContext): string {
   return join(folder, 'dist', 'main.js');
 }
 
-test('where netlink alone is wanted and denied, nothing starts, and one line says what to do', {
+test('if netlink is required but denied, startup fails with a one-line remedy', {
   skip: noPython,
 }, () => {
   for (const command of ['serve', 'scan']) {
@@ -174,7 +174,7 @@ test('where netlink alone is wanted and denied, nothing starts, and one line say
   }
 });
 
-test('one scan by netlink says so', () => {
+test('the scan command reports netlink as its source', () => {
   const { stdout } = built.run(['scan', '--json', '--socket-source=netlink']);
   const report: Report = JSON.parse(stdout);
   assert.equal(report.scan.source, 'netlink');

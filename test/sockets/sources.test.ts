@@ -72,7 +72,7 @@ const TIMING = {
   },
 };
 
-test('the first reading is of /proc, and the next by netlink once both agree, with the same table', async (t) => {
+test('the first scan uses /proc, and later scans use netlink once both agree', async (t) => {
   const { read, said, opens } = auto(t);
   const first = await read();
   assert.equal(first.source, 'proc');
@@ -85,7 +85,7 @@ test('the first reading is of /proc, and the next by netlink once both agree, wi
   assert.equal(opens(), 1);
 });
 
-test('where one reading is all there is, it is by netlink if both agree, and else of /proc', async (t) => {
+test('a one-shot scan uses netlink only if it agrees with /proc', async (t) => {
   const agreeing = auto(t, 'compare');
   assert.equal((await agreeing.read()).source, 'netlink');
   const differing = auto(t, 'compare');
@@ -103,7 +103,7 @@ const CHANGED: [string, readonly Socket[]][] = [
 ];
 
 for (const [what, rows] of CHANGED) {
-  test(`a dump that ${what} is not believed: /proc goes on, and netlink is tried again after ten minutes`, async (t) => {
+  test(`a dump that ${what} is rejected, and netlink is retried after ten minutes`, async (t) => {
     const { read, said, answers, passes, opens } = auto(t);
     answers(answering(rows));
     await read();
@@ -119,7 +119,7 @@ for (const [what, rows] of CHANGED) {
   });
 }
 
-test('a table that moved while it was compared is compared again', async (t) => {
+test('the comparison is repeated if the table changed meanwhile', async (t) => {
   const { read, said, answers } = auto(t);
   const dumps: Socket[][] = [[...ROWS].filter((one) => one !== LINK), [...ROWS]];
   let requests = 0;
@@ -134,7 +134,7 @@ test('a table that moved while it was compared is compared again', async (t) => 
   assert.deepEqual(said, ['now netlink']);
 });
 
-test('where koffi is not installed /proc serves, without any trouble and without trying again', async (t) => {
+test('without koffi, /proc is used permanently and without an error', async (t) => {
   const { read, said, opens, opensAs, passes } = auto(t);
   opensAs({ kind: 'absent', reason: 'koffi cannot be loaded' });
   for (let reading = 0; reading < 3; reading += 1) {
@@ -145,7 +145,7 @@ test('where koffi is not installed /proc serves, without any trouble and without
   assert.equal(opens(), 1);
 });
 
-test('where netlink is denied /proc serves, and netlink is tried again after ten minutes', async (t) => {
+test('if netlink is denied, /proc is used and netlink is retried after ten minutes', async (t) => {
   const { read, said, opens, opensAs, passes } = auto(t);
   opensAs({ kind: 'denied', reason: 'socket(AF_NETLINK): EPERM' });
   await read();
@@ -158,7 +158,7 @@ test('where netlink is denied /proc serves, and netlink is tried again after ten
   assert.deepEqual(said, ['netlink-failed', 'netlink-failed']);
 });
 
-test('a kernel that refuses while netlink serves costs no reading: /proc gives it at once', async (t) => {
+test('a netlink error falls back to /proc within the same scan', async (t) => {
   const { read, said, answers, passes } = auto(t);
   const { table } = await read();
   assert.equal((await read()).source, 'netlink');
@@ -173,7 +173,7 @@ test('a kernel that refuses while netlink serves costs no reading: /proc gives i
   assert.equal((await read()).source, 'netlink');
 });
 
-test('a call of the C library that fails costs no reading either', async (t) => {
+test('a libc error falls back to /proc within the same scan', async (t) => {
   const { read, said, opensAs } = auto(t);
   const { netlink } = fakeNetlink(answering(ROWS));
   const fails = (): never => {
@@ -185,13 +185,13 @@ test('a call of the C library that fails costs no reading either', async (t) => 
   assert.deepEqual(said, ['netlink-failed']);
 });
 
-test('netlink alone is refused at the start where it cannot be had, with what to do', async () => {
+test('the netlink-only source fails at startup if netlink is unavailable', async () => {
   const open = () =>
     Promise.resolve({ kind: 'denied', reason: 'socket(AF_NETLINK): EPERM' } as const);
   await assert.rejects(openNetlinkSource(open), /EPERM; use --socket-source auto or proc/);
 });
 
-test('netlink alone is asked once at the start, and a kernel without sock_diag is refused there', async () => {
+test('the netlink-only source fails at startup if the kernel lacks sock_diag', async () => {
   const { netlink } = fakeNetlink((_request, writing) => [errorMessage(2, writing)]);
   await assert.rejects(
     openNetlinkSource(async () => ({ kind: 'open', netlink })),
@@ -199,7 +199,7 @@ test('netlink alone is asked once at the start, and a kernel without sock_diag i
   );
 });
 
-test('netlink alone fails with a reading that the kernel refuses, and goes on with the next', async (t) => {
+test('the netlink-only source recovers after a failed scan', async (t) => {
   let answer: Answer = answering(ROWS);
   const closed: (() => boolean)[] = [];
   const source = await openNetlinkSource(async () => {

@@ -83,7 +83,7 @@ test('valid rows are read back as they were printed', () => {
   );
 });
 
-test('the pieces that a table comes in make no difference', () => {
+test('chunk boundaries do not affect the result', () => {
   fc.assert(
     fc.property(connections, fc.array(fc.integer({ min: 1, max: 400 })), (rows, sizes) => {
       const bytes = Buffer.from(fileText(rows.map((one) => ({ ...one }))));
@@ -101,7 +101,7 @@ test('the pieces that a table comes in make no difference', () => {
 const LINK = row('10.96.8.10:48836', '10.96.8.11:3888');
 const MARK = 0x0a;
 
-test('no bytes make the scanner fail, or lose the rows that follow on lines of their own', () => {
+test('arbitrary bytes neither crash the scanner nor hide the rows that follow', () => {
   fc.assert(
     fc.property(
       fc.array(fc.uint8Array({ maxLength: 700 }), { maxLength: 5 }),

@@ -36,7 +36,7 @@ function only(rows: readonly Socket[]): Socket {
 
 const LINK = row('10.96.8.10:48836', '10.96.8.11:3888');
 
-test('an established row is read with its ends, queues, timer and holder', () => {
+test('an established row yields its endpoints, queues, timer and owner', () => {
   const busy: Socket = {
     ...LINK,
     txQueueBytes: 0xff_ff_ff_ff,
@@ -48,7 +48,7 @@ test('an established row is read with its ends, queues, timer and holder', () =>
   assert.deepEqual(only(read([fileText([busy])]).connections), busy);
 });
 
-test('a TIME_WAIT row ends after twelve columns and names nobody', () => {
+test('a TIME_WAIT row has twelve columns and no owner', () => {
   const past = orphan({ ...LINK, timer: 'time-wait' }, 'time_wait');
   const table = read([fileText([past])]);
   assert.deepEqual(only(table.timeWaits), past);
@@ -125,7 +125,7 @@ const MIXED = [
   row('10.96.8.10:22', '10.96.9.9:50000', 0),
 ];
 
-test('a table cut in two at any byte is the table in one piece', () => {
+test('a table split in two at any byte gives the same result', () => {
   const text = fileText(MIXED, { slot: 9998 });
   const whole = read([text]);
   for (let at = 0; at <= text.length; at += 1) {
@@ -134,7 +134,7 @@ test('a table cut in two at any byte is the table in one piece', () => {
   }
 });
 
-test('a table given byte by byte is the table in one piece', () => {
+test('a table fed byte by byte gives the same result', () => {
   const text = fileText(MIXED);
   const bytewise = read([text], {}, (bytes) => [...bytes].map((byte) => Buffer.of(byte)));
   assert.deepEqual(bytewise, read([text]));
@@ -147,7 +147,7 @@ test('a last line without newline is read, and does not run into the next file',
   assert.deepEqual(table.malformed, {});
 });
 
-test('an empty file and a header alone hold nothing and nothing wrong', () => {
+test('an empty or header-only file has no rows and no errors', () => {
   for (const texts of [[], [''], ['\n'], [HEADER], [HEADER.trimEnd()], [HEADER, HEADER]]) {
     const table = read(texts);
     assert.equal(table.rowsRead, 0);
@@ -197,7 +197,7 @@ function pieces(bytes: Buffer, size: number): Buffer[] {
   return Array.from({ length: count }, (_, at) => bytes.subarray(at * size, (at + 1) * size));
 }
 
-test('a malformed row of a port that nobody watches is refused for its head alone', () => {
+test('only the leading fields are validated for rows on unwatched ports', () => {
   const other = rowText(row('10.96.8.10:22', '10.96.9.9:5')).replace('  1001 ', '  none ');
   assert.deepEqual(read([other]).malformed, {});
 });
@@ -232,7 +232,7 @@ test('client connections are counted by owner and queues, without rows', () => {
   assert.equal(counts?.states.established, 4);
 });
 
-test('source ports of 127.0.0.6 are counted by whether their connection is over', () => {
+test('open and TIME_WAIT connections from 127.0.0.6 are counted separately', () => {
   const closed = (port: number): Socket =>
     orphan(row(`127.0.0.6:${port}`, '10.96.8.10:2181', 0, { timer: 'time-wait' }), 'time_wait');
   const rows = [
@@ -248,7 +248,7 @@ test('source ports of 127.0.0.6 are counted by whether their connection is over'
   }
 });
 
-test('connections to a clients port that nobody answered are kept, a few of them', () => {
+test('a sample of pending connects to a client port is kept', () => {
   const attempts = Array.from({ length: 40 }, (_, at) =>
     row(`10.96.8.10:${40_000 + at}`, '10.96.9.9:2181', 1001, { state: 'syn_sent' }),
   );
@@ -290,7 +290,7 @@ test("a proxy's rows take no more than half of the cap from the peers'", () => {
   assert.equal(table.coverage.kind, 'truncated');
 });
 
-test("one client's crowd of proxied connections leaves room for the peers'", () => {
+test("one client's flood of proxied connections does not displace the peers", () => {
   const crowd = Array.from({ length: 500 }, (_, at) =>
     row(`10.96.8.10:15006`, `10.96.9.1:${at + 1}`, 1337),
   );
@@ -303,7 +303,7 @@ test("one client's crowd of proxied connections leaves room for the peers'", () 
   }
 });
 
-test('closed connections of a proxy are no evidence of what happens on the peer ports', () => {
+test('TIME_WAIT rows on capture ports are not kept', () => {
   const past = orphan(
     { ...row('10.96.8.10:15006', '10.96.9.1:5'), timer: 'time-wait' },
     'time_wait',
@@ -311,7 +311,7 @@ test('closed connections of a proxy are no evidence of what happens on the peer 
   assert.deepEqual(read([fileText([past])]).timeWaits, []);
 });
 
-test('a crowd of TIME_WAIT rows is counted, and a few are kept', () => {
+test('all TIME_WAIT rows are counted, and a sample is kept', () => {
   const past = Array.from({ length: 300 }, (_, at) =>
     orphan({ ...row(`10.96.8.10:${at + 1}`, '10.96.8.11:3888'), timer: 'time-wait' }, 'time_wait'),
   );
@@ -321,7 +321,7 @@ test('a crowd of TIME_WAIT rows is counted, and a few are kept', () => {
   assert.equal(table.coverage.kind, 'whole');
 });
 
-test('the two ends of an in-pod connection both stand in the table', () => {
+test('both ends of a connection within the pod are kept', () => {
   const ends = [
     row('10.96.8.10:40000', '10.96.8.10:3888'),
     row('10.96.8.10:3888', '10.96.8.10:40000'),

@@ -1,7 +1,7 @@
 /**
- * `world.ts`, run in a network namespace of its own as root: opens sockets of every kind, reads the table
- * by /proc and by netlink until it stands still meanwhile, and says both as one JSON line with all that the
- * kernel answered. A line on standard input asks for another reading; the end of it ends the program.
+ * Opens sockets in every state, reads the table through /proc and netlink, and prints both with the
+ * raw netlink responses as a JSON line. Each input line requests another read. It needs root and
+ * its own network namespace.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -19,7 +19,7 @@ import { type Exchange, portable, type Recording, WATCHED } from './recording.ts
 const OPTIONS = { watched: WATCHED, rowCap: 1000 };
 const FILES = ['tcp', 'tcp6'] as const;
 const OTHER_UID = 65_532;
-/** Nobody has this address: what is sent there is never answered. */
+/** A black-hole address inside the test's namespace. */
 const SILENT = '10.9.9.9';
 
 const children: ReturnType<typeof spawn>[] = [];
@@ -49,7 +49,7 @@ async function openSockets(): Promise<void> {
   await dial('::1', 2181);
   await dial('127.0.0.1', 15_006);
   await dial('127.0.0.1', 7_000);
-  // Who closes first keeps a row of TIME_WAIT.
+  // The side that closes first enters TIME_WAIT.
   const closing = await dial('127.0.0.1', 2888);
   const remote = closing.localPort;
   closing.end();
@@ -82,7 +82,9 @@ async function dial(host: string, port: number): Promise<Connection> {
   return connection;
 }
 
-/** Another user's listener, which stops accepting: connections wait in its queue, and nobody holds them yet. */
+/**
+ * Starts another user's listener that stops accepting, so that its queue holds ownerless sockets.
+ */
 async function otherUser(): Promise<void> {
   const script = `
     const net = require('node:net');
@@ -127,7 +129,7 @@ async function readBoth(): Promise<Recording> {
   }
 }
 
-/** The kernel sends a SYN that nobody answers again after a second. */
+/** The kernel retransmits an unanswered SYN after one second. */
 function isUnanswered({ state, retransmits }: Socket): boolean {
   return state === 'syn_sent' && retransmits > 0;
 }
@@ -149,7 +151,7 @@ function timing() {
   };
 }
 
-/** Keeps what went through a netlink socket. */
+/** Records the traffic of a netlink socket. */
 function recording(netlink: Netlink, exchanges: Exchange[]): Netlink {
   const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
   const sent = (request: Uint8Array): void => {

@@ -4,13 +4,15 @@ import { createInterface } from 'node:readline';
 
 export type LogLine = Readonly<Record<string, unknown>>;
 
-/** The log of an agent that a test started, read as it comes: it may come later than an answer about the same change. */
+/** A running agent's log. A line may arrive later than an HTTP response about the same change. */
 export interface AgentLog {
   /** The lines that were read so far. */
   readonly lines: readonly LogLine[];
-  /** The first line that is wanted, whether it was read already or not; rejects when the log ends without one. */
+  /**
+   * Resolves to the first matching line, past or future. Rejects if the log ends without a match.
+   */
   until(isWanted: (line: LogLine) => boolean): Promise<LogLine>;
-  /** The line that says on which ports the agent is served; rejects as `until` does. */
+  /** Resolves to the ports in the agent's startup line. */
   watching(): Promise<{ readonly port: number; readonly healthPort: number }>;
   /** Resolves once the agent has ended and its last line was read. */
   ended(): Promise<{ readonly code: number | null; readonly signal: NodeJS.Signals | null }>;

@@ -14,13 +14,13 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 
-// Inside node_modules, where the built program finds its packages and no tool looks at it.
+// Builds live in node_modules, where they can resolve their dependencies and linters ignore them.
 const CACHE = join('node_modules', '.cache');
-/** Programs built from other sources may still be in use, but not for that long. */
+/** Older builds are kept this long because other test runs may still use them. */
 const KEPT_MS = 60 * 60_000;
-/** The program serves its sections. */
+/** The program serves the runbook at /runbook. */
 const RUNBOOK = join('deploy', 'RUNBOOK.md');
-/** What the program is made from, besides `src/`. */
+/** The build's inputs in addition to `src/`. */
 const MADE_FROM = [
   RUNBOOK,
   'deploy/build.ts',
@@ -41,13 +41,13 @@ export interface ProgramResult {
 /** The program as users run it. */
 export interface BuiltProgram {
   readonly path: string;
-  /** Runs it to its end. */
+  /** Runs the program and waits for it to exit. */
   run(argv: readonly string[], environment?: Environment): ProgramResult;
-  /** Starts it and lets it run. */
+  /** Starts the program in the background. */
   start(argv: readonly string[], environment?: Environment): ChildProcess;
 }
 
-/** Compiles the program, unless these very sources were compiled before. */
+/** Compiles the program, or reuses a cached build of the same sources. */
 export function buildProgram(): BuiltProgram {
   const home = join(CACHE, `program-${digestOfSources()}`);
   if (!existsSync(home)) compileInto(home);
@@ -69,7 +69,9 @@ export function buildProgram(): BuiltProgram {
   };
 }
 
-/** Compiles elsewhere first: who finds the folder, finds it whole. */
+/**
+ * Builds in a temporary folder and renames it, so that concurrent tests never see a partial build.
+ */
 function compileInto(home: string): void {
   mkdirSync(CACHE, { recursive: true });
   removeOld();
@@ -83,7 +85,7 @@ function compileInto(home: string): void {
   try {
     renameSync(draft, home);
   } catch (error) {
-    // Another test was first.
+    // Another test finished the same build first.
     rmSync(draft, { recursive: true, force: true });
     if (!existsSync(home)) throw error;
   }

@@ -5,9 +5,9 @@ import { dirname, join } from 'node:path';
 const FIXTURES = join(import.meta.dirname, '../fixtures');
 
 /**
- * Moments of real ensembles, in the shape of /proc: `zookeeper/none-basic/healthy/0` is a pod, with `net/tcp` and
- * the others, and what its server said in `srvr` or `says`. `fixtures` has one text for each moment, in which a
- * line such as `== 0/net/tcp` begins a file; here they are unpacked for as long as this process lives.
+ * The temporary folder with the /proc captures of real ensembles. For example,
+ * `zookeeper/none-basic/healthy/0` holds one pod's `net/tcp` and its server's status (`srvr` or
+ * `says`). Each fixture is one text archive in which a line such as `== 0/net/tcp` starts a file.
  */
 export const CAPTURES = unpacked();
 

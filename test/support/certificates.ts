@@ -11,10 +11,10 @@ export interface KeyPair {
   readonly key: string;
 }
 
-/** An authority of a test's own. */
+/** A certificate authority for one test. */
 export interface Authority {
   readonly folder: string;
-  /** Its own certificate. */
+  /** The path of the CA certificate. */
   readonly ca: string;
   /** Issues a certificate for a server or a client with these names, such as `IP:127.0.0.1`. */
   issue(name: string, ...alternatives: readonly string[]): KeyPair;
@@ -24,7 +24,7 @@ export interface Authority {
 const DAYS = ['-days', '30'];
 const KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
 
-/** Makes an authority in a folder of its own, which goes at the test's end. */
+/** Creates a certificate authority in a folder that is removed after the test. */
 export function authority(t: Pick<TestContext, 'after'>, name = 'test authority'): Authority {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-certificates-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));

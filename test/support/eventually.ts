@@ -1,18 +1,20 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** What a case waits for, how long, and how it asks. */
+/** A condition to poll for. */
 export interface Wanted<T> {
   readonly what: string;
   readonly withinMs: number;
-  /** Gives the answer once it is as wanted, or `null`. What it throws counts as not yet. */
+  /**
+   * Returns a value once the condition holds. `null` or an exception means that polling continues.
+   */
   readonly ask: () => Promise<T | null> | T | null;
 }
 
 const POLL_MS = 250;
 
 /**
- * Asks again and again until there is an answer.
- * @throws with what was wanted, and with the last error, when there is none in time.
+ * Polls until the condition holds. At the timeout it throws with the description and the last
+ * error.
  */
 export async function eventually<T>({ what, withinMs, ask }: Wanted<T>): Promise<T> {
   const deadline = performance.now() + withinMs;

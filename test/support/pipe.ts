@@ -5,16 +5,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 
-/** A pipe of the kernel, which `child_process` does not give: its own are sockets. */
+/** A real pipe. The "pipes" of `child_process` are sockets, which behave differently. */
 export interface Pipe {
   readonly path: string;
-  /** An end for a program to inherit, on which a write waits while the pipe is full. */
+  /** A blocking descriptor for a child process to write to. */
   readonly writeEnd: number;
-  /** Fills it to the last byte, with text that holds no line. */
+  /** Fills the pipe's buffer completely. */
   fill(): void;
-  /** All that can be read now. */
+  /** Reads all available data. */
   read(): string;
-  /** Ends reading for good: who writes gets EPIPE. */
+  /** Closes the read end, so that writers get EPIPE. */
   closeReader(): void;
 }
 
@@ -27,7 +27,7 @@ export function makePipe(t: TestContext): Pipe {
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   const path = join(folder, 'pipe');
   makeFifo(path);
-  // Both ends in one, so that opening the other end does not wait.
+  // Opening for both reading and writing keeps the next `open` from blocking.
   const own = openSync(path, constants.O_RDWR | constants.O_NONBLOCK);
   const writeEnd = openSync(path, 'w');
   t.after(() => closeSync(writeEnd));

@@ -3,10 +3,7 @@ import { on, once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { resolveTestPath } from '../runner/parts.ts';
 
-/**
- * Runs a command to its end and gives its standard output.
- * @throws with the command line and its standard error when it exits with anything but 0.
- */
+/** Runs a command and returns its standard output. Throws with its standard error if it fails. */
 export async function run(command: string, args: readonly string[], input = ''): Promise<string> {
   const child = spawn(command, [...args], { stdio: ['pipe', 'pipe', 'pipe'] });
   let stdout = '';
@@ -17,7 +14,7 @@ export async function run(command: string, args: readonly string[], input = ''):
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
     stderr += text;
   });
-  // A command that ends without reading its input breaks the pipe; its exit code tells the rest.
+  // EPIPE only means that the command did not read its input. The exit code reports real failures.
   child.stdin.on('error', () => {}).end(input);
   const code = await waitForExit(child);
   if (code === 0) return stdout;
@@ -32,12 +29,12 @@ export function waitForExit(child: ChildProcess): Promise<number | string> {
   });
 }
 
-/** A child process that says lines. None outlives the process that started it. */
+/** A child process with line-based I/O. It is killed when its parent exits. */
 export interface Program {
   readonly pid: number;
-  /** The next line it says; rejects when it ended instead. */
+  /** Returns the next output line, or rejects if the process exits first. */
   nextLine(): Promise<string>;
-  /** Gives it a line to read. */
+  /** Writes a line to the process's standard input. */
   tell(line: string): void;
   stop(): Promise<void>;
 }
@@ -52,7 +49,7 @@ export function startProgram(command: readonly string[]): Program {
   const child = spawn(file, args, { stdio: ['pipe', 'pipe', 'inherit'] });
   running.add(child);
   const exited = once(child, 'exit').finally(() => running.delete(child));
-  // Unlike a readline interface's own iterator, this one never stops reading: nobody is held up.
+  // Unlike readline's own iterator, this one applies no backpressure, so the child never blocks.
   const lines = on(createInterface({ input: child.stdout }), 'line', { close: ['close'] });
   if (child.pid === undefined) throw new Error(`cannot start ${command.join(' ')}`);
   return {
@@ -70,12 +67,12 @@ export function startProgram(command: readonly string[]): Program {
   };
 }
 
-/** The command that runs one of the tests' own programs, `file` below `test/`. */
+/** Builds the command that runs the TypeScript program `test/FILE`. */
 export function ownProgram(file: string, ...args: readonly string[]): string[] {
   return [process.execPath, '--import', 'tsx', resolveTestPath(file), ...args];
 }
 
-/** Keeps an own program running until its starter closes its standard input or dies. */
+/** Resolves when the parent closes standard input or exits. */
 export async function untilStdinEnds(): Promise<void> {
   process.stdin.resume();
   await once(process.stdin, 'end');

@@ -14,11 +14,13 @@ export interface Series {
   readonly value: string;
 }
 
-/** A Prometheus, wherever it runs. */
+/** A client for the Prometheus API. */
 export interface Prometheus {
   /** Evaluates an expression, now unless told otherwise. */
   query(expression: string, atSeconds?: number): Promise<readonly Series[]>;
-  /** Asks until an answer meets a condition, and gives it; throws with the last one when none has in time. */
+  /**
+   * Repeats a query until the result meets a condition. Throws with the last result at the timeout.
+   */
   until(
     expression: string,
     withinMs: number,
@@ -51,7 +53,7 @@ const status = z.object({ headStats: z.object({ numSeries: z.number() }) });
 export type Alert = z.infer<typeof alert>;
 export type RuleGroup = z.infer<typeof ruleGroup>;
 
-/** Speaks to a Prometheus; `get` gives what it answers to a path, whatever the status. */
+/** Creates a client. `get` returns the response body for a path, regardless of the status. */
 export function prometheusAt(get: (path: string) => Promise<string>): Prometheus {
   const ask = async <T>(path: string, data: z.ZodType<T>): Promise<T> => {
     const text = await get(`/api/v1/${path}`);
@@ -84,20 +86,20 @@ export function prometheusAt(get: (path: string) => Promise<string>): Prometheus
   };
 }
 
-/** What Prometheus is given: rules, and the rest of its configuration as it stands in the file. */
+/** The rules and the remaining contents of prometheus.yml. */
 export interface Configuration {
   readonly rules: RuleFile;
   readonly global: Readonly<Record<string, string>>;
   readonly scrape_configs: readonly unknown[];
 }
 
-/** Where a Prometheus of this machine runs. */
+/** The location of a local Prometheus. */
 export interface Place {
-  /** Its folder, which goes with it. */
+  /** The data folder, which is removed when Prometheus stops. */
   readonly folder: string;
   /** `HOST:PORT` */
   readonly listen: string;
-  /** The command that runs another one there. */
+  /** Wraps a command so that it runs in the same network namespace. */
   readonly inside: (command: readonly string[]) => readonly string[];
   readonly get: (url: string) => Promise<string>;
 }
@@ -109,7 +111,7 @@ export interface LocalPrometheus extends Prometheus {
 
 const READY_MS = 60_000;
 
-/** Starts Debian's Prometheus, on the loopback address unless told of another place; resolves when it answers. */
+/** Starts Debian's Prometheus, by default on loopback, and waits until it responds. */
 export async function startPrometheus(
   { rules, ...rest }: Configuration,
   place?: Place,

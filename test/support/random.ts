@@ -1,4 +1,4 @@
-/** Numbers from 0 up to 1 that are the same in every run for one seed (mulberry32). */
+/** Creates a seeded generator of numbers in [0, 1) (mulberry32). */
 export function randomNumbers(seed: number): () => number {
   let state = Math.floor(seed) >>> 0;
   return () => {

@@ -14,9 +14,9 @@ export type Tool =
   | 'chromium';
 
 interface Provided {
-  /** Where the tool is, or `null` where it must be fetched or installed first. */
+  /** Returns the tool's path, or `null` if it is not installed. */
   find(): string | null;
-  /** What to do to have it. */
+  /** Installation instructions. */
   readonly how: string;
 }
 
@@ -53,7 +53,7 @@ function onPath(program: string): string | null {
   return folders.map((folder) => join(folder, program)).find(existsSync) ?? null;
 }
 
-/** The path of a tool; throws where it is missing. */
+/** Returns the tool's path, or throws if it is not installed. */
 export function toolPath(tool: Tool): string {
   const path = TOOLS[tool].find();
   if (path === null) throw new Error(missing(tool));
@@ -61,8 +61,8 @@ export function toolPath(tool: Tool): string {
 }
 
 /**
- * Why a test that needs the tool is skipped, or `false` when it runs; the runner counts the tests
- * that give the same reason. Throws under `CI=true`, where a missing tool is a failure.
+ * Returns a reason to skip the test if the tool is missing, otherwise `false`. With `CI=true` a
+ * missing tool throws instead.
  */
 export function skipWithout(tool: Tool): string | false {
   if (TOOLS[tool].find() !== null) return false;

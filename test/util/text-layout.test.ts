@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { chooseLineWidth, wrap } from '../../src/util/text-layout.ts';
 
-test('text is laid out for the terminal between 50 and 100 columns, and for 100 where there is none', () => {
+test('the line width follows the terminal between 50 and 100 columns, and defaults to 100', () => {
   assert.equal(chooseLineWidth(undefined, undefined), 100);
   assert.equal(chooseLineWidth(undefined, 72), 72);
   assert.equal(chooseLineWidth(undefined, 20), 50);
   assert.equal(chooseLineWidth(undefined, 250), 100);
 });
 
-test('COLUMNS outranks the terminal where it is a number', () => {
+test("a numeric COLUMNS overrides the terminal's width", () => {
   assert.equal(chooseLineWidth('64', 80), 64);
   for (const wrong of ['', '0', '-5', 'wide', '6e1']) assert.equal(chooseLineWidth(wrong, 80), 80);
 });

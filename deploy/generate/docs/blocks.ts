@@ -14,7 +14,7 @@ import {
 
 const ROOT = join(import.meta.dirname, '../../..');
 
-/** The part of a page between `<!-- begin NAME -->` and `<!-- end NAME -->`, made from the code. */
+/** A generated section of a manual, between `<!-- begin NAME -->` and `<!-- end NAME -->`. */
 export interface GeneratedBlock {
   /** The page's path in the repository. */
   readonly page: string;
@@ -38,7 +38,7 @@ export function readPage(page: string): string {
   return readFileSync(join(ROOT, page), 'utf8');
 }
 
-/** The page's text with the block as the code has it now. */
+/** Returns the page with the block regenerated from the current code. */
 export function replaceBlock(page: string, { name, text }: GeneratedBlock): string {
   const begin = `<!-- begin ${name} -->`;
   const end = `<!-- end ${name} -->`;

@@ -1,7 +1,7 @@
 import { FINDING_CODES } from '../../../src/model/findings.ts';
 import { code, renderTable } from './markdown-table.ts';
 
-/** The findings by severity, each a link to its section of the runbook. */
+/** Lists the findings by severity, with links to the runbook. */
 export function renderFindings(): string {
   const severities = [...new Set(FINDING_CODES.map(({ severity }) => severity))];
   return renderTable(

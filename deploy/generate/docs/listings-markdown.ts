@@ -1,7 +1,7 @@
 import { READ_FORMATS } from '../../../src/commands/scan/listings/formats.ts';
 import { renderTable } from './markdown-table.ts';
 
-/** What `scan --input` reads; what it refuses, it names itself, with the command to run instead. */
+/** Lists the formats that `scan --input` accepts. */
 export function renderListingFormats(): string {
   return renderTable(
     ['Read', 'Commands', 'Does not say'],

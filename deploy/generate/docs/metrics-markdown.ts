@@ -1,7 +1,7 @@
 import { METRICS } from '../../../src/http/metrics.ts';
 import { code, renderTable } from './markdown-table.ts';
 
-/** Every metric with its labels in braces, as a query has them. */
+/** Lists every metric with its labels in PromQL notation. */
 export function renderMetrics(): string {
   return renderTable(
     ['Metric', 'Meaning'],

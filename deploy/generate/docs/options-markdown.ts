@@ -2,7 +2,7 @@ import { formatOptionSyntax } from '../../../src/commands/help.ts';
 import { ALL_OPTIONS } from '../../../src/config/options.ts';
 import { code, renderTable } from './markdown-table.ts';
 
-/** The options that can also be set in the environment and in a file, by the commands that take them. */
+/** Lists the options, grouped by the commands that accept them. */
 export function renderOptions(): string {
   return ([undefined, 'serve', 'scan'] as const)
     .map((only) => {

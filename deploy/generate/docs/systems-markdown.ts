@@ -2,7 +2,7 @@ import { PROFILES, SIGNS } from '../../../src/profiles/index.ts';
 import { OPERATORS } from '../../../src/profiles/operators.ts';
 import { code, renderTable } from './markdown-table.ts';
 
-/** The systems of the built-in profiles, and how each profile was checked. */
+/** Lists the built-in profiles and how each was tested. */
 export function renderSystems(): string {
   return renderTable(
     ['System', 'Profile', 'Ports by role', 'Ready when', 'Checked against'],
@@ -22,7 +22,7 @@ export function renderSystems(): string {
   );
 }
 
-/** The ports of distributions that give a system others than its own. */
+/** Lists the distributions that use non-default ports. */
 export function renderDistributions(): string {
   return renderTable(
     ['Distribution', 'Profile', 'Ports by role'],
@@ -38,7 +38,7 @@ export function renderDistributions(): string {
   );
 }
 
-/** The resources from which operators make pods, and what \`inject --policy\` takes from them. */
+/** Lists the operators' custom resources that `inject --policy` supports. */
 export function renderOperators(): string {
   return renderTable(
     ['Operator', 'Resource', 'Profile', 'Pods that get the probe'],
@@ -55,7 +55,7 @@ export function renderOperators(): string {
   );
 }
 
-/** What a lost quorum means in each system. */
+/** Describes the effect of a lost quorum on each system. */
 export function renderSystemsWithoutQuorum(): string {
   return renderTable(
     ['System', 'Without a quorum', 'A server without a majority gives up'],

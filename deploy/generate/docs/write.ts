@@ -1,4 +1,4 @@
-/** `npm run docs`: writes into the pages what is made from the code. */
+/** `npm run docs` regenerates the generated sections of the manuals. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { GENERATED_BLOCKS, readPage, replaceBlock } from './blocks.ts';

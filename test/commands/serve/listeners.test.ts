@@ -43,7 +43,7 @@ test('without a port for health there is one listener', async (t) => {
   assert.equal(await ask(listeners.port), 'all');
 });
 
-test('a port for health in use is told by its option, and the other listener is closed', async (t) => {
+test('if the health port is in use, the error names its option and the main listener is closed', async (t) => {
   const other = await open({ listen: FREE, listenHealth: null });
   t.after(() => other.stop(0));
   const spare = createServer().listen(0, '127.0.0.1');

@@ -130,7 +130,7 @@ function rssKb(pid: number): number {
   return Number(match?.[1] ?? Number.NaN);
 }
 
-test('hostile answers from peers, server and proxy change no verdict, hold nothing up and fill no memory', async (t) => {
+test('malformed responses from peers, server and proxy do not affect the verdict, latency or memory', async (t) => {
   const [first, second] = await hostilePeers(t);
   const server = await attacker(t, POD, 0, (socket) => flood(socket, 'Zookeeper version: 3.9\n'));
   assert.ok(server);

@@ -85,7 +85,7 @@ async function starts(
   };
 }
 
-test('curl gets in with the authority and a password, and health without', { skip }, async (t) => {
+test('curl needs the CA and a password, except for the health endpoints', { skip }, async (t) => {
   const { by, server, file } = site(t);
   const config = file('web.yaml', tlsOf(server) + USERS);
   const { curl, healthPort } = await starts(t, ['--web-config', config]);
@@ -105,7 +105,7 @@ test('curl gets in with the authority and a password, and health without', { ski
   assert.equal((await curl('/metrics', ...trusts, '--tls-max', '1.1')).status, 0);
 });
 
-test('a client must have a certificate where the file says so', { skip }, async (t) => {
+test('a client certificate is required if the configuration demands one', { skip }, async (t) => {
   const { by, server, file } = site(t);
   const more = `  client_auth_type: RequireAndVerifyClientCert\n  client_ca_file: ${by.ca}\n`;
   const config = file('web.yaml', tlsOf(server, more));
@@ -117,7 +117,7 @@ test('a client must have a certificate where the file says so', { skip }, async 
   assert.equal((await curl(`http://127.0.0.1:${healthPort}/livez`)).status, 200);
 });
 
-test('certificates and passwords are read again, and what was good stays where they break', {
+test('certificates and passwords are reloaded, and invalid updates are ignored', {
   skip,
 }, async (t) => {
   const { by, server, file } = site(t);
@@ -144,7 +144,7 @@ test('certificates and passwords are read again, and what was good stays where t
   assert.equal((await curl('/metrics', ...before)).status, 401);
 });
 
-test('members ask each other over TLS with a password, and mistrust a stranger', {
+test('probes query each other with TLS and a password, and reject an untrusted certificate', {
   skip,
 }, async (t) => {
   const { by, server, file } = site(t);
@@ -191,7 +191,7 @@ test('a real Prometheus scrapes over TLS with a password', {
   await prometheus.until('up == 1', 60_000, (answer) => answer.length === 1);
 });
 
-test('a crowd that guesses passwords keeps neither the kubelet nor who is known out', {
+test('password guessing does not lock out the kubelet or authenticated users', {
   skip,
 }, async (t) => {
   const { by, server, file } = site(t);
@@ -262,7 +262,7 @@ const REFUSED: readonly (readonly [string, (site: Site) => readonly string[], Re
   ],
 ];
 
-test('what cannot be used is refused in one line, with exit code 2', { skip }, (t) => {
+test('an invalid web configuration gives one error line and exit code 2', { skip }, (t) => {
   const { root } = podFolder(t, LEARNER);
   const argv = ['serve', '--proc', root, '--members', POD, '--listen', '127.0.0.1:0'];
   const files = site(t);

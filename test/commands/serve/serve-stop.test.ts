@@ -60,7 +60,7 @@ async function untilVotes(agent: Agent, votes: number): Promise<void> {
   while ((await agent.report()).quorum.votes !== votes) await delay(50);
 }
 
-test('the program holds a stop while a voter is missing, says so everywhere, and releases it', async (t) => {
+test('a stop is delayed and reported while a voter is missing, then released', async (t) => {
   const pod = podFolder(t, leaderRows(PEERS.slice(0, 1)));
   const agent = await starts(t, pod.root);
   await untilVotes(agent, 2);
@@ -85,7 +85,7 @@ test('the program holds a stop while a voter is missing, says so everywhere, and
   assert.deepEqual(logged, ['held', 'going']);
 });
 
-test('the program answers a held stop in time, and at once when it is itself told to stop', async (t) => {
+test('a delayed stop gets a response at its timeout, or immediately when the probe shuts down', async (t) => {
   const pod = podFolder(t, leaderRows(PEERS.slice(0, 1)));
   const agent = await starts(t, pod.root);
   await untilVotes(agent, 2);

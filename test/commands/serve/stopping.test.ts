@@ -57,7 +57,7 @@ for (const [title, isFirst, options] of [
 }
 
 test(
-  'a command is ended by a stop signal too, as process 1 with the code that shells give',
+  'a signal terminates a command, as PID 1 with exit code 128 plus the signal number',
   root,
   async (t) => {
     const { path } = makePipe(t);
