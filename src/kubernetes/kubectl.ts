@@ -4,7 +4,7 @@ import { boundedBuffer } from '../collectors/bounded.ts';
 import { sanitizeLine } from '../util/terminal.ts';
 import { parseObjectList } from './objects.ts';
 
-/** Why a call of kubectl gave nothing. */
+/** The reason why a kubectl call failed. */
 export type KubectlFailure =
   | 'no-kubectl'
   | 'forbidden'
@@ -19,9 +19,9 @@ export type KubectlFailure =
 interface Failed {
   readonly kind: 'failed';
   readonly why: KubectlFailure;
-  /** One line fit for a terminal. */
+  /** The error message as one sanitized line. */
   readonly reason: string;
-  /** What was printed all the same. */
+  /** The standard output that kubectl produced before it failed. */
   readonly out: Buffer;
 }
 
@@ -32,30 +32,33 @@ interface CallLimits {
   readonly maxBytes: number;
 }
 
-/** A port of a pod that is reachable on this machine until it is closed. */
+/** A local port that forwards to a pod until it is closed. */
 export interface PortForward {
   readonly port: number;
   close(): void;
 }
 
-/** The operator's own kubectl, with the cluster and namespace that were asked for. */
+/** Runs the user's kubectl against the selected cluster and namespace. */
 export interface Kubectl {
   run(args: readonly string[], limits: CallLimits): Promise<KubectlResult>;
-  /** Resolves to the forwarded port, or to the reason why there is none, as one line. */
+  /** Starts a port-forward. Resolves to an error message if it cannot be established. */
   forward(pod: string, port: number, timeoutMs: number): Promise<PortForward | string>;
-  /** Ends whatever is still under way. */
+  /** Kills all kubectl processes that are still running. */
   end(): void;
 }
 
-/** For a call that does or says little. */
+/** Limits for calls with little output. */
 export const CALL_LIMITS: CallLimits = { timeoutMs: 12_000, maxBytes: 65_536 };
 
-/** For lists of objects; the API server may be far away. */
+/** Limits for object lists, which can be large. */
 const OBJECT_LIMITS: CallLimits = { timeoutMs: 12_000, maxBytes: 32 * 1024 * 1024 };
 
 export type GetFailure = Pick<Failed, 'why' | 'reason'>;
 
-/** What `kubectl get` gives of one kind: of objects asked for by name those that there are, beside the failure. */
+/**
+ * Runs `kubectl get`. If only some of the named objects exist, it returns them together with the
+ * failure.
+ */
 export async function getObjects<T>(
   kubectl: Kubectl,
   words: readonly string[],
@@ -69,15 +72,14 @@ export async function getObjects<T>(
 }
 
 interface KubectlOptions {
-  /** The program, found on the PATH. */
+  /** The name or path of the kubectl executable. */
   readonly program: string;
-  /** Flags that go with every call: context, kubeconfig and namespace. */
+  /** Flags that are added to every call, such as the context and the namespace. */
   readonly flags: readonly string[];
-  /** How many run at a time. */
+  /** The maximum number of calls that run at the same time. */
   readonly concurrency: number;
 }
 
-/** Words on standard error are kept to this; the last line of them is what kubectl complains of. */
 const MAX_STDERR_BYTES = 65_536;
 
 export function createKubectl({ program, flags, concurrency: atOnce }: KubectlOptions): Kubectl {
@@ -103,7 +105,7 @@ export function createKubectl({ program, flags, concurrency: atOnce }: KubectlOp
   };
 }
 
-/** Lets at most `atOnce` run at a time, the others in their order. */
+/** Returns a scheduler that runs a limited number of tasks at a time and queues the others. */
 function limitConcurrency(atOnce: number): <T>(work: () => Promise<T>) => Promise<T> {
   let running = 0;
   const waiting: (() => void)[] = [];
@@ -155,7 +157,7 @@ function describeSpawnError(program: string, code: string | undefined): string {
   return `${program} cannot be started (${code ?? 'for no known reason'})`;
 }
 
-/** What a call that ended with another code than 0 comes to, by its words on standard error. */
+/** Classifies a failed kubectl call by its standard error output. */
 export function parseKubectlError(words: string, code: number | null, out: Buffer): Failed {
   const lines = words.split('\n').filter((line) => line.trim() !== '');
   const messages = lines.filter(
@@ -167,7 +169,10 @@ export function parseKubectlError(words: string, code: number | null, out: Buffe
   return { kind: 'failed', why, reason, out };
 }
 
-/** By the words of kubectl and of the API server, which are in English whatever the locale. The first that fits counts. */
+/**
+ * kubectl and the API server print errors in English in every locale. The first matching pattern
+ * applies.
+ */
 const ERROR_PATTERNS: readonly (readonly [KubectlFailure, RegExp])[] = [
   ['forbidden', /\(Forbidden\)|is forbidden|\(Unauthorized\)|must be logged in/i],
   ['no-such-kind', /doesn't have a resource type|could not find the requested resource/i],
@@ -180,8 +185,8 @@ const ERROR_PATTERNS: readonly (readonly [KubectlFailure, RegExp])[] = [
 ];
 
 /**
- * Waits for the line that kubectl prints for an open port-forward, `Forwarding from 127.0.0.1:40123 -> 2181`
- * (`kubectl port-forward --help`: no local port picks a free one).
+ * Waits until kubectl reports the local port that it chose, as in `Forwarding from 127.0.0.1:40123
+ * -> 2181`.
  */
 function forward(
   child: ChildProcessByStdio<null, Readable, Readable>,

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 
-/** A field that may be missing, or of another shape than it should be: it is then `null`. */
+/** Makes a field optional. A value of the wrong type is parsed as null. */
 const maybe = <Type extends z.ZodType>(type: Type) => type.nullish().catch(null);
 const list = <Item extends z.ZodType>(item: Item) => maybe(z.array(item));
 
@@ -35,7 +35,7 @@ const container = z.looseObject({
   env: list(
     z.looseObject({
       name: z.string().catch(''),
-      // Kubernetes wants a text; whoever forgot the quotation marks means the same.
+      // Kubernetes requires a string, but manifests often leave numbers unquoted.
       value: maybe(z.union([z.string(), z.number().transform(String)])),
       valueFrom: maybe(z.looseObject({ configMapKeyRef: configMapRef })),
     }),
@@ -111,7 +111,9 @@ const statefulSet = z.looseObject({
   }),
 });
 
-/** As people write it: with containers, which patches of one lack. */
+/**
+ * A complete StatefulSet manifest. It must have containers, which distinguishes it from a patch.
+ */
 const statefulSetManifest = statefulSet.extend({
   apiVersion: z.string().startsWith('apps/'),
   spec: statefulSet.shape.spec.extend({
@@ -151,7 +153,7 @@ export type EndpointSliceObject = z.infer<typeof endpointSlice>;
 export type ConfigMapObject = z.infer<typeof configMap>;
 export type ContainerObject = z.infer<typeof container>;
 
-/** The value of a text in JSON; `null` where it is none. */
+/** Parses JSON, and returns null if the text is invalid. */
 export function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -162,7 +164,9 @@ export function tryParseJson(text: string): unknown {
 
 const listOfAny = z.looseObject({ items: z.array(z.unknown()) });
 
-/** What `kubectl get … -o json` printed, as single objects; `null` where that is no JSON. */
+/**
+ * Splits the output of `kubectl get -o json` into objects. Returns null if the output is not JSON.
+ */
 export function parseObjectList(json: Buffer): readonly unknown[] | null {
   const value = tryParseJson(json.toString('utf8'));
   return value === null ? null : (listOfAny.safeParse(value).data?.items ?? [value]);
@@ -183,7 +187,7 @@ const createSelector =
       return data === undefined ? [] : [data];
     });
 
-/** Each gives the objects of its kind and leaves out all others. */
+/** Each selector returns the objects of its kind and drops all others. */
 export const selectPods = createSelector(pod);
 export const selectStatefulSets = createSelector(statefulSet);
 export const selectStatefulSetManifests = createSelector(statefulSetManifest);
@@ -198,7 +202,7 @@ export const selectNamespaces = createSelector(
 export const selectEnvoyFilters = createSelector(
   z.looseObject({ kind: z.literal('EnvoyFilter'), metadata }),
 );
-/** How many pods a resource lists that it owns. */
+/** Returns the number of pods that each pod set, such as a StrimziPodSet, lists in its spec. */
 export const selectPodSetSizes = createSelector(
   z
     .looseObject({ spec: z.looseObject({ pods: z.array(z.unknown()).min(1) }) })

@@ -3,18 +3,19 @@ import { memoizeByObject } from '../model/collections.ts';
 import type { Setting } from '../profiles/from-settings.ts';
 import type { ConfigMapObject, ContainerObject } from './objects.ts';
 
-/** Java programs take settings as `-Dname=value`, some as `-Ename=value`. */
+/** Normalizes the name of a setting. Java programs prefix it with `-D` or `-E`. */
 function createSetting(name: string, value: string): Setting {
   const bare = name.replace(/^-[A-Z](?=[a-z])|^-+/, '');
   return { name, key: bare.replace(/[_-]/g, '.').toLowerCase(), value };
 }
 
-/** What of a container says how its server is set. */
+/** The fields of a container that configure its server. */
 type ContainerConfig = Pick<ContainerObject, 'command' | 'args' | 'env' | 'envFrom'>;
 
 /**
- * The settings of containers that run the same: first those in variables, commands and arguments, which may take values
- * from `configMaps`; then those in the `files` that are mounted.
+ * Returns two lists of server settings. The first comes from the containers' environment variables
+ * and arguments, which can refer to `configMaps`. The second comes from the mounted ConfigMaps in
+ * `files`.
  */
 export function readServerSettings(
   servers: readonly ContainerConfig[],
@@ -29,7 +30,7 @@ export function readServerSettings(
   ];
 }
 
-/** Sets share their files, and each is asked for several times. */
+/** The result is cached because several StatefulSets can mount the same ConfigMap. */
 const parseConfigMap = memoizeByObject(({ data }: ConfigMapObject) =>
   Object.values(data ?? {}).flatMap(parseConfigFile),
 );
@@ -45,14 +46,14 @@ function readContainerSettings(
     ...(env ?? []).flatMap(({ name, value, valueFrom }) => {
       const ref = valueFrom?.configMapKeyRef;
       const found = value ?? (ref ? getConfigMapData(ref.name)?.[ref.key ?? ''] : undefined);
-      // A variable without a value is empty; one that the kubelet fills in stands for itself.
+      // If the kubelet supplies the value at run time, the reference serves as a placeholder.
       return [[name, found ?? (valueFrom ? `$(${name})` : '')] as const];
     }),
   ];
   return [...parseVariables(variables), ...parseCommand([...(command ?? []), ...(args ?? [])])];
 }
 
-/** The settings in a container's command and arguments, in the lines of a script among them. */
+/** Extracts settings from a container's command and arguments, including inline shell scripts. */
 function parseCommand(args: readonly string[]): Setting[] {
   const text = args.join('\n');
   const value = String.raw`("[^"]*"|'[^']*'|[^\s"'\\]+)`;
@@ -62,7 +63,7 @@ function parseCommand(args: readonly string[]): Setting[] {
   ];
   return all.flatMap(([, name = '', found = '']) => {
     const bare = found.replace(/^["']|["']$/g, '');
-    // Several settings may stand in one value, between semicolons.
+    // A quoted value can contain several settings that are separated by semicolons.
     const inner = bare !== found && bare.includes('=') ? parseCommand(bare.split(';')) : [];
     return [createSetting(name, bare), ...inner];
   });
@@ -71,20 +72,22 @@ function parseCommand(args: readonly string[]): Setting[] {
 function parseVariables(variables: readonly (readonly [name: string, value: string])[]): Setting[] {
   const known = new Map(variables);
   return variables.flatMap(([name, written]) => {
-    // As Kubernetes and shells put one variable into another.
+    // Expand references to other variables, as Kubernetes and shells do.
     const value = written.replace(/\$[({](\w+)[)}]/g, (whole, other) => known.get(other) ?? whole);
-    // Some images take a whole file, or further arguments, in one.
+    // Some images accept a whole configuration file or extra arguments in one variable.
     const inner = /^\s*(?:\{|[\w.-]+=)|\n|(?:^|\s)-D/.test(value) ? parseConfigFile(value) : [];
     return [createSetting(name, value), ...inner];
   });
 }
 
-/** Configuration is short; scripts and certificates beside it need not be. */
+/**
+ * Configuration files are short, but a ConfigMap can also contain long scripts and certificates.
+ */
 const MAX_FILE_LENGTH = 262_144;
 
 /**
- * The settings in a configuration file, whatever it is written in: YAML and JSON, lines of `key=value`, `key: value` or
- * `key value`, blocks in braces, elements of XML. Keys of what is nested are joined by dots.
+ * Extracts settings from a configuration file. It understands YAML, JSON, XML, blocks in braces,
+ * and lines of the form `key=value`, `key: value` or `key value`. Nested keys are joined with dots.
  */
 function parseConfigFile(whole: string): Setting[] {
   const text = whole.slice(0, MAX_FILE_LENGTH);
@@ -119,7 +122,7 @@ function parseLines(text: string): Setting[] {
   let last = '';
   const lines = text
     .replace(/^\s*(?:[#;]|\/\/).*|\s+#.*$/gm, '')
-    // A list may go on over several lines.
+    // A list can span several lines.
     .replace(/[=:]\s*\[[^\]]{0,10000}\]/g, (list) => list.replace(/\s+/g, ' '))
     .replace(/<!--[\s\S]*?-->/g, '')
     .replace(/<([\w.-]+)(?:\s[^>]*)?>/g, '\n$1\n{\n')

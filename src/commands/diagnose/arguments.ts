@@ -6,7 +6,7 @@ import type { Profile } from '../../model/profile.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
 import type { PortOverride } from '../../profiles/index.ts';
 
-/** What `diagnose` is to do. */
+/** The parsed command line of `diagnose`. */
 export interface DiagnoseSettings {
   readonly source: ClusterSource | { readonly kind: 'folder'; readonly path: string };
   readonly output: 'table' | 'json' | 'short';
@@ -16,17 +16,17 @@ export interface DiagnoseSettings {
 export interface ClusterSource {
   readonly kind: 'cluster';
   readonly target: Target;
-  /** Flags that go with every call of kubectl. */
+  /** Flags that are passed to every kubectl call. */
   readonly flags: readonly string[];
   readonly debugImage: string | null;
   readonly save: string | null;
   readonly watch: boolean;
 }
 
-/** What would else be found out. */
+/** Options that replace the values that `diagnose` would otherwise detect. */
 export interface Overrides {
   readonly profile: Profile | null;
-  /** Whether the ports that listen in the pods may show the system where Kubernetes' own words do not. */
+  /** If true, listening ports identify the system when the pod specs do not. */
   readonly auto: boolean;
   readonly ports: PortOverride | null;
   readonly members: readonly string[] | null;
@@ -35,13 +35,13 @@ export interface Overrides {
   readonly mesh: EvaluationSettings['mesh'];
 }
 
-/** What only a cluster can be asked with. */
+/** Options that only apply to a live cluster. */
 const CLUSTER_OPTIONS = [
   ...[OPTIONS.selector, OPTIONS.namespace, OPTIONS.context, OPTIONS.kubeconfig],
   ...[OPTIONS.debugImage, OPTIONS.save, OPTIONS.watch],
 ];
 
-/** Reads the words after `diagnose`; throws a Problem that says what to write instead. */
+/** Parses the arguments of `diagnose`. Throws a UsageError if they are invalid. */
 export function readDiagnoseArguments(args: readonly string[]): DiagnoseSettings {
   const { given: written, positionals: targets } = parseCommandLine(args, 'diagnose');
   const options = parseOptions(written, OPTIONS);
@@ -85,17 +85,19 @@ export function readDiagnoseArguments(args: readonly string[]): DiagnoseSettings
   return { ...settings, source: { kind: 'cluster', target, flags, debugImage, save, watch } };
 }
 
-/** Whom to ask. */
+/** The pods to inspect. */
 export type Target =
   | { readonly kind: 'statefulset'; readonly name: string }
   | { readonly kind: 'selector'; readonly selector: string }
   | { readonly kind: 'pods'; readonly names: readonly string[] };
 
-/** An object as kubectl takes it, with Kubernetes' own rule for names (RFC 1123 subdomain). */
+/** A reference such as `statefulset/NAME` or `pod/NAME`. The name must be an RFC 1123 subdomain. */
 const OBJECT_REFERENCE =
   /^(?:(sts|statefulsets?)(?:\.apps)?\/|(?:po|pods?)\/)?([a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?)$/;
 
-/** Reads the words that name the target, and the selector; throws a Problem that says what to write. */
+/**
+ * Parses the positional arguments and the label selector. Throws a UsageError if they are invalid.
+ */
 function parseTarget(args: readonly string[], selector: string | null): Target {
   const objects = args.map((arg) => {
     const [, set, name] = OBJECT_REFERENCE.exec(arg) ?? [];
@@ -124,7 +126,7 @@ function parseTarget(args: readonly string[], selector: string | null): Target {
   throw new UsageError(`${quote(second.name)}: one StatefulSet is diagnosed at a time`);
 }
 
-/** As a person wrote it, for headings. */
+/** Formats a target in command-line syntax. */
 export function formatTarget(target: Target): string {
   switch (target.kind) {
     case 'statefulset':

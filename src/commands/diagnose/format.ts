@@ -19,10 +19,10 @@ const HEALTH_LABELS: Readonly<Record<Health, readonly [string, Style]>> = {
   unknown: ['UNKNOWN', 'yellow'],
 };
 
-/** Rows of evidence of one cause that are printed; the others are in the JSON. */
+/** The text output shows this many rows for each cause. The JSON output contains all rows. */
 const MAX_EVIDENCE_ROWS = 8;
 
-/** The first line: the word for health, and why. */
+/** Formats the health label and the summary. */
 export function formatFirstLine(
   { health, summary }: EnsembleDiagnosis,
   form: Pick<TerminalFormat, 'colour'>,
@@ -31,7 +31,10 @@ export function formatFirstLine(
   return `${applyStyle(label, form, 'bold', colour)}  ${sanitize(summary)}\n`;
 }
 
-/** A diagnosis as a person reads it: the verdict, causes and what to do, then the members by members. */
+/**
+ * Formats a diagnosis for the terminal: the verdict, the causes with their remedies, and the member
+ * tables.
+ */
 export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalFormat): string {
   const { width } = form;
   const { causes, ensemble, gaps, members } = diagnosis;
@@ -44,7 +47,7 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalForm
     return items.length === 0 ? [] : [[title, ...bullets]];
   };
   const blocks = [
-    // The first line is one line, however wide: people and programs take it alone.
+    // The first line is never wrapped, because scripts read it on its own.
     [formatFirstLine(diagnosis, form).trimEnd(), ...formatHeader(diagnosis, width)],
     ...main.map((cause) => formatCause(cause, form)),
     ...list(
@@ -64,7 +67,7 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalForm
   return `${blocks.map((block) => block.join('\n')).join('\n\n')}\n`;
 }
 
-/** Lines that differ in the member's name alone are one. */
+/** Merges messages that differ only in the member's name. */
 function mergeSimilarGaps(gaps: readonly string[], members: readonly DiagnosedMember[]): string[] {
   const findMember = (gap: string): string =>
     members.find(({ name }) => name === gap.split(/[: ]/, 1)[0])?.name ?? '';
@@ -74,7 +77,7 @@ function mergeSimilarGaps(gaps: readonly string[], members: readonly DiagnosedMe
   );
 }
 
-/** Causes that are printed whole. */
+/** Further causes are listed with their summary only. */
 const MAX_DETAILED_CAUSES = 3;
 
 function formatHeader(
@@ -105,7 +108,7 @@ function formatCause(cause: Cause, form: TerminalFormat): string[] {
   ];
 }
 
-/** How each member was seen, beside what Kubernetes says of its pod. */
+/** Lists each member's pod status beside its verdict. */
 function formatMemberTable(
   members: readonly DiagnosedMember[],
   form: TerminalFormat,
@@ -134,10 +137,10 @@ function formatServerStatus({ report }: DiagnosedMember): string {
   return server.mode ?? (server.detail === '' ? server.state : `${server.state}: ${server.detail}`);
 }
 
-/** Names and rows may come from anywhere. */
+/** Removes control characters, because names and evidence come from the cluster. */
 function sanitize(text: string): string {
   return sanitizeLine(text, MAX_TEXT_LENGTH);
 }
 
-/** Longer than any sentence of a cause or a remedy. */
+/** This limit is longer than any built-in cause or remedy. */
 const MAX_TEXT_LENGTH = 2_000;

@@ -11,32 +11,34 @@ import type { PodFacts, ReadFailure, ResourceFinding } from '../collect/collecti
 import type { TimedSocketTable } from './paths.ts';
 import type { Cause, NetworkPath } from './schema.ts';
 
-/** One read of a member, ready to be judged. */
+/** One parsed read of a member's socket tables. */
 export interface ObservedRead extends TimedSocketTable {
   readonly observation: Observation;
 }
 
-/** Everything that was got from one member. */
+/** All parsed data about one member. */
 export interface ObservedMember extends PodFacts {
-  /** Why it was not read twice; `null` where it was. */
+  /** The reason why a read failed. Null if both reads succeeded. */
   readonly unread: string | null;
-  /** Why not one read could be had, the same for both; `null` where one was. */
+  /** The kind of failure if both reads failed, otherwise null. */
   readonly failure: ReadFailure | null;
-  /** The container that it was read in. */
+  /** The container in which the socket tables were read. */
   readonly container: string | null;
-  /** In their order; fewer than two where one could not be had. */
+  /** The successful reads, oldest first. */
   readonly reads: readonly ObservedRead[];
-  /** What the probe in the pod reports; `null` where there is none. */
+  /** The report of the probe in the pod, if one is installed and responded. */
   readonly probe: MemberReport | null;
 }
 
-/** A member with what was made of it. */
+/** A member and the result of its evaluation. */
 export interface EvaluatedMember extends ObservedMember {
-  /** `null` where its tables were not read. */
+  /** Null if the member's socket tables could not be read. */
   readonly report: Report | null;
 }
 
-/** Judges one member by the same function as one look at it, with the counters of the first read in mind. */
+/**
+ * Evaluates one member as `scan` does, with the first read as the baseline for the TCP counters.
+ */
 export function evaluateMember(
   member: ObservedMember,
   settings: EvaluationSettings,
@@ -47,7 +49,7 @@ export function evaluateMember(
   let report: Report | null = null;
   for (const read of member.reads) {
     const observation = { ...read.observation, asked: { ...read.observation.asked, ...asked } };
-    // What is carried is the counters: each read is judged by what it shows itself.
+    // Only the counter samples are kept between reads. All other state starts empty.
     const sample = { atMs: observation.nowMs, counters: observation.counters };
     const samples = memory.counterSamples.length === 0 ? [] : [...memory.counterSamples, sample];
     ({ state: memory, report } = assess(
@@ -59,12 +61,12 @@ export function evaluateMember(
   return { ...member, report };
 }
 
-/** Whether nothing of a member runs, by its sockets or by Kubernetes' own word. */
+/** Returns true if the sockets or the pod status show that the server is not running. */
 export function isDown({ report, failure }: EvaluatedMember): boolean {
   return report === null ? failure === 'not-running' : report.role === 'absent';
 }
 
-/** Rows that show a process which stands still; empty where nothing does. */
+/** Returns the sockets that show that the server process is hung, or an empty list. */
 export function findHungSockets({ reads }: EvaluatedMember, profile: Profile): readonly Socket[] {
   const [first, second] = reads.map(({ table }) => table);
   if (!first || !second) return [];
@@ -74,16 +76,16 @@ export function findHungSockets({ reads }: EvaluatedMember, profile: Profile): r
       row.rxQueueBytes,
     ]),
   );
-  // Something was unread or not accepted in both reads, and not less at the second.
+  // The receive or accept queue was not empty in the first read and has not shrunk since.
   const isQueued = (row: Socket): boolean => {
     const level = before.get(formatFourTuple(row)) ?? 0;
     return level > 0 && row.rxQueueBytes >= level;
   };
-  // More came and nothing was read, or the peer has given up and even that was not noticed.
+  // The queue has grown, or the server has not noticed that the peer closed the connection.
   const isStale = (row: Socket): boolean =>
     row.state === 'close_wait' || row.rxQueueBytes > (before.get(formatFourTuple(row)) ?? 0);
   const watched = profile.ports.flatMap((spec) => spec.ports);
-  // Their links always carry something while a member is in a quorum.
+  // Connections on these ports always carry traffic while the member is in a quorum.
   const quorumPorts = quorumPort(profile)?.ports ?? [];
   const links = second.connections.filter(
     ({ state, local, remote }) =>
@@ -97,23 +99,23 @@ export function findHungSockets({ reads }: EvaluatedMember, profile: Profile): r
   const countPeers = (rows: readonly Socket[]) =>
     new Set(rows.map(({ remote }) => remote.address)).size;
   const readsFromNoPeer = unread.length > 0 && countPeers(unread) === countPeers(links);
-  // Connections that wait may be others at the second read: alone they say nothing.
+  // A backlog alone proves nothing, because it may hold different connections in the second read.
   return readsFromNoPeer && (backlogs.length > 0 || unread.some(isStale))
     ? [...backlogs, ...unread]
     : [];
 }
 
-/** What the causes are drawn from. */
+/** The input of the functions that find causes. */
 export interface AnalysisContext {
   readonly members: readonly EvaluatedMember[];
   readonly paths: readonly NetworkPath[];
   readonly surroundings: readonly ResourceFinding[];
   readonly profile: Profile;
-  /** Whether a majority is known to be together. */
+  /** True if a majority of the voters is known to be working. */
   readonly hasQuorum: boolean;
 }
 
-/** A cause with what most have in common: it is critical and certain, unless it says otherwise. */
+/** Creates a cause. By default it is critical and confirmed. */
 export function createCause(
   one: Omit<Cause, 'severity' | 'certainty' | 'follows'> & Partial<Cause>,
 ): Cause {

@@ -8,7 +8,10 @@ import { describeOtherMembers, joinWithAnd } from '../../../util/terminal.ts';
 import { type AnalysisContext, createCause } from './members.ts';
 import type { Cause, NetworkPath } from './schema.ts';
 
-/** What is lost on the way between members; `explained` are those who would look the same for another reason. */
+/**
+ * Finds network partitions and packet loss. It skips the `explained` members, which are down or
+ * hung and therefore only appear to be partitioned.
+ */
 export function findNetworkCauses(
   context: AnalysisContext,
   explained: ReadonlySet<string>,
@@ -85,20 +88,20 @@ function describeLossyPath(path: NetworkPath): Cause {
   });
 }
 
-/** Members that nothing connects with the others, though packets were sent. */
+/** Members that a network partition separates from the others. */
 interface PartitionedGroup {
   readonly members: readonly string[];
   readonly others: readonly string[];
-  /** The ways between the two that lose packets. */
+  /** The paths between the two sides that lose packets. */
   readonly lost: readonly NetworkPath[];
 }
 
 const LOSSY_PATH_KINDS: ReadonlySet<NetworkPath['kind']> = new Set(['cut', 'one-way', 'half-open']);
 
 /**
- * The groups that are cut off from the largest one: no way between them is known to be connected, and one
- * at least loses packets. A way that is not known may connect, and joins its ends. What loses one direction alone, and
- * was seen to carry the other, is told way by way.
+ * Returns the groups that are partitioned from the largest group. A group is partitioned if no path
+ * to the others is connected or unknown, and at least one path loses packets. Loss that is known to
+ * affect only one direction is reported for each path instead.
  */
 export function findPartitionedGroups(
   names: readonly string[],
@@ -142,7 +145,10 @@ const REACHABILITY: Readonly<Record<NetworkPath['kind'], PairReachability>> = {
   unknown: 'unknown',
 };
 
-/** The cause of paths that are cut between members whom others reach, and those paths. */
+/**
+ * Finds members that cannot reach each other although a third member reaches both. Returns the
+ * cause and the affected paths.
+ */
 export function findPartialPartitionCause(
   paths: readonly NetworkPath[],
   { profile, hasQuorum }: Pick<AnalysisContext, 'profile' | 'hasQuorum'>,
@@ -152,7 +158,8 @@ export function findPartialPartitionCause(
     reachability: otherArrives ? 'unknown' : REACHABILITY[kind],
   }));
   const partition = findPartialPartition(pairs);
-  // What one end alone shows may be one direction: that is said path by path.
+  // If only one end shows the loss, it may affect only one direction. The caller reports such paths
+  // individually.
   if (partition === null || !partition.pairs.some(({ reachability: word }) => word === 'cut')) {
     return { causes: [], paths: [] };
   }

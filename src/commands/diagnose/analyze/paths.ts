@@ -10,16 +10,18 @@ import {
 import { formatSocket } from '../../../report/format.ts';
 import type { NetworkPath } from './schema.ts';
 
-/** One read of one member, for the comparison of both ends of a connection. */
+/** One member's socket table and the time at which it was read. */
 export interface TimedSocketTable {
   readonly startMs: number;
   readonly endMs: number;
   readonly table: SocketTable;
-  /** Segments that came in a second time so far (`TCPDSACKOldSent`); 0 where that is not known. */
+  /**
+   * The number of duplicate segments received so far (`TCPDSACKOldSent`), or 0 if it is unknown.
+   */
   readonly duplicates: number;
 }
 
-/** A member of whom both reads are there. */
+/** A member whose socket table was read twice. */
 export interface PathEndpoint {
   readonly name: string;
   readonly addresses: readonly Address[];
@@ -28,12 +30,12 @@ export interface PathEndpoint {
   readonly reads: readonly [TimedSocketTable, TimedSocketTable];
 }
 
-/** How far apart two reads must be to show that a connection stays as it is. */
+/** Two reads must be at least this far apart to show that a connection is stuck. */
 export const MIN_READ_INTERVAL_MS = 2_000;
 
 const MAX_EVIDENCE_ROWS = 6;
 
-/** The ways between each two of the members whose tables were read twice. */
+/** Compares both ends of the connections between each pair of members. */
 export function analyzeNetworkPaths(ends: readonly PathEndpoint[]): NetworkPath[] {
   const members = new Set(ends.flatMap(({ addresses }) => addresses));
   return ends.flatMap((a, at) => ends.slice(at + 1).map((b) => analyzePath(a, b, members)));
@@ -60,7 +62,10 @@ function analyzePath(a: PathEndpoint, b: PathEndpoint, members: ReadonlySet<Addr
   return { ...nothing, kind: ab.connected ? 'connected' : 'not-connected' };
 }
 
-/** Why rows of this end cannot be matched with those of others; `null` where they can. */
+/**
+ * Explains why this member's sockets cannot be matched with those of its peers. Returns null if
+ * they can.
+ */
 function explainIncomparable(end: PathEndpoint, members: ReadonlySet<Address>): string | null {
   if (end.mesh !== 'none') return `${end.name} is behind a mesh proxy, which changes four-tuples`;
   if (end.hostNetwork) return `${end.name} is on its host's network and shares the host's table`;
@@ -81,7 +86,7 @@ function explainIncomparable(end: PathEndpoint, members: ReadonlySet<Address>): 
     : `${end.name} has a connection with ${translated.remote.address}, which no member has: addresses are translated on the way`;
 }
 
-/** One connection as both ends show it, now and at the first read. */
+/** The sockets at both ends of one connection, in the second read and in the first (`before`). */
 interface MatchedConnection {
   readonly row: Socket;
   readonly before: Socket | undefined;
@@ -89,7 +94,9 @@ interface MatchedConnection {
   readonly otherBefore: Socket | undefined;
 }
 
-/** What the rows of both ends say of the packets from `here` to `there`, and of those that came back. */
+/**
+ * Determines whether `here` loses packets to `there`, and whether it receives packets from `there`.
+ */
 function analyzeDirection(here: PathEndpoint, there: PathEndpoint) {
   const connections = matchConnections(here, there);
   const losing = connections.filter(isLosingPackets);
@@ -99,10 +106,10 @@ function analyzeDirection(here: PathEndpoint, there: PathEndpoint) {
     ({ other, otherBefore }) => other !== undefined && isUnacknowledged(other, otherBefore),
   );
   return {
-    // What this end sends does not arrive at the other, or what would answer it does not come back.
+    // Either this end's packets or their acknowledgements are lost.
     loses: losing.length > 0,
-    // Packets of the other end arrive here: a request for a connection came in, or it sends again, and what it sent came
-    // in repeatedly.
+    // The peer's packets arrive if its SYN was received, or if its retransmissions arrive as
+    // duplicates.
     receives:
       connections.some(
         ({ row, other }) => row.state === 'syn_recv' && other?.state === 'syn_sent',
@@ -131,7 +138,7 @@ function matchConnections(here: PathEndpoint, there: PathEndpoint): MatchedConne
 }
 
 function isLosingPackets({ row, before, other, otherBefore }: MatchedConnection): boolean {
-  // The request came in, and the answer to it does not arrive.
+  // The SYN arrived, but the SYN-ACK does not reach the peer.
   if (row.state === 'syn_recv') return other?.state === 'syn_sent';
   if (isUnansweredAttempt(row, before)) return other === undefined && otherBefore === undefined;
   return other !== undefined && isUnacknowledged(row, before);
@@ -147,7 +154,10 @@ function isUpAtBothEnds({ row, other }: MatchedConnection): boolean {
   return detectStall(row) === null && detectStall(other) === null;
 }
 
-/** Rows of one end towards the other by their four-tuple, those in TIME_WAIT too: it knows of them. */
+/**
+ * Indexes the sockets to a peer by four-tuple. TIME_WAIT is included, so that a normal close does
+ * not look half-open.
+ */
 function indexSocketsToPeer(
   { connections, timeWaits }: SocketTable,
   own: PathEndpoint,
@@ -162,7 +172,10 @@ function indexSocketsToPeer(
   );
 }
 
-/** Sent again and again without an answer: stalled now, or at it in both reads. */
+/**
+ * Returns true if the socket keeps retransmitting: it is stalled now, or it retransmitted in both
+ * reads.
+ */
 function isUnacknowledged(row: Socket, before: Socket | undefined): boolean {
   if (row.state === 'established') {
     if (detectStall(row) === 'retransmission') return true;
@@ -172,7 +185,7 @@ function isUnacknowledged(row: Socket, before: Socket | undefined): boolean {
   return closing && row.retransmits > 0 && before?.state === row.state;
 }
 
-/** A second attempt from the same port is one that was not answered for as long as the reads are apart. */
+/** Returns true if a SYN was retransmitted, or remained unanswered in both reads. */
 function isUnansweredAttempt(row: Socket, before: Socket | undefined): boolean {
   return row.state === 'syn_sent' && (before?.state === 'syn_sent' || row.retransmits >= 1);
 }

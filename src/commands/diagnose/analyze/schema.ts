@@ -66,7 +66,7 @@ const path = z.strictObject({
   evidence: texts.describe('The rows of both ends that show it.'),
 });
 
-/** What `diagnose --json` prints. */
+/** The output format of `diagnose --json`. */
 export const diagnosisSchema = z
   .strictObject({
     schemaVersion: z
@@ -102,12 +102,12 @@ export const diagnosisSchema = z
   })
   .meta({ title: 'quorum-probe diagnosis of an ensemble' });
 
-/** What all tables of an ensemble together show; the schema describes each field. */
+/** The diagnosis of a whole ensemble. The schema describes each field. */
 export type EnsembleDiagnosis = Immutable<z.infer<typeof diagnosisSchema>>;
 export type Health = EnsembleDiagnosis['health'];
-/** One member, as Kubernetes and its sockets show it. */
+/** One member's pod status and report. */
 export type DiagnosedMember = EnsembleDiagnosis['members'][number];
-/** The way between two members. */
+/** The state of the network between two members. */
 export type NetworkPath = EnsembleDiagnosis['paths'][number];
-/** One cause, of one member or of several. */
+/** A problem of one or more members, with its remedy. */
 export type Cause = EnsembleDiagnosis['causes'][number];

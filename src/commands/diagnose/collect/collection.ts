@@ -10,27 +10,30 @@ import {
 } from '../../../model/evidence-schema.ts';
 import { type Immutable, SEVERITIES } from '../../../model/vocabulary.ts';
 
-/** Grows when a folder of an earlier release can no longer be read. */
+/**
+ * Increases only if folders of earlier releases can no longer be read. New fields must have
+ * defaults.
+ */
 export const FOLDER_VERSION = 1;
 
-/** Also the name of a folder: nothing that leads out of it. */
+/** Pod names are used as folder names, so the pattern also prevents path traversal. */
 const podName = z.string().regex(/^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/);
 
-/** The files of one read, by their names below `/proc`. */
+/** The files that are read in each pod, relative to `/proc`. */
 export const PROC_FILES = ['net/tcp', 'net/tcp6', 'net/snmp', 'net/netstat', 'version'] as const;
 export type ProcFile = (typeof PROC_FILES)[number];
 
 const savedFile = z.strictObject({ bytes: count, sha256: z.string().regex(/^[0-9a-f]{64}$/) });
 export type SavedFile = z.infer<typeof savedFile>;
 
-/** Times are milliseconds of one steady clock. */
+/** `startMs` and `endMs` come from a monotonic clock. */
 const successfulRead = z.strictObject({
   kind: z.literal('read'),
   startMs: z.number().nonnegative(),
   endMs: z.number().nonnegative(),
-  /** Wall-clock time at its end. */
+  /** The wall-clock time at which the read ended. */
   at: z.iso.datetime(),
-  /** The container in which it was read. */
+  /** The container in which the files were read. */
   container: words,
   files: z.partialRecord(z.enum(PROC_FILES), savedFile),
 });
@@ -38,7 +41,8 @@ const successfulRead = z.strictObject({
 const failedRead = z.strictObject({
   kind: z.literal('failed'),
   /**
-   * `not-running`: by Kubernetes' own word nothing of it runs that could be read; `forbidden`: the right to is missing.
+   * `not-running` means that Kubernetes reports no running container. `forbidden` means that an
+   * RBAC permission is missing.
    */
   why: z.enum(['not-running', 'forbidden', 'unreadable']),
   reason: words,
@@ -49,26 +53,26 @@ export type ReadFailure = FailedRead['why'];
 const read = z.discriminatedUnion('kind', [successfulRead, failedRead]);
 export type SavedRead = z.infer<typeof read>;
 
-/** What one read of a pod's network namespace brought. */
+/** The result of reading a pod's socket tables and counters once. */
 export type PodRead =
   | (Omit<Immutable<z.infer<typeof successfulRead>>, 'files'> & {
-      /** The texts as the kernel printed them; a file that could not be had is left out. */
+      /** The raw file contents. Files that could not be read are omitted. */
       readonly files: ReadonlyMap<ProcFile, Buffer>;
     })
   | FailedRead;
 
-/** What Kubernetes says of a pod. */
+/** The pod's status as Kubernetes reports it. */
 const facts = z.strictObject({
   name: podName,
   addresses: z.array(address).max(8),
   node: words.nullable(),
   hostNetwork: z.boolean(),
-  /** `Running` and the other phases; `Absent` where there is no such pod. */
+  /** The pod phase, or `Absent` if the pod does not exist. */
   phase: words,
   ready: z.boolean().nullable(),
-  /** Why containers wait or ended, such as `server: CrashLoopBackOff`. */
+  /** The reasons of waiting or terminated containers, such as `server: CrashLoopBackOff`. */
   troubles: lines,
-  /** Restarts of all containers. */
+  /** The total restart count of all containers. */
   restarts: count,
 });
 export type PodFacts = Immutable<z.infer<typeof facts>>;
@@ -81,12 +85,15 @@ const pod = z.strictObject({
   report: memberReport.nullable(),
 });
 
-/** Everything that was got from one pod; `null` for whoever was not asked or gave no answer. */
+/**
+ * Everything that was collected from one pod. A response is null if its source was not queried or
+ * did not respond.
+ */
 export type CollectedPod = Omit<Immutable<z.infer<typeof pod>>, 'reads'> & {
   readonly reads: readonly [PodRead, PodRead];
 };
 
-/** Something of the surroundings that a person should know, and what to do. */
+/** A problem in the ensemble's Kubernetes objects, with its remedy. */
 const resourceFinding = z.strictObject({
   code: words,
   severity: z.enum(SEVERITIES),
@@ -101,30 +108,30 @@ export type ResourceFinding = Immutable<z.infer<typeof resourceFinding>>;
 
 const unknown = z.strictObject({ kind: z.literal('unknown'), reason: words });
 
-/** Which system it is, and by what that is known. */
+/** The detected system and the evidence that identified it. */
 const system = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('known'),
     name: words,
     by: words,
-    /** By role, as `--ports` takes them, where the pods show that they are not the profile's. */
+    /** Ports that differ from the profile's defaults, in the syntax of `--ports`. */
     ports: words.optional(),
   }),
   unknown,
 ]);
 export type DetectedProfile = Immutable<z.infer<typeof system>>;
 
-/** How many members there are, and who says so. */
+/** The number of members and the source of that number. */
 const size = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('known'), members: z.int().min(1).max(1_024), by: words }),
   unknown,
 ]);
 export type EnsembleSize = Immutable<z.infer<typeof size>>;
 
-/** As much of `collection.json` as every release writes. */
+/** The part of `collection.json` that is the same in every release. */
 export const savedVersionSchema = z.looseObject({ schemaVersion: z.int() });
 
-/** Of all files of all reads: what a folder may make this program hold. */
+/** Limits the memory that the files of a saved folder can occupy. */
 const MAX_TOTAL_BYTES = 512 * 1024 * 1024;
 
 const pods = z
@@ -144,27 +151,30 @@ const pods = z
     { error: `the reads hold more than ${MAX_TOTAL_BYTES} bytes` },
   );
 
-/** What `collection.json` of a saved folder holds. */
+/** The format of `collection.json` in a saved folder. */
 export const savedCollectionSchema = z.strictObject({
   schemaVersion: z.literal(FOLDER_VERSION),
-  /** When it was begun. */
+  /** The time at which the collection started. */
   at: z.iso.datetime(),
-  /** As it was asked for, such as `statefulset/NAME`. */
+  /** The target from the command line, such as `statefulset/NAME`. */
   target: words,
   namespace: words.nullable(),
   profile: system,
   size,
-  /** The members in their order, those without a pod included. */
+  /** The members in ordinal order, including members whose pod is missing. */
   pods,
   surroundings: z.array(resourceFinding).max(64),
-  /** One line for each thing that could not be had: a failure or a missing right. */
+  /** One message for each source that could not be read. */
   gaps: lines,
 });
 export type SavedCollection = z.infer<typeof savedCollectionSchema>;
 
-/** All that was got from a cluster about one ensemble, or read again from a folder. */
+/** All data about one ensemble, collected from a cluster or loaded from a saved folder. */
 export type Collection = Immutable<Omit<SavedCollection, 'schemaVersion' | 'pods'>> & {
   readonly pods: readonly CollectedPod[];
-  /** One line for each fault of a folder that is read again; a damaged folder is never healthy. */
+  /**
+   * One message for each damaged file of a saved folder. A damaged folder is never reported as
+   * healthy.
+   */
   readonly damage: readonly string[];
 };

@@ -15,7 +15,7 @@ import type { CollectedPod, Collection, PodRead } from './collection.ts';
 import { resolveProfile } from './detect-profile.ts';
 import { parseSocketTable } from './read-pod.ts';
 
-/** Decodes what was collected, so that it can be judged. */
+/** Parses the collected files and responses into the input of the analysis. */
 export function decodeCollection(collection: Collection, overrides: Overrides): EnsembleEvidence {
   const { pods, profile } = collection;
   const settings = buildEvaluationSettings(collection, overrides);
@@ -38,7 +38,7 @@ export function decodeCollection(collection: Collection, overrides: Overrides): 
   };
 }
 
-/** What the judging of one look needs, for each member of a collection. */
+/** Builds the evaluation settings that all members share. */
 function buildEvaluationSettings(collection: Collection, overrides: Overrides): EvaluationSettings {
   return {
     profile: resolveProfile(collection.profile, overrides),
@@ -53,7 +53,10 @@ function buildEvaluationSettings(collection: Collection, overrides: Overrides): 
   };
 }
 
-/** The members by name where all are known; else their number, or nothing. */
+/**
+ * Lists the members by name if all of them are known. Otherwise it returns only their number, if
+ * that is known.
+ */
 function buildMemberList({ pods, size }: Collection, observers: readonly string[]): Ensemble {
   const names = pods.map(({ facts }) => facts.name);
   const unknownName = observers.find((name) => !names.includes(name));
@@ -93,7 +96,7 @@ function decodeMember(pod: CollectedPod, profile: Profile, names: Names): Observ
   };
 }
 
-/** One read as an observation, or why it is none. */
+/** Converts one read to an observation. Returns an error message if the read is unusable. */
 function decodeRead(
   read: PodRead,
   pod: CollectedPod,
@@ -106,7 +109,7 @@ function decodeRead(
   if (tcp === undefined) return 'net/tcp is missing';
   const table = parseSocketTable(files, getWatchedPorts(profile));
   const lines = Object.values(table.malformed).reduce((sum, rows) => sum + rows, 0);
-  // A table of the kernel without a single row, in a pod in which nothing listens, has its heading all the same.
+  // The kernel prints the header even if the pod has no sockets.
   if (table.rowsRead === 0 && !/^ +sl /.test(tcp.toString('latin1', 0, 16))) {
     return 'its socket table is empty';
   }
@@ -130,7 +133,8 @@ function decodeRead(
 
 function buildQueryResults({ srvr, envoy }: CollectedPod, atMs: number): AskedEvidence {
   return {
-    // A question that went through a port-forward may have failed for that alone.
+    // A failed request says nothing about the server, because the port-forward itself may have
+    // failed.
     server: null,
     srvr: srvr === null || srvr.kind === 'failed' ? null : { answer: srvr, atMs },
     envoy: envoy === null ? null : { answer: envoy, atMs },
@@ -139,8 +143,8 @@ function buildQueryResults({ srvr, envoy }: CollectedPod, atMs: number): AskedEv
 }
 
 /**
- * What is wrong where every table that was read has the ports of another system and none of this one's: a
- * profile that was given or recognised wrongly must not make a healthy ensemble look dead. `null` elsewhere.
+ * Returns an error message if all pods listen on another system's ports and none on this profile's.
+ * Without this check, a wrong profile would make a healthy ensemble appear to be down.
  */
 function detectProfileMismatch(
   members: readonly ObservedMember[],

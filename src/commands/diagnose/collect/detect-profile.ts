@@ -24,7 +24,7 @@ import {
 } from './pods.ts';
 import { parseSocketTable } from './read-pod.ts';
 
-/** The system of the pods, by their images, commands and ports. */
+/** Identifies the system from the pods' images, commands and declared ports. */
 export function detectProfileFromPods({
   pods,
   configMaps,
@@ -51,7 +51,10 @@ function createDetectedProfile(name: string, by: string, ports: PortOverride): D
   return { kind: 'known', name, by, ...(text === null ? {} : { ports: text }) };
 }
 
-/** The ports that the settings and declared ports of the pods' servers say, where they are not the profile's. */
+/**
+ * Returns the ports that the servers' settings or container ports change from the profile's
+ * defaults.
+ */
 function detectPorts(
   pods: LocatedEnsemble['pods'],
   configMaps: LocatedEnsemble['configMaps'],
@@ -65,7 +68,7 @@ function detectPorts(
   return saidPorts(profile, [own, files], servers.flatMap(listDeclaredPorts)).ports;
 }
 
-/** The system of the pods by the ports that listen in them. */
+/** Identifies the system from the ports on which the pods listen. */
 export function detectProfileFromListeners(
   reads: readonly PodRead[],
   ports: PortOverride | null,
@@ -90,8 +93,8 @@ export function detectProfileFromListeners(
 }
 
 /**
- * The profile that was given, or else the one of the system that the pods show, with the ports that they show and those
- * that were given. Throws a Problem where there is none.
+ * Returns the profile from `--profile`, or else the detected one, with the detected and overridden
+ * ports applied. Throws a UsageError if the system is unknown.
  */
 export function resolveProfile(detected: DetectedProfile, overrides: Overrides): Profile {
   if (overrides.profile === null && detected.kind === 'unknown') {
@@ -115,7 +118,7 @@ export interface ProxyAdmin {
   readonly port: number;
 }
 
-/** The container of the pod's mesh proxy and its admin port; `null` where there is none that is understood. */
+/** Returns the mesh proxy's container and admin port, or null if the pod has no supported proxy. */
 export function findMeshProxy(pod: PodObject): ProxyAdmin | null {
   const [proxy] = listLongRunningContainers(pod).flatMap(({ name }) => {
     const port = MESH_CONTAINERS.get(name) ?? null;
@@ -124,10 +127,7 @@ export function findMeshProxy(pod: PodObject): ProxyAdmin | null {
   return proxy ?? null;
 }
 
-/**
- * Where the probe of the pod answers that watches this system, or that does not name one; `null` where there
- * is none.
- */
+/** Returns the port of the probe that watches this system, or null if the pod has no such probe. */
 export function findProbePort(pod: PodObject, profile: Profile): number | null {
   const probes = listLongRunningContainers(pod).filter(isProbeContainer);
   const probe =

@@ -25,7 +25,9 @@ const MAX_INDEX_VALUES = 400_000;
 
 const MAX_FILE_BYTES = 64 * 1024 * 1024;
 
-/** Writes a collection so that it can be attached to a ticket and judged again; each read is a folder for `scan --proc`. */
+/**
+ * Saves a collection for `diagnose --from`. Each read becomes a folder that `scan --proc` accepts.
+ */
 export async function saveCollection(folder: string, collection: Collection): Promise<void> {
   try {
     await mkdir(folder, { recursive: true });
@@ -44,7 +46,7 @@ export async function saveCollection(folder: string, collection: Collection): Pr
         }
       }
     }
-    // Last, so that a folder without it was not finished.
+    // The index is written last, so that an interrupted save cannot be mistaken for a complete one.
     await writeFile(
       join(folder, INDEX),
       `${JSON.stringify(serializeCollection(collection), null, 2)}\n`,
@@ -85,8 +87,8 @@ function computeChecksum(bytes: Buffer): SavedFile {
 }
 
 /**
- * Reads a saved folder. Rejects with a Problem where it is none; a file of it that is missing, cut or changed
- * is a line of `damage`, and the read that it belongs to has failed.
+ * Loads a saved folder. Rejects with a UsageError if its index is unusable. If another file is
+ * missing, truncated or modified, the file is listed in `damage` and its read counts as failed.
  */
 export async function readCollection(folder: string): Promise<Collection> {
   const saved = await readIndex(folder);
@@ -145,7 +147,7 @@ async function readIndex(folder: string): Promise<SavedCollection> {
   );
 }
 
-/** Reads a file of the folder; one that a symbolic link leads out of it to is none of what was saved. */
+/** Reads a saved file, and refuses symbolic links that point outside the folder. */
 async function readInsideFolder(folder: string, path: string, maxBytes: number): Promise<Buffer> {
   const [root, file] = await Promise.all([realpath(folder), realpath(join(folder, path))]);
   if (!file.startsWith(root.endsWith(sep) ? root : `${root}${sep}`)) {
@@ -154,7 +156,7 @@ async function readInsideFolder(folder: string, path: string, maxBytes: number):
   return await readBytes(file, maxBytes);
 }
 
-/** The file's bytes, or what is wrong with it. */
+/** Returns the file's content, or an error message if it does not match its checksum. */
 async function readVerified(
   folder: string,
   path: string,
@@ -170,7 +172,7 @@ async function readVerified(
   }
 }
 
-/** The file system's errors are codes; those of a file that is none, or too long, say themselves what is wrong. */
+/** Returns the code of a file system error, or the message of any other error. */
 function describeFileError(error: unknown): string {
   if (error instanceof Error && 'code' in error) return String(error.code);
   return sanitizeLine(getErrorMessage(error));

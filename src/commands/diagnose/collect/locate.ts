@@ -13,24 +13,30 @@ import { formatTarget, type Target } from '../arguments.ts';
 import type { EnsembleSize } from './collection.ts';
 import { getOwningStatefulSet, listConfigMapNames } from './pods.ts';
 
-/** The members of an ensemble as Kubernetes knows them. */
+/** The Kubernetes objects that make up an ensemble. */
 export interface LocatedEnsemble {
   readonly namespace: string | null;
-  /** The one StatefulSet that owns them; `null` where there is none, several, or no right to read it. */
+  /**
+   * The StatefulSet that owns the pods. Null if there is not exactly one, or if RBAC forbids
+   * reading it.
+   */
   readonly set: StatefulSetObject | null;
   readonly size: EnsembleSize;
-  /** All members, in their order, those without a pod included. */
+  /** The names of all members in ordinal order, including members whose pod is missing. */
   readonly names: readonly string[];
   readonly pods: readonly PodObject[];
-  /** Those that the pods mount or read variables from, as far as the rights go. */
+  /** The readable ConfigMaps that the pods mount or take environment variables from. */
   readonly configMaps: readonly ConfigMapObject[];
   readonly gaps: readonly string[];
 }
 
-/** Members above this are not asked: each costs several calls. */
+/** Larger targets are refused, because each member takes several kubectl calls. */
 const MAX_MEMBERS = 64;
 
-/** Finds all members of a target's ensemble. Rejects with a Problem where nothing can be judged without them. */
+/**
+ * Finds all members of the target's ensemble. Rejects with a UsageError if the pods cannot be
+ * listed.
+ */
 export async function locateEnsemble(kubectl: Kubectl, target: Target): Promise<LocatedEnsemble> {
   const found = await findMembers(kubectl, target);
   const { names, pods, namespace } = found;
@@ -52,7 +58,10 @@ export async function locateEnsemble(kubectl: Kubectl, target: Target): Promise<
 
 type FoundMembers = Omit<LocatedEnsemble, 'configMaps'>;
 
-/** By their StatefulSet, which says how many members there should be, also where pods were named. */
+/**
+ * Looks up the owning StatefulSet even if the target names pods, because it shows which pods are
+ * missing.
+ */
 async function findMembers(kubectl: Kubectl, target: Target): Promise<FoundMembers> {
   const named =
     target.kind === 'statefulset'
@@ -120,7 +129,10 @@ function listStandalonePods(pods: readonly PodObject[], size: EnsembleSize): Fou
   };
 }
 
-/** The number of members by the one resource of an operator that owns the pods and lists them, such as a StrimziPodSet. */
+/**
+ * Reads the ensemble size from an operator's resource that owns and lists the pods, such as a
+ * StrimziPodSet.
+ */
 async function getSizeFromOwner(
   kubectl: Kubectl,
   pods: readonly PodObject[],

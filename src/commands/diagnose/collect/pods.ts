@@ -5,7 +5,7 @@ import { sanitizeLine } from '../../../util/terminal.ts';
 import { CONTAINER_NAME } from '../../inject/sidecar.ts';
 import type { PodFacts } from './collection.ts';
 
-/** Containers that run as long as the pod does, native sidecars among them. */
+/** Returns the regular containers and the native sidecars of a pod. */
 export function listLongRunningContainers({ spec }: PodObject): ContainerObject[] {
   const sidecars = (spec.initContainers ?? []).filter(
     ({ restartPolicy }) => restartPolicy === 'Always',
@@ -17,7 +17,7 @@ export function isProbeContainer({ name }: { readonly name: string }): boolean {
   return name === CONTAINER_NAME || name.startsWith(`${CONTAINER_NAME}-`);
 }
 
-/** What of a container shows which system it runs. */
+/** Extracts the fields of a container that identify the system it runs. */
 export function summarizeContainer(container: ContainerObject): ShownContainer {
   const { name, image, command, args, env, ports } = container;
   const variables = (env ?? []).map((one) => `${one.name}=${one.value ?? ''}`);
@@ -29,7 +29,6 @@ export function summarizeContainer(container: ContainerObject): ShownContainer {
   };
 }
 
-/** The ports of a container as it declares them. */
 export function listDeclaredPorts({ ports }: ContainerObject): DeclaredPort[] {
   return (ports ?? []).map(({ name, containerPort }) => ({
     name: name ?? '',
@@ -37,7 +36,7 @@ export function listDeclaredPorts({ ports }: ContainerObject): DeclaredPort[] {
   }));
 }
 
-/** Names of the ConfigMaps that a pod mounts or reads variables from. */
+/** Returns the names of the ConfigMaps that a pod mounts or takes environment variables from. */
 export function listConfigMapNames({ spec }: Pick<PodObject, 'spec'>): string[] {
   const volumes = (spec.volumes ?? []).flatMap(({ configMap: own, projected }) => [
     own?.name,
@@ -51,7 +50,7 @@ export function listConfigMapNames({ spec }: Pick<PodObject, 'spec'>): string[] 
   return [...new Set(named)].filter((name) => name !== 'kube-root-ca.crt');
 }
 
-/** What Kubernetes says of the pod, in the words that are shown. */
+/** Extracts the parts of a pod's status that a diagnosis shows and saves. */
 export function readPodFacts({ metadata: { name }, spec, status }: PodObject): PodFacts {
   const addresses = (status.podIPs ?? []).map(({ ip }) => ip);
   const statuses = status.containerStatuses ?? [];
@@ -71,7 +70,7 @@ export function readPodFacts({ metadata: { name }, spec, status }: PodObject): P
   };
 }
 
-/** A member without a pod. */
+/** The status of a member whose pod does not exist. */
 export const MISSING_POD_FACTS: Omit<PodFacts, 'name'> = {
   addresses: [],
   node: null,
@@ -82,7 +81,7 @@ export const MISSING_POD_FACTS: Omit<PodFacts, 'name'> = {
   restarts: 0,
 };
 
-/** Whether a selector of labels picks these; an empty one picks nothing here. */
+/** Returns true if the labels match the selector. An empty selector matches nothing. */
 export function matchesSelector(
   selector: Readonly<Record<string, string>> | null | undefined,
   own: Readonly<Record<string, unknown>> | null | undefined,
@@ -91,7 +90,7 @@ export function matchesSelector(
   return wanted.length > 0 && wanted.every(([key, value]) => own?.[key] === value);
 }
 
-/** The StatefulSet that controls a pod. */
+/** Returns the name of the StatefulSet that controls a pod. */
 export function getOwningStatefulSet({ metadata: { ownerReferences } }: PodObject): string | null {
   const owner = (ownerReferences ?? []).find(
     ({ kind, controller }) => kind === 'StatefulSet' && controller === true,

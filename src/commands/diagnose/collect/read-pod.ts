@@ -14,30 +14,33 @@ import { sanitizeLine } from '../../../util/terminal.ts';
 import { type PodRead, PROC_FILES, type ProcFile } from './collection.ts';
 import { isProbeContainer, listLongRunningContainers, readPodFacts } from './pods.ts';
 
-/** For one read of a pod's tables; a table of a hundred thousand sockets has 15 MB, and a busy node takes its time. */
+/**
+ * The limits are generous because a table of 100,000 sockets takes 15 MB and a busy node reads it
+ * slowly.
+ */
 const READ_LIMITS = { timeoutMs: 15_000, maxBytes: 64 * 1024 * 1024 };
 
-/** How the cluster is reached, and the clocks. */
+/** The kubectl client and the clocks. Tests replace them. */
 export interface CollectDependencies {
   readonly kubectl: Kubectl;
-  /** Milliseconds of a clock that never steps back. */
+  /** A monotonic clock in milliseconds. */
   readonly clock: () => number;
   readonly wallClock: () => Date;
   readonly delay: (ms: number) => Promise<void>;
-  /** Is told what is being done, for a person who waits. */
+  /** Receives progress messages for the user. */
   readonly onProgress: (text: string) => void;
 }
 
-/** A container in which files can be printed, and the program of its image that does it. */
+/** A container and the program in its image that prints files. */
 export interface ProcReader {
   readonly container: string;
   readonly program: 'cat' | 'node';
 }
 
-/** Node.js of the project's own image, which has neither a shell nor a `cat`. */
+/** The path of Node.js in the probe's image, which has neither a shell nor `cat`. */
 const NODE = '/nodejs/bin/node';
 
-/** As `cat` does: it prints what is there, piece by piece, and ends with 1 where a file is missing. */
+/** Emulates `cat`: it streams each file and exits with 1 if a file is missing. */
 const CAT_IN_NODE = `const fs = require('fs'), piece = Buffer.alloc(65536);
 let code = 0;
 for (const path of process.argv.slice(1)) {
@@ -49,7 +52,10 @@ for (const path of process.argv.slice(1)) {
 }
 process.exit(code);`;
 
-/** A heap that its work needs: the container has a limit, and the probe in it needs most of that. */
+/**
+ * The reader shares the container's memory limit with the running probe, so its heap must stay
+ * small.
+ */
 const SMALL_HEAP_FLAGS = ['--max-old-space-size=16', '--max-semi-space-size=1'];
 
 const CAT_COMMANDS: Readonly<Record<ProcReader['program'], readonly string[]>> = {
@@ -61,10 +67,10 @@ export function isRunning(pod: PodObject | undefined): pod is PodObject {
   return pod?.status.phase === 'Running';
 }
 
-/** Phases in which no container can run. */
+/** Pod phases that mean that the server is down, unless a container reports that it is running. */
 const NOT_RUNNING: ReadonlySet<string> = new Set(['Pending', 'Failed', 'Succeeded']);
 
-/** What reads the tables of a pod each time that it is called. */
+/** Returns a function that reads the pod's socket tables each time it is called. */
 export async function createPodReader(
   dependencies: CollectDependencies,
   pod: PodObject | undefined,
@@ -85,7 +91,10 @@ export async function createPodReader(
     : () => readPod(dependencies, name, [added]);
 }
 
-/** How the pod's tables are read: by the `cat` of a container, and where none has it by the probe's Node.js. */
+/**
+ * Lists the containers to try. The probe's container comes last, because Node.js costs more than
+ * `cat`.
+ */
 function listReaders(pod: PodObject): ProcReader[] {
   const readers = listLongRunningContainers(pod).map(
     (one): ProcReader => ({ container: one.name, program: isProbeContainer(one) ? 'node' : 'cat' }),
@@ -94,8 +103,8 @@ function listReaders(pod: PodObject): ProcReader[] {
 }
 
 /**
- * Reads the tables and counters of a pod by the first of `readers` that can. All containers of a pod share one
- * network namespace, so any of them shows the same rows.
+ * Reads a pod's socket tables and counters with the first reader that works. All containers of a
+ * pod share one network namespace, so they all show the same sockets.
  */
 async function readPod(
   { kubectl, clock, wallClock }: CollectDependencies,
@@ -117,7 +126,7 @@ async function readPod(
     }
     reasons.push(`container ${container}: ${describeReadFailure(result, by)}`);
     failures.push(result.kind === 'failed' ? result.why : null);
-    // The right is missing for all containers alike, and a pod that does not answer will not for another.
+    // These failures affect the whole pod, so another container would fail in the same way.
     if (result.kind === 'failed' && ['forbidden', 'timeout', 'not-found'].includes(result.why))
       break;
   }
@@ -126,7 +135,10 @@ async function readPod(
   return { kind: 'failed', why, reason: reasons.join('; ') || 'no container of it runs' };
 }
 
-/** `cat` fails where one file is missing, as `tcp6` without IPv6, and prints the others. */
+/**
+ * If one file is missing, such as `tcp6` without IPv6, `cat` fails but still prints the other
+ * files.
+ */
 function isCompleteRead(result: KubectlResult, files: ReadonlyMap<ProcFile, Buffer>): boolean {
   if (!files.has('net/tcp')) return false;
   return result.kind === 'ok' || (result.why === 'failed' && files.has('net/snmp'));
@@ -137,15 +149,15 @@ function describeReadFailure(result: KubectlResult, by: ProcReader['program']): 
   return result.why === 'no-such-program' ? `it has no ${by}` : result.reason;
 }
 
-/** How long the added container stays running, in seconds: it does nothing, and cannot be taken out again. */
+/** An ephemeral container cannot be removed, so it exits by itself after this time. */
 const SLEEP_SECONDS = 600;
 const START_MS = 30_000;
 const POLL_MS = 500;
 const PREFIX = 'quorum-probe-reader-';
 
 /**
- * Adds an ephemeral container to a pod and waits until it runs, or takes one that was added before. A text says why
- * there is none. The project's own image has no `cat` and no `sleep`, and Node.js in their place.
+ * Adds an ephemeral container to a pod and waits until it runs, or reuses an earlier one. Returns
+ * an error message on failure. The probe's own image uses Node.js in place of `cat` and `sleep`.
  */
 export async function startDebugContainer(
   dependencies: CollectDependencies,
@@ -167,7 +179,8 @@ export async function startDebugContainer(
     ? [NODE, ...SMALL_HEAP_FLAGS, '-e', `setTimeout(() => {}, ${SLEEP_SECONDS * 1_000})`]
     : ['sleep', String(SLEEP_SECONDS)];
   const reasons = new Set<string>();
-  // Under a policy of restricted pods only the first is admitted; an image that runs as root starts with the second alone.
+  // The restricted Pod Security level admits only the first profile, but an image that runs as root
+  // needs the second.
   for (const profile of ['restricted', 'baseline']) {
     const container = `${PREFIX}${by}-${randomBytes(3).toString('hex')}`;
     const options = [`--image=${image}`, `--container=${container}`, `--profile=${profile}`];
@@ -183,7 +196,7 @@ export async function startDebugContainer(
   return `no ephemeral container of ${sanitizeLine(image)} could be started: ${[...reasons].join('; ')}`;
 }
 
-/** Waits until a container runs; resolves to `null` then, and else to why it does not. */
+/** Resolves to null when the container runs, or to an error message if it cannot start. */
 async function waitForContainer(
   { kubectl, clock, delay }: CollectDependencies,
   pod: string,
@@ -203,7 +216,10 @@ async function waitForContainer(
   }
 }
 
-/** How each file begins (`net/ipv4/tcp_ipv4.c`, `net/ipv6/tcp_ipv6.c`, `net/ipv4/proc.c`), as no line of another does. */
+/**
+ * The unique first characters of each file (`net/ipv4/tcp_ipv4.c`, `net/ipv6/tcp_ipv6.c`,
+ * `net/ipv4/proc.c`).
+ */
 const FILE_HEADERS: Readonly<Record<ProcFile, string>> = {
   'net/tcp': '  sl  local_address rem_address',
   'net/tcp6': '  sl  local_address                         remote_address',
@@ -212,7 +228,7 @@ const FILE_HEADERS: Readonly<Record<ProcFile, string>> = {
   version: 'Linux version ',
 };
 
-/** Parts what `cat` printed of several files by how each begins. */
+/** Splits the concatenated output of `cat` at the file headers. */
 function splitFiles(printed: Buffer): ReadonlyMap<ProcFile, Buffer> {
   const starts = PROC_FILES.map((file) => ({ file, at: printed.indexOf(FILE_HEADERS[file]) }))
     .filter(({ at }) => at >= 0)
@@ -222,10 +238,10 @@ function splitFiles(printed: Buffer): ReadonlyMap<ProcFile, Buffer> {
   );
 }
 
-/** The most rows kept of one pod's connections between members. */
+/** The maximum number of peer connections that are kept for one pod. */
 const MAX_ROWS = 4_096;
 
-/** The sockets that one read shows, as far as they are on these ports. */
+/** Parses the sockets on the watched ports. */
 export function parseSocketTable(
   files: ReadonlyMap<ProcFile, Buffer>,
   watched: WatchedPorts,

@@ -25,18 +25,18 @@ import {
   summarizeContainer,
 } from './pods.ts';
 
-/** The ensemble and the objects around it; `null` for those that could not be read. */
+/** The ensemble and its related objects. A field is null if the objects could not be read. */
 interface ClusterResources extends LocatedEnsemble {
   readonly profile: Profile;
   readonly services: readonly ServiceObject[] | null;
   readonly slices: readonly EndpointSliceObject[] | null;
   readonly budgets: readonly DisruptionBudgetObject[] | null;
   readonly policies: readonly PeerAuthenticationObject[] | null;
-  /** The minor release of Kubernetes. */
+  /** The minor version of Kubernetes. */
   readonly minor: number | null;
 }
 
-/** What is looked at, in the order in which it is told. */
+/** The checks, in the order in which their findings are reported. */
 const CHECKS: readonly ((resources: ClusterResources) => ResourceFinding | null)[] = [
   checkParallelGatedSet,
   checkMaxUnavailable,
@@ -48,7 +48,10 @@ const CHECKS: readonly ((resources: ClusterResources) => ResourceFinding | null)
   checkDisruptionBudget,
 ];
 
-/** What Services, ConfigMaps and disruption budgets say, as far as the rights go. Never rejects. */
+/**
+ * Checks the StatefulSet, Services, ConfigMaps and disruption budgets. Unreadable objects are
+ * reported as gaps.
+ */
 export async function checkResources(
   kubectl: Kubectl,
   located: LocatedEnsemble,
@@ -75,14 +78,16 @@ export async function checkResources(
   return { surroundings: CHECKS.flatMap((check) => check(resources) ?? []), gaps };
 }
 
-/** Some providers write `37+`. */
+/** Some providers add a suffix to the minor version, as in `37+`. */
 async function getKubernetesMinorVersion(kubectl: Kubectl): Promise<number | null> {
   const { out } = await kubectl.run(['get', '--raw', '/version'], CALL_LIMITS);
   const [, minor] = /"minor":\s*"(\d+)/.exec(out.toString()) ?? [];
   return minor === undefined ? null : Number(minor);
 }
 
-/** A warning unless it says otherwise; its headline is its summary too. */
+/**
+ * Creates a finding. The severity defaults to warning, and the summary defaults to the headline.
+ */
 function createResourceFinding(
   one: Omit<ResourceFinding, 'severity' | 'summary'> & Partial<ResourceFinding>,
 ): ResourceFinding {
@@ -90,11 +95,14 @@ function createResourceFinding(
   return { severity: 'warning', summary: `${first.toUpperCase()}${rest.join('')}.`, ...one };
 }
 
-/** From this minor release of Kubernetes on, a roll-out of a Parallel set deletes every old pod that is not available. */
+/**
+ * From Kubernetes 1.37, a rollout of a Parallel StatefulSet deletes all unavailable old pods at
+ * once.
+ */
 const FIRST_MINOR_THAT_DELETES_ALL = 37;
 
 function checkParallelGatedSet({ set, pods, minor }: ClusterResources): ResourceFinding | null {
-  // Native sidecars stand among the init containers.
+  // Native sidecars are listed among the init containers.
   const isGated = pods.some(({ spec: { containers, initContainers } }) =>
     [...(initContainers ?? []), ...containers].some(
       (one) => isProbeContainer(one) && Boolean(one.readinessProbe),
@@ -134,7 +142,7 @@ function checkMaxUnavailable({ set }: ClusterResources): ResourceFinding | null 
   });
 }
 
-/** By the headless service that a StatefulSet names, its pods are found in DNS. */
+/** The pods of a StatefulSet have DNS names only if its headless Service exists. */
 function checkServiceExists({ set, services }: ClusterResources): ResourceFinding | null {
   const name = set?.spec.serviceName;
   if (!name || !services || services.some(({ metadata }) => metadata.name === name)) return null;
@@ -165,10 +173,10 @@ function checkPublishNotReadyAddresses({
   });
 }
 
-/** The label by which an EndpointSlice names its service (`discovery.k8s.io/v1`). */
+/** The label that links an EndpointSlice to its Service (`discovery.k8s.io/v1`). */
 const SERVICE_LABEL = 'kubernetes.io/service-name';
 
-/** Members whose address the headless service does not publish, though they run. */
+/** Reports running members whose address is not an endpoint of the headless Service. */
 function checkPublishedMembers({ set, pods, slices }: ClusterResources): ResourceFinding | null {
   const name = set?.spec.serviceName;
   const own = (slices ?? []).filter(({ metadata }) => metadata.labels?.[SERVICE_LABEL] === name);
@@ -199,7 +207,7 @@ function hasSidecar(pod: PodObject): boolean {
   return listLongRunningContainers(pod).some(({ name }) => MESH_CONTAINERS.has(name));
 }
 
-/** Pods without a sidecar beside a policy that refuses plain text, also where no proxy can be asked. */
+/** Reports pods that have no mesh sidecar although a policy requires mutual TLS. */
 function checkStrictMtls({ pods, policies }: ClusterResources): ResourceFinding | null {
   const inside = pods.filter(hasSidecar);
   const outside = pods.filter((pod) => !hasSidecar(pod));
@@ -256,16 +264,16 @@ function checkDisruptionBudget({
   });
 }
 
-/** A variable that a shell or Kubernetes fills in, before or in a name, is not known here. */
+/** Matches `host:port`. It skips names that contain a variable, because the value is unknown. */
 const HOST_AND_PORT = /(?<![\w.${}()[\]:-])([A-Za-z0-9][A-Za-z0-9_.-]{0,252}):(\d{1,5})(?!\d)/g;
 
-/** Texts are of this length at most; a ConfigMap has a megabyte for all its keys. */
+/** Kubernetes limits a ConfigMap to 1 MiB. */
 const MAX_TEXT_LENGTH = 1_048_576;
 
 const MAX_NAMES_SHOWN = 3;
 const MAX_EVIDENCE_ROWS = 8;
 
-/** Hosts that are configured with a port between members, and that are no pod of the ensemble. */
+/** Reports configured peer addresses that match no pod of the ensemble. */
 function checkConfiguredNames(resources: ClusterResources): ResourceFinding | null {
   const { pods, configMaps, set, names, profile } = resources;
   const texts = [
@@ -306,7 +314,7 @@ function checkConfiguredNames(resources: ClusterResources): ResourceFinding | nu
   });
 }
 
-/** Why a name is none of a member of this ensemble; `null` where it is one, or may be. */
+/** Explains why a host name cannot belong to a member. Returns null if it can. */
 function explainUnknownName(
   name: string,
   { names, pods, set, services, namespace }: ClusterResources,
@@ -320,7 +328,7 @@ function explainUnknownName(
   const [label = '', domain, space] = name.toLowerCase().split('.');
   if (!names.includes(label)) {
     if (domain !== undefined) return domain === service ? `there is no pod ${label}` : null;
-    // A service of its own for each member is another way to name members.
+    // Some charts create one Service for each member and use its name.
     const isKnown = services === null || services.some(({ metadata }) => metadata.name === label);
     return isKnown ? null : 'no pod and no service has that name';
   }
