@@ -6,6 +6,9 @@ import { existsSync } from 'node:fs';
 import { cpus, release } from 'node:os';
 import { parseArgs } from 'node:util';
 import { BUILT_PROGRAM } from '../demo/agent.ts';
+import { measureAccuracy } from '../lab/accuracy/benchmark.ts';
+import { ACCURACY_FLAGS, ACCURACY_HELP, parseAccuracyOptions } from '../lab/accuracy/options.ts';
+import { formatSummary } from '../lab/accuracy/summary.ts';
 import { skipWithout } from '../support/tools.ts';
 import { openCrowd } from './crowd.ts';
 import { benchFleet } from './fleet.ts';
@@ -19,7 +22,7 @@ import { benchPage } from './page.ts';
 import { benchScan } from './scan.ts';
 import { measureTicks, tickTable } from './tick.ts';
 
-const PARTS = ['scan', 'tick', 'judge', 'idle', 'page', 'memory', 'fleet'] as const;
+const PARTS = ['scan', 'tick', 'judge', 'idle', 'page', 'memory', 'fleet', 'accuracy'] as const;
 const NEIGHBOUR_SOCKETS = 100_000;
 const NEIGHBOUR = 'neighbour of 100,000 sockets';
 const FULL = {
@@ -52,14 +55,17 @@ const QUICK: typeof FULL = {
 /** V8 tidies up after the start, and the agent learns what a scan costs. */
 const WARM_UP_MS = 15_000;
 
-const HELP = `npm run bench -- [--only scan,tick,judge,idle,page,memory,fleet] [--against MAIN] [--quick]
-  --only LIST     some parts only
+const HELP = `npm run bench -- [--only scan,tick,judge,idle,page,memory,fleet,accuracy] [--against MAIN] [--quick]
+  --only LIST     run only these parts; by default all but accuracy, which takes over an hour
   --against MAIN  another build's dist/main.js, whose memory is measured beside this one's
-  --quick         fewer rounds: shows that it works, its figures are not to be quoted`;
+  --quick         fewer rounds: shows that it works, its figures are not to be quoted
+
+${ACCURACY_HELP}`;
 
 const { values } = parseArgs({
   options: {
-    only: { type: 'string', default: PARTS.join(',') },
+    only: { type: 'string', default: PARTS.filter((part) => part !== 'accuracy').join(',') },
+    ...ACCURACY_FLAGS,
     quick: { type: 'boolean', default: false },
     against: { type: 'string' },
     help: { type: 'boolean', default: false },
@@ -81,6 +87,11 @@ if (values.help) {
 function whyNot(parts: ReadonlySet<string>): string | null {
   const unknown = [...parts].filter((part) => !PARTS.some((known) => known === part));
   if (unknown.length > 0) return `no part "${unknown.join(',')}"; there are ${PARTS.join(', ')}`;
+  try {
+    parseAccuracyOptions(values, values.quick);
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error);
+  }
   if (!existsSync(BUILT_PROGRAM)) return `there is no ${BUILT_PROGRAM}: run "npm run build" first`;
   return whyNoNamespaces() ?? (parts.has('memory') ? whyNoMemoryCgroup() : null);
 }
@@ -120,6 +131,10 @@ async function bench(parts: ReadonlySet<string>, plan: typeof FULL): Promise<voi
   if (parts.has('memory')) {
     const memory = await benchMemory(await releases(), plan.memory, values.against ?? null);
     say(`### Memory\n\n${memory}`);
+  }
+  if (parts.has('accuracy')) {
+    const results = await measureAccuracy(parseAccuracyOptions(values, values.quick));
+    say(`### Accuracy\n\n${formatSummary(results)}`);
   }
   if (parts.has('fleet')) {
     const missing = skipWithout('prometheus');

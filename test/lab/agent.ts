@@ -18,7 +18,7 @@ let staged: Promise<string> | undefined;
  * may read it: a checkout in a private directory must not matter. Gives the copy's directory.
  */
 export function stageAgent(): Promise<string> {
-  staged ??= stage(join(getWorkspace().directory, 'agent'));
+  staged ??= stageCheckout(ROOT, join(getWorkspace().directory, 'agent'));
   return staged;
 }
 
@@ -64,11 +64,12 @@ export function startAgent(
   });
 }
 
-async function stage(target: string): Promise<string> {
-  const listing = await run('npm', ['ls', '--prefix', ROOT, '--omit=dev', '--all', '--parseable']);
+/** Copies the built agent of the checkout at `root` to `target`, and returns `target`. */
+export async function stageCheckout(root: string, target: string): Promise<string> {
+  const listing = await run('npm', ['ls', '--prefix', root, '--omit=dev', '--all', '--parseable']);
   const packages = listing.split('\n').filter((path) => path.includes('/node_modules/'));
-  for (const path of [join(ROOT, 'dist'), join(ROOT, 'package.json'), ...packages]) {
-    const copy = join(target, relative(ROOT, path));
+  for (const path of [join(root, 'dist'), join(root, 'package.json'), ...packages]) {
+    const copy = join(target, relative(root, path));
     await mkdir(dirname(copy), { recursive: true });
     await cp(path, copy, { recursive: true });
   }

@@ -18,6 +18,8 @@ import {
 
 /** One container of a pod, which can end and start again. */
 export interface Container {
+  /** Null while the process is not running. */
+  readonly pid: number | null;
   start(): Promise<void>;
   /** Ends it and waits for the end; does nothing while it does not run. */
   stop(signal?: NodeJS.Signals): Promise<void>;
@@ -137,8 +139,15 @@ function buildAddressArguments(
 export function createContainer(launch: () => Promise<RunningProcess>): Container {
   let running: RunningProcess | null = null;
   return {
+    get pid() {
+      return running?.pid ?? null;
+    },
     async start() {
-      running = await launch();
+      const started = await launch();
+      running = started;
+      void started.ended.then(() => {
+        if (running === started) running = null;
+      });
     },
     async stop(signal) {
       await running?.stop(signal);

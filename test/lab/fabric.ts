@@ -1,3 +1,4 @@
+import { networkInterfaces } from 'node:os';
 import { run } from '../support/programs.ts';
 import { deleteNamespace, getWorkspace } from './workspace.ts';
 
@@ -49,8 +50,16 @@ const ADDRESSES = [
 ] as const;
 const NODE_ADDRESS = '10.96.0.1';
 
-/** Makes `size` pods; `label` tells several fabrics of one run apart. */
-export async function createFabric(label: string, size: number): Promise<Fabric> {
+/**
+ * Creates `size` pods and the router between them. `label` distinguishes the fabrics of one run.
+ * With `inOwnNamespace`, this process's network namespace becomes the router's, so the process can
+ * connect to the pods directly. The process must then have been started by `unshare --net`.
+ */
+export async function createFabric(
+  label: string,
+  size: number,
+  { inOwnNamespace = false } = {},
+): Promise<Fabric> {
   const { namespace } = getWorkspace();
   const fabric = namespace(`${label}-fabric`);
   const pods = ADDRESSES.slice(0, size).map((address, index) => ({
@@ -59,7 +68,11 @@ export async function createFabric(label: string, size: number): Promise<Fabric>
     address,
     namespace: namespace(`${label}-${index}`),
   }));
-  await run('ip', ['netns', 'add', fabric]);
+  if (inOwnNamespace && Object.keys(networkInterfaces()).length > 0) {
+    throw new Error('this network namespace is in use: start the process with unshare --net');
+  }
+  const creation = inOwnNamespace ? ['attach', fabric, String(process.pid)] : ['add', fabric];
+  await run('ip', ['netns', ...creation]);
   await run(
     'ip',
     ['-n', fabric, '-batch', '-'],
@@ -136,7 +149,7 @@ function matchDirection(from: Pod, to: Pod): readonly string[] {
 }
 
 /** The fabric's end of a pod's cable. */
-function getInterfaceName(pod: Pod): string {
+export function getInterfaceName(pod: Pod): string {
   return `pod${pod.index}`;
 }
 

@@ -3,7 +3,7 @@
  * order (zookeeper-jute, `zookeeper.jute` and `Request`/`Reply` headers).
  */
 
-const OPERATIONS = { create: 1, setData: 5 } as const;
+const OPERATIONS = { create: 1, getData: 4, setData: 5, reconfig: 16, closeSession: -11 } as const;
 /** World, anyone, all permissions. */
 const OPEN_ACL = Buffer.concat([int(1), int(31), text('world'), text('anyone')]);
 const ANY_VERSION = -1;
@@ -21,13 +21,35 @@ export function encodeConnect(sessionTimeoutMs: number): Buffer {
   return frame(int(0), long(0n), int(sessionTimeoutMs), ...noSession, Buffer.from([0]));
 }
 
-export function encodeCreate(xid: number, path: string): Buffer {
+export function encodeCreate(xid: number, path: string, data = ''): Buffer {
   const persistent = int(0);
-  return frame(int(xid), int(OPERATIONS.create), text(path), text(''), OPEN_ACL, persistent);
+  return frame(int(xid), int(OPERATIONS.create), text(path), text(data), OPEN_ACL, persistent);
 }
 
 export function encodeSetData(xid: number, path: string, data: string): Buffer {
   return frame(int(xid), int(OPERATIONS.setData), text(path), text(data), int(ANY_VERSION));
+}
+
+export function encodeGetData(xid: number, path: string): Buffer {
+  const noWatch = Buffer.from([0]);
+  return frame(int(xid), int(OPERATIONS.getData), text(path), noWatch);
+}
+
+/** Encodes a non-incremental reconfiguration to the given `server.N=` lines. */
+export function encodeReconfig(xid: number, servers: readonly string[]): Buffer {
+  const absent = int(-1);
+  return frame(
+    int(xid),
+    int(OPERATIONS.reconfig),
+    absent,
+    absent,
+    text(servers.join(',')),
+    long(-1n),
+  );
+}
+
+export function encodeCloseSession(xid: number): Buffer {
+  return frame(int(xid), int(OPERATIONS.closeSession));
 }
 
 /** Splits whole records off the front of what has arrived; the rest waits for more. */

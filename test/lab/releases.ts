@@ -10,6 +10,6 @@ export async function selectReleases(): Promise<readonly Release[]> {
     : [DEBIAN];
 }
 
-async function fetchNewestRelease(): Promise<Release> {
+export async function fetchNewestRelease(): Promise<Release> {
   return { version: VERSION, classPath: await fetchPinnedJars('newest', VERSION) };
 }

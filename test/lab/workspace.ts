@@ -90,6 +90,8 @@ function listNamespaces(): string[] {
 }
 
 function killProcess(pid: number): void {
+  // An accuracy scenario runs inside its own fabric's namespace.
+  if (pid === process.pid) return;
   try {
     process.kill(pid, 'SIGKILL');
   } catch {

@@ -1,16 +1,14 @@
 /**
- * Writes to the ensemble without end, as an impatient client does, and prints the time of each
- * acknowledged write: `writer.ts PORT ADDRESS… [--bytes=N] [--pause-ms=N]`. When a server fails it, the next one
- * is tried.
+ * Usage: `writer.ts PORT ADDRESS… [--bytes=N] [--pause-ms=N]`. Writes to the ensemble until it is
+ * killed, and prints the time of each acknowledged write. After a failure it tries the next server.
  */
-import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { encodeConnect, encodeCreate, encodeSetData, readReply, takeRecords } from './jute.ts';
+import { encodeCreate, encodeSetData } from './jute.ts';
+import { openSession } from './zookeeper-client.ts';
 
 const PATH = '/lab-writer';
-const SESSION_MS = 6000;
-const PATIENCE_MS = 2000;
+const TIMEOUT_MS = 2000;
 const PAUSE_MS = 50;
 
 const { values, positionals } = parseArgs({
@@ -25,52 +23,21 @@ const bytes = Number(values.bytes);
 const pauseMs = Number(values['pause-ms']);
 
 for (let turn = 0; ; turn++) {
-  const socket = connect({ host: addresses[turn % addresses.length] ?? '', port: Number(port) });
+  await writeUntilFailure(addresses[turn % addresses.length] ?? '').catch(() => sleep(PAUSE_MS));
+}
+
+async function writeUntilFailure(host: string): Promise<never> {
+  const session = await openSession(host, Number(port), TIMEOUT_MS);
   try {
-    await write(socket);
-  } catch {
-    await sleep(PAUSE_MS);
+    await session.request((xid) => encodeCreate(xid, PATH));
+    for (;;) {
+      const data = String(Date.now()).padEnd(bytes, '.');
+      const error = await session.request((xid) => encodeSetData(xid, PATH, data));
+      if (error !== 0) throw new Error(`the write failed with error ${error}`);
+      console.log(Date.now());
+      if (pauseMs > 0) await sleep(pauseMs);
+    }
   } finally {
-    socket.destroy();
+    session.destroy();
   }
-}
-
-/** Writes until the server fails. */
-async function write(socket: Socket): Promise<never> {
-  const records = recordsOf(socket);
-  await exchange(socket, records, encodeConnect(SESSION_MS));
-  await exchange(socket, records, encodeCreate(1, PATH));
-  for (let xid = 2; ; xid++) {
-    const record = await exchange(
-      socket,
-      records,
-      encodeSetData(xid, PATH, String(Date.now()).padEnd(bytes, '.')),
-    );
-    const reply = readReply(record);
-    if (reply?.xid !== xid || reply.error !== 0) throw new Error('not written');
-    console.log(Date.now());
-    if (pauseMs > 0) await sleep(pauseMs);
-  }
-}
-
-async function exchange(
-  socket: Socket,
-  records: AsyncIterator<Buffer, undefined>,
-  request: Buffer,
-): Promise<Buffer> {
-  socket.write(request);
-  const { value } = await records.next();
-  if (value === undefined) throw new Error('closed');
-  return value;
-}
-
-async function* recordsOf(socket: Socket): AsyncGenerator<Buffer, undefined> {
-  socket.setTimeout(PATIENCE_MS, () => socket.destroy(new Error('silent')));
-  let waiting = Buffer.alloc(0);
-  for await (const chunk of socket) {
-    const { records, rest } = takeRecords(Buffer.concat([waiting, chunk]));
-    waiting = Buffer.from(rest);
-    yield* records;
-  }
-  return undefined;
 }

@@ -18,7 +18,11 @@ export interface Release {
 /** Debian's package, which names its dependencies in the jar's manifest. */
 export const DEBIAN: Release = {
   version: '3.8 (Debian)',
-  classPath: ['/usr/share/java/zookeeper.jar', '/usr/share/java/slf4j-simple.jar'],
+  classPath: [
+    '/usr/share/java/zookeeper.jar',
+    '/usr/share/java/slf4j-simple.jar',
+    '/usr/share/java/netty-codec.jar',
+  ],
 };
 
 export interface ServerOptions {
@@ -31,6 +35,8 @@ export interface ServerOptions {
   readonly jvm: readonly string[];
   /** The name or address of each member in `server.N`. */
   readonly getHost: (pod: Pod) => string;
+  /** Wraps the server's command, for example to preload a library. */
+  readonly within: (command: readonly string[]) => readonly string[];
 }
 
 export const DEFAULT_SERVER_OPTIONS: ServerOptions = {
@@ -39,18 +45,19 @@ export const DEFAULT_SERVER_OPTIONS: ServerOptions = {
   configuration: [],
   jvm: [],
   getHost: (pod) => pod.address,
+  within: (command) => command,
 };
 
 /** Writes one server's files; its data directory outlives restarts, as a volume does. */
 export async function prepareServer(
   directory: string,
   pod: Pod,
-  fabric: Fabric,
+  fabric: Pick<Fabric, 'pods'>,
   options: ServerOptions,
 ): Promise<void> {
   await mkdir(join(directory, 'data'), { recursive: true });
   await writeFile(join(directory, 'data', 'myid'), `${getServerId(pod)}\n`);
-  await writeFile(join(directory, 'zoo.cfg'), configuration(directory, pod, fabric, options));
+  await writeFile(join(directory, 'zoo.cfg'), renderConfig(directory, pod, fabric, options));
   for (const path of [directory, join(directory, 'data'), join(directory, 'data', 'myid')]) {
     await chown(path, UIDS.application, UIDS.application);
   }
@@ -65,6 +72,7 @@ export function startServer(directory: string, pod: Pod, options: ServerOptions)
     uid: UIDS.application,
     workingDirectory: directory,
     logFile: join(directory, 'zookeeper.log'),
+    within: options.within,
     command: [
       'java',
       ...heap,
@@ -81,10 +89,10 @@ function getServerId(pod: Pod): number {
   return pod.index + 1;
 }
 
-function configuration(
+function renderConfig(
   directory: string,
   pod: Pod,
-  fabric: Fabric,
+  fabric: Pick<Fabric, 'pods'>,
   options: ServerOptions,
 ): string {
   const lines = [

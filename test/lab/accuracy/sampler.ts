@@ -1,0 +1,121 @@
+import { appendFileSync } from 'node:fs';
+import { Agent, get } from 'node:http';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Report } from '../../../src/model/report.ts';
+import { AGENT_PORT } from '../agent.ts';
+import type { MemberHistory, Sample } from './score.ts';
+import { type LabMember, type MemberClient, PROBES, type ProbeName } from './types.ts';
+
+export const PROBE_PORTS = { gated: AGENT_PORT, passive: AGENT_PORT + 1 } as const;
+
+/** A write that takes longer than this has failed. */
+export const WRITE_TIMEOUT_MS = 5000;
+/** Either verdict is defensible for a member whose writes are slower than this. */
+const SLOW_WRITE_MS = 2000;
+/** The `timeoutSeconds` and `periodSeconds` of the gate's readinessProbe. */
+export const CHECK_TIMEOUT_MS = 2000;
+const CHECK_INTERVAL_MS = 1000;
+
+/** Records one member's writes, checks and reports until the process exits. */
+export interface Sampler extends MemberHistory {
+  readonly member: LabMember;
+  readonly reports: Readonly<Record<ProbeName, readonly Sample<Report>[]>>;
+  /** Suspends the writer. The result of the first write afterwards also stands for the pause. */
+  pauseWrites(durationMs: number): Promise<void>;
+}
+
+const keepAlive = new Agent({ keepAlive: true });
+
+export function queryProbe(
+  { pod }: LabMember,
+  probe: ProbeName,
+  path: string,
+): Promise<{ ok: boolean; body: string }> {
+  return new Promise((resolve, reject) => {
+    const request = get(
+      {
+        host: pod.address,
+        port: PROBE_PORTS[probe],
+        path,
+        agent: keepAlive,
+        timeout: CHECK_TIMEOUT_MS,
+      },
+      (response) =>
+        text(response).then((body) => resolve({ ok: response.statusCode === 200, body }), reject),
+    );
+    request.on('timeout', () => request.destroy(new Error(`${path} timed out`)));
+    request.on('error', reject);
+  });
+}
+
+export function startSampler(member: LabMember, client: MemberClient, intervalMs = 500): Sampler {
+  const checks: Record<string, Sample[]> = {};
+  for (const probe of PROBES) {
+    checks[probe] = sample(intervalMs, () =>
+      queryProbe(member, probe, '/readyz').then(
+        ({ ok }) => ok,
+        () => false,
+      ),
+    );
+  }
+  for (const [name, check] of Object.entries(client.checks)) {
+    checks[name] = sample(CHECK_INTERVAL_MS, () => attempt(check(), CHECK_TIMEOUT_MS));
+  }
+
+  let pause: Promise<void> | null = null;
+  const writes = sample(intervalMs, async () => {
+    if (pause !== null) await Promise.all([client.disconnect?.(), pause]);
+    const startMs = Date.now();
+    if (!(await attempt(client.write(), WRITE_TIMEOUT_MS))) return false;
+    return Date.now() - startMs <= SLOW_WRITE_MS ? true : null;
+  });
+
+  return {
+    member,
+    writes,
+    checks,
+    reports: { passive: sampleReports(member, 'passive'), gated: sampleReports(member, 'gated') },
+    async pauseWrites(durationMs) {
+      pause = sleep(durationMs);
+      await pause;
+      pause = null;
+      const count = writes.length;
+      while (writes.length === count) await sleep(intervalMs);
+    },
+  };
+}
+
+function sampleReports(member: LabMember, probe: ProbeName): Sample<Report>[] {
+  return sample(CHECK_INTERVAL_MS, async () => {
+    const response = await queryProbe(member, probe, '/api/v1/report').catch(() => null);
+    if (!response?.ok) return undefined;
+    const report: Report = JSON.parse(response.body);
+    appendFileSync(join(member.directory, `${probe}-reports.jsonl`), `${JSON.stringify(report)}\n`);
+    return report;
+  });
+}
+
+/** Returns a list that grows with every measurement. A sample has the time at which it started. */
+function sample<Value>(
+  intervalMs: number,
+  measure: () => Promise<Value | undefined>,
+): Sample<Value>[] {
+  const samples: Sample<Value>[] = [];
+  const repeat = async (): Promise<void> => {
+    const atMs = Date.now();
+    const value = await measure();
+    if (value !== undefined) samples.push({ atMs, value });
+    setTimeout(repeat, Math.max(0, atMs + intervalMs - Date.now()));
+  };
+  void repeat();
+  return samples;
+}
+
+function attempt(result: Promise<boolean>, timeoutMs: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, timeoutMs, false);
+    result.then(resolve, () => resolve(false)).finally(() => clearTimeout(timer));
+  });
+}

@@ -1,0 +1,140 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { eventually } from '../../../support/eventually.ts';
+import type { Pod } from '../../fabric.ts';
+import {
+  DEBIAN,
+  DEFAULT_SERVER_OPTIONS,
+  PORTS,
+  prepareServer,
+  type Release,
+  startServer,
+} from '../../zookeeper.ts';
+import { disableSegmentationOffload } from '../network.ts';
+import type { EnsembleSpec, Lab, LabMember, MemberLocation } from '../types.ts';
+import { createClient, DEFAULT_WRITER, sendCommand, type WriterSettings } from './client.ts';
+
+export interface ZooKeeperOptions
+  extends Partial<Omit<EnsembleSpec, 'profile' | 'start' | 'createClient'>> {
+  readonly release?: Release;
+  /** Extra lines of zoo.cfg. */
+  readonly configuration?: readonly string[];
+  readonly jvm?: readonly string[];
+  /** Omits the server list, so that every server runs alone. */
+  readonly standalone?: boolean;
+  /** Returns the hosts in a member's `server.N` line. The default is the pod's address. */
+  readonly getHosts?: (pod: Pod) => readonly string[];
+  /** A command that the server's command is appended to, such as `env NAME=VALUE`. */
+  readonly wrapper?: readonly string[];
+}
+
+interface MemberSettings {
+  readonly writer: WriterSettings;
+  /** Extra JVM options for this server's next start. */
+  readonly jvm: string[];
+}
+
+export type ZooKeeperMember = LabMember & MemberSettings;
+
+export interface Roles {
+  readonly leader: ZooKeeperMember;
+  readonly follower: ZooKeeperMember;
+  readonly other: ZooKeeperMember;
+  readonly members: readonly ZooKeeperMember[];
+}
+
+const JVM_OPTIONS = [
+  '-XX:-UsePerfData',
+  // Otherwise every health check adds lines to the log.
+  '-Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.NIOServerCnxn=error',
+];
+
+export function formatServerLine(pod: Pod, { getHosts, observers }: ZooKeeperOptions = {}): string {
+  const addresses = (getHosts?.(pod) ?? [pod.address]).map(
+    (host) => `${host}:${PORTS.quorum}:${PORTS.election}`,
+  );
+  const type = observers?.includes(pod.index) ? ':observer' : '';
+  return `server.${pod.index + 1}=${addresses.join('|')}${type};${PORTS.client}`;
+}
+
+/** Returns the probe arguments that read the member list from the server's zoo.cfg. */
+export function useConfigFile({ directory }: MemberLocation): string[] {
+  return [`--members-file=${join(directory, 'zoo.cfg')}`];
+}
+
+export async function startMembers(
+  lab: Lab,
+  options: ZooKeeperOptions,
+): Promise<ZooKeeperMember[]> {
+  const {
+    size = 3,
+    initialSize = size,
+    release = DEBIAN,
+    observers = [],
+    configuration = [],
+    jvm = [],
+    wrapper = [],
+  } = options;
+  const settings: MemberSettings[] = [];
+  const getSettings = ({ index }: Pod): MemberSettings => {
+    settings[index] ??= { writer: { ...DEFAULT_WRITER }, jvm: [] };
+    return settings[index];
+  };
+  const members = await lab.start({
+    ...options,
+    profile: 'zookeeper',
+    size,
+    async prepare(location) {
+      const { directory, pod, fabric } = location;
+      const listed = options.standalone
+        ? []
+        : fabric.pods.slice(0, pod.index < initialSize ? initialSize : size);
+      await disableSegmentationOffload(pod);
+      await prepareServer(
+        directory,
+        pod,
+        { pods: [] },
+        {
+          ...DEFAULT_SERVER_OPTIONS,
+          observers,
+          configuration: [
+            '4lw.commands.whitelist=srvr,ruok',
+            ...configuration,
+            ...listed.map((member) => formatServerLine(member, options)),
+          ],
+        },
+      );
+      await options.prepare?.(location);
+    },
+    start: ({ directory, pod }) =>
+      startServer(directory, pod, {
+        ...DEFAULT_SERVER_OPTIONS,
+        release,
+        jvm: [...JVM_OPTIONS, ...jvm, ...getSettings(pod).jvm],
+        within: (command) => [...wrapper, ...command],
+      }),
+    createClient: (location) => createClient(location, getSettings(location.pod).writer),
+  });
+  // The lab recognizes members by identity, so they are extended rather than copied.
+  return members.map((member) => Object.assign(member, getSettings(member.pod)));
+}
+
+export async function startEnsemble(lab: Lab, options: ZooKeeperOptions = {}): Promise<Roles> {
+  return findRoles(await startMembers(lab, options));
+}
+
+export async function findRoles(members: readonly ZooKeeperMember[]): Promise<Roles> {
+  const leader = await eventually({
+    what: 'a leader',
+    withinMs: 30_000,
+    async ask() {
+      for (const member of members) {
+        if ((await sendCommand(member, 'srvr')).includes('Mode: leader')) return member;
+      }
+      return null;
+    },
+  });
+  const [follower, other] = members.filter((member) => member !== leader);
+  assert.ok(follower && other, 'the ensemble needs three members');
+  return { leader, follower, other, members };
+}

@@ -1,0 +1,64 @@
+/** Scenarios with unusual networks, and with policies that block the probe's own requests. */
+import { AGENT_PORT } from '../../agent.ts';
+import { PORTS } from '../../zookeeper.ts';
+import {
+  addIpv6Network,
+  addSecondNetwork,
+  filterAllTraffic,
+  filterPodTraffic,
+  getIpv6Address,
+  getSecondAddress,
+} from '../network.ts';
+import type { Lab, Scenario } from '../types.ts';
+import { startEnsemble, useConfigFile } from './ensemble.ts';
+import { NETWORK_CAUSES } from './random.ts';
+
+export const NETWORK_SCENARIOS: Readonly<Record<string, Scenario>> = {
+  async ipv6(lab) {
+    const { leader } = await startEnsemble(lab, {
+      prepare: addIpv6Network,
+      getHosts: (pod) => [`[${getIpv6Address(pod)}]`],
+      buildProbeArguments: useConfigFile,
+    });
+    await filterPodTraffic(leader, '-j DROP');
+    await lab.observe({ seconds: 30, victim: leader, causes: NETWORK_CAUSES });
+    await lab.recover();
+  },
+  async 'multi-address'(lab) {
+    const { leader } = await startEnsemble(lab, {
+      prepare: addSecondNetwork,
+      getHosts: (pod) => [pod.address, getSecondAddress(pod)],
+      jvm: ['-Dzookeeper.multiAddress.enabled=true'],
+      buildProbeArguments: useConfigFile,
+    });
+    await lab.observe({ label: 'healthy', seconds: 18 });
+    await filterAllTraffic(lab.fabric, '-d 10.96.0.0/16 -j DROP');
+    await lab.observe({
+      label: 'first network down',
+      seconds: 24,
+      victim: leader,
+      causes: NETWORK_CAUSES,
+    });
+    await lab.recover({ repair: false });
+  },
+  'policy-4888': (lab) => blockPorts(lab, [AGENT_PORT]),
+  'policy-4888-2181': (lab) => blockPorts(lab, [AGENT_PORT, PORTS.client]),
+  async 'no-whitelist'(lab) {
+    await startEnsemble(lab, { configuration: ['4lw.commands.whitelist=ruok'] });
+    await lab.observe({ seconds: 18 });
+  },
+};
+
+/** Imitates a NetworkPolicy. Some network plugins also apply a new policy to open connections. */
+async function blockPorts(lab: Lab, ports: readonly number[]): Promise<void> {
+  await startEnsemble(lab);
+  for (const [label, match] of Object.entries({
+    'new connections': '-p tcp --syn',
+    'all connections': '-p tcp',
+  })) {
+    for (const port of ports)
+      await filterAllTraffic(lab.fabric, `${match} --dport ${port} -j DROP`);
+    await lab.observe({ label, seconds: 22 });
+    await lab.recover({ repair: false });
+  }
+}
