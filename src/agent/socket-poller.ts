@@ -1,6 +1,6 @@
 import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../links/mesh.ts';
 import type { ScanReason } from '../model/agent-view.ts';
-import { NOTHING_ASKED } from '../model/evidence.ts';
+import { NO_QUERY_RESULTS } from '../model/evidence.ts';
 import { getErrorMessage } from '../model/format.ts';
 import type { Observation } from '../model/observation.ts';
 import type { Profile } from '../model/profile.ts';
@@ -31,7 +31,7 @@ export const EMPTY_CONTEXT: ObservationContext = {
   podAddresses: null,
   interfaces: [],
   node: null,
-  asked: NOTHING_ASKED,
+  asked: NO_QUERY_RESULTS,
   certificate: null,
   awakeSinceMs: null,
 };

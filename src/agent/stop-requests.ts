@@ -1,4 +1,4 @@
-import type { AskedEvidence, AskedMember } from '../model/evidence.ts';
+import type { QueryableMember, QueryResults } from '../model/evidence.ts';
 import type { Report, StoppingReport } from '../model/report.ts';
 import { decideStop, type StopDecision, type VoterSight } from '../quorum/stop-allowed.ts';
 
@@ -16,10 +16,10 @@ export interface StopAnswer {
 interface StopDependencies {
   readonly report: () => Report;
   readonly onReport: (listener: (report: Report) => void) => unknown;
-  readonly asked: () => AskedEvidence;
+  readonly asked: () => QueryResults;
   /** Whether this member has a vote. */
   readonly isVoter: () => boolean;
-  readonly otherMembers: () => readonly AskedMember[];
+  readonly otherMembers: () => readonly QueryableMember[];
   /** Puts the stop into the report. */
   readonly publish: (stopping: StoppingReport) => void;
   /** Milliseconds of a clock that never steps back. */
@@ -184,7 +184,7 @@ function measureTimeOutOfQuorum(
  * What is known of a member while this one is to stop. The probe of one that stops ends as well, while the others still
  * count its vote: until it answers again, it is on its way out.
  */
-function sightDuring(stop: Stop | null, name: string, asked: AskedEvidence): VoterSight {
+function sightDuring(stop: Stop | null, name: string, asked: QueryResults): VoterSight {
   const sight = sightOf(name, asked);
   if (stop === null) return sight;
   if (sight.kind !== 'answered') return stop.alsoStopping.get(name) ?? sight;
@@ -193,7 +193,7 @@ function sightDuring(stop: Stop | null, name: string, asked: AskedEvidence): Vot
   return sight;
 }
 
-function sightOf(name: string, { peers }: AskedEvidence): VoterSight {
+function sightOf(name: string, { peers }: QueryResults): VoterSight {
   const answer = peers?.answer.answers.get(name);
   if (answer?.kind === 'answered') {
     const { member, inQuorum, role, quorum, stopping } = answer.report;

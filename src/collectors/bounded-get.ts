@@ -2,7 +2,7 @@ import type { ClientRequest, IncomingMessage } from 'node:http';
 import { connect, isIP } from 'node:net';
 import type { Address } from '../model/socket.ts';
 import { http, loadHttps } from '../util/node-http.ts';
-import { boundedBuffer } from './bounded.ts';
+import { createBoundedBuffer } from './bounded.ts';
 
 /** TLS settings and credentials for an HTTP request. */
 export interface HttpClientConfig {
@@ -69,7 +69,7 @@ export function boundedGet(request: BoundedGet): Promise<GetResult> {
   const { timeoutMs, maxBytes } = request;
   return new Promise((resolve) => {
     const startedMs = performance.now();
-    const body = boundedBuffer(maxBytes);
+    const body = createBoundedBuffer(maxBytes);
     const outgoing = createRequest(request);
     const settle = (result: GetResult): void => {
       clearTimeout(deadline);

@@ -1,38 +1,38 @@
-const FIRST_BYTES = 4096;
+const INITIAL_BYTES = 4096;
 
 /**
  * Bytes gathered from a stranger: never more than `maxBytes`, however they are cut into pieces. They are in one buffer
  * that doubles: a list of the pieces would cost a sender of single bytes nothing, and this process a hundred for each.
  */
-export function boundedBuffer(maxBytes: number) {
-  let held = Buffer.allocUnsafe(Math.min(FIRST_BYTES, maxBytes));
+export function createBoundedBuffer(maxBytes: number) {
+  let buffer = Buffer.allocUnsafe(Math.min(INITIAL_BYTES, maxBytes));
   let used = 0;
   return {
     /** False, and nothing kept, once the limit would be passed. */
     add(chunk: Uint8Array): boolean {
       const needed = used + chunk.length;
       if (needed > maxBytes) {
-        held = Buffer.alloc(0);
+        buffer = Buffer.alloc(0);
         used = 0;
         return false;
       }
-      if (needed > held.length) {
-        const grown = Buffer.allocUnsafe(Math.min(maxBytes, Math.max(needed, held.length * 2)));
-        held.copy(grown, 0, 0, used);
-        held = grown;
+      if (needed > buffer.length) {
+        const grown = Buffer.allocUnsafe(Math.min(maxBytes, Math.max(needed, buffer.length * 2)));
+        buffer.copy(grown, 0, 0, used);
+        buffer = grown;
       }
-      held.set(chunk, used);
+      buffer.set(chunk, used);
       used = needed;
       return true;
     },
     size: () => used,
-    text: () => held.toString('utf8', 0, used),
+    text: () => buffer.toString('utf8', 0, used),
     /** A copy of what is held. */
-    bytes: (): Buffer => Buffer.from(held.subarray(0, used)),
+    bytes: (): Buffer => Buffer.from(buffer.subarray(0, used)),
   };
 }
 
-type NarrowJson =
+type BoundedJson =
   | { readonly kind: 'json'; readonly value: unknown }
   /** `tooLarge`: it may well be JSON, but holds more than is read. */
   | { readonly kind: 'refused'; readonly reason: string; readonly tooLarge: boolean };
@@ -41,8 +41,8 @@ type NarrowJson =
  * Parses a stranger's JSON of at most `maxValues`, all of them together. A quarter of a megabyte of `{},` costs several
  * megabytes once parsed, so the text is counted first.
  */
-export function parseNarrowJson(text: string, maxValues: number): NarrowJson {
-  if (valuesAtMost(text) > maxValues) {
+export function parseBoundedJson(text: string, maxValues: number): BoundedJson {
+  if (countValues(text) > maxValues) {
     const reason = `the answer has more than ${maxValues} values`;
     return { kind: 'refused', reason, tooLarge: true };
   }
@@ -63,22 +63,22 @@ const BACKSLASH = 0x5c;
  * Every value but the first follows a comma, an opening bracket or a key after an opening brace, none of
  * them within a string. Up to its first fault a text is read as `JSON.parse` reads it.
  */
-function valuesAtMost(text: string): number {
+function countValues(text: string): number {
   let values = 1;
-  for (let at = 0; at < text.length; at += 1) {
-    const code = text.charCodeAt(at);
-    if (code === QUOTE) at = endOfString(text, at);
+  for (let index = 0; index < text.length; index += 1) {
+    const code = text.charCodeAt(index);
+    if (code === QUOTE) index = findStringEnd(text, index);
     else if (code === COMMA || code === OPEN_BRACKET || code === OPEN_BRACE) values += 1;
   }
   return values;
 }
 
 /** Where the string that opens at `start` closes, or the text ends. */
-function endOfString(text: string, start: number): number {
-  for (let at = start + 1; at < text.length; at += 1) {
-    const code = text.charCodeAt(at);
-    if (code === QUOTE) return at;
-    if (code === BACKSLASH) at += 1;
+function findStringEnd(text: string, start: number): number {
+  for (let index = start + 1; index < text.length; index += 1) {
+    const code = text.charCodeAt(index);
+    if (code === QUOTE) return index;
+    if (code === BACKSLASH) index += 1;
   }
   return text.length;
 }

@@ -4,17 +4,17 @@ import type { Certificate } from '../model/report.ts';
 import { MAX_CONFIG_BYTES, readRegularFile } from '../util/regular-file.ts';
 
 /** A Secret that is renewed shows in its pods after a minute or two. */
-const EVERY_MS = 60_000;
+const RELOAD_INTERVAL_MS = 60_000;
 
 const PEM = /-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----/g;
 /** A subject is whatever its maker wrote: this much of it is shown. */
-const SUBJECT_CHARACTERS = 200;
+const MAX_SUBJECT_LENGTH = 200;
 
-export interface CertificateEdges {
+export interface CertificateDependencies {
   /** Milliseconds of a clock that never steps back. */
   readonly clock: () => number;
   /** Is told each time that the file cannot be read or understood. */
-  readonly onTrouble: (reason: string) => void;
+  readonly onError: (reason: string) => void;
 }
 
 /**
@@ -33,7 +33,7 @@ export async function readCertificate(path: string): Promise<Certificate> {
       `certificate file ${path} holds a private key; give a file with the certificate alone, such as tls.crt`,
     );
   }
-  const certificates = (text.match(PEM) ?? []).map((pem) => parsed(pem, path));
+  const certificates = (text.match(PEM) ?? []).map((pem) => parseCertificate(pem, path));
   const [first, ...others] = certificates;
   if (first === undefined) {
     throw new Error(
@@ -43,11 +43,11 @@ export async function readCertificate(path: string): Promise<Certificate> {
   return others.reduce((one, other) => (other.notAfter < one.notAfter ? other : one), first);
 }
 
-function parsed(pem: string, path: string): Certificate {
+function parseCertificate(pem: string, path: string): Certificate {
   try {
     const { subject, validFrom, validTo } = new X509Certificate(pem);
     return {
-      subject: (subject ?? '').replaceAll('\n', ', ').slice(0, SUBJECT_CHARACTERS),
+      subject: (subject ?? '').replaceAll('\n', ', ').slice(0, MAX_SUBJECT_LENGTH),
       notBefore: new Date(validFrom).toISOString(),
       notAfter: new Date(validTo).toISOString(),
     };
@@ -58,22 +58,22 @@ function parsed(pem: string, path: string): Certificate {
 }
 
 /** Follows a file. Rejects at the start where it cannot be read or understood. */
-export async function watchCertificate(path: string, { clock, onTrouble }: CertificateEdges) {
-  let known: Certificate | null = await readCertificate(path);
+export async function watchCertificate(path: string, { clock, onError }: CertificateDependencies) {
+  let current: Certificate | null = await readCertificate(path);
   let readMs = clock();
   return {
     /** The one that expires first; `null` while none is known. */
-    certificate: () => known,
+    certificate: () => current,
     /** Reads the file again if it is time. Never rejects. */
     async poll(): Promise<void> {
-      if (clock() - readMs < EVERY_MS) return;
+      if (clock() - readMs < RELOAD_INTERVAL_MS) return;
       readMs = clock();
       try {
-        known = await readCertificate(path);
+        current = await readCertificate(path);
       } catch (error) {
         // The one before may have been renewed since: what it says is no longer known.
-        known = null;
-        onTrouble(getErrorMessage(error));
+        current = null;
+        onError(getErrorMessage(error));
       }
     },
   };

@@ -8,7 +8,7 @@ import type { Address } from '../model/socket.ts';
 import { readInterfaceCounters } from '../sockets/proc.ts';
 
 /** What an interface is beside its counters, which change all the time. */
-type Listed = Pick<InterfaceReport, 'name' | 'addresses' | 'mtu' | 'state'>;
+type InterfaceInfo = Pick<InterfaceReport, 'name' | 'addresses' | 'mtu' | 'state'>;
 
 const NONE = { bytes: 0, errors: 0, drops: 0 };
 const NO_TRAFFIC = { receive: NONE, transmit: NONE };
@@ -19,18 +19,18 @@ export function watchInterfaces(
   sysRoot = '/sys',
 ) {
   /** Kept, as they hardly ever change and listing them takes longer than a look does. */
-  let listed: Listed[] | null = null;
+  let listed: InterfaceInfo[] | null = null;
 
-  function refresh(): Listed[] {
+  function refresh(): InterfaceInfo[] {
     listed = Object.entries(list()).flatMap(([name, infos = []]) => {
       const addresses = infos.filter(({ internal }) => !internal).map(({ address }) => address);
-      return addresses.length === 0 ? [] : [{ name, addresses, ...deviceOf(sysRoot, name) }];
+      return addresses.length === 0 ? [] : [{ name, addresses, ...readDeviceInfo(sysRoot, name) }];
     });
     return listed;
   }
 
   /** Node asks for them by netlink, which may be denied: then the table's own addresses have to do. */
-  function visible(): Listed[] {
+  function listOrEmpty(): InterfaceInfo[] {
     try {
       return listed ?? refresh();
     } catch {
@@ -43,19 +43,22 @@ export function watchInterfaces(
     refresh,
     /** The pod's addresses as they were last listed, loopback left out; `null` where it has none, or they cannot be listed. */
     addresses(): readonly Address[] | null {
-      const addresses = visible().flatMap((one) => one.addresses);
+      const addresses = listOrEmpty().flatMap((entry) => entry.addresses);
       return addresses.length === 0 ? null : addresses;
     },
     /** Interfaces that hold a pod address, with their counters of this moment. */
     interfaces(): InterfaceReport[] {
       const counters = readInterfaceCounters(procRoot);
-      return visible().map((one) => ({ ...one, ...(counters.get(one.name) ?? NO_TRAFFIC) }));
+      return listOrEmpty().map((entry) => ({
+        ...entry,
+        ...(counters.get(entry.name) ?? NO_TRAFFIC),
+      }));
     },
   };
 }
 
 /** MTU and state as sysfs has them (Documentation/ABI/testing/sysfs-class-net); not known where it is not mounted. */
-function deviceOf(sysRoot: string, name: string): Pick<Listed, 'mtu' | 'state'> {
+function readDeviceInfo(sysRoot: string, name: string): Pick<InterfaceInfo, 'mtu' | 'state'> {
   const read = (file: string): string => {
     try {
       return readFileSync(join(sysRoot, 'class/net', name, file), 'latin1').trim();

@@ -1,7 +1,7 @@
 import { readClientConfig } from '../config/web-config.ts';
 import { MAX_CONFIG_BYTES, readRegularFile } from '../util/regular-file.ts';
 import type { HttpClientConfig } from './bounded-get.ts';
-import { followFiles, pemText, type ReadText } from './followed-file.ts';
+import { type ReadText, readSecretText, watchFiles } from './file-watcher.ts';
 
 /**
  * Loads TLS settings and credentials from a file in Prometheus' HTTP client format, and reloads it
@@ -9,7 +9,7 @@ import { followFiles, pemText, type ReadText } from './followed-file.ts';
  */
 export function watchClientConfig(path: string, onError: (reason: string) => void) {
   const trouble = (reason: string) => onError(`peer client configuration: ${reason}`);
-  return followFiles((read) => loadClientConfig(path, read), { change() {}, trouble });
+  return watchFiles((read) => loadClientConfig(path, read), { change() {}, error: trouble });
 }
 
 /** Reads a client configuration file and the certificates and password that it references. */
@@ -20,7 +20,7 @@ export async function loadClientConfig(
   const { tls, basicAuth } = readClientConfig(path, await read(path, MAX_CONFIG_BYTES));
   const pems = [tls?.ca, tls?.cert, tls?.key, basicAuth?.password];
   const [ca, cert, key, password = ''] = await Promise.all(
-    pems.map((pem) => (pem == null ? undefined : pemText(pem, read))),
+    pems.map((pem) => (pem == null ? undefined : readSecretText(pem, read))),
   );
   return {
     tls: tls && { ca, cert, key, serverName: tls.serverName, isUnverified: tls.isUnverified },

@@ -1,4 +1,4 @@
-import type { MemberReport, PeerAnswer, Understood } from '../model/evidence.ts';
+import type { MemberReport, PartialList, PeerResponse } from '../model/evidence.ts';
 import { LINK_STATES, MESH_KINDS } from '../model/link.ts';
 import type { Address } from '../model/socket.ts';
 import {
@@ -8,9 +8,9 @@ import {
   STOP_STATES,
   VERDICTS,
 } from '../model/vocabulary.ts';
-import { parseNarrowJson } from './bounded.ts';
+import { parseBoundedJson } from './bounded.ts';
 import { boundedGet, type HttpClientConfig } from './bounded-get.ts';
-import { field, listField } from './json-fields.ts';
+import { getField, getList } from './json-fields.ts';
 
 /** The address of another member's probe. */
 interface PeerTarget {
@@ -33,8 +33,8 @@ export async function queryPeers(
   targets: readonly PeerTarget[],
   limits = PEER_LIMITS,
   client?: HttpClientConfig,
-): Promise<ReadonlyMap<string, PeerAnswer>> {
-  const answers = new Map<string, PeerAnswer>();
+): Promise<ReadonlyMap<string, PeerResponse>> {
+  const answers = new Map<string, PeerResponse>();
   const waiting = targets.values();
   const runWorker = async (): Promise<void> => {
     for (const target of waiting) answers.set(target.name, await queryPeer(target, limits, client));
@@ -47,7 +47,7 @@ async function queryPeer(
   { name, address: host, port }: PeerTarget,
   { timeoutMs, maxBytes }: typeof PEER_LIMITS,
   client: HttpClientConfig | undefined,
-): Promise<PeerAnswer> {
+): Promise<PeerResponse> {
   const path = '/api/v1/report';
   const got = await boundedGet({ host, name, port, path, client, timeoutMs, maxBytes });
   if (got.kind === 'body') return readReport(got.text, got.elapsedMs);
@@ -59,8 +59,8 @@ const MAX_REPORT_VALUES = 8_192;
 const MAX_REPORT_ENTRIES = 256;
 
 /** Parses the response body of a peer's probe. */
-export function readReport(text: string, rttMs: number): PeerAnswer {
-  const json = parseNarrowJson(text, MAX_REPORT_VALUES);
+export function readReport(text: string, rttMs: number): PeerResponse {
+  const json = parseBoundedJson(text, MAX_REPORT_VALUES);
   if (json.kind === 'refused') return { kind: 'invalid', reason: json.reason };
   const read = readMemberReport(json.value);
   switch (read.kind) {
@@ -95,28 +95,28 @@ type ReadMemberReport =
  * each field is read separately, and a missing or unrecognized value becomes unknown.
  */
 export function readMemberReport(value: unknown): ReadMemberReport {
-  const version = readCount(field(value, 'schemaVersion'));
+  const version = readCount(getField(value, 'schemaVersion'));
   if (version === null) return { kind: 'none' };
   const schema = version === SCHEMA_VERSION ? 'same' : 'other';
   const report: MemberReport = {
     schema,
-    at: readText(field(value, 'at'), MAX_TIME_LENGTH),
+    at: readText(getField(value, 'at'), MAX_TIME_LENGTH),
     member: {
-      name: readText(field(value, 'member', 'name'), MAX_NAME_LENGTH),
-      addresses: readAddresses(field(value, 'member')),
+      name: readText(getField(value, 'member', 'name'), MAX_NAME_LENGTH),
+      addresses: readAddresses(getField(value, 'member')),
     },
-    role: readEnum(field(value, 'role'), MEMBER_ROLES) ?? 'unknown',
-    inQuorum: readBoolean(field(value, 'inQuorum')),
-    ready: readBoolean(field(value, 'ready')),
-    verdict: readEnum(field(value, 'verdict'), VERDICTS) ?? 'unknown',
-    stopping: readEnum(field(value, 'stopping', 'state'), STOP_STATES),
+    role: readEnum(getField(value, 'role'), MEMBER_ROLES) ?? 'unknown',
+    inQuorum: readBoolean(getField(value, 'inQuorum')),
+    ready: readBoolean(getField(value, 'ready')),
+    verdict: readEnum(getField(value, 'verdict'), VERDICTS) ?? 'unknown',
+    stopping: readEnum(getField(value, 'stopping', 'state'), STOP_STATES),
     quorum: {
-      size: readCount(field(value, 'quorum', 'size')),
-      votes: readCount(field(value, 'quorum', 'votes')),
+      size: readCount(getField(value, 'quorum', 'size')),
+      votes: readCount(getField(value, 'quorum', 'votes')),
     },
-    mesh: readEnum(field(value, 'mesh', 'kind'), MESH_KINDS),
-    links: readList(field(value, 'links'), schema, readLink),
-    peers: readList(field(value, 'peers'), schema, readPeer),
+    mesh: readEnum(getField(value, 'mesh', 'kind'), MESH_KINDS),
+    links: readList(getField(value, 'links'), schema, readLink),
+    peers: readList(getField(value, 'peers'), schema, readPeer),
   };
   return hasKnownField(report) ? { kind: 'report', report } : { kind: 'not-understood' };
 }
@@ -140,7 +140,7 @@ function readList<Entry>(
   value: unknown,
   schema: MemberReport['schema'],
   read: (value: unknown) => Entry | null,
-): Understood<Entry> {
+): PartialList<Entry> {
   const given: readonly unknown[] = Array.isArray(value) ? value : [];
   const entries = given
     .slice(0, MAX_REPORT_ENTRIES)
@@ -151,21 +151,21 @@ function readList<Entry>(
 }
 
 function readLink(value: unknown): MemberReport['links']['entries'][number] | null {
-  const role = readText(field(value, 'role'), MAX_NAME_LENGTH);
+  const role = readText(getField(value, 'role'), MAX_NAME_LENGTH);
   if (role === null) return null;
-  const state = readEnum(field(value, 'state'), LINK_STATES) ?? 'unknown';
-  return { role, peer: readText(field(value, 'peer'), MAX_NAME_LENGTH), state };
+  const state = readEnum(getField(value, 'state'), LINK_STATES) ?? 'unknown';
+  return { role, peer: readText(getField(value, 'peer'), MAX_NAME_LENGTH), state };
 }
 
 function readPeer(value: unknown): MemberReport['peers']['entries'][number] | null {
-  const name = readText(field(value, 'name'), MAX_NAME_LENGTH);
+  const name = readText(getField(value, 'name'), MAX_NAME_LENGTH);
   return name === null
     ? null
-    : { name, addresses: readAddresses(value), reach: readEnum(field(value, 'reach'), REACHES) };
+    : { name, addresses: readAddresses(value), reach: readEnum(getField(value, 'reach'), REACHES) };
 }
 
 function readAddresses(value: unknown): string[] {
-  return listField(value, 'addresses')
+  return getList(value, 'addresses')
     .map((address) => readText(address, MAX_ADDRESS_LENGTH))
     .filter((address) => address !== null);
 }

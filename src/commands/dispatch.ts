@@ -90,7 +90,7 @@ async function loadSchema(name: SchemaName): Promise<unknown> {
   } = await import('../model/report-schema.ts');
   switch (name) {
     case 'profile':
-      return (await import('../model/profile-schema.ts')).profileJsonSchema();
+      return (await import('../model/profile-schema.ts')).buildProfileJsonSchema();
     case 'hosts':
       return publishedSchema(hostsReportSchema);
     case 'ensemble':

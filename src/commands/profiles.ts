@@ -1,6 +1,6 @@
 import { stringify } from 'yaml';
-import { isProven, type Profile } from '../model/profile.ts';
-import { portsText } from '../profiles/index.ts';
+import { isTestedProfile, type Profile } from '../model/profile.ts';
+import { formatPorts } from '../profiles/index.ts';
 import { COLUMN_GAP, formatTable } from '../util/terminal.ts';
 import { wrapWithIndent } from '../util/text-layout.ts';
 
@@ -11,8 +11,8 @@ const MIN_DESCRIPTION_WIDTH = 30;
 export function formatProfilesTable(profiles: Iterable<Profile>, width: number): string {
   const rows = [...profiles].map((profile): readonly [string, string, string] => [
     profile.name,
-    portsText(new Map(profile.ports.map(({ role, ports }) => [role, ports]))) ?? '',
-    isProven(profile) ? profile.ready : `unproven, for observing only: ${profile.ready}`,
+    formatPorts(new Map(profile.ports.map(({ role, ports }) => [role, ports]))) ?? '',
+    isTestedProfile(profile) ? profile.ready : `unproven, for observing only: ${profile.ready}`,
   ]);
   const widest = (column: 0 | 1) => Math.max(...rows.map((row) => row[column].length));
   const lines =

@@ -1,4 +1,4 @@
-import { clientPort, type Profile, type QuorumRule } from '../model/profile.ts';
+import { getClientPort, type Profile, type QuorumRule } from '../model/profile.ts';
 import { profileSchema } from '../model/profile-schema.ts';
 import { isRecord, parseYamlFile } from './config-file.ts';
 import { didYouMean, quote, UsageError } from './usage-error.ts';
@@ -44,7 +44,7 @@ function checkConsistency(profile: Profile): void {
   if (twice !== undefined)
     throw new UsageError(`ports: two entries have the role ${quote(twice)}; rename one`);
   checkPorts(profile, new Map());
-  if (profile.ownWord !== null && clientPort(profile) === null) {
+  if (profile.ownWord !== null && getClientPort(profile) === null) {
     throw new UsageError(
       `ownWord: ${profile.ownWord} is asked on the client port, and no port has links of kind clients; write null`,
     );

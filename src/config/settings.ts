@@ -8,7 +8,7 @@ import type {
   SocketSourceName,
 } from '../model/settings.ts';
 import { ONE_SHOT_SETTINGS } from '../model/settings.ts';
-import { type PortOverride, withPorts } from '../profiles/index.ts';
+import { overridePorts, type PortOverride } from '../profiles/index.ts';
 import { parsePodIdentity, resolveEnsemble } from './ensemble.ts';
 import {
   ENSEMBLE_OPTIONS,
@@ -198,7 +198,7 @@ function resolveSharedSettings(
   return {
     evaluation: {
       ...parseOptions(settings, READINESS_OPTIONS),
-      profile: ports === null ? profile : withPorts(profile, ports),
+      profile: ports === null ? profile : overridePorts(profile, ports),
       ensemble,
       podName,
       identity,

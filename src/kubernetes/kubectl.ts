@@ -1,6 +1,6 @@
 import { type ChildProcess, type ChildProcessByStdio, execFile, spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
-import { boundedBuffer } from '../collectors/bounded.ts';
+import { createBoundedBuffer } from '../collectors/bounded.ts';
 import { sanitizeLine } from '../util/terminal.ts';
 import { parseObjectList } from './objects.ts';
 
@@ -194,7 +194,10 @@ function forward(
   timeoutMs: number,
 ): Promise<PortForward | string> {
   return new Promise((resolve) => {
-    const [printed, words] = [boundedBuffer(MAX_STDERR_BYTES), boundedBuffer(MAX_STDERR_BYTES)];
+    const [printed, words] = [
+      createBoundedBuffer(MAX_STDERR_BYTES),
+      createBoundedBuffer(MAX_STDERR_BYTES),
+    ];
     const close = (): void => void child.kill('SIGKILL');
     const fail = (reason: string): void => {
       clearTimeout(deadline);

@@ -7,7 +7,7 @@ import type {
   MeshKind,
   ServerSockets,
 } from '../model/link.ts';
-import { isPeerPort, type Profile, peerPorts } from '../model/profile.ts';
+import { isPeerPort, listPeerPorts, type Profile } from '../model/profile.ts';
 import {
   type Address,
   type Coverage,
@@ -50,7 +50,7 @@ export function foldSockets(table: SocketTable, options: FoldOptions): ServerSoc
   const podIsLoopback = podAddresses.some(isLoopback);
   const isOwn = (address: Address): boolean =>
     own.has(address) || (isLoopback(address) && !podIsLoopback);
-  const plain = { table, profile, watchedPorts, peerPorts: new Set(peerPorts(profile)) };
+  const plain = { table, profile, watchedPorts, peerPorts: new Set(listPeerPorts(profile)) };
   const unmeshed = { ...plain, own, isOwn, memberAddresses };
   const mesh = detectMesh(unmeshed, options.mesh, options.wasPassthrough);
   const reading = { ...unmeshed, mesh };

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { PROBE_ANSWERS } from './evidence.ts';
+import { PEER_RESPONSE_KINDS } from './evidence.ts';
 import { MEMBER_ROLES, REACHES, VERDICTS } from './vocabulary.ts';
 
 const oneOf = z.enum;
@@ -56,7 +56,7 @@ const member = z.strictObject({
   self: flag.describe('Whether it is this member.'),
   voter: flag.describe('False for one that is configured as an observer.'),
   pod: nullableText.describe('Its pod, as its own probe names it; null without a report.'),
-  probe: oneOf(['self', ...PROBE_ANSWERS]).describe(
+  probe: oneOf(['self', ...PEER_RESPONSE_KINDS]).describe(
     'How asking its probe ended; `self`: not asked.',
   ),
   rttMs: ms.nullable().describe('Round-trip time of the answer.'),

@@ -11,33 +11,33 @@ import {
 } from './vocabulary.ts';
 
 /** What a stranger may have written is made fit for a terminal as it is read. */
-export const words = z
+export const printableText = z
   .string()
   .max(8_192)
   .transform((text) => text.replace(/\p{C}/gu, '?'));
-export const lines = z.array(words).max(512);
-export const address = z.string().regex(/^[0-9a-fA-F:.]{2,45}$/);
-export const count = z.int().nonnegative();
+export const printableLines = z.array(printableText).max(512);
+export const addressSchema = z.string().regex(/^[0-9a-fA-F:.]{2,45}$/);
+export const countSchema = z.int().nonnegative();
 const port = z.int().min(0).max(65_535);
 
 /** What a server reports on itself in answer to `srvr`. */
-const servingAnswer = z.strictObject({
+const servingResponseSchema = z.strictObject({
   kind: z.literal('serving'),
   mode: z.enum(SERVER_MODES),
   /** Release only, such as `3.8.4`: without the commit, fit for a label. */
-  version: words,
+  version: printableText,
   /** Last transaction processed, `0x` and up to 16 hexadecimal digits. */
-  zxid: words,
-  outstanding: count,
-  connections: count,
-  nodeCount: count,
+  zxid: printableText,
+  outstanding: countSchema,
+  connections: countSchema,
+  nodeCount: countSchema,
   latencyMs: z.strictObject({ min: z.number(), avg: z.number(), max: z.number() }),
-  received: count,
-  sent: count,
+  received: countSchema,
+  sent: countSchema,
 });
 
-export const srvrAnswer = z.discriminatedUnion('kind', [
-  servingAnswer,
+export const srvrResponseSchema = z.discriminatedUnion('kind', [
+  servingResponseSchema,
   z.strictObject({ kind: z.literal('not-serving') }),
   z.strictObject({ kind: z.literal('not-whitelisted') }),
   z.strictObject({
@@ -51,18 +51,18 @@ export const srvrAnswer = z.discriminatedUnion('kind', [
       'not-understood',
       'unreachable',
     ]),
-    detail: words,
+    detail: printableText,
   }),
 ]);
 
 /** How the mesh's proxy hands a port's inbound connections to the application. */
 const delivery = z.union([
   /** To 127.0.0.1 or ::1, where a listener on the pod's address alone is not found. */
-  z.strictObject({ kind: z.literal('loopback'), address, port }),
+  z.strictObject({ kind: z.literal('loopback'), address: addressSchema, port }),
   /** To a fixed address of the pod. */
-  z.strictObject({ kind: z.literal('fixed-address'), address, port }),
+  z.strictObject({ kind: z.literal('fixed-address'), address: addressSchema, port }),
   /** To the address that was dialled; from 127.0.0.6 or ::6 where the proxy sets its source. */
-  z.strictObject({ kind: z.literal('original-destination'), source: address.nullable() }),
+  z.strictObject({ kind: z.literal('original-destination'), source: addressSchema.nullable() }),
   z.strictObject({
     kind: z.enum([
       /** To a unix socket of the pod. */
@@ -80,7 +80,7 @@ const delivery = z.union([
 ]);
 
 /** A resource of the mesh, such as a Sidecar. */
-const resource = z.strictObject({ namespace: words, name: words });
+const resource = z.strictObject({ namespace: printableText, name: printableText });
 
 const envoyPort = z.strictObject({
   delivery,
@@ -105,11 +105,11 @@ const envoyPort = z.strictObject({
 });
 
 /** What the mesh's proxy says of itself; a part that could not be had is `unknown` or `null`. */
-export const envoyAnswer = z.discriminatedUnion('kind', [
+export const envoyResponseSchema = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('answered'),
-    version: words.nullable(),
-    istioVersion: words.nullable(),
+    version: printableText.nullable(),
+    istioVersion: printableText.nullable(),
     /**
      * Whether the proxy names the pod's annotations, which leave ports out of the redirection. Istiod
      * itself does not read them: without them its word on a port may be of no effect.
@@ -122,51 +122,54 @@ export const envoyAnswer = z.discriminatedUnion('kind', [
       .transform((ports) => new Map(ports)),
     /** Connections to one peer that the proxy tried and failed to open: as many as it last showed, or showed at most. */
     connectFailures: z
-      .array(z.strictObject({ address, port, failures: count }))
+      .array(z.strictObject({ address: addressSchema, port, failures: countSchema }))
       .max(512)
       .nullable(),
     /** Parts that could not be had, and why. */
-    missing: lines,
+    missing: printableLines,
     /** Parts among them whose answer was too long to be read: it will be so the next time. */
     tooLong: z.array(z.enum(['listeners', 'clusters', 'peers'])).max(3),
   }),
-  z.strictObject({ kind: z.literal('failed'), reason: words }),
+  z.strictObject({ kind: z.literal('failed'), reason: printableText }),
 ]);
 
 /** The entries of a list that were understood; only where they are all does a missing one say anything. */
-const understood = <Entry extends z.ZodType>(entry: Entry) =>
+const definePartialList = <Entry extends z.ZodType>(entry: Entry) =>
   z.strictObject({ entries: z.array(entry).max(512), isWhole: z.boolean() });
 
 /**
  * What is taken from the report of another member's probe; whatever else it holds is left out. The probe
  * may be of another release: what is not understood is `null`, `unknown` or missing from a list.
  */
-export const memberReport = z.strictObject({
+export const memberReportSchema = z.strictObject({
   /** `other`: of another `schemaVersion`. What it says is shown, and no finding rests on it. */
   schema: z.enum(['same', 'other']),
   /** Tells one report of a peer from another. */
-  at: words.nullable(),
-  member: z.strictObject({ name: words.nullable(), addresses: z.array(words).max(64) }),
+  at: printableText.nullable(),
+  member: z.strictObject({
+    name: printableText.nullable(),
+    addresses: z.array(printableText).max(64),
+  }),
   role: z.enum(MEMBER_ROLES),
   inQuorum: z.boolean().nullable(),
   ready: z.boolean().nullable(),
   verdict: z.enum(VERDICTS),
   /** How far a stop of its server is that its container's hook has asked for; `null` for none, and not known. */
   stopping: z.enum(STOP_STATES).nullable(),
-  quorum: z.strictObject({ size: count.nullable(), votes: count.nullable() }),
+  quorum: z.strictObject({ size: countSchema.nullable(), votes: countSchema.nullable() }),
   mesh: z.enum(MESH_KINDS).nullable().default(null),
-  links: understood(
+  links: definePartialList(
     z.strictObject({
-      role: words,
+      role: printableText,
       /** `null` where it is hidden. */
-      peer: words.nullable(),
+      peer: printableText.nullable(),
       state: z.enum([...LINK_STATES, 'unknown']),
     }),
   ),
-  peers: understood(
+  peers: definePartialList(
     z.strictObject({
-      name: words,
-      addresses: z.array(words).max(64),
+      name: printableText,
+      addresses: z.array(printableText).max(64),
       /** `null` where the report does not say it, as one of an earlier release. */
       reach: z.enum(REACHES).nullable().default(null),
     }),

@@ -1,5 +1,9 @@
 import type * as z from 'zod';
-import type { envoyAnswer, memberReport, srvrAnswer } from './evidence-schema.ts';
+import type {
+  envoyResponseSchema,
+  memberReportSchema,
+  srvrResponseSchema,
+} from './evidence-schema.ts';
 import type { ServerEvidence } from './server-status.ts';
 import type { Address } from './socket.ts';
 import type { Immutable } from './vocabulary.ts';
@@ -7,26 +11,26 @@ import type { Immutable } from './vocabulary.ts';
 // The schema describes each field: what is saved of these answers is read by it.
 
 /** What a server answers to `srvr`. */
-export type SrvrAnswer = Immutable<z.infer<typeof srvrAnswer>>;
+export type SrvrResponse = Immutable<z.infer<typeof srvrResponseSchema>>;
 /** A complete answer. */
-export type SrvrText = Exclude<SrvrAnswer, { kind: 'failed' }>;
-export type ServingAnswer = Extract<SrvrAnswer, { kind: 'serving' }>;
-export type ServerMode = ServingAnswer['mode'];
-export type SrvrFailure = Extract<SrvrAnswer, { kind: 'failed' }>['reason'];
+export type ParsedSrvrResponse = Exclude<SrvrResponse, { kind: 'failed' }>;
+export type ServingResponse = Extract<SrvrResponse, { kind: 'serving' }>;
+export type ServerMode = ServingResponse['mode'];
+export type SrvrFailure = Extract<SrvrResponse, { kind: 'failed' }>['reason'];
 
 /** What is taken from the report of another member's probe. */
-export type MemberReport = Immutable<z.infer<typeof memberReport>>;
+export type MemberReport = Immutable<z.infer<typeof memberReportSchema>>;
 export type MemberPeer = MemberReport['peers']['entries'][number];
 
 /** The entries of a list that were understood. */
-export interface Understood<Entry> {
+export interface PartialList<Entry> {
   readonly entries: readonly Entry[];
   /** Whether these are all: only then does a missing entry say anything. */
   readonly isWhole: boolean;
 }
 
 /** How asking another member's probe ended. */
-export type PeerAnswer =
+export type PeerResponse =
   | { readonly kind: 'answered'; readonly rttMs: number; readonly report: MemberReport }
   /** A report of which nothing is understood: the network is proven, and nothing else. */
   | { readonly kind: 'not-understood'; readonly rttMs: number; readonly reason: string }
@@ -36,7 +40,7 @@ export type PeerAnswer =
   /** The question never left, or this process stood still while it waited. */
   | { readonly kind: 'not-asked'; readonly reason: string };
 
-export const PROBE_ANSWERS = [
+export const PEER_RESPONSE_KINDS = [
   'answered',
   'not-understood',
   'timeout',
@@ -45,32 +49,32 @@ export const PROBE_ANSWERS = [
   'http-error',
   'invalid',
   'not-asked',
-] as const satisfies readonly PeerAnswer['kind'][];
+] as const satisfies readonly PeerResponse['kind'][];
 
 /** What the mesh's proxy says of itself. */
-export type EnvoyAnswer = Immutable<z.infer<typeof envoyAnswer>>;
-type Answered = Extract<EnvoyAnswer, { kind: 'answered' }>;
-export type EnvoyPort = Answered['ports'] extends ReadonlyMap<number, infer Port> ? Port : never;
+export type EnvoyResponse = Immutable<z.infer<typeof envoyResponseSchema>>;
+type EnvoyStatus = Extract<EnvoyResponse, { kind: 'answered' }>;
+export type EnvoyPort = EnvoyStatus['ports'] extends ReadonlyMap<number, infer Port> ? Port : never;
 /** The questions to the proxy's admin after the first, which may each stay without an answer. */
-export type EnvoyPart = Answered['tooLong'][number];
-export type ConnectFailures = NonNullable<Answered['connectFailures']>[number];
+export type EnvoyPart = EnvoyStatus['tooLong'][number];
+export type ConnectFailures = NonNullable<EnvoyStatus['connectFailures']>[number];
 /** How the mesh's proxy hands a port's inbound connections to the application. */
 export type InboundDelivery = EnvoyPort['delivery'];
 export type InboundProtocol = EnvoyPort['protocol'];
-export type EnvoySending = EnvoyPort['sending'];
+export type OutboundTransport = EnvoyPort['sending'];
 export type MtlsMode = EnvoyPort['mtls'];
 export type LoopbackCause = EnvoyPort['causes'][number];
 /** A resource of the mesh, such as a Sidecar. */
 export type ResourceName = NonNullable<EnvoyPort['sidecar']>;
 
 /** One source's newest answer. Times are of the agent's steady clock. */
-export interface Asked<Answer> {
+export interface TimedResponse<Answer> {
   readonly answer: Answer;
   readonly atMs: number;
 }
 
 /** What asking one configured peer has shown so far. */
-export interface PeerMemory {
+export interface PeerQueryHistory {
   readonly lastAnswerMs: number | null;
   /** Time-outs in a row up to now, and when the first of them was asked. */
   readonly timeouts: number;
@@ -78,7 +82,7 @@ export interface PeerMemory {
 }
 
 /** How young the newest report of a peer is. Times are of the agent's steady clock. */
-export interface PeerSight {
+export interface PeerReportTiming {
   /** The report's own time, which tells it from the one before; `null` where it gives none. */
   readonly at: string | null;
   /** When the round of questions began in which it was last given. */
@@ -90,25 +94,30 @@ export interface PeerSight {
 }
 
 /** The peers' probes: newest answers by member name, and what came before of each voting peer. */
-export interface AskedPeers {
-  readonly answers: ReadonlyMap<string, PeerAnswer>;
-  readonly history: ReadonlyMap<string, PeerMemory>;
-  readonly sights: ReadonlyMap<string, PeerSight>;
+export interface PeerQueryResults {
+  readonly answers: ReadonlyMap<string, PeerResponse>;
+  readonly history: ReadonlyMap<string, PeerQueryHistory>;
+  readonly sights: ReadonlyMap<string, PeerReportTiming>;
 }
 
 /** Evidence beyond the socket table; a source that was not asked, or not yet, is `null`. */
-export interface AskedEvidence {
+export interface QueryResults {
   /** The local server's status, from `--ask server` or `--ask srvr`. */
   readonly server: ServerEvidence | null;
-  readonly srvr: Asked<SrvrAnswer> | null;
-  readonly envoy: Asked<EnvoyAnswer> | null;
-  readonly peers: Asked<AskedPeers> | null;
+  readonly srvr: TimedResponse<SrvrResponse> | null;
+  readonly envoy: TimedResponse<EnvoyResponse> | null;
+  readonly peers: TimedResponse<PeerQueryResults> | null;
 }
 
-export const NOTHING_ASKED: AskedEvidence = { server: null, srvr: null, envoy: null, peers: null };
+export const NO_QUERY_RESULTS: QueryResults = {
+  server: null,
+  srvr: null,
+  envoy: null,
+  peers: null,
+};
 
 /** A member whose probe is to be asked. */
-export interface AskedMember {
+export interface QueryableMember {
   readonly name: string;
   readonly addresses: readonly Address[];
   readonly voter: boolean;

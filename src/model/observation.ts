@@ -1,4 +1,4 @@
-import type { AskedEvidence } from './evidence.ts';
+import type { QueryResults } from './evidence.ts';
 import type { Names } from './names.ts';
 import type { Certificate, Counters, InterfaceReport, NodeLoad, ScanReport } from './report.ts';
 import type { Address, Kernel, SocketTable } from './socket.ts';
@@ -18,7 +18,7 @@ export interface Observation {
   readonly interfaces: readonly InterfaceReport[];
   /** How busy the machine under the pod is; `null` where it is not known. */
   readonly node: NodeLoad | null;
-  readonly asked: AskedEvidence;
+  readonly asked: QueryResults;
   /** The server's certificate that expires first; `null` where none was given, or none could be read. */
   readonly certificate: Certificate | null;
   readonly scan: ScanReport;

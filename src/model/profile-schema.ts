@@ -2,10 +2,10 @@ import * as z from 'zod';
 import { statusQuerySchema } from './status-query-schema.ts';
 
 const sentence = z.string('write a text').trim().min(1, 'is empty; write a text');
-const word = z
+const identifier = z
   .string('write a word')
   .regex(/^[a-z][a-z0-9-]{0,30}$/, 'write small letters, digits and dashes, a letter first');
-const yesOrNo = z.boolean('write true or false');
+const flag = z.boolean('write true or false');
 const linkCount = z
   .int('write a whole number of links')
   .min(1, 'write at least 1')
@@ -15,8 +15,8 @@ const milliseconds = z
   .min(1, 'write at least 1')
   .max(3_600_000, 'write at most 3600000');
 const optional = sentence.nullable().default(null);
-const oneOf = <const T extends readonly string[]>(words: T) =>
-  z.enum(words, `write one of ${words.join(', ')}`);
+const defineEnum = <const T extends readonly string[]>(values: T) =>
+  z.enum(values, `write one of ${values.join(', ')}`);
 
 const perPair = z
   .strictObject(
@@ -35,7 +35,7 @@ const links = z
     [
       z.strictObject({ kind: z.literal('clients') }),
       z.strictObject({ kind: z.literal('hub'), perPair }),
-      z.strictObject({ kind: z.literal('pairwise'), bothWays: yesOrNo, perPair }),
+      z.strictObject({ kind: z.literal('pairwise'), bothWays: flag, perPair }),
       z.strictObject({ kind: z.literal('short-lived') }),
     ],
     'write a kind: one of clients, hub, pairwise, short-lived',
@@ -51,7 +51,7 @@ const portNumber = z
 
 const heartbeat = z.strictObject(
   {
-    from: oneOf(['every-peer', 'some-peer']).describe(
+    from: defineEnum(['every-peer', 'some-peer']).describe(
       'Which peers send it: every-peer that this member is linked with, or some-peer of them, such as the leader.',
     ),
     everyMs: milliseconds.describe(
@@ -66,17 +66,21 @@ const heartbeat = z.strictObject(
 
 const port = z.strictObject(
   {
-    role: word.describe("The system's own name for it, used as metric label and check name."),
+    role: identifier.describe("The system's own name for it, used as metric label and check name."),
     ports: z
       .array(portNumber, 'write a list of port numbers, such as [2181]')
       .min(1, 'is empty; write the port numbers')
       .describe('Any of these is enough.'),
     // Followers dial a leader's port before it is open, which the proxies of a mesh turn into a new election.
-    listens: oneOf(['every-member', 'voters', 'leader', 'optional']).describe('Who listens there.'),
+    listens: defineEnum(['every-member', 'voters', 'leader', 'optional']).describe(
+      'Who listens there.',
+    ),
     links,
-    defaultBind: oneOf(['wildcard', 'pod', 'loopback']).describe('Where it listens by default.'),
+    defaultBind: defineEnum(['wildcard', 'pod', 'loopback']).describe(
+      'Where it listens by default.',
+    ),
     title: sentence.describe('Its name for operators.'),
-    mayBeIdleCut: yesOrNo.describe('Whether a healthy link may be closed because it is idle.'),
+    mayBeIdleCut: flag.describe('Whether a healthy link may be closed because it is idle.'),
     heartbeat: heartbeat
       .nullable()
       .default(null)
@@ -97,20 +101,20 @@ const rule = z
   .discriminatedUnion(
     'kind',
     [
-      z.strictObject({ kind: z.literal('hub'), port: word, election: word }),
+      z.strictObject({ kind: z.literal('hub'), port: identifier, election: identifier }),
       // Where followers dial, more links come in to the leader than go out; where the leader dials, the reverse.
       z.strictObject({
         kind: z.literal('star'),
-        port: word,
-        dials: oneOf(['followers', 'leader']).default('followers'),
+        port: identifier,
+        dials: defineEnum(['followers', 'leader']).default('followers'),
       }),
       // `moving`: as many vote as are no observers, but which of the members changes with each failover.
       z.strictObject({
         kind: z.literal('pairwise'),
-        port: word,
-        voters: oneOf(['fixed', 'moving']),
+        port: identifier,
+        voters: defineEnum(['fixed', 'moving']),
       }),
-      z.strictObject({ kind: z.literal('gossip'), port: word }),
+      z.strictObject({ kind: z.literal('gossip'), port: identifier }),
       z.strictObject({ kind: z.literal('none') }),
     ],
     'write a kind: one of hub, star, pairwise, gossip, none',
@@ -149,12 +153,12 @@ const advice = z
 export const profileSchema = z
   .strictObject(
     {
-      name: word.describe('Its name in reports.'),
+      name: identifier.describe('Its name in reports.'),
       title: sentence.describe('Its name for people.'),
       ports: z.array(port, 'write a list of ports').min(1, 'is empty; write at least one port'),
       quorum: rule,
       advice,
-      ownWord: oneOf(['srvr'])
+      ownWord: defineEnum(['srvr'])
         .nullable()
         .default(null)
         .describe(
@@ -173,7 +177,7 @@ export const profileSchema = z
   .meta({ title: 'quorum-probe profile' });
 
 /** The profile's JSON Schema, draft 2020-12, for editors and programs that write profiles. */
-export function profileJsonSchema(): unknown {
+export function buildProfileJsonSchema(): unknown {
   // Of what a file may hold: fields with a default may be left out.
   return z.toJSONSchema(profileSchema, { io: 'input' });
 }

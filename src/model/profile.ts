@@ -27,7 +27,7 @@ export function dialsBothWays({ links }: PortSpec): boolean {
 }
 
 /** `null` where links do not come in pairs of members: those of clients and short-lived ones. */
-export function perPairOf({ links }: PortSpec): PairLinks | null {
+export function getLinksPerPair({ links }: PortSpec): PairLinks | null {
   return 'perPair' in links ? links.perPair : null;
 }
 
@@ -37,34 +37,34 @@ export function needsMajority({ kind }: { readonly kind: QuorumRule['kind'] }): 
 }
 
 /** The port whose links make the quorum; `null` in a system without one. */
-export function quorumPort(profile: Profile): PortSpec | null {
+export function getQuorumPort(profile: Profile): PortSpec | null {
   const { quorum } = profile;
-  return quorum.kind === 'none' ? null : specOf(profile, quorum.port);
+  return quorum.kind === 'none' ? null : getPortSpec(profile, quorum.port);
 }
 
 /** The port on which the members choose a leader, where they do: the same one in most systems. */
-export function electionPort(profile: Profile): PortSpec | null {
+export function getElectionPort(profile: Profile): PortSpec | null {
   const { quorum } = profile;
-  return quorum.kind === 'hub' ? specOf(profile, quorum.election) : quorumPort(profile);
+  return quorum.kind === 'hub' ? getPortSpec(profile, quorum.election) : getQuorumPort(profile);
 }
 
 /** The numbers of the ports between members. */
-export function peerPorts({ ports }: Profile): number[] {
+export function listPeerPorts({ ports }: Profile): number[] {
   return ports.filter(isPeerPort).flatMap((spec) => spec.ports);
 }
 
 /** The first number of the clients' port; `null` where the system has none. */
-export function clientPort({ ports }: Profile): number | null {
+export function getClientPort({ ports }: Profile): number | null {
   return ports.find((spec) => !isPeerPort(spec))?.ports[0] ?? null;
 }
 
 /** Whether the profile was checked against real servers; one that was not is no base for a readiness gate. */
-export function isProven({ checkedAgainst }: Profile): boolean {
+export function isTestedProfile({ checkedAgainst }: Profile): boolean {
   return checkedAgainst !== null;
 }
 
 /** The profile's port of a role. */
-export function specOf(profile: Profile, role: string): PortSpec {
+export function getPortSpec(profile: Profile, role: string): PortSpec {
   const spec = profile.ports.find((candidate) => candidate.role === role);
   if (spec === undefined) throw new Error(`the profile ${profile.name} has no port ${role}`);
   return spec;
@@ -74,5 +74,5 @@ export function specOf(profile: Profile, role: string): PortSpec {
 export function listStatusPorts(profile: Profile): readonly number[] {
   const port = profile.status?.port;
   if (port === undefined) return [];
-  return typeof port === 'number' ? [port] : specOf(profile, port).ports;
+  return typeof port === 'number' ? [port] : getPortSpec(profile, port).ports;
 }

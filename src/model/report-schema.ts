@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { ensembleReportSchema } from './ensemble-schema.ts';
-import { PROBE_ANSWERS } from './evidence.ts';
+import { PEER_RESPONSE_KINDS } from './evidence.ts';
 import { FINDING_CODES } from './findings.ts';
 import { LINK_STATES, MESH_INBOUND, MESH_KINDS } from './link.ts';
 import {
@@ -229,7 +229,7 @@ const proxy = z
 
 const askedPeer = z.strictObject({
   name: text.describe('As configured.'),
-  state: oneOf(PROBE_ANSWERS).describe(
+  state: oneOf(PEER_RESPONSE_KINDS).describe(
     'How the request to its probe ended; `not-understood`: its report is from another release, and nothing in it is known here.',
   ),
   roundTripMs: nullableMs.describe('Of an answer.'),

@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { count, words } from './evidence-schema.ts';
+import { countSchema, printableText } from './evidence-schema.ts';
 import { MAX_SERVER_MEMBERS, SERVER_ROLES, SERVER_STATES } from './server-status.ts';
 
 const memberSchema = z.strictObject({
-  hosts: z.array(words).max(8),
+  hosts: z.array(printableText).max(8),
   voter: z.boolean(),
   self: z.boolean(),
 });
@@ -11,12 +11,12 @@ const memberSchema = z.strictObject({
 /** Validates a `ServerStatus` that was saved to a file. `server-status.ts` documents the fields. */
 export const serverStatusSchema = z.strictObject({
   state: z.enum(SERVER_STATES),
-  reason: words.nullable(),
-  warning: words.nullable(),
-  stopRisk: words.nullable(),
+  reason: printableText.nullable(),
+  warning: printableText.nullable(),
+  stopRisk: printableText.nullable(),
   role: z.enum(SERVER_ROLES).nullable(),
-  leader: words.nullable(),
-  clusterId: words.nullable(),
-  commits: z.strictObject({ position: words, pending: count }).nullable(),
+  leader: printableText.nullable(),
+  clusterId: printableText.nullable(),
+  commits: z.strictObject({ position: printableText, pending: countSchema }).nullable(),
   members: z.array(memberSchema).max(MAX_SERVER_MEMBERS).nullable(),
 });

@@ -1,5 +1,5 @@
 import type { Profile } from '../model/profile.ts';
-import { HOST, port, type Signs, UNSAID } from './system.ts';
+import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
  * Cassandra: for each peer three outbound connections, for urgent, small and large messages. The node
@@ -16,8 +16,8 @@ export const cassandra: Profile = {
   name: 'cassandra',
   title: 'Apache Cassandra',
   ports: [
-    port('client', [9042, 9142], 'native transport port', 'loopback'),
-    port('storage', [7000, 7001], 'storage port', 'loopback', {
+    definePort('client', [9042, 9142], 'native transport port', 'loopback'),
+    definePort('storage', [7000, 7001], 'storage port', 'loopback', {
       links: { kind: 'pairwise', bothWays: true, perPair: { least: 1, usual: 2 } },
       heartbeat: { from: 'some-peer', everyMs: 1_000, bearsMs: 18_000 },
     }),
@@ -27,7 +27,7 @@ export const cassandra: Profile = {
     listenEverywhere:
       "listen_address set to the pod's address in cassandra.yaml (0.0.0.0 is refused)",
     memberList: 'the seeds in cassandra.yaml',
-    ...UNSAID,
+    ...NO_ADVICE,
     givesUp: 'when its failure detector marks the others as down (phi_convict_threshold)',
     withoutQuorum:
       'The Cassandra nodes do not reach one another: queries that need more than one replica fail.',
@@ -38,7 +38,7 @@ export const cassandra: Profile = {
   checkedAgainst: 'real servers, 5.0.6 from Maven Central',
 };
 
-export const cassandraSigns: Signs = {
+export const cassandraDetectionRules: DetectionRules = {
   listening: [['client', 'storage']],
   containers: [
     { image: /^cassandra$|^cass-management-api$/ },
@@ -53,5 +53,5 @@ export const cassandraSigns: Signs = {
       key: /(?:^|\.)(?:ssl\.)?storage\.port$|^cassandra\.transport\.port\.number$/,
     },
   },
-  seeds: { key: /(?:^|\.)seeds$/, entry: HOST },
+  seeds: { key: /(?:^|\.)seeds$/, entry: HOST_PATTERN },
 };

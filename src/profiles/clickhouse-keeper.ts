@@ -1,5 +1,5 @@
 import type { Profile } from '../model/profile.ts';
-import { HOST, port, type Signs, UNSAID } from './system.ts';
+import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
  * ClickHouse Keeper: NuRaft over the raft port (`raft_configuration` in `programs/keeper/keeper_config.xml` of
@@ -12,8 +12,8 @@ export const clickhouseKeeper: Profile = {
   name: 'clickhouse-keeper',
   title: 'ClickHouse Keeper',
   ports: [
-    port('client', [9181], 'client port', 'loopback'),
-    port('raft', [9234], 'raft port', 'wildcard', {
+    definePort('client', [9181], 'client port', 'loopback'),
+    definePort('raft', [9234], 'raft port', 'wildcard', {
       listens: 'voters',
       links: { kind: 'hub', perPair: { least: 1, usual: 1 } },
     }),
@@ -22,7 +22,7 @@ export const clickhouseKeeper: Profile = {
   advice: {
     listenEverywhere: '<listen_host>0.0.0.0</listen_host> in keeper_config.xml',
     memberList: 'raft_configuration in keeper_config.xml',
-    ...UNSAID,
+    ...NO_ADVICE,
     resolvesNames: 'at each new connection',
     staleAddress:
       'With pod names instead of addresses as hostname in raft_configuration, each connection resolves them again.',
@@ -36,7 +36,7 @@ export const clickhouseKeeper: Profile = {
   checkedAgainst: null,
 };
 
-export const clickhouseKeeperSigns: Signs = {
+export const clickhouseKeeperDetectionRules: DetectionRules = {
   listening: [['client', 'raft']],
   containers: [
     { image: /^clickhouse-keeper$/ },
@@ -48,7 +48,7 @@ export const clickhouseKeeperSigns: Signs = {
     {
       name: "Altinity's operator",
       ports: { client: [2181], raft: [9444] },
-      shownBy: [[2181, 9444]],
+      detectedBy: [[2181, 9444]],
     },
   ],
   ports: {
@@ -58,5 +58,5 @@ export const clickhouseKeeperSigns: Signs = {
     },
     raft: { name: /raft|quorum/, key: /raft\.configuration\.server\.port$/ },
   },
-  voters: { key: /raft\.configuration\.server\.hostname$/, entry: HOST },
+  voters: { key: /raft\.configuration\.server\.hostname$/, entry: HOST_PATTERN },
 };

@@ -1,5 +1,5 @@
 import type { Profile } from '../model/profile.ts';
-import { HOST, port, type Signs, UNSAID } from './system.ts';
+import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
  * Consul's servers: hashicorp/raft over the server port. The leader dials each follower, for heartbeats and
@@ -11,8 +11,8 @@ export const consul: Profile = {
   name: 'consul',
   title: 'Consul servers',
   ports: [
-    port('client', [8500, 8501], 'HTTP port', 'loopback', { listens: 'optional' }),
-    port('server', [8300], 'server port', 'wildcard', {
+    definePort('client', [8500, 8501], 'HTTP port', 'loopback', { listens: 'optional' }),
+    definePort('server', [8300], 'server port', 'wildcard', {
       listens: 'voters',
       links: { kind: 'hub', perPair: { least: 1, usual: 3 } },
       alsoUsedBy: 'client agents',
@@ -22,7 +22,7 @@ export const consul: Profile = {
   advice: {
     listenEverywhere: 'bind_addr = "0.0.0.0" in the configuration',
     memberList: 'retry_join, later consul operator raft list-peers',
-    ...UNSAID,
+    ...NO_ADVICE,
     staleAddress:
       'consul operator raft list-peers shows the addresses that raft has; a server that joins again under its node id is entered with the new one.',
     givesUp: 'after an election timeout without a heartbeat (1 to 2 s, times raft_multiplier)',
@@ -35,7 +35,7 @@ export const consul: Profile = {
   checkedAgainst: null,
 };
 
-export const consulSigns: Signs = {
+export const consulDetectionRules: DetectionRules = {
   listening: [['server']],
   containers: [
     {
@@ -53,6 +53,6 @@ export const consulSigns: Signs = {
       key: /^(?:ports\.server|server\.port|consul\.rpc\.port\.number)$/,
     },
   },
-  seeds: { key: /(?:^|\.)(?:retry\.join|start\.join)$/, entry: HOST },
+  seeds: { key: /(?:^|\.)(?:retry\.join|start\.join)$/, entry: HOST_PATTERN },
   count: /^(?:consul\.)?bootstrap\.expect$/,
 };

@@ -1,5 +1,5 @@
 import type { Profile } from '../model/profile.ts';
-import { HOST, port, type Signs, UNSAID } from './system.ts';
+import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
  * Elasticsearch: each node opens 13 connections to every other: 2 for recovery, 3 for bulk, 6 regular,
@@ -17,8 +17,8 @@ export const elasticsearch: Profile = {
   name: 'elasticsearch',
   title: 'Elasticsearch',
   ports: [
-    port('http', [9200], 'HTTP port', 'loopback'),
-    port('transport', [9300], 'transport port', 'loopback', {
+    definePort('http', [9200], 'HTTP port', 'loopback'),
+    definePort('transport', [9300], 'transport port', 'loopback', {
       links: { kind: 'pairwise', bothWays: true, perPair: { least: 3, usual: 13 } },
       heartbeat: { from: 'some-peer', everyMs: 1_000, bearsMs: 30_000 },
       alsoUsedBy: 'nodes that are not master-eligible, and remote clusters',
@@ -28,7 +28,7 @@ export const elasticsearch: Profile = {
   advice: {
     listenEverywhere: 'network.host: 0.0.0.0 or _site_ in elasticsearch.yml',
     memberList: 'discovery.seed_hosts and cluster.initial_master_nodes in elasticsearch.yml',
-    ...UNSAID,
+    ...NO_ADVICE,
     staleAddress:
       'Java keeps an address for es.networkaddress.cache.ttl (60 s unless set) and hands it out until then.',
     givesUp: 'after three failed checks of 10 s each (cluster.fault_detection)',
@@ -40,7 +40,7 @@ export const elasticsearch: Profile = {
   checkedAgainst: 'real servers, 8.19.21 from Maven Central',
 };
 
-export const elasticsearchSigns: Signs = {
+export const elasticsearchDetectionRules: DetectionRules = {
   listening: [['http', 'transport']],
   containers: [{ image: /^elasticsearch(?:-oss)?$/ }, { ports: [9200, 9300] }],
   ports: {
@@ -55,7 +55,7 @@ export const elasticsearchSigns: Signs = {
   },
   seeds: {
     key: /cluster\.initial\.(?:master|cluster\.manager)\.nodes$|cluster\.master\.hosts$|discovery\.seed\.hosts$|unicast\.hosts$/,
-    entry: HOST,
+    entry: HOST_PATTERN,
   },
   noVote: [
     {

@@ -1,5 +1,5 @@
 import type { Profile } from '../model/profile.ts';
-import { HOST, port, type Signs, UNSAID } from './system.ts';
+import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
  * etcd: each member dials every other for two streams, on which the other sends (`startPeer` and
@@ -12,8 +12,8 @@ export const etcd: Profile = {
   name: 'etcd',
   title: 'etcd',
   ports: [
-    port('client', [2379], 'client port', 'loopback'),
-    port('peer', [2380], 'peer port', 'loopback', {
+    definePort('client', [2379], 'client port', 'loopback'),
+    definePort('peer', [2380], 'peer port', 'loopback', {
       links: { kind: 'pairwise', bothWays: true, perPair: { least: 1, usual: 2 } },
       heartbeat: { from: 'every-peer', everyMs: 1_667, bearsMs: 5_000 },
     }),
@@ -22,7 +22,7 @@ export const etcd: Profile = {
   advice: {
     listenEverywhere: '--listen-peer-urls=http://0.0.0.0:2380',
     memberList: '--initial-cluster, later etcdctl member list',
-    ...UNSAID,
+    ...NO_ADVICE,
     staleAddress:
       'Where a peer URL is an address, etcdctl member update ID --peer-urls=https://NAME:2380 puts the name in its place.',
     givesUp: 'after its election timeout (--election-timeout, 1 s unless set)',
@@ -34,7 +34,7 @@ export const etcd: Profile = {
   checkedAgainst: "real servers, Debian's 3.4 and 3.7.3 from its Go module",
 };
 
-export const etcdSigns: Signs = {
+export const etcdDetectionRules: DetectionRules = {
   listening: [['client', 'peer']],
   containers: [
     { image: /^etcd$/ },
@@ -45,5 +45,5 @@ export const etcdSigns: Signs = {
     client: { name: /client/, key: /(?:^|\.)listen\.client\.urls$/ },
     peer: { name: /peer|^server/, key: /(?:^|\.)listen\.peer\.urls$/ },
   },
-  voters: { key: /(?:^|\.)initial\.cluster$/, entry: `https?://${HOST}:(?<peer>\\d+)` },
+  voters: { key: /(?:^|\.)initial\.cluster$/, entry: `https?://${HOST_PATTERN}:(?<peer>\\d+)` },
 };

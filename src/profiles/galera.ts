@@ -1,5 +1,5 @@
 import type { Profile } from '../model/profile.ts';
-import { HOST, port, type Signs, UNSAID } from './system.ts';
+import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
  * Galera Cluster for MariaDB and MySQL: every two nodes share one connection of the group port
@@ -12,12 +12,12 @@ export const galera: Profile = {
   name: 'galera',
   title: 'Galera Cluster',
   ports: [
-    port('client', [3306], 'SQL port', 'wildcard'),
-    port('group', [4567], 'group communication port', 'wildcard', {
+    definePort('client', [3306], 'SQL port', 'wildcard'),
+    definePort('group', [4567], 'group communication port', 'wildcard', {
       links: { kind: 'pairwise', bothWays: false, perPair: { least: 1, usual: 1 } },
       heartbeat: { from: 'every-peer', everyMs: 1_000, bearsMs: 5_000 },
     }),
-    port('state-transfer', [4444, 4568], 'state transfer port', 'wildcard', {
+    definePort('state-transfer', [4444, 4568], 'state transfer port', 'wildcard', {
       listens: 'optional',
       links: { kind: 'short-lived' },
     }),
@@ -26,7 +26,7 @@ export const galera: Profile = {
   advice: {
     listenEverywhere: 'gmcast.listen_addr=tcp://0.0.0.0:4567 in wsrep_provider_options',
     memberList: 'wsrep_cluster_address',
-    ...UNSAID,
+    ...NO_ADVICE,
     givesUp: 'after evs.suspect_timeout (5 s unless set)',
     withoutQuorum:
       'Every Galera node becomes non-primary and refuses queries with "WSREP has not yet prepared node for application use".',
@@ -37,7 +37,7 @@ export const galera: Profile = {
   checkedAgainst: "real servers, Debian's 26.4 with MariaDB 10.11",
 };
 
-export const galeraSigns: Signs = {
+export const galeraDetectionRules: DetectionRules = {
   listening: [['client', 'group']],
   containers: [
     { image: /^(?:mariadb-galera|percona-xtradb-cluster)$/ },
@@ -58,6 +58,6 @@ export const galeraSigns: Signs = {
   },
   seeds: {
     key: /wsrep\.cluster\.address$|^(?:\w+\.)*cluster\.address$/,
-    entry: `(?<=[/,])${HOST}`,
+    entry: `(?<=[/,])${HOST_PATTERN}`,
   },
 };

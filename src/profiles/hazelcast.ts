@@ -1,5 +1,5 @@
 import type { Profile } from '../model/profile.ts';
-import { port, type Signs, UNSAID } from './system.ts';
+import { type DetectionRules, definePort, NO_ADVICE } from './system.ts';
 
 /**
  * Hazelcast: each member sends every other a heartbeat each 5 s (`hazelcast.heartbeat.interval.seconds`) and removes
@@ -12,7 +12,7 @@ export const hazelcast: Profile = {
   name: 'hazelcast',
   title: 'Hazelcast',
   ports: [
-    port('member', [5701], 'member port', 'wildcard', {
+    definePort('member', [5701], 'member port', 'wildcard', {
       links: { kind: 'pairwise', bothWays: false, perPair: { least: 1, usual: 1 } },
       heartbeat: { from: 'every-peer', everyMs: 5_000, bearsMs: 60_000 },
       alsoUsedBy: 'clients',
@@ -22,7 +22,7 @@ export const hazelcast: Profile = {
   advice: {
     listenEverywhere: 'hazelcast.socket.bind.any=true',
     memberList: 'network.join in hazelcast.yaml',
-    ...UNSAID,
+    ...NO_ADVICE,
     givesUp: 'after 60 s without a heartbeat (hazelcast.max.no.heartbeat.seconds)',
     withoutQuorum:
       'The Hazelcast members do not reach one another: each serves what it holds, and data may diverge.',
@@ -33,7 +33,7 @@ export const hazelcast: Profile = {
   checkedAgainst: 'real servers, 5.7.0 from Maven Central',
 };
 
-export const hazelcastSigns: Signs = {
+export const hazelcastDetectionRules: DetectionRules = {
   listening: [['member']],
   containers: [
     { image: /^hazelcast(?:-enterprise)?$/ },

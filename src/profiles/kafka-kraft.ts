@@ -1,5 +1,5 @@
 import type { Profile } from '../model/profile.ts';
-import { HOST, port, type Signs, UNSAID } from './system.ts';
+import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
  * Kafka in KRaft mode: every controller listens, the others and the brokers fetch from the active one
@@ -14,8 +14,8 @@ export const kafkaKraft: Profile = {
   name: 'kafka-kraft',
   title: 'Apache Kafka (KRaft)',
   ports: [
-    port('client', [9092], 'broker port', 'wildcard', { listens: 'optional' }),
-    port('controller', [9093], 'controller port', 'wildcard', {
+    definePort('client', [9092], 'broker port', 'wildcard', { listens: 'optional' }),
+    definePort('controller', [9093], 'controller port', 'wildcard', {
       listens: 'voters',
       links: { kind: 'hub', perPair: { least: 1, usual: 1 } },
       heartbeat: { from: 'some-peer', everyMs: 500, bearsMs: 2_000 },
@@ -26,7 +26,7 @@ export const kafkaKraft: Profile = {
   advice: {
     listenEverywhere: 'listeners=PLAINTEXT://:9092,CONTROLLER://:9093 without a host',
     memberList: 'controller.quorum.voters or controller.quorum.bootstrap.servers',
-    ...UNSAID,
+    ...NO_ADVICE,
     givesUp: 'after controller.quorum.fetch.timeout.ms (2 s unless set)',
     withoutQuorum:
       'Kafka elects no partition leaders and accepts no new topics or brokers; existing leaders keep serving.',
@@ -37,7 +37,7 @@ export const kafkaKraft: Profile = {
   checkedAgainst: 'real servers, 4.4.0 from Maven Central',
 };
 
-export const kafkaKraftSigns: Signs = {
+export const kafkaKraftDetectionRules: DetectionRules = {
   // 9093 is also where Alertmanager listens, and where brokers of Kafka with ZooKeeper often take TLS.
   listening: [],
   containers: [
@@ -53,7 +53,7 @@ export const kafkaKraftSigns: Signs = {
       name: 'Strimzi',
       ports: { client: [9092, 9093, 9094], controller: [9090] },
       // 9091 between brokers, 8443 for its agent; 9090 alone is where Prometheus listens.
-      shownBy: [
+      detectedBy: [
         [9090, 9091],
         [9090, 8443],
       ],
@@ -61,12 +61,12 @@ export const kafkaKraftSigns: Signs = {
     {
       name: 'Confluent for Kubernetes',
       ports: { client: [9092, 9071], controller: [9074] },
-      shownBy: [[9074]],
+      detectedBy: [[9074]],
     },
     {
       name: "Confluent's images, as its examples set them",
       ports: { client: [9092, 29092], controller: [29093] },
-      shownBy: [[29093]],
+      detectedBy: [[29093]],
     },
   ],
   ports: {
@@ -75,10 +75,10 @@ export const kafkaKraftSigns: Signs = {
   },
   listeners: {
     key: /^(?:kafka\.)?(?:cfg\.)?listeners$/,
-    named: { role: 'controller', key: /controller\.listener\.names$/, usual: 'CONTROLLER' },
-    rest: 'client',
-    between: /inter\.broker\.listener\.name$/,
+    named: { role: 'controller', key: /controller\.listener\.names$/, defaultName: 'CONTROLLER' },
+    defaultRole: 'client',
+    internalKey: /inter\.broker\.listener\.name$/,
   },
-  voters: { key: /controller\.quorum\.voters$/, entry: `\\d+@${HOST}:(?<controller>\\d+)` },
+  voters: { key: /controller\.quorum\.voters$/, entry: `\\d+@${HOST_PATTERN}:(?<controller>\\d+)` },
   noVote: [{ key: /process\.roles$/, value: /^(?!.*controller).*broker/s }],
 };

@@ -1,5 +1,5 @@
 import type { Profile } from '../model/profile.ts';
-import { HOST, port, type Signs, UNSAID } from './system.ts';
+import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
  * NATS with JetStream: every two servers share a pool of three route connections and one more for the
@@ -13,8 +13,8 @@ export const nats: Profile = {
   name: 'nats',
   title: 'NATS JetStream',
   ports: [
-    port('client', [4222], 'client port', 'wildcard'),
-    port('route', [6222], 'route port', 'wildcard', {
+    definePort('client', [4222], 'client port', 'wildcard'),
+    definePort('route', [6222], 'route port', 'wildcard', {
       links: { kind: 'pairwise', bothWays: false, perPair: { least: 1, usual: 4 } },
       heartbeat: { from: 'some-peer', everyMs: 1_000, bearsMs: 12_000 },
     }),
@@ -23,7 +23,7 @@ export const nats: Profile = {
   advice: {
     listenEverywhere: 'cluster { listen: "0.0.0.0:6222" } in the server configuration',
     memberList: 'cluster.routes in the server configuration',
-    ...UNSAID,
+    ...NO_ADVICE,
     resolvesNames: 'at each attempt to connect a route',
     givesUp: 'after 4 to 9 s without a heartbeat of the meta leader',
     withoutQuorum:
@@ -35,13 +35,13 @@ export const nats: Profile = {
   checkedAgainst: 'real servers, 2.15.1 from PyPI',
 };
 
-export const natsSigns: Signs = {
+export const natsDetectionRules: DetectionRules = {
   listening: [['client', 'route']],
   containers: [{ image: /^nats(?:-server)?$/ }, { ports: [4222, 6222] }],
   ports: {
     client: { name: /^(?:nats|client)$/, key: /^(?:port|p|listen)$/ },
     route: { name: /cluster|route/, key: /^cluster(?:\.(?:port|listen))?$/ },
   },
-  seeds: { key: /^(?:cluster\.)?routes$/, entry: `//(?:[^@/]*@)?${HOST}` },
+  seeds: { key: /^(?:cluster\.)?routes$/, entry: `//(?:[^@/]*@)?${HOST_PATTERN}` },
   noVote: [{ key: /^leaf(?:node)?s?\.remotes/, value: /^/, unless: /^cluster(?:\.|$)/ }],
 };

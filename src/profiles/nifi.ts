@@ -1,5 +1,5 @@
 import type { Profile } from '../model/profile.ts';
-import { port, type Signs, UNSAID } from './system.ts';
+import { type DetectionRules, definePort, NO_ADVICE } from './system.ts';
 
 /**
  * NiFi: a node opens a new connection for each message to the cluster coordinator, a heartbeat every 5 s
@@ -14,11 +14,11 @@ export const nifi: Profile = {
   name: 'nifi',
   title: 'Apache NiFi',
   ports: [
-    port('client', [8443, 8080], 'web port', 'loopback'),
-    port('cluster', [11443], 'cluster protocol port', 'wildcard', {
+    definePort('client', [8443, 8080], 'web port', 'loopback'),
+    definePort('cluster', [11443], 'cluster protocol port', 'wildcard', {
       links: { kind: 'short-lived' },
     }),
-    port('load-balance', [6342], 'load balance port', 'wildcard', {
+    definePort('load-balance', [6342], 'load balance port', 'wildcard', {
       listens: 'optional',
       links: { kind: 'short-lived' },
     }),
@@ -27,7 +27,7 @@ export const nifi: Profile = {
   advice: {
     listenEverywhere: "nifi.web.https.host and nifi.cluster.node.address set to the pod's name",
     memberList: 'nifi.zookeeper.connect.string, through which the nodes find the coordinator',
-    ...UNSAID,
+    ...NO_ADVICE,
     withoutQuorum: 'No NiFi node has its web and cluster ports open.',
   },
   ownWord: null,
@@ -36,7 +36,7 @@ export const nifi: Profile = {
     "NiFi's own framework, 1.28.1 from Maven Central; a stand-in for its web application",
 };
 
-export const nifiSigns: Signs = {
+export const nifiDetectionRules: DetectionRules = {
   listening: [['client', 'cluster']],
   containers: [{ image: /^nifi$/ }, { text: /\bnifi\.sh\b/ }],
   ports: {

@@ -1,6 +1,6 @@
 import type { Profile } from '../model/profile.ts';
-import { elasticsearch, elasticsearchSigns } from './elasticsearch.ts';
-import type { Signs } from './system.ts';
+import { elasticsearch, elasticsearchDetectionRules } from './elasticsearch.ts';
+import type { DetectionRules } from './system.ts';
 
 /**
  * OpenSearch kept the transport and the coordination of Elasticsearch 7.10: connection kinds and their
@@ -24,8 +24,8 @@ export const opensearch: Profile = {
   checkedAgainst: 'real servers, 2.19.6 from Maven Central',
 };
 
-export const opensearchSigns: Signs = {
-  ...elasticsearchSigns,
+export const opensearchDetectionRules: DetectionRules = {
+  ...elasticsearchDetectionRules,
   // 9600: its Performance Analyzer (`webservice-listener-port`), which Elasticsearch does not have.
   listening: [
     ['http', 'transport'],

@@ -1,5 +1,5 @@
 import type { Profile } from '../model/profile.ts';
-import { HOST, port, type Signs, UNSAID } from './system.ts';
+import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
  * RabbitMQ: each pair of nodes holds one connection of the Erlang distribution, whichever dialled, on
@@ -12,12 +12,12 @@ export const rabbitmq: Profile = {
   name: 'rabbitmq',
   title: 'RabbitMQ',
   ports: [
-    port('client', [5672, 5671], 'AMQP port', 'wildcard'),
-    port('distribution', [25672], 'inter-node port', 'wildcard', {
+    definePort('client', [5672, 5671], 'AMQP port', 'wildcard'),
+    definePort('distribution', [25672], 'inter-node port', 'wildcard', {
       links: { kind: 'pairwise', bothWays: false, perPair: { least: 1, usual: 1 } },
       heartbeat: { from: 'every-peer', everyMs: 15_000, bearsMs: 60_000 },
     }),
-    port('epmd', [4369], 'epmd port', 'wildcard', {
+    definePort('epmd', [4369], 'epmd port', 'wildcard', {
       listens: 'optional',
       links: { kind: 'short-lived' },
     }),
@@ -26,7 +26,7 @@ export const rabbitmq: Profile = {
   advice: {
     listenEverywhere: 'no inet_dist_use_interface in the kernel settings, and no ERL_EPMD_ADDRESS',
     memberList: 'cluster_formation in rabbitmq.conf, or rabbitmqctl join_cluster',
-    ...UNSAID,
+    ...NO_ADVICE,
     givesUp: 'after net_ticktime (60 s unless set)',
     withoutQuorum:
       'Quorum queues stop, and nothing can be declared; before 4.3 every node pauses with pause_minority.',
@@ -37,7 +37,7 @@ export const rabbitmq: Profile = {
   checkedAgainst: "real servers, Debian's 3.10, `net_ticktime` 8",
 };
 
-export const rabbitmqSigns: Signs = {
+export const rabbitmqDetectionRules: DetectionRules = {
   listening: [['distribution']],
   containers: [{ image: /^rabbitmq$/ }, { text: /\brabbitmq-server\b/ }, { ports: [4369, 25672] }],
   ports: {
@@ -48,10 +48,10 @@ export const rabbitmqSigns: Signs = {
     distribution: {
       name: /^dist|cluster|inter-?node/,
       key: /^rabbitmq\.dist\.port$/,
-      above: [/^rabbitmq\.node\.port$/, 20_000],
+      offset: [/^rabbitmq\.node\.port$/, 20_000],
     },
     epmd: { name: /epmd|discovery/, key: /^erl\.epmd\.port$/ },
   },
-  voters: { key: /classic\.config\.nodes\.\d+$/, entry: `@${HOST}` },
+  voters: { key: /classic\.config\.nodes\.\d+$/, entry: `@${HOST_PATTERN}` },
   count: /target\.cluster\.size\.hint$/,
 };

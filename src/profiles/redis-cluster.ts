@@ -1,5 +1,5 @@
 import type { Profile } from '../model/profile.ts';
-import { port, type Signs, UNSAID } from './system.ts';
+import { type DetectionRules, definePort, NO_ADVICE } from './system.ts';
 
 /**
  * Redis Cluster: every node keeps one bus link to each other node (`clusterCron` in `src/cluster.c`,
@@ -12,8 +12,8 @@ export const redisCluster: Profile = {
   name: 'redis-cluster',
   title: 'Redis Cluster',
   ports: [
-    port('client', [6379], 'client port', 'loopback'),
-    port('bus', [16379], 'cluster bus port', 'loopback', {
+    definePort('client', [6379], 'client port', 'loopback'),
+    definePort('bus', [16379], 'cluster bus port', 'loopback', {
       links: { kind: 'pairwise', bothWays: true, perPair: { least: 1, usual: 1 } },
       heartbeat: { from: 'every-peer', everyMs: 7_500, bearsMs: 15_000 },
     }),
@@ -22,7 +22,7 @@ export const redisCluster: Profile = {
   advice: {
     listenEverywhere: 'bind * -::* in redis.conf, with a password or protected-mode no',
     memberList: 'CLUSTER NODES, kept in nodes.conf; CLUSTER MEET joins them',
-    ...UNSAID,
+    ...NO_ADVICE,
     staleAddress:
       'redis-cli CLUSTER MEET ADDRESS PORT, with the new address, tells this server where the node is now.',
     givesUp: 'after cluster-node-timeout (15 s unless set)',
@@ -35,7 +35,7 @@ export const redisCluster: Profile = {
     "real servers, Debian's 7.0, three masters, and with replicas; Valkey 9.1.2 from PyPI, three masters",
 };
 
-export const redisClusterSigns: Signs = {
+export const redisClusterDetectionRules: DetectionRules = {
   listening: [['client', 'bus']],
   containers: [
     { image: /^(?:redis|valkey)-cluster$/ },
@@ -51,7 +51,7 @@ export const redisClusterSigns: Signs = {
       name: /^(?:redis|valkey|client)$/,
       key: /^(?:(?:redis|valkey)\.)?(?:tls\.)?port(?:\.number)?$/,
     },
-    bus: { name: /bus|gossip|cluster/, key: /^cluster\.port$/, above: ['client', 10_000] },
+    bus: { name: /bus|gossip|cluster/, key: /^cluster\.port$/, offset: ['client', 10_000] },
   },
   noVote: [
     { key: /^(?:redis|valkey)\.replication\.mode$/, value: /^(?:slave|replica)$/ },

@@ -1,5 +1,5 @@
 import type { Profile } from '../model/profile.ts';
-import { port, type Signs, UNSAID } from './system.ts';
+import { type DetectionRules, definePort, NO_ADVICE } from './system.ts';
 
 /**
  * Redis Sentinel: each sentinel keeps one command link to every other (`sentinelReconnectInstance` in
@@ -11,19 +11,19 @@ export const redisSentinel: Profile = {
   name: 'redis-sentinel',
   title: 'Redis Sentinel',
   ports: [
-    port('sentinel', [26379], 'sentinel port', 'wildcard', {
+    definePort('sentinel', [26379], 'sentinel port', 'wildcard', {
       links: { kind: 'pairwise', bothWays: true, perPair: { least: 1, usual: 1 } },
       heartbeat: { from: 'every-peer', everyMs: 1_000, bearsMs: 30_000 },
       alsoUsedBy: 'clients',
     }),
-    port('redis', [6379], 'Redis port', 'loopback', { listens: 'optional' }),
+    definePort('redis', [6379], 'Redis port', 'loopback', { listens: 'optional' }),
   ],
   quorum: { kind: 'pairwise', port: 'sentinel', voters: 'fixed' },
   advice: {
     listenEverywhere: 'bind * -::* in sentinel.conf, with a password or protected-mode no',
     memberList:
       'sentinel monitor in sentinel.conf; sentinels learn of each other through the master',
-    ...UNSAID,
+    ...NO_ADVICE,
     staleAddress:
       'SENTINEL RESET MASTER-NAME, on one sentinel after another, forgets old addresses; sentinel resolve-hostnames and announce-hostnames yes use names from then on.',
     withoutQuorum: 'No sentinel can start a failover; the Redis servers keep running.',
@@ -33,7 +33,7 @@ export const redisSentinel: Profile = {
   checkedAgainst: "real servers, Debian's 7.0; Valkey 9.1.2 from PyPI",
 };
 
-export const redisSentinelSigns: Signs = {
+export const redisSentinelDetectionRules: DetectionRules = {
   listening: [['sentinel']],
   containers: [
     { image: /^(?:redis|valkey)-sentinel$/ },

@@ -1,5 +1,5 @@
 import type { Profile } from '../model/profile.ts';
-import { HOST, port, type Signs, UNSAID } from './system.ts';
+import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
  * Vault and OpenBao with integrated storage: hashicorp/raft over the cluster port
@@ -10,8 +10,8 @@ export const vault: Profile = {
   name: 'vault',
   title: 'Vault and OpenBao (integrated storage)',
   ports: [
-    port('client', [8200], 'API port', 'loopback'),
-    port('cluster', [8201], 'cluster port', 'loopback', {
+    definePort('client', [8200], 'API port', 'loopback'),
+    definePort('cluster', [8201], 'cluster port', 'loopback', {
       listens: 'voters',
       links: { kind: 'hub', perPair: { least: 1, usual: 2 } },
       alsoUsedBy: 'clusters that replicate from it',
@@ -22,7 +22,7 @@ export const vault: Profile = {
   advice: {
     listenEverywhere: 'cluster_address = "0.0.0.0:8201" in the listener "tcp" block',
     memberList: 'retry_join in the storage "raft" block, later vault operator raft list-peers',
-    ...UNSAID,
+    ...NO_ADVICE,
     staleAddress:
       'vault operator raft list-peers shows the addresses that raft has; cluster_addr with the name of the pod follows it.',
     givesUp:
@@ -35,7 +35,7 @@ export const vault: Profile = {
   checkedAgainst: null,
 };
 
-export const vaultSigns: Signs = {
+export const vaultDetectionRules: DetectionRules = {
   listening: [['client', 'cluster']],
   containers: [
     { image: /^(?:vault(?:-enterprise)?|openbao)$/, text: /\bserver\b(?![\s\S]*\s-dev\b)/ },
@@ -44,5 +44,5 @@ export const vaultSigns: Signs = {
     client: { name: /^(?:https?|vault|api)$/, key: /^listener\.(?:tcp\.)?address$/ },
     cluster: { name: /internal|cluster/, key: /^listener\.(?:tcp\.)?cluster\.address$/ },
   },
-  seeds: { key: /retry\.join\.leader\.api\.addr$/, entry: `//${HOST}` },
+  seeds: { key: /retry\.join\.leader\.api\.addr$/, entry: `//${HOST_PATTERN}` },
 };

@@ -1,5 +1,5 @@
 import type { Profile } from '../model/profile.ts';
-import { HOST, port, type Signs } from './system.ts';
+import { type DetectionRules, definePort, HOST_PATTERN } from './system.ts';
 
 /**
  * ZooKeeper: `QuorumPeer` opens the client and election ports in every state, `Leader` alone binds the
@@ -13,13 +13,13 @@ export const zookeeper: Profile = {
   name: 'zookeeper',
   title: 'Apache ZooKeeper',
   ports: [
-    port('client', [2181, 2281], 'client port', 'wildcard'),
-    port('quorum', [2888], 'quorum port', 'pod', {
+    definePort('client', [2181, 2281], 'client port', 'wildcard'),
+    definePort('quorum', [2888], 'quorum port', 'pod', {
       listens: 'leader',
       links: { kind: 'hub', perPair: { least: 1, usual: 1 } },
       heartbeat: { from: 'every-peer', everyMs: 1_000, bearsMs: 10_000 },
     }),
-    port('election', [3888], 'election port', 'pod', {
+    definePort('election', [3888], 'election port', 'pod', {
       links: { kind: 'pairwise', bothWays: false, perPair: { least: 1, usual: 1 } },
       mayBeIdleCut: true,
     }),
@@ -43,7 +43,7 @@ export const zookeeper: Profile = {
   checkedAgainst: "real servers, Debian's 3.8 and 3.9.5 from Maven Central",
 };
 
-export const zookeeperSigns: Signs = {
+export const zookeeperDetectionRules: DetectionRules = {
   listening: [['election']],
   containers: [
     { image: /^(?:(?:kubernetes-|cp-|debian-)?zookeeper|zookeeper-server)$/ },
@@ -51,7 +51,11 @@ export const zookeeperSigns: Signs = {
     { ports: [2888, 3888] },
   ],
   distributions: [
-    { name: "Bitnami's image with TLS", ports: { client: [2181, 3181] }, shownBy: [[3181, 3888]] },
+    {
+      name: "Bitnami's image with TLS",
+      ports: { client: [2181, 3181] },
+      detectedBy: [[3181, 3888]],
+    },
   ],
   ports: {
     client: {
@@ -63,7 +67,7 @@ export const zookeeperSigns: Signs = {
   },
   voters: {
     key: /(?:^|\.)servers$|^server\.\d+$/,
-    entry: `${HOST}:(?<quorum>\\d+):(?<election>\\d+)(?::(?:participant|(?<observer>observer))?)?(?:;(?:[\\w.]*:)?(?<client>\\d+)(?![\\w.:]))?`,
+    entry: `${HOST_PATTERN}:(?<quorum>\\d+):(?<election>\\d+)(?::(?:participant|(?<observer>observer))?)?(?:;(?:[\\w.]*:)?(?<client>\\d+)(?![\\w.:]))?`,
   },
   count: /^servers$/,
   noVote: [{ key: /^peertype$/, value: /^observer$/i }],

@@ -1,7 +1,7 @@
 import { foldSockets } from '../links/fold.ts';
 import { isStalling } from '../links/stall.ts';
 import type { Observation } from '../model/observation.ts';
-import { quorumPort } from '../model/profile.ts';
+import { getQuorumPort } from '../model/profile.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import type { Address, SocketTable } from '../model/socket.ts';
 import { beginLook, isOneShot } from './conditions.ts';
@@ -90,7 +90,7 @@ function persistenceOf(
     ...{ ...lasting, queues },
     isServerHung: detectHungServer(sockets, profile, { queues, persistMs }),
     timedOutPeers: new Set(broken.flatMap(({ peers }) => peers)),
-    quorumRole: quorumPort(profile)?.role ?? null,
+    quorumRole: getQuorumPort(profile)?.role ?? null,
     everLinked: memory.everLinked || isOneShot(lasting),
   };
 }

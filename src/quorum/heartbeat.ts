@@ -1,4 +1,4 @@
-import { type Heartbeat, quorumPort } from '../model/profile.ts';
+import { getQuorumPort, type Heartbeat } from '../model/profile.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import type { Address, Socket } from '../model/socket.ts';
 import type { Snapshot } from './input.ts';
@@ -122,7 +122,7 @@ export interface PeerSilence {
 
 /** The port role that carries the quorum and its heartbeat; `null` where silence there means nothing. */
 function getQuorumHeartbeat({ profile, ensemble }: EvaluationSettings) {
-  const port = quorumPort(profile);
+  const port = getQuorumPort(profile);
   if (port === null || port.heartbeat === null) return null;
   // Only a system with such a rule has a file of members that sets it.
   const given =

@@ -1,5 +1,5 @@
 import type { Link, ServerSockets } from '../model/link.ts';
-import { electionPort, needsMajority, type PortSpec, quorumPort } from '../model/profile.ts';
+import { getElectionPort, getQuorumPort, needsMajority, type PortSpec } from '../model/profile.ts';
 import { coversConnections, coversListener } from '../model/socket.ts';
 import type { EvaluationInput } from './input.ts';
 import { listRequiredPorts } from './members.ts';
@@ -113,7 +113,7 @@ export function markUnknownIfRowsMissing(
     const areClosed = watched.every((spec) => getListenerState(sockets, spec) === 'closed');
     if (!areClosed) return unknown;
   }
-  const [carrying, electing] = [quorumPort(profile), electionPort(profile)];
+  const [carrying, electing] = [getQuorumPort(profile), getElectionPort(profile)];
   if (carrying === null || electing === null) return result;
   // A leader's, a learner's and a member's role show themselves; others follow from what is not there.
   if (result.role === 'looking' || result.role === 'standalone' || result.role === 'unknown') {

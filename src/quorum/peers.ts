@@ -1,7 +1,7 @@
 import { detectStall } from '../links/stall.ts';
 import { groupBy, memoizeByObject } from '../model/collections.ts';
 import type { CapturedPeer, Link, ServerSockets } from '../model/link.ts';
-import { dialsBothWays, type PortSpec, perPairOf, quorumPort } from '../model/profile.ts';
+import { dialsBothWays, getLinksPerPair, getQuorumPort, type PortSpec } from '../model/profile.ts';
 import type { PeerReport } from '../model/report.ts';
 import type { Address } from '../model/socket.ts';
 import { isOneShot } from './conditions.ts';
@@ -54,7 +54,7 @@ export function findQuorumPeers(input: EvaluationInput): QuorumPeers {
   const captured = sockets.capturedPeers.map((peer) => {
     return { ...peer, status: getCapturedPeerStatus(peer, history) };
   });
-  const spec = quorumPort(settings.profile);
+  const spec = getQuorumPort(settings.profile);
   if (spec === null) return { members: [], clientLinks: [], ambiguousCount: 0, captured };
   const { links, clientLinks: others, ambiguousCount: unsure } = separateMemberLinks(input, spec);
   const asMembers = [...groupBy(links, ({ peer }) => peer)].map(([address, own]): Peer => {
@@ -174,7 +174,7 @@ export function combineLinkStatus(
   );
   const readsNothing =
     history.isServerHung &&
-    (perPairOf(spec)?.usual ?? 1) > 1 &&
+    (getLinksPerPair(spec)?.usual ?? 1) > 1 &&
     links.some((link) => link.state !== 'closing' && hasStuckReceiveQueue(link, history));
   if (readsNothing) return 'stalled';
   const usable = links.filter((link) => isUsable(link, history) && !silent.has(link));
@@ -228,7 +228,7 @@ function isBack(
   // A single scan knows no order of events, only that a pair which holds one link at a time has two.
   const isRedialled = ({ direction }: Link): boolean =>
     isOneShot(history) &&
-    perPairOf(spec)?.usual === 1 &&
+    getLinksPerPair(spec)?.usual === 1 &&
     silent.every((link) => link.direction === direction);
   return usable.some(
     (link) => isRedialled(link) || link.rows.some((row) => isNewer(row, rows, history)),
@@ -242,7 +242,7 @@ const rolesWithHiddenPeers = memoizeByObject(({ links }: ServerSockets): Readonl
 
 /** Whether a pair holds as many links as it needs, of each direction where each end dials the other. */
 function areEnough({ sockets }: EvaluationInput, usable: readonly Link[], spec: PortSpec): boolean {
-  const least = perPairOf(spec)?.least ?? 1;
+  const least = getLinksPerPair(spec)?.least ?? 1;
   if (!dialsBothWays(spec)) return usable.length >= least;
   const inbound = usable.filter(({ direction }) => direction === 'inbound').length;
   const hasPair = inbound >= least || rolesWithHiddenPeers(sockets).has(spec.role);

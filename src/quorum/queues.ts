@@ -1,7 +1,7 @@
 import { memoizeByObject } from '../model/collections.ts';
 import type { Link, ServerSockets } from '../model/link.ts';
 import type { Profile } from '../model/profile.ts';
-import { quorumPort } from '../model/profile.ts';
+import { getQuorumPort } from '../model/profile.ts';
 import { isOneShot } from './conditions.ts';
 
 /** A queue of bytes or connections that was not seen to fall since its first reading. */
@@ -111,7 +111,7 @@ export function detectHungServer(
   const backlogged = sockets.listeners.some(
     ({ role, port }) => own.includes(role) && isQueueStuck(history, getAcceptQueueKey(port)),
   );
-  const quorumRole = quorumPort(profile)?.role;
+  const quorumRole = getQuorumPort(profile)?.role;
   const links = sockets.links.filter(({ role }) => role === quorumRole);
   const unread = links.filter((link) => isQueueStuck(history, getReceiveQueueKey(link)));
   const countPeers = (some: readonly Link[]): number => new Set(some.map(({ peer }) => peer)).size;

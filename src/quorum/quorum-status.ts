@@ -1,12 +1,12 @@
 import type { Link } from '../model/link.ts';
 import {
   dialsBothWays,
-  electionPort,
+  getElectionPort,
+  getQuorumPort,
   isPeerPort,
   needsMajority,
   type PortSpec,
   type Profile,
-  quorumPort,
 } from '../model/profile.ts';
 import type { PeerReport } from '../model/report.ts';
 import { coversListener } from '../model/socket.ts';
@@ -152,8 +152,10 @@ export function evaluateConfiguredPeers(
 
 /** The quorum port, or the election port while there is no leader to be linked with. */
 export function getRelevantPort(profile: Profile, { role }: QuorumStatus): PortSpec | null {
-  if (role === 'looking') return electionPort(profile);
-  return role === 'leader' || role === 'learner' || role === 'member' ? quorumPort(profile) : null;
+  if (role === 'looking') return getElectionPort(profile);
+  return role === 'leader' || role === 'learner' || role === 'member'
+    ? getQuorumPort(profile)
+    : null;
 }
 
 /** Tells how a member stands with this one on a port, by what is seen of all peers there. */
@@ -198,7 +200,7 @@ function statusOn(
 export function countMissingVoters(input: RuleInput, quorumStatus: QuorumStatus): number {
   const { sockets, history, settings, size, quorumPeers } = input;
   const { profile } = settings;
-  const spec = quorumPort(profile);
+  const spec = getQuorumPort(profile);
   if (spec === null || size === null || !coversAllConnections(sockets, spec)) return 0;
   if (!needsMajority(profile.quorum)) {
     // Where there are no votes to count, a member with no link at all still lacks every other one.

@@ -1,5 +1,5 @@
 import { detectStall } from '../links/stall.ts';
-import type { AskedEvidence, PeerAnswer, PeerMemory } from '../model/evidence.ts';
+import type { PeerQueryHistory, PeerResponse, QueryResults } from '../model/evidence.ts';
 import type { Observation } from '../model/observation.ts';
 import type { QuorumRule } from '../model/profile.ts';
 import { needsMajority } from '../model/profile.ts';
@@ -11,21 +11,21 @@ import { groupRowsByPeer } from './links.ts';
 import { findMemberByAddress, getQuorumVerifier } from './members.ts';
 import type { RuleResult } from './membership.ts';
 
-export const EMPTY_PEER_HISTORY: PeerMemory = {
+export const EMPTY_PEER_HISTORY: PeerQueryHistory = {
   lastAnswerMs: null,
   timeouts: 0,
   silentSinceMs: null,
 };
 
 /** By configured name: every voting peer, asked or not. */
-export type PeerHistory = ReadonlyMap<string, PeerMemory>;
+export type PeerHistory = ReadonlyMap<string, PeerQueryHistory>;
 
 /** Adds one answer, to a question asked at `askedMs`. */
 export function recordPeerResponse(
-  memory: PeerMemory,
-  answer: PeerAnswer,
+  memory: PeerQueryHistory,
+  answer: PeerResponse,
   askedMs: number,
-): PeerMemory {
+): PeerQueryHistory {
   if (answer.kind === 'timeout') {
     return {
       ...memory,
@@ -40,7 +40,7 @@ export function recordPeerResponse(
 }
 
 /** Adds that the peer's packets arrive all the same, such as its own questions or another port's answers. */
-export function recordPeerReachable(memory: PeerMemory): PeerMemory {
+export function recordPeerReachable(memory: PeerQueryHistory): PeerQueryHistory {
   return { ...memory, timeouts: 0, silentSinceMs: null };
 }
 
@@ -117,7 +117,7 @@ function hasQuorumWithout(verifier: QuorumVerifier, silent: readonly string[]): 
   );
 }
 
-function isSilent({ lastAnswerMs, timeouts }: PeerMemory, nowMs: number): boolean {
+function isSilent({ lastAnswerMs, timeouts }: PeerQueryHistory, nowMs: number): boolean {
   if (lastAnswerMs === null || timeouts < MIN_TIMEOUTS) return false;
   return nowMs - lastAnswerMs <= ANSWERED_WITHIN_MS;
 }
@@ -169,7 +169,7 @@ const SRVR_FRESH_MS = 10_000;
 export function getFreshServerResponse({
   nowMs,
   asked: { srvr },
-}: Observation): AskedEvidence['srvr'] {
+}: Observation): QueryResults['srvr'] {
   return srvr !== null && nowMs - srvr.atMs <= SRVR_FRESH_MS ? srvr : null;
 }
 

@@ -1,4 +1,4 @@
-import { dialsBothWays, type PortSpec, perPairOf } from '../model/profile.ts';
+import { dialsBothWays, getLinksPerPair, type PortSpec } from '../model/profile.ts';
 import {
   type Ensemble,
   isQuorum,
@@ -62,7 +62,7 @@ function countLinkedVoters(input: RuleInput, peers: readonly Peer[], spec: PortS
     };
   }
   const known = new Set(linked.map(({ address }) => address));
-  const behind = countHiddenVoters(input, known, Math.ceil(hidden / (perPairOf(spec)?.usual ?? 1)));
+  const behind = countHiddenVoters(input, known, Math.ceil(hidden / (getLinksPerPair(spec)?.usual ?? 1)));
   const missing = named.missing.filter((member) => !behind.linked.has(member));
   return { ...limitToEnsembleSize(ensemble, named, behind.voters, 0), unknownAddresses, missing };
 }
@@ -154,7 +154,7 @@ interface LinkedPeer extends SeenPeer {
 function listLinkedPeers(peers: readonly Peer[], spec: PortSpec): LinkedPeer[] {
   return peers.flatMap(({ address, links, usable, status }) => {
     if (address === null || status !== 'linked') return [];
-    const pairs = Math.max(1, Math.floor(usable / (perPairOf(spec)?.usual ?? 1)));
+    const pairs = Math.max(1, Math.floor(usable / (getLinksPerPair(spec)?.usual ?? 1)));
     return { address, rows: links.flatMap(({ rows }) => rows), pairs };
   });
 }

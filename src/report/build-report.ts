@@ -1,7 +1,7 @@
 import { formatPrimaryFinding } from '../model/findings.ts';
 import { isOpen, type Link, type Listener } from '../model/link.ts';
 import type { Observation } from '../model/observation.ts';
-import { dialsBothWays, isPeerPort, type PortSpec, perPairOf } from '../model/profile.ts';
+import { dialsBothWays, getLinksPerPair, isPeerPort, type PortSpec } from '../model/profile.ts';
 import {
   missingPodText,
   type Readiness,
@@ -243,7 +243,7 @@ function expectedLinks(
   port: number,
 ): number | null {
   const rule = settings.profile.quorum;
-  const perPair = perPairOf(spec);
+  const perPair = getLinksPerPair(spec);
   if (perPair === null || size === null || spec.ports[0] !== port) return null;
   const others = (size - 1 + countObservers(settings.ensemble)) * perPair.usual;
   if (spec.links.kind !== 'hub') return dialsBothWays(spec) ? 2 * others : others;

@@ -1,4 +1,4 @@
-import type { EnvoyAnswer, PeerAnswer, SrvrAnswer } from '../model/evidence.ts';
+import type { EnvoyResponse, PeerResponse, SrvrResponse } from '../model/evidence.ts';
 import type { Observation } from '../model/observation.ts';
 import type { AskedReport, Report } from '../model/report.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
@@ -31,7 +31,7 @@ export function reportObservation(
   };
 }
 
-function server(answer: SrvrAnswer): NonNullable<AskedReport['srvr']> {
+function server(answer: SrvrResponse): NonNullable<AskedReport['srvr']> {
   const said = answer.kind === 'serving' ? answer : null;
   return {
     state: answer.kind,
@@ -45,7 +45,7 @@ function server(answer: SrvrAnswer): NonNullable<AskedReport['srvr']> {
   };
 }
 
-function proxy(answer: EnvoyAnswer): NonNullable<AskedReport['envoy']> {
+function proxy(answer: EnvoyResponse): NonNullable<AskedReport['envoy']> {
   if (answer.kind === 'failed') {
     const nothing = { version: null, ports: [], connectFailures: [] };
     return { state: 'failed', detail: answer.reason, ...nothing };
@@ -65,7 +65,7 @@ function proxy(answer: EnvoyAnswer): NonNullable<AskedReport['envoy']> {
   };
 }
 
-function peer(name: string, answer: PeerAnswer): NonNullable<AskedReport['peers']>[number] {
+function peer(name: string, answer: PeerResponse): NonNullable<AskedReport['peers']>[number] {
   const report = answer.kind === 'answered' ? answer.report : null;
   return {
     name,

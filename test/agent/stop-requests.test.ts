@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createStopRequests, type StopAnswer } from '../../src/agent/stop-requests.ts';
-import type { PeerAnswer } from '../../src/model/evidence.ts';
-import { type AskedEvidence, NOTHING_ASKED } from '../../src/model/evidence.ts';
+import type { PeerResponse } from '../../src/model/evidence.ts';
+import { NO_QUERY_RESULTS, type QueryResults } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
 import { leaderReport } from '../http/sample-report.ts';
@@ -17,7 +17,7 @@ function member(own: Partial<Report> = {}) {
     quorum: { size: 3, majority: 2, votes: 3, margin: 1 },
     ...own,
   });
-  let asked: AskedEvidence = NOTHING_ASKED;
+  let asked: QueryResults = NO_QUERY_RESULTS;
   let work: (() => void) | null = null;
   const listeners = new Set<(report: Report) => void>();
   const said: string[] = [];
@@ -55,8 +55,8 @@ function member(own: Partial<Report> = {}) {
       kind: 'timeout' | 'refused' = 'timeout',
     ) {
       nowMs += 1_000;
-      const timeout: PeerAnswer = { kind, reason: 'silent' };
-      const all = OTHERS.map((name): readonly [string, PeerAnswer] => {
+      const timeout: PeerResponse = { kind, reason: 'silent' };
+      const all = OTHERS.map((name): readonly [string, PeerResponse] => {
         const changes = answers[name];
         if (changes === undefined) return [name, timeout];
         const other = leaderReport({ member: { name, addresses: [] }, ...changes });

@@ -6,7 +6,7 @@ import {
   type ScanFeedback,
 } from '../../src/agent/loop.ts';
 import { createTotals } from '../../src/agent/totals.ts';
-import { NOTHING_ASKED } from '../../src/model/evidence.ts';
+import { NO_QUERY_RESULTS } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { EvaluationSettings, ScanSettings } from '../../src/model/settings.ts';
 import { createProcSource } from '../../src/sockets/source.ts';
@@ -82,7 +82,7 @@ export function watch(
         interfaces: [],
         node: null,
         certificate: null,
-        asked: NOTHING_ASKED,
+        asked: NO_QUERY_RESULTS,
         ...around(),
       }),
       onScan: (one) => seen.push(one),

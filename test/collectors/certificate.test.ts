@@ -90,7 +90,7 @@ test('a renewed file is followed after a minute; one that is broken is told each
   const told: string[] = [];
   const watch = await watchCertificate(path, {
     clock: () => nowMs,
-    onTrouble: (reason) => told.push(reason),
+    onError: (reason) => told.push(reason),
   });
   const after = async (ms: number, text: string): Promise<string | null> => {
     writeFileSync(path, text);
@@ -108,6 +108,6 @@ test('a renewed file is followed after a minute; one that is broken is told each
 });
 
 test('at the start a file that cannot be understood is refused', async (t) => {
-  const edges = { clock: () => 0, onTrouble: assert.fail };
+  const edges = { clock: () => 0, onError: assert.fail };
   await assert.rejects(watchCertificate(file(t, 'nothing'), edges), /holds no certificate/);
 });

@@ -11,7 +11,7 @@ export interface HostileServer {
 }
 
 /** A TCP server, on a free port of 127.0.0.1 where nothing else is said, that does `behave` to each connection. */
-export async function hostileServer(
+export async function startHostileServer(
   behave: (socket: Socket) => void,
   port = 0,
   host = '127.0.0.1',
@@ -62,6 +62,6 @@ export function drip(socket: Socket, text: string, everyMs: number): void {
 }
 
 /** Resolves when the connections that a client should have dropped are gone. */
-export async function allClosed(server: HostileServer): Promise<void> {
+export async function waitUntilClosed(server: HostileServer): Promise<void> {
   while (server.open() > 0) await new Promise((resolve) => setImmediate(resolve));
 }

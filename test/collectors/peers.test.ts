@@ -3,9 +3,15 @@ import type { Socket } from 'node:net';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { type TestContext, test } from 'node:test';
 import { PEER_LIMITS, queryPeers } from '../../src/collectors/peers.ts';
-import type { PeerAnswer } from '../../src/model/evidence.ts';
+import type { PeerResponse } from '../../src/model/evidence.ts';
 import { leaderReport } from '../http/sample-report.ts';
-import { allClosed, drip, flood, type HostileServer, hostileServer } from './hostile-server.ts';
+import {
+  drip,
+  flood,
+  type HostileServer,
+  startHostileServer,
+  waitUntilClosed,
+} from './hostile-server.ts';
 
 const REPORT = JSON.stringify(leaderReport());
 const OK = 'HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n';
@@ -13,12 +19,12 @@ const withBody = (body: string): string =>
   `${OK}Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
 
 async function serve(t: TestContext, behave: (socket: Socket) => void): Promise<HostileServer> {
-  const server = await hostileServer(behave);
+  const server = await startHostileServer(behave);
   t.after(() => server.close());
   return server;
 }
 
-async function ask(port: number, timeoutMs = 2000): Promise<PeerAnswer> {
+async function ask(port: number, timeoutMs = 2000): Promise<PeerResponse> {
   const target = { name: 'zk-1.zk', address: '127.0.0.1', port };
   const answers = await queryPeers([target], { ...PEER_LIMITS, timeoutMs });
   const answer = answers.get('zk-1.zk');
@@ -40,13 +46,13 @@ test("a peer's report comes back with the time it took", async (t) => {
   assert.deepEqual(answer.report.quorum, { size: 5, votes: 5 });
   assert.ok(answer.rttMs > 0 && answer.rttMs < 2000);
   assert.deepEqual(asked, ['GET /api/v1/report HTTP/1.1']);
-  await allClosed(server);
+  await waitUntilClosed(server);
 });
 
 const hostile: readonly {
   readonly title: string;
   readonly behave: (socket: Socket) => void;
-  readonly kind: PeerAnswer['kind'];
+  readonly kind: PeerResponse['kind'];
   readonly timeoutMs?: number;
 }[] = [
   {
@@ -154,7 +160,7 @@ for (const { title, behave, kind, timeoutMs } of hostile) {
     const server = await serve(t, behave);
     const answer = await ask(server.port, timeoutMs);
     assert.equal(answer.kind, kind, JSON.stringify(answer));
-    await allClosed(server);
+    await waitUntilClosed(server);
     assert.ok(server.sentBytes() < 16_000_000, `took ${server.sentBytes()} bytes`);
   });
 }
@@ -193,7 +199,7 @@ for (const [title, field] of [
 }
 
 test('a closed port is reported as refused, not as a timeout', async () => {
-  const server = await hostileServer(() => undefined);
+  const server = await startHostileServer(() => undefined);
   await server.close();
   assert.equal((await ask(server.port)).kind, 'refused');
 });

@@ -5,11 +5,11 @@ import { Ajv2020 } from 'ajv/dist/2020.js';
 import { formatProfileYaml } from '../../src/commands/profiles.ts';
 import { readProfileFile } from '../../src/config/profile-file.ts';
 import { UsageError } from '../../src/config/usage-error.ts';
-import { profileJsonSchema } from '../../src/model/profile-schema.ts';
+import { buildProfileJsonSchema } from '../../src/model/profile-schema.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { invoke } from './invocation.ts';
 
-const validate = new Ajv2020({ allErrors: true }).compile(profileJsonSchema() as object);
+const validate = new Ajv2020({ allErrors: true }).compile(buildProfileJsonSchema() as object);
 
 for (const [name, profile] of PROFILES) {
   test(`${name}, printed and read again, is the same profile`, () => {

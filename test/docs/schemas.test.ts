@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import * as z from 'zod';
 import { diagnosisSchema } from '../../src/commands/diagnose/analyze/schema.ts';
 import { ensembleDocumentSchema } from '../../src/model/ensemble-schema.ts';
-import { profileJsonSchema } from '../../src/model/profile-schema.ts';
+import { buildProfileJsonSchema } from '../../src/model/profile-schema.ts';
 import { reportSchema } from '../../src/model/report-schema.ts';
 
 interface Node {
@@ -35,7 +35,7 @@ for (const [name, schema] of Object.entries({
   report: z.toJSONSchema(reportSchema),
   ensemble: z.toJSONSchema(ensembleDocumentSchema),
   diagnosis: z.toJSONSchema(diagnosisSchema),
-  profile: profileJsonSchema(),
+  profile: buildProfileJsonSchema(),
 })) {
   test(`every field in the schema of a ${name} says what it means`, () => {
     const parsed = node.parse(schema);

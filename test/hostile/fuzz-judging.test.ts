@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { exposition, METRICS } from '../../src/http/metrics.ts';
 import { renderPage } from '../../src/http/page/render.ts';
 import { NO_TIMELINE } from '../../src/http/page/timeline.ts';
-import type { PeerAnswer, SrvrAnswer } from '../../src/model/evidence.ts';
+import type { PeerResponse, SrvrResponse } from '../../src/model/evidence.ts';
 import type { NameAnswer } from '../../src/model/names.ts';
 import type { Profile } from '../../src/model/profile.ts';
 import type { Report } from '../../src/model/report.ts';
@@ -49,8 +49,8 @@ const nameAnswer = (nowMs: number): fc.Arbitrary<NameAnswer> =>
     fc.constant<NameAnswer>({ kind: 'failed', addresses: [], atMs: nowMs, reason: HOSTILE }),
   );
 
-const server: fc.Arbitrary<SrvrAnswer> = fc.oneof(
-  fc.constantFrom<SrvrAnswer>(
+const server: fc.Arbitrary<SrvrResponse> = fc.oneof(
+  fc.constantFrom<SrvrResponse>(
     { kind: 'not-serving' },
     { kind: 'not-whitelisted' },
     { kind: 'failed', reason: 'timeout', detail: HOSTILE },
@@ -62,11 +62,11 @@ const server: fc.Arbitrary<SrvrAnswer> = fc.oneof(
       'standalone' as const,
       'read-only' as const,
     )
-    .map((mode): SrvrAnswer => ({ ...SERVING, mode })),
+    .map((mode): SrvrResponse => ({ ...SERVING, mode })),
 );
 
-const peerAnswer: fc.Arbitrary<PeerAnswer> = fc.oneof(
-  fc.constantFrom<PeerAnswer>(
+const peerAnswer: fc.Arbitrary<PeerResponse> = fc.oneof(
+  fc.constantFrom<PeerResponse>(
     { kind: 'timeout', reason: HOSTILE },
     { kind: 'refused', reason: HOSTILE },
     { kind: 'not-understood', rttMs: 1, reason: HOSTILE },
@@ -83,7 +83,7 @@ const peerAnswer: fc.Arbitrary<PeerAnswer> = fc.oneof(
       reach: fc.constantFrom(...REACHES, null),
     })
     .map(
-      ({ member, role, inQuorum, peer, schema, state, isWhole, reach }): PeerAnswer => ({
+      ({ member, role, inQuorum, peer, schema, state, isWhole, reach }): PeerResponse => ({
         kind: 'answered',
         rttMs: 1,
         report: {

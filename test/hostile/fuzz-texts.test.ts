@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { stringify } from 'yaml';
-import { parseNarrowJson } from '../../src/collectors/bounded.ts';
+import { parseBoundedJson } from '../../src/collectors/bounded.ts';
 import { readConnectFailures, readInboundClusters } from '../../src/collectors/envoy/clusters.ts';
 import { readMemberReport } from '../../src/collectors/peers.ts';
-import { parseMembersFile } from '../../src/collectors/zookeeper/read-members-file.ts';
+import { parseMembersFile } from '../../src/collectors/zookeeper/parse-members-file.ts';
 import { parseSrvr } from '../../src/collectors/zookeeper/srvr.ts';
 import { parseListing } from '../../src/commands/scan/listings/listing.ts';
 import { readConfigFile } from '../../src/config/config-file.ts';
@@ -100,7 +100,7 @@ const COUNTERS =
   'Tcp: RtoAlgorithm ActiveOpens PassiveOpens AttemptFails EstabResets CurrEstab RetransSegs OutRsts\nTcp: 1 10 20 3 4 5 6 7\nTcpExt: ListenOverflows ListenDrops TCPTimeouts\nTcpExt: 1 2 3\nTCP: inuse 12 orphan 0 tw 3\nTCP6: inuse 5\n';
 
 function readJson(text: string): void {
-  const json = parseNarrowJson(text, 8_192);
+  const json = parseBoundedJson(text, 8_192);
   if (json.kind !== 'json') return;
   readMemberReport(json.value);
   readInboundClusters(json.value);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseNarrowJson } from '../../src/collectors/bounded.ts';
-import { parseMembersFile } from '../../src/collectors/zookeeper/read-members-file.ts';
+import { parseBoundedJson } from '../../src/collectors/bounded.ts';
+import { parseMembersFile } from '../../src/collectors/zookeeper/parse-members-file.ts';
 import { parseSrvr } from '../../src/collectors/zookeeper/srvr.ts';
 import { parseListing } from '../../src/commands/scan/listings/listing.ts';
 import { parseYamlFile } from '../../src/config/config-file.ts';
@@ -33,7 +33,7 @@ const READERS: Readonly<Record<string, readonly [Reader, ...string[]]>> = {
   'hosts file': [(text) => parsePodIdentity(text, 'zk-0'), '10.0.0.1 zk-0.'],
   environment: [(text) => readEnvironment({ [`QUORUM_PROBE_${text.slice(0, 1_000)}`]: text })],
   srvr: [parseSrvr, 'Zookeeper version: ', 'Mode: '],
-  JSON: [(text) => parseNarrowJson(text, 20_000), '"'],
+  JSON: [(text) => parseBoundedJson(text, 20_000), '"'],
   listing: [parseListing, 'tcp 0 0 ', 'tcp6 ', '  0: ', '10.0.0.1 zk-0.'],
   ...Object.fromEntries(
     ALL_OPTIONS.map(({ name, type }) => [

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { ENVOY_ADMIN_PORT, envoyPaths } from '../../src/collectors/envoy/admin.ts';
-import { field, listField, textField } from '../../src/collectors/json-fields.ts';
+import { buildEnvoyPaths, ENVOY_ADMIN_PORT } from '../../src/collectors/envoy/admin.ts';
+import { getField, getList, getString } from '../../src/collectors/json-fields.ts';
 import type { Report } from '../../src/model/report.ts';
 import { run } from '../support/programs.ts';
 import { createEnsemble, type Ensemble, startTogether } from './ensemble.ts';
@@ -91,7 +91,7 @@ describe('a real Envoy whose admin is asked', { skip }, () => {
     const [pod] = ensemble.fabric.pods;
     assert.ok(pod);
     const ports = Object.values(PORTS);
-    const paths = envoyPaths(ports, [PORTS.quorum, PORTS.election], [pod.address]);
+    const paths = buildEnvoyPaths(ports, [PORTS.quorum, PORTS.election], [pod.address]);
     const clusters = namesIn(await adminOf(pod, paths.clusters));
     assert.deepEqual(new Set(clusters), new Set(ports.map((port) => `inbound|${port}||`)));
     assert.deepEqual(namesIn(await adminOf(pod, paths.listeners)), ['virtualInbound']);
@@ -121,7 +121,7 @@ describe('a real Envoy whose admin is asked', { skip }, () => {
       failed(reportOf(states)),
     );
     await survivor.server.stop();
-    const url = envoyPaths([], [PORTS.quorum, PORTS.election], []).peers;
+    const url = buildEnvoyPaths([], [PORTS.quorum, PORTS.election], []).peers;
     const untilMs = performance.now() + FORGOTTEN_WITHIN_MS;
     while (/cx_connect_fail/.test(await adminOf(survivor.pod, url))) {
       assert.ok(performance.now() < untilMs, 'Envoy forgets no host');
@@ -146,8 +146,8 @@ function adminOf(pod: Pod, path: string): Promise<string> {
 /** The names of clusters or listeners in an answer. */
 function namesIn(text: string): string[] {
   const answer: unknown = JSON.parse(text);
-  return [...listField(answer, 'configs'), ...listField(answer, 'cluster_statuses')].flatMap(
-    (entry) => textField(field(entry, 'cluster') ?? entry, 'name') ?? [],
+  return [...getList(answer, 'configs'), ...getList(answer, 'cluster_statuses')].flatMap(
+    (entry) => getString(getField(entry, 'cluster') ?? entry, 'name') ?? [],
   );
 }
 

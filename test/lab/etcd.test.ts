@@ -1,7 +1,7 @@
 import { after, before, describe, it } from 'node:test';
 import { checkRequirements, NEEDS } from './requirements.ts';
 import { etcd } from './systems/etcd.ts';
-import { memberCut, memberHung, memberKilled } from './systems/scenarios.ts';
+import { testHungMember, testIsolatedMember, testKilledMember } from './systems/scenarios.ts';
 import { type SystemEnsemble, startSystem } from './systems/system.ts';
 
 const skip = await checkRequirements(NEEDS.etcd);
@@ -15,9 +15,9 @@ describe('three members of etcd', { skip }, () => {
   after(() => ensemble.stop());
 
   it('knows a member cut off from its majority before the others do', () =>
-    memberCut(ensemble, 0, { notReadyWithinMs: 4000, patienceMs: 8000 }));
+    testIsolatedMember(ensemble, 0, { notReadyWithinMs: 4000, timeoutMs: 8000 }));
   it('follows a member that is killed and comes back', () =>
-    memberKilled(ensemble, 1, { notReadyWithinMs: 1500, patienceMs: 3000 }));
+    testKilledMember(ensemble, 1, { notReadyWithinMs: 1500, timeoutMs: 3000 }));
   it('tells a hung process', () =>
-    memberHung(ensemble, 2, { notReadyWithinMs: 25_000, patienceMs: 25_000 }));
+    testHungMember(ensemble, 2, { notReadyWithinMs: 25_000, timeoutMs: 25_000 }));
 });

@@ -1,7 +1,7 @@
 import { after, before, describe, it } from 'node:test';
 import { checkRequirements, NEEDS } from './requirements.ts';
-import { galera } from './systems/galera.ts';
-import { memberCut, memberHung, memberKilled } from './systems/scenarios.ts';
+import { defineGalera } from './systems/galera.ts';
+import { testHungMember, testIsolatedMember, testKilledMember } from './systems/scenarios.ts';
 import { type SystemEnsemble, startSystem } from './systems/system.ts';
 
 const skip = await checkRequirements(NEEDS.galera);
@@ -10,14 +10,14 @@ describe('three nodes of Galera Cluster', { skip }, () => {
   let ensemble: SystemEnsemble;
 
   before(async () => {
-    ensemble = await startSystem(galera());
+    ensemble = await startSystem(defineGalera());
   });
   after(() => ensemble.stop());
 
   it('knows a member cut off from its majority', () =>
-    memberCut(ensemble, 1, { notReadyWithinMs: 4000, patienceMs: 20_000 }));
+    testIsolatedMember(ensemble, 1, { notReadyWithinMs: 4000, timeoutMs: 20_000 }));
   it('follows a member that is killed and comes back', () =>
-    memberKilled(ensemble, 2, { notReadyWithinMs: 1500, patienceMs: 3000 }));
+    testKilledMember(ensemble, 2, { notReadyWithinMs: 1500, timeoutMs: 3000 }));
   it('reports a hung process', () =>
-    memberHung(ensemble, 1, { notReadyWithinMs: 25_000, patienceMs: 25_000 }));
+    testHungMember(ensemble, 1, { notReadyWithinMs: 25_000, timeoutMs: 25_000 }));
 });

@@ -8,13 +8,13 @@ import { checkRequirements, NEEDS } from './requirements.ts';
 import { createEmptyOutcome, record } from './results.ts';
 import { collectFindings } from './scenario.ts';
 import { etcd } from './systems/etcd.ts';
-import { memberAt, raises } from './systems/scenarios.ts';
+import { getMember, hasFinding } from './systems/scenarios.ts';
 import {
   type Place,
   type System,
   type SystemEnsemble,
   startSystem,
-  whole,
+  waitUntilHealthy,
 } from './systems/system.ts';
 import { getWorkspace } from './workspace.ts';
 
@@ -93,25 +93,25 @@ describe('three members of etcd that prove to each other who they are', { skip }
 
   it('say nothing of a handshake while one of them restarts', async () => {
     const { watch, fabric } = ensemble;
-    const { server } = memberAt(ensemble, 1);
+    const { server } = getMember(ensemble, 1);
     const raised = collectFindings(watch, fabric);
     const found = fabric.pods.map(({ index }) =>
-      watch.when(index, PEER_RESTARTED_MS, (state) => raises(state, ['handshake-fails'])),
+      watch.when(index, PEER_RESTARTED_MS, (state) => hasFinding(state, ['handshake-fails'])),
     );
     await server.stop('SIGKILL');
     await server.start();
     const times = await Promise.all(found);
     console.log(`a restart: findings ${raised() || 'none'}`);
     assert.deepEqual(times, [null, null, null]);
-    await whole(ensemble);
+    await waitUntilHealthy(ensemble);
   });
 
   it('name the one whose certificate is of another authority, and are silent once it is right', async () => {
     const { watch, fabric } = ensemble;
-    const subject = memberAt(ensemble, 2);
+    const subject = getMember(ensemble, 2);
     const raised = collectFindings(watch, fabric);
     const found = fabric.pods.map(({ index }) =>
-      watch.when(index, FOUND_MS, (state) => raises(state, ['handshake-fails'])),
+      watch.when(index, FOUND_MS, (state) => hasFinding(state, ['handshake-fails'])),
     );
     await certify(subject, 'strange');
     await subject.server.stop();
@@ -121,7 +121,7 @@ describe('three members of etcd that prove to each other who they are', { skip }
     await certify(subject, 'lab');
     await subject.server.stop();
     await subject.server.start();
-    await whole(ensemble);
+    await waitUntilHealthy(ensemble);
     const first = times.filter((ms) => ms !== null).sort((a, b) => a - b)[0];
     record({
       ...createEmptyOutcome('etcd, TLS', 'restarted with a certificate of another authority'),

@@ -1,7 +1,7 @@
 import { after, before, describe, it } from 'node:test';
 import { checkRequirements, NEEDS } from './requirements.ts';
-import { kafka } from './systems/kafka.ts';
-import { memberCut, memberKilled, notLeading } from './systems/scenarios.ts';
+import { fetchKafka } from './systems/kafka.ts';
+import { findFollower, testIsolatedMember, testKilledMember } from './systems/scenarios.ts';
 import { type SystemEnsemble, startSystem } from './systems/system.ts';
 
 const skip = await checkRequirements(NEEDS.jvm);
@@ -11,22 +11,22 @@ for (const roles of ['controller', 'broker,controller'] as const) {
     let ensemble: SystemEnsemble;
 
     before(async () => {
-      ensemble = await startSystem(await kafka(roles));
+      ensemble = await startSystem(await fetchKafka(roles));
     });
     after(() => ensemble.stop());
 
     it('follows a member that is killed and comes back', () =>
-      memberKilled(ensemble, notLeading(ensemble), {
+      testKilledMember(ensemble, findFollower(ensemble), {
         notReadyWithinMs: 1500,
-        patienceMs: 8000,
+        timeoutMs: 8000,
       }));
     it('tells a member cut off from the others', () =>
-      memberCut(
+      testIsolatedMember(
         ensemble,
-        notLeading(ensemble),
+        findFollower(ensemble),
         {
           notReadyWithinMs: 6000,
-          patienceMs: 20_000,
+          timeoutMs: 20_000,
         },
         'some',
       ));

@@ -1,7 +1,7 @@
 import { after, before, describe, it } from 'node:test';
 import { checkRequirements, NEEDS } from './requirements.ts';
-import { nats } from './systems/nats.ts';
-import { memberCut, memberHung, memberKilled } from './systems/scenarios.ts';
+import { fetchNats } from './systems/nats.ts';
+import { testHungMember, testIsolatedMember, testKilledMember } from './systems/scenarios.ts';
 import { type SystemEnsemble, startSystem } from './systems/system.ts';
 
 const skip = await checkRequirements(NEEDS.nats);
@@ -10,14 +10,14 @@ describe('three servers of NATS JetStream', { skip }, () => {
   let ensemble: SystemEnsemble;
 
   before(async () => {
-    ensemble = await startSystem(await nats());
+    ensemble = await startSystem(await fetchNats());
   });
   after(() => ensemble.stop());
 
   it('knows a member cut off from its majority', () =>
-    memberCut(ensemble, 0, { notReadyWithinMs: 4000, patienceMs: 100_000 }));
+    testIsolatedMember(ensemble, 0, { notReadyWithinMs: 4000, timeoutMs: 100_000 }));
   it('follows a member that is killed and comes back', () =>
-    memberKilled(ensemble, 1, { notReadyWithinMs: 1500, patienceMs: 3000 }));
+    testKilledMember(ensemble, 1, { notReadyWithinMs: 1500, timeoutMs: 3000 }));
   it('reports a hung process', () =>
-    memberHung(ensemble, 2, { notReadyWithinMs: 25_000, patienceMs: 25_000 }));
+    testHungMember(ensemble, 2, { notReadyWithinMs: 25_000, timeoutMs: 25_000 }));
 });

@@ -12,7 +12,7 @@ import {
 import { checkRequirements, NEEDS } from './requirements.ts';
 import { createEmptyOutcome, record } from './results.ts';
 import { etcd } from './systems/etcd.ts';
-import { ask, type SystemEnsemble, startSystem, whole } from './systems/system.ts';
+import { runInPod, type SystemEnsemble, startSystem, waitUntilHealthy } from './systems/system.ts';
 
 const skip = await checkRequirements(NEEDS.etcd);
 
@@ -26,7 +26,9 @@ async function leaderOf({ members }: SystemEnsemble): Promise<number> {
   const command = ['etcdctl', '--command-timeout=4s', 'endpoint', 'status', '--write-out=simple'];
   for (let tries = 0; tries < LEADER_TRIES; tries += 1) {
     const leads = await Promise.all(
-      members.map((member) => ask(member, ['env', 'ETCDCTL_API=3', ...command], TOOL_PATIENCE_S)),
+      members.map((member) =>
+        runInPod(member, ['env', 'ETCDCTL_API=3', ...command], TOOL_PATIENCE_S),
+      ),
     );
     const leader = leads.findIndex((said) => said?.split(', ')[4] === 'true');
     if (leader >= 0) return leader;
@@ -98,8 +100,8 @@ const OF_FIVE: readonly Scenario[] = [
 ];
 
 async function play(ensemble: SystemEnsemble, [name, finds, severed]: Scenario): Promise<void> {
-  await whole(ensemble);
-  const { watch, word, fabric, members, system } = ensemble;
+  await waitUntilHealthy(ensemble);
+  const { watch, serverStatus: word, fabric, members, system } = ensemble;
   const roles = rolesOf(members.length, await leaderOf(ensemble));
   assert.ok(roles.leader >= 0, 'nobody leads');
   const follow = trackPartitionFindings(watch);
@@ -114,7 +116,7 @@ async function play(ensemble: SystemEnsemble, [name, finds, severed]: Scenario):
     `${system.label}, ${name}: leader zk-${roles.leader}, hub zk-${roles.hub}\n${formatRaised(follow.raised)}\n  no word of health:${refused.join('') || ' none'}; leader at the end: ${now < 0 ? 'none' : `zk-${now}`}`,
   );
   await cut.heal();
-  await whole(ensemble);
+  await waitUntilHealthy(ensemble);
   follow.stop();
   const [first] = follow.raised;
   record({

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import type { Owner } from '../../src/model/socket.ts';
-import { PROFILES, SIGNS } from '../../src/profiles/index.ts';
-import { type Listener, recogniseListeners, TELLING_PORTS } from '../../src/profiles/recognise.ts';
+import { DETECTION_PORTS, detectFromListeners, type Listener } from '../../src/profiles/detect.ts';
+import { DETECTION_RULES, PROFILES } from '../../src/profiles/index.ts';
 
 const SERVER: Owner = { kind: 'uid', uid: 1_000 };
 const OTHER: Owner = { kind: 'uid', uid: 1_001 };
@@ -15,7 +15,7 @@ function on(ports: readonly number[], owner: Owner = SERVER): Listener[] {
 const known = (name: string, by: string) => ({ kind: 'known', name, by });
 
 test('every profile says which of its ports show it, by roles that it has', () => {
-  for (const [name, { listening, ports }] of SIGNS) {
+  for (const [name, { listening, ports }] of DETECTION_RULES) {
     const roles = PROFILES.get(name)?.ports.map(({ role }) => role) ?? [];
     for (const sign of [...listening.flat(), ...Object.keys(ports)]) {
       assert.ok(typeof sign === 'number' || roles.includes(sign), `${name}: ${sign}`);
@@ -27,7 +27,7 @@ test('each system is known by its own ports, or called ambiguous where another o
   const shared = new Map<string, readonly string[]>();
   for (const profile of PROFILES.values()) {
     const ports = profile.ports.map((spec) => spec.ports[0] ?? 0);
-    const found = recogniseListeners([on(ports)]);
+    const found = detectFromListeners([on(ports)]);
     if (found.kind === 'known') assert.equal(found.name, profile.name);
     else if (found.kind === 'unclear') shared.set(profile.name, found.profiles);
     else assert.fail(profile.name);
@@ -37,56 +37,56 @@ test('each system is known by its own ports, or called ambiguous where another o
 });
 
 test('of two systems with the same ports, a further port of the owner shows which it is', () => {
-  assert.deepEqual(recogniseListeners([on([9200, 9300])]), {
+  assert.deepEqual(detectFromListeners([on([9200, 9300])]), {
     kind: 'unclear',
     profiles: ['elasticsearch', 'opensearch'],
     why: 'ports 9200 and 9300 listen, which elasticsearch and opensearch use',
   });
   assert.deepEqual(
-    recogniseListeners([on([9200, 9300, 9600])]),
+    detectFromListeners([on([9200, 9300, 9600])]),
     known('opensearch', 'ports 9200, 9300 and 9600 listen'),
   );
   // Somebody else's 9600, such as that of Logstash.
-  assert.equal(recogniseListeners([[...on([9200, 9300]), ...on([9600], OTHER)]]).kind, 'unclear');
+  assert.equal(detectFromListeners([[...on([9200, 9300]), ...on([9600], OTHER)]]).kind, 'unclear');
 });
 
 test('the ports of one system that two owners have between them show nothing', () => {
-  assert.deepEqual(recogniseListeners([[...on([2379]), ...on([2380], OTHER)]]), {
+  assert.deepEqual(detectFromListeners([[...on([2379]), ...on([2380], OTHER)]]), {
     kind: 'unclear',
     profiles: ['etcd'],
     why: 'ports 2379 and 2380 listen, which is not enough to recognize the system',
   });
   const unowned: Owner = { kind: 'unknown' };
-  assert.equal(recogniseListeners([[...on([2379]), ...on([2380], unowned)]]).kind, 'known');
+  assert.equal(detectFromListeners([[...on([2379]), ...on([2380], unowned)]]).kind, 'known');
 });
 
 test('two systems in one pod, or in two members, are named', () => {
-  const both = recogniseListeners([on([2181, 3888, 8443, 11_443])]);
+  const both = detectFromListeners([on([2181, 3888, 8443, 11_443])]);
   assert.deepEqual(both, {
     kind: 'unclear',
     profiles: ['zookeeper', 'nifi'],
     why: 'ports 3888, 8443 and 11443 listen, which zookeeper and nifi use',
   });
-  const apart = recogniseListeners([on([2181, 3888]), on([2379, 2380])]);
+  const apart = detectFromListeners([on([2181, 3888]), on([2379, 2380])]);
   assert.equal(apart.kind, 'unclear');
 });
 
 test('members that show the same system, or nothing, are of one system', () => {
   assert.deepEqual(
-    recogniseListeners([on([2181, 3888]), on([]), on([2181, 2888, 3888])]),
+    detectFromListeners([on([2181, 3888]), on([]), on([2181, 2888, 3888])]),
     known('zookeeper', 'ports 2181, 2888 and 3888 listen'),
   );
 });
 
 test('a port that other programs use too is no proof', () => {
-  assert.deepEqual(recogniseListeners([on([4369])]), {
+  assert.deepEqual(detectFromListeners([on([4369])]), {
     kind: 'unclear',
     profiles: ['rabbitmq'],
     why: 'port 4369 listens, which is not enough to recognize the system',
   });
-  assert.equal(recogniseListeners([on([9092, 9093])]).kind, 'unclear');
-  assert.deepEqual(recogniseListeners([on([22, 80])]), { kind: 'nothing' });
-  assert.deepEqual(recogniseListeners([]), { kind: 'nothing' });
+  assert.equal(detectFromListeners([on([9092, 9093])]).kind, 'unclear');
+  assert.deepEqual(detectFromListeners([on([22, 80])]), { kind: 'nothing' });
+  assert.deepEqual(detectFromListeners([]), { kind: 'nothing' });
 });
 
 test('other ports by role count in the place of the usual ones', () => {
@@ -95,10 +95,10 @@ test('other ports by role count in the place of the usual ones', () => {
     ['peer', [2480]],
   ]);
   assert.deepEqual(
-    recogniseListeners([on([2479, 2480])], moved),
+    detectFromListeners([on([2479, 2480])], moved),
     known('etcd', 'ports 2479 and 2480 listen'),
   );
-  assert.deepEqual(recogniseListeners([on([2379, 2380])], moved), { kind: 'nothing' });
+  assert.deepEqual(detectFromListeners([on([2379, 2380])], moved), { kind: 'nothing' });
 });
 
 test('ports of no known owner count for each owner, in whatever order', () => {
@@ -109,33 +109,34 @@ test('ports of no known owner count for each owner, in whatever order', () => {
     listener(9142, OTHER),
     listener(3888, SERVER),
   ];
-  const found = recogniseListeners([rows]);
+  const found = detectFromListeners([rows]);
   assert.equal(
     found.kind === 'unclear' && found.why,
     'ports 3888, 7001, 9042 and 9142 listen, which zookeeper and cassandra use',
   );
-  assert.deepEqual(recogniseListeners([rows.toReversed()]), found);
+  assert.deepEqual(detectFromListeners([rows.toReversed()]), found);
 });
 
 test('whatever listens, what is known has a sign whose ports are open, and an order of rows changes nothing', () => {
-  const port = fc.constantFrom(...TELLING_PORTS, 22, 15_021);
+  const port = fc.constantFrom(...DETECTION_PORTS, 22, 15_021);
   const owner = fc.constantFrom<Owner>(SERVER, OTHER, { kind: 'unknown' });
   const row = fc.record({ local: fc.record({ address: fc.constant('*'), port }), owner });
   fc.assert(
     fc.property(fc.array(row, { maxLength: 12 }), (rows) => {
-      const found = recogniseListeners([rows]);
-      assert.deepEqual(recogniseListeners([[...rows].reverse()]), found);
+      const found = detectFromListeners([rows]);
+      assert.deepEqual(detectFromListeners([[...rows].reverse()]), found);
       if (found.kind !== 'known') return;
       const open = new Set(rows.map(({ local }) => local.port));
       const { ports = [] } = PROFILES.get(found.name) ?? {};
-      const { listening = [], distributions = [] } = SIGNS.get(found.name) ?? {};
+      const { listening = [], distributions = [] } = DETECTION_RULES.get(found.name) ?? {};
       assert.ok(
-        [...listening, ...distributions.flatMap(({ shownBy }) => shownBy)].some((sign) =>
-          sign.every((one) =>
-            typeof one === 'number'
-              ? open.has(one)
-              : ports.find((spec) => spec.role === one)?.ports.some((port) => open.has(port)),
-          ),
+        [...listening, ...distributions.flatMap(({ detectedBy: shownBy }) => shownBy)].some(
+          (sign) =>
+            sign.every((one) =>
+              typeof one === 'number'
+                ? open.has(one)
+                : ports.find((spec) => spec.role === one)?.ports.some((port) => open.has(port)),
+            ),
         ),
       );
     }),
@@ -144,9 +145,9 @@ test('whatever listens, what is known has a sign whose ports are open, and an or
 
 test('a distribution is known by its own ports, and brings them along', () => {
   const listening = (...ports: number[]) =>
-    recogniseListeners([ports.map((port) => ({ local: { address: '*', port }, owner: SERVER }))]);
-  for (const [profile, { distributions = [] }] of SIGNS) {
-    for (const { ports, shownBy } of distributions) {
+    detectFromListeners([ports.map((port) => ({ local: { address: '*', port }, owner: SERVER }))]);
+  for (const [profile, { distributions = [] }] of DETECTION_RULES) {
+    for (const { ports, detectedBy: shownBy } of distributions) {
       for (const shown of shownBy) {
         const found = listening(...shown.map(Number), 22);
         assert.ok(found.kind === 'known');

@@ -1,18 +1,18 @@
 import type {
-  AskedEvidence,
-  EnvoyAnswer,
   EnvoyPort,
+  EnvoyResponse,
   LoopbackCause,
-  PeerAnswer,
-  PeerMemory,
-  PeerSight,
+  PeerQueryHistory,
+  PeerReportTiming,
+  PeerResponse,
+  QueryResults,
   ResourceName,
-  ServingAnswer,
-  SrvrAnswer,
+  ServingResponse,
+  SrvrResponse,
 } from '../../src/model/evidence.ts';
 import { PEERS } from '../links/rows.ts';
 
-export const SERVING: ServingAnswer = {
+export const SERVING: ServingResponse = {
   kind: 'serving',
   mode: 'follower',
   version: '3.9.3',
@@ -25,17 +25,17 @@ export const SERVING: ServingAnswer = {
   sent: 1,
 };
 
-export function srvr(answer: SrvrAnswer, atMs: number): Pick<AskedEvidence, 'srvr'> {
+export function srvr(answer: SrvrResponse, atMs: number): Pick<QueryResults, 'srvr'> {
   return { srvr: { answer, atMs } };
 }
 
 /** A peer that answered last at one time and let the questions since then time out. */
-export function silent(lastAnswerMs: number | null, timeouts: number): PeerMemory {
+export function silent(lastAnswerMs: number | null, timeouts: number): PeerQueryHistory {
   return { lastAnswerMs, timeouts, silentSinceMs: timeouts === 0 ? null : (lastAnswerMs ?? 0) };
 }
 
 /** Every report is made as late as can be. */
-function newest(answers: ReadonlyMap<string, PeerAnswer>): ReadonlyMap<string, PeerSight> {
+function newest(answers: ReadonlyMap<string, PeerResponse>): ReadonlyMap<string, PeerReportTiming> {
   const sight = { askedMs: 0, madeAfterMs: Number.POSITIVE_INFINITY, leadsSinceMs: 0 };
   return new Map(
     [...answers].flatMap(([name, answer]) =>
@@ -45,9 +45,9 @@ function newest(answers: ReadonlyMap<string, PeerAnswer>): ReadonlyMap<string, P
 }
 
 export function peers(
-  history: readonly PeerMemory[],
-  answers: ReadonlyMap<string, PeerAnswer> = new Map(),
-): Pick<AskedEvidence, 'peers'> {
+  history: readonly PeerQueryHistory[],
+  answers: ReadonlyMap<string, PeerResponse> = new Map(),
+): Pick<QueryResults, 'peers'> {
   const byName = new Map(history.map((memory, at) => [PEERS[at] ?? '', memory]));
   return { peers: { answer: { answers, history: byName, sights: newest(answers) }, atMs: 0 } };
 }
@@ -63,7 +63,7 @@ export function admin(
   delivery: EnvoyPort['delivery'],
   causes: readonly LoopbackCause[] = [],
   more: { readonly sidecar?: ResourceName; readonly redirection?: 'told' | 'not-told' } = {},
-): Pick<AskedEvidence, 'envoy'> {
+): Pick<QueryResults, 'envoy'> {
   const sidecar = more.sidecar ?? null;
   const port: EnvoyPort = { ...DEFAULT_ENVOY_PORT, delivery, mtls: 'strict', causes, sidecar };
   return createEnvoyEvidence(
@@ -75,8 +75,8 @@ export function admin(
 export function createEnvoyEvidence(
   ports: ReadonlyMap<number, EnvoyPort>,
   redirection: 'told' | 'not-told' = 'told',
-): Pick<AskedEvidence, 'envoy'> {
-  const answer: EnvoyAnswer = {
+): Pick<QueryResults, 'envoy'> {
+  const answer: EnvoyResponse = {
     kind: 'answered',
     version: '1.30.1',
     istioVersion: '1.22.1',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PeerMemory } from '../../src/model/evidence.ts';
+import type { PeerQueryHistory } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import { POD } from '../links/rows.ts';
 import { answered } from '../report/captured-ensemble.ts';
@@ -25,7 +25,7 @@ for (const [role, rows] of [
   ['learner', LEARNER],
 ] as const) {
   const ready = repeatScan(rows, 10);
-  const after = (history: readonly PeerMemory[]): Report =>
+  const after = (history: readonly PeerQueryHistory[]): Report =>
     getLastReport([...ready, { rows, atMs: 11_000, asked: peers(history) }]);
 
   test(`a ${role} that most of its peers let time out is not ready, and the cause is its cut network`, () => {
@@ -42,7 +42,7 @@ for (const [role, rows] of [
 
   test(`a ${role} stays ready when less than that is silent, or was heard too long ago`, () => {
     const quiet = silent(10_000, 2);
-    const connected: readonly (readonly PeerMemory[])[] = [
+    const connected: readonly (readonly PeerQueryHistory[])[] = [
       [quiet, silent(10_000, 0)],
       [quiet, silent(10_000, 1)],
       [quiet, silent(null, 9)],

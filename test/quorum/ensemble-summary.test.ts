@@ -6,7 +6,7 @@ import {
   getLinkStatus,
 } from '../../src/model/ensemble.ts';
 import { ensembleDocumentSchema } from '../../src/model/ensemble-schema.ts';
-import type { PeerAnswer } from '../../src/model/evidence.ts';
+import type { PeerResponse } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import { reportSchema } from '../../src/model/report-schema.ts';
 import { cassandra } from '../../src/profiles/cassandra.ts';
@@ -65,7 +65,7 @@ test('a dead follower shows on every page, with what that means for the next fai
 test('a dead follower whose probe is gone with it shows all the same', async () => {
   const [dead, follower, leader] = await capturedReports('none-basic/follower-down-3s');
   assert.ok(dead && follower && leader);
-  const gone: readonly PeerAnswer[] = [
+  const gone: readonly PeerResponse[] = [
     { kind: 'timeout', reason: 'no answer' },
     { kind: 'refused', reason: 'refused' },
     { kind: 'not-asked', reason: 'no address' },
@@ -121,14 +121,14 @@ test('a follower that is cut off is named by its troubled link while both ends s
 });
 
 /** The sample leader of five, `zk-2`, with the answers of its peers. */
-function five(own: Report, answers: ReadonlyMap<string, PeerAnswer>): EnsembleEvidence {
+function five(own: Report, answers: ReadonlyMap<string, PeerResponse>): EnsembleEvidence {
   return { own, answers, profile: zookeeper, observers: new Set() };
 }
 
 const OTHERS = ['zk-0.zk', 'zk-1.zk', 'zk-3.zk', 'zk-4.zk'];
 
 test('peers that do not answer are no failure where the leader holds their links, and unknown where nobody does', () => {
-  const silent: PeerAnswer = { kind: 'timeout', reason: 'no answer' };
+  const silent: PeerResponse = { kind: 'timeout', reason: 'no answer' };
   const answers = new Map(OTHERS.map((name) => [name, silent]));
   assert.equal(
     lineOf(five(leaderReport(), answers)),
@@ -145,7 +145,7 @@ test('a quorum that most have left is lost, though one follower has not noticed'
     role: 'learner',
     quorum: { size: 5, majority: 3, votes: null, margin: null },
   });
-  const answers = OTHERS.map((name): [string, PeerAnswer] => [
+  const answers = OTHERS.map((name): [string, PeerResponse] => [
     name,
     answered(lookingReport({ member: { name, addresses: [] } })),
   ]);

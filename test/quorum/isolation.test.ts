@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PeerAnswer, PeerMemory } from '../../src/model/evidence.ts';
+import type { PeerQueryHistory, PeerResponse } from '../../src/model/evidence.ts';
 import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
 import {
   detectIsolation,
@@ -11,22 +11,24 @@ import {
 } from '../../src/quorum/reachability.ts';
 import { leaderReport } from '../http/sample-report.ts';
 
-const ANSWERED: PeerAnswer = { kind: 'answered', rttMs: 2, report: toMemberReport(leaderReport()) };
-const TIMEOUT: PeerAnswer = { kind: 'timeout', reason: 'no answer' };
-const fault = (kind: 'refused' | 'reset' | 'http-error' | 'invalid' | 'not-asked'): PeerAnswer => ({
+const ANSWERED: PeerResponse = { kind: 'answered', rttMs: 2, report: toMemberReport(leaderReport()) };
+const TIMEOUT: PeerResponse = { kind: 'timeout', reason: 'no answer' };
+const fault = (
+  kind: 'refused' | 'reset' | 'http-error' | 'invalid' | 'not-asked',
+): PeerResponse => ({
   kind,
   reason: kind,
 });
 
 /** A peer asked once a second from 0 s on. */
-function peer(...answers: readonly PeerAnswer[]): PeerMemory {
+function peer(...answers: readonly PeerResponse[]): PeerQueryHistory {
   return answers.reduce(
     (memory, answer, second) => recordPeerResponse(memory, answer, second * 1000),
     EMPTY_PEER_HISTORY,
   );
 }
 
-const peers = (...memories: readonly PeerMemory[]): PeerHistory =>
+const peers = (...memories: readonly PeerQueryHistory[]): PeerHistory =>
   new Map(memories.map((memory, index) => [`zk-${index}`, memory]));
 
 const CUT = peer(ANSWERED, TIMEOUT, TIMEOUT);
@@ -50,8 +52,8 @@ test('of four peers three must be silent', () => {
 });
 
 test('two pods that are replaced one after the other cut nobody off', () => {
-  const replaced: PeerMemory = { lastAnswerMs: 0, timeouts: 20, silentSinceMs: 1_000 };
-  const next: PeerMemory = { lastAnswerMs: 20_000, timeouts: 2, silentSinceMs: 21_000 };
+  const replaced: PeerQueryHistory = { lastAnswerMs: 0, timeouts: 20, silentSinceMs: 1_000 };
+  const next: PeerQueryHistory = { lastAnswerMs: 20_000, timeouts: 2, silentSinceMs: 21_000 };
   assert.equal(detectIsolation(peers(replaced, next), 23_000, 'hub', null).kind, 'connected');
 });
 
@@ -101,8 +103,8 @@ test('without peers there is nobody to be cut off from', () => {
 });
 
 test('where no majority is needed, a member is cut off only when every peer is silent', () => {
-  const silent: PeerMemory = { lastAnswerMs: 95_000, timeouts: 2, silentSinceMs: 98_000 };
-  const talking: PeerMemory = { lastAnswerMs: 99_000, timeouts: 0, silentSinceMs: null };
+  const silent: PeerQueryHistory = { lastAnswerMs: 95_000, timeouts: 2, silentSinceMs: 98_000 };
+  const talking: PeerQueryHistory = { lastAnswerMs: 99_000, timeouts: 0, silentSinceMs: null };
   const divided = new Map([
     ['a', silent],
     ['b', silent],

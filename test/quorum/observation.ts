@@ -1,4 +1,4 @@
-import { type AskedEvidence, NOTHING_ASKED } from '../../src/model/evidence.ts';
+import { NO_QUERY_RESULTS, type QueryResults } from '../../src/model/evidence.ts';
 import type { NameAnswer } from '../../src/model/names.ts';
 import type { Observation } from '../../src/model/observation.ts';
 import type { Profile } from '../../src/model/profile.ts';
@@ -9,7 +9,7 @@ import { buildTable, POD } from '../links/rows.ts';
 
 /** What a scan brought beyond its table. */
 export interface ObservationOverrides extends Partial<Omit<Observation, 'asked'>> {
-  readonly asked?: Partial<AskedEvidence>;
+  readonly asked?: Partial<QueryResults>;
 }
 
 /** One scan of a quiet pod that brought these rows, or this table; `seen` makes it another one. */
@@ -30,7 +30,7 @@ export function observe(
     interfaces: [],
     node: null,
     certificate: null,
-    asked: { ...NOTHING_ASKED, ...asked },
+    asked: { ...NO_QUERY_RESULTS, ...asked },
     kernel: 'linux',
     awakeSinceMs: 0,
     scan: {

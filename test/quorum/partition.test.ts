@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import type { EnsembleView } from '../../src/model/ensemble.ts';
-import type { PeerAnswer } from '../../src/model/evidence.ts';
+import type { PeerResponse } from '../../src/model/evidence.ts';
 import { REACHES, type Reach } from '../../src/model/vocabulary.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { beginLook, type HeldConditions } from '../../src/quorum/conditions.ts';
@@ -61,7 +61,7 @@ function viewOf(says: Saying, members: Members = {}): EnsembleView {
     });
   const answers = names
     .filter((name) => name !== self)
-    .map((name): readonly [string, PeerAnswer] => [
+    .map((name): readonly [string, PeerResponse] => [
       name,
       unasked.includes(name) ? { kind: 'timeout', reason: 'no answer' } : answered(report(name)),
     ]);
@@ -270,7 +270,7 @@ test('thousands of configured members of whom one does not answer cost no more t
       reach: index === 0 ? ('probe-unanswered' as const) : ('unknown' as const),
     })),
   });
-  for (const answers of [null, new Map<string, PeerAnswer>()]) {
+  for (const answers of [null, new Map<string, PeerResponse>()]) {
     const view = buildEnsembleView({ own, answers, profile: zookeeper, observers: new Set() });
     assert.ok(view.links.length <= view.roles.length * names.length);
     assert.deepEqual(listMemberPairs(view), []);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PeerAnswer, PeerMemory } from '../../src/model/evidence.ts';
+import type { PeerQueryHistory, PeerResponse } from '../../src/model/evidence.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import type { Reach } from '../../src/model/vocabulary.ts';
 import { APP, buildTable, member, PEERS, POD, row, unanswered } from '../links/rows.ts';
@@ -11,15 +11,15 @@ import { scanOnce } from './scans.ts';
 
 const [PEER] = PEERS;
 const ALONE = member(POD, 'other');
-const TIMEOUT: PeerAnswer = { kind: 'timeout', reason: 'no answer' };
-const NO_REPORT: PeerAnswer = { kind: 'not-understood', rttMs: 1, reason: 'of another release' };
+const TIMEOUT: PeerResponse = { kind: 'timeout', reason: 'no answer' };
+const NO_REPORT: PeerResponse = { kind: 'not-understood', rttMs: 1, reason: 'of another release' };
 
 function reach(rows: readonly Socket[], seen: ObservationOverrides = {}): Reach | undefined {
   const report = scanOnce([...ALONE, ...rows], {}, seen);
   return report.peers.find(({ name }) => name === PEER)?.reach;
 }
 
-function asked(answer: PeerAnswer, memory: PeerMemory): ObservationOverrides {
+function asked(answer: PeerResponse, memory: PeerQueryHistory): ObservationOverrides {
   return { asked: peers([memory], new Map([[PEER, answer]])) };
 }
 
@@ -42,7 +42,7 @@ test('an attempt that was sent three times, and data that was sent again and aga
 test('two questions to a probe that answered before go unanswered; one, or one that never did, show nothing', () => {
   assert.equal(reach([], asked(TIMEOUT, silent(0, 2))), 'probe-unanswered');
   assert.equal(reach([link], asked(TIMEOUT, silent(0, 2))), 'probe-unanswered');
-  const still: PeerAnswer = { kind: 'not-asked', reason: 'this process stood still' };
+  const still: PeerResponse = { kind: 'not-asked', reason: 'this process stood still' };
   assert.equal(reach([], asked(still, silent(0, 2))), 'probe-unanswered');
   assert.equal(reach([], asked(TIMEOUT, silent(null, 9))), 'unknown');
 });

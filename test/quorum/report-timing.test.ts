@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { AskedPeers, PeerAnswer } from '../../src/model/evidence.ts';
+import type { PeerQueryResults, PeerResponse } from '../../src/model/evidence.ts';
 import type { MemberRole, Report } from '../../src/model/report.ts';
 import { updateReportTimings } from '../../src/quorum/ensemble/report-timing.ts';
 import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
@@ -9,7 +9,7 @@ import { listByAddress, listCodes, type ScanSequence, startScans } from './scans
 import { LEADER, LEARNER } from './zookeeper-rows.ts';
 
 const [PEER, OTHER] = PEERS;
-const REFUSED: PeerAnswer = { kind: 'refused', reason: 'ECONNREFUSED' };
+const REFUSED: PeerResponse = { kind: 'refused', reason: 'ECONNREFUSED' };
 
 /** A peer's probe: it scans every five seconds and when its role changes, and serves its last report. */
 interface PeerProbe {
@@ -28,7 +28,7 @@ function watch(
 ) {
   const own = startScans({ ensemble: listByAddress(POD, ...PEERS) }).scan(0, LEARNER);
   const seen: { readonly atMs: number; readonly codes: readonly string[] }[] = [];
-  let asked: AskedPeers = { answers: new Map(), history: new Map(), sights: new Map() };
+  let asked: PeerQueryResults = { answers: new Map(), history: new Map(), sights: new Map() };
   for (let nowMs = 0; nowMs <= 60_000; nowMs += 250) {
     if (nowMs % 1_000 === 0) {
       const answers = new Map(peers.map((peer) => [peer.name, answerOf(peer, own, nowMs)]));
@@ -43,7 +43,7 @@ function watch(
   return (code: string) => seen.filter((one) => one.codes.includes(code)).map(({ atMs }) => atMs);
 }
 
-function answerOf(peer: PeerProbe, own: Report, nowMs: number): PeerAnswer {
+function answerOf(peer: PeerProbe, own: Report, nowMs: number): PeerResponse {
   if (nowMs >= (peer.endsMs ?? Number.POSITIVE_INFINITY)) return REFUSED;
   let madeMs = 0;
   for (let scanMs = 0; scanMs <= Math.min(nowMs, peer.stopsMs ?? nowMs); scanMs += 250) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { AskedEvidence } from '../../src/model/evidence.ts';
+import type { QueryResults } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { EvaluationSettings } from '../../src/model/settings.ts';
 import type { Socket, TcpInfo } from '../../src/model/socket.ts';
@@ -47,7 +47,7 @@ interface Watch {
   readonly rows?: readonly Socket[];
   readonly heard?: LastHeard;
   readonly awakeSinceMs?: number;
-  readonly asked?: Partial<AskedEvidence>;
+  readonly asked?: Partial<QueryResults>;
   readonly changes?: Partial<TcpInfo>;
 }
 

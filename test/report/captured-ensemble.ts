@@ -1,5 +1,5 @@
 import type { EnsembleDocument, EnsembleView } from '../../src/model/ensemble.ts';
-import type { PeerAnswer } from '../../src/model/evidence.ts';
+import type { PeerResponse } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { reportEnsemble } from '../../src/quorum/ensemble/summary.ts';
@@ -21,7 +21,7 @@ export function capturedReports(moment: string): Promise<Report[]> {
   );
 }
 
-export function answered(report: Report): PeerAnswer {
+export function answered(report: Report): PeerResponse {
   return { kind: 'answered', rttMs: 1.5, report: toMemberReport(report) };
 }
 

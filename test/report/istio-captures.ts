@@ -1,15 +1,19 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { PROXY_LIMITS } from '../../src/collectors/bounded.ts';
-import { askEnvoy } from '../../src/collectors/envoy/admin.ts';
+import { queryEnvoy } from '../../src/collectors/envoy/admin.ts';
 import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../../src/links/mesh.ts';
-import { peerPorts } from '../../src/model/profile.ts';
+import { listPeerPorts } from '../../src/model/profile.ts';
 import type { SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { createTableScanner } from '../../src/sockets/proc.ts';
 import { groupWatchedPorts } from '../../src/sockets/table.ts';
-import { type Closing, envoyStandIn, type StandIn } from '../collectors/envoy/stand-in.ts';
+import {
+  type FakeAdminResponses,
+  startFakeAdmin,
+  type TestCleanup,
+} from '../collectors/envoy/fake-admin.ts';
 
-export type { Closing };
+export type { TestCleanup };
 
 /** Three members of ZooKeeper in a real Istio 1.31, and what the admins of their proxies answered. */
 const FIXTURES = new URL('../fixtures/istio/', import.meta.url);
@@ -51,7 +55,7 @@ export function momentsOf(situation: string): readonly Moment[] {
 export function adminOfMember(
   { name, address, listeners = [], clusters = [], statuses = [] }: CapturedMember,
   excluded: { readonly inbound?: string; readonly outbound?: string } = {},
-): StandIn {
+): FakeAdminResponses {
   const { inbound = '4888', outbound = '' } = excluded;
   return {
     serverInfo: {
@@ -78,11 +82,11 @@ function namespaceOf(clusters: readonly unknown[]): string {
 }
 
 /** Asks that admin as the probe and `diagnose` do. */
-export async function askedOf(t: Closing, ...given: Parameters<typeof adminOfMember>) {
-  const port = await envoyStandIn(t, adminOfMember(...given));
+export async function askedOf(t: TestCleanup, ...given: Parameters<typeof adminOfMember>) {
+  const port = await startFakeAdmin(t, adminOfMember(...given));
   const watchedPorts = zookeeper.ports.flatMap((spec) => spec.ports);
-  const question = { watchedPorts, peerPorts: peerPorts(zookeeper), ...PROXY_LIMITS, port };
-  return { envoy: { answer: await askEnvoy(question), atMs: 0 } };
+  const question = { watchedPorts, peerPorts: listPeerPorts(zookeeper), ...PROXY_LIMITS, port };
+  return { envoy: { answer: await queryEnvoy(question), atMs: 0 } };
 }
 
 const UID = '  st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode';

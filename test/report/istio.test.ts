@@ -8,8 +8,8 @@ import { answered } from './captured-ensemble.ts';
 import {
   askedOf,
   type CapturedMember,
-  type Closing,
   momentsOf,
+  type TestCleanup,
   tableOfMember,
 } from './istio-captures.ts';
 
@@ -19,7 +19,7 @@ const NO_COUNTERS = { counters: counters({ attemptFails: null, outRsts: null }) 
 /** Each member of a captured moment with its report: by its tables alone, or with its proxy's answers. */
 async function reportsOf(
   situation: string,
-  t: Closing | null = null,
+  t: TestCleanup | null = null,
   excluded: Parameters<typeof askedOf>[2] = {},
 ): Promise<readonly (readonly [CapturedMember, Report])[]> {
   const [moment] = momentsOf(situation);

@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { readMemberReport } from '../../src/collectors/peers.ts';
 import { ensembleTable } from '../../src/commands/scan/ensemble-table.ts';
 import type { EnsembleView } from '../../src/model/ensemble.ts';
-import type { PeerAnswer } from '../../src/model/evidence.ts';
+import type { PeerResponse } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { updateReportTimings } from '../../src/quorum/ensemble/report-timing.ts';
@@ -22,7 +22,7 @@ import { buildDocument, capturedReports, PODS } from './captured-ensemble.ts';
 const ASKED_MS = 60_000;
 
 /** As the probe that asks would take a peer's answer. */
-function answerWith(value: unknown): PeerAnswer {
+function answerWith(value: unknown): PeerResponse {
   const read = readMemberReport(value);
   if (read.kind === 'report') return { kind: 'answered', rttMs: 1, report: read.report };
   if (read.kind === 'none') return { kind: 'invalid', reason: 'no report' };
@@ -133,8 +133,8 @@ test('a report of which nothing is understood proves the network, and nothing el
   const member = view.members.find(({ name }) => name === '10.96.7.10');
   assert.deepEqual([member?.probe, member?.rttMs, member?.report], ['not-understood', 1, null]);
   const answer = answerWith({ schemaVersion: 7 });
-  const timeout: PeerAnswer = { kind: 'timeout', reason: 'no answer' };
-  const after = (...answers: readonly PeerAnswer[]) => {
+  const timeout: PeerResponse = { kind: 'timeout', reason: 'no answer' };
+  const after = (...answers: readonly PeerResponse[]) => {
     const memory = answers.reduce(
       (one, next, at) => recordPeerResponse(one, next, at * 1000),
       EMPTY_PEER_HISTORY,

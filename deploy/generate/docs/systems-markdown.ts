@@ -1,4 +1,4 @@
-import { PROFILES, SIGNS } from '../../../src/profiles/index.ts';
+import { DETECTION_RULES, PROFILES } from '../../../src/profiles/index.ts';
 import { OPERATORS } from '../../../src/profiles/operators.ts';
 import { code, renderTable } from './markdown-table.ts';
 
@@ -26,7 +26,7 @@ export function renderSystems(): string {
 export function renderDistributions(): string {
   return renderTable(
     ['Distribution', 'Profile', 'Ports by role'],
-    [...SIGNS].flatMap(([profile, { distributions = [] }]) =>
+    [...DETECTION_RULES].flatMap(([profile, { distributions = [] }]) =>
       distributions.map(({ name, ports }) => [
         name,
         code(profile),

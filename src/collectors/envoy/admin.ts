@@ -1,11 +1,11 @@
-import type { ConnectFailures, EnvoyAnswer, EnvoyPart } from '../../model/evidence.ts';
+import type { ConnectFailures, EnvoyPart, EnvoyResponse } from '../../model/evidence.ts';
 import type { Address } from '../../model/socket.ts';
-import { parseNarrowJson } from '../bounded.ts';
+import { parseBoundedJson } from '../bounded.ts';
 import { type BoundedGet, boundedGet, type GetResult } from '../bounded-get.ts';
-import { readConnectFailures, readInboundClusters, readOutboundSending } from './clusters.ts';
+import { readConnectFailures, readInboundClusters, readOutboundTransports } from './clusters.ts';
 import { readServerInfo } from './info.ts';
 import { readInboundListeners } from './listeners.ts';
-import { portIn } from './ports.ts';
+import { describeEnvoyPort } from './ports.ts';
 
 /**
  * `admin` in Istio's `envoy_bootstrap.json`: loopback only, no authentication; on `::1` in pods that
@@ -16,7 +16,7 @@ export const ENVOY_ADMIN_PORT = 15_000;
 
 type GetLimits = Pick<BoundedGet, 'timeoutMs' | 'maxBytes'>;
 
-export interface EnvoyQuestion {
+export interface EnvoyQuery {
   readonly watchedPorts: readonly number[];
   /** Those among them between members, whose failed connects are asked for; all if left out. */
   readonly peerPorts?: readonly number[];
@@ -31,7 +31,7 @@ export interface EnvoyQuestion {
   /** Another way to the admin than over the network; it is asked once for each path. */
   readonly get?: (path: string, limits: GetLimits) => Promise<GetResult>;
   /** Parts that are not to be asked this time, since their answer is too long. */
-  readonly leaveOut?: readonly EnvoyPart[];
+  readonly skip?: readonly EnvoyPart[];
 }
 
 /**
@@ -39,68 +39,70 @@ export interface EnvoyQuestion {
  * time, the cheapest first; a part that fails is missing, and an admin that does not say what it is
  * has failed.
  */
-export async function askEnvoy(question: EnvoyQuestion): Promise<EnvoyAnswer> {
-  const endMs = performance.now() + question.timeoutMs;
+export async function queryEnvoy(query: EnvoyQuery): Promise<EnvoyResponse> {
+  const endMs = performance.now() + query.timeoutMs;
   const leftMs = (): number => endMs - performance.now();
   // Without it nothing else is asked: which ports are redirected at all is told here.
-  const first = await getFirst(question, SERVER_INFO_PATH, () => leftMs() / 2);
+  const first = await getFromLoopback(query, SERVER_INFO_PATH, () => leftMs() / 2);
   if (first.kind !== 'json')
     return { kind: 'failed', reason: `${SERVER_INFO_PATH}: ${first.reason}` };
   const info = readServerInfo(first.value);
   if (info === null) return { kind: 'failed', reason: `${SERVER_INFO_PATH}: not of Envoy` };
-  const peerPorts = question.peerPorts ?? question.watchedPorts;
-  const paths = envoyPaths(question.watchedPorts, peerPorts, info.podAddresses, info.namespace);
+  const peerPorts = query.peerPorts ?? query.watchedPorts;
+  const paths = buildEnvoyPaths(query.watchedPorts, peerPorts, info.podAddresses, info.namespace);
   const missing: string[] = [];
   const tooLong: EnvoyPart[] = [];
-  const ask = async (part: EnvoyPart): Promise<unknown> => {
+  const fetchPart = async (part: EnvoyPart): Promise<unknown> => {
     const path = paths[part];
     const json: Json =
-      question.leaveOut?.includes(part) === true
+      query.skip?.includes(part) === true
         ? { kind: 'refused', reason: 'not asked for now: its last answer was too long' }
-        : await getJson(question, first.host, path, part === 'peers' ? leftMs() : leftMs() / 2);
+        : await getJson(query, first.host, path, part === 'peers' ? leftMs() : leftMs() / 2);
     if (json.kind === 'json') return json.value;
     missing.push(`${path.split('&')[0]}: ${json.reason}`);
     if (json.kind === 'too-long') tooLong.push(part);
     return undefined;
   };
-  const listeners = readInboundListeners(await ask('listeners'));
-  const dump = await ask('clusters');
-  const connectFailures = readConnectFailures(await ask('peers'), peerPorts);
+  const listeners = readInboundListeners(await fetchPart('listeners'));
+  const dump = await fetchPart('clusters');
+  const connectFailures = readConnectFailures(await fetchPart('peers'), peerPorts);
   const clusters = readInboundClusters(dump);
-  const configuration = { info, listeners, clusters, outbound: readOutboundSending(dump) };
+  const configuration = { info, listeners, clusters, outbound: readOutboundTransports(dump) };
   return {
     kind: 'answered',
     version: info.version,
     istioVersion: info.istioVersion,
-    redirection: info.isRedirectionTold ? 'told' : 'not-told',
-    ports: new Map(question.watchedPorts.map((port) => [port, portIn(configuration, port)])),
+    redirection: info.isRedirectionKnown ? 'told' : 'not-told',
+    ports: new Map(
+      query.watchedPorts.map((port) => [port, describeEnvoyPort(configuration, port)]),
+    ),
     connectFailures,
     missing,
     tooLong,
   };
 }
 
-export type FailuresAnswer =
+export type ConnectFailuresResponse =
   | { readonly kind: 'shown'; readonly failures: readonly ConnectFailures[] }
   /** Longer than `maxBytes`: the proxy does not know the filter. */
   | { readonly kind: 'too-long' }
   | { readonly kind: 'missing' };
 
 /** Asks for the failed connects alone, which the proxy forgets within seconds. */
-export async function askConnectFailures(question: EnvoyQuestion): Promise<FailuresAnswer> {
-  const peerPorts = question.peerPorts ?? question.watchedPorts;
-  const json = await getFirst(question, peersPath(peerPorts), () => question.timeoutMs);
+export async function queryConnectFailures(query: EnvoyQuery): Promise<ConnectFailuresResponse> {
+  const peerPorts = query.peerPorts ?? query.watchedPorts;
+  const json = await getFromLoopback(query, buildClustersPath(peerPorts), () => query.timeoutMs);
   if (json.kind === 'too-long') return { kind: 'too-long' };
   const failures = json.kind === 'json' ? readConnectFailures(json.value, peerPorts) : null;
   return failures === null ? { kind: 'missing' } : { kind: 'shown', failures };
 }
 
 /** Asks at one loopback address after the other until somebody listens; each has the time that `timeoutMs` gives it then. */
-async function getFirst(question: EnvoyQuestion, path: string, timeoutMs: () => number) {
+async function getFromLoopback(query: EnvoyQuery, path: string, timeoutMs: () => number) {
   const reasons = new Set<string>();
-  let kind: Refusal['kind'] = 'nobody';
-  for (const host of question.host == null ? LOOPBACK_HOSTS : [question.host]) {
-    const json = await getJson(question, host, path, timeoutMs());
+  let kind: RequestFailure['kind'] = 'nobody';
+  for (const host of query.host == null ? LOOPBACK_HOSTS : [query.host]) {
+    const json = await getJson(query, host, path, timeoutMs());
     if (json.kind === 'json') return { ...json, host };
     reasons.add(json.reason);
     kind = json.kind;
@@ -109,42 +111,42 @@ async function getFirst(question: EnvoyQuestion, path: string, timeoutMs: () => 
   return { kind, reason: [...reasons].join(', ') };
 }
 
-const MOST_VALUES = 32_768;
+const MAX_JSON_VALUES = 32_768;
 
-type Json = { readonly kind: 'json'; readonly value: unknown } | Refusal;
+type Json = { readonly kind: 'json'; readonly value: unknown } | RequestFailure;
 
-interface Refusal {
+interface RequestFailure {
   /** `nobody`: nothing listens at that address. */
   readonly kind: 'refused' | 'too-long' | 'nobody';
   readonly reason: string;
 }
 
 /** Timers are a millisecond early at times: what that leaves is no time for an answer. */
-const LEAST_TIME_MS = 5;
+const MIN_TIMEOUT_MS = 5;
 
 async function getJson(
-  question: EnvoyQuestion,
+  query: EnvoyQuery,
   host: string,
   path: string,
   timeoutMs: number,
 ): Promise<Json> {
-  if (timeoutMs < LEAST_TIME_MS) return { kind: 'refused', reason: 'no time was left to ask' };
-  const { port = ENVOY_ADMIN_PORT, maxBytes } = question;
-  const { get = (_, limits) => boundedGet({ host, port, path, ...limits }) } = question;
-  const got = await get(path, { timeoutMs, maxBytes });
-  switch (got.kind) {
+  if (timeoutMs < MIN_TIMEOUT_MS) return { kind: 'refused', reason: 'no time was left to ask' };
+  const { port = ENVOY_ADMIN_PORT, maxBytes } = query;
+  const { get = (_, limits) => boundedGet({ host, port, path, ...limits }) } = query;
+  const result = await get(path, { timeoutMs, maxBytes });
+  switch (result.kind) {
     case 'body': {
-      const json = parseNarrowJson(got.text, MOST_VALUES);
+      const json = parseBoundedJson(result.text, MAX_JSON_VALUES);
       if (json.kind === 'json') return json;
       return { kind: json.tooLarge ? 'too-long' : 'refused', reason: json.reason };
     }
     case 'too-long':
-      return { kind: 'too-long', reason: got.reason };
+      return { kind: 'too-long', reason: result.reason };
     case 'refused':
     case 'not-asked':
-      return { kind: 'nobody', reason: got.reason };
+      return { kind: 'nobody', reason: result.reason };
     default:
-      return { kind: 'refused', reason: got.reason };
+      return { kind: 'refused', reason: result.reason };
   }
 }
 
@@ -155,7 +157,7 @@ const CLUSTER_FIELDS = [
   ...['transport_socket', 'metadata'],
 ];
 /** What a listener that other pods reach may be bound to beside the pod's own addresses. */
-const EVERY_ADDRESS = ['0.0.0.0', '::'];
+const WILDCARD_ADDRESSES = ['0.0.0.0', '::'];
 
 /**
  * The questions, each narrowed so that its answer is as short in a mesh of thousands of services as
@@ -164,37 +166,39 @@ const EVERY_ADDRESS = ['0.0.0.0', '::'];
  * outermost `Any` alone (`config_dump_handler.cc`). `filter` is matched anywhere in a cluster's name
  * since Envoy 1.38; older ones ignore it, and answer with every cluster.
  */
-export function envoyPaths(
+export function buildEnvoyPaths(
   watchedPorts: readonly number[],
   peerPorts: readonly number[],
   podAddresses: readonly Address[],
   namespace: string | null = null,
 ): Readonly<Record<EnvoyPart, string>> {
   const bound =
-    podAddresses.length === 0 ? '.*' : oneOf([...podAddresses, ...EVERY_ADDRESS].map(literally));
-  const listener = `virtualInbound|${bound}_${oneOf(watchedPorts)}`;
+    podAddresses.length === 0
+      ? '.*'
+      : joinAlternatives([...podAddresses, ...WILDCARD_ADDRESSES].map(escapeAddress));
+  const listener = `virtualInbound|${bound}_${joinAlternatives(watchedPorts)}`;
   // Of the services' clusters those of the pod's own namespace, where the members' service is.
   const outbound =
     namespace === null
       ? ''
-      : `|outbound[|]${oneOf(peerPorts)}[|][|][^.]+[.]${namespace}[.]svc[.].*`;
+      : `|outbound[|]${joinAlternatives(peerPorts)}[|][|][^.]+[.]${namespace}[.]svc[.].*`;
   return {
     listeners: `/config_dump?resource=dynamic_listeners&name_regex=${encodeURIComponent(listener)}`,
     clusters: `/config_dump?resource=dynamic_active_clusters&name_regex=${encodeURIComponent(`inbound[|].*${outbound}`)}&mask=${CLUSTER_FIELDS.map((name) => `cluster.${name}`).join(',')}`,
-    peers: peersPath(peerPorts),
+    peers: buildClustersPath(peerPorts),
   };
 }
 
 /** Of the services' clusters of these ports, and of the one for whatever no Service names. */
-function peersPath(peerPorts: readonly number[]): string {
-  const clusters = `^(outbound[|]${oneOf(peerPorts)}[|]|PassthroughCluster$)`;
+function buildClustersPath(peerPorts: readonly number[]): string {
+  const clusters = `^(outbound[|]${joinAlternatives(peerPorts)}[|]|PassthroughCluster$)`;
   return `/clusters?format=json&filter=${encodeURIComponent(clusters)}`;
 }
 
-function oneOf(patterns: readonly (string | number)[]): string {
+function joinAlternatives(patterns: readonly (string | number)[]): string {
   return `(${patterns.join('|')})`;
 }
 
-function literally(address: Address): string {
+function escapeAddress(address: Address): string {
   return address.replaceAll('.', '[.]');
 }

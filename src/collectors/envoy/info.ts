@@ -1,6 +1,6 @@
 import type { Address } from '../../model/socket.ts';
 import { parseAddress } from '../../sockets/printed-address.ts';
-import { field, textField } from '../json-fields.ts';
+import { getField, getString } from '../json-fields.ts';
 
 /** What `/server_info` says, as far as the reading of the other answers rests on it. */
 export interface EnvoyInfo {
@@ -9,7 +9,7 @@ export interface EnvoyInfo {
   /** The minor of Istio 1 of the proxy; `null` where it is not given. */
   readonly proxyMinor: number | null;
   readonly redirection: Redirection;
-  readonly isRedirectionTold: boolean;
+  readonly isRedirectionKnown: boolean;
   readonly excludedOutbound: ReadonlySet<number>;
   /** `null` where it is not given, or is none of Kubernetes. */
   readonly namespace: string | null;
@@ -21,26 +21,26 @@ export interface EnvoyInfo {
 
 /** Reads `/server_info`; `null` where it is not an Envoy's. */
 export function readServerInfo(info: unknown): EnvoyInfo | null {
-  const metadata = field(info, 'node', 'metadata');
-  const version = releaseIn(textField(info, 'version')?.split('/')[1] ?? null);
-  const istioVersion = releaseIn(textField(metadata, 'ISTIO_VERSION'));
+  const metadata = getField(info, 'node', 'metadata');
+  const version = parseVersion(getString(info, 'version')?.split('/')[1] ?? null);
+  const istioVersion = parseVersion(getString(metadata, 'ISTIO_VERSION'));
   if (version === null && istioVersion === null) return null;
-  const proxyMinor = proxyMinorIn(metadata);
+  const proxyMinor = readMinorVersion(metadata);
   return {
     version,
     istioVersion,
     proxyMinor,
     redirection: readRedirection(metadata),
-    isRedirectionTold: isRedirectionTold(metadata, proxyMinor),
-    excludedOutbound: excludedOutbound(metadata),
-    namespace: namespaceIn(info),
-    podAddresses: podAddresses(info),
-    meshCertificate: meshCertificate(metadata),
+    isRedirectionKnown: isRedirectionKnown(metadata, proxyMinor),
+    excludedOutbound: readExcludedOutboundPorts(metadata),
+    namespace: readNamespace(info),
+    podAddresses: readPodAddresses(info),
+    meshCertificate: readMeshCertificateName(metadata),
   };
 }
 
 /** A release number alone, such as `1.20.3`, fit for a label. */
-function releaseIn(text: string | null): string | null {
+function parseVersion(text: string | null): string | null {
   return (
     /^\d{1,4}\.\d{1,4}(?:\.\d{1,4})?(?:-(?:alpha|beta|rc)[\d.]{0,8})?/.exec(text ?? '')?.[0] ?? null
   );
@@ -50,9 +50,9 @@ function releaseIn(text: string | null): string | null {
 const MAX_ADDRESSES = 8;
 
 /** The node's id is `sidecar~ADDRESS~POD.NAMESPACE~DOMAIN`; `INSTANCE_IPS` has the other family's too. */
-function podAddresses(info: unknown): readonly Address[] {
-  const [, first = ''] = textField(info, 'node', 'id')?.split('~') ?? [];
-  const more = textField(info, 'node', 'metadata', 'INSTANCE_IPS')?.split(',') ?? [];
+function readPodAddresses(info: unknown): readonly Address[] {
+  const [, first = ''] = getString(info, 'node', 'id')?.split('~') ?? [];
+  const more = getString(info, 'node', 'metadata', 'INSTANCE_IPS')?.split(',') ?? [];
   const addresses = [first, ...more].slice(0, MAX_ADDRESSES).flatMap((text) => {
     const address = parseAddress(text.trim());
     return address === null ? [] : [address];
@@ -61,15 +61,15 @@ function podAddresses(info: unknown): readonly Address[] {
 }
 
 /** `DOMAIN` of the node's id is `NAMESPACE.svc.cluster.local`. */
-function namespaceIn(info: unknown): string | null {
-  const domain = textField(info, 'node', 'id')?.split('~')[3] ?? '';
+function readNamespace(info: unknown): string | null {
+  const domain = getString(info, 'node', 'id')?.split('~')[3] ?? '';
   return /^([a-z\d-]{1,63})\.svc\./.exec(domain)?.[1] ?? null;
 }
 
 /** The agent's own is `default`, unless it takes the mesh's certificate from files (Istio's `SdsCertificateConfig`). */
-function meshCertificate(metadata: unknown): string {
-  const chain = textField(metadata, 'TLS_SERVER_CERT_CHAIN') ?? '';
-  const key = textField(metadata, 'TLS_SERVER_KEY') ?? '';
+function readMeshCertificateName(metadata: unknown): string {
+  const chain = getString(metadata, 'TLS_SERVER_CERT_CHAIN') ?? '';
+  const key = getString(metadata, 'TLS_SERVER_KEY') ?? '';
   return chain !== '' && key !== '' ? `file-cert:${chain}~${key}` : 'default';
 }
 
@@ -94,20 +94,20 @@ const EXCLUDE_OUTBOUND = 'traffic.sidecar.istio.io/excludeOutboundPorts';
  * apply to `*` alone (`handleInboundPortsInclude` in Istio's `tools/istio-iptables`).
  */
 function readRedirection(metadata: unknown): Redirection {
-  const annotations = field(metadata, 'ANNOTATIONS');
-  const mode = field(metadata, 'INTERCEPTION_MODE') ?? field(annotations, MODE) ?? 'REDIRECT';
+  const annotations = getField(metadata, 'ANNOTATIONS');
+  const mode = getField(metadata, 'INTERCEPTION_MODE') ?? getField(annotations, MODE) ?? 'REDIRECT';
   if (mode === 'NONE') return { kind: 'none' };
   if (mode !== 'REDIRECT' && mode !== 'TPROXY') return { kind: 'unknown' };
-  const include = portList(field(annotations, INCLUDE) ?? '*');
-  const exclude = portList(field(annotations, EXCLUDE) ?? '');
+  const include = parsePortList(getField(annotations, INCLUDE) ?? '*');
+  const exclude = parsePortList(getField(annotations, EXCLUDE) ?? '');
   if (include === null || exclude === null) return { kind: 'unknown' };
   if (include !== 'all') return { kind: 'only', ports: include };
   return exclude === 'all' ? { kind: 'unknown' } : { kind: 'all-but', ports: exclude };
 }
 
 /** Ports of others that the pod's own connections reach without the proxy. */
-function excludedOutbound(metadata: unknown): ReadonlySet<number> {
-  const ports = portList(field(metadata, 'ANNOTATIONS', EXCLUDE_OUTBOUND) ?? '');
+function readExcludedOutboundPorts(metadata: unknown): ReadonlySet<number> {
+  const ports = parsePortList(getField(metadata, 'ANNOTATIONS', EXCLUDE_OUTBOUND) ?? '');
   return ports === null || ports === 'all' ? new Set() : ports;
 }
 
@@ -129,19 +129,19 @@ export function isRedirected(redirection: Redirection, port: number): boolean | 
 const ANNOTATIONS_SINCE = 12;
 
 /** Whether an answer without an annotation says that there is none. */
-function isRedirectionTold(metadata: unknown, proxyMinor: number | null): boolean {
-  const annotated = field(metadata, 'ANNOTATIONS') !== undefined;
+function isRedirectionKnown(metadata: unknown, proxyMinor: number | null): boolean {
+  const annotated = getField(metadata, 'ANNOTATIONS') !== undefined;
   return annotated || (proxyMinor !== null && proxyMinor >= ANNOTATIONS_SINCE);
 }
 
 /** The minor of Istio 1 that the proxy is of; `null` where it does not say. */
-function proxyMinorIn(metadata: unknown): number | null {
-  const match = /^1\.(\d{1,3})(?:\D|$)/.exec(textField(metadata, 'ISTIO_VERSION') ?? '');
+function readMinorVersion(metadata: unknown): number | null {
+  const match = /^1\.(\d{1,3})(?:\D|$)/.exec(getString(metadata, 'ISTIO_VERSION') ?? '');
   return match === null ? null : Number(match[1]);
 }
 
 /** `*` is all; `null` where the text is no list of ports. */
-function portList(value: unknown): ReadonlySet<number> | 'all' | null {
+function parsePortList(value: unknown): ReadonlySet<number> | 'all' | null {
   if (typeof value !== 'string') return null;
   const entries = value.split(',').map((entry) => entry.trim());
   if (entries.includes('*')) return 'all';

@@ -1,8 +1,13 @@
 import type { EnvoyPort, InboundDelivery, LoopbackCause } from '../../model/evidence.ts';
 import { LOOPBACK_CAUSES } from '../../model/vocabulary.ts';
-import type { InboundClusters, OutboundSending } from './clusters.ts';
+import type { InboundClusters, OutboundTransports } from './clusters.ts';
 import { type EnvoyInfo, isRedirected } from './info.ts';
-import { type ChainOrigin, type InboundListeners, namesConfigs, readChains } from './listeners.ts';
+import {
+  type ChainOrigin,
+  hasSourceMetadata,
+  type InboundListeners,
+  readChains,
+} from './listeners.ts';
 
 /** The proxy's configuration, as far as it could be had. */
 interface ProxyConfiguration {
@@ -10,10 +15,10 @@ interface ProxyConfiguration {
   /** `null` where they could not be had. */
   readonly listeners: InboundListeners | null;
   readonly clusters: InboundClusters | null;
-  readonly outbound: OutboundSending | null;
+  readonly outbound: OutboundTransports | null;
 }
 
-const NOTHING_KNOWN: EnvoyPort = {
+const UNKNOWN_PORT: EnvoyPort = {
   delivery: { kind: 'unknown' },
   mtls: 'unknown',
   causes: [],
@@ -23,38 +28,49 @@ const NOTHING_KNOWN: EnvoyPort = {
   sending: { kind: 'unknown', rule: null },
 };
 const NOT_CAPTURED: EnvoyPort = {
-  ...NOTHING_KNOWN,
+  ...UNKNOWN_PORT,
   delivery: { kind: 'not-captured' },
   mtls: 'not-captured',
 };
 
 /** What becomes of connections to `port` that come from outside the pod, and of those that leave it for that port. */
-export function portIn(configuration: ProxyConfiguration, port: number): EnvoyPort {
-  return { ...inboundOf(configuration, port), sending: sendingOf(configuration, port) };
+export function describeEnvoyPort(configuration: ProxyConfiguration, port: number): EnvoyPort {
+  return {
+    ...describeInbound(configuration, port),
+    sending: describeOutbound(configuration, port),
+  };
 }
 
-function sendingOf({ info, outbound }: ProxyConfiguration, port: number): EnvoyPort['sending'] {
+function describeOutbound(
+  { info, outbound }: ProxyConfiguration,
+  port: number,
+): EnvoyPort['sending'] {
   if (info.excludedOutbound.has(port)) return { kind: 'past', rule: null };
-  return outbound?.get(port) ?? NOTHING_KNOWN.sending;
+  return outbound?.get(port) ?? UNKNOWN_PORT.sending;
 }
 
-function inboundOf(configuration: ProxyConfiguration, port: number): Omit<EnvoyPort, 'sending'> {
+function describeInbound(
+  configuration: ProxyConfiguration,
+  port: number,
+): Omit<EnvoyPort, 'sending'> {
   const { info, listeners, clusters } = configuration;
   if (listeners?.byPort.has(port) !== true) {
     const redirected = isRedirected(info.redirection, port);
-    if (redirected === null) return NOTHING_KNOWN;
-    if (!redirected) return mayBeBound(configuration, port) ? NOTHING_KNOWN : NOT_CAPTURED;
+    if (redirected === null) return UNKNOWN_PORT;
+    if (!redirected) return mayBeBound(configuration, port) ? UNKNOWN_PORT : NOT_CAPTURED;
   }
   const { proxyMinor, meshCertificate } = info;
   // A listener of the port's own comes before that of all ports.
   const chains = listeners?.byPort.get(port) ?? listeners?.virtualInbound ?? [];
-  const { origin, ...taken } = readChains(port, chains, meshCertificate);
-  const configsNamed = listeners !== null && namesConfigs(listeners);
+  const { origin, ...chainSettings } = readChains(port, chains, meshCertificate);
+  const configsNamed = listeners !== null && hasSourceMetadata(listeners);
   return {
-    ...taken,
-    delivery: deliveryIn(configuration, port),
+    ...chainSettings,
+    delivery: findDelivery(configuration, port),
     causes:
-      clusters === null ? [] : loopbackCauses(port, { clusters, proxyMinor, origin, configsNamed }),
+      clusters === null
+        ? []
+        : findLoopbackCauses(port, { clusters, proxyMinor, origin, configsNamed }),
     sidecar: origin.kind === 'sidecar' ? origin.sidecar : null,
   };
 }
@@ -65,7 +81,7 @@ function mayBeBound({ info, listeners, clusters }: ProxyConfiguration, port: num
 }
 
 /** A port without a cluster falls to the catch-all, which keeps the dialled address. */
-function deliveryIn({ listeners, clusters }: ProxyConfiguration, port: number): InboundDelivery {
+function findDelivery({ listeners, clusters }: ProxyConfiguration, port: number): InboundDelivery {
   const named = clusters?.get(port);
   if (named !== undefined) return named;
   const isBound = listeners?.byPort.has(port) === true;
@@ -86,10 +102,10 @@ interface CauseHints {
 }
 
 /** How many minor releases Istiod may be ahead of its proxies (Istio's support policy). */
-const SKEW = 2;
+const MAX_VERSION_SKEW = 2;
 
 /** Minors of Istiod in which each setting of the whole mesh has this effect. */
-const SINCE_AND_UNTIL: Readonly<
+const AFFECTED_MINOR_VERSIONS: Readonly<
   Record<Exclude<LoopbackCause, 'sidecar-default-endpoint'>, readonly [number, number]>
 > = {
   'istio-before-1.10': [0, 9],
@@ -100,7 +116,7 @@ const SINCE_AND_UNTIL: Readonly<
 };
 
 /** Istiod names the resource of each Sidecar's ingress since 1.24 (istio#52903). */
-const NAMES_CONFIGS_SINCE = 24;
+const SOURCE_METADATA_SINCE = 24;
 
 /**
  * Which settings may have led to the loopback delivery of `port`; empty where it has another. Istiod
@@ -110,26 +126,26 @@ const NAMES_CONFIGS_SINCE = 24;
  * cluster's own, and alone leaves other ports with another delivery (its listeners are not merged with
  * those of Services, by default).
  */
-export function loopbackCauses(port: number, hints: CauseHints): readonly LoopbackCause[] {
+export function findLoopbackCauses(port: number, hints: CauseHints): readonly LoopbackCause[] {
   const { clusters, proxyMinor, origin, configsNamed } = hints;
   const delivery = clusters.get(port);
   if (delivery?.kind !== 'loopback') return [];
-  const ofMesh = meshWide(proxyMinor);
-  const isOldAlone = proxyMinor !== null && proxyMinor + SKEW < 10;
-  if (isOldAlone) return ofMesh;
+  const meshWideCauses = listMeshWideCauses(proxyMinor);
+  const isLegacyIstiod = proxyMinor !== null && proxyMinor + MAX_VERSION_SKEW < 10;
+  if (isLegacyIstiod) return meshWideCauses;
   if (origin.kind === 'sidecar' || delivery.port !== port) return ['sidecar-default-endpoint'];
-  const named = configsNamed || (proxyMinor !== null && proxyMinor >= NAMES_CONFIGS_SINCE);
+  const named = configsNamed || (proxyMinor !== null && proxyMinor >= SOURCE_METADATA_SINCE);
   if (origin.kind === 'no-sidecar' && named) return ['inbound-traffic-policy-localhost'];
   const isMixed = [...clusters.values()].some(
     ({ kind }) => kind === 'original-destination' || kind === 'fixed-address',
   );
-  return isMixed ? ['sidecar-default-endpoint'] : [...ofMesh, 'sidecar-default-endpoint'];
+  return isMixed ? ['sidecar-default-endpoint'] : [...meshWideCauses, 'sidecar-default-endpoint'];
 }
 
-function meshWide(proxyMinor: number | null): readonly LoopbackCause[] {
+function listMeshWideCauses(proxyMinor: number | null): readonly LoopbackCause[] {
   return LOOPBACK_CAUSES.filter((cause) => {
     if (cause === 'sidecar-default-endpoint') return false;
-    const [since, until] = SINCE_AND_UNTIL[cause];
-    return proxyMinor === null || (proxyMinor <= until && proxyMinor + SKEW >= since);
+    const [since, until] = AFFECTED_MINOR_VERSIONS[cause];
+    return proxyMinor === null || (proxyMinor <= until && proxyMinor + MAX_VERSION_SKEW >= since);
   });
 }

@@ -3,8 +3,8 @@ import { getErrorMessage } from '../../model/format.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { Ensemble } from '../../model/settings.ts';
 import { MAX_CONFIG_BYTES, readRegularFile } from '../../util/regular-file.ts';
-import { oneAtATime, stampOf } from '../followed-file.ts';
-import { parseMembersFile, unwatchedPort } from './read-members-file.ts';
+import { readFileVersion, skipWhileRunning } from '../file-watcher.ts';
+import { describeUnwatchedPort, parseMembersFile } from './parse-members-file.ts';
 
 /** How long a file must rest that is written anew in its place: half of it is no ensemble. */
 const IN_PLACE_MS = 2_000;
@@ -14,11 +14,11 @@ const SMALLER_MS = 10_000;
 type MembersEnsemble = Extract<Ensemble, { kind: 'members' }>;
 
 /** What the file is followed with, beside its place. */
-interface MembersFileEdges {
+interface MembersFileDependencies {
   /** Milliseconds of a clock that never steps back. */
   readonly clock: () => number;
   /** Is told why a change is not followed, once for each state of the file. */
-  readonly onTrouble: (reason: string) => void;
+  readonly onError: (reason: string) => void;
   /** The ports that are watched; a list with members on others cannot be followed. */
   readonly profile: Profile;
   /** Roles whose ports were given otherwise, whatever the file says. */
@@ -42,15 +42,19 @@ export async function readMembersFile(
  * A file that another takes the place of, as in a mounted ConfigMap, is whole; one that is written in its
  * place may be seen half-written, as a smaller ensemble whose majority is too easily reached.
  */
-export async function watchMembersFile(path: string, podName: string, edges: MembersFileEdges) {
+export async function watchMembersFile(
+  path: string,
+  podName: string,
+  dependencies: MembersFileDependencies,
+) {
   // Before the text, so that a change between the two is seen.
-  let seen = await stampOf(path);
+  let seen = await readFileVersion(path);
   let { ensemble } = await readMembersFile(path, podName);
-  let changed = { stamp: seen, sinceMs: edges.clock() };
+  let changed = { stamp: seen, sinceMs: dependencies.clock() };
 
   /** The new members, or `null` while they may still be half of them. Rejects where they cannot be followed. */
   async function nextEnsemble(inode: number | null): Promise<MembersEnsemble | null> {
-    const restedMs = edges.clock() - changed.sinceMs;
+    const restedMs = dependencies.clock() - changed.sinceMs;
     const inPlace = inode === seen.inode;
     if (inPlace && restedMs < IN_PLACE_MS) return null;
     const file = await readMembersFile(path, podName);
@@ -64,21 +68,25 @@ export async function watchMembersFile(path: string, podName: string, edges: Mem
         `members file ${path} has no final line break and lacks ${first.name}, so it may be half-written; the previous members are kept: write the whole file, with a final line break`,
       );
     }
-    const problem = unwatchedPort(edges.profile, file.ports, edges.givenPorts);
+    const problem = describeUnwatchedPort(
+      dependencies.profile,
+      file.ports,
+      dependencies.givenPorts,
+    );
     if (problem !== null) throw new Error(`members file ${path}: ${problem}`);
     return file.ensemble;
   }
 
   async function round(): Promise<void> {
-    const stamp = await stampOf(path);
+    const stamp = await readFileVersion(path);
     if (stamp.text === seen.text) return;
-    if (stamp.text !== changed.stamp.text) changed = { stamp, sinceMs: edges.clock() };
+    if (stamp.text !== changed.stamp.text) changed = { stamp, sinceMs: dependencies.clock() };
     try {
       const next = await nextEnsemble(stamp.inode);
       if (next === null) return;
       ensemble = next;
     } catch (error) {
-      edges.onTrouble(getErrorMessage(error));
+      dependencies.onError(getErrorMessage(error));
     }
     seen = stamp;
   }
@@ -86,7 +94,7 @@ export async function watchMembersFile(path: string, podName: string, edges: Mem
   return {
     ensemble: (): Ensemble => ensemble,
     /** Reads the file again if it changed; the last good members stay where it cannot be understood. Never rejects. */
-    poll: oneAtATime(round),
+    poll: skipWhileRunning(round),
   };
 }
 
@@ -94,18 +102,18 @@ export async function watchMembersFile(path: string, podName: string, edges: Mem
  * Waits until a file has not been written for two seconds, so that a start beside its writer does not
  * take half of it; ten seconds at the most. A file that cannot be seen is waited for by nobody.
  */
-export async function untilRested(
+export async function waitUntilUnmodified(
   path: string,
-  edges: { readonly wallMs: () => number; readonly pause: (ms: number) => Promise<void> },
+  dependencies: { readonly wallMs: () => number; readonly pause: (ms: number) => Promise<void> },
 ): Promise<void> {
   for (let left = 5; left > 0; left -= 1) {
     const writtenMs = await stat(path).then(
       (stats) => (stats.isFIFO() ? Number.NEGATIVE_INFINITY : stats.mtimeMs),
       () => Number.NEGATIVE_INFINITY,
     );
-    const restedMs = edges.wallMs() - writtenMs;
+    const restedMs = dependencies.wallMs() - writtenMs;
     // A time to come is of a clock that was set: nobody writes then.
     if (restedMs < 0 || restedMs >= IN_PLACE_MS) return;
-    await edges.pause(IN_PLACE_MS - restedMs);
+    await dependencies.pause(IN_PLACE_MS - restedMs);
   }
 }

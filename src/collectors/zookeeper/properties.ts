@@ -48,6 +48,6 @@ function propertyIn({ line, parts }: { line: number; parts: readonly string[] })
 }
 
 /** What a setting is set to at last; `null` where it is not set. */
-export function lastValue(properties: readonly Property[], key: string): string | null {
+export function getProperty(properties: readonly Property[], key: string): string | null {
   return properties.findLast((property) => property.key === key)?.value ?? null;
 }

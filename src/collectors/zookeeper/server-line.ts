@@ -27,7 +27,9 @@ export function parseServerLine(value: string, podName: string): ServerLine {
   if (more.length > 0) {
     throw new UsageError(`${quote(value)} has more than one semicolon; write one client address`);
   }
-  const [first, ...others] = servers.split('|').map((one) => address(one.trim(), podName));
+  const [first, ...others] = servers
+    .split('|')
+    .map((one) => parseServerAddress(one.trim(), podName));
   if (first === undefined) throw new UsageError(`${quote(value)} has no host`);
   const all = [first, ...others];
   const types = new Set(all.flatMap(({ type }) => (type === null ? [] : [type])));
@@ -41,11 +43,11 @@ export function parseServerLine(value: string, podName: string): ServerLine {
     observer: types.has('observer'),
     quorumPorts: [...new Set(all.map(({ quorumPort }) => quorumPort))],
     electionPorts: [...new Set(all.map(({ electionPort }) => electionPort))],
-    clientPort: client.trim() === '' ? null : clientPort(client.trim()),
+    clientPort: client.trim() === '' ? null : parseClientPort(client.trim()),
   };
 }
 
-function address(text: string, podName: string) {
+function parseServerAddress(text: string, podName: string) {
   const [, host, quorum, election, type = null] =
     /^(\[[^\]]*\]|[^:[\]]+):(\d+):(\d+)(?::\s*(\w+))?$/.exec(text) ?? [];
   if (host === undefined || quorum === undefined || election === undefined) {
@@ -64,11 +66,11 @@ function address(text: string, podName: string) {
     );
   }
   const kind = type?.toLowerCase() ?? null;
-  return { host: hostOrSelf(host.trim(), podName), type: kind, quorumPort, electionPort };
+  return { host: parseHostOrSelf(host.trim(), podName), type: kind, quorumPort, electionPort };
 }
 
 /** `[address:]port`; which address the clients are listened to on does not matter here. */
-function clientPort(text: string): number {
+function parseClientPort(text: string): number {
   const [, host, port] = /^(?:(\[[^\]]*\]|[^:[\]]+):)?\s*(\d+)$/.exec(text) ?? [];
   if (port === undefined) {
     throw new UsageError(
@@ -84,7 +86,7 @@ function isAnyAddress(host: string): boolean {
   return normal !== null && isWildcard(normal);
 }
 
-function hostOrSelf(text: string, podName: string): HostName {
+function parseHostOrSelf(text: string, podName: string): HostName {
   return isAnyAddress(text)
     ? { name: podName, literal: toCanonicalAddress(podName) !== null }
     : parseHost(text);

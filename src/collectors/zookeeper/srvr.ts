@@ -1,8 +1,13 @@
 import { connect } from 'node:net';
-import type { ServingAnswer, SrvrAnswer, SrvrFailure, SrvrText } from '../../model/evidence.ts';
+import type {
+  ParsedSrvrResponse,
+  ServingResponse,
+  SrvrFailure,
+  SrvrResponse,
+} from '../../model/evidence.ts';
 import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
 import { SERVER_MODES } from '../../model/vocabulary.ts';
-import { boundedBuffer } from '../bounded.ts';
+import { createBoundedBuffer } from '../bounded.ts';
 
 interface SrvrQuestion {
   readonly host: string;
@@ -16,11 +21,16 @@ interface SrvrQuestion {
  * Sends `srvr`, the one four-letter word on ZooKeeper's default whitelist, to a client port.
  * Never rejects, never waits longer than the time-out, always destroys its socket.
  */
-export function askSrvr({ host, port, timeoutMs, maxBytes }: SrvrQuestion): Promise<SrvrAnswer> {
+export function querySrvr({
+  host,
+  port,
+  timeoutMs,
+  maxBytes,
+}: SrvrQuestion): Promise<SrvrResponse> {
   return new Promise((resolve) => {
-    const answer = boundedBuffer(maxBytes);
+    const answer = createBoundedBuffer(maxBytes);
     const socket = connect({ host, port });
-    const settle = (result: SrvrAnswer): void => {
+    const settle = (result: SrvrResponse): void => {
       clearTimeout(deadline);
       socket.destroy();
       resolve(result);
@@ -61,7 +71,7 @@ function failureOf({ code }: NodeJS.ErrnoException): SrvrFailure {
  * `StatCommand`, `ServerStats.toString` and `NopCommand` print; of a serving server's lines all
  * must be there.
  */
-export function parseSrvr(text: string): SrvrText | null {
+export function parseSrvr(text: string): ParsedSrvrResponse | null {
   if (/^This ZooKeeper instance is not currently serving requests\s*$/.test(text)) {
     return { kind: 'not-serving' };
   }
@@ -71,15 +81,15 @@ export function parseSrvr(text: string): SrvrText | null {
   const value = (name: string): string | null =>
     new RegExp(`^${name}: (.{1,200})$`, 'm').exec(text)?.[1]?.trimEnd() ?? null;
 
-  const version = releaseOf(value('Zookeeper version'));
+  const version = parseVersion(value('Zookeeper version'));
   const zxid = /^0x[\da-f]{1,16}$/.exec(value('Zxid') ?? '')?.[0];
   const mode = SERVER_MODES.find((known) => known === value('Mode'));
-  const latencyMs = latencyOf(value('Latency min/avg/max'));
-  const received = countOf(value('Received'));
-  const sent = countOf(value('Sent'));
-  const connections = countOf(value('Connections'));
-  const outstanding = countOf(value('Outstanding'));
-  const nodeCount = countOf(value('Node count'));
+  const latencyMs = parseLatency(value('Latency min/avg/max'));
+  const received = parseCount(value('Received'));
+  const sent = parseCount(value('Sent'));
+  const connections = parseCount(value('Connections'));
+  const outstanding = parseCount(value('Outstanding'));
+  const nodeCount = parseCount(value('Node count'));
   if (version === null || zxid === undefined || mode === undefined || latencyMs === null) {
     return null;
   }
@@ -99,25 +109,25 @@ export function parseSrvr(text: string): SrvrText | null {
   };
 }
 
-function releaseOf(text: string | null): string | null {
+function parseVersion(text: string | null): string | null {
   return (
     /^\d{1,4}(?:\.\d{1,4}){1,3}(?:-(?:alpha|beta|rc)[\d.]{0,8})?/.exec(text ?? '')?.[0] ?? null
   );
 }
 
 /** The average is a Java double since 3.6, which prints those below 0.001 and from 10^7 on as `6.0E-4`. */
-function latencyOf(text: string | null): ServingAnswer['latencyMs'] | null {
+function parseLatency(text: string | null): ServingResponse['latencyMs'] | null {
   const match = /^(\d{1,15})\/(\d{1,15}(?:\.\d{1,17}(?:E-?\d)?)?)\/(\d{1,15})$/.exec(text ?? '');
   if (match === null) return null;
   return { min: Number(match[1]), avg: Number(match[2]), max: Number(match[3]) };
 }
 
-function countOf(text: string | null): number | null {
+function parseCount(text: string | null): number | null {
   return text !== null && /^\d{1,15}$/.test(text) ? Number(text) : null;
 }
 
 /** Converts a response to `srvr` to the system-neutral status. */
-export function convertSrvrToStatus(response: SrvrAnswer): ServerStatus {
+export function convertSrvrToStatus(response: SrvrResponse): ServerStatus {
   switch (response.kind) {
     case 'serving': {
       const { mode, zxid, outstanding } = response;

@@ -3,50 +3,50 @@ import type { VoteGroup, VoteWeights } from '../../model/settings.ts';
 import type { Property } from './properties.ts';
 
 /** What a server's id in a group stands for. */
-export interface WeighedServer {
+export interface GroupedServer {
   readonly id: string;
   readonly name: string;
   readonly observer: boolean;
 }
 
 /** Sums of a thousand of them are exact. */
-const MOST_WEIGHT = 1_000_000_000;
+const MAX_WEIGHT = 1_000_000_000;
 
 /**
  * The groups and weights of `group.N=1:2:3` and `weight.N=2`, as ZooKeeper's `QuorumHierarchical` reads
  * them; `null` where there are neither, so that heads are counted. Throws a Problem where ZooKeeper would
  * not start: a voter without a group, a server in two of them, weights without groups.
  */
-export function voteWeights(
+export function parseVoteWeights(
   properties: readonly Property[],
-  servers: readonly WeighedServer[],
+  servers: readonly GroupedServer[],
 ): VoteWeights | null {
   const groups = properties.filter(({ key }) => key.startsWith('group'));
-  const weighed = properties.filter(({ key }) => key.startsWith('weight'));
-  if (groups.length === 0 && weighed.length === 0) return null;
+  const weightProperties = properties.filter(({ key }) => key.startsWith('weight'));
+  if (groups.length === 0 && weightProperties.length === 0) return null;
   const weights = new Map<string, number>();
-  for (const property of weighed) addWeight(weights, property);
+  for (const property of weightProperties) addWeight(weights, property);
   // An observer has no weight of its own unless one is written.
   for (const { id, observer } of servers) {
     if (!observer && !weights.has(id)) weights.set(id, 1);
   }
-  const groupOf = new Map<string, number>();
-  const read = groups.map((property) => voteGroup(property, servers, weights, groupOf));
-  const stray = servers.find(({ id, observer }) => !observer && !groupOf.has(id));
-  if (stray !== undefined) {
+  const groupLines = new Map<string, number>();
+  const read = groups.map((property) => parseVoteGroup(property, servers, weights, groupLines));
+  const ungrouped = servers.find(({ id, observer }) => !observer && !groupLines.has(id));
+  if (ungrouped !== undefined) {
     throw new UsageError(
-      `server.${stray.id} is in no group, and with weights or groups every participant must be in one; add it to a group.N line`,
+      `server.${ungrouped.id} is in no group, and with weights or groups every participant must be in one; add it to a group.N line`,
     );
   }
-  refuseTwice(groups);
+  rejectDuplicateGroups(groups);
   return { groups: read };
 }
 
 function addWeight(weights: Map<string, number>, { line, key, value }: Property): void {
-  const id = idIn(line, key, 'weight', 'weight.1=2');
-  if (!/^\d{1,10}$/.test(value) || Number(value) > MOST_WEIGHT) {
+  const id = parseId(line, key, 'weight', 'weight.1=2');
+  if (!/^\d{1,10}$/.test(value) || Number(value) > MAX_WEIGHT) {
     throw new UsageError(
-      `line ${line}: ${quote(value)} is not a weight; write a whole number from 0 to ${MOST_WEIGHT}`,
+      `line ${line}: ${quote(value)} is not a weight; write a whole number from 0 to ${MAX_WEIGHT}`,
     );
   }
   if (weights.has(id))
@@ -54,13 +54,13 @@ function addWeight(weights: Map<string, number>, { line, key, value }: Property)
   weights.set(id, Number(value));
 }
 
-function voteGroup(
+function parseVoteGroup(
   { line, key, value }: Property,
-  servers: readonly WeighedServer[],
+  servers: readonly GroupedServer[],
   weights: ReadonlyMap<string, number>,
-  groupOf: Map<string, number>,
+  groupLines: Map<string, number>,
 ): VoteGroup {
-  idIn(line, key, 'group', 'group.1=1:2:3');
+  parseId(line, key, 'group', 'group.1=1:2:3');
   const own = new Map<string, number>();
   let totalWeight = 0;
   for (const text of value.split(':')) {
@@ -70,11 +70,11 @@ function voteGroup(
       );
     }
     const id = String(BigInt(text));
-    const earlier = groupOf.get(id);
+    const earlier = groupLines.get(id);
     if (earlier !== undefined) {
       throw new UsageError(`line ${line}: server.${id} is already in the group on line ${earlier}`);
     }
-    groupOf.set(id, line);
+    groupLines.set(id, line);
     const weight = weights.get(id);
     if (weight === undefined) {
       throw new UsageError(
@@ -88,13 +88,13 @@ function voteGroup(
   return { totalWeight, weights: own };
 }
 
-function idIn(line: number, key: string, kind: string, example: string): string {
+function parseId(line: number, key: string, kind: string, example: string): string {
   const [, id] = /^[a-z]+\.(\d{1,19})$/.exec(key) ?? [];
   if (id !== undefined) return String(BigInt(id));
   throw new UsageError(`line ${line}: ${quote(key)} is not a ${kind}; write it as ${example}`);
 }
 
-function refuseTwice(groups: readonly Property[]): void {
+function rejectDuplicateGroups(groups: readonly Property[]): void {
   const lines = new Map<string, number>();
   for (const { line, key } of groups) {
     const earlier = lines.get(key);

@@ -6,9 +6,14 @@ import {
   selectServices,
 } from '../../kubernetes/objects.ts';
 import { readServerSettings } from '../../kubernetes/server-settings.ts';
-import { type Setting, saidPorts, votersSaid, withoutVote } from '../../profiles/from-settings.ts';
-import { PROFILES, portsText } from '../../profiles/index.ts';
-import { type ShownContainer, showsSystem } from '../../profiles/recognise.ts';
+import { type ContainerSummary, runsSystem } from '../../profiles/detect.ts';
+import {
+  findNonVoterSetting,
+  readDeclaredPorts,
+  readDeclaredVoters,
+  type Setting,
+} from '../../profiles/from-settings.ts';
+import { formatPorts, PROFILES } from '../../profiles/index.ts';
 import {
   listConfigMapNames,
   listDeclaredPorts,
@@ -71,12 +76,13 @@ export function readDeclaredConfig(
     return { ports: NO_OVERRIDES, members: NO_OVERRIDES, namesPorts: false };
   }
   const settings = readSettings(set, server, manifests);
-  const { ports, unclear, unfilled, isSaid } = saidPorts(
-    profile,
-    settings,
-    listDeclaredPorts(server),
-  );
-  const text = portsText(ports);
+  const {
+    ports,
+    unclear,
+    unresolved: unfilled,
+    isDeclared: isSaid,
+  } = readDeclaredPorts(profile, settings, listDeclaredPorts(server));
+  const text = formatPorts(ports);
   const roles = profile.ports.map(({ role }) => `${role}=PORT`).join(',');
   const whose = `container ${server.name}`;
   return {
@@ -178,7 +184,7 @@ function deriveMembers(
   const own = listPods(set);
   const isVoting = explainNonVoting(set, profile, manifests) === null;
   const unclear = (why: string) => ({ overrides: {}, unclear: [`${why}: give --members`] });
-  const { expected, isComplete, ...declared } = votersSaid(profile, settings);
+  const { expected, isComplete, ...declared } = readDeclaredVoters(profile, settings);
   const listed = declared.listed.map(({ host, isObserver }): ListedMember => {
     const pods = resolvePods(host, set, manifests);
     const [pod, another] = pods;
@@ -258,7 +264,7 @@ function listVotingPods(set: StatefulSet, profile: string, manifests: Manifests)
     .filter(
       (one) =>
         isSameNamespace(one, set) &&
-        listAppContainers(one).some((server) => showsSystem(profile, summarizeContainer(server))) &&
+        listAppContainers(one).some((server) => runsSystem(profile, summarizeContainer(server))) &&
         explainNonVoting(one, profile, manifests) === null,
     )
     .flatMap(listPods);
@@ -284,7 +290,7 @@ function describeMissingPod(
 export function describeContainersWithFiles(
   set: StatefulSet,
   manifests: Manifests,
-): ShownContainer[] {
+): ContainerSummary[] {
   return listAppContainers(set).map((server) => {
     const shown = summarizeContainer(server);
     const files = readSettings(set, server, manifests)[1].map(
@@ -303,7 +309,9 @@ export function explainNonVoting(
   const profiles = profile === null ? [...PROFILES.keys()] : [profile];
   const found = listAppContainers(set).flatMap((server) => {
     const [own, files] = readSettings(set, server, manifests);
-    return profiles.map((name) => withoutVote(name, own) ?? withoutVote(name, files));
+    return profiles.map(
+      (name) => findNonVoterSetting(name, own) ?? findNonVoterSetting(name, files),
+    );
   });
   return found.find((one) => one !== null) ?? null;
 }

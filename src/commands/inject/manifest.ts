@@ -5,7 +5,7 @@ import {
   type StatefulSetManifest,
   selectStatefulSetManifests,
 } from '../../kubernetes/objects.ts';
-import { showsSystem } from '../../profiles/recognise.ts';
+import { runsSystem } from '../../profiles/detect.ts';
 import { isProbeContainer, summarizeContainer } from '../diagnose/collect/pods.ts';
 
 /** A StatefulSet that has containers. */
@@ -62,7 +62,7 @@ export function listProbeContainers({ spec: { template } }: StatefulSet): Contai
 /** The container that runs the system of a profile: the first that shows it, else the first of all. */
 export function findServerContainer(set: StatefulSet, profile: string): ContainerObject | null {
   const containers = listAppContainers(set);
-  const shows = (one: ContainerObject) => showsSystem(profile, summarizeContainer(one));
+  const shows = (one: ContainerObject) => runsSystem(profile, summarizeContainer(one));
   return containers.find(shows) ?? containers[0] ?? null;
 }
 

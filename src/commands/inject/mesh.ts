@@ -1,7 +1,7 @@
 import { UsageError } from '../../config/usage-error.ts';
 import { portOverride } from '../../config/values.ts';
 import { selectEnvoyFilters, selectNamespaces } from '../../kubernetes/objects.ts';
-import { PROFILES, withPorts } from '../../profiles/index.ts';
+import { overridePorts, PROFILES } from '../../profiles/index.ts';
 import { buildConnectRetryFilter } from '../../report/findings/mesh-remedies.ts';
 import { formatObjectName, isSameNamespace, type StatefulSet } from './manifest.ts';
 import type { SidecarPlan } from './sidecar.ts';
@@ -61,7 +61,7 @@ export function adviseOnMesh(
   const profile = PROFILES.get(name);
   if (profile === undefined || !isInMesh(set, objects)) return null;
   const text = given.QUORUM_PROBE_PORTS;
-  const ports = withPorts(profile, text === undefined ? new Map() : portOverride.parse(text))
+  const ports = overridePorts(profile, text === undefined ? new Map() : portOverride.parse(text))
     .ports.filter(({ listens }) => listens === 'leader')
     .flatMap((spec) => spec.ports);
   const isThere = selectEnvoyFilters(objects).some(

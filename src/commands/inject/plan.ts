@@ -1,10 +1,10 @@
 import { withErrorContext } from '../../config/sources.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { checkPorts, getBuiltInProfile, portOverride } from '../../config/values.ts';
-import { isProven } from '../../model/profile.ts';
+import { isTestedProfile } from '../../model/profile.ts';
 import type { QuerySource } from '../../model/settings.ts';
+import { detectFromContainers } from '../../profiles/detect.ts';
 import { PROFILES } from '../../profiles/index.ts';
-import { recogniseContainers } from '../../profiles/recognise.ts';
 import { summarizeContainer } from '../diagnose/collect/pods.ts';
 import type { AddProbeOptions } from './arguments.ts';
 import {
@@ -87,10 +87,10 @@ export function chooseProfile(
   }
   if (profile !== null) return { kind: 'add', profile, by: '--profile' };
   if (earlier?.profile) return { kind: 'add', profile: earlier.profile, by: 'as before' };
-  const direct = recogniseContainers(listAppContainers(set).map(summarizeContainer));
+  const direct = detectFromContainers(listAppContainers(set).map(summarizeContainer));
   const byFiles =
     direct.kind === 'unknown'
-      ? recogniseContainers(describeContainersWithFiles(set, manifests))
+      ? detectFromContainers(describeContainersWithFiles(set, manifests))
       : direct;
   // Files speak of other systems too: without the server's own image they show nothing.
   const found = byFiles.kind === 'known' && byFiles.by.startsWith('image ') ? byFiles : direct;
@@ -171,7 +171,7 @@ export function planSidecar(
   const profile = getBuiltInProfile(profileName);
   const { ask, gate, hold, webConfigSecret } = action;
   // Readiness that nobody has seen right with real servers must not decide where traffic goes.
-  if (gate && !isProven(profile)) {
+  if (gate && !isTestedProfile(profile)) {
     throw new UsageError(
       `${title}: --gate: the profile ${profileName} is unproven, that is, never checked against real servers; leave out --gate, and only observe`,
     );

@@ -1,7 +1,7 @@
 import { Document } from 'yaml';
 import * as z from 'zod';
 import { UsageError } from '../../config/usage-error.ts';
-import { portsText } from '../../profiles/index.ts';
+import { formatPorts } from '../../profiles/index.ts';
 import {
   type CustomResource,
   OPERATORS,
@@ -113,7 +113,7 @@ function deriveOverrides(
   operator: OperatorKind,
   all: readonly CustomResource[],
 ): EnvOverrides {
-  const ports = portsText(operator.ports?.(one) ?? new Map());
+  const ports = formatPorts(operator.ports?.(one) ?? new Map());
   const members = operator.members(one, all)?.join(',');
   return {
     ...(ports === null ? {} : { QUORUM_PROBE_PORTS: ports }),

@@ -1,22 +1,22 @@
-import { askMembers } from '../../agent/asking.ts';
+import { pollPeers } from '../../agent/pollers.ts';
 import { EMPTY_CONTEXT, observeSockets } from '../../agent/socket-poller.ts';
 import { PROXY_LIMITS, SERVER_LIMITS } from '../../collectors/bounded.ts';
 import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
-import type { EnvoyQuestion } from '../../collectors/envoy/admin.ts';
+import type { EnvoyQuery } from '../../collectors/envoy/admin.ts';
 import { readNodeLoad, watchInterfaces } from '../../collectors/interfaces.ts';
 import { clusterLookup, watchNames } from '../../collectors/names.ts';
 import type { ScanCommand, ScanSource } from '../../config/settings.ts';
-import type { AskedEvidence, AskedMember, AskedPeers } from '../../model/evidence.ts';
+import type { PeerQueryResults, QueryableMember, QueryResults } from '../../model/evidence.ts';
 import type { Names } from '../../model/names.ts';
 import type { Observation } from '../../model/observation.ts';
-import { clientPort, type Profile, peerPorts } from '../../model/profile.ts';
+import { getClientPort, listPeerPorts, type Profile } from '../../model/profile.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
 import { listNamesToResolve } from '../../quorum/members.ts';
 import { buildRowFilter, INITIAL_STATE } from '../../quorum/state.ts';
 import { assertReadable, readCounters, readKernel, TABLE_FILES } from '../../sockets/proc.ts';
 import { openSource } from '../../sockets/source.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
-import { otherMembers } from '../serve/surroundings.ts';
+import { listOtherMembers } from '../serve/collectors.ts';
 
 /** Timeout for resolving the members' DNS names. */
 const NAMES_MS = 3_000;
@@ -32,14 +32,19 @@ export async function observeProc(
   assertReadable(source.root);
   const clock = () => performance.now();
   const sockets = await openSource(command.socketSource, source.root, {
-    first: 'compare', clock, onError() {}, onChange() {},
+    first: 'compare',
+    clock,
+    onError() {},
+    onChange() {},
   });
   const interfaces = watchInterfaces(source.root);
   const podAddresses = command.podAddresses ?? (source.live ? interfaces.addresses() : null);
   const names = source.live ? await lookUpOnce(judge) : new Map();
   const { observation } = await observeSockets(
     {
-      procRoot: source.root, sockets, clock,
+      procRoot: source.root,
+      sockets,
+      clock,
       meter: createCpuMeter,
       wallClock: () => new Date(),
       pause: () => new Promise((resolve) => setImmediate(resolve)),
@@ -53,7 +58,9 @@ export async function observeProc(
       files: TABLE_FILES,
       rowFilter: buildRowFilter(judge, names, INITIAL_STATE),
       context: {
-        ...EMPTY_CONTEXT, names, podAddresses,
+        ...EMPTY_CONTEXT,
+        names,
+        podAddresses,
         interfaces: source.live ? interfaces.interfaces() : [],
         node: source.live ? await readNodeLoad() : null,
       },
@@ -81,13 +88,13 @@ async function askOnce(
   { ask, listen, envoyAdmin, peerClientConfig, ensemble: wantsEnsemble }: ScanCommand,
   { ensemble, podName, profile }: EvaluationSettings,
   { names, podAddresses }: Pick<Observation, 'names' | 'podAddresses'>,
-): Promise<AskedEvidence> {
-  const port = clientPort(profile);
+): Promise<QueryResults> {
+  const port = getClientPort(profile);
   const timed = async <Answer>(question: Promise<Answer>) => ({
     answer: await question,
     atMs: performance.now(),
   });
-  const others = otherMembers(podName, { ensemble, names, podAddresses });
+  const others = listOtherMembers(podName, { ensemble, names, podAddresses });
   const [srvr, envoy, peers] = await Promise.all([
     ask.includes('srvr') && port !== null ? timed(askServer(port)) : null,
     ask.includes('envoy') ? timed(askProxy(profile, envoyAdmin)) : null,
@@ -99,28 +106,28 @@ async function askOnce(
 }
 
 export async function askServer(port: number) {
-  const { askSrvr } = await import('../../collectors/zookeeper/srvr.ts');
+  const { querySrvr: askSrvr } = await import('../../collectors/zookeeper/srvr.ts');
   return await askSrvr({ host: '127.0.0.1', port, ...SERVER_LIMITS });
 }
 
-export async function askProxy(profile: Profile, admin: Partial<EnvoyQuestion>) {
-  const { askEnvoy } = await import('../../collectors/envoy/admin.ts');
+export async function askProxy(profile: Profile, admin: Partial<EnvoyQuery>) {
+  const { queryEnvoy: askEnvoy } = await import('../../collectors/envoy/admin.ts');
   return await askEnvoy({
     watchedPorts: profile.ports.flatMap((spec) => spec.ports),
-    peerPorts: peerPorts(profile),
+    peerPorts: listPeerPorts(profile),
     ...PROXY_LIMITS,
     ...admin,
   });
 }
 
 async function askProbes(
-  members: readonly AskedMember[],
+  members: readonly QueryableMember[],
   port: number,
   peerClientConfig: string | null,
-): Promise<AskedPeers> {
+): Promise<PeerQueryResults> {
   const { queryPeers: askPeers, PEER_LIMITS } = await import('../../collectors/peers.ts');
   const client = peerClientConfig === null ? undefined : await clientOf(peerClientConfig);
-  return await askMembers(
+  return await pollPeers(
     {
       clock: () => performance.now(),
       members: () => members,

@@ -4,14 +4,14 @@ import { getBuiltInProfile } from '../../config/values.ts';
 import { buildEnsembleDocument } from '../../model/ensemble.ts';
 import type { Observation } from '../../model/observation.ts';
 import type { HostReport, Report } from '../../model/report.ts';
-import { withPorts } from '../../profiles/index.ts';
 import {
-  LISTENER_CAP,
+  DETECTION_PORTS,
+  detectFromListeners,
   type Listener,
-  type Listening,
-  recogniseListeners,
-  TELLING_PORTS,
-} from '../../profiles/recognise.ts';
+  type ListenerDetection,
+  MAX_LISTENERS,
+} from '../../profiles/detect.ts';
+import { overridePorts } from '../../profiles/index.ts';
 import { buildEnsembleView } from '../../quorum/ensemble/view.ts';
 import { INITIAL_STATE } from '../../quorum/state.ts';
 import { assess } from '../../report/assess.ts';
@@ -19,7 +19,7 @@ import { assertReadable, readTables, TABLE_FILES } from '../../sockets/proc.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
 import { readInput } from '../../util/regular-file.ts';
 import type { TerminalFormat, TerminalOutput } from '../../util/terminal.ts';
-import { observersOf, withFilePorts } from '../serve/surroundings.ts';
+import { applyMembersFile, listObservers } from '../serve/collectors.ts';
 import { ensembleTable } from './ensemble-table.ts';
 import type { ObservedHost } from './observe-listing.ts';
 import { observeProc } from './scan-sources.ts';
@@ -38,7 +38,7 @@ export async function scan(
   let command: ScanCommand;
   let hosts: readonly ObservedHost[];
   try {
-    command = await withFilePorts(given);
+    command = await applyMembersFile(given);
     hosts = await observedHosts(command, read);
   } catch (error) {
     io.error(`quorum-probe: ${describeFileError(error)}\n`);
@@ -126,7 +126,7 @@ function ensembleText(
 ): string {
   const { ensemble, podName, profile } = judge;
   const answers = asked.peers?.answer.answers ?? null;
-  const observers = observersOf(podName, { ensemble, names, podAddresses });
+  const observers = listObservers(podName, { ensemble, names, podAddresses });
   const document = buildEnsembleDocument(
     own,
     buildEnsembleView({ own, answers, profile, observers }),
@@ -168,9 +168,9 @@ export async function scanAuto(auto: AutoScan, io: TerminalOutput): Promise<numb
   let bytes: Uint8Array | null;
   try {
     const read = await readListeners(auto);
-    const found = recogniseListeners(read.hosts, auto.ports);
+    const found = detectFromListeners(read.hosts, auto.ports);
     if (found.kind !== 'known') throw new UsageError(`${auto.where}: ${unknownSystem(found)}`);
-    const profile = withPorts(getBuiltInProfile(found.name), found.ports ?? new Map());
+    const profile = overridePorts(getBuiltInProfile(found.name), found.ports ?? new Map());
     command = auto.resolve(profile, found.by);
     bytes = read.bytes;
   } catch (error) {
@@ -188,7 +188,7 @@ export async function scanAuto(auto: AutoScan, io: TerminalOutput): Promise<numb
 }
 
 /** Explains in one line why no profile was detected and which option to pass. */
-function unknownSystem(found: Exclude<Listening, { kind: 'known' }>): string {
+function unknownSystem(found: Exclude<ListenerDetection, { kind: 'known' }>): string {
   switch (found.kind) {
     case 'nothing':
       return 'no listener shows a port of a known system; give the name of a profile';
@@ -216,11 +216,11 @@ async function readListeners({ source, ports }: AutoScan): Promise<ReadListeners
     return { hosts: listenersIn(source.path, bytes), bytes };
   }
   assertReadable(source.root);
-  const counted = [...TELLING_PORTS, ...[...ports.values()].flat()];
+  const counted = [...DETECTION_PORTS, ...[...ports.values()].flat()];
   const { table } = await readTables(
     source.root,
     TABLE_FILES,
-    { watched: { counted, peer: [], capture: [], markers: [] }, rowCap: LISTENER_CAP },
+    { watched: { counted, peer: [], capture: [], markers: [] }, rowCap: MAX_LISTENERS },
     {
       sliceMs: 5,
       clock: () => performance.now(),

@@ -10,7 +10,7 @@ import { type HttpServer, listen, type ServerMaker } from '../../http/server.ts'
 import { buildEnsembleDocument } from '../../model/ensemble.ts';
 import { listCheckNames } from '../../report/checks.ts';
 import { readPackageVersion } from '../../util/version.ts';
-import type { WatchedSurroundings } from './surroundings.ts';
+import type { Collectors } from './collectors.ts';
 
 interface Apps {
   /** Serves everything, health included, on `--listen`. */
@@ -65,13 +65,13 @@ interface AppDependencies
     Pick<PageSources, 'profile' | 'runbookUrl' | 'probePort' | 'stopSignal'> {
   readonly agent: Agent;
   readonly history: TransitionHistory;
-  readonly podContext: Pick<WatchedSurroundings, 'asked' | 'otherMembers' | 'observers'>;
+  readonly podContext: Pick<Collectors, 'getQueryResults' | 'listOtherMembers' | 'listObservers'>;
 }
 
 /** Creates the request handlers for the main listener and the health listener. */
 export function createApps(sources: AppDependencies): Apps {
   const { agent, history, podContext, profile, stopSignal } = sources;
-  const { asked, observers } = podContext;
+  const { getQueryResults: asked, listObservers: observers } = podContext;
   const { transitions, onTransition } = history;
   const shown = { ...sources, view: agent, transitions, asked, observers };
   const page = pageView({ ...shown, onReport: agent.onReport });
@@ -79,7 +79,7 @@ export function createApps(sources: AppDependencies): Apps {
     ports: profile.ports.flatMap(({ role, ports }) => ports.map((port) => ({ port, role }))),
     checks: listCheckNames(profile),
     get peers() {
-      return podContext.otherMembers().map(({ name }) => name);
+      return podContext.listOtherMembers().map(({ name }) => name);
     },
   };
   const ensemble = () =>

@@ -2,7 +2,7 @@ import { createAgent } from '../../agent/loop.ts';
 import { createStopRequests } from '../../agent/stop-requests.ts';
 import { createTotals } from '../../agent/totals.ts';
 import { trackTransitions } from '../../agent/transitions.ts';
-import { untilRested } from '../../collectors/zookeeper/members-file.ts';
+import { waitUntilUnmodified } from '../../collectors/zookeeper/members-file.ts';
 import { isHostProc, type ServeCommand } from '../../config/settings.ts';
 import type { ScanError } from '../../model/agent-view.ts';
 import { getErrorMessage } from '../../model/format.ts';
@@ -10,9 +10,9 @@ import type { EvaluationSettings } from '../../model/settings.ts';
 import { assertReadable, readKernel } from '../../sockets/proc.ts';
 import { openSource } from '../../sockets/source.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
+import { applyMembersFile, createCollectors } from './collectors.ts';
 import { createApps, type Listeners, openListeners } from './listeners.ts';
 import { type AgentLog, createChangeWarner, createLog, type Log, logTransitions } from './log.ts';
-import { watchSurroundings, withFilePorts } from './surroundings.ts';
 import { openWebAccess } from './web-access.ts';
 
 /** On shutdown, `/readyz` returns 503 for this long before the listener closes. */
@@ -69,9 +69,9 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
     onError: (error, reason) => onError(error, 'netlink', reason),
     onChange: (source, reason) => log.info({ source, reason }, 'socket source'),
   });
-  const podContext = await watchSurroundings(command, {
+  const podContext = await createCollectors(command, {
     clock,
-    onTrouble: onError,
+    onError: onError,
     onFault,
     onFailedConnects: totals.countFailedConnects,
   });
@@ -98,7 +98,11 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
   });
   const history = trackTransitions(agent, clock);
   logTransitions(history, agent.report, log, (work, afterMs) => setTimeout(work, afterMs).unref());
-  const { asked, observers, otherMembers } = podContext;
+  const {
+    getQueryResults: asked,
+    listObservers: observers,
+    listOtherMembers: otherMembers,
+  } = podContext;
   const stops = createStopRequests({
     asked,
     otherMembers,
@@ -137,7 +141,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
   for (const reason of command.ignored) log.warn({}, reason);
   podContext.start();
   await agent.start();
-  podContext.startAsking(opened.port);
+  podContext.startPolling(opened.port);
 
   return {
     async stop(signal) {
@@ -163,9 +167,9 @@ function logStartup(log: Log, { port, healthPort }: Listeners, judge: Evaluation
 /** Waits until the members file has stopped changing, then applies its settings to the command. */
 async function loadMembersFile(command: ServeCommand): Promise<ServeCommand> {
   if (command.membersFile === null) return command;
-  await untilRested(command.membersFile, {
+  await waitUntilUnmodified(command.membersFile, {
     wallMs: () => Date.now(),
     pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
   });
-  return await withFilePorts(command);
+  return await applyMembersFile(command);
 }

@@ -1,5 +1,5 @@
 import type { RequestHandler } from 'express';
-import { followFiles, pemText, type ReadText } from '../../collectors/followed-file.ts';
+import { type ReadText, readSecretText, watchFiles } from '../../collectors/file-watcher.ts';
 import type { ServeCommand } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import type { TlsMaterial, TlsServerMaker } from '../../http/tls.ts';
@@ -50,9 +50,9 @@ export async function openWebAccess(
     if (tls !== null) maker?.renew(tls);
     onChange();
   };
-  const file = await followFiles(read, {
+  const file = await watchFiles(read, {
     change,
-    trouble: (reason) =>
+    error: (reason) =>
       onReloadError(`web configuration: ${reason}; the last good one stays in force`),
   });
   first = file.value();
@@ -137,9 +137,9 @@ async function readTlsMaterial(
   const { cert, key, clientCa } = config;
   const material: TlsMaterial = {
     config,
-    cert: await pemText(cert, read),
-    key: await pemText(key, read),
-    ca: clientCa === null ? null : await pemText(clientCa, read),
+    cert: await readSecretText(cert, read),
+    key: await readSecretText(key, read),
+    ca: clientCa === null ? null : await readSecretText(clientCa, read),
   };
   const { checkMaterial } = await import('../../http/tls.ts');
   try {

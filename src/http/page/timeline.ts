@@ -1,4 +1,4 @@
-import type { MemberReport, PeerAnswer } from '../../model/evidence.ts';
+import type { MemberReport, PeerResponse } from '../../model/evidence.ts';
 import type { NameShortener } from '../../model/format.ts';
 import { formatDuration } from '../../model/format.ts';
 import type { Report } from '../../model/report.ts';
@@ -36,7 +36,7 @@ export const NO_TIMELINE: Timeline = new Map();
 /** How the members stand by a report and the answers of the others' probes. */
 export function standingsIn(
   report: Report,
-  answers: ReadonlyMap<string, PeerAnswer> | null,
+  answers: ReadonlyMap<string, PeerResponse> | null,
 ): ReadonlyMap<string, Standing> {
   const others = (answers === null ? [] : report.peers).map(({ name }) => {
     const answer = answers?.get(name);

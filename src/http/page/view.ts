@@ -1,6 +1,6 @@
 import type { AgentView } from '../../model/agent-view.ts';
 import type { EnsembleView } from '../../model/ensemble.ts';
-import type { AskedEvidence } from '../../model/evidence.ts';
+import type { QueryResults } from '../../model/evidence.ts';
 import type { Transition } from '../../model/format.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { Report } from '../../model/report.ts';
@@ -40,7 +40,7 @@ export interface PageSources {
   readonly stopSignal: AbortSignal;
   readonly profile: Profile;
   readonly transitions: () => readonly Transition[];
-  readonly asked: () => AskedEvidence;
+  readonly asked: () => QueryResults;
   /** Names of the members without a vote. */
   readonly observers: () => ReadonlySet<string>;
   readonly runbookUrl: string | null;

@@ -1,5 +1,5 @@
 import type { EnsembleMember } from '../../model/ensemble.ts';
-import type { PeerAnswer, PeerSight } from '../../model/evidence.ts';
+import type { PeerReportTiming, PeerResponse } from '../../model/evidence.ts';
 
 const NEVER = Number.NEGATIVE_INFINITY;
 
@@ -12,12 +12,12 @@ const SCAN_MS = 1_000;
  * may be, until one that differs from it shows that it was made after the question before.
  */
 export function updateReportTimings(
-  before: ReadonlyMap<string, PeerSight> = new Map(),
-  answers: ReadonlyMap<string, PeerAnswer>,
+  before: ReadonlyMap<string, PeerReportTiming> = new Map(),
+  answers: ReadonlyMap<string, PeerResponse>,
   askedMs: number,
   nowMs: number,
-): ReadonlyMap<string, PeerSight> {
-  const sights = new Map<string, PeerSight>();
+): ReadonlyMap<string, PeerReportTiming> {
+  const sights = new Map<string, PeerReportTiming>();
   for (const [name, answer] of answers) {
     const earlier = before.get(name);
     if (answer.kind === 'answered') {
@@ -39,7 +39,7 @@ export interface ReportTimeline {
   readonly roleSinceMs: number;
   /** Since when it has had its present list of members. */
   readonly listSinceMs: number;
-  readonly sights: ReadonlyMap<string, PeerSight>;
+  readonly sights: ReadonlyMap<string, PeerReportTiming>;
 }
 
 /** Whether a peer's report was made after a moment. */

@@ -8,7 +8,7 @@ import type {
   MemberReach,
   ObservedLinkState,
 } from '../../model/ensemble.ts';
-import type { MemberPeer, MemberReport, PeerAnswer } from '../../model/evidence.ts';
+import type { MemberPeer, MemberReport, PeerResponse } from '../../model/evidence.ts';
 import { getFirstDnsLabel } from '../../model/format.ts';
 import { isPeerPort, type PortSpec, type Profile } from '../../model/profile.ts';
 import type { MemberRole, Report } from '../../model/report.ts';
@@ -22,7 +22,7 @@ export type LocalReport = Omit<Report, 'ensemble'>;
 export interface EnsembleEvidence {
   readonly own: LocalReport;
   /** The answers of the peers' probes, by the peers' names in the own report; `null` where nobody is asked. */
-  readonly answers: ReadonlyMap<string, PeerAnswer> | null;
+  readonly answers: ReadonlyMap<string, PeerResponse> | null;
   readonly profile: Pick<Profile, 'ports'>;
   /** The members without a vote, this one by the name in its own report. */
   readonly observers: ReadonlySet<string>;

@@ -1,6 +1,6 @@
 import { groupBy } from '../../model/collections.ts';
 import type { Direction, Link } from '../../model/link.ts';
-import { type PortSpec, type QuorumRule, specOf } from '../../model/profile.ts';
+import { getPortSpec, type PortSpec, type QuorumRule } from '../../model/profile.ts';
 import { isOneShot } from '../conditions.ts';
 import {
   getRowAge,
@@ -60,7 +60,7 @@ function hubStanding(
   const { sockets, size, history, settings } = given;
   const peers = given.quorumPeers.members;
   if (isListening(sockets, rule.port)) {
-    const judged = countVotes(given, peers, specOf(settings.profile, rule.port), 1);
+    const judged = countVotes(given, peers, getPortSpec(settings.profile, rule.port), 1);
     const verifier = getQuorumVerifier(settings.ensemble);
     const inQuorum =
       verifier === null ? judged.inQuorum : verifiedMembership(given, verifier, judged.votes ?? 1);
@@ -116,7 +116,7 @@ function starStanding(given: RuleInput, rule: Extract<QuorumRule, { kind: 'star'
       .some((row) => nowMs - getRowAge(history, row).sinceMs > persistMs);
   const star = { links, tried, triesOn, withLeader, withFollowers };
   return leads && !isObserver(given.members)
-    ? asLeader(given, specOf(given.settings.profile, rule.port), star)
+    ? asLeader(given, getPortSpec(given.settings.profile, rule.port), star)
     : asFollower(given, star);
 }
 
@@ -220,7 +220,12 @@ function pairwiseStanding(
 ): RuleResult {
   const { members, quorumPeers, settings, majority } = given;
   const own = isObserver(members) ? 0 : 1;
-  const judged = countVotes(given, quorumPeers.members, specOf(settings.profile, rule.port), own);
+  const judged = countVotes(
+    given,
+    quorumPeers.members,
+    getPortSpec(settings.profile, rule.port),
+    own,
+  );
   const votes =
     rule.voters === 'fixed' ? judged.votes : estimateVotesAfterFailovers(given, judged.votes);
   return { role: 'member', basis: 'member', ...replaceVoteCount(judged, votes, majority) };

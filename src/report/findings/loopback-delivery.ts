@@ -1,6 +1,6 @@
-import type { EnvoyAnswer, LoopbackCause, ResourceName } from '../../model/evidence.ts';
+import type { EnvoyResponse, LoopbackCause, ResourceName } from '../../model/evidence.ts';
 import type { Listener } from '../../model/link.ts';
-import { peerPorts } from '../../model/profile.ts';
+import { listPeerPorts } from '../../model/profile.ts';
 import type { Counters } from '../../model/report.ts';
 import { isLoopback, isWildcard, type Socket } from '../../model/socket.ts';
 import { holdsRole } from '../../quorum/conditions.ts';
@@ -24,7 +24,7 @@ const CLOSED_ATTEMPTS = 3;
 /** What the proxy's admin interface says; `null` where it was not asked or did not answer. */
 export function proxyAdmin({
   observation,
-}: Evaluation): Extract<EnvoyAnswer, { kind: 'answered' }> | null {
+}: Evaluation): Extract<EnvoyResponse, { kind: 'answered' }> | null {
   const answer = observation.asked.envoy?.answer;
   return answer?.kind === 'answered' ? answer : null;
 }
@@ -40,7 +40,7 @@ export function loopbackDelivery(evaluation: Evaluation): FindingDraft | null {
   if (mesh.kind === 'none' || mesh.kind === 'istio-ambient') return null;
   if (mesh.inbound === 'passthrough' || mesh.inbound === 'original-source') return null;
   if (role !== 'looking' && !(role === 'member' && inQuorumByLinks.kind === 'out')) return null;
-  const between = peerPorts(evaluation.settings.profile);
+  const between = listPeerPorts(evaluation.settings.profile);
   const own = listeners.filter(({ port }) => between.includes(port));
   if (own.length === 0 || own.some(({ reach }) => reach !== 'pod')) return null;
   const signs = resetsOfOwnKernel(evaluation);
@@ -124,7 +124,7 @@ export function pastTheProxy(evaluation: Evaluation, ports: readonly number[]): 
 
 /** Which settings lead to the delivery, and what undoes them, as far as the proxy's admin narrows it. */
 export function howLoopedBy(evaluation: Evaluation): Explanation {
-  const ways = peerPorts(evaluation.settings.profile).flatMap((number) => {
+  const ways = listPeerPorts(evaluation.settings.profile).flatMap((number) => {
     const { causes = [], sidecar = null } = proxyAdmin(evaluation)?.ports.get(number) ?? {};
     return causes.map((cause) => WAYS[cause](sidecar));
   });
@@ -158,7 +158,7 @@ const OLD_WAYS =
   'Istiod is older than 1.10, or is configured for the old inbound delivery: PILOT_ENABLE_INBOUND_PASSTHROUGH=false (1.10 to 1.20), meshConfig.inboundTrafficPolicy.mode: LOCALHOST (1.22 and later), or a Sidecar ingress with defaultEndpoint 127.0.0.1.';
 
 function anyRemedy({ settings: { profile } }: Evaluation): string {
-  return `Upgrade Istiod to Istio 1.10 or later and remove the setting that restores the old delivery. Or let the server listen on all addresses (${profile.advice.listenEverywhere}). Or ${adviseExcludingPorts(peerPorts(profile))}.`;
+  return `Upgrade Istiod to Istio 1.10 or later and remove the setting that restores the old delivery. Or let the server listen on all addresses (${profile.advice.listenEverywhere}). Or ${adviseExcludingPorts(listPeerPorts(profile))}.`;
 }
 
 /** What speaks for it beside the listeners, or `null` where nothing does. */
@@ -190,7 +190,7 @@ function resetsOfOwnKernel(evaluation: Evaluation): string[] | null {
 function closedAgain(evaluation: Evaluation): string[] {
   const links = evaluation.sockets.links;
   if (links.some(({ state }) => state === 'up')) return [];
-  const ports = peerPorts(evaluation.settings.profile);
+  const ports = listPeerPorts(evaluation.settings.profile);
   const rows = [
     ...links.flatMap((link) => (link.direction === 'outbound' ? link.rows : [])),
     ...evaluation.table.timeWaits.filter(({ remote }) => ports.includes(remote.port)),

@@ -1,6 +1,6 @@
 import type { Link } from '../../model/link.ts';
 import { fullNameOf, isOwnService } from '../../model/names.ts';
-import { quorumPort } from '../../model/profile.ts';
+import { getQuorumPort } from '../../model/profile.ts';
 import { readyWithoutQuorum } from '../../model/readiness.ts';
 import { holdsFor, isOneShot } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
@@ -208,7 +208,7 @@ function isStale(link: Link, former: FormerMember | null, history: LinkHistory):
 /** Peers come from other addresses than the list of members has. */
 function membersUnmatched(evaluation: Evaluation): FindingDraft | null {
   const { history, sockets, members, peers } = evaluation;
-  const port = quorumPort(evaluation.settings.profile);
+  const port = getQuorumPort(evaluation.settings.profile);
   if (countUnmatchedVotes(evaluation.quorumStatus) === 0 || port === null) return null;
   if (!holdsFor(history, 'members unmatched', history.persistMs)) return null;
   const links = getLinksByRole(sockets, port.role).filter(

@@ -1,6 +1,6 @@
 import type { EnvoyPort } from '../../model/evidence.ts';
 import type { FindingCode } from '../../model/findings.ts';
-import { peerPorts } from '../../model/profile.ts';
+import { listPeerPorts } from '../../model/profile.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { formatNames, formatSentence } from '../format.ts';
 import type { Explanation, FindingDraft } from './finding.ts';
@@ -124,7 +124,7 @@ export function meshMistakes(evaluation: Evaluation): FindingDraft[] {
   if (admin === null || inQuorum.kind === 'unknown') return [];
   const isIn = inQuorum.kind === 'in';
   return MISTAKES.flatMap((mistake): FindingDraft[] => {
-    const made = peerPorts(evaluation.settings.profile).flatMap((number) => {
+    const made = listPeerPorts(evaluation.settings.profile).flatMap((number) => {
       const port = admin.ports.get(number);
       return port !== undefined && mistake.isMade(port, number, evaluation)
         ? [{ number, port }]

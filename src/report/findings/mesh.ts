@@ -1,5 +1,5 @@
 import type { MeshKind } from '../../model/link.ts';
-import { peerPorts } from '../../model/profile.ts';
+import { listPeerPorts } from '../../model/profile.ts';
 import { isLoopback } from '../../model/socket.ts';
 import { holdsFor } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
@@ -66,7 +66,7 @@ const CLOSED = 3;
 function takenInPastTheProxy(evaluation: Evaluation): FindingDraft | null {
   const { table, sockets, settings, history } = evaluation;
   if (sockets.mesh.inbound !== 'unknown' || !isAlone(evaluation)) return null;
-  const ports = peerPorts(settings.profile);
+  const ports = listPeerPorts(settings.profile);
   const closed = table.timeWaits.filter(
     ({ local, remote }) =>
       ports.includes(local.port) &&

@@ -1,9 +1,9 @@
 import type { Link } from '../../model/link.ts';
 import {
   dialsBothWays,
-  electionPort,
+  getElectionPort,
   isPeerPort,
-  peerPorts,
+  listPeerPorts,
   type QuorumRule,
 } from '../../model/profile.ts';
 import { isPassthroughSource, type Socket } from '../../model/socket.ts';
@@ -192,13 +192,13 @@ function proxyDialled(evaluation: Evaluation): Explanation | null {
   const { profile } = evaluation.settings;
   return {
     cause: `This member connects to ${formatEndpoint(dialled.remote)}, which is the address of the mesh proxy in its own pod and not a member's: it took the source of a connection that came in through the proxy for a peer's address.`,
-    remedy: `Let every server announce its own address to the others instead of the one that they see. Or ${adviseExcludingPorts(peerPorts(profile))}. Then correct who the members are where the server keeps it: ${profile.advice.memberList}.`,
+    remedy: `Let every server announce its own address to the others instead of the one that they see. Or ${adviseExcludingPorts(listPeerPorts(profile))}. Then correct who the members are where the server keeps it: ${profile.advice.memberList}.`,
   };
 }
 
 function dialsOfProxy({ table, sockets, settings }: Evaluation): Socket[] {
   if (sockets.mesh.kind === 'none') return [];
-  const between = peerPorts(settings.profile);
+  const between = listPeerPorts(settings.profile);
   const own = settings.profile.ports.flatMap(({ ports }) => ports);
   return table.connections.filter(
     ({ local, remote }) =>
@@ -284,7 +284,7 @@ function refusedByMesh(evaluation: Evaluation): Explanation | null {
 
 /** The links over which leaders are elected. */
 function electionLinks({ sockets, settings }: Evaluation): readonly Link[] {
-  const port = electionPort(settings.profile);
+  const port = getElectionPort(settings.profile);
   return port === null ? [] : getLinksByRole(sockets, port.role);
 }
 

@@ -1,16 +1,22 @@
 import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { askConnectFailures, askEnvoy } from '../../../src/collectors/envoy/admin.ts';
-import type { EnvoyAnswer } from '../../../src/model/evidence.ts';
-import { allClosed, drip, flood, type HostileServer, hostileServer } from '../hostile-server.ts';
-import { envoyText } from './fixture.ts';
+import { queryConnectFailures, queryEnvoy } from '../../../src/collectors/envoy/admin.ts';
+import type { EnvoyResponse } from '../../../src/model/evidence.ts';
+import {
+  drip,
+  flood,
+  type HostileServer,
+  startHostileServer,
+  waitUntilClosed,
+} from '../hostile-server.ts';
+import { readEnvoyFixture } from './fixture.ts';
 
 const ANSWERS: readonly (readonly [string, string])[] = [
-  ['/server_info', envoyText('server_info')],
-  ['/config_dump?resource=dynamic_active_clusters', envoyText('clusters-loopback')],
-  ['/config_dump?resource=dynamic_listeners', envoyText('listeners')],
-  ['/clusters?format=json', envoyText('cluster-statuses')],
+  ['/server_info', readEnvoyFixture('server_info')],
+  ['/config_dump?resource=dynamic_active_clusters', readEnvoyFixture('clusters-loopback')],
+  ['/config_dump?resource=dynamic_listeners', readEnvoyFixture('listeners')],
+  ['/clusters?format=json', readEnvoyFixture('cluster-statuses')],
 ];
 
 interface Admin {
@@ -35,13 +41,13 @@ async function admin(
       socket.write(`HTTP/1.1 200 OK\r\nContent-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`);
     });
   };
-  const server = await hostileServer(answer, 0, host);
+  const server = await startHostileServer(answer, 0, host);
   t.after(() => server.close());
   return { server, requests };
 }
 
-const ask = (port: number, timeoutMs = 3000): Promise<EnvoyAnswer> =>
-  askEnvoy({ watchedPorts: [2181, 2888, 3888], timeoutMs, maxBytes: 524_288, port });
+const ask = (port: number, timeoutMs = 3000): Promise<EnvoyResponse> =>
+  queryEnvoy({ watchedPorts: [2181, 2888, 3888], timeoutMs, maxBytes: 524_288, port });
 
 test('an admin that answers tells delivery, mTLS, failures, versions and the causes', async (t) => {
   const { server, requests } = await admin(t, null);
@@ -102,7 +108,7 @@ for (const [title, spoil] of spoilers) {
     assert.equal(port.mtls, 'permissive');
     assert.equal(answer.connectFailures?.length, 2);
     assert.match(answer.missing[0] ?? '', /^\/config_dump\?resource=dynamic_active_clusters: /);
-    await allClosed(server);
+    await waitUntilClosed(server);
   });
 
   test(`an admin whose first answer ${title} has failed within its time`, async (t) => {
@@ -111,7 +117,7 @@ for (const [title, spoil] of spoilers) {
     const answer = await ask(server.port, 200);
     assert.equal(answer.kind, 'failed');
     assert.ok(performance.now() - started < 1500);
-    await allClosed(server);
+    await waitUntilClosed(server);
   });
 }
 
@@ -154,11 +160,11 @@ test('a part whose answer is too long says so, and is left out where it is told 
   assert.ok(answer.kind === 'answered');
   assert.deepEqual(answer.tooLong, ['peers']);
   const question = { watchedPorts: [3888], timeoutMs: 1000, maxBytes: 524_288, port: server.port };
-  const next = await askEnvoy({ ...question, leaveOut: ['peers'] });
+  const next = await queryEnvoy({ ...question, skip: ['peers'] });
   assert.ok(next.kind === 'answered');
   assert.match(next.missing.join(), /^\/clusters\?format=json: not asked for now/);
   assert.equal(requests.filter((request) => request.includes('/clusters')).length, 1);
-  assert.deepEqual(await askConnectFailures(question), { kind: 'too-long' });
+  assert.deepEqual(await queryConnectFailures(question), { kind: 'too-long' });
 });
 
 test('too many values are too long an answer, and what is cut short is not', async (t) => {
@@ -178,7 +184,7 @@ test('too many values are too long an answer, and what is cut short is not', asy
 
 test('failed connects are asked for alone, with the filter, on the ports between members', async (t) => {
   const { server, requests } = await admin(t, null);
-  const shown = await askConnectFailures({
+  const shown = await queryConnectFailures({
     watchedPorts: [2181, 2888, 3888],
     peerPorts: [3888],
     timeoutMs: 1000,
@@ -235,7 +241,7 @@ test('without clusters and without the inbound listener nothing is known of the 
 });
 
 test('no admin at all is a failure', async () => {
-  const server = await hostileServer(() => undefined);
+  const server = await startHostileServer(() => undefined);
   await server.close();
   assert.equal((await ask(server.port)).kind, 'failed');
 });

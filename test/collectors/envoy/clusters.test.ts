@@ -6,13 +6,13 @@ import {
   readConnectFailures,
   readInboundClusters,
 } from '../../../src/collectors/envoy/clusters.ts';
-import { loopbackCauses } from '../../../src/collectors/envoy/ports.ts';
+import { findLoopbackCauses } from '../../../src/collectors/envoy/ports.ts';
 import type { LoopbackCause } from '../../../src/model/evidence.ts';
 import { LOOPBACK_CAUSES } from '../../../src/model/vocabulary.ts';
-import { bothSpellings, envoyText } from './fixture.ts';
+import { parseBothSpellings, readEnvoyFixture } from './fixture.ts';
 
 function clusters(name: string): InboundClusters {
-  const [first, second] = bothSpellings(name).map(readInboundClusters);
+  const [first, second] = parseBothSpellings(name).map(readInboundClusters);
   assert.ok(first);
   assert.deepEqual(first, second);
   return first;
@@ -58,10 +58,10 @@ function causes(
   clusters: InboundClusters,
   proxyMinor: number | null,
   port = 3888,
-  more: Partial<Parameters<typeof loopbackCauses>[1]> = {},
+  more: Partial<Parameters<typeof findLoopbackCauses>[1]> = {},
 ): readonly LoopbackCause[] {
   const origin = { kind: 'unknown' } as const;
-  return loopbackCauses(port, { clusters, proxyMinor, origin, configsNamed: false, ...more });
+  return findLoopbackCauses(port, { clusters, proxyMinor, origin, configsNamed: false, ...more });
 }
 
 test('the way back to loopback is named for each Istiod that may serve a proxy of that version', () => {
@@ -103,13 +103,13 @@ test('where Istiod names resources, the cause is exact, whatever other ports do'
 });
 
 test('a whole dump is read as well as one of a single resource', () => {
-  const dump = JSON.parse(envoyText('clusters-loopback'));
+  const dump = JSON.parse(readEnvoyFixture('clusters-loopback'));
   const whole = { configs: [{ version_info: 'x' }, { dynamic_active_clusters: dump.configs }] };
   assert.deepEqual(readInboundClusters(whole), readInboundClusters(dump));
 });
 
 test('connect failures are summed by peer over outbound clusters of watched ports', () => {
-  for (const statuses of bothSpellings('cluster-statuses')) {
+  for (const statuses of parseBothSpellings('cluster-statuses')) {
     assert.deepEqual(readConnectFailures(statuses, [2888, 3888]), [
       { address: '10.96.6.11', port: 3888, failures: 17 },
       { address: '10.96.7.10', port: 3888, failures: 2 },

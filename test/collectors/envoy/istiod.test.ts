@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
-import { askEnvoy } from '../../../src/collectors/envoy/admin.ts';
-import type { EnvoyAnswer, EnvoyPort } from '../../../src/model/evidence.ts';
-import { envoyStandIn, type StandIn } from './stand-in.ts';
+import { queryEnvoy } from '../../../src/collectors/envoy/admin.ts';
+import type { EnvoyPort, EnvoyResponse } from '../../../src/model/evidence.ts';
+import { type FakeAdminResponses, startFakeAdmin } from './fake-admin.ts';
 
 /** Pruned answers of a real Envoy that Istiod's own code (1.32) configured, and what they mean. */
 const CASES = new URL('../../fixtures/envoy/istiod/', import.meta.url);
@@ -30,16 +30,18 @@ function recorded(name: string): Case {
   return JSON.parse(readFileSync(new URL(name, CASES), 'utf8'));
 }
 
-type Answered = Extract<EnvoyAnswer, { readonly kind: 'answered' }>;
+type Answered = Extract<EnvoyResponse, { readonly kind: 'answered' }>;
 
 async function askOf(
   t: TestContext,
   one: Case,
-  changes: Partial<StandIn> & { readonly metadata?: Readonly<Record<string, unknown>> } = {},
+  changes: Partial<FakeAdminResponses> & {
+    readonly metadata?: Readonly<Record<string, unknown>>;
+  } = {},
 ): Promise<Answered> {
   const { metadata, ...answers } = changes;
   const { node } = one.server_info;
-  const port = await envoyStandIn(t, {
+  const port = await startFakeAdmin(t, {
     serverInfo: {
       ...one.server_info,
       node: { ...node, metadata: { ...node.metadata, ...metadata } },
@@ -50,7 +52,7 @@ async function askOf(
     ...answers,
   });
   const question = { watchedPorts: PORTS, timeoutMs: 4000, maxBytes: 1_048_576 };
-  const answer = await askEnvoy({ ...question, peerPorts: PEER_PORTS, port });
+  const answer = await queryEnvoy({ ...question, peerPorts: PEER_PORTS, port });
   assert.ok(answer.kind === 'answered');
   return answer;
 }
@@ -150,9 +152,9 @@ test('server_info of few fields is enough, and of no release is no Envoy', async
   });
   assert.deepEqual([version, istioVersion], [null, '1.30.0']);
   assert.equal(ports.get(2181)?.delivery.kind, 'unix');
-  const port = await envoyStandIn(t, { serverInfo: { node: {} }, clusters: {}, listeners: {} });
+  const port = await startFakeAdmin(t, { serverInfo: { node: {} }, clusters: {}, listeners: {} });
   const question = { watchedPorts: PORTS, timeoutMs: 4000, maxBytes: 1_048_576, port };
-  assert.equal((await askEnvoy(question)).kind, 'failed');
+  assert.equal((await queryEnvoy(question)).kind, 'failed');
 });
 
 /** Names that a large mesh sends beside the pod's own, as long as Istio's. */

@@ -2,19 +2,19 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import {
-  type Chains,
+  type FilterChains,
   readChains,
   readInboundListeners,
 } from '../../../src/collectors/envoy/listeners.ts';
-import { bothSpellings, envoyText } from './fixture.ts';
+import { parseBothSpellings, readEnvoyFixture } from './fixture.ts';
 
-const readInboundChains = (dump: unknown): Chains | null =>
+const readInboundChains = (dump: unknown): FilterChains | null =>
   readInboundListeners(dump)?.virtualInbound ?? null;
-const mtlsOf = (port: number, chains: Chains, meshCertificate = 'default') =>
+const mtlsOf = (port: number, chains: FilterChains, meshCertificate = 'default') =>
   readChains(port, chains, meshCertificate).mtls;
 
 test('each mode is told by the chains of its port, in both spellings', () => {
-  for (const dump of bothSpellings('listeners')) {
+  for (const dump of parseBothSpellings('listeners')) {
     const chains = readInboundChains(dump);
     assert.ok(chains);
     assert.equal(mtlsOf(2888, chains), 'strict');
@@ -24,7 +24,7 @@ test('each mode is told by the chains of its port, in both spellings', () => {
 });
 
 test('a port without chains of its own falls to the catch-all', () => {
-  const chains = readInboundChains(JSON.parse(envoyText('listeners')));
+  const chains = readInboundChains(JSON.parse(readEnvoyFixture('listeners')));
   assert.ok(chains);
   assert.equal(mtlsOf(2281, chains), 'permissive');
   const strict = chains.filter((chain) => {
@@ -129,14 +129,16 @@ test('only a well-formed name of a Sidecar is taken from the metadata', () => {
 });
 
 test('a whole dump is read as well as one of a single resource', () => {
-  const dump = JSON.parse(envoyText('listeners'));
+  const dump = JSON.parse(readEnvoyFixture('listeners'));
   const whole = { configs: [{ dynamic_listeners: [{ name: 'x' }, ...dump.configs] }] };
   assert.deepEqual(readInboundChains(whole), readInboundChains(dump));
 });
 
 test('another listener, or none, gives no chains', () => {
   assert.equal(readInboundChains({ configs: [] }), null);
-  const other = JSON.parse(envoyText('listeners').replaceAll('"virtualInbound"', '"0.0.0.0_80"'));
+  const other = JSON.parse(
+    readEnvoyFixture('listeners').replaceAll('"virtualInbound"', '"0.0.0.0_80"'),
+  );
   assert.equal(readInboundChains(other), null);
 });
 

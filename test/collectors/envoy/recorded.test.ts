@@ -5,11 +5,11 @@ import {
   readInboundClusters,
 } from '../../../src/collectors/envoy/clusters.ts';
 import { readChains, readInboundListeners } from '../../../src/collectors/envoy/listeners.ts';
-import { envoyText } from './fixture.ts';
+import { readEnvoyFixture } from './fixture.ts';
 
 /** What an Envoy of the lab answered, with peer ports under mutual TLS and a plain client port. */
 function recorded(name: string): unknown {
-  return JSON.parse(envoyText(`1.40.0/${name}`));
+  return JSON.parse(readEnvoyFixture(`1.40.0/${name}`));
 }
 
 const PORTS = [2181, 2888, 3888];

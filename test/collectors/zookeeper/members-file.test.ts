@@ -13,7 +13,7 @@ import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import {
   readMembersFile,
-  untilRested,
+  waitUntilUnmodified,
   watchMembersFile,
 } from '../../../src/collectors/zookeeper/members-file.ts';
 import type { Ensemble } from '../../../src/model/settings.ts';
@@ -35,7 +35,7 @@ async function follow(path: string, onTrouble: (reason: string) => void = assert
   let nowMs = 0;
   const watch = await watchMembersFile(path, 'zk-0', {
     clock: () => nowMs,
-    onTrouble,
+    onError: onTrouble,
     profile: zookeeper,
     givenPorts: [],
   });
@@ -189,7 +189,7 @@ test('a start beside the writer of the file waits until it has rested for two se
     let nowMs = startMs;
     let left = rewrites;
     times(writtenMs);
-    await untilRested(path, {
+    await waitUntilUnmodified(path, {
       wallMs: () => nowMs,
       async pause(ms) {
         nowMs += ms;
@@ -209,5 +209,5 @@ test('a start beside the writer of the file waits until it has rested for two se
 test('a file that is not there is waited for by nobody', async (t) => {
   const path = file(t, TWO);
   rmSync(path);
-  await untilRested(path, { wallMs: () => 0, pause: () => assert.fail() });
+  await waitUntilUnmodified(path, { wallMs: () => 0, pause: () => assert.fail() });
 });

@@ -2,20 +2,26 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { askSrvr } from '../../../src/collectors/zookeeper/srvr.ts';
-import type { SrvrAnswer } from '../../../src/model/evidence.ts';
-import { allClosed, drip, flood, type HostileServer, hostileServer } from '../hostile-server.ts';
+import { querySrvr } from '../../../src/collectors/zookeeper/srvr.ts';
+import type { SrvrResponse } from '../../../src/model/evidence.ts';
+import {
+  drip,
+  flood,
+  type HostileServer,
+  startHostileServer,
+  waitUntilClosed,
+} from '../hostile-server.ts';
 
 const leader = readFileSync(new URL('../../fixtures/srvr/leader.txt', import.meta.url), 'utf8');
 
 async function serve(t: TestContext, behave: (socket: Socket) => void): Promise<HostileServer> {
-  const server = await hostileServer(behave);
+  const server = await startHostileServer(behave);
   t.after(() => server.close());
   return server;
 }
 
-const ask = (port: number, timeoutMs = 2000): Promise<SrvrAnswer> =>
-  askSrvr({ host: '127.0.0.1', port, timeoutMs, maxBytes: 8192 });
+const ask = (port: number, timeoutMs = 2000): Promise<SrvrResponse> =>
+  querySrvr({ host: '127.0.0.1', port, timeoutMs, maxBytes: 8192 });
 
 test('the word is sent without a line end and the answer of a leader comes back', async (t) => {
   const asked: string[] = [];
@@ -28,7 +34,7 @@ test('the word is sent without a line end and the answer of a leader comes back'
   const answer = await ask(server.port);
   assert.equal(answer.kind === 'serving' && answer.mode, 'leader');
   assert.deepEqual(asked, ['srvr']);
-  await allClosed(server);
+  await waitUntilClosed(server);
 });
 
 test('an answer in many pieces is put together', async (t) => {
@@ -100,13 +106,13 @@ for (const { title, behave, reason, timeoutMs } of refusals) {
     const server = await serve(t, behave);
     const answer = await ask(server.port, timeoutMs);
     assert.equal(answer.kind === 'failed' && answer.reason, reason);
-    await allClosed(server);
+    await waitUntilClosed(server);
     assert.ok(server.sentBytes() < 8_000_000, `took ${server.sentBytes()} bytes`);
   });
 }
 
 test('a closed port is a refusal', async () => {
-  const server = await hostileServer(() => undefined);
+  const server = await startHostileServer(() => undefined);
   await server.close();
   const answer = await ask(server.port);
   assert.equal(answer.kind === 'failed' && answer.reason, 'refused');

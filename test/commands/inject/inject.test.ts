@@ -6,7 +6,7 @@ import {
   HOLD_GRACE_SECONDS,
   PROBE_PORT,
 } from '../../../src/commands/inject/sidecar.ts';
-import { SIGNS } from '../../../src/profiles/index.ts';
+import { DETECTION_RULES } from '../../../src/profiles/index.ts';
 import { getContainer, getStatefulSet, readEnv } from '../../deploy/manifest.ts';
 import { parseManifestText } from '../../deploy/render.ts';
 import { readFixture, runInject } from './fixtures.ts';
@@ -113,7 +113,7 @@ for (const name of ['consul', 'vault', 'clickhouse-keeper']) {
 }
 
 test('every system is known by some container', () => {
-  for (const [name, { containers }] of SIGNS) assert.notEqual(containers.length, 0, name);
+  for (const [name, { containers }] of DETECTION_RULES) assert.notEqual(containers.length, 0, name);
 });
 
 for (const line of [

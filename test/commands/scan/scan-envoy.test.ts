@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { run } from '../../../src/commands/dispatch.ts';
 import { reportSchema } from '../../../src/model/report-schema.ts';
-import { envoyStandIn } from '../../collectors/envoy/stand-in.ts';
+import { startFakeAdmin } from '../../collectors/envoy/fake-admin.ts';
 
 const CASES = new URL('../../fixtures/envoy/istiod/', import.meta.url);
 
@@ -30,7 +30,7 @@ async function scan(...argv: readonly string[]): Promise<string> {
 for (const name of readdirSync(CASES)) {
   test(`a scan that asks the proxy reports what Istiod configured: ${name}`, async (t) => {
     const one = JSON.parse(readFileSync(new URL(name, CASES), 'utf8'));
-    const port = await envoyStandIn(t, {
+    const port = await startFakeAdmin(t, {
       serverInfo: one.server_info,
       clusters: one.clusters_answer,
       listeners: one.listeners_answer_all_inbound,

@@ -13,7 +13,7 @@ import {
   type Timeline,
 } from '../../../src/http/page/timeline.ts';
 import type { EnsembleProblem } from '../../../src/model/ensemble.ts';
-import type { PeerAnswer } from '../../../src/model/evidence.ts';
+import type { PeerResponse } from '../../../src/model/evidence.ts';
 import { answered } from '../../report/captured-ensemble.ts';
 import { leaderReport, lookingReport } from '../sample-report.ts';
 import { NOW_MS, pageState, peer, STATES, sectionOf, timelineOf } from './states.ts';
@@ -81,7 +81,7 @@ test('members that come and go keep their own rows', () => {
 
 test('this member stands as it reports, and the others as their probes answer', () => {
   const own = leaderReport();
-  const silent: PeerAnswer = { kind: 'timeout', reason: 'no answer' };
+  const silent: PeerResponse = { kind: 'timeout', reason: 'no answer' };
   const standings = standingsIn(
     { ...own, ensemble: { ...own.ensemble, troubles: [absent('zk-3.zk')] } },
     new Map([

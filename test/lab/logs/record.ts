@@ -1,7 +1,7 @@
 // Records the fixtures in test/fixtures/logs from real servers. It needs root, like the lab.
 // Usage: node --import tsx test/lab/logs/record.ts PROFILE [SCENARIO...]
-import { cassandra } from '../systems/cassandra.ts';
-import { elasticsearch } from '../systems/elasticsearch.ts';
+import { fetchCassandra } from '../systems/cassandra.ts';
+import { fetchElasticsearch } from '../systems/elasticsearch.ts';
 import {
   CASSANDRA_SCENARIOS,
   ELASTICSEARCH_SCENARIOS,
@@ -17,8 +17,8 @@ const SYSTEMS: Record<string, [() => Launcher | Promise<Launcher>, Record<string
   zookeeper: [createZooKeeperLauncher, ZOOKEEPER_SCENARIOS],
   etcd: [() => ETCD_LAUNCHER, ETCD_SCENARIOS],
   'redis-cluster': [() => REDIS_LAUNCHER, REDIS_SCENARIOS],
-  elasticsearch: [elasticsearch, ELASTICSEARCH_SCENARIOS],
-  cassandra: [cassandra, CASSANDRA_SCENARIOS],
+  elasticsearch: [fetchElasticsearch, ELASTICSEARCH_SCENARIOS],
+  cassandra: [fetchCassandra, CASSANDRA_SCENARIOS],
 };
 
 const [profile = '', ...selected] = process.argv.slice(2);

@@ -2,7 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fetchPinnedJars } from '../jars.ts';
 import { type RunningProcess, start, UIDS } from '../processes.ts';
-import { ask, type Place, type System } from './system.ts';
+import { type Place, runInPod, type System } from './system.ts';
 
 const VERSION = '5.0.6';
 const HEAP = ['-Xms128m', '-Xmx320m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
@@ -27,29 +27,29 @@ const OPENED = [
 const TOKENS = ['-6148914691236517205', '0', '6148914691236517205'];
 
 /** Three nodes, each a seed. */
-export async function cassandra(): Promise<System> {
+export async function fetchCassandra(): Promise<System> {
   const classPath = (await fetchPinnedJars('cassandra', VERSION)).join(':');
   return {
     profile: 'cassandra',
     label: 'cassandra',
     size: 3,
     observers: [],
-    wordEveryMs: 500,
+    pollIntervalMs: 500,
     async prepare(place) {
-      await writeFile(join(place.directory, 'cassandra.yaml'), configuration(place));
+      await writeFile(join(place.directory, 'cassandra.yaml'), renderConfig(place));
       await writeFile(join(place.directory, 'logback.xml'), LOGGING);
     },
     start: (place) => startCassandra(place, classPath),
     form: async () => {},
-    says: async (place) => (await answers(place)) && (await seesOthers(place)),
+    isServing: async (place) => (await isResponding(place)) && (await seesOthers(place)),
   };
 }
 
 /** The native protocol's OPTIONS, answered by SUPPORTED. */
-async function answers(place: Place): Promise<boolean> {
+async function isResponding(place: Place): Promise<boolean> {
   const request = '\\x04\\x00\\x00\\x00\\x05\\x00\\x00\\x00\\x00';
   const script = `exec 3<>/dev/tcp/${place.pod.address}/9042; printf '${request}' >&3; head -c 5 <&3 | od -An -tx1`;
-  return (await ask(place, ['bash', '-c', script]))?.trim() === '84 00 00 00 06';
+  return (await runInPod(place, ['bash', '-c', script]))?.trim() === '84 00 00 00 06';
 }
 
 /** What the failure detector said last of each other node since the server started. */
@@ -88,7 +88,7 @@ function startCassandra({ directory, pod }: Place, classPath: string): RunningPr
   });
 }
 
-function configuration({ pod, fabric }: Place): string {
+function renderConfig({ pod, fabric }: Place): string {
   const seeds = fabric.pods.map(({ address }) => address).join(',');
   const lines = [
     'cluster_name: lab',

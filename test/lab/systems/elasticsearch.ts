@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { fetchPinnedJars } from '../jars.ts';
 import { type RunningProcess, start, UIDS } from '../processes.ts';
-import { ask, type Place, type System, type SystemEnsemble } from './system.ts';
+import { type Place, runInPod, type System, type SystemEnsemble } from './system.ts';
 
 const VERSION = '8.19.21';
 const PROGRAM = 'LabNode.java';
@@ -11,7 +11,7 @@ const HEAP = ['-Xms64m', '-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=
 const CURL = ['curl', '--silent', '--fail', '--max-time', '1.5'];
 
 /** Three nodes with every role, of which any may be elected; Elasticsearch's own time-outs. */
-export async function elasticsearch(): Promise<System> {
+export async function fetchElasticsearch(): Promise<System> {
   const jars = await fetchPinnedJars('elasticsearch', VERSION);
   const isTransport = (jar: string): boolean => /^(netty|transport)-/.test(basename(jar));
   return {
@@ -19,7 +19,7 @@ export async function elasticsearch(): Promise<System> {
     label: 'elasticsearch',
     size: 3,
     observers: [],
-    wordEveryMs: 500,
+    pollIntervalMs: 500,
     async prepare(place) {
       const transport = join(place.directory, 'modules', 'transport-netty4');
       await mkdir(transport, { recursive: true });
@@ -27,7 +27,7 @@ export async function elasticsearch(): Promise<System> {
         await symlink(jar, join(transport, basename(jar)));
       }
       await mkdir(join(place.directory, 'config'));
-      await writeFile(join(place.directory, 'config', 'elasticsearch.yml'), settings(place));
+      await writeFile(join(place.directory, 'config', 'elasticsearch.yml'), renderConfig(place));
       const program = fileURLToPath(new URL(`../elasticsearch/${PROGRAM}`, import.meta.url));
       await copyFile(program, join(place.directory, PROGRAM));
     },
@@ -38,7 +38,7 @@ export async function elasticsearch(): Promise<System> {
       ),
     form: async () => {},
     // Answered by the elected master: a node that has none, or cannot reach it, gives no answer in time.
-    says: async (place) => {
+    isServing: async (place) => {
       const health = await get(place, '_cluster/health?master_timeout=1s&timeout=1s');
       return health !== null && /"number_of_nodes":3\b/.test(health);
     },
@@ -46,7 +46,7 @@ export async function elasticsearch(): Promise<System> {
 }
 
 /** The member that the first one holds for the elected master. */
-export async function electedMaster({ members }: SystemEnsemble): Promise<number> {
+export async function findElectedMaster({ members }: SystemEnsemble): Promise<number> {
   const [first] = members;
   const address = first === undefined ? null : await get(first, '_cat/master?h=ip');
   const index = members.findIndex(({ pod }) => pod.address === address?.trim());
@@ -55,7 +55,7 @@ export async function electedMaster({ members }: SystemEnsemble): Promise<number
 }
 
 function get(place: Place, path: string): Promise<string | null> {
-  return ask(place, [...CURL, `http://${place.pod.address}:9200/${path}`]);
+  return runInPod(place, [...CURL, `http://${place.pod.address}:9200/${path}`]);
 }
 
 function startNode({ directory, pod }: Place, modules: readonly string[]): RunningProcess {
@@ -76,7 +76,7 @@ function startNode({ directory, pod }: Place, modules: readonly string[]): Runni
   });
 }
 
-function settings({ pod, fabric }: Place): string {
+function renderConfig({ pod, fabric }: Place): string {
   const lines = [
     'cluster.name: lab',
     `node.name: ${pod.name}`,

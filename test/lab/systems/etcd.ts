@@ -3,26 +3,26 @@ import { fileURLToPath } from 'node:url';
 import { run } from '../../support/programs.ts';
 import { start, UIDS } from '../processes.ts';
 import { getWorkspace } from '../workspace.ts';
-import { ask, type System } from './system.ts';
+import { runInPod, type System } from './system.ts';
 
 /** Three members of Debian's release with etcd's own time-outs. */
-export const etcd: System = etcdBy('etcd', 'etcd');
+export const etcd: System = defineEtcd('etcd', 'etcd');
 
 /** The same of the newest release, built from its published module. */
-export async function newestEtcd(): Promise<System> {
+export async function buildNewestEtcd(): Promise<System> {
   const program = join(getWorkspace().directory, 'etcd-program');
   const sources = fileURLToPath(new URL('../etcd/', import.meta.url));
   await run('go', ['build', '-C', sources, '-o', program, '-trimpath', '-buildvcs=false', '.']);
-  return etcdBy(program, 'etcd-newest');
+  return defineEtcd(program, 'etcd-newest');
 }
 
-function etcdBy(program: string, label: string): System {
+function defineEtcd(program: string, label: string): System {
   return {
     profile: 'etcd',
     label,
     size: 3,
     observers: [],
-    wordEveryMs: 500,
+    pollIntervalMs: 500,
     prepare: async () => {},
     start: ({ directory, pod, fabric }) =>
       start({
@@ -42,8 +42,8 @@ function etcdBy(program: string, label: string): System {
         ],
       }),
     form: async () => {},
-    says: async (place) =>
-      (await ask(place, [
+    isServing: async (place) =>
+      (await runInPod(place, [
         'env',
         'ETCDCTL_API=3',
         'etcdctl',

@@ -2,17 +2,17 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../../support/programs.ts';
 import { start, UIDS } from '../processes.ts';
-import { ask, type Place, type System } from './system.ts';
+import { type Place, runInPod, type System } from './system.ts';
 
 /** Three nodes of MariaDB; the first to start makes the cluster, as an operator does it once. */
-export function galera(): System {
+export function defineGalera(): System {
   const hasRun = new Set<string>();
   return {
     profile: 'galera',
     label: 'galera',
     size: 3,
     observers: [],
-    wordEveryMs: 500,
+    pollIntervalMs: 500,
     prepare,
     start(place) {
       const { directory, pod } = place;
@@ -31,14 +31,14 @@ export function galera(): System {
       });
     },
     form: async () => {},
-    says: async (place) => (await status(place, 'wsrep_cluster_status')) === 'Primary',
+    isServing: async (place) => (await readStatus(place, 'wsrep_cluster_status')) === 'Primary',
   };
 }
 
 async function prepare(place: Place): Promise<void> {
   const data = join(place.directory, 'data');
   await mkdir(data);
-  await writeFile(join(place.directory, 'my.cnf'), configuration(place));
+  await writeFile(join(place.directory, 'my.cnf'), renderConfig(place));
   await run('mariadb-install-db', [
     '--no-defaults',
     `--datadir=${data}`,
@@ -48,8 +48,8 @@ async function prepare(place: Place): Promise<void> {
   ]);
 }
 
-async function status(place: Place, name: string): Promise<string | null> {
-  const answer = await ask(place, [
+async function readStatus(place: Place, name: string): Promise<string | null> {
+  const answer = await runInPod(place, [
     'mariadb',
     '--no-defaults',
     `--socket=${join(place.directory, 'socket')}`,
@@ -61,7 +61,7 @@ async function status(place: Place, name: string): Promise<string | null> {
   return answer?.trim().split('\t')[1] ?? null;
 }
 
-function configuration({ directory, pod, fabric }: Place): string {
+function renderConfig({ directory, pod, fabric }: Place): string {
   const members = fabric.pods.map(({ address }) => address).join(',');
   return [
     '[mysqld]',

@@ -2,21 +2,21 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fetchPinnedJars } from '../jars.ts';
 import { start, UIDS } from '../processes.ts';
-import { ask, type Place, type System } from './system.ts';
+import { type Place, runInPod, type System } from './system.ts';
 
 const VERSION = '5.7.0';
 const HEAP = ['-Xms48m', '-Xmx128m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
 
 /** Three members with Hazelcast's own time-outs, but that two halves of a cluster join again sooner. */
-export async function hazelcast(): Promise<System> {
+export async function fetchHazelcast(): Promise<System> {
   const classPath = (await fetchPinnedJars('hazelcast', VERSION)).join(':');
   return {
     profile: 'hazelcast',
     label: 'hazelcast',
     size: 3,
     observers: [],
-    wordEveryMs: 1_000,
-    prepare: (place) => writeFile(join(place.directory, 'hazelcast.yaml'), configuration(place)),
+    pollIntervalMs: 1_000,
+    prepare: (place) => writeFile(join(place.directory, 'hazelcast.yaml'), renderConfig(place)),
     start: ({ directory, pod }) =>
       start({
         namespace: pod.namespace,
@@ -31,15 +31,22 @@ export async function hazelcast(): Promise<System> {
         ],
       }),
     form: async () => {},
-    says: async (place) => {
+    isServing: async (place) => {
       const url = `http://${place.pod.address}:5701/hazelcast/health`;
-      const health = await ask(place, ['curl', '--silent', '--fail', '--max-time', '1.5', url]);
+      const health = await runInPod(place, [
+        'curl',
+        '--silent',
+        '--fail',
+        '--max-time',
+        '1.5',
+        url,
+      ]);
       return health !== null && /"clusterSize":3\b/.test(health);
     },
   };
 }
 
-function configuration({ pod, fabric }: Place): string {
+function renderConfig({ pod, fabric }: Place): string {
   const members = fabric.pods.map(({ address }) => `"${address}:5701"`).join(', ');
   return [
     'hazelcast:',

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { run } from '../../support/programs.ts';
 import { fetchPinnedJars } from '../jars.ts';
 import { type RunningProcess, start, UIDS } from '../processes.ts';
-import { ask, type Place, type System } from './system.ts';
+import { type Place, runInPod, type System } from './system.ts';
 
 const VERSION = '4.4.0';
 /** Any uuid serves; the same for all. */
@@ -11,7 +11,7 @@ const CLUSTER_ID = 'cXVvcnVtLXByb2JlLWxhYg';
 const HEAP = ['-Xms48m', '-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
 
 /** Three controllers alone, or three that are brokers too. */
-export async function kafka(roles: 'controller' | 'broker,controller'): Promise<System> {
+export async function fetchKafka(roles: 'controller' | 'broker,controller'): Promise<System> {
   const classPath = (await fetchPinnedJars('kafka', VERSION)).join(':');
   const label = roles === 'controller' ? 'kafka-controllers' : 'kafka-combined';
   return {
@@ -19,9 +19,9 @@ export async function kafka(roles: 'controller' | 'broker,controller'): Promise<
     label,
     size: 3,
     observers: [],
-    wordEveryMs: 500,
+    pollIntervalMs: 500,
     async prepare(place) {
-      await writeFile(join(place.directory, 'server.properties'), properties(place, roles));
+      await writeFile(join(place.directory, 'server.properties'), renderConfig(place, roles));
       const format = ['kafka.tools.StorageTool', 'format', '--cluster-id', CLUSTER_ID];
       await run('java', [
         ...['-Xmx128m', '-cp', classPath, ...format],
@@ -30,12 +30,12 @@ export async function kafka(roles: 'controller' | 'broker,controller'): Promise<
     },
     start: (place) => startKafka(place, classPath),
     form: async () => {},
-    says: async (place) => (await accepts(place)) && isWithLeader(await lastState(place)),
+    isServing: async (place) => (await accepts(place)) && isWithLeader(await readLastState(place)),
   };
 }
 
 /** The raft state that the server logged last; the published jars hold no tool that would ask it. */
-async function lastState({ directory }: Place): Promise<string> {
+async function readLastState({ directory }: Place): Promise<string> {
   const log = await readFile(join(directory, 'kafka.log'), 'utf8').catch(() => '');
   return /.*Completed transition to (\w+)/s.exec(log)?.[1] ?? 'none';
 }
@@ -46,7 +46,7 @@ function isWithLeader(state: string): boolean {
 
 /** A killed server's log still ends with its last state. */
 async function accepts(place: Place): Promise<boolean> {
-  return (await ask(place, ['bash', '-c', `</dev/tcp/${place.pod.address}/9093`])) !== null;
+  return (await runInPod(place, ['bash', '-c', `</dev/tcp/${place.pod.address}/9093`])) !== null;
 }
 
 function startKafka({ directory, pod }: Place, classPath: string): RunningProcess {
@@ -66,7 +66,7 @@ function startKafka({ directory, pod }: Place, classPath: string): RunningProces
   });
 }
 
-function properties({ directory, pod, fabric }: Place, roles: string): string {
+function renderConfig({ directory, pod, fabric }: Place, roles: string): string {
   const combined = roles !== 'controller';
   const voters = fabric.pods.map(({ index, address }) => `${index + 1}@${address}:9093`).join(',');
   const lines = [

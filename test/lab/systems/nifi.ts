@@ -6,7 +6,7 @@ import { run } from '../../support/programs.ts';
 import { fetchPinnedJars } from '../jars.ts';
 import { type RunningProcess, start, UIDS } from '../processes.ts';
 import { getWorkspace } from '../workspace.ts';
-import { ask, type Place, type System, type SystemEnsemble } from './system.ts';
+import { type Place, runInPod, type System, type SystemEnsemble } from './system.ts';
 
 const VERSION = '1.28.1';
 const HEAP = ['-Xms48m', '-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
@@ -17,7 +17,7 @@ const PROVIDERS = 'org.apache.nifi.controller.state.providers';
  * Three nodes with NiFi's own time-outs and its embedded ZooKeeper. The framework is the published one;
  * its web application is not published, so that only the web port is a stand-in's (`nifi/Node.java`).
  */
-export async function nifi(): Promise<System> {
+export async function fetchNifi(): Promise<System> {
   const jars = await fetchPinnedJars('nifi', VERSION);
   const compiled = join(getWorkspace().directory, 'nifi-node');
   const source = fileURLToPath(new URL('../nifi/Node.java', import.meta.url));
@@ -28,11 +28,12 @@ export async function nifi(): Promise<System> {
     label: 'nifi',
     size: 3,
     observers: [],
-    wordEveryMs: 1000,
+    pollIntervalMs: 1000,
     prepare,
     start: (place) => startNiFi(place, classPath),
     form: async () => {},
-    says: async (place) => (await web(place))[0] === `CONNECTED ${place.fabric.pods.length}`,
+    isServing: async (place) =>
+      (await readWebStatus(place))[0] === `CONNECTED ${place.fabric.pods.length}`,
   };
 }
 
@@ -44,9 +45,9 @@ interface Nodes {
 }
 
 /** Who is who, by the word of the nodes. */
-export async function nodesOf({ members }: SystemEnsemble): Promise<Nodes> {
+export async function findNodeRoles({ members }: SystemEnsemble): Promise<Nodes> {
   for (const member of members) {
-    const [, address] = await web(member);
+    const [, address] = await readWebStatus(member);
     const coordinator = members.findIndex(({ pod }) => pod.address === address);
     if (coordinator < 0) continue;
     return { coordinator, other: (coordinator + 1) % 3, third: (coordinator + 2) % 3 };
@@ -55,9 +56,9 @@ export async function nodesOf({ members }: SystemEnsemble): Promise<Nodes> {
 }
 
 /** How many nodes are in which state, and the coordinator's address, in one node's view. */
-async function web(place: Place): Promise<string[]> {
+async function readWebStatus(place: Place): Promise<string[]> {
   const url = `http://${place.pod.address}:${PORTS.web}/`;
-  return (await ask(place, ['curl', '--silent', url]))?.split('\n') ?? [];
+  return (await runInPod(place, ['curl', '--silent', url]))?.split('\n') ?? [];
 }
 
 function startNiFi({ directory, pod }: Place, classPath: string): RunningProcess {
@@ -81,7 +82,7 @@ async function prepare({ directory, pod, fabric }: Place): Promise<void> {
   await writeFile(join(directory, 'zookeeper', 'myid'), `${pod.index + 1}\n`);
   await writeFile(
     join(directory, 'zookeeper.properties'),
-    lines(
+    joinLines(
       'tickTime=2000',
       'initLimit=10',
       'syncLimit=5',
@@ -90,11 +91,11 @@ async function prepare({ directory, pod, fabric }: Place): Promise<void> {
       ...fabric.pods.map(({ index, address }) => `server.${index + 1}=${address}:2888:3888`),
     ),
   );
-  await writeFile(join(directory, 'state-management.xml'), stateManagement(zookeepers));
+  await writeFile(join(directory, 'state-management.xml'), renderStateConfig(zookeepers));
   // NiFi looks its own name and its peers' up, and would wait seconds for each answer.
   await writeFile(
     join(getWorkspace().createEtcDirectory(pod.namespace), 'hosts'),
-    lines(
+    joinLines(
       `${pod.address} ${hostname()}`,
       ...fabric.pods.map(({ address, name }) => `${address} ${name}`),
     ),
@@ -104,7 +105,7 @@ async function prepare({ directory, pod, fabric }: Place): Promise<void> {
   await mkdir(bundle, { recursive: true });
   await writeFile(
     join(bundle, 'MANIFEST.MF'),
-    lines(
+    joinLines(
       'Manifest-Version: 1.0',
       'Nar-Group: org.apache.nifi',
       'Nar-Id: nifi-framework-nar',
@@ -113,7 +114,7 @@ async function prepare({ directory, pod, fabric }: Place): Promise<void> {
   );
   await writeFile(
     join(directory, 'nifi.properties'),
-    lines(
+    joinLines(
       ...['flow.configuration.file=./flow.xml.gz', 'flow.configuration.json.file=./flow.json.gz'],
       ...['nar.library.directory=.', 'nar.working.directory=work', 'database.directory=database'],
       'flowcontroller.graceful.shutdown.period=10 sec',
@@ -139,8 +140,8 @@ async function prepare({ directory, pod, fabric }: Place): Promise<void> {
   );
 }
 
-function stateManagement(zookeepers: string): string {
-  return lines(
+function renderStateConfig(zookeepers: string): string {
+  return joinLines(
     '<stateManagement>',
     `<local-provider><id>local</id><class>${PROVIDERS}.local.WriteAheadLocalStateProvider</class>`,
     '<property name="Directory">state</property></local-provider>',
@@ -152,6 +153,6 @@ function stateManagement(zookeepers: string): string {
   );
 }
 
-function lines(...all: readonly string[]): string {
+function joinLines(...all: readonly string[]): string {
   return `${all.join('\n')}\n`;
 }

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { fetchPinnedJars } from '../jars.ts';
 import { start, UIDS } from '../processes.ts';
-import { ask, type Place, type System, type SystemEnsemble } from './system.ts';
+import { type Place, runInPod, type System, type SystemEnsemble } from './system.ts';
 
 const VERSION = '2.19.6';
 const PROGRAM = 'LabNode.java';
@@ -11,17 +11,17 @@ const HEAP = ['-Xms64m', '-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=
 const CURL = ['curl', '--silent', '--fail', '--max-time', '1.5'];
 
 /** Three nodes with every role, of which any may be elected; OpenSearch's own time-outs. */
-export async function opensearch(): Promise<System> {
+export async function fetchOpenSearch(): Promise<System> {
   const classPath = (await fetchPinnedJars('opensearch', VERSION)).join(':');
   return {
     profile: 'opensearch',
     label: 'opensearch',
     size: 3,
     observers: [],
-    wordEveryMs: 500,
+    pollIntervalMs: 500,
     async prepare(place) {
       await mkdir(join(place.directory, 'config'));
-      await writeFile(join(place.directory, 'config', 'opensearch.yml'), settings(place));
+      await writeFile(join(place.directory, 'config', 'opensearch.yml'), renderConfig(place));
       const program = fileURLToPath(new URL(`../opensearch/${PROGRAM}`, import.meta.url));
       await copyFile(program, join(place.directory, PROGRAM));
     },
@@ -41,7 +41,7 @@ export async function opensearch(): Promise<System> {
       }),
     form: async () => {},
     // Answered by the elected node: one that has none, or cannot reach it, gives no answer in time.
-    says: async (place) => {
+    isServing: async (place) => {
       const health = await get(place, '_cluster/health?cluster_manager_timeout=1s&timeout=1s');
       return health !== null && /"number_of_nodes":3\b/.test(health);
     },
@@ -49,7 +49,7 @@ export async function opensearch(): Promise<System> {
 }
 
 /** The member that the first one holds for the elected cluster manager. */
-export async function electedManager({ members }: SystemEnsemble): Promise<number> {
+export async function findClusterManager({ members }: SystemEnsemble): Promise<number> {
   const [first] = members;
   const address = first === undefined ? null : await get(first, '_cat/cluster_manager?h=ip');
   const index = members.findIndex(({ pod }) => pod.address === address?.trim());
@@ -58,10 +58,10 @@ export async function electedManager({ members }: SystemEnsemble): Promise<numbe
 }
 
 function get(place: Place, path: string): Promise<string | null> {
-  return ask(place, [...CURL, `http://${place.pod.address}:9200/${path}`]);
+  return runInPod(place, [...CURL, `http://${place.pod.address}:9200/${path}`]);
 }
 
-function settings({ pod, fabric }: Place): string {
+function renderConfig({ pod, fabric }: Place): string {
   const lines = [
     'cluster.name: lab',
     `node.name: ${pod.name}`,

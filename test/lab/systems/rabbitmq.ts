@@ -2,7 +2,7 @@ import { chmod, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { start, UIDS } from '../processes.ts';
-import { ask, type Place, type System, type SystemMember } from './system.ts';
+import { type Place, runInPod, type System, type SystemMember } from './system.ts';
 
 const COOKIE = 'quorum-probe-lab';
 
@@ -15,12 +15,13 @@ export const rabbitmq: System = {
   label: 'rabbitmq',
   size: 3,
   observers: [],
-  wordEveryMs: 1000,
+  pollIntervalMs: 1000,
   async prepare({ directory, fabric }) {
     await writeFile(join(directory, '.erlang.cookie'), COOKIE);
     await chmod(join(directory, '.erlang.cookie'), 0o400);
     const nodes = fabric.pods.map(
-      (pod, index) => `cluster_formation.classic_config.nodes.${index + 1} = ${nodeOf(pod)}`,
+      (pod, index) =>
+        `cluster_formation.classic_config.nodes.${index + 1} = ${formatNodeName(pod)}`,
     );
     const lines = [
       'cluster_formation.peer_discovery_backend = classic_config',
@@ -40,7 +41,7 @@ export const rabbitmq: System = {
       command: ['/usr/lib/rabbitmq/bin/rabbitmq-server'],
       environment: {
         HOME: directory,
-        RABBITMQ_NODENAME: nodeOf(pod),
+        RABBITMQ_NODENAME: formatNodeName(pod),
         RABBITMQ_USE_LONGNAME: 'true',
         RABBITMQ_CONFIG_FILE: join(directory, 'rabbitmq'),
         RABBITMQ_ENABLED_PLUGINS_FILE: join(directory, 'enabled_plugins'),
@@ -53,7 +54,7 @@ export const rabbitmq: System = {
       },
     }),
   form: async () => {},
-  says: async (place) => {
+  isServing: async (place) => {
     const nodes = await evaluate(place, 'rabbit_nodes:all_running()');
     return nodes !== null && nodes.split('rabbit@').length === place.fabric.pods.length + 1;
   },
@@ -81,12 +82,12 @@ async function isSplit(place: Place): Promise<boolean> {
   return (await evaluate(place, 'rabbit_node_monitor:partitions()'))?.includes('rabbit@') ?? false;
 }
 
-function nodeOf({ address }: { readonly address: string }): string {
+function formatNodeName({ address }: { readonly address: string }): string {
   return `rabbit@${address}`;
 }
 
 /** Evaluates an Erlang expression on the node; what rabbitmqctl asks, without its start-up of seconds. */
 function evaluate(place: Place, expression: string): Promise<string | null> {
-  const call = ['erl_call', '-c', COOKIE, '-name', nodeOf(place.pod), '-e'];
-  return ask(place, ['sh', '-c', `echo '${expression}.' | ${call.join(' ')}`]);
+  const call = ['erl_call', '-c', COOKIE, '-name', formatNodeName(place.pod), '-e'];
+  return runInPod(place, ['sh', '-c', `echo '${expression}.' | ${call.join(' ')}`]);
 }

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { run } from '../../support/programs.ts';
 import { start, UIDS } from '../processes.ts';
 import { getWorkspace } from '../workspace.ts';
-import { ask, type Place, type System } from './system.ts';
+import { type Place, runInPod, type System } from './system.ts';
 
 const PORT = 8300;
 
@@ -17,7 +17,7 @@ export async function raft(): Promise<System> {
     label: 'raft',
     size: 3,
     observers: [],
-    wordEveryMs: 500,
+    pollIntervalMs: 500,
     prepare: async () => {},
     start: ({ directory, pod, fabric }) =>
       start({
@@ -33,13 +33,13 @@ export async function raft(): Promise<System> {
         ],
       }),
     form: async () => {},
-    says: hasLeader,
+    isServing: hasLeader,
   };
 }
 
 /** A leader that reaches no majority steps down, and a follower that hears no heartbeat forgets its leader. */
 async function hasLeader(place: Place): Promise<boolean> {
   const url = `http://${place.pod.address}:8500/`;
-  const answer = await ask(place, ['curl', '--silent', '--fail', '--max-time', '1', url]);
+  const answer = await runInPod(place, ['curl', '--silent', '--fail', '--max-time', '1', url]);
   return answer !== null && /"leader":"[^"]/.test(answer);
 }

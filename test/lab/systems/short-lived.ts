@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import type { NetworkFault } from '../fabric.ts';
-import { memberAt, observe, raises, staysReady } from './scenarios.ts';
-import { type SystemEnsemble, whole } from './system.ts';
+import { expectToStayReady, getMember, hasFinding, observe } from './scenarios.ts';
+import { type SystemEnsemble, waitUntilHealthy } from './system.ts';
 
 /** Links that come and go in health: every member sees them end, and none is called anything but healthy. */
-export async function quietInHealth(
+export async function testShortLivedConnections(
   ensemble: SystemEnsemble,
   role: string,
   forMs: number,
 ): Promise<void> {
-  await whole(ensemble);
+  await waitUntilHealthy(ensemble);
   const { watch, fabric } = ensemble;
   const disturbed = fabric.pods.map(({ index }) =>
     watch.when(
@@ -39,35 +39,35 @@ export async function quietInHealth(
  * off: all stay ready. `tellers`, if they try to reach somebody in vain, are degraded and say whom; whether
  * they try is theirs to decide, so that it is measured and not asserted.
  */
-export async function memberCutUndecided(
+export async function testUndetectableIsolation(
   ensemble: SystemEnsemble,
   index: number,
-  { tellers, patienceMs }: { readonly tellers: readonly number[]; readonly patienceMs: number },
+  { reporters, timeoutMs }: { readonly reporters: readonly number[]; readonly timeoutMs: number },
 ): Promise<void> {
-  await whole(ensemble);
+  await waitUntilHealthy(ensemble);
   const { watch, fabric } = ensemble;
-  const subject = memberAt(ensemble, index);
-  const stayed = staysReady(ensemble, ensemble.members, patienceMs);
-  const told = tellers.map((teller) =>
+  const subject = getMember(ensemble, index);
+  const stayed = expectToStayReady(ensemble, ensemble.members, timeoutMs);
+  const reported = reporters.map((reporter) =>
     watch.when(
-      teller,
-      patienceMs,
-      (state) => raises(state, ['peer-connecting']) && state.report?.verdict === 'degraded',
+      reporter,
+      timeoutMs,
+      (state) => hasFinding(state, ['peer-connecting']) && state.report?.verdict === 'degraded',
     ),
   );
-  let cut: NetworkFault | undefined;
-  const bounds = { notReadyWithinMs: null, patienceMs };
+  let partition: NetworkFault | undefined;
+  const bounds = { notReadyWithinMs: null, timeoutMs };
   await observe(ensemble, 'cut off in silence', subject, bounds, {
     fault: async () => {
-      cut = await fabric.isolate(subject.pod);
+      partition = await fabric.isolate(subject.pod);
     },
-    repair: async () => cut?.heal(),
+    repair: async () => partition?.heal(),
     during: async () => {
-      const toldMs = (await Promise.all(told)).filter((ms) => ms !== null);
+      const reportedMs = (await Promise.all(reported)).filter((ms) => ms !== null);
       await stayed();
-      return toldMs.length === 0
+      return reportedMs.length === 0
         ? null
-        : { name: 'peer-connecting', seconds: Math.max(...toldMs) / 1000 };
+        : { name: 'peer-connecting', seconds: Math.max(...reportedMs) / 1000 };
     },
   });
 }

@@ -8,7 +8,7 @@ import { createFabric, type Fabric, type Pod } from '../fabric.ts';
 import { buildNamespaceArguments, type RunningProcess, UIDS } from '../processes.ts';
 import { startWatch, type Watch } from '../watch.ts';
 import { getWorkspace } from '../workspace.ts';
-import { startWord, type Word } from './word.ts';
+import { type StatusWatch, watchServerStatus } from './status-watch.ts';
 
 /** A clustered system of the lab, as the scenarios need it. */
 export interface System {
@@ -25,8 +25,8 @@ export interface System {
   /** Joins servers that all run into one cluster; called once. */
   readonly form: (places: readonly Place[]) => Promise<void>;
   /** Whether the server reports itself as a part of a working cluster, by its own tool; false when silent. */
-  readonly says: (place: Place) => Promise<boolean>;
-  readonly wordEveryMs: number;
+  readonly isServing: (place: Place) => Promise<boolean>;
+  readonly pollIntervalMs: number;
 }
 
 /** Where one member lives. */
@@ -46,7 +46,7 @@ export interface SystemEnsemble {
   readonly fabric: Fabric;
   readonly members: readonly SystemMember[];
   readonly watch: Watch;
-  readonly word: Word;
+  readonly serverStatus: StatusWatch;
   stop(): Promise<void>;
 }
 
@@ -65,25 +65,25 @@ export async function startSystem(
   );
   const watch = startWatch(fabric, null);
   await Promise.all(members.flatMap(({ server, agent }) => [server.start(), agent.start()]));
-  const word = startWord(
-    members.map((member) => () => system.says(member)),
-    system.wordEveryMs,
+  const serverStatus = watchServerStatus(
+    members.map((member) => () => system.isServing(member)),
+    system.pollIntervalMs,
   );
   const ensemble: SystemEnsemble = {
     system,
     fabric,
     members,
     watch,
-    word,
+    serverStatus,
     async stop() {
-      word.stop();
+      serverStatus.stop();
       await watch.stop();
       fabric.remove();
     },
   };
   try {
     await system.form(members);
-    await whole(ensemble);
+    await waitUntilHealthy(ensemble);
   } catch (error) {
     await ensemble.stop();
     throw error;
@@ -91,12 +91,17 @@ export async function startSystem(
   return ensemble;
 }
 
-const WHOLE_MS = 120_000;
+const HEALTHY_TIMEOUT_MS = 120_000;
 
 /** Waits until every server calls itself in order and every agent is ready. */
-export async function whole({ watch, word, fabric, system }: SystemEnsemble): Promise<void> {
-  await word.until(WHOLE_MS, (says) => says.every(Boolean));
-  await watch.until('every member is ready', WHOLE_MS, (states) =>
+export async function waitUntilHealthy({
+  watch,
+  serverStatus,
+  fabric,
+  system,
+}: SystemEnsemble): Promise<void> {
+  await serverStatus.until(HEALTHY_TIMEOUT_MS, (serving) => serving.every(Boolean));
+  await watch.until('every member is ready', HEALTHY_TIMEOUT_MS, (states) =>
     states.every(({ readyz, report }) => readyz === 200 && report?.verdict === 'healthy'),
   );
   await assertSourcesAgree(watch, fabric, `${system.label}, whole`);
@@ -135,15 +140,15 @@ async function createMember(
   };
 }
 
-const TOOL_PATIENCE_S = 2;
+const TOOL_TIMEOUT_SECONDS = 2;
 
 /** Runs a tool inside a pod; null when it fails, or answers nothing for too long. */
-export async function ask(
+export async function runInPod(
   { pod }: Pick<Place, 'pod'>,
   command: readonly string[],
-  patienceS = TOOL_PATIENCE_S,
+  timeoutSeconds = TOOL_TIMEOUT_SECONDS,
 ): Promise<string | null> {
-  const limited = ['timeout', '--signal=KILL', String(patienceS), ...command];
+  const limited = ['timeout', '--signal=KILL', String(timeoutSeconds), ...command];
   return await run('ip', buildNamespaceArguments(pod.namespace, UIDS.tools, limited)).catch(
     () => null,
   );

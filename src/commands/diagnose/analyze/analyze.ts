@@ -1,5 +1,5 @@
 import type { EnsembleDocument } from '../../../model/ensemble.ts';
-import type { MemberReport, PeerAnswer } from '../../../model/evidence.ts';
+import type { MemberReport, PeerResponse } from '../../../model/evidence.ts';
 import type { Report } from '../../../model/report.ts';
 import type { EvaluationSettings } from '../../../model/settings.ts';
 import { reportEnsemble } from '../../../quorum/ensemble/summary.ts';
@@ -84,7 +84,7 @@ function buildEnsembleDocument(
   if (own === undefined || own.report === null) return null;
   const others = members.filter(({ name }) => name !== own.name);
   const answers = new Map(
-    others.map((member): [string, PeerAnswer] => [member.name, toPeerResponse(member)]),
+    others.map((member): [string, PeerResponse] => [member.name, toPeerResponse(member)]),
   );
   const configured = ensemble.kind === 'members' ? ensemble.members : [];
   const view = buildEnsembleView({
@@ -107,7 +107,7 @@ function addDiscoveredPeers(report: Report, others: readonly EvaluatedMember[]):
   };
 }
 
-function toPeerResponse(member: EvaluatedMember): PeerAnswer {
+function toPeerResponse(member: EvaluatedMember): PeerResponse {
   const { report, probe, unread } = member;
   const memberReport =
     report === null

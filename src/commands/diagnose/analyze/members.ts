@@ -1,7 +1,7 @@
-import type { AskedEvidence, MemberReport } from '../../../model/evidence.ts';
+import type { MemberReport, QueryResults } from '../../../model/evidence.ts';
 import type { Observation } from '../../../model/observation.ts';
 import type { Profile } from '../../../model/profile.ts';
-import { quorumPort } from '../../../model/profile.ts';
+import { getQuorumPort } from '../../../model/profile.ts';
 import type { Report } from '../../../model/report.ts';
 import type { EvaluationSettings } from '../../../model/settings.ts';
 import { formatFourTuple, type Socket } from '../../../model/socket.ts';
@@ -42,7 +42,7 @@ export interface EvaluatedMember extends ObservedMember {
 export function evaluateMember(
   member: ObservedMember,
   settings: EvaluationSettings,
-  asked: Partial<AskedEvidence> = {},
+  asked: Partial<QueryResults> = {},
 ): EvaluatedMember {
   const own = { ...settings, podName: member.name };
   let memory = INITIAL_STATE;
@@ -86,7 +86,7 @@ export function findHungSockets({ reads }: EvaluatedMember, profile: Profile): r
     row.state === 'close_wait' || row.rxQueueBytes > (before.get(formatFourTuple(row)) ?? 0);
   const watched = profile.ports.flatMap((spec) => spec.ports);
   // Connections on these ports always carry traffic while the member is in a quorum.
-  const quorumPorts = quorumPort(profile)?.ports ?? [];
+  const quorumPorts = getQuorumPort(profile)?.ports ?? [];
   const links = second.connections.filter(
     ({ state, local, remote }) =>
       (state === 'established' || state === 'close_wait') &&

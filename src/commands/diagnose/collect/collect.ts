@@ -2,8 +2,8 @@ import type { HttpClientConfig } from '../../../collectors/bounded-get.ts';
 import { quote, UsageError } from '../../../config/usage-error.ts';
 import type { Kubectl } from '../../../kubernetes/kubectl.ts';
 import type { PodObject } from '../../../kubernetes/objects.ts';
-import type { EnvoyAnswer, MemberReport, PeerAnswer } from '../../../model/evidence.ts';
-import { clientPort, type Profile } from '../../../model/profile.ts';
+import type { EnvoyResponse, MemberReport, PeerResponse } from '../../../model/evidence.ts';
+import { getClientPort, type Profile } from '../../../model/profile.ts';
 import { askProxy, askServer } from '../../scan/scan-sources.ts';
 import { MIN_READ_INTERVAL_MS } from '../analyze/paths.ts';
 import { type ClusterSource, formatTarget, type Overrides } from '../arguments.ts';
@@ -143,7 +143,7 @@ async function askPod(kubectl: Kubectl, pod: PodObject, profile: Profile): Promi
   const envoy =
     (await askInside(kubectl, name, proxy, profile)) ??
     (await ask('the mesh proxy', proxy?.port ?? null, (port) => askProxy(profile, { port })));
-  const srvrPort = profile.ownWord === 'srvr' ? clientPort(profile) : null;
+  const srvrPort = profile.ownWord === 'srvr' ? getClientPort(profile) : null;
   const srvr = await ask('the server', srvrPort, askServer);
   if (typeof report === 'string') gaps.push(`${name}: ${report}`);
   if (envoy?.kind === 'failed') {
@@ -168,7 +168,7 @@ async function askInside(
   pod: string,
   proxy: ProxyAdmin | null,
   profile: Profile,
-): Promise<EnvoyAnswer | null> {
+): Promise<EnvoyResponse | null> {
   if (proxy === null) return null;
   const answer = await askProxy(profile, {
     timeoutMs: EXEC_MS,
@@ -199,7 +199,7 @@ export async function fetchProbeReport(
 ): Promise<MemberReport | string> {
   const { queryPeers: askPeers, PEER_LIMITS } = await import('../../../collectors/peers.ts');
   const target = { name: pod, address: '127.0.0.1', port: localPort };
-  const ask = async (client?: HttpClientConfig): Promise<PeerAnswer | undefined> =>
+  const ask = async (client?: HttpClientConfig): Promise<PeerResponse | undefined> =>
     (await askPeers([target], { ...PEER_LIMITS, timeoutMs: PROBE_MS }, client)).get(pod);
   const plain = await ask();
   // What the probe's port answers to plain HTTP where it speaks TLS (`http/tls.ts`).

@@ -1,12 +1,12 @@
 import * as z from 'zod';
 import {
-  address,
-  count,
-  envoyAnswer,
-  lines,
-  memberReport,
-  srvrAnswer,
-  words,
+  addressSchema,
+  countSchema,
+  envoyResponseSchema,
+  memberReportSchema,
+  printableLines,
+  printableText,
+  srvrResponseSchema,
 } from '../../../model/evidence-schema.ts';
 import { type Immutable, SEVERITIES } from '../../../model/vocabulary.ts';
 
@@ -23,7 +23,10 @@ const podName = z.string().regex(/^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/);
 export const PROC_FILES = ['net/tcp', 'net/tcp6', 'net/snmp', 'net/netstat', 'version'] as const;
 export type ProcFile = (typeof PROC_FILES)[number];
 
-const savedFile = z.strictObject({ bytes: count, sha256: z.string().regex(/^[0-9a-f]{64}$/) });
+const savedFile = z.strictObject({
+  bytes: countSchema,
+  sha256: z.string().regex(/^[0-9a-f]{64}$/),
+});
 export type SavedFile = z.infer<typeof savedFile>;
 
 /** `startMs` and `endMs` come from a monotonic clock. */
@@ -34,7 +37,7 @@ const successfulRead = z.strictObject({
   /** The wall-clock time at which the read ended. */
   at: z.iso.datetime(),
   /** The container in which the files were read. */
-  container: words,
+  container: printableText,
   files: z.partialRecord(z.enum(PROC_FILES), savedFile),
 });
 
@@ -45,7 +48,7 @@ const failedRead = z.strictObject({
    * RBAC permission is missing.
    */
   why: z.enum(['not-running', 'forbidden', 'unreadable']),
-  reason: words,
+  reason: printableText,
 });
 type FailedRead = Immutable<z.infer<typeof failedRead>>;
 export type ReadFailure = FailedRead['why'];
@@ -64,25 +67,25 @@ export type PodRead =
 /** The pod's status as Kubernetes reports it. */
 const facts = z.strictObject({
   name: podName,
-  addresses: z.array(address).max(8),
-  node: words.nullable(),
+  addresses: z.array(addressSchema).max(8),
+  node: printableText.nullable(),
   hostNetwork: z.boolean(),
   /** The pod phase, or `Absent` if the pod does not exist. */
-  phase: words,
+  phase: printableText,
   ready: z.boolean().nullable(),
   /** The reasons of waiting or terminated containers, such as `server: CrashLoopBackOff`. */
-  troubles: lines,
+  troubles: printableLines,
   /** The total restart count of all containers. */
-  restarts: count,
+  restarts: countSchema,
 });
 export type PodFacts = Immutable<z.infer<typeof facts>>;
 
 const pod = z.strictObject({
   facts,
   reads: z.tuple([read, read]),
-  srvr: srvrAnswer.nullable(),
-  envoy: envoyAnswer.nullable(),
-  report: memberReport.nullable(),
+  srvr: srvrResponseSchema.nullable(),
+  envoy: envoyResponseSchema.nullable(),
+  report: memberReportSchema.nullable(),
 });
 
 /**
@@ -95,27 +98,27 @@ export type CollectedPod = Omit<Immutable<z.infer<typeof pod>>, 'reads'> & {
 
 /** A problem in the ensemble's Kubernetes objects, with its remedy. */
 const resourceFinding = z.strictObject({
-  code: words,
+  code: printableText,
   severity: z.enum(SEVERITIES),
   /** A short phrase for the first line. */
-  headline: words,
-  summary: words,
-  evidence: lines,
-  cause: words,
-  remedy: words,
+  headline: printableText,
+  summary: printableText,
+  evidence: printableLines,
+  cause: printableText,
+  remedy: printableText,
 });
 export type ResourceFinding = Immutable<z.infer<typeof resourceFinding>>;
 
-const unknown = z.strictObject({ kind: z.literal('unknown'), reason: words });
+const unknown = z.strictObject({ kind: z.literal('unknown'), reason: printableText });
 
 /** The detected system and the evidence that identified it. */
 const system = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('known'),
-    name: words,
-    by: words,
+    name: printableText,
+    by: printableText,
     /** Ports that differ from the profile's defaults, in the syntax of `--ports`. */
-    ports: words.optional(),
+    ports: printableText.optional(),
   }),
   unknown,
 ]);
@@ -123,7 +126,11 @@ export type DetectedProfile = Immutable<z.infer<typeof system>>;
 
 /** The number of members and the source of that number. */
 const size = z.discriminatedUnion('kind', [
-  z.strictObject({ kind: z.literal('known'), members: z.int().min(1).max(1_024), by: words }),
+  z.strictObject({
+    kind: z.literal('known'),
+    members: z.int().min(1).max(1_024),
+    by: printableText,
+  }),
   unknown,
 ]);
 export type EnsembleSize = Immutable<z.infer<typeof size>>;
@@ -157,15 +164,15 @@ export const savedCollectionSchema = z.strictObject({
   /** The time at which the collection started. */
   at: z.iso.datetime(),
   /** The target from the command line, such as `statefulset/NAME`. */
-  target: words,
-  namespace: words.nullable(),
+  target: printableText,
+  namespace: printableText.nullable(),
   profile: system,
   size,
   /** The members in ordinal order, including members whose pod is missing. */
   pods,
   surroundings: z.array(resourceFinding).max(64),
   /** One message for each source that could not be read. */
-  gaps: lines,
+  gaps: printableLines,
 });
 export type SavedCollection = z.infer<typeof savedCollectionSchema>;
 

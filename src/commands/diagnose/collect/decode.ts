@@ -1,6 +1,6 @@
 import { EMPTY_CONTEXT, getWatchedPorts, summarizeScan } from '../../../agent/socket-poller.ts';
 import { quote, UsageError } from '../../../config/usage-error.ts';
-import type { AskedEvidence } from '../../../model/evidence.ts';
+import type { QueryResults } from '../../../model/evidence.ts';
 import { type Names, UNKNOWN_POD } from '../../../model/names.ts';
 import type { Profile } from '../../../model/profile.ts';
 import type { Ensemble, EvaluationSettings } from '../../../model/settings.ts';
@@ -131,7 +131,7 @@ function decodeRead(
   };
 }
 
-function buildQueryResults({ srvr, envoy }: CollectedPod, atMs: number): AskedEvidence {
+function buildQueryResults({ srvr, envoy }: CollectedPod, atMs: number): QueryResults {
   return {
     // A failed request says nothing about the server, because the port-forward itself may have
     // failed.

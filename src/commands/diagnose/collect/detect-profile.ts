@@ -4,15 +4,15 @@ import { checkPorts, getBuiltInProfile, portOverride } from '../../../config/val
 import type { PodObject } from '../../../kubernetes/objects.ts';
 import { readServerSettings } from '../../../kubernetes/server-settings.ts';
 import type { Profile } from '../../../model/profile.ts';
-import { saidPorts } from '../../../profiles/from-settings.ts';
-import { type PortOverride, portsText, withPorts } from '../../../profiles/index.ts';
 import {
+  DETECTION_PORTS,
+  detectFromContainers,
+  detectFromListeners,
   MESH_CONTAINERS,
-  recogniseContainers,
-  recogniseListeners,
-  showsSystem,
-  TELLING_PORTS,
-} from '../../../profiles/recognise.ts';
+  runsSystem,
+} from '../../../profiles/detect.ts';
+import { readDeclaredPorts } from '../../../profiles/from-settings.ts';
+import { formatPorts, overridePorts, type PortOverride } from '../../../profiles/index.ts';
 import type { Overrides } from '../arguments.ts';
 import type { DetectedProfile, PodRead } from './collection.ts';
 import type { LocatedEnsemble } from './locate.ts';
@@ -34,7 +34,7 @@ export function detectProfileFromPods({
       .filter((one) => !isProbeContainer(one) && !MESH_CONTAINERS.has(one.name))
       .map(summarizeContainer),
   );
-  const found = recogniseContainers(containers);
+  const found = detectFromContainers(containers);
   if (found.kind === 'known') {
     const { profile: name, by } = found;
     return createDetectedProfile(name, by, detectPorts(pods, configMaps, name));
@@ -47,7 +47,7 @@ export function detectProfileFromPods({
 }
 
 function createDetectedProfile(name: string, by: string, ports: PortOverride): DetectedProfile {
-  const text = portsText(ports);
+  const text = formatPorts(ports);
   return { kind: 'known', name, by, ...(text === null ? {} : { ports: text }) };
 }
 
@@ -63,9 +63,9 @@ function detectPorts(
   const profile = getBuiltInProfile(name);
   const servers = pods
     .flatMap(listLongRunningContainers)
-    .filter((one) => showsSystem(name, summarizeContainer(one)));
+    .filter((one) => runsSystem(name, summarizeContainer(one)));
   const [own, files] = readServerSettings(servers, configMaps, configMaps);
-  return saidPorts(profile, [own, files], servers.flatMap(listDeclaredPorts)).ports;
+  return readDeclaredPorts(profile, [own, files], servers.flatMap(listDeclaredPorts)).ports;
 }
 
 /** Identifies the system from the ports on which the pods listen. */
@@ -73,7 +73,7 @@ export function detectProfileFromListeners(
   reads: readonly PodRead[],
   ports: PortOverride | null,
 ): DetectedProfile {
-  const counted = [...TELLING_PORTS, ...[...(ports?.values() ?? [])].flat()];
+  const counted = [...DETECTION_PORTS, ...[...(ports?.values() ?? [])].flat()];
   const watched = { counted, peer: [], capture: [], markers: [] };
   const hosts = reads.flatMap((read) =>
     read.kind === 'read' ? [parseSocketTable(read.files, watched).listeners] : [],
@@ -82,7 +82,7 @@ export function detectProfileFromListeners(
     const [why] = reads.flatMap((read) => (read.kind === 'failed' ? [read.reason] : []));
     return { kind: 'unknown', reason: `no pod's sockets can be read: ${why ?? 'there is none'}` };
   }
-  const found = recogniseListeners(hosts, ports ?? undefined);
+  const found = detectFromListeners(hosts, ports ?? undefined);
   if (found.kind === 'known')
     return createDetectedProfile(found.name, found.by, found.ports ?? new Map());
   const reason =
@@ -105,12 +105,12 @@ export function resolveProfile(detected: DetectedProfile, overrides: Overrides):
   const isDetected = detected.kind === 'known' && detected.name === profile.name;
   const own =
     isDetected && detected.ports !== undefined
-      ? withPorts(profile, portOverride.parse(detected.ports))
+      ? overridePorts(profile, portOverride.parse(detected.ports))
       : profile;
   const { ports } = overrides;
   if (ports === null) return own;
   withErrorContext('--ports', () => checkPorts(own, ports));
-  return withPorts(own, ports);
+  return overridePorts(own, ports);
 }
 
 export interface ProxyAdmin {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { mkdir, readdir, realpath, writeFile } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
-import { parseNarrowJson } from '../../../collectors/bounded.ts';
+import { parseBoundedJson } from '../../../collectors/bounded.ts';
 import { quote, UsageError } from '../../../config/usage-error.ts';
 import { getErrorMessage } from '../../../model/format.ts';
 import { readBytes } from '../../../util/regular-file.ts';
@@ -125,7 +125,7 @@ async function readIndex(folder: string): Promise<SavedCollection> {
     );
   });
   const index = `--from: ${INDEX} of ${quote(folder)}`;
-  const json = parseNarrowJson(text.toString('utf8'), MAX_INDEX_VALUES);
+  const json = parseBoundedJson(text.toString('utf8'), MAX_INDEX_VALUES);
   if (json.kind === 'refused') {
     const why = json.tooLarge
       ? 'holds more than a saved folder does'

@@ -1,6 +1,6 @@
 import type { ContainerObject, PodObject } from '../../../kubernetes/objects.ts';
+import type { ContainerSummary } from '../../../profiles/detect.ts';
 import type { DeclaredPort } from '../../../profiles/from-settings.ts';
-import type { ShownContainer } from '../../../profiles/recognise.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import { CONTAINER_NAME } from '../../inject/sidecar.ts';
 import type { PodFacts } from './collection.ts';
@@ -18,7 +18,7 @@ export function isProbeContainer({ name }: { readonly name: string }): boolean {
 }
 
 /** Extracts the fields of a container that identify the system it runs. */
-export function summarizeContainer(container: ContainerObject): ShownContainer {
+export function summarizeContainer(container: ContainerObject): ContainerSummary {
   const { name, image, command, args, env, ports } = container;
   const variables = (env ?? []).map((one) => `${one.name}=${one.value ?? ''}`);
   return {

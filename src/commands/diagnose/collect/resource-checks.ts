@@ -11,8 +11,8 @@ import {
   selectPeerAuthentications,
   selectServices,
 } from '../../../kubernetes/objects.ts';
-import { type Profile, peerPorts } from '../../../model/profile.ts';
-import { MESH_CONTAINERS } from '../../../profiles/recognise.ts';
+import { listPeerPorts, type Profile } from '../../../model/profile.ts';
+import { MESH_CONTAINERS } from '../../../profiles/detect.ts';
 import { joinWithAnd, sanitizeLine } from '../../../util/terminal.ts';
 import { isParallel, waitsForHands } from '../../inject/gate.ts';
 import type { ResourceFinding } from './collection.ts';
@@ -290,7 +290,7 @@ function checkConfiguredNames(resources: ClusterResources): ResourceFinding | nu
       })),
     ),
   ];
-  const ports = peerPorts(profile);
+  const ports = listPeerPorts(profile);
   const found = texts.flatMap(({ where, text }) =>
     [...text.slice(0, MAX_TEXT_LENGTH).matchAll(HOST_AND_PORT)].flatMap(([, host = '', port]) => {
       const name = host.replace(/\.$/, '');

@@ -1,5 +1,5 @@
 import { groupBy } from '../../../model/collections.ts';
-import { isPeerPort, type Profile, perPairOf } from '../../../model/profile.ts';
+import { getLinksPerPair, isPeerPort, type Profile } from '../../../model/profile.ts';
 import type { Socket } from '../../../model/socket.ts';
 import type { HostListing } from './hosts.ts';
 
@@ -23,7 +23,7 @@ export function portsOf({ ports }: Profile) {
     links: new Set(links.flatMap((spec) => spec.ports)),
     /** The minimum number of connections between two members on each of those ports. */
     minConnections: new Map(
-      links.flatMap((spec) => spec.ports.map((port) => [port, perPairOf(spec)?.least ?? 1])),
+      links.flatMap((spec) => spec.ports.map((port) => [port, getLinksPerPair(spec)?.least ?? 1])),
     ),
     /** Ports with only short-lived connections. People omit these when they copy selected rows. */
     shortLived: new Set(shortLived.flatMap((spec) => spec.ports)),

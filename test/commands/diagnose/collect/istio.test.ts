@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { answerTo } from '../../../collectors/envoy/stand-in.ts';
+import { buildResponse } from '../../../collectors/envoy/fake-admin.ts';
 import { adminOfMember, momentsOf, tablesOf } from '../../../report/istio-captures.ts';
 import { CAPTURES } from '../../scan/captures.ts';
 import {
@@ -54,7 +54,7 @@ function inIstio(
         for (const file of ['snmp', 'netstat']) cpSync(join(QUIET, file), join(net, file));
         const admin = (path: string): string => {
           const url = new URL(path, 'http://127.0.0.1');
-          return JSON.stringify(answerTo(url, adminOfMember(member, excluded)) ?? {});
+          return JSON.stringify(buildResponse(url, adminOfMember(member, excluded)) ?? {});
         };
         const http = (request: string): string => {
           const body = admin(request.split(' ')[1] ?? '/');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { diagnosisSchema } from '../../../../src/commands/diagnose/analyze/schema.ts';
 import type { Report } from '../../../../src/model/report.ts';
-import { envoyText } from '../../../collectors/envoy/fixture.ts';
+import { readEnvoyFixture } from '../../../collectors/envoy/fixture.ts';
 import { leaderReport } from '../../../http/sample-report.ts';
 import { ADDRESSES } from '../../scan/captures.ts';
 import {
@@ -139,7 +139,7 @@ test('the admin of the mesh proxy is asked through the port-forward', async () =
     [/dynamic_active_clusters/, 'clusters-passthrough'],
   ];
   const admin = (request: string): string =>
-    http(envoyText(answers.find(([asked]) => asked.test(request))?.[1] ?? ''));
+    http(readEnvoyFixture(answers.find(([asked]) => asked.test(request))?.[1] ?? ''));
   const cluster = beside([PROXY], ({ forward }) => ({ forward: { ...forward, 15000: admin } }));
   const { members, gaps } = await parsed(cluster);
   assert.deepEqual(gaps, []);

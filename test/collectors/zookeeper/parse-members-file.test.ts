@@ -5,8 +5,8 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import {
   parseMembersFile,
-  portsFromFile,
-} from '../../../src/collectors/zookeeper/read-members-file.ts';
+  resolveFilePorts,
+} from '../../../src/collectors/zookeeper/parse-members-file.ts';
 import { isQuorum } from '../../../src/model/settings.ts';
 import { etcd } from '../../../src/profiles/etcd.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
@@ -344,22 +344,25 @@ const PORTS: readonly (readonly [what: string, text: string, ports: Record<strin
 
 for (const [what, text, expected] of PORTS) {
   test(`the ports that are watched are ${what}`, () => {
-    assert.deepEqual(Object.fromEntries(portsFromFile(zookeeper, read(text).ports, [])), expected);
+    assert.deepEqual(
+      Object.fromEntries(resolveFilePorts(zookeeper, read(text).ports, [])),
+      expected,
+    );
   });
 }
 
 test('ports that were given otherwise stay, and profiles with other roles take none', () => {
   const { ports } = read('clientPort=2182\nserver.1=zk-0:2890:3890');
-  assert.deepEqual(Object.fromEntries(portsFromFile(zookeeper, ports, ['client', 'quorum'])), {
+  assert.deepEqual(Object.fromEntries(resolveFilePorts(zookeeper, ports, ['client', 'quorum'])), {
     election: [3890],
   });
-  assert.equal(portsFromFile(etcd, ports, []).size, 0);
+  assert.equal(resolveFilePorts(etcd, ports, []).size, 0);
 });
 
 test('a port of two roles is refused', () => {
   const { ports } = read('server.1=a:2888:3888\nserver.2=b:3888:2888');
   assert.throws(
-    () => portsFromFile(zookeeper, ports, []),
+    () => resolveFilePorts(zookeeper, ports, []),
     /port 3888 cannot be both quorum and election|port 2888 cannot be both/,
   );
 });

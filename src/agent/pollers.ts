@@ -1,13 +1,13 @@
 import { SERVER_LIMITS } from '../collectors/bounded.ts';
 import type { isReachable } from '../collectors/bounded-get.ts';
 import type { queryPeers } from '../collectors/peers.ts';
-import type { askSrvr } from '../collectors/zookeeper/srvr.ts';
+import type { querySrvr } from '../collectors/zookeeper/srvr.ts';
 import {
-  type AskedEvidence,
-  type AskedMember,
-  type AskedPeers,
-  NOTHING_ASKED,
-  type PeerMemory,
+  NO_QUERY_RESULTS,
+  type PeerQueryHistory,
+  type PeerQueryResults,
+  type QueryableMember,
+  type QueryResults,
 } from '../model/evidence.ts';
 import { updateReportTimings } from '../quorum/ensemble/report-timing.ts';
 import {
@@ -16,43 +16,48 @@ import {
   recordPeerReachable,
   recordPeerResponse,
 } from '../quorum/reachability.ts';
-import { createProxyAsking, type ProxyAskingEdges, type ProxyQuestions } from './proxy-asking.ts';
+import {
+  createEnvoyPoller,
+  type EnvoyPollerDependencies,
+  type EnvoyQueries,
+} from './envoy-poller.ts';
 
 /** How often the server is asked, and whoever could not be. */
 const SRVR_EVERY_MS = 5_000;
 /** How often the members' probes are asked: at once while somebody who answered before is silent. */
 const PEERS = { everyMs: 1_000, afterSilenceMs: 100, answerMs: 800 };
 
-export interface AskingEdges extends Omit<ProxyAskingEdges, 'questions' | 'take'> {
+export interface PollerDependencies
+  extends Omit<EnvoyPollerDependencies, 'queries' | 'onResponse'> {
   /** Is told of a fault of the probe itself. */
   readonly onFault: (error: unknown) => void;
   readonly schedule: (work: () => void, afterMs: number) => void;
   /** The ways to ask; `null` where a source is not to be asked. */
-  readonly srvr: typeof askSrvr | null;
-  readonly envoy: ProxyQuestions | null;
+  readonly srvr: typeof querySrvr | null;
+  readonly envoy: EnvoyQueries | null;
   readonly peers: typeof queryPeers | null;
   /** Whether anything comes back from a port. */
   readonly isAnswered: typeof isReachable;
   /** The clients' port, which answers `srvr`; `null` where the system has none. */
   readonly clientPort: number | null;
   /** The other members, as far as their addresses are known. */
-  readonly members: () => readonly AskedMember[];
+  readonly members: () => readonly QueryableMember[];
 }
 
-export interface Asking {
+export interface Pollers {
   /** The newest answers; another object whenever there is one. */
-  evidence(): AskedEvidence;
+  getResults(): QueryResults;
   /** Asks `srvr` again at once: the sockets show another role. */
-  roleChanged(): void;
+  refreshServer(): void;
   /** Begins; the other members' probes listen on `probePort`, as this one does. */
   start(probePort: number): void;
   stop(): void;
 }
 
 /** Asks what was opted into, each source at its own pace and never while one of its answers is due. */
-export function createAsking(edges: AskingEdges): Asking {
-  const { clock, srvr, envoy, peers, clientPort } = edges;
-  let evidence = NOTHING_ASKED;
+export function createPollers(dependencies: PollerDependencies): Pollers {
+  const { clock, srvr, envoy, peers, clientPort } = dependencies;
+  let evidence = NO_QUERY_RESULTS;
   let serverAnswers: Promise<void> | null = null;
   let stopped = false;
 
@@ -73,9 +78,14 @@ export function createAsking(edges: AskingEdges): Asking {
   };
 
   const askMembersAt =
-    (probePort: number, question: typeof queryPeers): Ask =>
+    (probePort: number, query: typeof queryPeers): Ask =>
     async () => {
-      const answer = await askMembers(edges, question, probePort, evidence.peers?.answer ?? null);
+      const answer = await pollPeers(
+        dependencies,
+        query,
+        probePort,
+        evidence.peers?.answer ?? null,
+      );
       evidence = { ...evidence, peers: { answer, atMs: clock() } };
       const isFirstSilence = [...answer.history.values()].some(({ timeouts }) => timeouts === 1);
       return isFirstSilence ? PEERS.afterSilenceMs : PEERS.everyMs;
@@ -84,27 +94,27 @@ export function createAsking(edges: AskingEdges): Asking {
   async function repeat(ask: Ask): Promise<void> {
     if (stopped) return;
     const afterMs = await ask().catch((error: unknown) => {
-      edges.onFault(error);
+      dependencies.onFault(error);
       return SRVR_EVERY_MS;
     });
-    edges.schedule(() => void repeat(ask), afterMs);
+    dependencies.schedule(() => void repeat(ask), afterMs);
   }
 
   return {
-    evidence: () => evidence,
-    roleChanged() {
+    getResults: () => evidence,
+    refreshServer() {
       // An answer that is under way may be of the time before.
       const before = serverAnswers ?? Promise.resolve();
-      void before.then(() => (stopped ? 0 : askServer())).catch(edges.onFault);
+      void before.then(() => (stopped ? 0 : askServer())).catch(dependencies.onFault);
     },
     start(probePort) {
       if (srvr !== null) void repeat(askServer);
       if (peers !== null) void repeat(askMembersAt(probePort, peers));
       if (envoy === null) return;
-      const take: ProxyAskingEdges['take'] = (answer) => {
+      const take: EnvoyPollerDependencies['onResponse'] = (answer) => {
         evidence = { ...evidence, envoy: answer };
       };
-      void repeat(createProxyAsking({ ...edges, questions: envoy, take }));
+      void repeat(createEnvoyPoller({ ...dependencies, queries: envoy, onResponse: take }));
     },
     stop() {
       stopped = true;
@@ -112,24 +122,30 @@ export function createAsking(edges: AskingEdges): Asking {
   };
 }
 
-type MemberEdges = Pick<AskingEdges, 'clock' | 'isAnswered' | 'clientPort' | 'members'>;
+type PeerPollerDependencies = Pick<
+  PollerDependencies,
+  'clock' | 'isAnswered' | 'clientPort' | 'members'
+>;
 
 /** Asks the probes of all other members once; `before` is what they said last, `null` the first time. */
-export async function askMembers(
-  edges: MemberEdges,
-  question: typeof queryPeers,
+export async function pollPeers(
+  dependencies: PeerPollerDependencies,
+  query: typeof queryPeers,
   port: number,
-  before: AskedPeers | null,
-): Promise<AskedPeers> {
-  const members = edges.members();
+  before: PeerQueryResults | null,
+): Promise<PeerQueryResults> {
+  const members = dependencies.members();
   const targets = members.flatMap(({ name, addresses: [address] }) =>
     address === undefined ? [] : [{ name, address, port }],
   );
-  const askedMs = edges.clock();
+  const askedMs = dependencies.clock();
   const known: PeerHistory = before?.history ?? new Map();
   const silent = members.filter(({ name }) => (known.get(name)?.timeouts ?? 0) > 0);
-  const [answers, heard] = await Promise.all([question(targets), whoStillAnswers(edges, silent)]);
-  const history = new Map<string, PeerMemory>();
+  const [answers, heard] = await Promise.all([
+    query(targets),
+    findReachableMembers(dependencies, silent),
+  ]);
+  const history = new Map<string, PeerQueryHistory>();
   for (const { name, voter } of members) {
     if (!voter) continue;
     const answer = answers.get(name);
@@ -137,7 +153,7 @@ export async function askMembers(
     const next = answer === undefined ? memory : recordPeerResponse(memory, answer, askedMs);
     history.set(name, heard.has(name) ? recordPeerReachable(next) : next);
   }
-  const sights = updateReportTimings(before?.sights, answers, askedMs, edges.clock());
+  const sights = updateReportTimings(before?.sights, answers, askedMs, dependencies.clock());
   return { answers, history, sights };
 }
 
@@ -145,9 +161,9 @@ export async function askMembers(
  * Members whose probe is silent but whose client port sends anything back: a network policy on the
  * probe's port, or a roll-out of the probe, cuts nobody off.
  */
-async function whoStillAnswers(
-  { isAnswered, clientPort }: MemberEdges,
-  silent: readonly AskedMember[],
+async function findReachableMembers(
+  { isAnswered, clientPort }: PeerPollerDependencies,
+  silent: readonly QueryableMember[],
 ): Promise<ReadonlySet<string>> {
   if (clientPort === null) return new Set();
   const answers = await Promise.all(

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { followFiles } from '../../src/collectors/followed-file.ts';
+import { watchFiles } from '../../src/collectors/file-watcher.ts';
 
 /** A settings file that names a certificate. */
 function twoFiles(t: TestContext): { settings: string; certificate: string } {
@@ -18,14 +18,14 @@ test('what is written just after it was read is read at the next poll', async (t
   for (const written of ['settings', 'certificate'] as const) {
     const files = twoFiles(t);
     let writes = true;
-    const file = await followFiles(
+    const file = await watchFiles(
       async (read) => {
         const text = `${await read(files.settings, 99)} ${await read(files.certificate, 99)}`;
         if (writes) writeFileSync(files[written], 'another');
         writes = false;
         return text;
       },
-      { change() {}, trouble: assert.fail },
+      { change() {}, error: assert.fail },
     );
     assert.equal(file.value(), 'old old');
     await file.poll();
@@ -36,9 +36,9 @@ test('what is written just after it was read is read at the next poll', async (t
 test('a state of the files that cannot be used is told once, and the last good one stays', async (t) => {
   const { settings, certificate } = twoFiles(t);
   const troubles: string[] = [];
-  const file = await followFiles(
+  const file = await watchFiles(
     async (read) => `${await read(settings, 99)} ${await read(certificate, 99)}`,
-    { change() {}, trouble: (reason) => troubles.push(reason) },
+    { change() {}, error: (reason) => troubles.push(reason) },
   );
   rmSync(certificate);
   for (let polls = 0; polls < 3; polls += 1) await file.poll();

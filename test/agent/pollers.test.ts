@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Asking, type AskingEdges, createAsking } from '../../src/agent/asking.ts';
-import type { ProxyQuestions } from '../../src/agent/proxy-asking.ts';
+import type { EnvoyQueries } from '../../src/agent/envoy-poller.ts';
+import { createPollers, type PollerDependencies, type Pollers } from '../../src/agent/pollers.ts';
 import type {
-  AskedMember,
-  EnvoyAnswer,
-  PeerAnswer,
-  ServingAnswer,
-  SrvrAnswer,
+  EnvoyResponse,
+  PeerResponse,
+  QueryableMember,
+  ServingResponse,
+  SrvrResponse,
 } from '../../src/model/evidence.ts';
 import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
 import { detectIsolation } from '../../src/quorum/reachability.ts';
@@ -15,7 +15,7 @@ import { leaderReport } from '../http/sample-report.ts';
 import { DEFAULT_ENVOY_PORT } from '../quorum/asked-evidence.ts';
 import { createFakeClock, createFakeSource, type FakeClock } from './fakes.ts';
 
-const SERVING: ServingAnswer = {
+const SERVING: ServingResponse = {
   kind: 'serving',
   mode: 'follower',
   version: '3.9.3',
@@ -27,22 +27,22 @@ const SERVING: ServingAnswer = {
   received: 1,
   sent: 1,
 };
-const DUMB: SrvrAnswer = { kind: 'failed', reason: 'timeout', detail: '' };
+const DUMB: SrvrResponse = { kind: 'failed', reason: 'timeout', detail: '' };
 
-const MEMBERS: readonly AskedMember[] = [
+const MEMBERS: readonly QueryableMember[] = [
   { name: 'zk-1', addresses: ['10.96.6.11'], voter: true },
   { name: 'zk-2', addresses: ['10.96.7.10'], voter: true },
 ];
-const TIMEOUT: PeerAnswer = { kind: 'timeout', reason: 'no answer' };
-const answered = (changes: Parameters<typeof leaderReport>[0] = {}): PeerAnswer => ({
+const TIMEOUT: PeerResponse = { kind: 'timeout', reason: 'no answer' };
+const answered = (changes: Parameters<typeof leaderReport>[0] = {}): PeerResponse => ({
   kind: 'answered',
   rttMs: 1,
   report: toMemberReport(leaderReport(changes)),
 });
-const both = (answer: PeerAnswer): ReadonlyMap<string, PeerAnswer> =>
+const both = (answer: PeerResponse): ReadonlyMap<string, PeerResponse> =>
   new Map(MEMBERS.map(({ name }) => [name, answer]));
 
-function proxyDelivering(kind: 'loopback' | 'unknown'): EnvoyAnswer {
+function proxyDelivering(kind: 'loopback' | 'unknown'): EnvoyResponse {
   const delivery =
     kind === 'unknown' ? ({ kind } as const) : { kind, address: '127.0.0.1', port: 3888 };
   return {
@@ -60,12 +60,12 @@ function proxyDelivering(kind: 'loopback' | 'unknown'): EnvoyAnswer {
 }
 
 /** A proxy that is asked for all, and never for its failed connects alone. */
-function proxy(all: ProxyQuestions['all']): ProxyQuestions {
+function proxy(all: EnvoyQueries['all']): EnvoyQueries {
   return { all, failures: () => assert.fail('asked for failures') };
 }
 
-function asking(time: FakeClock, sources: Partial<AskingEdges>): Asking {
-  return createAsking({
+function asking(time: FakeClock, sources: Partial<PollerDependencies>): Pollers {
+  return createPollers({
     onFault(error) {
       throw error;
     },
@@ -79,7 +79,7 @@ function asking(time: FakeClock, sources: Partial<AskingEdges>): Asking {
     watchedPorts: [2181, 2888, 3888],
     peerPorts: [2888, 3888],
     envoyAdmin: { host: null, port: 15_000 },
-    failuresMatter: () => false,
+    needsConnectFailures: () => false,
     onFailedConnects() {},
     members: () => MEMBERS,
     ...sources,
@@ -93,15 +93,15 @@ test('what is not opted into is never asked', async () => {
     members: () => assert.fail('looked for members'),
   });
   nothing.start(4888);
-  nothing.roleChanged();
+  nothing.refreshServer();
   await time.pass(120_000);
-  assert.deepEqual(nothing.evidence(), { server: null, srvr: null, envoy: null, peers: null });
+  assert.deepEqual(nothing.getResults(), { server: null, srvr: null, envoy: null, peers: null });
 });
 
 test('each source has its own pace: server 5 s, proxy 15 s, peers 1 s', async () => {
   const time = createFakeClock();
-  const srvr = createFakeSource<SrvrAnswer>(time, SERVING);
-  const envoy = createFakeSource<EnvoyAnswer>(time, proxyDelivering('unknown'));
+  const srvr = createFakeSource<SrvrResponse>(time, SERVING);
+  const envoy = createFakeSource<EnvoyResponse>(time, proxyDelivering('unknown'));
   const peers = createFakeSource(time, both(answered()));
   asking(time, { srvr: srvr.ask, envoy: proxy(envoy.ask), peers: peers.ask }).start(4888);
   await time.pass(30_000);
@@ -115,13 +115,13 @@ test('each source has its own pace: server 5 s, proxy 15 s, peers 1 s', async ()
 
 test('a source that does not answer is not asked again meanwhile, and holds up no other', async () => {
   const time = createFakeClock();
-  const srvr = createFakeSource<SrvrAnswer>(time, null);
-  const envoy = createFakeSource<EnvoyAnswer>(time, null);
-  const peers = createFakeSource<ReadonlyMap<string, PeerAnswer>>(time, null);
+  const srvr = createFakeSource<SrvrResponse>(time, null);
+  const envoy = createFakeSource<EnvoyResponse>(time, null);
+  const peers = createFakeSource<ReadonlyMap<string, PeerResponse>>(time, null);
   const asked = asking(time, { srvr: srvr.ask, envoy: proxy(envoy.ask), peers: peers.ask });
   asked.start(4888);
   for (let second = 0; second < 60; second += 1) {
-    asked.roleChanged();
+    asked.refreshServer();
     await time.pass(1_000);
   }
   for (const source of [srvr, envoy, peers]) assert.deepEqual(source.askedAtMs, [0]);
@@ -134,24 +134,24 @@ test('a source that does not answer is not asked again meanwhile, and holds up n
 
 test('another role is asked about at once', async () => {
   const time = createFakeClock();
-  const srvr = createFakeSource<SrvrAnswer>(time, SERVING);
+  const srvr = createFakeSource<SrvrResponse>(time, SERVING);
   const asked = asking(time, { srvr: srvr.ask });
   asked.start(4888);
   await time.pass(1_234);
-  asked.roleChanged();
+  asked.refreshServer();
   await time.pass(0);
   assert.deepEqual(srvr.askedAtMs, [0, 1_234]);
-  assert.equal(asked.evidence().srvr?.atMs, 1_234);
+  assert.equal(asked.getResults().srvr?.atMs, 1_234);
 });
 
 test('another role during a question is asked about once that is answered', async () => {
   const time = createFakeClock();
-  const srvr = createFakeSource<SrvrAnswer>(time, null);
+  const srvr = createFakeSource<SrvrResponse>(time, null);
   const asked = asking(time, { srvr: srvr.ask });
   asked.start(4888);
   await time.pass(500);
-  asked.roleChanged();
-  asked.roleChanged();
+  asked.refreshServer();
+  asked.refreshServer();
   srvr.says(SERVING);
   await time.pass(100);
   assert.deepEqual(srvr.askedAtMs, [0, 500]);
@@ -160,14 +160,14 @@ test('another role during a question is asked about once that is answered', asyn
 
 test('each answer is taken with its time, one that says that it failed too', async () => {
   const time = createFakeClock();
-  const srvr = createFakeSource<SrvrAnswer>(time, SERVING);
+  const srvr = createFakeSource<SrvrResponse>(time, SERVING);
   const asked = asking(time, { srvr: srvr.ask });
   asked.start(4888);
   await time.pass(0);
   for (const answer of [{ ...SERVING, mode: 'leader' }, { kind: 'not-serving' }, DUMB] as const) {
     srvr.says(answer);
     await time.pass(5_000);
-    assert.deepEqual(asked.evidence().srvr, { answer, atMs: time.clock() });
+    assert.deepEqual(asked.getResults().srvr, { answer, atMs: time.clock() });
   }
 });
 
@@ -206,10 +206,10 @@ test('without a client port nobody is tried, and no server is asked', async () =
     isAnswered: () => assert.fail('tried'),
   });
   asked.start(4888);
-  asked.roleChanged();
+  asked.refreshServer();
   await time.pass(5_000);
-  assert.equal(asked.evidence().srvr, null);
-  assert.equal(asked.evidence().peers?.answer.answers.size, 2);
+  assert.equal(asked.getResults().srvr, null);
+  assert.equal(asked.getResults().peers?.answer.answers.size, 2);
 });
 
 test('silence means nothing any more 30 s after the last answer', async () => {
@@ -259,14 +259,14 @@ test('observers are asked, but their silence cuts nobody off', async () => {
   await time.pass(1_000);
   peers.says(both(TIMEOUT));
   await time.pass(10_000);
-  assert.deepEqual(asked.evidence().peers?.answer.answers, both(TIMEOUT));
+  assert.deepEqual(asked.getResults().peers?.answer.answers, both(TIMEOUT));
   assert.equal(isolation(asked, time), 'connected');
 });
 
 test('only members with an address are asked, at their first and at the port of the probe', async () => {
   const time = createFakeClock();
   const asked: string[] = [];
-  const members: readonly AskedMember[] = [
+  const members: readonly QueryableMember[] = [
     { name: 'zk-1', addresses: ['10.96.6.11', 'fd00::1'], voter: true },
     { name: 'zk-2', addresses: [], voter: true },
   ];
@@ -283,22 +283,22 @@ test('only members with an address are asked, at their first and at the port of 
 
 test('after the stop nothing is asked any more', async () => {
   const time = createFakeClock();
-  const srvr = createFakeSource<SrvrAnswer>(time, SERVING);
-  const envoy = createFakeSource<EnvoyAnswer>(time, proxyDelivering('unknown'));
+  const srvr = createFakeSource<SrvrResponse>(time, SERVING);
+  const envoy = createFakeSource<EnvoyResponse>(time, proxyDelivering('unknown'));
   const peers = createFakeSource(time, both(answered()));
   const asked = asking(time, { srvr: srvr.ask, envoy: proxy(envoy.ask), peers: peers.ask });
   asked.start(4888);
   await time.pass(1_500);
   asked.stop();
-  asked.roleChanged();
+  asked.refreshServer();
   await time.pass(120_000);
   assert.deepEqual(srvr.askedAtMs, [0]);
   assert.deepEqual(envoy.askedAtMs, [0]);
   assert.deepEqual(peers.askedAtMs, [0, 1_000]);
 });
 
-function isolation(asked: Asking, time: FakeClock): string {
-  const history = asked.evidence().peers?.answer.history;
+function isolation(asked: Pollers, time: FakeClock): string {
+  const history = asked.getResults().peers?.answer.history;
   assert.ok(history);
   return detectIsolation(history, time.clock(), 'hub', null).kind;
 }

@@ -1,8 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createProxyAsking, type ProxyQuestions } from '../../src/agent/proxy-asking.ts';
-import type { EnvoyQuestion, FailuresAnswer } from '../../src/collectors/envoy/admin.ts';
-import type { Asked, ConnectFailures, EnvoyAnswer, EnvoyPart } from '../../src/model/evidence.ts';
+import { createEnvoyPoller, type EnvoyQueries } from '../../src/agent/envoy-poller.ts';
+import type { ConnectFailuresResponse, EnvoyQuery } from '../../src/collectors/envoy/admin.ts';
+import type {
+  ConnectFailures,
+  EnvoyPart,
+  EnvoyResponse,
+  TimedResponse,
+} from '../../src/model/evidence.ts';
 import { createFakeClock } from './fakes.ts';
 
 const PEER = { address: '10.96.0.12', port: 2888 };
@@ -10,12 +15,12 @@ const OTHER = { address: '10.96.0.13', port: 3888 };
 
 interface Proxy {
   matters: boolean;
-  all: EnvoyAnswer;
-  failures: FailuresAnswer;
-  readonly asked: EnvoyQuestion[];
+  all: EnvoyResponse;
+  failures: ConnectFailuresResponse;
+  readonly asked: EnvoyQuery[];
   readonly askedAllMs: number[];
   readonly askedFailuresMs: number[];
-  taken: Asked<EnvoyAnswer> | null;
+  taken: TimedResponse<EnvoyResponse> | null;
   /** Failed connects as they were counted, by address. */
   readonly counted: Map<string, number>;
   pass(ms: number): Promise<void>;
@@ -25,7 +30,7 @@ interface Proxy {
 function answered(
   connectFailures: readonly ConnectFailures[] | null,
   tooLong: readonly EnvoyPart[] = [],
-): EnvoyAnswer {
+): EnvoyResponse {
   return {
     kind: 'answered',
     version: '1.40.0',
@@ -53,7 +58,7 @@ function proxy(): Proxy {
     pass: time.pass,
     shown: () => (one.taken?.answer.kind === 'answered' ? one.taken.answer.connectFailures : null),
   };
-  const questions: ProxyQuestions = {
+  const questions: EnvoyQueries = {
     async all(question) {
       one.asked.push(question);
       one.askedAllMs.push(time.clock());
@@ -64,14 +69,14 @@ function proxy(): Proxy {
       return one.failures;
     },
   };
-  const ask = createProxyAsking({
+  const ask = createEnvoyPoller({
     clock: time.clock,
-    questions,
+    queries: questions,
     watchedPorts: [2181, 2888, 3888],
     peerPorts: [2888, 3888],
     envoyAdmin: { host: null, port: 15_000 },
-    failuresMatter: () => one.matters,
-    take(asked) {
+    needsConnectFailures: () => one.matters,
+    onResponse(asked) {
       one.taken = asked;
     },
     onFailedConnects(address, more) {
@@ -152,9 +157,9 @@ test('what was too long is not asked for again for half an hour, nor the failure
   await one.pass(0);
   one.all = answered([]);
   await one.pass(1_830_000);
-  assert.deepEqual(one.asked[0]?.leaveOut, []);
-  assert.ok(one.asked.slice(1, 120).every(({ leaveOut }) => leaveOut?.join() === 'peers'));
-  assert.deepEqual(one.asked.at(-1)?.leaveOut, []);
+  assert.deepEqual(one.asked[0]?.skip, []);
+  assert.ok(one.asked.slice(1, 120).every(({ skip: leaveOut }) => leaveOut?.join() === 'peers'));
+  assert.deepEqual(one.asked.at(-1)?.skip, []);
   assert.ok(one.askedFailuresMs.every((atMs) => atMs >= 1_800_000));
 });
 
@@ -166,7 +171,7 @@ test('a proxy that was away is asked for all again', async () => {
   await one.pass(30_000);
   one.all = answered([]);
   await one.pass(30_000);
-  assert.deepEqual(one.asked.at(-1)?.leaveOut, []);
+  assert.deepEqual(one.asked.at(-1)?.skip, []);
 });
 
 test('a proxy that does not know the filter is not asked often', async () => {

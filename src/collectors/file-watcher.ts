@@ -10,73 +10,73 @@ export type ReadText = typeof readRegularFile;
  * Follows a settings file and the files that it names: all that `read` reads with the function it is given. Rejects
  * at the start where one cannot be read or understood.
  */
-export async function followFiles<Value>(
+export async function watchFiles<Value>(
   read: (text: ReadText) => Promise<Value>,
   on: {
     readonly change: (value: Value) => void;
     /** Is told why a change is not followed, once for each state of the files. */
-    readonly trouble: (reason: string) => void;
+    readonly error: (reason: string) => void;
   },
 ) {
   /** The state of each file as it was read. */
-  let seen: ReadonlyMap<string, Promise<Stamp>> = new Map();
-  let value = await readAnew();
+  let loaded: ReadonlyMap<string, Promise<FileVersion>> = new Map();
+  let value = await reload();
 
-  function readAnew(): Promise<Value> {
-    const stamps = new Map<string, Promise<Stamp>>();
-    seen = stamps;
-    return read(async (path, mostBytes) => {
+  function reload(): Promise<Value> {
+    const versions = new Map<string, Promise<FileVersion>>();
+    loaded = versions;
+    return read(async (path, maxBytes) => {
       // Before the text, so that a change between the two is seen.
-      const stamp = stamps.get(path) ?? stampOf(path);
-      stamps.set(path, stamp);
-      await stamp;
-      return await readRegularFile(path, mostBytes);
+      const version = versions.get(path) ?? readFileVersion(path);
+      versions.set(path, version);
+      await version;
+      return await readRegularFile(path, maxBytes);
     });
   }
 
   async function isChanged(): Promise<boolean> {
-    const changes = [...seen].map(
-      async ([path, stamp]) => (await stampOf(path)).text !== (await stamp).text,
+    const changes = [...loaded].map(
+      async ([path, version]) => (await readFileVersion(path)).text !== (await version).text,
     );
     return (await Promise.all(changes)).includes(true);
   }
 
-  async function round(): Promise<void> {
+  async function poll(): Promise<void> {
     if (!(await isChanged())) return;
     try {
-      value = await readAnew();
+      value = await reload();
       on.change(value);
     } catch (error) {
-      on.trouble(getErrorMessage(error));
+      on.error(getErrorMessage(error));
     }
   }
 
   return {
     value: () => value,
     /** Reads again what changed; the last good one stays in force where it cannot be understood. Never rejects. */
-    poll: oneAtATime(round),
+    poll: skipWhileRunning(poll),
   };
 }
 
 /** Does a round each time that it is called, unless the one before is still under way. */
-export function oneAtATime(round: () => Promise<void>): () => Promise<void> {
-  let underWay = false;
+export function skipWhileRunning(poll: () => Promise<void>): () => Promise<void> {
+  let isRunning = false;
   return async () => {
-    if (underWay) return;
-    underWay = true;
-    await round();
-    underWay = false;
+    if (isRunning) return;
+    isRunning = true;
+    await poll();
+    isRunning = false;
   };
 }
 
-interface Stamp {
+interface FileVersion {
   /** Changes whenever the file does; links, such as those of a mounted Secret, are followed. */
   readonly text: string;
   /** Another one where another file took its place, as in a mounted ConfigMap; `null` where there is none. */
   readonly inode: number | null;
 }
 
-export async function stampOf(path: string): Promise<Stamp> {
+export async function readFileVersion(path: string): Promise<FileVersion> {
   try {
     const { mtimeMs, ino, size } = await stat(path);
     return { text: `${mtimeMs} ${ino} ${size}`, inode: ino };
@@ -86,9 +86,9 @@ export async function stampOf(path: string): Promise<Stamp> {
 }
 
 /** A chain of certificates, or a key, is a few kilobytes. */
-const MOST_BYTES = 256 * 1024;
+const MAX_SECRET_BYTES = 256 * 1024;
 
 /** The text of a certificate, a key or a password. Rejects with one line that names the file. */
-export function pemText(pem: Pem, read: ReadText): Promise<string> {
-  return pem.kind === 'inline' ? Promise.resolve(pem.text) : read(pem.path, MOST_BYTES);
+export function readSecretText(pem: Pem, read: ReadText): Promise<string> {
+  return pem.kind === 'inline' ? Promise.resolve(pem.text) : read(pem.path, MAX_SECRET_BYTES);
 }

@@ -5,9 +5,9 @@ import { checkPorts, parsePort } from '../../config/values.ts';
 import type { Heartbeat, Profile } from '../../model/profile.ts';
 import type { Ensemble, MemberName, QuorumVerifier } from '../../model/settings.ts';
 import type { PortOverride } from '../../profiles/index.ts';
-import { lastValue, type Property, readProperties } from './properties.ts';
+import { getProperty, type Property, readProperties } from './properties.ts';
 import { parseServerLine, type ServerLine } from './server-line.ts';
-import { voteWeights } from './vote-weights.ts';
+import { parseVoteWeights } from './vote-weights.ts';
 
 export type MembersFile =
   | {
@@ -36,35 +36,38 @@ export interface FilePorts {
 export function parseMembersFile(text: string, podName: string): MembersFile {
   const properties = readProperties(text);
   try {
-    const servers = serversIn(properties, podName);
-    if (servers.length === 0) throw new UsageError(noServers(properties));
-    refuseDuplicates(servers);
-    if (servers.every(({ said }) => said.observer)) {
+    const servers = parseServers(properties, podName);
+    if (servers.length === 0) throw new UsageError(explainMissingServers(properties));
+    rejectDuplicates(servers);
+    if (servers.every(({ entry }) => entry.observer)) {
       throw new UsageError('has only observers; at least one server must be a participant');
     }
-    const verifier = verifierIn(properties, servers);
-    const leaderServes = lastValue(properties, 'leaderServes');
-    const heartbeat = heartbeatIn(properties);
+    const verifier = parseVerifier(properties, servers);
+    const leaderServes = getProperty(properties, 'leaderServes');
+    const heartbeat = parseHeartbeat(properties);
     return {
       kind: 'members',
       ensemble: {
         kind: 'members',
-        members: servers.map(({ said }) => memberOf(said)),
+        members: servers.map(({ entry }) => toMember(entry)),
         ...(verifier === null ? {} : { verifier }),
         // `Leader` compares with "no", and takes every other word for yes.
         ...(leaderServes === null ? {} : { leaderServes: leaderServes !== 'no' }),
         ...(heartbeat === null ? {} : { heartbeat }),
       },
-      ports: portsIn(properties, servers, podName),
+      ports: parsePorts(properties, servers, podName),
     };
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    return { kind: 'invalid', problem: commentBehind(properties, error) ?? error.message };
+    return { kind: 'invalid', problem: explainTrailingComment(properties, error) ?? error.message };
   }
 }
 
 /** What a problem comes from where somebody wrote a comment behind a value, which this format takes for a part of it. */
-function commentBehind(properties: readonly Property[], { message }: UsageError): string | null {
+function explainTrailingComment(
+  properties: readonly Property[],
+  { message }: UsageError,
+): string | null {
   const at = properties.find(({ line }) => message.startsWith(`line ${line}: `));
   if (at === undefined || !/\s[#!]/.test(at.value)) return null;
   return `line ${at.line}: ${at.key} has a comment behind its value, which Java takes for a part of the value; write it on a line of its own`;
@@ -74,14 +77,14 @@ function commentBehind(properties: readonly Property[], { message }: UsageError)
  * The profile's ports by role with those of the file in their place, for a profile that has such roles;
  * roles that were `given` otherwise are left out. Throws a Problem where a port would serve two roles.
  */
-export function portsFromFile(
+export function resolveFilePorts(
   profile: Profile,
   ports: FilePorts,
   given: readonly string[],
 ): PortOverride {
   if (!hasFileRoles(profile)) return new Map();
   const roles = new Map(profile.ports.map((spec) => [spec.role, spec.ports]));
-  const client = clientPorts(ports, roles.get('client') ?? []);
+  const client = mergeClientPorts(ports, roles.get('client') ?? []);
   const override = new Map(
     Object.entries({ quorum: ports.quorum, election: ports.election, client }).filter(
       ([role, numbers]) => roles.has(role) && !given.includes(role) && numbers.length > 0,
@@ -92,7 +95,7 @@ export function portsFromFile(
 }
 
 /** Why a list of members cannot be followed by who watches the profile's ports; `null` where it can. */
-export function unwatchedPort(
+export function describeUnwatchedPort(
   profile: Profile,
   ports: FilePorts,
   given: readonly string[],
@@ -100,7 +103,7 @@ export function unwatchedPort(
   if (!hasFileRoles(profile)) return null;
   for (const { role, ports: watched } of profile.ports) {
     if (given.includes(role)) continue;
-    const named = namedPorts(ports).get(role) ?? [];
+    const named = groupPortsByRole(ports).get(role) ?? [];
     const other = named.find((port) => !watched.includes(port));
     if (other !== undefined) {
       return `the ${role} port ${other} is not one of those that are watched (${watched.join(', ')}); the previous members are kept: restart the probe to watch it`;
@@ -114,13 +117,13 @@ function hasFileRoles({ ports }: Profile): boolean {
   return ['quorum', 'election'].every((role) => ports.some((spec) => spec.role === role));
 }
 
-function namedPorts(ports: FilePorts): ReadonlyMap<string, readonly number[]> {
+function groupPortsByRole(ports: FilePorts): ReadonlyMap<string, readonly number[]> {
   const client = [...ports.client, ...(ports.secureClient === null ? [] : [ports.secureClient])];
   return new Map(Object.entries({ quorum: ports.quorum, election: ports.election, client }));
 }
 
 /** The plain port first, which `srvr` is asked on; a profile's further ports stay unless the file names the secure one. */
-function clientPorts(
+function mergeClientPorts(
   { client, secureClient }: FilePorts,
   known: readonly number[],
 ): readonly number[] {
@@ -132,10 +135,10 @@ function clientPorts(
 interface Server {
   readonly line: number;
   readonly id: string;
-  readonly said: ServerLine;
+  readonly entry: ServerLine;
 }
 
-function serversIn(properties: readonly Property[], podName: string): readonly Server[] {
+function parseServers(properties: readonly Property[], podName: string): readonly Server[] {
   return properties.flatMap(({ line, key, value }) => {
     if (!key.startsWith('server.')) return [];
     const id = key.slice('server.'.length);
@@ -143,12 +146,16 @@ function serversIn(properties: readonly Property[], podName: string): readonly S
       throw new UsageError(`line ${line}: ${quote(key)} has no number; write it as server.1=`);
     }
     return [
-      { line, id: String(BigInt(id)), said: onLine(line, () => parseServerLine(value, podName)) },
+      {
+        line,
+        id: String(BigInt(id)),
+        entry: runWithLineNumber(line, () => parseServerLine(value, podName)),
+      },
     ];
   });
 }
 
-function onLine<T>(line: number, read: () => T): T {
+function runWithLineNumber<T>(line: number, read: () => T): T {
   try {
     return read();
   } catch (error) {
@@ -157,69 +164,72 @@ function onLine<T>(line: number, read: () => T): T {
 }
 
 /** An oracle outranks groups, and has a word among two voters only. */
-function verifierIn(
+function parseVerifier(
   properties: readonly Property[],
   servers: readonly Server[],
 ): QuorumVerifier | null {
-  if (lastValue(properties, 'oraclePath') !== null) {
-    return servers.filter(({ said }) => !said.observer).length === 2 ? { kind: 'oracle' } : null;
+  if (getProperty(properties, 'oraclePath') !== null) {
+    return servers.filter(({ entry }) => !entry.observer).length === 2 ? { kind: 'oracle' } : null;
   }
-  const weights = voteWeights(
+  const weights = parseVoteWeights(
     properties,
-    servers.map(({ id, said }) => ({ id, name: said.hosts[0].name, observer: said.observer })),
+    servers.map(({ id, entry }) => ({ id, name: entry.hosts[0].name, observer: entry.observer })),
   );
   return weights === null ? null : { kind: 'weights', ...weights };
 }
 
-function noServers(properties: readonly Property[]): string {
-  const dynamic = lastValue(properties, 'dynamicConfigFile');
+function explainMissingServers(properties: readonly Property[]): string {
+  const dynamic = getProperty(properties, 'dynamicConfigFile');
   return dynamic === null
     ? 'has no server.N= line; give a zoo.cfg or dynamic file that names the ensemble'
     : `has no server.N= line; its members are in ${quote(dynamic)}, give that file`;
 }
 
-function memberOf({ hosts: [first, ...also], observer }: ServerLine): MemberName {
+function toMember({ hosts: [first, ...also], observer }: ServerLine): MemberName {
   return { ...first, observer, ...(also.length > 0 ? { also } : {}) };
 }
 
-function portsIn(
+function parsePorts(
   properties: readonly Property[],
   servers: readonly Server[],
   podName: string,
 ): FilePorts {
   const pod = normalizeHostName(podName).split('.')[0];
-  const isOwn = ({ said }: Server): boolean =>
-    said.hosts.some(
+  const isOwn = ({ entry }: Server): boolean =>
+    entry.hosts.some(
       ({ name, literal }) =>
         name === podName || (!literal && normalizeHostName(name).split('.')[0] === pod),
     );
   const own = servers.filter(isOwn);
-  const ports = (own.length > 0 ? own : servers).flatMap(({ said }) => said.clientPort ?? []);
-  const written = portOf(properties, 'clientPort');
+  const ports = (own.length > 0 ? own : servers).flatMap(({ entry }) => entry.clientPort ?? []);
+  const written = parsePortProperty(properties, 'clientPort');
   return {
-    quorum: union(servers, ({ quorumPorts }) => quorumPorts),
-    election: union(servers, ({ electionPorts }) => electionPorts),
+    quorum: collectPorts(servers, ({ quorumPorts }) => quorumPorts),
+    election: collectPorts(servers, ({ electionPorts }) => electionPorts),
     client: ports.length > 0 || written === null ? [...new Set(ports)] : [written],
-    secureClient: portOf(properties, 'secureClientPort'),
+    secureClient: parsePortProperty(properties, 'secureClientPort'),
   };
 }
 
-function union(servers: readonly Server[], of: (said: ServerLine) => readonly number[]): number[] {
-  return [...new Set(servers.flatMap(({ said }) => of(said)))];
+function collectPorts(
+  servers: readonly Server[],
+  select: (entry: ServerLine) => readonly number[],
+): number[] {
+  return [...new Set(servers.flatMap(({ entry }) => select(entry)))];
 }
 
 /** The port of a setting; `null` where it is not set, or set to 0, which sets none. */
-function portOf(properties: readonly Property[], key: string): number | null {
+function parsePortProperty(properties: readonly Property[], key: string): number | null {
   const property = properties.findLast((one) => one.key === key);
   if (property === undefined || /^0+$/.test(property.value)) return null;
-  return onLine(property.line, () => parsePort(property.value));
+  return runWithLineNumber(property.line, () => parsePort(property.value));
 }
 
-function refuseDuplicates(servers: readonly Server[]): void {
+function rejectDuplicates(servers: readonly Server[]): void {
   const byId = new Map<string, Server>();
   const byHost = new Map<string, Server>();
   for (const server of servers) {
-    const { line, id, said } = server;
+    const { line, id, entry } = server;
     const same = byId.get(id);
     if (same !== undefined) {
       throw new UsageError(
@@ -227,11 +237,11 @@ function refuseDuplicates(servers: readonly Server[]): void {
       );
     }
     byId.set(id, server);
-    for (const { name } of said.hosts) {
+    for (const { name } of entry.hosts) {
       const earlier = byHost.get(normalizeHostName(name));
       if (earlier !== undefined) {
         throw new UsageError(
-          isDeepStrictEqual(earlier.said.electionPorts, said.electionPorts)
+          isDeepStrictEqual(earlier.entry.electionPorts, entry.electionPorts)
             ? `line ${line}: ${quote(name)} is already on line ${earlier.line}; remove one of them`
             : `line ${line}: ${quote(name)} is already on line ${earlier.line}: several servers on one address cannot be told apart; the probe needs an address for each`,
         );
@@ -250,19 +260,19 @@ const USUAL_SYNC_LIMIT = 5;
  * A leader pings its learners each half tick, and who hears nothing for `syncLimit` ticks gives up. `null`
  * for a dynamic file, which holds neither, and where the server would refuse the figures.
  */
-function heartbeatIn(
+function parseHeartbeat(
   properties: readonly Property[],
 ): Pick<Heartbeat, 'everyMs' | 'bearsMs'> | null {
-  const tick = lastValue(properties, 'tickTime');
-  const limit = lastValue(properties, 'syncLimit');
+  const tick = getProperty(properties, 'tickTime');
+  const limit = getProperty(properties, 'syncLimit');
   if (tick === null && limit === null) return null;
-  const tickMs = tick === null ? DEFAULT_TICK_MS : figureOf(tick);
-  const ticks = limit === null ? USUAL_SYNC_LIMIT : figureOf(limit);
+  const tickMs = tick === null ? DEFAULT_TICK_MS : parsePositiveInteger(tick);
+  const ticks = limit === null ? USUAL_SYNC_LIMIT : parsePositiveInteger(limit);
   return tickMs === null || ticks === null
     ? null
     : { everyMs: Math.max(1, Math.floor(tickMs / 2)), bearsMs: ticks * tickMs };
 }
 
-function figureOf(value: string): number | null {
+function parsePositiveInteger(value: string): number | null {
   return /^[1-9]\d{0,6}$/.test(value) ? Number(value) : null;
 }

@@ -1,12 +1,12 @@
 import { createServer } from 'node:http';
 import type { TestContext } from 'node:test';
-import { field, listField, textField } from '../../../src/collectors/json-fields.ts';
+import { getField, getList, getString } from '../../../src/collectors/json-fields.ts';
 
 /** What ends a server with its test. */
-export type Closing = Pick<TestContext, 'after'>;
+export type TestCleanup = Pick<TestContext, 'after'>;
 
 /** A proxy's configuration, by the question that gives it. */
-export interface StandIn {
+export interface FakeAdminResponses {
   readonly serverInfo: unknown;
   readonly clusters: unknown;
   readonly listeners: unknown;
@@ -17,10 +17,13 @@ export interface StandIn {
  * An admin that answers as Envoy 1.40 does: `name_regex` must match a whole name, `filter` a part of
  * one, and a list of nothing is left out. Resolves to its port.
  */
-export async function envoyStandIn(t: Closing, answers: StandIn): Promise<number> {
+export async function startFakeAdmin(
+  t: TestCleanup,
+  responses: FakeAdminResponses,
+): Promise<number> {
   const server = createServer((request, response) => {
     const url = new URL(request.url ?? '/', 'http://127.0.0.1');
-    response.end(JSON.stringify(answerTo(url, answers) ?? {}));
+    response.end(JSON.stringify(buildResponse(url, responses) ?? {}));
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.after(() => server.close());
@@ -28,21 +31,24 @@ export async function envoyStandIn(t: Closing, answers: StandIn): Promise<number
   return typeof address === 'object' && address !== null ? address.port : 0;
 }
 
-export function answerTo({ pathname, searchParams }: URL, answers: StandIn): unknown {
-  if (pathname === '/server_info') return answers.serverInfo;
+export function buildResponse(
+  { pathname, searchParams }: URL,
+  responses: FakeAdminResponses,
+): unknown {
+  if (pathname === '/server_info') return responses.serverInfo;
   if (pathname === '/clusters') {
     const filter = new RegExp(searchParams.get('filter') ?? '');
-    const left = listField(answers.statuses, 'cluster_statuses').filter((status) =>
-      filter.test(textField(status, 'name') ?? ''),
+    const left = getList(responses.statuses, 'cluster_statuses').filter((status) =>
+      filter.test(getString(status, 'name') ?? ''),
     );
     return left.length === 0 ? {} : { cluster_statuses: left };
   }
   const whole = new RegExp(`^(?:${searchParams.get('name_regex') ?? '.*'})$`);
   const dump =
-    searchParams.get('resource') === 'dynamic_listeners' ? answers.listeners : answers.clusters;
-  if (!Array.isArray(field(dump, 'configs'))) return dump;
-  const left = listField(dump, 'configs').filter((config) =>
-    whole.test(textField(field(config, 'cluster') ?? config, 'name') ?? ''),
+    searchParams.get('resource') === 'dynamic_listeners' ? responses.listeners : responses.clusters;
+  if (!Array.isArray(getField(dump, 'configs'))) return dump;
+  const left = getList(dump, 'configs').filter((config) =>
+    whole.test(getString(getField(config, 'cluster') ?? config, 'name') ?? ''),
   );
   return left.length === 0 ? {} : { configs: left };
 }
