@@ -62,7 +62,11 @@ function countLinkedVoters(input: RuleInput, peers: readonly Peer[], spec: PortS
     };
   }
   const known = new Set(linked.map(({ address }) => address));
-  const behind = countHiddenVoters(input, known, Math.ceil(hidden / (getLinksPerPair(spec)?.usual ?? 1)));
+  const behind = countHiddenVoters(
+    input,
+    known,
+    Math.ceil(hidden / (getLinksPerPair(spec)?.usual ?? 1)),
+  );
   const missing = named.missing.filter((member) => !behind.linked.has(member));
   return { ...limitToEnsembleSize(ensemble, named, behind.voters, 0), unknownAddresses, missing };
 }

@@ -11,7 +11,11 @@ import {
 } from '../../src/quorum/reachability.ts';
 import { leaderReport } from '../http/sample-report.ts';
 
-const ANSWERED: PeerResponse = { kind: 'answered', rttMs: 2, report: toMemberReport(leaderReport()) };
+const ANSWERED: PeerResponse = {
+  kind: 'answered',
+  rttMs: 2,
+  report: toMemberReport(leaderReport()),
+};
 const TIMEOUT: PeerResponse = { kind: 'timeout', reason: 'no answer' };
 const fault = (
   kind: 'refused' | 'reset' | 'http-error' | 'invalid' | 'not-asked',

@@ -10,7 +10,7 @@ import { readMembersFile, watchMembersFile } from '../../collectors/zookeeper/me
 import { resolveFilePorts } from '../../collectors/zookeeper/parse-members-file.ts';
 import type { ServeCommand, Settings } from '../../config/settings.ts';
 import type { ScanError } from '../../model/agent-view.ts';
-import type { QueryResults, QueryableMember } from '../../model/evidence.ts';
+import type { QueryableMember, QueryResults } from '../../model/evidence.ts';
 import { getErrorMessage } from '../../model/format.ts';
 import { getClientPort, listPeerPorts } from '../../model/profile.ts';
 import type { NodeLoad } from '../../model/report.ts';
