@@ -5,8 +5,8 @@ type Step = () => unknown;
 const steps: Step[] = [];
 
 /**
- * Remembers what must be undone when the tests of this file have ended, the newest first. `after` itself, where
- * it is called while a hook runs, would undo it at that hook's end.
+ * Registers a cleanup step for the end of the test file. Steps run in reverse order. `after` cannot
+ * be used directly, because a call inside a hook would run at the end of that hook.
  */
 export function afterwards(step: Step): void {
   steps.push(step);
@@ -21,5 +21,5 @@ after(async () => {
       failures.push(error);
     }
   }
-  if (failures.length > 0) throw new AggregateError(failures, 'not all was undone');
+  if (failures.length > 0) throw new AggregateError(failures, 'some cleanup steps failed');
 });

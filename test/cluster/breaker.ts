@@ -4,29 +4,28 @@ import { IMAGES } from './images.ts';
 import { kubectlIn } from './kubernetes.ts';
 import { makeNamespace } from './namespace.ts';
 
-/**
- * Breaks things from the node, as a fault does: a privileged pod of each node, in a namespace of its own,
- * whose shell enters the node's namespaces.
- */
+/** Injects faults through a privileged DaemonSet whose pods enter their node's namespaces. */
 export interface Breaker {
-  /** Ends the first process of a container with SIGKILL, which nothing inside the container could. */
+  /** Sends SIGKILL to a container's PID 1, which is not possible from inside the container. */
   kill(namespace: string, pod: string, container: string): Promise<void>;
-  /** Stops the first process of a container, or lets it go on. */
+  /** Pauses or resumes a container's PID 1. */
   signal(namespace: string, pod: string, container: string, name: 'STOP' | 'CONT'): Promise<void>;
   /**
-   * Drops a pod's traffic with every other pod, and leaves that with the kubelet; `exceptDns`: it also gets answers
-   * from the cluster's DNS.
-   * @returns what lets it through again.
+   * Partitions a pod from all other pods. The kubelet can still reach it, and with `exceptDns` it
+   * can still reach DNS. Returns a function that heals the partition.
    */
   cut(namespace: string, pod: string, exceptDns?: 'exceptDns'): Promise<() => Promise<void>>;
   /**
-   * Drops what one pod sends to another, and nothing of the other direction.
-   * @returns what lets it through again.
+   * Drops the packets from one pod to another, in that direction only. Returns a function that
+   * undoes it.
    */
   lose(namespace: string, from: string, to: string): Promise<() => Promise<void>>;
 }
 
-/** Starts the pods that break; they and all that they dropped go away after the tests of this file. */
+/**
+ * Starts the DaemonSet. The DaemonSet and its iptables rules are removed at the end of the test
+ * file.
+ */
 export async function startBreaker(): Promise<Breaker> {
   const namespace = await makeNamespace('breaker', 'privileged');
   await kubectlIn(namespace, ['apply', '--filename=-'], JSON.stringify(MANIFEST));

@@ -1,7 +1,7 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 
-/** Where what took long is kept: built programs, packages, images, definitions of custom resources. */
+/** The cache for programs, packages and images. */
 export const cacheFolder =
   process.env['QUORUM_CLUSTER_CACHE'] ??
   join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'quorum-probe-cluster');

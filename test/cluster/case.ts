@@ -1,19 +1,19 @@
 import { appendFileSync } from 'node:fs';
 import { test } from 'node:test';
 
-/** A line of the table at the end: a case, how long it took, and what it showed. */
+/** One row of the results table. */
 export interface CaseResult {
   readonly title: string;
   readonly seconds: number;
   readonly showed: string;
 }
 
-/** `quick`: also of the choice that CI runs. */
+/** CI runs only the `quick` cases. */
 type Kind = 'quick' | 'whole';
 
 const QUICK_ONLY = process.env['QUORUM_CLUSTER_QUICK'] === '1';
 
-/** Declares a case. What its function gives, a short text of what it measured, goes into the table. */
+/** Declares a test. The function returns a summary of its measurements for the results table. */
 export function clusterCase(kind: Kind, title: string, play: () => Promise<string>): void {
   if (QUICK_ONLY && kind !== 'quick') return;
   test(title, async () => {
@@ -27,7 +27,6 @@ export function clusterCase(kind: Kind, title: string, play: () => Promise<strin
   });
 }
 
-/** Seconds as the table shows them. */
 export function seconds(value: number): string {
   return `${value.toFixed(1)} s`;
 }

@@ -12,19 +12,19 @@ export interface Ensemble {
   readonly pods: readonly string[];
 }
 
-/** What a pod's probe answers to a path, through the API server. */
+/** Sends a GET request to a pod's probe through the API server proxy. */
 export function askProbe({ namespace, api }: Ensemble, pod: string, path: string) {
   return api.get(`/api/v1/namespaces/${namespace}/pods/${pod}:${PROBE_PORT}/proxy${path}`);
 }
 
-/** What a pod's probe reports; throws where it does not answer. */
+/** Fetches a probe's report. Throws if the probe does not respond. */
 export async function reportOf(ensemble: Ensemble, pod: string): Promise<Report> {
   const { status, body } = await askProbe(ensemble, pod, '/api/v1/report');
   if (status !== 200) throw new Error(`${pod} answers ${status}: ${body.slice(0, 200)}`);
   return JSON.parse(body);
 }
 
-/** As much of a pod as the cases read. */
+/** The fields of a pod that the tests read. */
 export interface Pod {
   readonly metadata: {
     readonly name: string;
@@ -57,21 +57,20 @@ export async function podOf(namespace: string, pod: string): Promise<Pod> {
   return JSON.parse(await kubectlIn(namespace, ['get', 'pod', pod, '--output=json']));
 }
 
-/** The containers that go on running, ordinary ones and native sidecars. */
+/**
+ * Returns the statuses of the containers and of the init containers, which include native sidecars.
+ */
 export function containersOf({ status }: Pod): readonly ContainerStatus[] {
   return [...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? [])];
 }
 
-/** Whether the pod is ready, and is not about to go. */
+/** Returns true if the pod is ready and not terminating. */
 export function isReady({ metadata, status }: Pod): boolean {
   const ready = status.conditions?.find(({ type }) => type === 'Ready');
   return ready?.status === 'True' && metadata.deletionTimestamp === undefined;
 }
 
-/**
- * Waits until every pod is ready and every probe says that all is well, with one leader among them.
- * @returns the leader's pod and the others.
- */
+/** Waits until every pod is ready, every probe is healthy and there is exactly one leader. */
 export async function healthy(
   ensemble: Ensemble,
   withinMs: number,

@@ -9,7 +9,7 @@ import { startWriter } from './writer.ts';
 
 const PATIENCE_MS = 150_000;
 const SHOWN_MS = 30_000;
-/** An election, and what a client needs to find the new leader. */
+/** The time for an election and for a client to reconnect. */
 export const ELECTION_MS = 15_000;
 
 interface Held {
@@ -20,7 +20,9 @@ interface Held {
   readonly client?: Readonly<Record<string, string>>;
 }
 
-/** Deletes a pod while another member is cut off: its stop must wait until that is back. */
+/**
+ * Deletes a pod while another member is partitioned, and checks that the stop waits for the repair.
+ */
 export async function stopWaitsForRepair(given: Held): Promise<string> {
   const { ensemble, breaker, timeline, client } = given;
   const { namespace } = ensemble;

@@ -1,6 +1,6 @@
-/** The images that the cases run, as a cluster pulls them. The node's provider lays them out itself. */
+/** The images that the tests run. The node provider assembles them locally under these names. */
 export const IMAGES = {
-  /** The project's own, which must be on the nodes already, or where they can pull it. */
+  /** The probe's image, which must already be on the nodes or in a registry that they can reach. */
   probe: process.env['QUORUM_CLUSTER_IMAGE'] ?? 'docker.io/library/quorum-probe:0.1.0',
   zookeeper: 'docker.io/library/zookeeper:3.9',
   etcd: 'quay.io/coreos/etcd:v3.4.23',

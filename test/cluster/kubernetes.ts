@@ -5,34 +5,36 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { run } from '../support/programs.ts';
 import { afterwards } from './afterwards.ts';
 
-/** Runs kubectl as the kubeconfig's user to its end and gives its standard output; throws with its complaint. */
+/** Runs kubectl and returns its standard output. Throws with its standard error if it fails. */
 export function kubectl(args: readonly string[], input = ''): Promise<string> {
   return run('kubectl', args, input);
 }
 
-/** The same for a command of one namespace. */
+/** Runs kubectl in a namespace. */
 export function kubectlIn(namespace: string, args: readonly string[], input = ''): Promise<string> {
   return kubectl(['--namespace', namespace, ...args], input);
 }
 
-/** An answer of the API server, or of a pod behind it. */
+/** A response from the API server or from a pod behind its proxy. */
 export interface Answer {
   readonly status: number;
   readonly body: string;
 }
 
-/** The API server, spoken to through `kubectl proxy`, which knows how the kubeconfig's user proves itself. */
+/** A client for the API server. It uses `kubectl proxy`, which handles authentication. */
 export interface Api {
   get(path: string): Promise<Answer>;
   post(path: string, body: unknown): Promise<Answer>;
-  /** Calls back with each event of a watch until it is stopped; a watch that ends is begun anew. */
+  /**
+   * Calls the listener for each watch event, and reconnects until the returned function is called.
+   */
   watch(path: string, listener: (event: unknown) => void): () => void;
 }
 
 const PATIENCE_MS = 5000;
 const WATCH_PAUSE_MS = 200;
 
-/** Starts the proxy; it ends with the tests of the file that asked for it. */
+/** Starts `kubectl proxy` for the duration of the test file. */
 export async function startApi(): Promise<Api> {
   const proxy = spawn('kubectl', ['proxy', '--port=0'], { stdio: ['ignore', 'pipe', 'ignore'] });
   const ending = new AbortController();
@@ -78,7 +80,7 @@ async function follow(
       const { body } = await fetch(url, { signal });
       if (body !== null) await eachLine(body, (line) => listener(JSON.parse(line)));
     } catch {
-      // The API server ends a watch now and then, and the caller its own.
+      // The API server closes watches periodically, and stopping a watch also throws.
       await sleep(WATCH_PAUSE_MS);
     }
   }

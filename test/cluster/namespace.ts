@@ -4,13 +4,13 @@ import { kubectl } from './kubernetes.ts';
 /** The level of Pod Security that a namespace enforces. */
 type Level = 'restricted' | 'privileged';
 
-/** Every namespace of the tests bears this label, so that what an aborted run left can be found. */
+/** Every test namespace has this label, so that the leftovers of an aborted run can be found. */
 export const OURS = 'quorum-probe-test';
 
-/** Whether the cluster goes away after the cases: nobody needs to wait until a namespace is gone. */
+/** If the cluster is removed after the run, there is no need to wait for namespace deletion. */
 const DISPOSABLE = process.env['QUORUM_CLUSTER_DISPOSABLE'] === '1';
 
-/** Makes a namespace that goes away, with all that is in it, after the tests of this file. */
+/** Creates a namespace that is deleted at the end of the test file. */
 export async function makeNamespace(purpose: string, level: Level = 'restricted'): Promise<string> {
   const name = `${OURS}-${purpose}-${process.pid}`;
   const security = 'pod-security.kubernetes.io';
@@ -28,7 +28,7 @@ export async function makeNamespace(purpose: string, level: Level = 'restricted'
   return name;
 }
 
-/** Begins to remove a namespace that no case needs any more, which frees the node for the next. */
+/** Starts deleting a namespace early, to free the node's resources for the next test. */
 export async function dropNamespace(name: string): Promise<void> {
   await kubectl(['delete', 'namespace', name, '--wait=false']);
 }

@@ -13,29 +13,29 @@ const example = join(deploy, 'examples/zookeeper');
 export type Operation = Readonly<Record<string, unknown>>;
 
 export interface Overlay {
-  /** Which of the ZooKeeper examples; the plain one unless given. Without `components`. */
+  /** The example to render; the default is `zookeeper`. It is ignored if `components` is set. */
   readonly example?: 'zookeeper' | 'zookeeper-istio';
-  /** Components of `deploy/` in place of the example's own two, `observe` and `gate`. */
+  /** Components from `deploy/` that replace the example's `observe` and `gate`. */
   readonly components?: readonly string[];
-  /** Patches of the StatefulSet, after the one that lets all members run on one node. */
+  /** Patches for the StatefulSet. They are applied after its anti-affinity has been removed. */
   readonly statefulSet?: readonly Operation[];
-  /** Variables of the probe's container, in place of its own or beside them. */
+  /** Environment variables to set on the probe's container. */
   readonly probe?: Readonly<Record<string, string>>;
-  /** Fields of the pods' specification, merged into it. */
+  /** Fields to merge into the pod spec. */
   readonly pod?: object;
   /** Patches of the headless service. */
   readonly headless?: readonly Operation[];
-  /** Changes the text of `zoo.cfg`; only where `components` are named. */
+  /** Edits `zoo.cfg`. It takes effect only if `components` is set. */
   readonly zooCfg?: (text: string) => string;
 }
 
-/** What a server asks of a processor, which two cores have for three ensembles at once. */
+/** The server's CPU request, which lets three ensembles fit on two cores. */
 const CPU = '50m';
 
-/** Nothing but this stands between the example and a cluster of one node. */
+/** Removes the anti-affinity, so that all members can run on a single node. */
 const ONE_NODE: Operation = { op: 'remove', path: '/spec/template/spec/affinity' };
 
-/** The ZooKeeper example as a user's overlay makes it. */
+/** Renders the ZooKeeper example through a kustomize overlay. */
 export function renderExample(overlay: Overlay = {}): Promise<string> {
   return withFolder((folder) => {
     const { components, example: named = 'zookeeper' } = overlay;
@@ -60,7 +60,7 @@ export function renderExample(overlay: Overlay = {}): Promise<string> {
   });
 }
 
-/** A StatefulSet of one's own with components of `deploy/`. */
+/** Renders a StatefulSet with components from `deploy/`. */
 export function renderWith(statefulSet: unknown, ...names: readonly string[]): Promise<string> {
   return withFolder((folder) => {
     writeFileSync(join(folder, 'statefulset.yaml'), stringify(statefulSet));
@@ -92,7 +92,7 @@ function withVariables(variables: Readonly<Record<string, string>>): object {
 
 const kustomization = z.looseObject({ resources: z.array(z.string()) });
 
-/** The example's files with other components, since a kustomization cannot take one away. */
+/** Copies the example with different components, because an overlay cannot remove a component. */
 function exampleWith(
   folder: string,
   components: readonly string[],

@@ -5,7 +5,7 @@ import { delimiter, dirname, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { buildProgram } from '../support/built-program.ts';
 
-/** What a run of the plugin printed, line by line, and its exit code. */
+/** The output lines and the exit code of a plugin run. */
 export interface PluginRun {
   readonly lines: readonly string[];
   readonly code: number | null;
@@ -22,7 +22,7 @@ export function installPlugin(folder: string): NodeJS.ProcessEnv {
   return { ...process.env, PATH: path };
 }
 
-/** Runs `kubectl quorum` to its end, or until so many lines have come, and then as Ctrl-C ends it. */
+/** Runs `kubectl quorum`, and sends it SIGINT if it prints the maximum number of lines. */
 export async function runPlugin(
   env: NodeJS.ProcessEnv,
   words: readonly string[],

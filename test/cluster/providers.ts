@@ -2,22 +2,25 @@ import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { run, waitForExit } from '../support/programs.ts';
-import { isInstalled, toolPath } from '../support/tools.ts';
+import { isInstalled } from '../support/tools.ts';
 import { cacheFolder } from './cache.ts';
 import { IMAGES } from './images.ts';
 
-/** What some cases need beside a cluster: Istio, installed by its own chart, or Prometheus' image. */
+/** An add-on that some tests need in the cluster. */
 export type Extra = 'istio' | 'prometheus';
 
-/** A way to a cluster. The cases themselves know none of it: they use the kubeconfig alone. */
+/**
+ * Creates and removes a cluster. The tests do not depend on the provider; they only use the
+ * kubeconfig.
+ */
 export interface Provider {
-  /** What is missing before `up` is quick, as one line; `null` where nothing is. */
+  /** Describes the prerequisites that are missing, or returns `null` if there are none. */
   missing(extras: readonly Extra[]): string | null;
-  /** Builds and fetches what is missing, which may take half an hour. */
+  /** Builds and downloads the missing prerequisites. */
   prepare(extras: readonly Extra[]): Promise<void>;
   up(extras: readonly Extra[]): Promise<void>;
   down(): Promise<void>;
-  /** What stands before a command that is to use the cluster. */
+  /** The prefix for a command that needs to reach the cluster. */
   readonly within: readonly string[];
 }
 
@@ -35,20 +38,29 @@ export function providerOf(name: ProviderName): Provider {
   }
 }
 
-/** What a node runs, by its folder in the cache. */
+const RELEASE = process.env['QUORUM_CLUSTER_KUBERNETES'] ?? '1.34';
+
+/** The programs that the node and the simulation run, as paths in the cache. */
 const PROGRAMS = [
-  ...['kubectl', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kube-proxy'].map(
-    (name) => `kubernetes-${process.env['QUORUM_CLUSTER_KUBERNETES'] ?? '1.37'}/${name}`,
-  ),
-  ...['kubernetes-1.34/kubelet', 'bin/coredns', 'bin/pause'],
-  ...['kubernetes-1.34/statefulset-controller', 'kubernetes-1.37/statefulset-controller'],
+  `kubernetes-${RELEASE}/kube-apiserver`,
+  `kubernetes-${RELEASE}/kube-controller-manager`,
+  'kubernetes-1.34/kubectl',
+  'kubernetes-1.34/kubelet',
+  'kubernetes-1.34/kube-scheduler',
+  'kubernetes-1.34/kube-proxy',
+  'kubernetes-1.34/statefulset-controller',
+  'kubernetes-1.37/statefulset-controller',
+  'bin/coredns',
+  'bin/pause',
 ];
 const PROGRAMS_OF: Readonly<Record<Extra, readonly string[]>> = {
-  istio: ['pilot-discovery', 'pilot-agent', 'envoy'].map((name) => `istio-1.31.0/${name}`),
+  istio: ['pilot-discovery', 'pilot-agent', 'istioctl', 'envoy'].map(
+    (name) => `istio-1.31.0/${name}`,
+  ),
   prometheus: ['bin/prometheus'],
 };
 
-/** A node in namespaces of this machine. */
+/** Runs a single node in Linux namespaces on this machine. */
 function nodeProvider(): Provider {
   const script = (name: string): string => join(import.meta.dirname, 'node', name);
   return {
@@ -63,32 +75,38 @@ function nodeProvider(): Provider {
     prepare: (extras) => visibly(script('prepare'), ...extras),
     async up(extras) {
       await visibly(script('up'), ...(await archivesOf(script('images.ts'))));
+      await visibly(process.execPath, '--import', 'tsx', script('load-probe.ts'));
       if (!extras.includes('istio')) return;
       const archives = await archivesOf(script('istio/images.ts'));
-      await visibly(script('istio/install'), toolPath('helm'), ...archives);
+      await visibly(script('istio/install'), ...archives);
     },
     down: () => visibly(script('down')),
     within: [script('inside')],
   };
 }
 
-/** Makes the images of a script that are missing, and gives the archives of all. */
+/** Runs a script that assembles images, and returns the paths of their archives. */
 async function archivesOf(script: string): Promise<string[]> {
   const said = await run(process.execPath, ['--import', 'tsx', script, cacheFolder]);
   return said.split('\n').filter(Boolean);
 }
 
-/** A cluster of kind, for those who have a container engine. */
+function findMissingKindTool(): string | null {
+  if (!isInstalled('kind')) return 'kind is not installed';
+  return isInstalled('docker') || isInstalled('podman')
+    ? null
+    : 'neither docker nor podman is installed';
+}
+
+/** Runs a kind cluster, which needs a container engine. */
 function kindProvider(): Provider {
   const script = (name: string): string => join(import.meta.dirname, 'kind', name);
   return {
-    missing() {
-      if (!isInstalled('kind')) return 'kind is not installed';
-      return isInstalled('docker') || isInstalled('podman')
-        ? null
-        : 'neither docker nor podman is installed';
+    missing: findMissingKindTool,
+    prepare() {
+      const problem = findMissingKindTool();
+      return problem === null ? Promise.resolve() : Promise.reject(new Error(problem));
     },
-    prepare: () => Promise.reject(new Error('install kind, and docker or podman')),
     up: () => visibly(script('up'), IMAGES.probe),
     down: () => visibly(script('down')),
     within: [],

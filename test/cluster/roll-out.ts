@@ -4,18 +4,21 @@ import { kubectlIn } from './kubernetes.ts';
 import { mostOutAtOnce, type Timeline } from './timeline.ts';
 import { startWriter } from './writer.ts';
 
-/** Five members, each of which may wait for the one before, on a busy machine. */
+/** This timeout allows five members to start one after another on a busy machine. */
 const PATIENCE_MS = 600_000;
 
-/** What an ensemble went through while something was done to it. */
+/** The impact of an operation on an ensemble. */
 export interface Watched {
-  /** The longest time without a write, as the table shows it. */
+  /** The longest time without a write, formatted for the results table. */
   readonly gap: string;
-  /** How many servers were away at once. */
+  /** The highest number of servers that were down at the same time. */
   readonly away: number;
 }
 
-/** Lets a writing client watch what is done to an ensemble of ZooKeeper, until it is healthy again. */
+/**
+ * Runs an operation while a client writes, and measures its impact until the ensemble is healthy
+ * again.
+ */
 export async function watchedBy(
   ensemble: Ensemble,
   timeline: Timeline,

@@ -1,8 +1,8 @@
 /**
- * Runs the cases on a real Kubernetes and prints the table of what they showed. The test files whose
- * names contain one of the arguments run, or all of them. `--provider` names who brings the cluster: `node` (in
- * namespaces of this machine), `kind`, or `none`, for the cluster of the kubeconfig. `--quick` runs the few cases
- * that CI runs; `--if-built` ends well, with one line, where the programs would have to be built first.
+ * Runs the tests on a real Kubernetes and prints a table of their measurements. Positional
+ * arguments select test files by a part of their name. `--provider` is `node` (Linux namespaces on
+ * this machine), `kind`, or `none` (the kubeconfig's cluster). `--quick` runs only the cases that
+ * CI runs. `--if-built` skips the run if the programs are not in the cache.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -11,7 +11,6 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { fetchTools } from '../deploy/tools.ts';
 import { waitForExit } from '../support/programs.ts';
-import { cacheFolder } from './cache.ts';
 import type { CaseResult } from './case.ts';
 import { type Extra, PROVIDERS, type Provider, providerOf } from './providers.ts';
 
@@ -25,10 +24,10 @@ const { values: options, positionals: wanted } = parseArgs({
   },
 });
 
-/** The files of the cases that CI runs. */
+/** The files that contain the quick cases. */
 const QUICK = ['simulation.test.ts', 'gate.test.ts'];
 
-/** What the cases of some files need beside a cluster. */
+/** The add-ons that each test file needs. */
 const EXTRAS: ReadonlyMap<string, readonly Extra[]> = new Map([
   ['install.test.ts', ['prometheus']],
   ['mesh.test.ts', ['istio']],
@@ -43,21 +42,22 @@ async function main(): Promise<number> {
     return 2;
   }
   const provider = providerOf(name);
-  const files = chosen();
+  // Only the node provider compiles the controllers that the simulation runs.
+  const files = chosen().filter((file) => name === 'node' || file !== 'simulation.test.ts');
   const extras = [...new Set(files.flatMap((file) => EXTRAS.get(file) ?? []))];
   const missing = provider.missing(extras);
   if (missing !== null && options['if-built']) {
-    console.log(`the cases on a real Kubernetes are left out: ${missing}`);
+    console.log(`skipping the cluster tests: ${missing}`);
     return 0;
   }
-  if (missing !== null) console.log(`${missing}: this is built and fetched first`);
+  if (missing !== null) console.log(`preparing the cluster tests: ${missing}`);
   await provider.prepare(extras);
   return await withCluster(provider, extras, files);
 }
 
 let running: ChildProcess | null = null;
 let interrupted = false;
-// A Ctrl-C reaches the cases too: wait until they, and the provider, have cleaned up.
+// On Ctrl-C the runner keeps going until the tests and the provider have cleaned up.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   process.on(signal, () => {
     interrupted = true;
@@ -74,7 +74,7 @@ async function withCluster(
   const results = join(folder, 'results');
   const started = performance.now();
   try {
-    // The dry runs render with them, where there may be no network.
+    // The tools are downloaded first, because the node has no access to a registry.
     fetchTools();
     await provider.up(extras);
     const failed: string[] = [];
@@ -89,7 +89,7 @@ async function withCluster(
   }
 }
 
-/** The test files to run, in the order of what matters most. */
+/** Returns the test files to run, the most important ones first. */
 function chosen(): readonly string[] {
   if (options.quick) return QUICK;
   const others = readdirSync(import.meta.dirname).filter(
@@ -117,7 +117,6 @@ async function passes({ within }: Provider, file: string, results: string): Prom
         QUORUM_CLUSTER_RESULTS: results,
         QUORUM_CLUSTER_DISPOSABLE: options.provider === 'none' ? '0' : '1',
         QUORUM_CLUSTER_QUICK: options.quick ? '1' : '0',
-        QUORUM_CLUSTER_CRDS: join(cacheFolder, 'crds'),
       },
     });
     if ((await waitForExit(running)) === 0) return true;
@@ -125,7 +124,7 @@ async function passes({ within }: Provider, file: string, results: string): Prom
   return false;
 }
 
-/** A Markdown table, as README.md of this folder has it. */
+/** Formats the results as a Markdown table. */
 function tableOf(file: string): string {
   const results = (existsSync(file) ? readFileSync(file, 'utf8') : '')
     .split('\n')
@@ -134,7 +133,7 @@ function tableOf(file: string): string {
   const rows = results.map(
     ({ title, seconds, showed }) => `| ${title} | ${seconds.toFixed(0)} s | ${showed} |`,
   );
-  return ['| case | took | showed |', '| --- | --- | --- |', ...rows].join('\n');
+  return ['| Case | Duration | Result |', '| --- | --- | --- |', ...rows].join('\n');
 }
 
 process.exitCode = await main();

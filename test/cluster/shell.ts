@@ -8,15 +8,18 @@ import { toolPath } from '../support/tools.ts';
 import { afterwards } from './afterwards.ts';
 import { kubectl } from './kubernetes.ts';
 
-/** A user's shell: a folder of their own, the commands on the path, and a kubeconfig that names the namespace. */
+/**
+ * A user's shell, with its own working directory and a kubeconfig that selects the test's
+ * namespace.
+ */
 export interface Shell {
   readonly folder: string;
-  /** Runs a line to its end and gives what it printed; throws where it fails. */
+  /** Runs a command line and returns its output. Throws if the command fails. */
   runs(line: string): Promise<string>;
   starts(line: string): Program;
 }
 
-/** Makes one with `quorum-probe` as it is built here, `helm`, and a copy of the kubeconfig. */
+/** Opens a shell that has `helm` and this checkout's `quorum-probe` on its PATH. */
 export async function openShell(namespace: string): Promise<Shell> {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'quorum-probe-shell-')));
   afterwards(() => rmSync(folder, { recursive: true }));
@@ -37,9 +40,15 @@ export async function openShell(namespace: string): Promise<Shell> {
   const context = ['set-context', '--current', `--namespace=${namespace}`];
   await kubectl(['config', ...context, `--kubeconfig=${kubeconfig}`]);
   const bash = [
-    ...[`--chdir=${folder}`, `KUBECONFIG=${kubeconfig}`, `HOME=${folder}`],
-    ...[`HELM_PLUGINS=${join(deployFolder, 'helm')}`, `PATH=${folder}:${process.env['PATH']}`],
-    ...['bash', '-euo', 'pipefail', '-c'],
+    `--chdir=${folder}`,
+    `KUBECONFIG=${kubeconfig}`,
+    `HOME=${folder}`,
+    `HELM_PLUGINS=${join(deployFolder, 'helm')}`,
+    `PATH=${folder}:${process.env['PATH']}`,
+    'bash',
+    '-euo',
+    'pipefail',
+    '-c',
   ];
   return {
     folder,

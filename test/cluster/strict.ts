@@ -1,11 +1,9 @@
 import { spawn } from 'node:child_process';
-import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
 import { waitForExit } from '../support/programs.ts';
 import { afterwards } from './afterwards.ts';
 import { kubectl } from './kubernetes.ts';
 
-/** What the API server has to say about objects that it would not keep: refusals and warnings. */
+/** Runs a strict server-side dry run and returns the API server's errors and warnings. */
 export async function dryRun(namespace: string, manifests: readonly object[]): Promise<string> {
   const apply = ['apply', '--dry-run=server', '--validate=strict', '--filename=-'];
   const child = spawn('kubectl', ['--namespace', namespace, ...apply], {
@@ -15,7 +13,7 @@ export async function dryRun(namespace: string, manifests: readonly object[]): P
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
     said += text;
   });
-  // A rendered object may name the namespace that it is for, which does not exist here.
+  // A rendered object may name a namespace that does not exist in the test cluster.
   const here = manifests.map((one) => ({ ...one, metadata: { ...metadataOf(one), namespace } }));
   child.stdin.end(JSON.stringify({ apiVersion: 'v1', kind: 'List', items: here }));
   const code = await waitForExit(child);
@@ -28,18 +26,40 @@ function metadataOf(manifest: object): object {
     : {};
 }
 
-/** The custom resources of the two operators, unless the cluster has them, and until the end. */
+const CUSTOM_RESOURCES = [
+  { group: 'monitoring.coreos.com', version: 'v1', kind: 'PodMonitor' },
+  { group: 'monitoring.coreos.com', version: 'v1', kind: 'PrometheusRule' },
+  { group: 'networking.istio.io', version: 'v1alpha3', kind: 'EnvoyFilter' },
+  { group: 'security.istio.io', version: 'v1beta1', kind: 'PeerAuthentication' },
+];
+
+/**
+ * Creates minimal CRDs for the custom resources in `deploy/`, unless the cluster has the real ones. These CRDs accept
+ * any `spec`. The tests in `test/deploy` validate the specs against the upstream schemas.
+ */
 export async function makeDefinitions(): Promise<void> {
-  const folder = process.env['QUORUM_CLUSTER_CRDS'];
-  if (folder === undefined)
-    throw new Error('QUORUM_CLUSTER_CRDS must name the folder of the definitions');
-  for (const file of readdirSync(folder)) {
-    const path = join(folder, file);
-    const names = ['--output=name', '--ignore-not-found', `--filename=${path}`];
-    const existing = await kubectl(['get', ...names]).catch(() => '');
-    if (existing !== '') continue;
-    await kubectl(['create', `--filename=${path}`]);
-    afterwards(() => kubectl(['delete', '--wait=false', `--filename=${path}`]));
-    await kubectl(['wait', '--for=condition=Established', '--timeout=60s', `--filename=${path}`]);
+  const openAPIV3Schema = {
+    type: 'object',
+    properties: { spec: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
+  };
+  for (const { group, version, kind } of CUSTOM_RESOURCES) {
+    const plural = `${kind.toLowerCase()}s`;
+    const name = `${plural}.${group}`;
+    if ((await kubectl(['get', 'crd', name, '--output=name', '--ignore-not-found'])) !== '')
+      continue;
+    const definition = {
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      metadata: { name },
+      spec: {
+        group,
+        scope: 'Namespaced',
+        names: { kind, plural },
+        versions: [{ name: version, served: true, storage: true, schema: { openAPIV3Schema } }],
+      },
+    };
+    await kubectl(['create', '--filename=-'], JSON.stringify(definition));
+    afterwards(() => kubectl(['delete', 'crd', name]));
+    await kubectl(['wait', '--for=condition=Established', '--timeout=60s', `crd/${name}`]);
   }
 }

@@ -6,7 +6,7 @@ export interface System {
   /** The example's folder below `deploy/`. */
   readonly component: string;
   readonly objects: { readonly service: object; readonly statefulSet: object };
-  /** What makes one cluster of the servers that run, where they do not find each other themselves. */
+  /** Joins the running servers into a cluster, if they do not discover each other. */
   readonly form?: (namespace: string, pods: readonly string[]) => Promise<unknown>;
 }
 
@@ -30,7 +30,7 @@ export function etcd(image: string): System {
   };
 }
 
-/** Three masters of a Redis Cluster, made one by redis-cli as its documentation says. */
+/** Three Redis masters, which `redis-cli --cluster create` joins. */
 export function redisCluster(image: string): System {
   const name = 'redis';
   const command = ['redis-server', '--cluster-enabled', 'yes', '--dir', '/data', '--save', ''];
@@ -41,7 +41,9 @@ export function redisCluster(image: string): System {
     form: async (namespace, pods) => {
       const [first = ''] = pods;
       const addresses = await kubectlIn(namespace, [
-        ...['get', 'pods', `--selector=app=${name}`],
+        'get',
+        'pods',
+        `--selector=app=${name}`,
         '--output=jsonpath={range .items[*]}{.status.podIP}:6379{" "}{end}',
       ]);
       const create = ['redis-cli', '--cluster', 'create', ...addresses.trim().split(' ')];

@@ -3,8 +3,9 @@ import { afterwards } from './afterwards.ts';
 import { type Ensemble, isReady, type Pod, reportOf } from './ensemble.ts';
 
 /**
- * Who says of a pod that it is ready: its probe, the kubelet, or the client service's EndpointSlice; and `server`, by
- * which the server's container runs in a pod that is not about to go, whatever the quorum.
+ * The source of a readiness value: the probe, the kubelet or the client Service's EndpointSlice.
+ * `server` is true while the server's container runs and its pod is not terminating, regardless of
+ * the quorum.
  */
 export type Witness = 'probe' | 'kubelet' | 'endpoints' | 'server';
 
@@ -19,11 +20,11 @@ interface Change {
 export interface Timeline {
   /** Seconds on the timeline's own clock. */
   now(): number;
-  /** What a witness said of a pod since a time, as seconds after it. */
+  /** Returns the changes that a source reported for a pod, timed in seconds after `from`. */
   since(from: number, pod: string, witness: Witness): readonly { after: number; ready: boolean }[];
   /**
-   * Waits until a witness says of a pod what is wanted, at any time after `from`.
-   * @returns the seconds from `from` until then. @throws when it has not within `withinMs` from now.
+   * Waits until a source reports the given readiness after `from`, and returns the seconds since
+   * `from`. Throws if that does not happen within `withinMs`.
    */
   when(
     from: number,
@@ -35,7 +36,7 @@ export interface Timeline {
   stop(): void;
 }
 
-const POLL_MS = 150;
+const POLL_MS = 500;
 
 interface EndpointSlice {
   readonly endpoints?:
@@ -78,7 +79,7 @@ export function startTimeline(ensemble: Ensemble): Timeline {
   ];
   const poll = async (pod: string): Promise<void> => {
     while (!stopped) {
-      // A probe that does not answer says nothing.
+      // A failed request leaves the last known value in place.
       const report = await reportOf(ensemble, pod).catch(() => null);
       if (report !== null) note(pod, 'probe', report.ready);
       await sleep(POLL_MS);
@@ -113,7 +114,7 @@ export function startTimeline(ensemble: Ensemble): Timeline {
   };
 }
 
-/** Whether the first container that is not the probe's runs in a pod that stays. */
+/** Returns true if the server's container is running and the pod is not terminating. */
 function isServerRunning({ metadata, status }: Pod): boolean {
   const server = status.containerStatuses?.find(({ name }) => name !== 'quorum-probe');
   return server?.state.running !== undefined && metadata.deletionTimestamp === undefined;
@@ -124,7 +125,7 @@ function endpointsPath(namespace: string): string {
   return `/apis/discovery.k8s.io/v1/namespaces/${namespace}/endpointslices?watch=1&labelSelector=${ofService}`;
 }
 
-/** How many pods a witness called unready at one moment, at most, since a time. */
+/** Returns the highest number of pods that a source reported as unready at the same time. */
 export function mostOutAtOnce(
   timeline: Timeline,
   from: number,

@@ -99,7 +99,7 @@ function buildBase(root: string): string {
 }
 
 /** Stands in for the distroless image: Node.js where that has it, its libraries, and nothing else. */
-function buildRuntimeBase(root: string): string {
+export function buildRuntimeBase(root: string): string {
   install(fetchNode(), root, 'nodejs/bin/node');
   installNameService(root);
   for (const mountPoint of ['proc', 'sys', 'dev', 'tmp', 'home/nonroot']) {

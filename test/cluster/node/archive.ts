@@ -4,7 +4,7 @@ import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { run } from '../../support/programs.ts';
 
-/** How an image's process is started, in the words of the OCI image configuration. */
+/** How an image's process is started, with the field names of the OCI image configuration. */
 export interface ImageConfig {
   readonly Entrypoint: readonly string[];
   readonly Cmd?: readonly string[];
@@ -13,7 +13,7 @@ export interface ImageConfig {
   readonly WorkingDir?: string;
 }
 
-/** The architecture's name in image configurations, by Node's own. */
+/** Maps Node.js architecture names to OCI architecture names. */
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64' };
 
 /** Packs a root file system as an image of one layer, in the form that `docker save` writes. */

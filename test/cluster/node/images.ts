@@ -1,6 +1,6 @@
 /**
- * The images of the node, laid out from programs of this machine under the names that a cluster with a
- * registry would pull: `images.ts CACHE` makes those that are missing and prints every archive's path.
+ * Usage: images.ts CACHE. Assembles the node's images from programs on this machine, under the names that a cluster
+ * would pull from a registry, and prints the path of each archive. Archives that exist are reused.
  */
 import { existsSync } from 'node:fs';
 import { chmod, chown, cp, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises';
@@ -10,33 +10,53 @@ import { fetchPinnedJars } from '../../lab/jars.ts';
 import { run } from '../../support/programs.ts';
 import { IMAGES } from '../images.ts';
 import { archive, type ImageConfig } from './archive.ts';
-import { makeProbeImage } from './probe-image.ts';
 
 interface Recipe {
-  /** The archive's name in the cache; a new content needs a new name. */
+  /** The archive's name in the cache; change it whenever the content changes. */
   readonly file: string;
   readonly name: string;
-  /** A program of the cache without which the image is left out: no case that was chosen needs it. */
+  /** An optional program in the cache. If the program is missing, the image is skipped. */
   readonly needs?: string;
-  /** Fills an empty root file system and says how its process is started. */
+  /** Fills an empty root file system and returns the image configuration. */
   readonly fill: (root: string, cache: string) => Promise<ImageConfig>;
 }
 
 const ZOOKEEPER = '3.9.5';
 const JAVA = '/usr/lib/jvm/java-17-openjdk-amd64';
-/** What the images' scripts, and the cases that break things on the node, need of a system. */
-const SHELL = ['bash', 'sh', 'env', 'cat', 'sed', 'grep', 'dirname', 'kill', 'nsenter', 'sleep'];
+/** The programs that the image's scripts and the fault injector run. */
+const SHELL = [
+  'bash',
+  'sh',
+  'env',
+  'cat',
+  'sed',
+  'grep',
+  'dirname',
+  'kill',
+  'nsenter',
+  'sleep',
+  'tail',
+  'head',
+  'ls',
+  'mv',
+  'rm',
+  'mkdir',
+  'chmod',
+  'hostname',
+];
 const ZOOKEEPER_USER = 1000;
 
 const RECIPES: readonly Recipe[] = [
   { file: 'pause-1.tar', name: 'registry.k8s.io/pause:3.10', fill: pause },
-  { file: 'coredns-1.tar', name: 'registry.k8s.io/coredns/coredns:v1.13.1', fill: coredns },
-  { file: `zookeeper-${ZOOKEEPER}-1.tar`, name: IMAGES.zookeeper, fill: zookeeper },
+  { file: 'coredns-2.tar', name: 'localhost/coredns:test', fill: coredns },
+  { file: `zookeeper-${ZOOKEEPER}-2.tar`, name: IMAGES.zookeeper, fill: zookeeper },
   { file: 'etcd-1.tar', name: IMAGES.etcd, fill: programs(['etcd', 'etcdctl']) },
   { file: 'redis-1.tar', name: IMAGES.redis, fill: programs(['redis-server', 'redis-cli']) },
   {
-    ...{ file: 'prometheus-2.tar', name: IMAGES.prometheus },
-    ...{ needs: 'bin/prometheus', fill: prometheus },
+    file: 'prometheus-2.tar',
+    name: IMAGES.prometheus,
+    needs: 'bin/prometheus',
+    fill: prometheus,
   },
 ];
 
@@ -46,7 +66,7 @@ async function pause(root: string, cache: string): Promise<ImageConfig> {
 }
 
 async function coredns(root: string, cache: string): Promise<ImageConfig> {
-  await cp(join(cache, 'bin/coredns'), join(root, 'coredns'));
+  await cp(join(cache, 'bin/coredns'), join(root, 'coredns'), { dereference: true });
   return { Entrypoint: ['/coredns'], WorkingDir: '/' };
 }
 
@@ -55,7 +75,7 @@ async function prometheus(root: string, cache: string): Promise<ImageConfig> {
   return { Entrypoint: ['/prometheus'], User: '65534:65534' };
 }
 
-/** Programs of Debian's packages, with their libraries. */
+/** Returns a recipe step that installs Debian's programs with their libraries. */
 function programs(names: readonly string[]) {
   return async (root: string): Promise<ImageConfig> => {
     await skeleton(root);
@@ -64,7 +84,7 @@ function programs(names: readonly string[]) {
   };
 }
 
-/** ZooKeeper's jars and Debian's Java, laid out as ZooKeeper's official image is. */
+/** Installs ZooKeeper's jars and Debian's Java in the layout of the official image. */
 async function zookeeper(root: string): Promise<ImageConfig> {
   await skeleton(root);
   for (const program of SHELL) await installProgram(root, program);
@@ -146,4 +166,3 @@ for (const recipe of RECIPES) {
   const { needs } = recipe;
   if (needs === undefined || existsSync(join(cache, needs))) console.log(await make(recipe, cache));
 }
-console.log(await makeProbeImage(join(cache, 'images')));

@@ -1,4 +1,4 @@
-/** Lays out Istio's two images under the names that its chart asks for, and prints the archives' paths: `images.ts CACHE`. */
+/** Usage: images.ts CACHE. Assembles Istio's two images and prints the path of each archive. */
 import {
   chmodSync,
   cpSync,
@@ -71,7 +71,7 @@ await make('proxyv2', (root) => {
   };
 });
 
-/** The init container redirects the pod's connections with it. */
+/** Istio's init container uses iptables to redirect the pod's connections. */
 function installIptables(root: string): void {
   for (const kind of ['nft', 'legacy']) {
     const program = `xtables-${kind}-multi`;

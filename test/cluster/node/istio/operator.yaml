@@ -1,0 +1,23 @@
+# Istio's settings for a node with two cores.
+apiVersion: install.istio.io/v1alpha1
+kind: IstioOperator
+spec:
+  profile: minimal
+  hub: docker.io/istio
+  tag: 1.31.0
+  values:
+    global:
+      proxy:
+        resources:
+          requests: { cpu: 10m, memory: 64Mi }
+    # The node runs upstream Envoy, which lacks Istio's telemetry and ALPN filters.
+    # Connections between members need neither of them.
+    telemetry:
+      enabled: false
+    pilot:
+      autoscaleEnabled: false
+      resources:
+        requests: { cpu: 50m, memory: 128Mi }
+      env:
+        PILOT_ENABLE_METADATA_EXCHANGE: "false"
+        PILOT_ENABLE_ALPN_FILTER: "false"

@@ -1,0 +1,62 @@
+/**
+ * Builds the probe from this checkout and imports it into the running node, under the name in QUORUM_CLUSTER_IMAGE.
+ * The image has the Dockerfile's layout, entry point and user. It is assembled directly, because a Dockerfile build
+ * takes minutes and `npm run test:image` already covers it.
+ */
+import { existsSync, readFileSync } from 'node:fs';
+import { cp, mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import * as z from 'zod';
+import { buildRuntimeBase } from '../../image/bases.ts';
+import { run } from '../../support/programs.ts';
+import { cacheFolder } from '../cache.ts';
+import { IMAGES } from '../images.ts';
+import { archive } from './archive.ts';
+
+const repository = join(import.meta.dirname, '../../..');
+
+const lockFileSchema = z.object({
+  packages: z.record(z.string(), z.object({ dev: z.boolean().optional() })),
+});
+
+function listRuntimePackages(): string[] {
+  const text = readFileSync(join(repository, 'package-lock.json'), 'utf8');
+  return Object.entries(lockFileSchema.parse(JSON.parse(text)).packages)
+    .filter(([path, { dev }]) => path !== '' && dev !== true && existsSync(join(repository, path)))
+    .map(([path]) => path);
+}
+
+function readInstruction(name: string): string {
+  const dockerfile = readFileSync(join(repository, 'Dockerfile'), 'utf8');
+  const value = new RegExp(`^${name} (.+)$`, 'm').exec(dockerfile)?.[1];
+  if (value === undefined) throw new Error(`the Dockerfile has no ${name} instruction`);
+  return value;
+}
+
+async function installProbe(app: string): Promise<void> {
+  for (const path of ['package.json', 'deploy/RUNBOOK.md', ...listRuntimePackages()]) {
+    await cp(join(repository, path), join(app, path), { recursive: true });
+  }
+  const build = join(repository, 'deploy/build.ts');
+  await run(process.execPath, ['--import', 'tsx', build, join(app, 'dist')]);
+}
+
+const folder = await mkdtemp(join(cacheFolder, 'probe-'));
+try {
+  const root = join(folder, 'root');
+  const file = join(folder, 'probe.tar');
+  await mkdir(root);
+  buildRuntimeBase(root);
+  await installProbe(join(root, 'app'));
+  const config = {
+    Entrypoint: z.array(z.string()).parse(JSON.parse(readInstruction('ENTRYPOINT'))),
+    Env: readInstruction('ENV').split(' '),
+    User: readInstruction('USER'),
+    WorkingDir: '/app',
+  };
+  await archive(root, IMAGES.probe, config, file);
+  await run(join(import.meta.dirname, 'inside'), ['ctr', '-n', 'k8s.io', 'images', 'import', file]);
+  console.log(`imported ${IMAGES.probe}`);
+} finally {
+  await rm(folder, { recursive: true });
+}
