@@ -1,12 +1,12 @@
 import { Resolver, lookup as systemLookup } from 'node:dns/promises';
 import { getErrorMessage } from '../model/format.ts';
 import {
-  absoluteName,
+  type DnsAnswer,
+  type DnsAnswers,
   isOwnName,
-  type NameAnswer,
-  type Names,
   type PodIdentity,
-  siblingName,
+  toAbsoluteName,
+  toSiblingPodName,
 } from '../model/names.ts';
 import type { Address } from '../model/socket.ts';
 
@@ -18,25 +18,30 @@ const URGENT_MS = 1_000;
 
 export type Lookup = (name: string) => Promise<readonly Address[]>;
 
-export interface NamesEdges {
+export interface DnsPollerDependencies {
   /** Resolves one name to its addresses; fails with code ENOTFOUND where it has none. */
   readonly lookup: Lookup;
   /** Whether DNS itself says that there is no such name; asked of names without an address, while waiting. */
-  readonly isDenied: (name: string) => Promise<boolean>;
+  readonly isPodMissing: (name: string) => Promise<boolean>;
   /** Milliseconds of a clock that never steps back. */
   readonly clock: () => number;
   /** Is told of lookups that failed for another reason than the name being unpublished. */
   readonly onFailure: (name: string, reason: string) => void;
 }
 
-export type NamesWatch = ReturnType<typeof watchNames>;
+export type DnsPoller = ReturnType<typeof createDnsPoller>;
 
-export function watchNames({ lookup, isDenied, clock, onFailure }: NamesEdges) {
-  let answers: ReadonlyMap<string, NameAnswer> = new Map();
+export function createDnsPoller({
+  lookup,
+  isPodMissing: isDenied,
+  clock,
+  onFailure,
+}: DnsPollerDependencies) {
+  let answers: ReadonlyMap<string, DnsAnswer> = new Map();
   let roundMs = Number.NEGATIVE_INFINITY;
   let underWay = false;
 
-  async function askOne(name: string, waiting: boolean): Promise<NameAnswer> {
+  async function askOne(name: string, waiting: boolean): Promise<DnsAnswer> {
     const before = answers.get(name);
     const askedMs = clock();
     try {
@@ -60,7 +65,7 @@ export function watchNames({ lookup, isDenied, clock, onFailure }: NamesEdges) {
   }
 
   return {
-    answers: (): Names => answers,
+    answers: (): DnsAnswers => answers,
     /**
      * Looks names up again if it is time, `waiting` telling that the member is not ready and `urgent` that
      * an address appeared which no name has. One round at a time; never rejects.
@@ -102,12 +107,12 @@ interface FamilyResolver {
  * Tells of pods of this one's StatefulSet whether DNS says that they have no name, so that they do not exist. Only
  * NXDOMAIN for both families does: the system's resolver also says ENOTFOUND for a server that failed.
  */
-export function clusterDenial(
+export function createMissingPodCheck(
   identity: PodIdentity,
   resolver = (): FamilyResolver => new Resolver({ timeout: DENIAL_TIMEOUT_MS, tries: 1 }),
 ): (name: string) => Promise<boolean> {
   return async (name) => {
-    const absolute = siblingName(name, identity);
+    const absolute = toSiblingPodName(name, identity);
     if (absolute === null) return false;
     // A new one has no answers of its own left from the look before.
     const asked = resolver();
@@ -122,9 +127,9 @@ export function clusterDenial(
  * the cluster's DNS asks the world outside, which may not answer. What the absolute name does not give
  * may still be known otherwise, as by `hostAliases`; only of itself a pod takes no other word.
  */
-export function clusterLookup(identity: PodIdentity, lookup: Lookup = lookupName): Lookup {
+export function createClusterLookup(identity: PodIdentity, lookup: Lookup = lookupName): Lookup {
   return async (name) => {
-    const absolute = absoluteName(name, identity);
+    const absolute = toAbsoluteName(name, identity);
     if (absolute === null) return lookup(name);
     try {
       return await lookup(absolute);

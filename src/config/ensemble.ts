@@ -1,4 +1,4 @@
-import { fullNameOf, type PodIdentity, UNKNOWN_POD } from '../model/names.ts';
+import { formatPodFqdn, type PodIdentity, UNKNOWN_POD } from '../model/names.ts';
 import type { Ensemble, HostName, MemberName, ServiceName } from '../model/settings.ts';
 import { normalizeHostName } from './hosts.ts';
 import { ENSEMBLE_OPTIONS, type Option } from './options.ts';
@@ -189,7 +189,9 @@ export function parsePodIdentity(hostsFile: string, podName: string): PodIdentit
     .map((line) => parseHostsLine(line, podName))
     .filter((identity) => identity.kind === 'known');
   const [first = UNKNOWN_POD, ...others] = own;
-  return others.every((other) => fullNameOf(other) === fullNameOf(first)) ? first : UNKNOWN_POD;
+  return others.every((other) => formatPodFqdn(other) === formatPodFqdn(first))
+    ? first
+    : UNKNOWN_POD;
 }
 
 /** Matches `ADDRESS POD.SERVICE.NAMESPACE.svc.DOMAIN POD`. */

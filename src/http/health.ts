@@ -1,7 +1,7 @@
 import { type Request, type Response, Router } from 'express';
 import type { AgentView } from '../model/agent-view.ts';
 import { formatPrimaryFinding, groupFindingsByCause, SYMPTOMS_HEADING } from '../model/findings.ts';
-import { readinessText } from '../model/readiness.ts';
+import { describeReadiness } from '../model/readiness.ts';
 import type { Check, Report } from '../model/report.ts';
 
 /** Responses echo the values of `?exclude`, so their length and number are limited. */
@@ -58,7 +58,7 @@ function livez(view: AgentView): HealthAnswer {
 function readyz(view: AgentView, watched: Watched): HealthAnswer {
   const report = view.report();
   const result = { endpoint: 'readyz', checks: allChecks(report, watched) };
-  const words = readinessText(report.readiness, Date.now());
+  const words = describeReadiness(report.readiness, Date.now());
   if (isReady(view, report)) {
     return { ...result, passed: true, reason: report.bootstrap ? words : null };
   }

@@ -1,5 +1,5 @@
 import type { QueryResults } from './evidence.ts';
-import type { Names } from './names.ts';
+import type { DnsAnswers } from './names.ts';
 import type { Certificate, Counters, InterfaceReport, NodeLoad, ScanReport } from './report.ts';
 import type { Address, Kernel, SocketTable } from './socket.ts';
 
@@ -12,7 +12,7 @@ export interface Observation {
   /** `null` when the table could not be read. */
   readonly table: SocketTable | null;
   readonly counters: Counters;
-  readonly names: Names;
+  readonly names: DnsAnswers;
   /** The pod's own addresses, or `null` to read them from the table. */
   readonly podAddresses: readonly Address[] | null;
   readonly interfaces: readonly InterfaceReport[];

@@ -15,16 +15,16 @@ export type Readiness =
   | { readonly kind: 'settling'; readonly sinceMs: number; readonly untilMs: number }
   | { readonly kind: 'awaiting-server'; readonly sinceMs: number }
   | { readonly kind: 'ready'; readonly sinceMs: number; readonly by: 'settled' | 'server' }
-  | ({ readonly kind: 'ready'; readonly sinceMs: number } & WithoutQuorum);
+  | ({ readonly kind: 'ready'; readonly sinceMs: number } & ReadinessOverride);
 
 /** What a member that is ready without a settled quorum waits for. */
-export type WithoutQuorum =
+export type ReadinessOverride =
   | { readonly by: 'bootstrap' }
   /** `pod` does not exist, and is only created while this one is ready. */
   | { readonly by: 'missing-pod'; readonly pod: string };
 
 /** What makes a member ready without a settled quorum; `null` where that is not so. */
-export function readyWithoutQuorum(readiness: Readiness): WithoutQuorum | null {
+export function getReadinessOverride(readiness: Readiness): ReadinessOverride | null {
   if (readiness.kind !== 'ready') return null;
   return readiness.by === 'bootstrap' || readiness.by === 'missing-pod' ? readiness : null;
 }
@@ -40,7 +40,7 @@ const READY_REASONS: Readonly<Record<Exclude<ReadyBy, 'missing-pod'>, string>> =
     'ready without a quorum (bootstrap): waiting for peers that are not published yet would never end',
 };
 
-export function missingPodText(pod: string): string {
+export function describeMissingPod(pod: string): string {
   return `ready without a quorum: ${pod} does not exist, and its StatefulSet creates it only while this pod is ready`;
 }
 
@@ -48,7 +48,7 @@ export function missingPodText(pod: string): string {
  * Why a member is ready or not, in one line, at the wall-clock time `nowMs`: the seconds that are left
  * or have passed are those of now, and not of the report.
  */
-export function readinessText(
+export function describeReadiness(
   { state, by, since, until, reason }: ReadinessReport,
   nowMs: number,
 ): string {
@@ -58,10 +58,10 @@ export function readinessText(
         ? reason
         : `settling, ready in ${Math.max(0, Math.ceil((Date.parse(until) - nowMs) / 1000))} s`;
     case 'awaiting-server': {
-      const said = 'the server says that it does not serve yet';
+      const message = 'the server says that it does not serve yet';
       return since === null
-        ? said
-        : `${said}, for ${Math.max(0, Math.round((nowMs - Date.parse(since)) / 1000))} s`;
+        ? message
+        : `${message}, for ${Math.max(0, Math.round((nowMs - Date.parse(since)) / 1000))} s`;
     }
     case 'ready':
       return by === null || by === 'missing-pod' ? reason : READY_REASONS[by];

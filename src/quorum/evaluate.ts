@@ -26,7 +26,7 @@ import {
 import { findQuorumPeers, type RuleInput } from './peers.ts';
 import { detectHungServer, hasUndecidedQueue, readQueueLevels, updateQueues } from './queues.ts';
 import { evaluateConfiguredPeers, evaluateQuorumStatus } from './quorum-status.ts';
-import { judgeReadiness } from './readiness.ts';
+import { evaluateReadiness } from './readiness.ts';
 import type { EvaluatorState } from './state.ts';
 import { updateLastStableLinks, updateTraffic } from './traffic.ts';
 
@@ -73,7 +73,7 @@ export function evaluate(
     traffic: updateTraffic(memory.traffic, seen),
     lastStableLinks: updateLastStableLinks(memory.lastStableLinks, input),
   };
-  return { ...situation, ...judgeReadiness(situation, memory) };
+  return { ...situation, ...evaluateReadiness(situation, memory) };
 }
 
 /** What has lasted up to now. */

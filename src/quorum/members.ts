@@ -1,5 +1,5 @@
 import { memoizeByObject } from '../model/collections.ts';
-import type { NameAnswer, Names } from '../model/names.ts';
+import type { DnsAnswer, DnsAnswers } from '../model/names.ts';
 import type { PortSpec, Profile } from '../model/profile.ts';
 import { needsMajority } from '../model/profile.ts';
 import type {
@@ -17,14 +17,14 @@ export interface Member {
   readonly observer: boolean;
   readonly self: boolean;
   /** `null` for a member given by address, and for a name not looked up yet. */
-  readonly answer: NameAnswer | null;
+  readonly answer: DnsAnswer | null;
   readonly literal: boolean;
 }
 
 /** The configured members with their present addresses; empty where only the size is known. */
 export function resolveMembers(
   ensemble: Ensemble,
-  names: Names,
+  names: DnsAnswers,
   podName: string,
   podAddresses: readonly Address[],
 ): Member[] {
@@ -40,7 +40,7 @@ export function resolveMembers(
   return members.map((member) => ({ ...member, self: own.has(member) }));
 }
 
-function resolve(member: MemberName, names: Names): Member {
+function resolve(member: MemberName, names: DnsAnswers): Member {
   const hosts = [member, ...(member.also ?? [])];
   return {
     name: member.name,
@@ -82,7 +82,10 @@ export function listObserverNames(
 }
 
 /** Every address that a member is known by; `null` where members are not known by address. */
-export function listMemberAddresses(ensemble: Ensemble, names: Names): ReadonlySet<Address> | null {
+export function listMemberAddresses(
+  ensemble: Ensemble,
+  names: DnsAnswers,
+): ReadonlySet<Address> | null {
   if (ensemble.kind !== 'members') return null;
   return new Set(ensemble.members.flatMap((member) => resolve(member, names).addresses));
 }

@@ -1,6 +1,6 @@
-import { isOwnName, type NameAnswer, type PodIdentity } from '../model/names.ts';
+import { type DnsAnswer, isOwnName, type PodIdentity } from '../model/names.ts';
 import { isPeerPort } from '../model/profile.ts';
-import { type Readiness, readyWithoutQuorum } from '../model/readiness.ts';
+import { getReadinessOverride, type Readiness } from '../model/readiness.ts';
 import { noteHeld } from './conditions.ts';
 import type { Bootstrap, ReadinessInput } from './evaluation.ts';
 import { doesLeaderServeClients, listRequiredPorts, type Member } from './members.ts';
@@ -8,7 +8,7 @@ import { isListening } from './membership.ts';
 import { evaluateReachability, getFreshServerResponse } from './reachability.ts';
 
 /** What readiness is remembered by. */
-export interface ReadinessMemory {
+export interface ReadinessState {
   /** What the last scan made of the member's readiness. */
   readonly readiness: Readiness;
   readonly bootstrap: Bootstrap;
@@ -17,7 +17,7 @@ export interface ReadinessMemory {
 }
 
 /** A readiness before it is known since when it holds. */
-type Judged = Readiness extends infer Kind
+type ReadinessResult = Readiness extends infer Kind
   ? Kind extends Readiness
     ? Omit<Kind, 'sinceMs'>
     : never
@@ -27,30 +27,30 @@ type Judged = Readiness extends infer Kind
  * Whether clients may be sent to this member: by its quorum, and where that says no, for what can only come while it is
  * ready.
  */
-export function judgeReadiness(
+export function evaluateReadiness(
   situation: ReadinessInput,
-  before: ReadinessMemory,
-): Pick<ReadinessMemory, 'readiness' | 'bootstrap'> {
+  before: ReadinessState,
+): Pick<ReadinessState, 'readiness' | 'bootstrap'> {
   const { settings, sockets, members, observation } = situation;
   const { nowMs } = observation;
   const required = listRequiredPorts(settings.profile, members);
   const portsListen = required.every(({ role }) => isListening(sockets, role));
-  const byItself = byQuorum(situation, before.readiness);
-  const bootstrap = nextBootstrap(situation, before, byItself.kind === 'ready', portsListen);
-  const judged =
-    byItself.kind === 'ready'
-      ? byItself
-      : orWithoutQuorum(situation, byItself, bootstrap, portsListen);
-  const isSame = judged.kind === before.readiness.kind;
+  const fromQuorum = evaluateQuorumReadiness(situation, before.readiness);
+  const bootstrap = updateBootstrap(situation, before, fromQuorum.kind === 'ready', portsListen);
+  const result =
+    fromQuorum.kind === 'ready'
+      ? fromQuorum
+      : applyStartupRules(situation, fromQuorum, bootstrap, portsListen);
+  const isSame = result.kind === before.readiness.kind;
   const sinceMs = isSame ? before.readiness.sinceMs : nowMs;
-  return { readiness: { ...judged, sinceMs }, bootstrap };
+  return { readiness: { ...result, sinceMs }, bootstrap };
 }
 
 /**
  * Ready once the quorum has held for the settling time, or the server says that it serves; not while it
  * says that it does not. Kept as long as the quorum holds, and lost at once with it.
  */
-function byQuorum(situation: ReadinessInput, before: Readiness): Judged {
+function evaluateQuorumReadiness(situation: ReadinessInput, before: Readiness): ReadinessResult {
   const { quorumStatus, history, observation, settings } = situation;
   const { nowMs } = observation;
   if (quorumStatus.inQuorum.kind === 'unknown') return { kind: 'unknown' };
@@ -62,7 +62,7 @@ function byQuorum(situation: ReadinessInput, before: Readiness): Judged {
   // A leader that does not serve clients says so for as long as it leads.
   const mayBeMute = quorumStatus.role === 'leader' && !doesLeaderServeClients(settings);
   if (fresh?.answer.kind === 'not-serving' && !mayBeMute) return { kind: 'awaiting-server' };
-  if (before.kind === 'ready' && readyWithoutQuorum(before) === null && joined.readings > 1)
+  if (before.kind === 'ready' && getReadinessOverride(before) === null && joined.readings > 1)
     return before;
   // An answer from before the member joined speaks of another time.
   const serves = fresh?.answer.kind === 'serving' && fresh.atMs >= joined.sinceMs;
@@ -72,23 +72,23 @@ function byQuorum(situation: ReadinessInput, before: Readiness): Judged {
 }
 
 /** Ready all the same, for the sake of peers that can only be found, or created, while this member is. */
-function orWithoutQuorum(
+function applyStartupRules(
   situation: ReadinessInput,
-  byItself: Judged,
+  fromQuorum: ReadinessResult,
   { kind }: Bootstrap,
   portsListen: boolean,
-): Judged {
+): ReadinessResult {
   if (kind === 'given' && portsListen) return { kind: 'ready', by: 'bootstrap' };
   // With the bootstrap rule a name without an address may be that of a pod which is only not ready.
-  if (situation.settings.bootstrap || byItself.kind === 'unknown') return byItself;
-  const pod = awaitedPodOf(situation);
-  return pod === null ? byItself : { kind: 'ready', by: 'missing-pod', pod };
+  if (situation.settings.bootstrap || fromQuorum.kind === 'unknown') return fromQuorum;
+  const pod = findAwaitedPod(situation);
+  return pod === null ? fromQuorum : { kind: 'ready', by: 'missing-pod', pod };
 }
 
 /** How long this member's own name must have stayed unpublished before waiting counts as a deadlock. */
 const UNPUBLISHED_MS = 30_000;
 /** How long readiness is given without a quorum at the most. */
-const BOOTSTRAP_MS = 600_000;
+const MAX_BOOTSTRAP_MS = 600_000;
 
 /**
  * The bootstrap rule: where peers are found by names that are published for ready pods only, a member
@@ -96,9 +96,9 @@ const BOOTSTRAP_MS = 600_000;
  * name, so what began the rule must not end it: once given, readiness stays until the quorum carries it,
  * or for ten minutes.
  */
-function nextBootstrap(
+function updateBootstrap(
   { settings, members, quorumStatus, observation: { nowMs } }: ReadinessInput,
-  { bootstrap: before, everInQuorum }: ReadinessMemory,
+  { bootstrap: before, everInQuorum }: ReadinessState,
   isReadyAnyway: boolean,
   portsListen: boolean,
 ): Bootstrap {
@@ -108,9 +108,9 @@ function nextBootstrap(
     return { kind: 'ended' };
   }
   if (before.kind === 'given') {
-    return nowMs - before.sinceMs >= BOOTSTRAP_MS ? { kind: 'ended' } : before;
+    return nowMs - before.sinceMs >= MAX_BOOTSTRAP_MS ? { kind: 'ended' } : before;
   }
-  const answer = hiddenSelf(members, settings.identity)?.answer;
+  const answer = findUnpublishedSelf(members, settings.identity)?.answer;
   const isDeadlock = answer?.kind === 'unpublished' && nowMs - answer.sinceMs >= UNPUBLISHED_MS;
   return !isIn && portsListen && isDeadlock ? { kind: 'given', sinceMs: nowMs } : before;
 }
@@ -120,7 +120,10 @@ function nextBootstrap(
  * `--service`, is never published and says nothing; where the pod cannot know its own, the configured
  * name is all there is.
  */
-export function hiddenSelf(members: readonly Member[], identity: PodIdentity): Member | null {
+export function findUnpublishedSelf(
+  members: readonly Member[],
+  identity: PodIdentity,
+): Member | null {
   const self = members.find((member) => member.self);
   if (self?.answer?.kind !== 'unpublished') return null;
   return identity.kind === 'unknown' || isOwnName(self.name, identity) ? self : null;
@@ -150,7 +153,7 @@ const AWAITED_MS = 120_000;
  *
  * `majority` is that of all voters; `null` where it is not known.
  */
-export function awaitedPod(
+export function selectAwaitedPod(
   others: readonly OtherMember[],
   majority: number | null,
   nowMs: number,
@@ -172,7 +175,7 @@ const DENIED_MS = 2_000;
 const DENIAL_LASTS_MS = 10_000;
 
 /** Since when a pod is known not to exist by what DNS said of its name; `null` where it may be there. */
-export function goneSince(answer: NameAnswer | null, nowMs: number): number | null {
+export function getMissingSinceMs(answer: DnsAnswer | null, nowMs: number): number | null {
   if (answer?.kind !== 'unpublished' || answer.deniedSinceMs === null) return null;
   const { atMs, deniedSinceMs } = answer;
   const isTwice = atMs - deniedSinceMs >= DENIED_MS;
@@ -183,7 +186,7 @@ export function goneSince(answer: NameAnswer | null, nowMs: number): number | nu
  * The pod that a member waits for which is in no settled quorum, where the ports listen on which the others look for it. A pod
  * has gone where DNS denied its name in two looks, while it knows this pod's own; whoever answers is there.
  */
-function awaitedPodOf(situation: ReadinessInput): string | null {
+function findAwaitedPod(situation: ReadinessInput): string | null {
   const { settings, sockets, members, quorumStatus, observation, majority } = situation;
   const { nowMs } = observation;
   const dialled = listRequiredPorts(settings.profile, members).filter(isPeerPort);
@@ -195,8 +198,8 @@ function awaitedPodOf(situation: ReadinessInput): string | null {
     .filter(({ self }) => !self)
     .map((member): OtherMember => {
       const mayBeGone = isPublished && evaluateReachability(situation, member) !== 'answered';
-      const goneSinceMs = mayBeGone ? goneSince(member.answer, nowMs) : null;
+      const goneSinceMs = mayBeGone ? getMissingSinceMs(member.answer, nowMs) : null;
       return { name: member.name, hasVote: !member.observer, goneSinceMs };
     });
-  return awaitedPod(others, majority, nowMs);
+  return selectAwaitedPod(others, majority, nowMs);
 }

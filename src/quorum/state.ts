@@ -1,5 +1,5 @@
 import type { ServerOwner, ServerSockets } from '../model/link.ts';
-import type { Names } from '../model/names.ts';
+import type { DnsAnswers } from '../model/names.ts';
 import type { Observation } from '../model/observation.ts';
 import type { Readiness } from '../model/readiness.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
@@ -10,10 +10,10 @@ import { isOfRowIn, isUsable } from './links.ts';
 import { listMemberAddresses, type Member, resolveMembers } from './members.ts';
 import { countUnmatchedVotes } from './membership.ts';
 import type { QueueStates } from './queues.ts';
-import type { ReadinessMemory } from './readiness.ts';
+import type { ReadinessState } from './readiness.ts';
 
 /** What the judging must remember from one scan to the next; a plain value, kept by the caller. */
-export interface EvaluatorState extends ReadinessMemory, PeerRecords {
+export interface EvaluatorState extends ReadinessState, PeerRecords {
   readonly held: HeldConditions;
   /** Bytes and connections that were not seen to drain. */
   readonly queues: QueueStates;
@@ -152,7 +152,7 @@ function updateCounterSamples(
  */
 export function buildRowFilter(
   { ensemble, serverUids }: Pick<EvaluationSettings, 'ensemble' | 'serverUids'>,
-  names: Names,
+  names: DnsAnswers,
   { serverOwners, proxyOwner }: Pick<EvaluatorState, 'serverOwners' | 'proxyOwner'>,
 ): RowFilter {
   const server = serverUids.length > 0 ? serverUids : serverOwners.flatMap(parseUid);

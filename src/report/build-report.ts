@@ -3,11 +3,11 @@ import { isOpen, type Link, type Listener } from '../model/link.ts';
 import type { Observation } from '../model/observation.ts';
 import { dialsBothWays, getLinksPerPair, isPeerPort, type PortSpec } from '../model/profile.ts';
 import {
-  missingPodText,
+  describeMissingPod,
+  describeReadiness,
+  getReadinessOverride,
   type Readiness,
   type ReadinessReport,
-  readinessText,
-  readyWithoutQuorum,
 } from '../model/readiness.ts';
 import type {
   Check,
@@ -91,7 +91,7 @@ function write(evaluation: Evaluation, together: readonly FindingDraft[]): Local
     inQuorum: toInQuorumFlag(quorumStatus.inQuorum),
     ready: readiness.kind === 'ready',
     readiness: reportReadiness(readiness, observation, checks, findings),
-    bootstrap: readyWithoutQuorum(readiness) !== null,
+    bootstrap: getReadinessOverride(readiness) !== null,
     verdict: verdictOf(quorumStatus, readiness, checks, findings),
     quorum: quorumOf(evaluation),
     checks,
@@ -109,7 +109,7 @@ function verdictOf(
   checks: Report['checks'],
   findings: Report['findings'],
 ): Verdict {
-  if (readyWithoutQuorum(readiness) !== null) return 'degraded';
+  if (getReadinessOverride(readiness) !== null) return 'degraded';
   if (readiness.kind === 'unknown') return 'unknown';
   if (quorumStatus.inQuorum.kind === 'out') return 'broken';
   const flawed =
@@ -134,16 +134,16 @@ function reportReadiness(
 ): ReadinessReport {
   const wallMs = Date.parse(at);
   const iso = (ms: number): string => new Date(wallMs + Math.round(ms - nowMs)).toISOString();
-  const awaiting = readyWithoutQuorum(readiness);
+  const awaiting = getReadinessOverride(readiness);
   const report: ReadinessReport = {
     state: readiness.kind,
     by: readiness.kind === 'ready' ? readiness.by : null,
     since: iso(readiness.sinceMs),
     until: readiness.kind === 'settling' ? iso(readiness.untilMs) : null,
     reason:
-      awaiting?.by === 'missing-pod' ? missingPodText(awaiting.pod) : whyNot(checks, findings),
+      awaiting?.by === 'missing-pod' ? describeMissingPod(awaiting.pod) : whyNot(checks, findings),
   };
-  return { ...report, reason: readinessText(report, wallMs) };
+  return { ...report, reason: describeReadiness(report, wallMs) };
 }
 
 /** The finding to read first with its remedy, else the first check that does not pass. */

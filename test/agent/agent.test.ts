@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Names } from '../../src/model/names.ts';
+import type { DnsAnswers } from '../../src/model/names.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { listens, member, PEERS, POD, row, unanswered } from '../links/rows.ts';
 import { listCodes } from '../quorum/scans.ts';
@@ -389,7 +389,7 @@ test('client connections are not kept in memory', async (t) => {
 
 test('an evaluation error is counted and reported, and polling continues', async (t) => {
   const faults: unknown[] = [];
-  const looked = (): Names => new Map();
+  const looked = (): DnsAnswers => new Map();
   let names = looked;
   const watching = watch(podFolder(t, LEARNER), {
     around: () => ({ names: names() }),

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 export interface CaseResult {
   readonly title: string;
   readonly seconds: number;
-  readonly showed: string;
+  readonly summary: string;
 }
 
 /** CI runs only the `quick` cases. */
@@ -14,19 +14,19 @@ type Kind = 'quick' | 'whole';
 const QUICK_ONLY = process.env['QUORUM_CLUSTER_QUICK'] === '1';
 
 /** Declares a test. The function returns a summary of its measurements for the results table. */
-export function clusterCase(kind: Kind, title: string, play: () => Promise<string>): void {
+export function clusterCase(kind: Kind, title: string, run: () => Promise<string>): void {
   if (QUICK_ONLY && kind !== 'quick') return;
   test(title, async () => {
     const started = performance.now();
-    const showed = await play();
-    const seconds = (performance.now() - started) / 1000;
-    console.log(`${seconds.toFixed(1)} s: ${title}: ${showed}`);
+    const summary = await run();
+    const formatSeconds = (performance.now() - started) / 1000;
+    console.log(`${formatSeconds.toFixed(1)} s: ${title}: ${summary}`);
     const file = process.env['QUORUM_CLUSTER_RESULTS'];
-    const result: CaseResult = { title, seconds, showed };
+    const result: CaseResult = { title, seconds: formatSeconds, summary };
     if (file !== undefined) appendFileSync(file, `${JSON.stringify(result)}\n`);
   });
 }
 
-export function seconds(value: number): string {
+export function formatSeconds(value: number): string {
   return `${value.toFixed(1)} s`;
 }

@@ -6,7 +6,6 @@ import { before } from 'node:test';
 import { stringify } from 'yaml';
 import type { EnsembleDiagnosis } from '../../src/commands/diagnose/analyze/schema.ts';
 import { toolPath } from '../support/tools.ts';
-import { type Breaker, startBreaker } from './breaker.ts';
 import { clusterCase } from './case.ts';
 import { FAULTS, waitUntilHealthy } from './diagnosed-faults.ts';
 import {
@@ -20,23 +19,24 @@ import {
   waitForFirstLine,
   waitForHealthyDiagnosis,
 } from './diagnosing.ts';
+import { type FaultInjector, startFaultInjector } from './fault-injector.ts';
 import { IMAGES } from './images.ts';
-import { kubectlIn } from './kubernetes.ts';
+import { runKubectl } from './kubernetes.ts';
 import { dropNamespace, makeNamespace } from './namespace.ts';
 import { apply, type Operation, renderExample, renderWith } from './overlay.ts';
-import { etcd } from './systems.ts';
+import { defineEtcd } from './systems.ts';
 
 const CONTAINERS = '/spec/template/spec/containers';
 const VOLUMES = '/spec/template/spec/volumes';
 
 let namespace: string;
-let breaker: Breaker;
+let breaker: FaultInjector;
 
 before(async () => {
   namespace = await makeNamespace('diagnose-sidecar');
-  breaker = await startBreaker();
+  breaker = await startFaultInjector();
   const files = Object.entries(ADMIN).map(([key, name]) => `--from-file=${key}=${fixture(name)}`);
-  await kubectlIn(namespace, ['create', 'configmap', 'admin', ...files]);
+  await runKubectl(namespace, ['create', 'configmap', 'admin', ...files]);
   await apply(namespace, await renderExample({ statefulSet: withAdmin() }));
 });
 
@@ -70,7 +70,7 @@ clusterCase('whole', 'a probe that speaks TLS is heard', async () => {
   const own = await makeNamespace('diagnose-tls');
   const file = join(folder, 'web.yaml');
   writeFileSync(file, webConfig());
-  await kubectlIn(own, ['create', 'secret', 'generic', 'web', `--from-file=web.yaml=${file}`]);
+  await runKubectl(own, ['create', 'secret', 'generic', 'web', `--from-file=web.yaml=${file}`]);
   const observed = { components: ['components/observe'], statefulSet: WITH_TLS };
   await apply(own, await renderExample(observed));
   const shown = await waitForFirstLine(own, { line: HEALTHY, code: 0, withinMs: START_MS });
@@ -82,7 +82,7 @@ clusterCase('whole', 'a probe that speaks TLS is heard', async () => {
 
 clusterCase('whole', 'servers without a cat are read by the Node.js of the probe', async () => {
   const own = await makeNamespace('diagnose-etcd');
-  const { component, objects } = etcd(IMAGES.etcd);
+  const { component, objects } = defineEtcd(IMAGES.etcd);
   await apply(own, JSON.stringify(objects.service));
   await apply(own, await renderWith(objects.statefulSet, component));
   const target = 'statefulset/etcd';
@@ -90,7 +90,7 @@ clusterCase('whole', 'servers without a cat are read by the Node.js of the probe
     ...{ line: /^HEALTHY/, code: 0, withinMs: START_MS, target },
     text: /^etcd-0 .* quorum-probe /m,
   });
-  const heal = await breaker.cut(own, 'etcd-1');
+  const heal = await breaker.isolate(own, 'etcd-1');
   const line = /etcd-1 is partitioned from both/;
   const cut = await waitForFirstLine(own, { line, code: 1, target });
   await heal();

@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { before } from 'node:test';
 import { runDiagnoseWith } from '../commands/diagnose/fake-cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { type Breaker, startBreaker } from './breaker.ts';
 import { clusterCase } from './case.ts';
 import { FAULTS, waitUntilHealthy } from './diagnosed-faults.ts';
 import {
@@ -19,6 +18,7 @@ import {
   waitForHealthyDiagnosis,
   ZOOKEEPER,
 } from './diagnosing.ts';
+import { type FaultInjector, startFaultInjector } from './fault-injector.ts';
 import { IMAGES } from './images.ts';
 import { dropNamespace, makeNamespace } from './namespace.ts';
 import { apply, renderExample } from './overlay.ts';
@@ -27,11 +27,11 @@ import { installPlugin, type PluginRun, runPlugin } from './plugin.ts';
 const NOTHING_INSTALLED = { components: [] };
 
 let namespace: string;
-let breaker: Breaker;
+let breaker: FaultInjector;
 
 before(async () => {
   namespace = await makeNamespace('diagnose');
-  breaker = await startBreaker();
+  breaker = await startFaultInjector();
   await apply(namespace, await renderExample(NOTHING_INSTALLED));
 });
 

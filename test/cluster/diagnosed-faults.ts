@@ -1,13 +1,13 @@
 import { eventually } from '../support/eventually.ts';
-import type { Breaker } from './breaker.ts';
 import { HEALTHY, START_MS, waitForFirstLine, waitForHealthyDiagnosis } from './diagnosing.ts';
-import { containersOf, podOf } from './ensemble.ts';
-import { kubectlIn } from './kubernetes.ts';
+import { getPod, listContainerStatuses } from './ensemble.ts';
+import type { FaultInjector } from './fault-injector.ts';
+import { runKubectl } from './kubernetes.ts';
 
 /** A ZooKeeper ensemble that is to be broken and diagnosed. */
 export interface FaultTarget {
   readonly namespace: string;
-  readonly breaker: Breaker;
+  readonly breaker: FaultInjector;
 }
 
 const MEMBERS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
@@ -29,7 +29,7 @@ export const FAULTS: readonly (readonly [string, (target: FaultTarget) => Promis
 
 async function partitionMember(target: FaultTarget): Promise<string> {
   const { namespace, breaker } = target;
-  const heal = await breaker.cut(namespace, 'zookeeper-2');
+  const heal = await breaker.isolate(namespace, 'zookeeper-2');
   const line = /2 of 3 voters .*zookeeper-2 is partitioned from both/;
   const shown = await waitForFirstLine(namespace, { line, code: 1 });
   await heal();
@@ -42,7 +42,7 @@ async function dropOneDirection(target: FaultTarget): Promise<string> {
   const { ensemble } = await waitForHealthyDiagnosis(namespace);
   const [leader = ''] = ensemble?.leaders ?? [];
   const follower = MEMBERS.find((pod) => pod !== leader) ?? '';
-  const heal = await breaker.lose(namespace, leader, follower);
+  const heal = await breaker.dropPackets(namespace, leader, follower);
   const line = new RegExp(`what ${leader} sends does not reach ${follower}`);
   const shown = await waitForFirstLine(namespace, { line, code: 1 });
   await heal();
@@ -63,7 +63,7 @@ async function killTwoServers(target: FaultTarget): Promise<string> {
   const { namespace, breaker } = target;
   const victims = ['zookeeper-0', 'zookeeper-1'];
   const getServerState = async (pod: string) => {
-    const all = containersOf(await podOf(namespace, pod));
+    const all = listContainerStatuses(await getPod(namespace, pod));
     return all.find(({ name }) => name === 'zookeeper')?.state;
   };
   // The kubelet starts them again at once, and each time later: soon both are down for as long as a diagnosis takes.
@@ -84,7 +84,7 @@ async function killTwoServers(target: FaultTarget): Promise<string> {
   const line = /No quorum: .*; zookeeper-0 and zookeeper-1 do not run/;
   const shown = await waitForFirstLine(namespace, { line, code: 1, withinMs: KILLED_MS, first });
   // New pods do not wait.
-  await kubectlIn(namespace, ['delete', 'pod', ...victims]);
+  await runKubectl(namespace, ['delete', 'pod', ...victims]);
   await waitUntilHealthy(target);
   return shown;
 }

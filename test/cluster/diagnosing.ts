@@ -11,8 +11,8 @@ import {
   runDiagnoseWith,
 } from '../commands/diagnose/fake-cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { seconds } from './case.ts';
-import { kubectl, kubectlIn } from './kubernetes.ts';
+import { formatSeconds } from './case.ts';
+import { kubectl, runKubectl } from './kubernetes.ts';
 
 /** What the cases of a file write goes here. */
 export const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-diagnose-'));
@@ -59,7 +59,7 @@ export function waitForHealthyDiagnosis(
       const diagnosed = diagnosisSchema.parse(JSON.parse(out));
       const { health, summary, gaps } = diagnosed;
       if (health === 'healthy' && isWanted(diagnosed)) return diagnosed;
-      console.log(`  ${seconds(ms / 1_000)}: ${[summary, ...gaps].join('\n    ')}`);
+      console.log(`  ${formatSeconds(ms / 1_000)}: ${[summary, ...gaps].join('\n    ')}`);
       return null;
     },
   });
@@ -97,7 +97,8 @@ export async function waitForFirstLine(
     async ask() {
       await first?.();
       const one = await diagnose(namespace, args, target);
-      if (one.first !== last) console.log(`  ${seconds(one.ms / 1_000)}: ${one.first}${one.error}`);
+      if (one.first !== last)
+        console.log(`  ${formatSeconds(one.ms / 1_000)}: ${one.first}${one.error}`);
       last = one.first;
       return line.test(one.first) ? one : null;
     },
@@ -105,7 +106,7 @@ export async function waitForFirstLine(
   console.log(ran.out.replace(/^/gm, '    '));
   assert.equal(ran.code, code, ran.out);
   if (text !== undefined) assert.match(ran.out, text);
-  return `"${ran.first}" in ${seconds(ran.ms / 1_000)}`;
+  return `"${ran.first}" in ${formatSeconds(ran.ms / 1_000)}`;
 }
 
 /** One rule of a Role. */
@@ -137,7 +138,7 @@ export async function createKubeconfig(
     },
   ];
   for (const object of objects) {
-    await kubectlIn(namespace, ['apply', '--filename=-'], JSON.stringify(object));
+    await runKubectl(namespace, ['apply', '--filename=-'], JSON.stringify(object));
   }
   const config = JSON.parse(
     await kubectl(['config', 'view', '--raw', '--flatten', '--output=json']),

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { before } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '../support/eventually.ts';
-import { startBreaker } from './breaker.ts';
-import { clusterCase, seconds } from './case.ts';
-import { type Ensemble, healthy, isReady, podOf, reportOf } from './ensemble.ts';
-import { type Api, kubectlIn, startApi } from './kubernetes.ts';
+import { clusterCase, formatSeconds } from './case.ts';
+import { type Ensemble, fetchReport, getPod, isReady, waitUntilHealthy } from './ensemble.ts';
+import { startFaultInjector } from './fault-injector.ts';
+import { type Api, runKubectl, startApi } from './kubernetes.ts';
 import { startNameServer } from './name-server.ts';
 import { dropNamespace, makeNamespace } from './namespace.ts';
 import { apply, type Overlay, renderExample } from './overlay.ts';
@@ -13,7 +13,7 @@ import { apply, type Overlay, renderExample } from './overlay.ts';
 const PODS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
 /** Three pods, each of which waits thirty seconds for its name and is then watched for twenty. */
 const ONE_BY_ONE_MS = 300_000;
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 let api: Api;
 
@@ -22,7 +22,7 @@ before(async () => {
 });
 
 /** The example one pod after the other, by a headless service that hides unready pods; with the rule for that. */
-function ordered(namespace: string): Overlay {
+function buildOrderedOverlay(namespace: string): Overlay {
   const full = `.zookeeper-headless.${namespace}.svc.cluster.local:`;
   return {
     components: ['components/observe', 'components/gate'],
@@ -33,7 +33,7 @@ function ordered(namespace: string): Overlay {
 }
 
 /** Fields of a pod that asks a name server of its own. */
-function asking(nameserver: string, namespace: string): object {
+function buildDnsConfig(nameserver: string, namespace: string): object {
   const searches = ['svc.cluster.local', 'cluster.local'];
   return {
     dnsPolicy: 'None',
@@ -51,34 +51,37 @@ clusterCase(
   async () => {
     const namespace = await makeNamespace('failing-dns');
     const nameServer = await startNameServer(await makeNamespace('moody'), 30);
-    const breaker = await startBreaker();
+    const breaker = await startFaultInjector();
     const ensemble: Ensemble = { namespace, api, pods: PODS };
     const from = performance.now();
-    await apply(namespace, await renderExample({ pod: asking(nameServer.address, namespace) }));
-    await healthy(ensemble, ONE_BY_ONE_MS);
-    const started = seconds((performance.now() - from) / 1000);
+    await apply(
+      namespace,
+      await renderExample({ pod: buildDnsConfig(nameServer.address, namespace) }),
+    );
+    await waitUntilHealthy(ensemble, ONE_BY_ONE_MS);
+    const started = formatSeconds((performance.now() - from) / 1000);
     const uids = async () =>
-      Promise.all(PODS.map(async (pod) => (await podOf(namespace, pod)).metadata.uid));
+      Promise.all(PODS.map(async (pod) => (await getPod(namespace, pod)).metadata.uid));
     const before = await uids();
-    const heal = await breaker.cut(namespace, 'zookeeper-0', 'exceptDns');
+    const heal = await breaker.isolate(namespace, 'zookeeper-0', 'exceptDns');
     await nameServer.answers('servfail');
     await eventually({
       what: 'zookeeper-0 is not ready',
-      withinMs: PATIENCE_MS,
-      ask: async () => (isReady(await podOf(namespace, 'zookeeper-0')) ? null : true),
+      withinMs: TIMEOUT_MS,
+      ask: async () => (isReady(await getPod(namespace, 'zookeeper-0')) ? null : true),
     });
-    await kubectlIn(namespace, ['rollout', 'restart', 'statefulset/zookeeper']);
+    await runKubectl(namespace, ['rollout', 'restart', 'statefulset/zookeeper']);
     for (const mood of ['servfail', 'silence'] as const) {
       await nameServer.answers(mood);
       // Long enough for a readiness that is wrong to be given, and for the controller to act on it.
       await sleep(20_000);
-      assert.equal(isReady(await podOf(namespace, 'zookeeper-0')), false, mood);
+      assert.equal(isReady(await getPod(namespace, 'zookeeper-0')), false, mood);
       assert.deepEqual(await uids(), before, mood);
     }
     await nameServer.answers('truth');
     await heal();
-    await kubectlIn(namespace, ['rollout', 'status', 'statefulset/zookeeper', '--timeout=300s']);
-    await healthy(ensemble, PATIENCE_MS);
+    await runKubectl(namespace, ['rollout', 'status', 'statefulset/zookeeper', '--timeout=300s']);
+    await waitUntilHealthy(ensemble, TIMEOUT_MS);
     await dropNamespace(namespace);
     return `healthy after ${started}; no member was taken while one was cut off, and the roll-out went on after the repair`;
   },
@@ -91,9 +94,9 @@ clusterCase(
     const namespace = await makeNamespace('ordered');
     const ensemble: Ensemble = { namespace, api, pods: PODS };
     const from = performance.now();
-    await apply(namespace, await renderExample(ordered(namespace)));
-    await healthy(ensemble, ONE_BY_ONE_MS);
-    return `healthy after ${seconds((performance.now() - from) / 1000)}`;
+    await apply(namespace, await renderExample(buildOrderedOverlay(namespace)));
+    await waitUntilHealthy(ensemble, ONE_BY_ONE_MS);
+    return `healthy after ${formatSeconds((performance.now() - from) / 1000)}`;
   },
 );
 
@@ -103,22 +106,22 @@ clusterCase(
   async () => {
     const namespace = await makeNamespace('no-upstream');
     const { address } = await startNameServer(await makeNamespace('name-server'));
-    const pod = asking(address, namespace);
+    const pod = buildDnsConfig(address, namespace);
     const ensemble: Ensemble = { namespace, api, pods: PODS };
     const from = performance.now();
-    await apply(namespace, await renderExample({ ...ordered(namespace), pod }));
+    await apply(namespace, await renderExample({ ...buildOrderedOverlay(namespace), pod }));
     const report = await eventually({
       what: 'zookeeper-0 is ready by the bootstrap rule',
-      withinMs: PATIENCE_MS,
+      withinMs: TIMEOUT_MS,
       ask: async () => {
-        const answer = await reportOf(ensemble, 'zookeeper-0');
-        return answer.ready && isReady(await podOf(namespace, 'zookeeper-0')) ? answer : null;
+        const answer = await fetchReport(ensemble, 'zookeeper-0');
+        return answer.ready && isReady(await getPod(namespace, 'zookeeper-0')) ? answer : null;
       },
     });
     await dropNamespace(namespace);
     assert.deepEqual([report.bootstrap, report.verdict], [true, 'degraded']);
     assert.ok(report.findings.some(({ code }) => code === 'bootstrap-unpublished'));
-    return `zookeeper-0 ready after ${seconds((performance.now() - from) / 1000)}, degraded`;
+    return `zookeeper-0 ready after ${formatSeconds((performance.now() - from) / 1000)}, degraded`;
   },
 );
 
@@ -131,9 +134,9 @@ clusterCase('whole', 'a wrong --service is reported by every probe', async () =>
     PODS.map((name) =>
       eventually({
         what: `${name} reports service-mismatch`,
-        withinMs: PATIENCE_MS,
+        withinMs: TIMEOUT_MS,
         ask: async () => {
-          const report = await reportOf(ensemble, name);
+          const report = await fetchReport(ensemble, name);
           return report.findings.some(({ code }) => code === 'service-mismatch') ? report : null;
         },
       }),

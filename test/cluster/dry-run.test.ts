@@ -7,8 +7,8 @@ import { deployFolder, parseManifestText } from '../deploy/render.ts';
 import { run } from '../deploy/tools.ts';
 import { toolPath } from '../support/tools.ts';
 import { clusterCase } from './case.ts';
+import { createCrds, dryRun } from './dry-run.ts';
 import { makeNamespace } from './namespace.ts';
-import { dryRun, makeDefinitions } from './strict.ts';
 
 /** Files of objects that the operators of Prometheus and Istio know, and that need no rendering. */
 const CUSTOM = [
@@ -21,7 +21,7 @@ let namespace = '';
 
 before(async () => {
   namespace = await makeNamespace('dry-run');
-  await makeDefinitions();
+  await createCrds();
 });
 
 clusterCase(

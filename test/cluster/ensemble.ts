@@ -1,6 +1,6 @@
 import type { Report } from '../../src/model/report.ts';
 import { eventually } from '../support/eventually.ts';
-import { type Api, kubectlIn } from './kubernetes.ts';
+import { type Api, runKubectl } from './kubernetes.ts';
 
 /** The port that every probe answers on. */
 const PROBE_PORT = 4888;
@@ -13,13 +13,13 @@ export interface Ensemble {
 }
 
 /** Sends a GET request to a pod's probe through the API server proxy. */
-export function askProbe({ namespace, api }: Ensemble, pod: string, path: string) {
+export function queryProbe({ namespace, api }: Ensemble, pod: string, path: string) {
   return api.get(`/api/v1/namespaces/${namespace}/pods/${pod}:${PROBE_PORT}/proxy${path}`);
 }
 
 /** Fetches a probe's report. Throws if the probe does not respond. */
-export async function reportOf(ensemble: Ensemble, pod: string): Promise<Report> {
-  const { status, body } = await askProbe(ensemble, pod, '/api/v1/report');
+export async function fetchReport(ensemble: Ensemble, pod: string): Promise<Report> {
+  const { status, body } = await queryProbe(ensemble, pod, '/api/v1/report');
   if (status !== 200) throw new Error(`${pod} answers ${status}: ${body.slice(0, 200)}`);
   return JSON.parse(body);
 }
@@ -53,14 +53,14 @@ export interface ContainerStatus {
   readonly lastState?: { readonly terminated?: { readonly exitCode: number } };
 }
 
-export async function podOf(namespace: string, pod: string): Promise<Pod> {
-  return JSON.parse(await kubectlIn(namespace, ['get', 'pod', pod, '--output=json']));
+export async function getPod(namespace: string, pod: string): Promise<Pod> {
+  return JSON.parse(await runKubectl(namespace, ['get', 'pod', pod, '--output=json']));
 }
 
 /**
  * Returns the statuses of the containers and of the init containers, which include native sidecars.
  */
-export function containersOf({ status }: Pod): readonly ContainerStatus[] {
+export function listContainerStatuses({ status }: Pod): readonly ContainerStatus[] {
   return [...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? [])];
 }
 
@@ -71,7 +71,7 @@ export function isReady({ metadata, status }: Pod): boolean {
 }
 
 /** Waits until every pod is ready, every probe is healthy and there is exactly one leader. */
-export async function healthy(
+export async function waitUntilHealthy(
   ensemble: Ensemble,
   withinMs: number,
 ): Promise<{ leader: string; followers: readonly string[] }> {
@@ -83,20 +83,20 @@ export async function healthy(
       const states = await Promise.all(
         pods.map(async (name) => {
           const [pod, report] = await Promise.all([
-            podOf(namespace, name),
-            reportOf(ensemble, name),
+            getPod(namespace, name),
+            fetchReport(ensemble, name),
           ]);
           return { name, pod, report };
         }),
       );
       const wrong = states.find(({ pod, report }) => !isReady(pod) || report.verdict !== 'healthy');
       if (wrong !== undefined) throw new Error(describe(wrong.name, wrong.pod, wrong.report));
-      const roleOf = (role: string) =>
+      const listPodsWithRole = (role: string) =>
         states.filter(({ report }) => report.role === role).map(({ name }) => name);
-      const [leader, ...more] = roleOf('leader');
+      const [leader, ...more] = listPodsWithRole('leader');
       return leader === undefined || more.length > 0
         ? null
-        : { leader, followers: roleOf('learner') };
+        : { leader, followers: listPodsWithRole('learner') };
     },
   });
 }

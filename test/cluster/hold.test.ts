@@ -1,40 +1,40 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
 import { eventually } from '../support/eventually.ts';
-import { type Breaker, startBreaker } from './breaker.ts';
-import { clusterCase, seconds } from './case.ts';
-import { type Ensemble, healthy, podOf } from './ensemble.ts';
-import { ELECTION_MS, stopWaitsForRepair } from './hold.ts';
-import { kubectlIn, startApi } from './kubernetes.ts';
+import { clusterCase, formatSeconds } from './case.ts';
+import { type Ensemble, getPod, waitUntilHealthy } from './ensemble.ts';
+import { type FaultInjector, startFaultInjector } from './fault-injector.ts';
+import { assertStopWaitsForRepair, ELECTION_MS } from './hold.ts';
+import { runKubectl, startApi } from './kubernetes.ts';
 import { makeNamespace } from './namespace.ts';
 import { apply, renderExample } from './overlay.ts';
 import { startTimeline, type Timeline } from './timeline.ts';
 import { startWriter } from './writer.ts';
 
 const PODS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
-const PATIENCE_MS = 150_000;
+const TIMEOUT_MS = 150_000;
 /** Well below the minute for which a hook waits. */
 const AT_ONCE_S = 30;
 
 let ensemble: Ensemble;
-let breaker: Breaker;
+let breaker: FaultInjector;
 let timeline: Timeline;
 
 before(async () => {
   const api = await startApi();
   ensemble = { namespace: await makeNamespace('hold'), api, pods: PODS };
-  breaker = await startBreaker();
+  breaker = await startFaultInjector();
   timeline = startTimeline(ensemble);
   const native = ['native-sidecar', 'native-sidecar-gate', 'hold'];
   const components = native.map((name) => `components/${name}`);
   await apply(ensemble.namespace, await renderExample({ components }));
-  await healthy(ensemble, PATIENCE_MS);
+  await waitUntilHealthy(ensemble, TIMEOUT_MS);
 });
 
 clusterCase(
   'quick',
   'a pod that is deleted while another member is cut off waits for that one',
-  () => stopWaitsForRepair({ ensemble, breaker, timeline }),
+  () => assertStopWaitsForRepair({ ensemble, breaker, timeline }),
 );
 
 clusterCase(
@@ -42,51 +42,51 @@ clusterCase(
   'of two members that are deleted at once, one waits for the other',
   async () => {
     const { namespace } = ensemble;
-    await healthy(ensemble, PATIENCE_MS);
+    await waitUntilHealthy(ensemble, TIMEOUT_MS);
     const stopWriter = await startWriter(namespace);
     const from = timeline.now();
-    await kubectlIn(namespace, ['delete', 'pod', 'zookeeper-1', 'zookeeper-2']);
+    await runKubectl(namespace, ['delete', 'pod', 'zookeeper-1', 'zookeeper-2']);
     const took = timeline.now() - from;
-    await healthy(ensemble, PATIENCE_MS);
+    await waitUntilHealthy(ensemble, TIMEOUT_MS);
     const { longestGapMs } = await stopWriter();
     assert.ok(longestGapMs < ELECTION_MS, `no write for ${longestGapMs} ms`);
-    return `both were gone after ${seconds(took)}; longest gap ${seconds(longestGapMs / 1000)}`;
+    return `both were gone after ${formatSeconds(took)}; longest gap ${formatSeconds(longestGapMs / 1000)}`;
   },
 );
 
 clusterCase('whole', 'an eviction of one of three healthy members is not held', async () => {
   const { namespace, api } = ensemble;
-  const { followers } = await healthy(ensemble, PATIENCE_MS);
+  const { followers } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const victim = followers[0] ?? '';
-  const { uid } = (await podOf(namespace, victim)).metadata;
+  const { uid } = (await getPod(namespace, victim)).metadata;
   const from = timeline.now();
   const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: victim } };
   const path = `/api/v1/namespaces/${namespace}/pods/${victim}/eviction`;
   assert.equal((await api.post(path, eviction)).status, 201);
   const took = await eventually({
     what: `${victim} has gone`,
-    withinMs: PATIENCE_MS,
+    withinMs: TIMEOUT_MS,
     ask: async () =>
-      (await podOf(namespace, victim)).metadata.uid === uid ? null : timeline.now() - from,
+      (await getPod(namespace, victim)).metadata.uid === uid ? null : timeline.now() - from,
   });
   assert.ok(took < AT_ONCE_S, `held for ${took} s`);
-  return `gone after ${seconds(took)}`;
+  return `gone after ${formatSeconds(took)}`;
 });
 
 clusterCase('whole', 'where all members are to go, nobody is held', async () => {
   const { namespace } = ensemble;
-  await healthy(ensemble, PATIENCE_MS);
+  await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const from = timeline.now();
-  await kubectlIn(namespace, ['delete', 'statefulset', 'zookeeper', '--wait=false']);
+  await runKubectl(namespace, ['delete', 'statefulset', 'zookeeper', '--wait=false']);
   await eventually({
     what: 'no pod is left',
-    withinMs: PATIENCE_MS,
+    withinMs: TIMEOUT_MS,
     ask: async () =>
-      (await kubectlIn(namespace, ['get', 'pods', '--output=name'])).includes('zookeeper')
+      (await runKubectl(namespace, ['get', 'pods', '--output=name'])).includes('zookeeper')
         ? null
         : true,
   });
   const took = timeline.now() - from;
   assert.ok(took < AT_ONCE_S, `held for ${took} s`);
-  return `all gone after ${seconds(took)}`;
+  return `all gone after ${formatSeconds(took)}`;
 });

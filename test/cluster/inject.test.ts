@@ -12,18 +12,18 @@ import { SYSTEMS } from '../deploy/overlays.ts';
 import { deployFolder } from '../deploy/render.ts';
 import { authority } from '../support/certificates.ts';
 import { eventually } from '../support/eventually.ts';
-import { afterwards } from './afterwards.ts';
-import { clusterCase, seconds } from './case.ts';
-import { isReady, podOf } from './ensemble.ts';
+import { clusterCase, formatSeconds } from './case.ts';
+import { registerCleanup } from './cleanup.ts';
+import { dryRun } from './dry-run.ts';
+import { getPod, isReady } from './ensemble.ts';
 import { IMAGES } from './images.ts';
-import { type Api, kubectlIn, startApi } from './kubernetes.ts';
+import { type Api, runKubectl, startApi } from './kubernetes.ts';
 import { makeNamespace } from './namespace.ts';
 import { renderExample } from './overlay.ts';
 import { openShell, type Shell } from './shell.ts';
-import { dryRun } from './strict.ts';
 
 const PODS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
-const PATIENCE_MS = 240_000;
+const TIMEOUT_MS = 240_000;
 
 let api: Api;
 let namespace: string;
@@ -55,7 +55,7 @@ const list = z.looseObject({
 });
 
 /** The StatefulSets of a text as a cluster could take them: with the selector that a fixture may have left out. */
-function setsIn(text: string): z.infer<typeof set>[] {
+function parseStatefulSets(text: string): z.infer<typeof set>[] {
   const documents = [parseAllDocuments(text, { merge: true, uniqueKeys: false })].flat();
   return documents.flatMap((document) => {
     const value: unknown = document.toJS();
@@ -88,7 +88,7 @@ clusterCase(
     const leftOut: string[] = [];
     let sets = 0;
     for (const [name, text, more] of inputs) {
-      const before = setsIn(text);
+      const before = parseStatefulSets(text);
       if (before.length === 0) continue;
       // What is refused by itself says nothing of what inject adds to it.
       if ((await dryRun(namespace, before)) !== '') {
@@ -107,15 +107,18 @@ clusterCase(
           : OPTION_SETS.filter((way) => !way.includes('--gate'));
       const texts = ways.map((way) => runInject(text, ...way, ...more).text);
       for (const once of texts) {
-        assert.deepEqual(setsIn(runInject(once, '--remove').text), setsIn(text));
-        sets += setsIn(once).length;
+        assert.deepEqual(
+          parseStatefulSets(runInject(once, '--remove').text),
+          parseStatefulSets(text),
+        );
+        sets += parseStatefulSets(once).length;
       }
       for (const [index, way] of ways.entries()) {
         assert.equal(runInject(texts[index] ?? '', ...way, ...more).text, texts[index]);
       }
       // Under names of their own, so that one request has all.
       const named = texts.flatMap((once, index) =>
-        setsIn(once).map((one) => ({
+        parseStatefulSets(once).map((one) => ({
           ...one,
           metadata: { ...one.metadata, name: `way-${index}-${one.metadata.name}` },
         })),
@@ -135,7 +138,7 @@ clusterCase('whole', 'Helm asks the API server for what the post-renderer gives 
   });
   const words = ['--gate', `--image=${IMAGES.probe}`].map((word) => `--post-renderer-args=${word}`);
   const install = 'helm upgrade --install zk chart --dry-run=server --post-renderer quorum-probe';
-  const said = await shell.runs(`${install} ${words.join(' ')}`);
+  const said = await shell.run(`${install} ${words.join(' ')}`);
   assert.match(said, /STATUS: pending-install/);
   assert.match(said, /name: quorum-probe\n/);
   return 'accepted';
@@ -145,7 +148,7 @@ const INJECT = `quorum-probe inject --gate --native-sidecar --hold --web-config-
 
 /** A Secret as `inject --web-config-secret` asks for it. */
 async function makeSecret(): Promise<void> {
-  const trust = authority({ after: afterwards });
+  const trust = authority({ after: registerCleanup });
   const names = PODS.map((pod) => `DNS:${pod}.zookeeper-headless.${namespace}`);
   const { cert, key } = trust.issue('zookeeper', ...names);
   const files = {
@@ -156,15 +159,15 @@ async function makeSecret(): Promise<void> {
     'ca.crt': trust.textOf(trust.ca),
   };
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'web' }, stringData: files };
-  await kubectlIn(namespace, ['apply', '--filename=-'], JSON.stringify(secret));
+  await runKubectl(namespace, ['apply', '--filename=-'], JSON.stringify(secret));
 }
 
-async function allReady(what: string, withProbe: boolean): Promise<void> {
+async function waitUntilAllReady(what: string, withProbe: boolean): Promise<void> {
   await eventually({
     what,
-    withinMs: PATIENCE_MS,
+    withinMs: TIMEOUT_MS,
     ask: async () => {
-      const pods = await Promise.all(PODS.map((pod) => podOf(namespace, pod)));
+      const pods = await Promise.all(PODS.map((pod) => getPod(namespace, pod)));
       const probed = pods.filter(({ status }) =>
         status.initContainerStatuses?.some(({ name }) => name === 'quorum-probe'),
       );
@@ -185,14 +188,14 @@ clusterCase(
     await makeSecret();
     const pipe = `kubectl kustomize . | ${INJECT} | kubectl apply -f -`;
     const from = performance.now();
-    const after = () => seconds((performance.now() - from) / 1000);
-    await shell.runs(pipe);
-    await allReady('all gated pods are ready, asked at the plain port', true);
+    const after = () => formatSeconds((performance.now() - from) / 1000);
+    await shell.run(pipe);
+    await waitUntilAllReady('all gated pods are ready, asked at the plain port', true);
     const ready = after();
     for (const pod of PODS) {
       const report = await eventually({
         what: `${pod} is healthy behind TLS, and hears its peers`,
-        withinMs: PATIENCE_MS,
+        withinMs: TIMEOUT_MS,
         ask: async () => {
           const path = `/api/v1/namespaces/${namespace}/pods/https:${pod}:4888/proxy`;
           const { status, body } = await api.get(`${path}/api/v1/report`);
@@ -205,13 +208,13 @@ clusterCase(
       assert.deepEqual(heard, ['answered', 'answered'], pod);
     }
     const generation = 'kubectl get statefulset zookeeper --output=jsonpath={.metadata.generation}';
-    const before = await shell.runs(generation);
-    await shell.runs(pipe);
-    assert.equal(await shell.runs(generation), before, 'the second time changes nothing');
-    await shell.runs(
+    const before = await shell.run(generation);
+    await shell.run(pipe);
+    assert.equal(await shell.run(generation), before, 'the second time changes nothing');
+    await shell.run(
       `kubectl kustomize . | ${INJECT} | quorum-probe inject --remove | kubectl apply -f -`,
     );
-    await allReady('the probe has been taken out of all pods', false);
+    await waitUntilAllReady('the probe has been taken out of all pods', false);
     return `ready after ${ready}, nothing changed by a second time, taken out after ${after()}`;
   },
 );

@@ -5,18 +5,18 @@ import { before } from 'node:test';
 import { deployFolder } from '../deploy/render.ts';
 import { eventually } from '../support/eventually.ts';
 import type { Prometheus } from '../support/prometheus.ts';
-import { afterwards } from './afterwards.ts';
-import { clusterCase, seconds } from './case.ts';
-import { type Ensemble, isReady, podOf } from './ensemble.ts';
+import { clusterCase, formatSeconds } from './case.ts';
+import { registerCleanup } from './cleanup.ts';
+import { type Ensemble, getPod, isReady } from './ensemble.ts';
 import { IMAGES } from './images.ts';
-import { type Api, kubectlIn, startApi } from './kubernetes.ts';
+import { type Api, runKubectl, startApi } from './kubernetes.ts';
 import { makeNamespace } from './namespace.ts';
 import { apply, renderExample } from './overlay.ts';
 import { startPrometheus } from './prometheus.ts';
 import { openShell, type Shell } from './shell.ts';
 
 const PODS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
-const PATIENCE_MS = 240_000;
+const TIMEOUT_MS = 240_000;
 
 let api: Api;
 let ensemble: Ensemble;
@@ -25,7 +25,7 @@ let prometheus: Prometheus;
 let shell: Shell;
 
 /** The commands of the page, of which a test may need no more than four. */
-function commandsOfThePage(): readonly string[] {
+function readDocumentedCommands(): readonly string[] {
   const page = readFileSync(join(deployFolder, 'README.md'), 'utf8');
   const [, section = ''] = page.split('## From a StatefulSet to an alert\n');
   const block = /```sh\n(.*?)```/s.exec(section)?.[1] ?? '';
@@ -33,7 +33,7 @@ function commandsOfThePage(): readonly string[] {
 }
 
 /** A command of the page for this cluster: its image and namespaces, no operator, and a free port. */
-function here(command: string): string {
+function adaptCommand(command: string): string {
   return command
     .replaceAll(/registry\.example\.com\/quorum-probe:[\d.]+/g, IMAGES.probe)
     .replace(
@@ -60,9 +60,9 @@ before(async () => {
   });
   await eventually({
     what: 'all pods are ready without a probe',
-    withinMs: PATIENCE_MS,
+    withinMs: TIMEOUT_MS,
     ask: async () => {
-      const pods = await Promise.all(PODS.map((pod) => podOf(ensemble.namespace, pod)));
+      const pods = await Promise.all(PODS.map((pod) => getPod(ensemble.namespace, pod)));
       return pods.every(isReady) ? true : null;
     },
   });
@@ -72,20 +72,20 @@ clusterCase(
   'whole',
   "from a StatefulSet of one's own to the page and a firing alert: four commands",
   async () => {
-    const commands = commandsOfThePage();
+    const commands = readDocumentedCommands();
     const [inject = '', chart = '', proxy = '', fault = ''] = commands;
     assert.equal(commands.length, 4);
     const started = performance.now();
     const after = () => (performance.now() - started) / 1000;
-    await shell.runs(here(inject));
+    await shell.run(adaptCommand(inject));
     const injected = after();
-    await shell.runs(here(chart));
+    await shell.run(adaptCommand(chart));
     const charted = after();
-    const address = await proxied(proxy);
+    const address = await startPortForward(proxy);
     const path = `/api/v1/namespaces/${ensemble.namespace}/pods/zookeeper-0:4888/proxy/`;
     const page = await eventually({
       what: 'the page of zookeeper-0 shows the ensemble',
-      withinMs: PATIENCE_MS,
+      withinMs: TIMEOUT_MS,
       ask: async () => {
         const answer = await fetch(`${address}${path}`, { signal: AbortSignal.timeout(5000) });
         const text = await answer.text();
@@ -96,7 +96,7 @@ clusterCase(
     assert.match(page, /zookeeper-0/);
     const targets = await prometheus.until(
       `quorum_probe_in_quorum{namespace="${ensemble.namespace}"} == 1`,
-      PATIENCE_MS,
+      TIMEOUT_MS,
       (found) => found.length === 3,
     );
     const scraped = after();
@@ -104,26 +104,26 @@ clusterCase(
       new Set(targets.map(({ labels }) => labels['ensemble'])),
       new Set(['zookeeper']),
     );
-    await shell.runs(here(fault));
+    await shell.run(adaptCommand(fault));
     const broken = after();
     const alert = `ALERTS{alertname="QuorumLost",alertstate="firing",namespace="${ensemble.namespace}"}`;
-    const [firing] = await prometheus.until(alert, PATIENCE_MS, (found) => found.length > 0);
+    const [firing] = await prometheus.until(alert, TIMEOUT_MS, (found) => found.length > 0);
     const fired = after();
     assert.equal(firing?.labels['ensemble'], 'zookeeper');
     return [
-      `injected and applied after ${seconds(injected)}`,
-      `the chart installed after ${seconds(charted)}`,
-      `the page of a healthy ensemble after ${seconds(shown)}, all pods replaced`,
-      `scraped after ${seconds(scraped)}`,
-      `QuorumLost fires ${seconds(fired - broken)} after two of three were taken away, ${seconds(fired)} in all`,
+      `injected and applied after ${formatSeconds(injected)}`,
+      `the chart installed after ${formatSeconds(charted)}`,
+      `the page of a healthy ensemble after ${formatSeconds(shown)}, all pods replaced`,
+      `scraped after ${formatSeconds(scraped)}`,
+      `QuorumLost fires ${formatSeconds(fired - broken)} after two of three were taken away, ${formatSeconds(fired)} in all`,
     ].join('; ');
   },
 );
 
 /** Starts `kubectl proxy` and gives its address. */
-async function proxied(line: string): Promise<string> {
-  const proxy = shell.starts(here(line));
-  afterwards(proxy.stop);
+async function startPortForward(line: string): Promise<string> {
+  const proxy = shell.start(adaptCommand(line));
+  registerCleanup(proxy.stop);
   const said = await proxy.nextLine();
   const address = /127\.0\.0\.1:\d+/.exec(said)?.[0];
   assert.ok(address, said);
@@ -135,7 +135,7 @@ clusterCase('whole', 'the lost members come back and the alert ends', async () =
   const alert = `ALERTS{alertname="QuorumLost",namespace="${namespace}"}`;
   assert.ok((await prometheus.query(alert)).length > 0, 'it fires, from the case before');
   const from = performance.now();
-  await kubectlIn(namespace, ['scale', 'statefulset/zookeeper', '--replicas=3']);
-  await prometheus.until(alert, PATIENCE_MS, (found) => found.length === 0);
-  return `resolved ${seconds((performance.now() - from) / 1000)} after the repair`;
+  await runKubectl(namespace, ['scale', 'statefulset/zookeeper', '--replicas=3']);
+  await prometheus.until(alert, TIMEOUT_MS, (found) => found.length === 0);
+  return `resolved ${formatSeconds((performance.now() - from) / 1000)} after the repair`;
 });

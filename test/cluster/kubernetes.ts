@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { run } from '../support/programs.ts';
-import { afterwards } from './afterwards.ts';
+import { registerCleanup } from './cleanup.ts';
 
 /** Runs kubectl and returns its standard output. Throws with its standard error if it fails. */
 export function kubectl(args: readonly string[], input = ''): Promise<string> {
@@ -11,34 +11,38 @@ export function kubectl(args: readonly string[], input = ''): Promise<string> {
 }
 
 /** Runs kubectl in a namespace. */
-export function kubectlIn(namespace: string, args: readonly string[], input = ''): Promise<string> {
+export function runKubectl(
+  namespace: string,
+  args: readonly string[],
+  input = '',
+): Promise<string> {
   return kubectl(['--namespace', namespace, ...args], input);
 }
 
 /** A response from the API server or from a pod behind its proxy. */
-export interface Answer {
+export interface ApiResponse {
   readonly status: number;
   readonly body: string;
 }
 
 /** A client for the API server. It uses `kubectl proxy`, which handles authentication. */
 export interface Api {
-  get(path: string): Promise<Answer>;
-  post(path: string, body: unknown): Promise<Answer>;
+  get(path: string): Promise<ApiResponse>;
+  post(path: string, body: unknown): Promise<ApiResponse>;
   /**
    * Calls the listener for each watch event, and reconnects until the returned function is called.
    */
   watch(path: string, listener: (event: unknown) => void): () => void;
 }
 
-const PATIENCE_MS = 5000;
+const TIMEOUT_MS = 5000;
 const WATCH_PAUSE_MS = 200;
 
 /** Starts `kubectl proxy` for the duration of the test file. */
 export async function startApi(): Promise<Api> {
   const proxy = spawn('kubectl', ['proxy', '--port=0'], { stdio: ['ignore', 'pipe', 'ignore'] });
   const ending = new AbortController();
-  afterwards(async () => {
+  registerCleanup(async () => {
     ending.abort();
     proxy.kill();
     if (proxy.exitCode === null && proxy.signalCode === null) await once(proxy, 'close');
@@ -46,21 +50,21 @@ export async function startApi(): Promise<Api> {
   const [line] = await once(createInterface(proxy.stdout), 'line');
   const address = /127\.0\.0\.1:\d+/.exec(String(line))?.[0];
   if (address === undefined) throw new Error(`kubectl proxy says: ${String(line)}`);
-  return apiAt(`http://${address}`, ending.signal);
+  return createApi(`http://${address}`, ending.signal);
 }
 
-function apiAt(server: string, ending: AbortSignal): Api {
+function createApi(server: string, ending: AbortSignal): Api {
   return {
     async get(path) {
-      const answer = await fetch(server + path, { signal: AbortSignal.timeout(PATIENCE_MS) });
-      return { status: answer.status, body: await answer.text() };
+      const response = await fetch(server + path, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+      return { status: response.status, body: await response.text() };
     },
     async post(path, body) {
       const headers = { 'content-type': 'application/json' };
-      const signal = AbortSignal.timeout(PATIENCE_MS);
+      const signal = AbortSignal.timeout(TIMEOUT_MS);
       const sent = { method: 'POST', headers, body: JSON.stringify(body), signal };
-      const answer = await fetch(server + path, sent);
-      return { status: answer.status, body: await answer.text() };
+      const response = await fetch(server + path, sent);
+      return { status: response.status, body: await response.text() };
     },
     watch(path, listener) {
       const stopping = new AbortController();
@@ -78,7 +82,7 @@ async function follow(
   while (!signal.aborted) {
     try {
       const { body } = await fetch(url, { signal });
-      if (body !== null) await eachLine(body, (line) => listener(JSON.parse(line)));
+      if (body !== null) await readLines(body, (line) => listener(JSON.parse(line)));
     } catch {
       // The API server closes watches periodically, and stopping a watch also throws.
       await sleep(WATCH_PAUSE_MS);
@@ -86,7 +90,7 @@ async function follow(
   }
 }
 
-async function eachLine(
+async function readLines(
   body: AsyncIterable<Uint8Array>,
   listener: (line: string) => void,
 ): Promise<void> {

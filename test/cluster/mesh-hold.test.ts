@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { before } from 'node:test';
-import { type Breaker, startBreaker } from './breaker.ts';
 import { clusterCase } from './case.ts';
-import { type Ensemble, healthy } from './ensemble.ts';
-import { stopWaitsForRepair } from './hold.ts';
-import { kubectlIn, startApi } from './kubernetes.ts';
+import { type Ensemble, waitUntilHealthy } from './ensemble.ts';
+import { type FaultInjector, startFaultInjector } from './fault-injector.ts';
+import { assertStopWaitsForRepair } from './hold.ts';
+import { runKubectl, startApi } from './kubernetes.ts';
 import { makeNamespace } from './namespace.ts';
 import { apply, renderExample } from './overlay.ts';
 import { startTimeline, type Timeline } from './timeline.ts';
@@ -15,17 +15,17 @@ const MESH = { 'sidecar.istio.io/inject': 'true' };
 const EXAMPLE = join(import.meta.dirname, '../../deploy/examples/zookeeper-istio');
 
 let ensemble: Ensemble;
-let breaker: Breaker;
+let breaker: FaultInjector;
 let timeline: Timeline;
 
 before(async () => {
   const api = await startApi();
   const namespace = await makeNamespace('mesh-hold', 'privileged');
   ensemble = { namespace, api, pods: PODS };
-  breaker = await startBreaker();
+  breaker = await startFaultInjector();
   timeline = startTimeline(ensemble);
   for (const file of ['peerauthentication.yaml', 'quick-elections.yaml']) {
-    await kubectlIn(namespace, ['apply', `--filename=${join(EXAMPLE, file)}`]);
+    await runKubectl(namespace, ['apply', `--filename=${join(EXAMPLE, file)}`]);
   }
   const components = ['native-sidecar', 'native-sidecar-gate', 'hold'];
   const annotations = {
@@ -38,11 +38,11 @@ before(async () => {
     statefulSet: [{ op: 'add', path: '/spec/template/metadata', value: { annotations, labels } }],
   });
   await apply(namespace, set);
-  await healthy(ensemble, START_MS);
+  await waitUntilHealthy(ensemble, START_MS);
 });
 
 clusterCase(
   'whole',
   'in the mesh: a pod that is deleted while another member is cut off waits for that one',
-  () => stopWaitsForRepair({ ensemble, breaker, timeline, client: MESH }),
+  () => assertStopWaitsForRepair({ ensemble, breaker, timeline, client: MESH }),
 );

@@ -1,5 +1,5 @@
 import { eventually } from '../support/eventually.ts';
-import { kubectlIn } from './kubernetes.ts';
+import { runKubectl } from './kubernetes.ts';
 
 /** A mistake in a mesh's configuration, which a running ensemble does not feel at once. */
 export interface Mistake {
@@ -26,7 +26,7 @@ export const MISTAKES: readonly Mistake[] = [
     endedBy: 'election',
     make: makeBare,
     remedy: /^Delete .*zookeeper-2.*: it gets a sidecar when it is made again/,
-    follow: (namespace) => kubectlIn(namespace, ['delete', 'pod', 'zookeeper-2']),
+    follow: (namespace) => runKubectl(namespace, ['delete', 'pod', 'zookeeper-2']),
   },
   {
     title: 'a DestinationRule without TLS, under STRICT',
@@ -77,11 +77,11 @@ export const MISTAKES: readonly Mistake[] = [
 
 function object(kind: string, apiVersion: string, spec: object): Mistake['make'] {
   const manifest = JSON.stringify({ apiVersion, kind, metadata: { name: 'mistake' }, spec });
-  return (namespace) => kubectlIn(namespace, ['apply', '--filename=-'], manifest);
+  return (namespace) => runKubectl(namespace, ['apply', '--filename=-'], manifest);
 }
 
 function patch(namespace: string, target: string, operations: readonly object[]): Promise<string> {
-  return kubectlIn(namespace, [
+  return runKubectl(namespace, [
     ...['patch', target, '--type=json'],
     `--patch=${JSON.stringify(operations)}`,
   ]);
@@ -114,7 +114,7 @@ async function makeBare(namespace: string): Promise<void> {
     ask: async () => {
       const path =
         '--output=jsonpath={.metadata.labels.sidecar\\.istio\\.io/inject} {.status.phase}';
-      const state = await kubectlIn(namespace, ['get', 'pod', 'zookeeper-2', path]);
+      const state = await runKubectl(namespace, ['get', 'pod', 'zookeeper-2', path]);
       return state === 'false Running' ? true : null;
     },
   });

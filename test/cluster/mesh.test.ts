@@ -2,21 +2,21 @@ import assert from 'node:assert/strict';
 import { before } from 'node:test';
 import { diagnosisSchema } from '../../src/commands/diagnose/analyze/schema.ts';
 import { eventually } from '../support/eventually.ts';
-import { type Breaker, startBreaker } from './breaker.ts';
-import { clusterCase, seconds } from './case.ts';
+import { clusterCase, formatSeconds } from './case.ts';
 import { diagnose } from './diagnosing.ts';
-import { type Ensemble, healthy, reportOf } from './ensemble.ts';
+import { type Ensemble, fetchReport, waitUntilHealthy } from './ensemble.ts';
+import { type FaultInjector, startFaultInjector } from './fault-injector.ts';
 import { IMAGES } from './images.ts';
-import { kubectlIn, startApi } from './kubernetes.ts';
+import { runKubectl, startApi } from './kubernetes.ts';
 import { MISTAKES, type Mistake } from './mesh-mistakes.ts';
 import { makeNamespace } from './namespace.ts';
 import { apply, renderExample } from './overlay.ts';
-import { mostOutAtOnce, startTimeline, type Timeline } from './timeline.ts';
+import { countMaxUnready, startTimeline, type Timeline } from './timeline.ts';
 import { startWriter, type Written } from './writer.ts';
 
 const PODS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
-const PATIENCE_MS = 300_000;
-const SHOWN_MS = 60_000;
+const TIMEOUT_MS = 300_000;
+const DETECTION_TIMEOUT_MS = 60_000;
 /** A risk must be named while there is time to end it. */
 const WARNED_MS = 30_000;
 /** The proxies close old connections after 45 s, and the servers notice. */
@@ -27,14 +27,14 @@ const REPAIRED_S = 20;
 const DRAINED_S = 55;
 
 let ensemble: Ensemble;
-let breaker: Breaker;
+let breaker: FaultInjector;
 let timeline: Timeline;
 
 before(async () => {
   const api = await startApi();
   // The mesh's init container redirects the pod's connections, which `restricted` does not allow.
   ensemble = { namespace: await makeNamespace('mesh', 'privileged'), api, pods: PODS };
-  breaker = await startBreaker();
+  breaker = await startFaultInjector();
   timeline = startTimeline(ensemble);
 });
 
@@ -46,56 +46,64 @@ clusterCase('whole', 'the Istio example becomes healthy under STRICT', async () 
   const from = timeline.now();
   const probe = { QUORUM_PROBE_ASK: 'srvr,peers,envoy' };
   await apply(ensemble.namespace, await renderExample({ example: 'zookeeper-istio', probe }));
-  await healthy(ensemble, PATIENCE_MS);
-  return `healthy after ${seconds(timeline.now() - from)}`;
+  await waitUntilHealthy(ensemble, TIMEOUT_MS);
+  return `healthy after ${formatSeconds(timeline.now() - from)}`;
 });
 
 clusterCase('whole', 'a leader whose server is killed, in the mesh', async () => {
-  const { leader } = await healthy(ensemble, PATIENCE_MS);
+  const { leader } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const stopWriter = await startMember();
   await breaker.kill(ensemble.namespace, leader, 'zookeeper');
-  await timeline.when(timeline.now(), leader, 'endpoints', false, SHOWN_MS);
-  await healthy(ensemble, PATIENCE_MS);
+  await timeline.waitFor(timeline.now(), leader, 'endpoints', false, DETECTION_TIMEOUT_MS);
+  await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const { longestGapMs } = await stopWriter();
   assert.ok(longestGapMs < 15_000, `no write for ${longestGapMs} ms`);
-  return `longest gap ${seconds(longestGapMs / 1000)}`;
+  return `longest gap ${formatSeconds(longestGapMs / 1000)}`;
 });
 
 clusterCase('whole', 'a roll-out in the mesh', async () => {
   const { namespace } = ensemble;
-  await healthy(ensemble, PATIENCE_MS);
+  await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const stopWriter = await startMember();
   const from = timeline.now();
-  await kubectlIn(namespace, ['rollout', 'restart', 'statefulset/zookeeper']);
-  await kubectlIn(namespace, ['rollout', 'status', 'statefulset/zookeeper', '--timeout=400s']);
-  await healthy(ensemble, PATIENCE_MS);
-  assert.equal(mostOutAtOnce(timeline, from, PODS, 'server'), 1, 'servers that were away at once');
+  await runKubectl(namespace, ['rollout', 'restart', 'statefulset/zookeeper']);
+  await runKubectl(namespace, ['rollout', 'status', 'statefulset/zookeeper', '--timeout=400s']);
+  await waitUntilHealthy(ensemble, TIMEOUT_MS);
+  assert.equal(
+    countMaxUnready(timeline, from, PODS, 'server'),
+    1,
+    'servers that were away at once',
+  );
   const { longestGapMs } = await stopWriter();
-  return `one member away at a time, longest gap ${seconds(longestGapMs / 1000)}`;
+  return `one member away at a time, longest gap ${formatSeconds(longestGapMs / 1000)}`;
 });
 
 clusterCase('whole', 'a follower that is cut off in the mesh', async () => {
-  const { followers } = await healthy(ensemble, PATIENCE_MS);
+  const { followers } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const [victim = ''] = followers;
   const from = timeline.now();
-  const heal = await breaker.cut(ensemble.namespace, victim);
-  const out = await timeline.when(from, victim, 'endpoints', false, SHOWN_MS);
+  const heal = await breaker.isolate(ensemble.namespace, victim);
+  const out = await timeline.waitFor(from, victim, 'endpoints', false, DETECTION_TIMEOUT_MS);
   await heal();
-  const named = new Set<string>();
+  const waitForDiagnosis = new Set<string>();
   const healed = timeline.now();
   await eventually({
     what: 'the ensemble has been whole for a while',
-    withinMs: PATIENCE_MS,
+    withinMs: TIMEOUT_MS,
     async ask() {
-      const reports = await Promise.all(PODS.map((pod) => reportOf(ensemble, pod)));
-      for (const { findings } of reports) for (const { code } of findings) named.add(code);
+      const reports = await Promise.all(PODS.map((pod) => fetchReport(ensemble, pod)));
+      for (const { findings } of reports)
+        for (const { code } of findings) waitForDiagnosis.add(code);
       const isWhole = reports.every(({ verdict }) => verdict === 'healthy');
       return isWhole && timeline.now() - healed > REPAIRED_S ? true : null;
     },
   });
   // What the kernels still send again after a cut looks like a path that loses large packets.
-  assert.ok(!named.has('mtu-black-hole') && !named.has('quorum-at-risk'), [...named].join(', '));
-  return `out of the client service after ${seconds(out)}, and back`;
+  assert.ok(
+    !waitForDiagnosis.has('mtu-black-hole') && !waitForDiagnosis.has('quorum-at-risk'),
+    [...waitForDiagnosis].join(', '),
+  );
+  return `out of the client service after ${formatSeconds(out)}, and back`;
 });
 
 clusterCase('whole', 'a scraper inside the mesh and one outside reach every probe', async () => {
@@ -117,23 +125,23 @@ clusterCase('whole', 'a scraper inside the mesh and one outside reach every prob
     ];
     const name = `scraper-${inject === 'true' ? 'inside' : 'outside'}`;
     const run = ['run', name, `--image=${IMAGES.probe}`, '--restart=OnFailure', labels];
-    await kubectlIn(namespace, [...run, ...command]);
+    await runKubectl(namespace, [...run, ...command]);
     await eventually({
       what: `${name} has read all probes`,
-      withinMs: SHOWN_MS,
+      withinMs: DETECTION_TIMEOUT_MS,
       ask: async () => {
         const path = `--output=jsonpath={.status.containerStatuses[?(@.name=="${name}")].state}`;
-        const state = await kubectlIn(namespace, ['get', 'pod', name, path]);
+        const state = await runKubectl(namespace, ['get', 'pod', name, path]);
         return state.includes('"exitCode":0') ? true : null;
       },
     });
-    await kubectlIn(namespace, ['delete', 'pod', name, '--wait=false']);
+    await runKubectl(namespace, ['delete', 'pod', name, '--wait=false']);
   }
   return 'three answers for each';
 });
 
 for (const mistake of MISTAKES) {
-  clusterCase('whole', `in the mesh: ${mistake.title}`, () => foreseen(mistake));
+  clusterCase('whole', `in the mesh: ${mistake.title}`, () => assertMistakeIsReported(mistake));
 }
 
 clusterCase(
@@ -141,68 +149,74 @@ clusterCase(
   'in the mesh: elections that take long, and the filter that ends it',
   async () => {
     const { namespace } = ensemble;
-    const { leader } = await healthy(ensemble, PATIENCE_MS);
-    await kubectlIn(namespace, ['delete', 'envoyfilter', 'zookeeper']);
+    const { leader } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
+    await runKubectl(namespace, ['delete', 'envoyfilter', 'zookeeper']);
     const from = timeline.now();
-    const remedy = await found(leader, 'slow-elections', /kubectl apply this/, WARNED_MS);
-    const named = seconds(timeline.now() - from);
+    const remedy = await waitForFinding(leader, 'slow-elections', /kubectl apply this/, WARNED_MS);
+    const waitForDiagnosis = formatSeconds(timeline.now() - from);
     await apply(namespace, remedy.slice(remedy.indexOf('{')));
     await eventually({
       what: 'the finding has gone',
-      withinMs: SHOWN_MS,
+      withinMs: DETECTION_TIMEOUT_MS,
       ask: async () => {
-        const { findings } = await reportOf(ensemble, leader);
+        const { findings } = await fetchReport(ensemble, leader);
         return findings.some(({ code }) => code === 'slow-elections') ? null : true;
       },
     });
-    await healthy(ensemble, PATIENCE_MS);
-    return `named after ${named}; gone with the filter that the finding prints`;
+    await waitUntilHealthy(ensemble, TIMEOUT_MS);
+    return `named after ${waitForDiagnosis}; gone with the filter that the finding prints`;
   },
 );
 
 clusterCase('whole', 'from STRICT to PERMISSIVE', async () => {
   const { namespace } = ensemble;
-  await healthy(ensemble, PATIENCE_MS);
+  await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const stopWriter = await startMember();
   const mode = JSON.stringify({ spec: { mtls: { mode: 'PERMISSIVE' } } });
   const target = ['peerauthentication', 'zookeeper'];
-  await kubectlIn(namespace, ['patch', ...target, '--type=merge', `--patch=${mode}`]);
+  await runKubectl(namespace, ['patch', ...target, '--type=merge', `--patch=${mode}`]);
   const from = timeline.now();
   await eventually({
     what: 'the proxies have closed the old connections',
     withinMs: ENDED_MS,
     ask: () => (timeline.now() - from > DRAINED_S ? true : null),
   });
-  await healthy(ensemble, PATIENCE_MS);
+  await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const { longestGapMs } = await stopWriter();
   assert.ok(longestGapMs < 15_000, `no write for ${longestGapMs} ms`);
   const strict = JSON.stringify({ spec: { mtls: { mode: 'STRICT' } } });
-  await kubectlIn(namespace, ['patch', ...target, '--type=merge', `--patch=${strict}`]);
-  return `longest gap ${seconds(longestGapMs / 1000)}`;
+  await runKubectl(namespace, ['patch', ...target, '--type=merge', `--patch=${strict}`]);
+  return `longest gap ${formatSeconds(longestGapMs / 1000)}`;
 });
 
 /** Named while the quorum stands, by `diagnose` and by a probe; named again when it has ended; ended by the remedy. */
-async function foreseen({ code, endedBy, make, remedy, follow }: Mistake): Promise<string> {
+async function assertMistakeIsReported({
+  code,
+  endedBy,
+  make,
+  remedy,
+  follow,
+}: Mistake): Promise<string> {
   const { namespace } = ensemble;
-  const { leader } = await healthy(ensemble, PATIENCE_MS);
+  const { leader } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
   await make(namespace);
   const from = timeline.now();
-  const after = (): string => seconds(timeline.now() - from);
+  const after = (): string => formatSeconds(timeline.now() - from);
   const [byDiagnose, byProbe] = await Promise.all([
-    named('quorum-at-risk', remedy, WARNED_MS).then(after),
-    found(leader, 'quorum-at-risk', remedy, WARNED_MS).then(after),
+    waitForDiagnosis('quorum-at-risk', remedy, WARNED_MS).then(after),
+    waitForFinding(leader, 'quorum-at-risk', remedy, WARNED_MS).then(after),
   ]);
   if (endedBy === 'election') await breaker.kill(namespace, leader, 'zookeeper');
-  await named(code, remedy, ENDED_MS);
+  await waitForDiagnosis(code, remedy, ENDED_MS);
   const ended = after();
   await follow(namespace);
   const followed = timeline.now();
-  await healthy(ensemble, PATIENCE_MS);
-  const back = seconds(timeline.now() - followed);
+  await waitUntilHealthy(ensemble, TIMEOUT_MS);
+  const back = formatSeconds(timeline.now() - followed);
   return `named after ${byDiagnose} by diagnose, ${byProbe} by the probe; without a quorum ${code} was named after ${ended}; healthy ${back} after the remedy`;
 }
 
-async function named(code: string, remedy: RegExp, withinMs: number): Promise<void> {
+async function waitForDiagnosis(code: string, remedy: RegExp, withinMs: number): Promise<void> {
   await eventually({
     what: `diagnose names ${code}`,
     withinMs,
@@ -218,12 +232,17 @@ async function named(code: string, remedy: RegExp, withinMs: number): Promise<vo
 }
 
 /** A finding of a pod's probe, once it is there with such a remedy. */
-function found(pod: string, code: string, remedy: RegExp, withinMs: number): Promise<string> {
+function waitForFinding(
+  pod: string,
+  code: string,
+  remedy: RegExp,
+  withinMs: number,
+): Promise<string> {
   return eventually({
     what: `the probe of ${pod} names ${code}`,
     withinMs,
     async ask() {
-      const { findings } = await reportOf(ensemble, pod);
+      const { findings } = await fetchReport(ensemble, pod);
       const finding = findings.find((one) => one.code === code);
       if (finding === undefined || remedy.test(finding.remedy)) return finding?.remedy ?? null;
       throw new Error(`its remedy is: ${finding.remedy}`);

@@ -1,12 +1,12 @@
-import { afterwards } from './afterwards.ts';
-import { kubectl, kubectlIn } from './kubernetes.ts';
+import { registerCleanup } from './cleanup.ts';
+import { kubectl, runKubectl } from './kubernetes.ts';
 
 /** What the name server answers: what is so, SERVFAIL, or nothing at all. */
 type Mood = 'truth' | 'servfail' | 'silence';
 
 export interface NameServer {
   readonly address: string;
-  answers(mood: Mood): Promise<unknown>;
+  answers(mode: Mood): Promise<unknown>;
 }
 
 /**
@@ -15,25 +15,25 @@ export interface NameServer {
  */
 export async function startNameServer(namespace: string, denialSeconds = 0): Promise<NameServer> {
   const path = ['--output=jsonpath={.spec.template.spec.containers[0].image}'];
-  const image = await kubectlIn('kube-system', ['get', 'deployment', 'coredns', ...path]);
+  const image = await runKubectl('kube-system', ['get', 'deployment', 'coredns', ...path]);
   const corefiles = { truth: truthful(denialSeconds), servfail: FAILING };
   const items = [
-    ...sharedObjects(namespace),
-    ...Object.entries(corefiles).flatMap(([mood, text]) => serverObjects(mood, text, image)),
+    ...buildSharedObjects(namespace),
+    ...Object.entries(corefiles).flatMap(([mode, text]) => buildServerObjects(mode, text, image)),
   ];
   const list = { apiVersion: 'v1', kind: 'List', items };
-  await kubectlIn(namespace, ['apply', '--filename=-'], JSON.stringify(list));
+  await runKubectl(namespace, ['apply', '--filename=-'], JSON.stringify(list));
   const kinds = [`clusterrole/${namespace}`, `clusterrolebinding/${namespace}`];
-  afterwards(() => kubectl(['delete', '--ignore-not-found', ...kinds]));
-  for (const mood of Object.keys(corefiles)) {
-    await kubectlIn(namespace, ['rollout', 'status', `deployment/${mood}`, '--timeout=60s']);
+  registerCleanup(() => kubectl(['delete', '--ignore-not-found', ...kinds]));
+  for (const mode of Object.keys(corefiles)) {
+    await runKubectl(namespace, ['rollout', 'status', `deployment/${mode}`, '--timeout=60s']);
   }
   const service = ['get', 'service', 'name-server', '--output=jsonpath={.spec.clusterIP}'];
   return {
-    address: await kubectlIn(namespace, service),
-    answers: (mood) => {
-      const patch = JSON.stringify({ spec: { selector: { mood } } });
-      return kubectlIn(namespace, ['patch', 'service', 'name-server', `--patch=${patch}`]);
+    address: await runKubectl(namespace, service),
+    answers: (mode) => {
+      const patch = JSON.stringify({ spec: { selector: { mood: mode } } });
+      return runKubectl(namespace, ['patch', 'service', 'name-server', `--patch=${patch}`]);
     },
   };
 }
@@ -63,7 +63,7 @@ const FAILING = `.:1053 {
 }
 `;
 
-function sharedObjects(namespace: string): readonly object[] {
+function buildSharedObjects(namespace: string): readonly object[] {
   const metadata = { name: 'name-server' };
   const rbac = 'rbac.authorization.k8s.io';
   const read = ['list', 'watch'];
@@ -106,9 +106,9 @@ function sharedObjects(namespace: string): readonly object[] {
   ];
 }
 
-function serverObjects(mood: string, Corefile: string, image: string): readonly object[] {
-  const metadata = { name: mood };
-  const labels = { mood };
+function buildServerObjects(mode: string, Corefile: string, image: string): readonly object[] {
+  const metadata = { name: mode };
+  const labels = { mood: mode };
   return [
     { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { Corefile } },
     {
@@ -117,13 +117,13 @@ function serverObjects(mood: string, Corefile: string, image: string): readonly 
       metadata,
       spec: {
         selector: { matchLabels: labels },
-        template: { metadata: { labels }, spec: podSpec(image, mood) },
+        template: { metadata: { labels }, spec: buildPodSpec(image, mode) },
       },
     },
   ];
 }
 
-function podSpec(image: string, configuration: string): object {
+function buildPodSpec(image: string, configuration: string): object {
   return {
     serviceAccountName: 'name-server',
     securityContext: {

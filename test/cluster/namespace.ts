@@ -1,21 +1,21 @@
-import { afterwards } from './afterwards.ts';
+import { registerCleanup } from './cleanup.ts';
 import { kubectl } from './kubernetes.ts';
 
 /** The level of Pod Security that a namespace enforces. */
 type Level = 'restricted' | 'privileged';
 
 /** Every test namespace has this label, so that the leftovers of an aborted run can be found. */
-export const OURS = 'quorum-probe-test';
+export const TEST_LABEL = 'quorum-probe-test';
 
 /** If the cluster is removed after the run, there is no need to wait for namespace deletion. */
 const DISPOSABLE = process.env['QUORUM_CLUSTER_DISPOSABLE'] === '1';
 
 /** Creates a namespace that is deleted at the end of the test file. */
 export async function makeNamespace(purpose: string, level: Level = 'restricted'): Promise<string> {
-  const name = `${OURS}-${purpose}-${process.pid}`;
+  const name = `${TEST_LABEL}-${purpose}-${process.pid}`;
   const security = 'pod-security.kubernetes.io';
   const labels = {
-    [OURS]: purpose,
+    [TEST_LABEL]: purpose,
     [`${security}/enforce`]: level,
     [`${security}/enforce-version`]: 'latest',
     [`${security}/warn`]: level,
@@ -24,7 +24,7 @@ export async function makeNamespace(purpose: string, level: Level = 'restricted'
   const manifest = { apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } };
   await kubectl(['create', '--filename=-'], JSON.stringify(manifest));
   const wait = DISPOSABLE ? ['--wait=false'] : ['--timeout=120s'];
-  afterwards(() => kubectl(['delete', 'namespace', name, '--ignore-not-found', ...wait]));
+  registerCleanup(() => kubectl(['delete', 'namespace', name, '--ignore-not-found', ...wait]));
   return name;
 }
 

@@ -1,10 +1,10 @@
 import { before } from 'node:test';
 import { runInject } from '../commands/inject/fixtures.ts';
 import { eventually } from '../support/eventually.ts';
-import { startBreaker } from './breaker.ts';
-import { clusterCase, seconds } from './case.ts';
+import { clusterCase, formatSeconds } from './case.ts';
 import { HEALTHY, START_MS, waitForFirstLine } from './diagnosing.ts';
-import { isReady, podOf } from './ensemble.ts';
+import { getPod, isReady } from './ensemble.ts';
+import { startFaultInjector } from './fault-injector.ts';
 import { IMAGES } from './images.ts';
 import { makeNamespace } from './namespace.ts';
 import { apply, renderExample } from './overlay.ts';
@@ -24,18 +24,18 @@ async function ready(many: number, withinMs: number): Promise<string> {
     what: `${many} ready pods`,
     withinMs,
     ask: async () => {
-      const pods = await Promise.all(PODS.map((pod) => podOf(namespace, pod)));
+      const pods = await Promise.all(PODS.map((pod) => getPod(namespace, pod)));
       return pods.filter(isReady).length === many || null;
     },
   });
-  return seconds((performance.now() - startMs) / 1_000);
+  return formatSeconds((performance.now() - startMs) / 1_000);
 }
 
 clusterCase(
   'whole',
   'inject --gate and diagnose know a ZooKeeper on other ports, healthy and without its quorum',
   async () => {
-    const breaker = await startBreaker();
+    const breaker = await startFaultInjector();
     const text = (await renderExample({ components: [] }))
       .replaceAll('2181', '12181')
       .replaceAll('2888', '12888')
@@ -44,8 +44,8 @@ clusterCase(
     const began = await ready(3, START_MS);
     await waitForFirstLine(namespace, { line: HEALTHY, code: 0 });
     const heal = [
-      await breaker.cut(namespace, 'zookeeper-1'),
-      await breaker.cut(namespace, 'zookeeper-2'),
+      await breaker.isolate(namespace, 'zookeeper-1'),
+      await breaker.isolate(namespace, 'zookeeper-2'),
     ];
     const lost = await ready(0, 60_000);
     const said = await waitForFirstLine(namespace, { line: /^NOT HEALTHY/, code: 1 });

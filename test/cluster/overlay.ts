@@ -4,7 +4,7 @@ import { join, relative } from 'node:path';
 import { parse, stringify } from 'yaml';
 import * as z from 'zod';
 import { IMAGES } from './images.ts';
-import { kubectl, kubectlIn } from './kubernetes.ts';
+import { kubectl, runKubectl } from './kubernetes.ts';
 
 const deploy = join(import.meta.dirname, '../../deploy');
 const example = join(deploy, 'examples/zookeeper');
@@ -33,7 +33,7 @@ export interface Overlay {
 const CPU = '50m';
 
 /** Removes the anti-affinity, so that all members can run on a single node. */
-const ONE_NODE: Operation = { op: 'remove', path: '/spec/template/spec/affinity' };
+const REMOVE_AFFINITY: Operation = { op: 'remove', path: '/spec/template/spec/affinity' };
 
 /** Renders the ZooKeeper example through a kustomize overlay. */
 export function renderExample(overlay: Overlay = {}): Promise<string> {
@@ -43,10 +43,10 @@ export function renderExample(overlay: Overlay = {}): Promise<string> {
     const resources =
       overlay.components === undefined
         ? { resources: [relative(folder, join(example, '..', named))] }
-        : exampleWith(folder, overlay.components, overlay.zooCfg);
+        : copyExample(folder, overlay.components, overlay.zooCfg);
     const patches = [
       ...(isGated ? [{ path: 'server-readiness.yaml' }] : []),
-      patch({ kind: 'StatefulSet' }, [ONE_NODE, ...(overlay.statefulSet ?? [])]),
+      patch({ kind: 'StatefulSet' }, [REMOVE_AFFINITY, ...(overlay.statefulSet ?? [])]),
       merge({
         ...overlay.pod,
         containers: [{ name: 'zookeeper', resources: { requests: { cpu: CPU } } }],
@@ -71,7 +71,7 @@ export function renderWith(statefulSet: unknown, ...names: readonly string[]): P
 
 /** Applies a rendered text in a namespace. */
 export async function apply(namespace: string, text: string): Promise<void> {
-  await kubectlIn(namespace, ['apply', '--filename=-'], text);
+  await runKubectl(namespace, ['apply', '--filename=-'], text);
 }
 
 function patch(target: object, operations: readonly Operation[]): object {
@@ -93,7 +93,7 @@ function withVariables(variables: Readonly<Record<string, string>>): object {
 const kustomization = z.looseObject({ resources: z.array(z.string()) });
 
 /** Copies the example with different components, because an overlay cannot remove a component. */
-function exampleWith(
+function copyExample(
   folder: string,
   components: readonly string[],
   zooCfg: (text: string) => string = (text) => text,

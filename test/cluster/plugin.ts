@@ -25,10 +25,10 @@ export function installPlugin(folder: string): NodeJS.ProcessEnv {
 /** Runs `kubectl quorum`, and sends it SIGINT if it prints the maximum number of lines. */
 export async function runPlugin(
   env: NodeJS.ProcessEnv,
-  words: readonly string[],
-  mostLines = Number.POSITIVE_INFINITY,
+  args: readonly string[],
+  maxLines = Number.POSITIVE_INFINITY,
 ): Promise<PluginRun> {
-  const child = spawn('kubectl', ['quorum', ...words], {
+  const child = spawn('kubectl', ['quorum', ...args], {
     env,
     stdio: ['ignore', 'pipe', 'inherit'],
   });
@@ -36,7 +36,7 @@ export async function runPlugin(
   const lines: string[] = [];
   for await (const line of createInterface(child.stdout)) {
     if (line !== '') lines.push(line);
-    if (lines.length === mostLines) child.kill('SIGINT');
+    if (lines.length === maxLines) child.kill('SIGINT');
   }
   const [code] = await closed;
   return { lines, code: typeof code === 'number' ? code : null };

@@ -20,7 +20,7 @@ const podMonitor = z.looseObject({
  * pkg/prometheus/promcfg.go, generatePodMonitorConfig).
  * @throws where the monitor has a field that this does not know.
  */
-export function scrapeConfigsOf(monitor: unknown): object[] {
+export function toScrapeConfigs(monitor: unknown): object[] {
   const { metadata, spec } = podMonitor.parse(monitor);
   return spec.podMetricsEndpoints.map(({ port, interval, relabelings }, index) => ({
     job_name: `podMonitor/${metadata.name}/${index}`,
@@ -29,7 +29,10 @@ export function scrapeConfigsOf(monitor: unknown): object[] {
     relabel_configs: [
       ...Object.entries(spec.selector.matchLabels).map(([label, value]) => ({
         action: 'keep',
-        source_labels: [`${POD}_label_${plain(label)}`, `${POD}_labelpresent_${plain(label)}`],
+        source_labels: [
+          `${POD}_label_${sanitizeLabel(label)}`,
+          `${POD}_labelpresent_${sanitizeLabel(label)}`,
+        ],
         regex: `(${value});true`,
       })),
       { action: 'keep', source_labels: [`${POD}_container_port_name`], regex: port },
@@ -39,7 +42,7 @@ export function scrapeConfigsOf(monitor: unknown): object[] {
       { source_labels: [`${POD}_name`], target_label: 'pod' },
       { target_label: 'job', replacement: metadata.name },
       { target_label: 'endpoint', replacement: port },
-      ...relabelings.map(inPrometheusWords),
+      ...relabelings.map(toSnakeCaseKeys),
     ],
   }));
 }
@@ -47,12 +50,12 @@ export function scrapeConfigsOf(monitor: unknown): object[] {
 const POD = '__meta_kubernetes_pod';
 
 /** A label's name as Prometheus writes it in its own. */
-function plain(label: string): string {
+function sanitizeLabel(label: string): string {
   return label.replace(/[^a-zA-Z0-9_]/g, '_');
 }
 
 /** `sourceLabels` is `source_labels` there, and so on. */
-function inPrometheusWords(one: Readonly<Record<string, unknown>>): object {
+function toSnakeCaseKeys(one: Readonly<Record<string, unknown>>): object {
   const snake = (key: string) => key.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
   return Object.fromEntries(Object.entries(one).map(([key, value]) => [snake(key), value]));
 }

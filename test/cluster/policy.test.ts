@@ -3,14 +3,14 @@ import { before } from 'node:test';
 import * as z from 'zod';
 import { runInject } from '../commands/inject/fixtures.ts';
 import { eventually } from '../support/eventually.ts';
-import { afterwards } from './afterwards.ts';
 import { clusterCase } from './case.ts';
+import { registerCleanup } from './cleanup.ts';
 import { IMAGES } from './images.ts';
-import { kubectl, kubectlIn } from './kubernetes.ts';
+import { kubectl, runKubectl } from './kubernetes.ts';
 import { makeNamespace } from './namespace.ts';
 
 /** A policy takes effect some time after it was made. */
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 let namespace: string;
 
@@ -43,7 +43,7 @@ async function applyPolicy(
 ): Promise<void> {
   const { text } = runInject(cluster(name, replicas), '--policy', `--image=${image}`, ...words);
   await kubectl(['apply', '--filename=-'], text);
-  afterwards(() => kubectl(['delete', '--ignore-not-found', '--filename=-'], text));
+  registerCleanup(() => kubectl(['delete', '--ignore-not-found', '--filename=-'], text));
 }
 
 interface PodShape {
@@ -53,7 +53,7 @@ interface PodShape {
   readonly containers?: readonly object[];
 }
 
-function podOf(name: string, { ordinal = 0, args = [], containers = [] }: PodShape = {}) {
+function buildPod(name: string, { ordinal = 0, args = [], containers = [] }: PodShape = {}) {
   const pod = `${name}-dual-${ordinal}`;
   const securityContext = {
     allowPrivilegeEscalation: false,
@@ -112,16 +112,16 @@ const pod = z.looseObject({
 
 async function create(manifest: object, ...flags: string[]) {
   const words = ['create', '--output=json', ...flags, '--filename=-'];
-  return pod.parse(JSON.parse(await kubectlIn(namespace, words, JSON.stringify(manifest))));
+  return pod.parse(JSON.parse(await runKubectl(namespace, words, JSON.stringify(manifest))));
 }
 
 /** Waits until a pod would get the probe. */
-async function inForce(name: string): Promise<void> {
+async function waitForPolicy(name: string): Promise<void> {
   await eventually({
     what: `the policy for ${name}`,
-    withinMs: PATIENCE_MS,
+    withinMs: TIMEOUT_MS,
     ask: async () => {
-      const { spec } = await create(podOf(name), '--dry-run=server');
+      const { spec } = await create(buildPod(name), '--dry-run=server');
       return spec.containers.some((one) => one.name === 'quorum-probe') ? true : null;
     },
   });
@@ -129,14 +129,18 @@ async function inForce(name: string): Promise<void> {
 
 async function read(name: string, ordinal = 0) {
   const words = ['get', 'pod', `${name}-dual-${ordinal}`, '--output=json'];
-  return pod.parse(JSON.parse(await kubectlIn(namespace, words)));
+  return pod.parse(JSON.parse(await runKubectl(namespace, words)));
 }
 
 /** Waits until a pod is ready, or is not. */
-async function isReady(name: string, ordinal: number, wanted: 'True' | 'False'): Promise<void> {
+async function waitForReadiness(
+  name: string,
+  ordinal: number,
+  wanted: 'True' | 'False',
+): Promise<void> {
   await eventually({
     what: `${name}-dual-${ordinal}: Ready is ${wanted}`,
-    withinMs: PATIENCE_MS,
+    withinMs: TIMEOUT_MS,
     ask: async () => {
       const { conditions } = (await read(name, ordinal)).status;
       return conditions.some(({ type, status }) => type === 'Ready' && status === wanted) || null;
@@ -161,14 +165,14 @@ clusterCase(
         },
       },
     };
-    await kubectlIn(namespace, ['apply', '--filename=-'], JSON.stringify(quota));
+    await runKubectl(namespace, ['apply', '--filename=-'], JSON.stringify(quota));
     await applyPolicy('ok');
-    await inForce('ok');
-    const own = { ...podOf('ok').spec.containers[0], name: 'quorum-probe', ports: [] };
-    const { spec } = await create(podOf('ok', { containers: [own] }), '--dry-run=server');
+    await waitForPolicy('ok');
+    const own = { ...buildPod('ok').spec.containers[0], name: 'quorum-probe', ports: [] };
+    const { spec } = await create(buildPod('ok', { containers: [own] }), '--dry-run=server');
     assert.equal(spec.containers.length, 2);
-    await create(podOf('ok'));
-    await isReady('ok', 0, 'True');
+    await create(buildPod('ok'));
+    await waitForReadiness('ok', 0, 'True');
     return 'ready with the probe, under Pod Security restricted and a quota on CPU and memory';
   },
 );
@@ -191,26 +195,26 @@ clusterCase(
         ports: [{ name: 'tcp-ctrlplane', port: 9090 }],
       },
     };
-    await kubectlIn(namespace, ['apply', '--filename=-'], JSON.stringify(service));
+    await runKubectl(namespace, ['apply', '--filename=-'], JSON.stringify(service));
     await applyPolicy(name, { replicas: 3, words: ['--gate'] });
-    await inForce(name);
+    await waitForPolicy(name);
     for (const ordinal of [0, 1, 2]) {
-      await create(podOf(name, { ordinal, args: ordinal === 0 ? [] : follow }));
+      await create(buildPod(name, { ordinal, args: ordinal === 0 ? [] : follow }));
     }
-    for (const ordinal of [0, 1, 2]) await isReady(name, ordinal, 'True');
-    await kubectlIn(namespace, ['delete', 'pod', `${name}-dual-1`, `${name}-dual-2`]);
-    await isReady(name, 0, 'False');
+    for (const ordinal of [0, 1, 2]) await waitForReadiness(name, ordinal, 'True');
+    await runKubectl(namespace, ['delete', 'pod', `${name}-dual-1`, `${name}-dual-2`]);
+    await waitForReadiness(name, 0, 'False');
     return 'three ready; the last one unready when the others had gone';
   },
 );
 
 clusterCase('whole', 'a policy whose image cannot be pulled leaves the pod unready', async () => {
   await applyPolicy('bad', { image: 'registry.invalid/quorum-probe:none' });
-  await inForce('bad');
-  await create(podOf('bad'));
+  await waitForPolicy('bad');
+  await create(buildPod('bad'));
   const reason = await eventually({
     what: 'the reason of the waiting probe',
-    withinMs: PATIENCE_MS,
+    withinMs: TIMEOUT_MS,
     ask: async () => {
       const { status } = await read('bad');
       const probe = status.containerStatuses.find((one) => one.name === 'quorum-probe');

@@ -5,43 +5,43 @@ import { before } from 'node:test';
 import { parse } from 'yaml';
 import { deployFolder } from '../deploy/render.ts';
 import type { Prometheus, Series } from '../support/prometheus.ts';
-import { type Breaker, startBreaker } from './breaker.ts';
-import { clusterCase, seconds } from './case.ts';
-import { type Ensemble, healthy } from './ensemble.ts';
+import { clusterCase, formatSeconds } from './case.ts';
+import { type Ensemble, waitUntilHealthy } from './ensemble.ts';
+import { type FaultInjector, startFaultInjector } from './fault-injector.ts';
 import { startApi } from './kubernetes.ts';
 import { makeNamespace } from './namespace.ts';
 import { apply, renderExample } from './overlay.ts';
-import { scrapeConfigsOf } from './pod-monitor.ts';
+import { toScrapeConfigs } from './pod-monitor.ts';
 import { startPrometheus } from './prometheus.ts';
 
 const PODS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 /** The job of the shipped scrape configuration, beside which the PodMonitor's own has another name. */
 const SHIPPED = 'shipped-scrape-config';
 
 let ensemble: Ensemble;
-let breaker: Breaker;
+let breaker: FaultInjector;
 let prometheus: Prometheus;
 
 before(async () => {
   const api = await startApi();
   const namespace = await makeNamespace('scraped');
   ensemble = { namespace, api, pods: PODS };
-  breaker = await startBreaker();
+  breaker = await startFaultInjector();
   await apply(namespace, await renderExample());
   prometheus = await startPrometheus({
     api,
     namespace: await makeNamespace('prometheus'),
     rules: read('prometheus/rules.yaml'),
     scrapeConfigs: [
-      ...scrapeConfigsOf(parse(read('prometheus/podmonitor.yaml'))),
+      ...toScrapeConfigs(parse(read('prometheus/podmonitor.yaml'))),
       ...parse(read('prometheus/scrape-config.yaml')).scrape_configs.map((config: object) => ({
         ...config,
         job_name: SHIPPED,
       })),
     ],
   });
-  await healthy(ensemble, PATIENCE_MS);
+  await waitUntilHealthy(ensemble, TIMEOUT_MS);
 });
 
 clusterCase(
@@ -53,7 +53,7 @@ clusterCase(
     const ready = (job: string) => `quorum_probe_ready{job="${job}",${ofNamespace}} == 1`;
     const jobs = ['quorum-probe', SHIPPED];
     const [operator = [], shipped = []] = await Promise.all(
-      jobs.map((job) => prometheus.until(ready(job), PATIENCE_MS, (found) => found.length === 3)),
+      jobs.map((job) => prometheus.until(ready(job), TIMEOUT_MS, (found) => found.length === 3)),
     );
     const took = (performance.now() - from) / 1000;
     const named = (found: readonly Series[]) =>
@@ -77,25 +77,25 @@ clusterCase(
       rules.filter(({ health }) => health === 'err'),
       [],
     );
-    return `three members of one ensemble after ${seconds(took)}, ${rules.length} rules evaluated`;
+    return `three members of one ensemble after ${formatSeconds(took)}, ${rules.length} rules evaluated`;
   },
 );
 
 clusterCase('whole', 'the shipped rules notice a member that is cut off', async () => {
-  await healthy(ensemble, PATIENCE_MS);
+  await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const victim = 'zookeeper-0';
-  const heal = await breaker.cut(ensemble.namespace, victim);
+  const heal = await breaker.isolate(ensemble.namespace, victim);
   const from = performance.now();
   // The others say so: the probe that is cut off cannot be scraped either.
   const alert = `ALERTS{alertname="QuorumMembersMissing",namespace="${ensemble.namespace}"}`;
-  const found = await prometheus.until(alert, PATIENCE_MS, (alerts) => alerts.length > 0);
+  const found = await prometheus.until(alert, TIMEOUT_MS, (alerts) => alerts.length > 0);
   const took = (performance.now() - from) / 1000;
   await heal();
   assert.deepEqual(
     found.map(({ labels }) => labels['ensemble']),
     ['zookeeper'],
   );
-  return `QuorumMembersMissing is pending ${seconds(took)} after ${victim} was cut off`;
+  return `QuorumMembersMissing is pending ${formatSeconds(took)} after ${victim} was cut off`;
 });
 
 function byPod(a: { pod: string | undefined }, b: { pod: string | undefined }): number {

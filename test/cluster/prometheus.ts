@@ -1,9 +1,9 @@
 import { type Prometheus, prometheusAt } from '../support/prometheus.ts';
-import { afterwards } from './afterwards.ts';
+import { registerCleanup } from './cleanup.ts';
 import { IMAGES } from './images.ts';
-import { type Api, kubectl, kubectlIn } from './kubernetes.ts';
+import { type Api, kubectl, runKubectl } from './kubernetes.ts';
 
-interface Wanted {
+interface PrometheusOptions {
   readonly api: Api;
   readonly namespace: string;
   readonly rules: string;
@@ -13,18 +13,23 @@ interface Wanted {
 }
 
 /** Starts Prometheus as a pod that may list the cluster's pods, as its service discovery needs. */
-export async function startPrometheus(wanted: Wanted): Promise<Prometheus> {
-  const { api, namespace } = wanted;
-  const list = { apiVersion: 'v1', kind: 'List', items: objects(wanted) };
-  await kubectlIn(namespace, ['apply', '--filename=-'], JSON.stringify(list));
+export async function startPrometheus(options: PrometheusOptions): Promise<Prometheus> {
+  const { api, namespace } = options;
+  const list = { apiVersion: 'v1', kind: 'List', items: buildObjects(options) };
+  await runKubectl(namespace, ['apply', '--filename=-'], JSON.stringify(list));
   const kinds = [`clusterrole/${namespace}`, `clusterrolebinding/${namespace}`];
-  afterwards(() => kubectl(['delete', '--ignore-not-found', ...kinds]));
-  await kubectlIn(namespace, ['wait', '--for=condition=Ready', 'pod/prometheus', '--timeout=60s']);
+  registerCleanup(() => kubectl(['delete', '--ignore-not-found', ...kinds]));
+  await runKubectl(namespace, ['wait', '--for=condition=Ready', 'pod/prometheus', '--timeout=60s']);
   const pod = `/api/v1/namespaces/${namespace}/pods/prometheus:9090/proxy`;
   return prometheusAt(async (path) => (await api.get(pod + path)).body);
 }
 
-function objects({ namespace, rules, scrapeConfigs, later = [] }: Wanted): readonly object[] {
+function buildObjects({
+  namespace,
+  rules,
+  scrapeConfigs,
+  later = [],
+}: PrometheusOptions): readonly object[] {
   const rbac = 'rbac.authorization.k8s.io';
   const metadata = { name: 'prometheus' };
   const configuration = {
@@ -50,7 +55,7 @@ function objects({ namespace, rules, scrapeConfigs, later = [] }: Wanted): reado
       subjects: [{ kind: 'ServiceAccount', name: 'prometheus', namespace }],
     },
     { apiVersion: 'v1', kind: 'ConfigMap', metadata, data },
-    { apiVersion: 'v1', kind: 'Pod', metadata, spec: podWith(later) },
+    { apiVersion: 'v1', kind: 'Pod', metadata, spec: buildPod(later) },
   ];
 }
 
@@ -85,7 +90,7 @@ const POD = {
   ],
 };
 
-function podWith(later: readonly string[]): object {
+function buildPod(later: readonly string[]): object {
   const sources = later.map((name) => ({ configMap: { name, optional: true } }));
   const volume = sources.length === 0 ? { emptyDir: {} } : { projected: { sources } };
   return { ...POD, volumes: [...POD.volumes, { name: 'later', ...volume }] };

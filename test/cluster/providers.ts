@@ -15,26 +15,32 @@ export type Extra = 'istio' | 'prometheus';
  */
 export interface Provider {
   /** Describes the prerequisites that are missing, or returns `null` if there are none. */
-  missing(extras: readonly Extra[]): string | null;
+  findMissing(extras: readonly Extra[]): string | null;
   /** Builds and downloads the missing prerequisites. */
   prepare(extras: readonly Extra[]): Promise<void>;
   up(extras: readonly Extra[]): Promise<void>;
   down(): Promise<void>;
   /** The prefix for a command that needs to reach the cluster. */
-  readonly within: readonly string[];
+  readonly commandPrefix: readonly string[];
 }
 
 export const PROVIDERS = ['node', 'kind', 'none'] as const;
 export type ProviderName = (typeof PROVIDERS)[number];
 
-export function providerOf(name: ProviderName): Provider {
+export function createProvider(name: ProviderName): Provider {
   switch (name) {
     case 'node':
-      return nodeProvider();
+      return createNodeProvider();
     case 'kind':
-      return kindProvider();
+      return createKindProvider();
     case 'none':
-      return { missing: () => null, prepare: nothing, up: nothing, down: nothing, within: [] };
+      return {
+        findMissing: () => null,
+        prepare: doNothing,
+        up: doNothing,
+        down: doNothing,
+        commandPrefix: [],
+      };
   }
 }
 
@@ -53,7 +59,7 @@ const PROGRAMS = [
   'bin/coredns',
   'bin/pause',
 ];
-const PROGRAMS_OF: Readonly<Record<Extra, readonly string[]>> = {
+const EXTRA_PROGRAMS: Readonly<Record<Extra, readonly string[]>> = {
   istio: ['pilot-discovery', 'pilot-agent', 'istioctl', 'envoy'].map(
     (name) => `istio-1.31.0/${name}`,
   ),
@@ -61,34 +67,34 @@ const PROGRAMS_OF: Readonly<Record<Extra, readonly string[]>> = {
 };
 
 /** Runs a single node in Linux namespaces on this machine. */
-function nodeProvider(): Provider {
+function createNodeProvider(): Provider {
   const script = (name: string): string => join(import.meta.dirname, 'node', name);
   return {
-    missing(extras) {
+    findMissing(extras) {
       if (process.getuid?.() !== 0) return 'the node of these tests needs root';
-      const programs = [...PROGRAMS, ...extras.flatMap((extra) => PROGRAMS_OF[extra])];
+      const programs = [...PROGRAMS, ...extras.flatMap((extra) => EXTRA_PROGRAMS[extra])];
       const absent = programs.filter((name) => !existsSync(join(cacheFolder, name)));
       const debian = existsSync(join(cacheFolder, 'debroot')) ? [] : ["Debian's packages"];
       const all = [...absent, ...debian];
       return all.length === 0 ? null : `${cacheFolder} lacks ${all.join(', ')}`;
     },
-    prepare: (extras) => visibly(script('prepare'), ...extras),
+    prepare: (extras) => runWithOutput(script('prepare'), ...extras),
     async up(extras) {
-      await visibly(script('up'), ...(await archivesOf(script('images.ts'))));
-      await visibly(process.execPath, '--import', 'tsx', script('load-probe.ts'));
+      await runWithOutput(script('up'), ...(await buildArchives(script('images.ts'))));
+      await runWithOutput(process.execPath, '--import', 'tsx', script('load-probe.ts'));
       if (!extras.includes('istio')) return;
-      const archives = await archivesOf(script('istio/images.ts'));
-      await visibly(script('istio/install'), ...archives);
+      const archives = await buildArchives(script('istio/images.ts'));
+      await runWithOutput(script('istio/install'), ...archives);
     },
-    down: () => visibly(script('down')),
-    within: [script('inside')],
+    down: () => runWithOutput(script('down')),
+    commandPrefix: [script('inside')],
   };
 }
 
 /** Runs a script that assembles images, and returns the paths of their archives. */
-async function archivesOf(script: string): Promise<string[]> {
-  const said = await run(process.execPath, ['--import', 'tsx', script, cacheFolder]);
-  return said.split('\n').filter(Boolean);
+async function buildArchives(script: string): Promise<string[]> {
+  const output = await run(process.execPath, ['--import', 'tsx', script, cacheFolder]);
+  return output.split('\n').filter(Boolean);
 }
 
 function findMissingKindTool(): string | null {
@@ -99,23 +105,23 @@ function findMissingKindTool(): string | null {
 }
 
 /** Runs a kind cluster, which needs a container engine. */
-function kindProvider(): Provider {
+function createKindProvider(): Provider {
   const script = (name: string): string => join(import.meta.dirname, 'kind', name);
   return {
-    missing: findMissingKindTool,
+    findMissing: findMissingKindTool,
     prepare() {
       const problem = findMissingKindTool();
       return problem === null ? Promise.resolve() : Promise.reject(new Error(problem));
     },
-    up: () => visibly(script('up'), IMAGES.probe),
-    down: () => visibly(script('down')),
-    within: [],
+    up: () => runWithOutput(script('up'), IMAGES.probe),
+    down: () => runWithOutput(script('down')),
+    commandPrefix: [],
   };
 }
 
-async function nothing(): Promise<void> {}
+async function doNothing(): Promise<void> {}
 
-async function visibly(command: string, ...args: readonly string[]): Promise<void> {
+async function runWithOutput(command: string, ...args: readonly string[]): Promise<void> {
   const code = await waitForExit(spawn(command, args, { stdio: ['ignore', 'inherit', 'inherit'] }));
   if (code !== 0) throw new Error(`${command} ended with ${code}`);
 }

@@ -5,7 +5,7 @@
 import { before } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { clusterCase } from './case.ts';
-import { askProbe, type Ensemble, healthy, podOf } from './ensemble.ts';
+import { type Ensemble, getPod, queryProbe, waitUntilHealthy } from './ensemble.ts';
 import { type Api, startApi } from './kubernetes.ts';
 import { makeNamespace } from './namespace.ts';
 import { apply, renderExample } from './overlay.ts';
@@ -32,7 +32,7 @@ before(async () => {
     const ensemble = { namespace, api, pods: PODS };
     const paths = components.map((component) => `components/${component}`);
     await apply(namespace, await renderExample({ components: paths }));
-    await healthy(ensemble, START_MS);
+    await waitUntilHealthy(ensemble, START_MS);
     ensembles.push(ensemble);
   }
 });
@@ -60,9 +60,9 @@ clusterCase('whole', 'the probe stays far below its limit for ten minutes of scr
   const samples = new Map<string, Container[]>(ensembles.map(({ namespace }) => [namespace, []]));
   while (performance.now() < until) {
     await Promise.allSettled(
-      ensembles.flatMap((one) => one.pods.map((pod) => askProbe(one, pod, '/metrics'))),
+      ensembles.flatMap((one) => one.pods.map((pod) => queryProbe(one, pod, '/metrics'))),
     );
-    for (const { namespace, container } of await probesOf(ensembles)) {
+    for (const { namespace, container } of await readProbeUsage(ensembles)) {
       samples.get(namespace)?.push(container);
     }
     await sleep(SCRAPE_MS);
@@ -72,9 +72,9 @@ clusterCase('whole', 'the probe stays far below its limit for ten minutes of scr
     const all = samples.get(namespace) ?? [];
     const most = Math.max(...all.map(({ memory }) => memory.usageBytes / 2 ** 20));
     if (!(most < LIMIT_MIB)) throw new Error(`${namespace} used ${most} MiB`);
-    const range = (read: (container: Container) => number) => spread(last.map(read));
+    const range = (read: (container: Container) => number) => formatRange(last.map(read));
     const mib = (read: (container: Container) => number) => range((one) => read(one) / 2 ** 20);
-    const cpu = spread(halves(all).map(({ cpu }) => cpu.usageNanoCores / 1e6));
+    const cpu = formatRange(halves(all).map(({ cpu }) => cpu.usageNanoCores / 1e6));
     return [
       VARIANTS[index]?.name,
       `working set ${mib(({ memory }) => memory.workingSetBytes)} MiB`,
@@ -91,17 +91,17 @@ function halves<T>(all: readonly T[]): readonly T[] {
   return all.slice(Math.floor(all.length / 2));
 }
 
-function spread(values: readonly number[]): string {
+function formatRange(values: readonly number[]): string {
   return `${Math.min(...values).toFixed(1)} to ${Math.max(...values).toFixed(1)}`;
 }
 
 /** The probes' containers, as the kubelets of their nodes report them. */
-async function probesOf(
+async function readProbeUsage(
   all: readonly Ensemble[],
 ): Promise<readonly { namespace: string; container: Container }[]> {
   const nodes = new Set<string>();
   for (const { namespace, pods } of all) {
-    for (const pod of pods) nodes.add((await podOf(namespace, pod)).spec.nodeName ?? '');
+    for (const pod of pods) nodes.add((await getPod(namespace, pod)).spec.nodeName ?? '');
   }
   const summaries = await Promise.all(
     [...nodes].map(async (node): Promise<Summary> => {

@@ -12,7 +12,7 @@ import { parseArgs } from 'node:util';
 import { fetchTools } from '../deploy/tools.ts';
 import { waitForExit } from '../support/programs.ts';
 import type { CaseResult } from './case.ts';
-import { type Extra, PROVIDERS, type Provider, providerOf } from './providers.ts';
+import { createProvider, type Extra, PROVIDERS, type Provider } from './providers.ts';
 
 const { values: options, positionals: wanted } = parseArgs({
   args: [...(process.env['QUORUM_CLUSTER_OPTIONS']?.split(' ') ?? []), ...process.argv.slice(2)],
@@ -41,11 +41,11 @@ async function main(): Promise<number> {
     console.error(`--provider=${options.provider}: name one of ${PROVIDERS.join(', ')}`);
     return 2;
   }
-  const provider = providerOf(name);
+  const provider = createProvider(name);
   // Only the node provider compiles the controllers that the simulation runs.
-  const files = chosen().filter((file) => name === 'node' || file !== 'simulation.test.ts');
+  const files = selectFiles().filter((file) => name === 'node' || file !== 'simulation.test.ts');
   const extras = [...new Set(files.flatMap((file) => EXTRAS.get(file) ?? []))];
-  const missing = provider.missing(extras);
+  const missing = provider.findMissing(extras);
   if (missing !== null && options['if-built']) {
     console.log(`skipping the cluster tests: ${missing}`);
     return 0;
@@ -78,9 +78,9 @@ async function withCluster(
     fetchTools();
     await provider.up(extras);
     const failed: string[] = [];
-    for (const file of files) if (!(await passes(provider, file, results))) failed.push(file);
+    for (const file of files) if (!(await runFile(provider, file, results))) failed.push(file);
     const minutes = ((performance.now() - started) / 60_000).toFixed(1);
-    console.log(`\n${tableOf(results)}\n\nin all ${minutes} minutes`);
+    console.log(`\n${formatResults(results)}\n\nin all ${minutes} minutes`);
     if (failed.length > 0) console.log(`failed: ${failed.join(', ')}`);
     return failed.length === 0 && !interrupted ? 0 : 1;
   } finally {
@@ -90,7 +90,7 @@ async function withCluster(
 }
 
 /** Returns the test files to run, the most important ones first. */
-function chosen(): readonly string[] {
+function selectFiles(): readonly string[] {
   if (options.quick) return QUICK;
   const others = readdirSync(import.meta.dirname).filter(
     (file) => file.endsWith('.test.ts') && !QUICK.includes(file),
@@ -105,7 +105,11 @@ function chosen(): readonly string[] {
 /** How often a file may run until it passes: a busy machine delays servers past what any bound forgives. */
 const tries = Number(process.env['QUORUM_TEST_TRIES'] ?? '1');
 
-async function passes({ within }: Provider, file: string, results: string): Promise<boolean> {
+async function runFile(
+  { commandPrefix: within }: Provider,
+  file: string,
+  results: string,
+): Promise<boolean> {
   const runner = ['--test', '--test-reporter=spec', join(import.meta.dirname, file)];
   const [program = '', ...args] = [...within, process.execPath, '--import', 'tsx', ...runner];
   for (let attempt = 1; attempt <= tries && !interrupted; attempt += 1) {
@@ -125,13 +129,13 @@ async function passes({ within }: Provider, file: string, results: string): Prom
 }
 
 /** Formats the results as a Markdown table. */
-function tableOf(file: string): string {
+function formatResults(file: string): string {
   const results = (existsSync(file) ? readFileSync(file, 'utf8') : '')
     .split('\n')
     .filter(Boolean)
     .map((line): CaseResult => JSON.parse(line));
   const rows = results.map(
-    ({ title, seconds, showed }) => `| ${title} | ${seconds.toFixed(0)} s | ${showed} |`,
+    ({ title, seconds, summary: showed }) => `| ${title} | ${seconds.toFixed(0)} s | ${showed} |`,
   );
   return ['| Case | Duration | Result |', '| --- | --- | --- |', ...rows].join('\n');
 }

@@ -5,7 +5,7 @@ import { deployFolder } from '../deploy/render.ts';
 import { buildProgram } from '../support/built-program.ts';
 import { type Program, run, startProgram } from '../support/programs.ts';
 import { toolPath } from '../support/tools.ts';
-import { afterwards } from './afterwards.ts';
+import { registerCleanup } from './cleanup.ts';
 import { kubectl } from './kubernetes.ts';
 
 /**
@@ -15,14 +15,14 @@ import { kubectl } from './kubernetes.ts';
 export interface Shell {
   readonly folder: string;
   /** Runs a command line and returns its output. Throws if the command fails. */
-  runs(line: string): Promise<string>;
-  starts(line: string): Program;
+  run(line: string): Promise<string>;
+  start(line: string): Program;
 }
 
 /** Opens a shell that has `helm` and this checkout's `quorum-probe` on its PATH. */
 export async function openShell(namespace: string): Promise<Shell> {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'quorum-probe-shell-')));
-  afterwards(() => rmSync(folder, { recursive: true }));
+  registerCleanup(() => rmSync(folder, { recursive: true }));
   const program = resolve(buildProgram().path);
   const scripts = {
     'quorum-probe': `exec '${process.execPath}' '${program}' "$@"`,
@@ -52,7 +52,7 @@ export async function openShell(namespace: string): Promise<Shell> {
   ];
   return {
     folder,
-    runs: (line) => run('env', [...bash, line]),
-    starts: (line) => startProgram(['env', ...bash, line]),
+    run: (line) => run('env', [...bash, line]),
+    start: (line) => startProgram(['env', ...bash, line]),
   };
 }

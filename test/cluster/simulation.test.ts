@@ -6,8 +6,8 @@ import {
   type Release,
   startController,
 } from './simulation/controller.ts';
-import { PARALLEL, shippedGate } from './simulation/gates.ts';
-import { cell, playAll } from './simulation/outcomes.ts';
+import { PARALLEL, readShippedGate } from './simulation/gates.ts';
+import { formatOutcomes, simulateSeeds } from './simulation/outcomes.ts';
 import { SCENARIOS } from './simulation/scenarios.ts';
 import type { Gate } from './simulation/world.ts';
 
@@ -30,7 +30,7 @@ for (const release of RELEASES) {
     clusterCase(
       'quick',
       `the controller of ${release} with a gated set of ${size}, simulated`,
-      () => withController(release, (controller) => survives(shippedGate(), size, controller)),
+      () => withController(release, (controller) => survives(readShippedGate(), size, controller)),
     );
   }
 }
@@ -40,13 +40,13 @@ async function survives(gate: Gate, size: number, controller: Controller): Promi
   const played = await Promise.all(
     SCENARIOS.map(async ({ name, ...scenario }) => {
       const setting = { gate, size, runs: RUNS };
-      return { name, ...(await playAll({ name, ...scenario }, setting, controller)) };
+      return { name, ...(await simulateSeeds({ name, ...scenario }, setting, controller)) };
     }),
   );
   const wrong = played
-    .filter(({ taken, dead }) => taken + dead > 0)
-    .map((outcomes) => `${outcomes.name}: ${cell(outcomes)}`);
-  const unseen = played.reduce((sum, { takenUnseen }) => sum + takenUnseen, 0);
+    .filter(({ avoidableLosses: taken, deadlocked: dead }) => taken + dead > 0)
+    .map((outcomes) => `${outcomes.name}: ${formatOutcomes(outcomes)}`);
+  const unseen = played.reduce((sum, { undetectableLosses: takenUnseen }) => sum + takenUnseen, 0);
   assert.deepEqual(wrong, []);
   return `no quorum taken or lost in ${RUNS * SCENARIOS.length} runs; in ${unseen} a member went before anybody could see that another was lost`;
 }
@@ -55,8 +55,12 @@ clusterCase('quick', 'the simulation sees what a Parallel set loses on 1.37', ()
   withController('1.37', async (controller) => {
     const scenario = SCENARIOS.find(({ name }) => name === 'three roll-outs');
     assert.ok(scenario !== undefined);
-    const outcomes = await playAll(scenario, { gate: PARALLEL, size: 3, runs: RUNS }, controller);
-    assert.ok(outcomes.taken > 0, cell(outcomes));
-    return `${outcomes.taken} of ${RUNS} quorums taken`;
+    const outcomes = await simulateSeeds(
+      scenario,
+      { gate: PARALLEL, size: 3, runs: RUNS },
+      controller,
+    );
+    assert.ok(outcomes.avoidableLosses > 0, formatOutcomes(outcomes));
+    return `${outcomes.avoidableLosses} of ${RUNS} quorums taken`;
   }),
 );

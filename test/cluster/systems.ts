@@ -1,4 +1,4 @@
-import { kubectlIn } from './kubernetes.ts';
+import { runKubectl } from './kubernetes.ts';
 
 /** A system as a user runs it, to which an example of `deploy/` adds the probe. */
 export interface System {
@@ -11,7 +11,7 @@ export interface System {
 }
 
 /** Three members of etcd, which know each other by name. */
-export function etcd(image: string): System {
+export function defineEtcd(image: string): System {
   const name = 'etcd';
   const members = [0, 1, 2].map((n) => `${name}-${n}=http://${name}-${n}.${name}:2380`).join();
   const args = [
@@ -26,21 +26,21 @@ export function etcd(image: string): System {
   return {
     name,
     component: 'examples/etcd',
-    objects: objectsOf(name, image, ['etcd', ...args], [2379, 2380]),
+    objects: buildObjects(name, image, ['etcd', ...args], [2379, 2380]),
   };
 }
 
 /** Three Redis masters, which `redis-cli --cluster create` joins. */
-export function redisCluster(image: string): System {
+export function defineRedisCluster(image: string): System {
   const name = 'redis';
   const command = ['redis-server', '--cluster-enabled', 'yes', '--dir', '/data', '--save', ''];
   return {
     name,
     component: 'examples/redis-cluster',
-    objects: objectsOf(name, image, [...command, '--protected-mode', 'no'], [6379, 16_379]),
+    objects: buildObjects(name, image, [...command, '--protected-mode', 'no'], [6379, 16_379]),
     form: async (namespace, pods) => {
       const [first = ''] = pods;
-      const addresses = await kubectlIn(namespace, [
+      const addresses = await runKubectl(namespace, [
         'get',
         'pods',
         `--selector=app=${name}`,
@@ -48,12 +48,12 @@ export function redisCluster(image: string): System {
       ]);
       const create = ['redis-cli', '--cluster', 'create', ...addresses.trim().split(' ')];
       const exec = ['exec', first, `--container=${name}`, '--'];
-      await kubectlIn(namespace, [...exec, ...create, '--cluster-yes']);
+      await runKubectl(namespace, [...exec, ...create, '--cluster-yes']);
     },
   };
 }
 
-function objectsOf(
+function buildObjects(
   name: string,
   image: string,
   command: readonly string[],

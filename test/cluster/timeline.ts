@@ -1,18 +1,18 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterwards } from './afterwards.ts';
-import { type Ensemble, isReady, type Pod, reportOf } from './ensemble.ts';
+import { registerCleanup } from './cleanup.ts';
+import { type Ensemble, fetchReport, isReady, type Pod } from './ensemble.ts';
 
 /**
  * The source of a readiness value: the probe, the kubelet or the client Service's EndpointSlice.
  * `server` is true while the server's container runs and its pod is not terminating, regardless of
  * the quorum.
  */
-export type Witness = 'probe' | 'kubelet' | 'endpoints' | 'server';
+export type ReadinessSource = 'probe' | 'kubelet' | 'endpoints' | 'server';
 
 interface Change {
   readonly atMs: number;
   readonly pod: string;
-  readonly witness: Witness;
+  readonly source: ReadinessSource;
   readonly ready: boolean;
 }
 
@@ -21,15 +21,19 @@ export interface Timeline {
   /** Seconds on the timeline's own clock. */
   now(): number;
   /** Returns the changes that a source reported for a pod, timed in seconds after `from`. */
-  since(from: number, pod: string, witness: Witness): readonly { after: number; ready: boolean }[];
+  since(
+    from: number,
+    pod: string,
+    source: ReadinessSource,
+  ): readonly { after: number; ready: boolean }[];
   /**
    * Waits until a source reports the given readiness after `from`, and returns the seconds since
    * `from`. Throws if that does not happen within `withinMs`.
    */
-  when(
+  waitFor(
     from: number,
     pod: string,
-    witness: Witness,
+    source: ReadinessSource,
     ready: boolean,
     withinMs: number,
   ): Promise<number>;
@@ -53,11 +57,11 @@ export function startTimeline(ensemble: Ensemble): Timeline {
   const changes: Change[] = [];
   const last = new Map<string, boolean>();
   let stopped = false;
-  const note = (pod: string, witness: Witness, ready: boolean): void => {
-    const key = `${pod} ${witness}`;
+  const note = (pod: string, source: ReadinessSource, ready: boolean): void => {
+    const key = `${pod} ${source}`;
     if (stopped || last.get(key) === ready) return;
     last.set(key, ready);
-    changes.push({ atMs: performance.now(), pod, witness, ready });
+    changes.push({ atMs: performance.now(), pod, source, ready });
   };
   const stops = [
     api.watch(`/api/v1/namespaces/${namespace}/pods?watch=1`, (event) => {
@@ -67,7 +71,7 @@ export function startTimeline(ensemble: Ensemble): Timeline {
       note(pod.metadata.name, 'kubelet', type !== 'DELETED' && isReady(pod));
       note(pod.metadata.name, 'server', type !== 'DELETED' && isServerRunning(pod));
     }),
-    api.watch(endpointsPath(namespace), (event) => {
+    api.watch(buildEndpointsPath(namespace), (event) => {
       const { object }: { object: EndpointSlice } = JSON.parse(JSON.stringify(event));
       const ready = new Set(
         object.endpoints
@@ -80,7 +84,7 @@ export function startTimeline(ensemble: Ensemble): Timeline {
   const poll = async (pod: string): Promise<void> => {
     while (!stopped) {
       // A failed request leaves the last known value in place.
-      const report = await reportOf(ensemble, pod).catch(() => null);
+      const report = await fetchReport(ensemble, pod).catch(() => null);
       if (report !== null) note(pod, 'probe', report.ready);
       await sleep(POLL_MS);
     }
@@ -90,24 +94,24 @@ export function startTimeline(ensemble: Ensemble): Timeline {
     stopped = true;
     for (const each of stops) each();
   };
-  afterwards(stop);
-  const since: Timeline['since'] = (from, pod, witness) =>
+  registerCleanup(stop);
+  const since: Timeline['since'] = (from, pod, source) =>
     changes
-      .filter((change) => change.pod === pod && change.witness === witness)
+      .filter((change) => change.pod === pod && change.source === source)
       .map(({ atMs, ready }) => ({ after: atMs / 1000 - from, ready }))
       .filter((change) => change.after >= 0);
   return {
     now: () => performance.now() / 1000,
     since,
-    async when(from, pod, witness, ready, withinMs) {
+    async waitFor(from, pod, source, ready, withinMs) {
       const deadline = performance.now() + withinMs;
       while (performance.now() < deadline) {
-        const found = since(from, pod, witness).find((change) => change.ready === ready);
+        const found = since(from, pod, source).find((change) => change.ready === ready);
         if (found !== undefined) return found.after;
         await sleep(50);
       }
       throw new Error(
-        `${witness} of ${pod}: not ${ready ? 'ready' : 'unready'} within ${withinMs} ms`,
+        `${source} of ${pod}: not ${ready ? 'ready' : 'unready'} within ${withinMs} ms`,
       );
     },
     stop,
@@ -120,27 +124,27 @@ function isServerRunning({ metadata, status }: Pod): boolean {
   return server?.state.running !== undefined && metadata.deletionTimestamp === undefined;
 }
 
-function endpointsPath(namespace: string): string {
+function buildEndpointsPath(namespace: string): string {
   const ofService = encodeURIComponent('kubernetes.io/service-name=zookeeper');
   return `/apis/discovery.k8s.io/v1/namespaces/${namespace}/endpointslices?watch=1&labelSelector=${ofService}`;
 }
 
 /** Returns the highest number of pods that a source reported as unready at the same time. */
-export function mostOutAtOnce(
+export function countMaxUnready(
   timeline: Timeline,
   from: number,
   pods: readonly string[],
-  witness: Witness,
+  source: ReadinessSource,
 ): number {
   const changes = pods
-    .flatMap((pod) => timeline.since(from, pod, witness).map((change) => ({ ...change, pod })))
+    .flatMap((pod) => timeline.since(from, pod, source).map((change) => ({ ...change, pod })))
     .sort((a, b) => a.after - b.after);
   const out = new Set<string>();
-  let most = 0;
+  let max = 0;
   for (const { pod, ready } of changes) {
     if (ready) out.delete(pod);
     else out.add(pod);
-    most = Math.max(most, out.size);
+    max = Math.max(max, out.size);
   }
-  return most;
+  return max;
 }

@@ -4,9 +4,9 @@ import type { Report } from '../../src/model/report.ts';
 import { eventually } from '../support/eventually.ts';
 import { startProgram } from '../support/programs.ts';
 import { clusterCase } from './case.ts';
-import { type Ensemble, healthy } from './ensemble.ts';
+import { type Ensemble, waitUntilHealthy } from './ensemble.ts';
 import { IMAGES } from './images.ts';
-import { kubectlIn, startApi } from './kubernetes.ts';
+import { runKubectl, startApi } from './kubernetes.ts';
 import { makeNamespace } from './namespace.ts';
 import { apply, renderExample } from './overlay.ts';
 
@@ -18,13 +18,13 @@ before(async () => {
   const namespace = await makeNamespace('tools');
   ensemble = { namespace, api, pods: ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'] };
   await apply(namespace, await renderExample());
-  await healthy(ensemble, 120_000);
+  await waitUntilHealthy(ensemble, 120_000);
 });
 
 clusterCase('whole', 'kubectl exec scans in the container, which has no shell', async () => {
   const scan = ['/nodejs/bin/node', '/app/dist/main.js', 'scan', '--json'];
   const exec = ['exec', POD, '--container=quorum-probe', '--', ...scan];
-  const report: Report = JSON.parse(await kubectlIn(ensemble.namespace, exec));
+  const report: Report = JSON.parse(await runKubectl(ensemble.namespace, exec));
   assert.equal(report.verdict, 'healthy');
   return `${report.role}, ${report.verdict}`;
 });
@@ -51,12 +51,12 @@ clusterCase(
     const { namespace } = ensemble;
     const container = ['--container=look', '--profile=restricted', `--image=${IMAGES.probe}`];
     const scan = ['scan', '--json', '--ensemble-size=3'];
-    await kubectlIn(namespace, ['debug', POD, ...container, '--arguments-only', '--', ...scan]);
+    await runKubectl(namespace, ['debug', POD, ...container, '--arguments-only', '--', ...scan]);
     const report = await eventually({
       what: 'the ephemeral container has printed its report',
       withinMs: 30_000,
       ask: async (): Promise<Report> =>
-        JSON.parse(await kubectlIn(namespace, ['logs', POD, '--container=look'])),
+        JSON.parse(await runKubectl(namespace, ['logs', POD, '--container=look'])),
     });
     assert.equal(report.inQuorum, true);
     return `${report.role}, ${report.verdict}`;

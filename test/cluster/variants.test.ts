@@ -1,12 +1,12 @@
 import { before } from 'node:test';
-import { clusterCase, seconds } from './case.ts';
-import { healthy } from './ensemble.ts';
-import { type Api, kubectlIn, startApi } from './kubernetes.ts';
+import { clusterCase, formatSeconds } from './case.ts';
+import { waitUntilHealthy } from './ensemble.ts';
+import { type Api, runKubectl, startApi } from './kubernetes.ts';
 import { dropNamespace, makeNamespace } from './namespace.ts';
 import { apply, renderExample } from './overlay.ts';
 
 const PODS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 /** Shorter than the grace period after which the kubelet would kill: the probe ends when it is asked to. */
 const GONE_WITHIN_S = 20;
 
@@ -28,13 +28,13 @@ for (const { name, components } of VARIANTS) {
     const namespace = await makeNamespace(name);
     const from = performance.now();
     await apply(namespace, await renderExample({ components }));
-    await healthy({ namespace, api, pods: PODS }, PATIENCE_MS);
+    await waitUntilHealthy({ namespace, api, pods: PODS }, TIMEOUT_MS);
     const tookMs = performance.now() - from;
     const deleted = performance.now();
-    await kubectlIn(namespace, ['delete', 'pod', 'zookeeper-2', '--timeout=60s']);
+    await runKubectl(namespace, ['delete', 'pod', 'zookeeper-2', '--timeout=60s']);
     const gone = (performance.now() - deleted) / 1000;
     await dropNamespace(namespace);
     if (gone > GONE_WITHIN_S) throw new Error(`the pod took ${gone} s to end`);
-    return `healthy after ${seconds(tookMs / 1000)}, a deleted pod is gone after ${seconds(gone)}`;
+    return `healthy after ${formatSeconds(tookMs / 1000)}, a deleted pod is gone after ${formatSeconds(gone)}`;
   });
 }

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../support/eventually.ts';
 import { IMAGES } from './images.ts';
-import { kubectlIn } from './kubernetes.ts';
+import { runKubectl } from './kubernetes.ts';
 
 /** What a client of the client service saw while it wrote every 50 ms. */
 export interface Written {
@@ -27,9 +27,9 @@ export async function startWriter(
     kind: 'List',
     items: [files, { ...POD, metadata: { ...POD.metadata, labels } }],
   };
-  await kubectlIn(namespace, ['apply', '--filename=-'], JSON.stringify(list));
+  await runKubectl(namespace, ['apply', '--filename=-'], JSON.stringify(list));
   const times = async (): Promise<number[]> => {
-    const log = await kubectlIn(namespace, ['logs', 'writer', '--container=writer', '--tail=-1']);
+    const log = await runKubectl(namespace, ['logs', 'writer', '--container=writer', '--tail=-1']);
     return log.split('\n').filter(Boolean).map(Number).filter(Number.isFinite);
   };
   await eventually({
@@ -39,7 +39,7 @@ export async function startWriter(
   });
   return async () => {
     const written = await times();
-    await kubectlIn(namespace, ['delete', 'pod', 'writer', '--grace-period=1']);
+    await runKubectl(namespace, ['delete', 'pod', 'writer', '--grace-period=1']);
     const gaps = written.map((time, index) => time - (written[index - 1] ?? time));
     return { writes: written.length, longestGapMs: Math.max(...gaps) };
   };

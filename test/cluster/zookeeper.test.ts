@@ -1,25 +1,31 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
-import { type Breaker, startBreaker } from './breaker.ts';
-import { clusterCase, seconds } from './case.ts';
-import { containersOf, type Ensemble, healthy, podOf, reportOf } from './ensemble.ts';
-import { kubectlIn, startApi } from './kubernetes.ts';
+import { clusterCase, formatSeconds } from './case.ts';
+import {
+  type Ensemble,
+  fetchReport,
+  getPod,
+  listContainerStatuses,
+  waitUntilHealthy,
+} from './ensemble.ts';
+import { type FaultInjector, startFaultInjector } from './fault-injector.ts';
+import { runKubectl, startApi } from './kubernetes.ts';
 import { makeNamespace } from './namespace.ts';
 import { apply, renderExample } from './overlay.ts';
 import { startTimeline, type Timeline } from './timeline.ts';
 
 const PODS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
-const PATIENCE_MS = 120_000;
-const SHOWN_MS = 30_000;
+const TIMEOUT_MS = 120_000;
+const DETECTION_TIMEOUT_MS = 30_000;
 
 let ensemble: Ensemble;
-let breaker: Breaker;
+let breaker: FaultInjector;
 let timeline: Timeline;
 
 before(async () => {
   const api = await startApi();
   ensemble = { namespace: await makeNamespace('zookeeper'), api, pods: PODS };
-  breaker = await startBreaker();
+  breaker = await startFaultInjector();
   timeline = startTimeline(ensemble);
 });
 
@@ -29,12 +35,12 @@ clusterCase(
   async () => {
     const from = timeline.now();
     await apply(ensemble.namespace, await renderExample());
-    const { leader } = await healthy(ensemble, PATIENCE_MS);
-    assert.equal((await reportOf(ensemble, leader)).quorum.votes, 3);
+    const { leader } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
+    assert.equal((await fetchReport(ensemble, leader)).quorum.votes, 3);
     const ready = await Promise.all(
-      PODS.map((pod) => timeline.when(from, pod, 'endpoints', true, SHOWN_MS)),
+      PODS.map((pod) => timeline.waitFor(from, pod, 'endpoints', true, DETECTION_TIMEOUT_MS)),
     );
-    return `three members in the client service after ${seconds(Math.max(...ready))}`;
+    return `three members in the client service after ${formatSeconds(Math.max(...ready))}`;
   },
 );
 
@@ -42,59 +48,59 @@ clusterCase(
   'quick',
   'a leader whose server is killed leaves the client service until it serves again',
   async () => {
-    const { leader } = await healthy(ensemble, PATIENCE_MS);
+    const { leader } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
     const from = timeline.now();
     await breaker.kill(ensemble.namespace, leader, 'zookeeper');
-    await timeline.when(from, leader, 'endpoints', false, SHOWN_MS);
-    await healthy(ensemble, PATIENCE_MS);
-    return steps(from, leader);
+    await timeline.waitFor(from, leader, 'endpoints', false, DETECTION_TIMEOUT_MS);
+    await waitUntilHealthy(ensemble, TIMEOUT_MS);
+    return describeDelays(from, leader);
   },
 );
 
 clusterCase('quick', 'a follower that is cut off leaves the client service', async () => {
-  const { followers } = await healthy(ensemble, PATIENCE_MS);
-  return await cutOff(followers[0] ?? '');
+  const { followers } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
+  return await isolateMember(followers[0] ?? '');
 });
 
 clusterCase('whole', 'a leader that is cut off leaves the client service', async () => {
-  const { leader } = await healthy(ensemble, PATIENCE_MS);
-  return await cutOff(leader);
+  const { leader } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
+  return await isolateMember(leader);
 });
 
 clusterCase(
   'whole',
   'a probe that is killed takes its pod out until it runs again, and nothing else',
   async () => {
-    const { followers } = await healthy(ensemble, PATIENCE_MS);
+    const { followers } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
     const victim = followers[0] ?? '';
-    const restarts = () => restartsOf(victim, 'zookeeper');
+    const restarts = () => countRestarts(victim, 'zookeeper');
     const earlier = await restarts();
     const from = timeline.now();
     await breaker.kill(ensemble.namespace, victim, 'quorum-probe');
-    await timeline.when(from, victim, 'endpoints', false, SHOWN_MS);
-    await timeline.when(from, victim, 'endpoints', true, SHOWN_MS);
-    await healthy(ensemble, PATIENCE_MS);
+    await timeline.waitFor(from, victim, 'endpoints', false, DETECTION_TIMEOUT_MS);
+    await timeline.waitFor(from, victim, 'endpoints', true, DETECTION_TIMEOUT_MS);
+    await waitUntilHealthy(ensemble, TIMEOUT_MS);
     assert.equal(await restarts(), earlier, 'the server was not restarted');
-    return steps(from, victim);
+    return describeDelays(from, victim);
   },
 );
 
 clusterCase('whole', 'a member whose pod is deleted is back in the quorum', async () => {
-  const { followers } = await healthy(ensemble, PATIENCE_MS);
+  const { followers } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const victim = followers[0] ?? '';
-  const { metadata } = await podOf(ensemble.namespace, victim);
+  const { metadata } = await getPod(ensemble.namespace, victim);
   const from = timeline.now();
-  await kubectlIn(ensemble.namespace, ['delete', 'pod', victim]);
-  await healthy(ensemble, PATIENCE_MS);
-  assert.notEqual((await podOf(ensemble.namespace, victim)).metadata.uid, metadata.uid);
-  return steps(from, victim);
+  await runKubectl(ensemble.namespace, ['delete', 'pod', victim]);
+  await waitUntilHealthy(ensemble, TIMEOUT_MS);
+  assert.notEqual((await getPod(ensemble.namespace, victim)).metadata.uid, metadata.uid);
+  return describeDelays(from, victim);
 });
 
-async function cutOff(victim: string): Promise<string> {
-  const heal = await breaker.cut(ensemble.namespace, victim);
+async function isolateMember(victim: string): Promise<string> {
+  const heal = await breaker.isolate(ensemble.namespace, victim);
   const from = timeline.now();
   const until = (witness: 'probe' | 'kubelet' | 'endpoints') =>
-    timeline.when(from, victim, witness, false, SHOWN_MS);
+    timeline.waitFor(from, victim, witness, false, DETECTION_TIMEOUT_MS);
   const [probe, kubelet, endpoints] = await Promise.all([
     until('probe'),
     until('kubelet'),
@@ -102,19 +108,19 @@ async function cutOff(victim: string): Promise<string> {
   ]);
   await heal();
   const healed = timeline.now();
-  await healthy(ensemble, PATIENCE_MS);
-  const back = await timeline.when(healed, victim, 'endpoints', true, SHOWN_MS);
-  return `unready by the probe after ${seconds(probe)}, by the kubelet ${seconds(kubelet)}, out of the client service ${seconds(endpoints)}; back ${seconds(back)} after the repair`;
+  await waitUntilHealthy(ensemble, TIMEOUT_MS);
+  const back = await timeline.waitFor(healed, victim, 'endpoints', true, DETECTION_TIMEOUT_MS);
+  return `unready by the probe after ${formatSeconds(probe)}, by the kubelet ${formatSeconds(kubelet)}, out of the client service ${formatSeconds(endpoints)}; back ${formatSeconds(back)} after the repair`;
 }
 
-async function restartsOf(pod: string, container: string): Promise<number | undefined> {
-  const statuses = containersOf(await podOf(ensemble.namespace, pod));
+async function countRestarts(pod: string, container: string): Promise<number | undefined> {
+  const statuses = listContainerStatuses(await getPod(ensemble.namespace, pod));
   return statuses.find(({ name }) => name === container)?.restartCount;
 }
 
-function steps(from: number, pod: string): string {
+function describeDelays(from: number, pod: string): string {
   const changes = timeline.since(from, pod, 'endpoints');
   return changes
-    .map(({ after, ready }) => `${ready ? 'in' : 'out'} after ${seconds(after)}`)
+    .map(({ after, ready }) => `${ready ? 'in' : 'out'} after ${formatSeconds(after)}`)
     .join(', ');
 }

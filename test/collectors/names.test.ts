@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  clusterDenial,
-  clusterLookup,
-  type NamesWatch,
-  watchNames,
+  createClusterLookup,
+  createDnsPoller,
+  createMissingPodCheck,
+  type DnsPoller,
 } from '../../src/collectors/names.ts';
 import type { PodIdentity } from '../../src/model/names.ts';
 import type { Address } from '../../src/model/socket.ts';
 
 interface Asked {
-  readonly names: NamesWatch;
+  readonly names: DnsPoller;
   readonly lookups: readonly string[];
   readonly failures: readonly string[];
   answers(name: string, answer: readonly Address[] | Error): void;
@@ -25,8 +25,8 @@ function dns(): Asked {
   const failures: string[] = [];
   let nowMs = 0;
   let denied = false;
-  const names = watchNames({
-    isDenied: () => Promise.resolve(denied),
+  const names = createDnsPoller({
+    isPodMissing: () => Promise.resolve(denied),
     lookup(name) {
       lookups.push(name);
       const answer = zone.get(name) ?? notFound();
@@ -164,7 +164,7 @@ const OWN = 'zk-0.zk.data.svc.cluster.local';
 /** A cluster's DNS without an upstream: it knows its own zone, and of every other name nothing. */
 function airGapped(published: ReadonlyMap<string, readonly Address[]>) {
   const asked: string[] = [];
-  const lookup = clusterLookup(IDENTITY, (name) => {
+  const lookup = createClusterLookup(IDENTITY, (name) => {
     asked.push(name);
     const found = published.get(name);
     if (found !== undefined) return Promise.resolve(found);
@@ -202,7 +202,7 @@ test("a peer's name is absolute as well, and what DNS does not know may still be
 });
 
 test('a DNS that does not answer leaves the own name not known, whoever is asked', async () => {
-  const lookup = clusterLookup(IDENTITY, () => Promise.reject(tryAgain()));
+  const lookup = createClusterLookup(IDENTITY, () => Promise.reject(tryAgain()));
   await assert.rejects(lookup('zk-0.zk'), { code: 'EAI_AGAIN' });
   await assert.rejects(lookup('zk-1.zk'), { code: 'EAI_AGAIN' });
 });
@@ -214,14 +214,14 @@ test('names outside of the cluster, and all where the pod is not known, are aske
     return Promise.resolve(['10.0.0.1']);
   };
   const names = ['zk1.example.org', 'zk-0.other', 'localhost', 'zk-0.zk.data.svc.cluster.local.'];
-  for (const name of names) await clusterLookup(IDENTITY, lookup)(name);
-  await clusterLookup({ kind: 'unknown' }, lookup)('zk-0.zk');
+  for (const name of names) await createClusterLookup(IDENTITY, lookup)(name);
+  await createClusterLookup({ kind: 'unknown' }, lookup)('zk-0.zk');
   assert.deepEqual(asked, [...names, 'zk-0.zk']);
 });
 
 test("another service's name is absolute where it is written as one of the cluster's", async () => {
   const asked: string[] = [];
-  const lookup = clusterLookup(IDENTITY, (name) => {
+  const lookup = createClusterLookup(IDENTITY, (name) => {
     asked.push(name);
     return Promise.resolve([]);
   });
@@ -255,14 +255,17 @@ const DENIALS: readonly (readonly [string, Families, boolean])[] = [
 for (const [what, answers, denied] of DENIALS) {
   test(`${what} ${denied ? 'denies the name' : 'does not deny the name'}`, async () => {
     const asked: string[] = [];
-    assert.equal(await clusterDenial(IDENTITY, resolverOf(answers, asked))('zk-1.zk'), denied);
+    assert.equal(
+      await createMissingPodCheck(IDENTITY, resolverOf(answers, asked))('zk-1.zk'),
+      denied,
+    );
     assert.deepEqual(asked, Array(2).fill('zk-1.zk.data.svc.cluster.local.'));
   });
 }
 
 test('only pods of the own StatefulSet are asked after', async () => {
   const asked: string[] = [];
-  const isDenied = clusterDenial(IDENTITY, resolverOf(['ENOTFOUND', 'ENOTFOUND'], asked));
+  const isDenied = createMissingPodCheck(IDENTITY, resolverOf(['ENOTFOUND', 'ENOTFOUND'], asked));
   const others = ['zk-0.zk', 'other-1.zk', 'zk-1.other.data.svc', 'zk1.example.org', 'zk.zk'];
   for (const name of others) assert.equal(await isDenied(name), false, name);
   assert.deepEqual(asked, []);

@@ -5,7 +5,7 @@ import { exposition, METRICS } from '../../src/http/metrics.ts';
 import { renderPage } from '../../src/http/page/render.ts';
 import { NO_TIMELINE } from '../../src/http/page/timeline.ts';
 import type { PeerResponse, SrvrResponse } from '../../src/model/evidence.ts';
-import type { NameAnswer } from '../../src/model/names.ts';
+import type { DnsAnswer } from '../../src/model/names.ts';
 import type { Profile } from '../../src/model/profile.ts';
 import type { Report } from '../../src/model/report.ts';
 import { reportSchema } from '../../src/model/report-schema.ts';
@@ -42,11 +42,11 @@ const ensemble: fc.Arbitrary<Ensemble> = fc.oneof(
   fc.constant<Ensemble>({ kind: 'unset' }),
 );
 
-const nameAnswer = (nowMs: number): fc.Arbitrary<NameAnswer> =>
+const nameAnswer = (nowMs: number): fc.Arbitrary<DnsAnswer> =>
   fc.oneof(
     fc.array(address, { maxLength: 3 }).map((some) => published(nowMs, ...some)),
     fc.constant(unpublished(nowMs, nowMs - 40_000)),
-    fc.constant<NameAnswer>({ kind: 'failed', addresses: [], atMs: nowMs, reason: HOSTILE }),
+    fc.constant<DnsAnswer>({ kind: 'failed', addresses: [], atMs: nowMs, reason: HOSTILE }),
   );
 
 const server: fc.Arbitrary<SrvrResponse> = fc.oneof(
@@ -139,7 +139,7 @@ function campaign(profile: Profile, runs: number, check: (campaign: Campaign) =>
     fc.property(settings, fc.array(step, { minLength: 1, maxLength: 7 }), (given, steps) => {
       const scans = startScans({ ...given, profile });
       let nowMs = 100_000;
-      const names = new Map<string, NameAnswer>();
+      const names = new Map<string, DnsAnswer>();
       for (const { rows, afterMs, name, answer, peer, timeouts, knowsPod, ...asked } of steps) {
         nowMs += afterMs;
         names.set(name, { ...answer, atMs: nowMs });

@@ -1,4 +1,4 @@
-import { type NameAnswer, UNKNOWN_POD } from '../../src/model/names.ts';
+import { type DnsAnswer, UNKNOWN_POD } from '../../src/model/names.ts';
 import type { Profile } from '../../src/model/profile.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { Ensemble, EvaluationSettings } from '../../src/model/settings.ts';
@@ -43,7 +43,7 @@ export function createEvaluator(
     bootstrap: true,
     serverUids: [],
   };
-  const names = new Map<string, NameAnswer>(
+  const names = new Map<string, DnsAnswer>(
     PEERS.map((address, at) => [`peer-${at}`, published(0, address)]),
   );
   const seen = observe(crowd.rows(profile, count), { names }, profile);

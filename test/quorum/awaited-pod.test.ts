@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { NameAnswer, PodIdentity } from '../../src/model/names.ts';
+import type { DnsAnswer, PodIdentity } from '../../src/model/names.ts';
 import type { Socket } from '../../src/model/socket.ts';
-import { awaitedPod, type OtherMember } from '../../src/quorum/readiness.ts';
+import { type OtherMember, selectAwaitedPod } from '../../src/quorum/readiness.ts';
 import { member, row } from '../links/rows.ts';
 import { published, unpublished } from './observation.ts';
 import { listByName, type ScanSequence, startScans } from './scans.ts';
@@ -14,27 +14,27 @@ function others(...gone: readonly (number | null)[]): OtherMember[] {
 }
 
 test('a missing pod is awaited for as long as the others are no majority', () => {
-  assert.equal(awaitedPod(others(0, null), 2, 60 * MINUTE), 'zk-1');
-  assert.equal(awaitedPod(others(0, 0), 2, 60 * MINUTE), 'zk-1');
-  assert.equal(awaitedPod(others(null, null, 0, 0), 3, 60 * MINUTE), 'zk-3');
+  assert.equal(selectAwaitedPod(others(0, null), 2, 60 * MINUTE), 'zk-1');
+  assert.equal(selectAwaitedPod(others(0, 0), 2, 60 * MINUTE), 'zk-1');
+  assert.equal(selectAwaitedPod(others(null, null, 0, 0), 3, 60 * MINUTE), 'zk-3');
 });
 
 test('a missing pod that the others can do without is awaited for two minutes', () => {
   const five = others(null, null, null, 0);
-  assert.equal(awaitedPod(five, 3, 2 * MINUTE - 1), 'zk-4');
-  assert.equal(awaitedPod(five, 3, 2 * MINUTE), null);
+  assert.equal(selectAwaitedPod(five, 3, 2 * MINUTE - 1), 'zk-4');
+  assert.equal(selectAwaitedPod(five, 3, 2 * MINUTE), null);
 });
 
 test('nobody is awaited while all may be there, however few they are', () => {
-  assert.equal(awaitedPod(others(null, null), 2, 0), null);
-  assert.equal(awaitedPod([], 1, 0), null);
+  assert.equal(selectAwaitedPod(others(null, null), 2, 0), null);
+  assert.equal(selectAwaitedPod([], 1, 0), null);
 });
 
 test('a missing observer is awaited too, and is none of those that could make a majority', () => {
   const [first, second, third] = others(null, null, 0);
   const observer = { name: 'observer', hasVote: false, goneSinceMs: 0 };
   assert.equal(
-    awaitedPod(
+    selectAwaitedPod(
       [first, second, observer].flatMap((one) => one ?? []),
       2,
       0,
@@ -43,7 +43,7 @@ test('a missing observer is awaited too, and is none of those that could make a 
   );
   const present = { ...observer, goneSinceMs: null };
   const both = [first, present, third].flatMap((one) => one ?? []);
-  assert.equal(awaitedPod(both, 2, 60 * MINUTE), 'zk-3');
+  assert.equal(selectAwaitedPod(both, 2, 60 * MINUTE), 'zk-3');
 });
 
 const IDENTITY: PodIdentity = {
@@ -69,7 +69,7 @@ function probe(bootstrap = false): ScanSequence {
 /** What DNS says of each pod; `denied` since then. */
 type Said = 'published' | 'unpublished' | { readonly deniedSinceMs: number };
 
-function answered(nowMs: number, said: readonly Said[]): ReadonlyMap<string, NameAnswer> {
+function answered(nowMs: number, said: readonly Said[]): ReadonlyMap<string, DnsAnswer> {
   return new Map(
     said.map((one, at) => {
       const answer =

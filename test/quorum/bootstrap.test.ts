@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { NameAnswer, PodIdentity } from '../../src/model/names.ts';
+import type { DnsAnswer, PodIdentity } from '../../src/model/names.ts';
 import type { EvaluationSettings } from '../../src/model/settings.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { member, row } from '../links/rows.ts';
@@ -26,8 +26,8 @@ function probe(changes: Partial<EvaluationSettings> = {}): ScanSequence {
   return startScans({ ensemble, podName: 'zk-0', identity: IDENTITY, bootstrap: true, ...changes });
 }
 
-function own(answer: NameAnswer): {
-  names: ReadonlyMap<string, NameAnswer>;
+function own(answer: DnsAnswer): {
+  names: ReadonlyMap<string, DnsAnswer>;
   podAddresses: string[];
 } {
   return { names: new Map([['zk-0.zk', answer]]), podAddresses: [A] };
@@ -144,7 +144,7 @@ const KUBELET_MS = 3_000;
 /** The pods one after the other, their names published while they are ready. */
 function orderedReady(minReadyMs: number, untilMs: number): readonly Pod[] {
   const pods: Pod[] = [];
-  const answers = new Map<string, NameAnswer>();
+  const answers = new Map<string, DnsAnswer>();
   let leader: number | null = null;
   for (let nowMs = 0; nowMs <= untilMs; nowMs += 1_000) {
     const last = pods.at(-1);

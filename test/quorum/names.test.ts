@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { NameAnswer, PodIdentity } from '../../src/model/names.ts';
+import type { DnsAnswer, PodIdentity } from '../../src/model/names.ts';
 import type { EvaluationSettings } from '../../src/model/settings.ts';
 import { resolveMembers } from '../../src/quorum/members.ts';
 import { PEERS, POD, row } from '../links/rows.ts';
@@ -27,7 +27,7 @@ const IDENTITY: PodIdentity = {
 };
 const NAMES = ['zk-0.zk', 'zk-1.zk', 'zk-2.zk'] as const;
 
-function answers(...given: readonly NameAnswer[]): ReadonlyMap<string, NameAnswer> {
+function answers(...given: readonly DnsAnswer[]): ReadonlyMap<string, DnsAnswer> {
   return new Map(given.map((answer, at) => [NAMES[at] ?? '', answer]));
 }
 
@@ -40,7 +40,7 @@ function probe(changes: Partial<EvaluationSettings> = {}): ScanSequence {
   });
 }
 
-const FAILED: NameAnswer = {
+const FAILED: DnsAnswer = {
   kind: 'failed',
   addresses: [],
   atMs: 0,
@@ -67,7 +67,7 @@ test('names that never resolved are told after two minutes, and not as members t
 
 test('a name that resolved once is a missing peer, however long it has been unpublished', () => {
   const zk = probe();
-  const gone: NameAnswer = {
+  const gone: DnsAnswer = {
     kind: 'unpublished',
     addresses: [OTHER],
     atMs: 0,
@@ -168,7 +168,7 @@ test('of two members whose pods have one name, the pod is the one with its addre
   const members = ['zk-0.zk.eu', 'zk-1.zk.eu', 'zk-0.zk.us'].map((name) => ({
     ...{ name, observer: false, literal: false },
   }));
-  const names = new Map<string, NameAnswer>(
+  const names = new Map<string, DnsAnswer>(
     members.map(({ name }, index) => [
       name,
       { kind: 'published', addresses: [`10.0.0.${index}`], atMs: 0 },

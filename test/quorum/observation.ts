@@ -1,5 +1,5 @@
 import { NO_QUERY_RESULTS, type QueryResults } from '../../src/model/evidence.ts';
-import type { NameAnswer } from '../../src/model/names.ts';
+import type { DnsAnswer } from '../../src/model/names.ts';
 import type { Observation } from '../../src/model/observation.ts';
 import type { Profile } from '../../src/model/profile.ts';
 import type { Counters } from '../../src/model/report.ts';
@@ -67,10 +67,10 @@ export function counters(known: Partial<Counters> = {}): Counters {
   };
 }
 
-export function published(atMs: number, ...addresses: readonly string[]): NameAnswer {
+export function published(atMs: number, ...addresses: readonly string[]): DnsAnswer {
   return { kind: 'published', addresses, atMs };
 }
 
-export function unpublished(atMs: number, sinceMs: number): NameAnswer {
+export function unpublished(atMs: number, sinceMs: number): DnsAnswer {
   return { kind: 'unpublished', addresses: [], atMs, sinceMs, deniedSinceMs: null };
 }

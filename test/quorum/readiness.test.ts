@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { NameAnswer } from '../../src/model/names.ts';
+import type { DnsAnswer } from '../../src/model/names.ts';
 import type { Ensemble, EvaluationSettings } from '../../src/model/settings.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { member, PEERS, POD, row, unanswered } from '../links/rows.ts';
@@ -106,7 +106,7 @@ test("the server's word from before the member joined says nothing", () => {
 
 const NAMES = listByName('zk-0', 'zk-1', 'zk-2');
 
-function self(answer: NameAnswer): ObservationOverrides {
+function self(answer: DnsAnswer): ObservationOverrides {
   return { names: new Map([['zk-0', answer]]) };
 }
 

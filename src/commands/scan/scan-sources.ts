@@ -4,10 +4,10 @@ import { PROXY_LIMITS, SERVER_LIMITS } from '../../collectors/bounded.ts';
 import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
 import type { EnvoyQuery } from '../../collectors/envoy/admin.ts';
 import { readNodeLoad, watchInterfaces } from '../../collectors/interfaces.ts';
-import { clusterLookup, watchNames } from '../../collectors/names.ts';
+import { createClusterLookup, createDnsPoller } from '../../collectors/names.ts';
 import type { ScanCommand, ScanSource } from '../../config/settings.ts';
 import type { PeerQueryResults, QueryableMember, QueryResults } from '../../model/evidence.ts';
-import type { Names } from '../../model/names.ts';
+import type { DnsAnswers } from '../../model/names.ts';
 import type { Observation } from '../../model/observation.ts';
 import { getClientPort, listPeerPorts, type Profile } from '../../model/profile.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
@@ -70,11 +70,11 @@ export async function observeProc(
   return { ...observation, asked: await askOnce(command, judge, observation) };
 }
 
-async function lookUpOnce({ ensemble, identity }: EvaluationSettings): Promise<Names> {
-  const names = watchNames({
+async function lookUpOnce({ ensemble, identity }: EvaluationSettings): Promise<DnsAnswers> {
+  const names = createDnsPoller({
     // A single DNS lookup cannot prove that a pod does not exist.
-    isDenied: () => Promise.resolve(false),
-    lookup: clusterLookup(identity),
+    isPodMissing: () => Promise.resolve(false),
+    lookup: createClusterLookup(identity),
     clock: () => performance.now(),
     onFailure: () => {},
   });

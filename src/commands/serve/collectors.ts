@@ -4,7 +4,11 @@ import { createPollers, type PollerDependencies } from '../../agent/pollers.ts';
 import { isReachable } from '../../collectors/bounded-get.ts';
 import type { CertificateDependencies } from '../../collectors/certificate.ts';
 import { readNodeLoad, watchInterfaces } from '../../collectors/interfaces.ts';
-import { clusterDenial, clusterLookup, watchNames } from '../../collectors/names.ts';
+import {
+  createClusterLookup,
+  createDnsPoller,
+  createMissingPodCheck,
+} from '../../collectors/names.ts';
 import type { queryPeers as askPeersPlainly } from '../../collectors/peers.ts';
 import { readMembersFile, watchMembersFile } from '../../collectors/zookeeper/members-file.ts';
 import { resolveFilePorts } from '../../collectors/zookeeper/parse-members-file.ts';
@@ -64,9 +68,9 @@ export async function createCollectors(
     clock,
     onError: (reason) => onError('certificate-unreadable', 'certificate', reason),
   });
-  const names = watchNames({
-    lookup: clusterLookup(identity),
-    isDenied: clusterDenial(identity),
+  const names = createDnsPoller({
+    lookup: createClusterLookup(identity),
+    isPodMissing: createMissingPodCheck(identity),
     clock,
     onFailure: (name, reason) => onError('names-failed', `name ${name}`, reason),
   });

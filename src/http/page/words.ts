@@ -1,7 +1,7 @@
 import { groupFindingsByCause } from '../../model/findings.ts';
 import { createNameShortener, type NameShortener } from '../../model/format.ts';
 import type { Profile } from '../../model/profile.ts';
-import { readinessText } from '../../model/readiness.ts';
+import { describeReadiness } from '../../model/readiness.ts';
 import type { CheckStatus, MemberRole, Report } from '../../model/report.ts';
 import type { Tone } from './markup.ts';
 import type { PageState } from './view.ts';
@@ -91,7 +91,7 @@ function reason(report: Report, profile: Profile, nowMs: number): string {
   const open = report.verdict === 'unknown' ? withStatus(report, 'unknown') : undefined;
   const first = bad ?? open;
   if (first) return first.reason;
-  if (!report.ready) return readinessText(report.readiness, nowMs);
+  if (!report.ready) return describeReadiness(report.readiness, nowMs);
   const link = report.checks.find(({ name }) => name === 'quorum-link');
   return link?.reason ?? `Ready: ${profile.ready}`;
 }

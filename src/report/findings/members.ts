@@ -1,7 +1,7 @@
 import type { Link } from '../../model/link.ts';
-import { fullNameOf, isOwnService } from '../../model/names.ts';
+import { formatPodFqdn, isOwnService } from '../../model/names.ts';
 import { getQuorumPort } from '../../model/profile.ts';
-import { readyWithoutQuorum } from '../../model/readiness.ts';
+import { getReadinessOverride } from '../../model/readiness.ts';
 import { holdsFor, isOneShot } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { LinkHistory } from '../../quorum/input.ts';
@@ -15,7 +15,7 @@ import {
   type Member,
 } from '../../quorum/members.ts';
 import { countUnmatchedVotes, isListening } from '../../quorum/membership.ts';
-import { hiddenSelf } from '../../quorum/readiness.ts';
+import { findUnpublishedSelf } from '../../quorum/readiness.ts';
 import { formatEvidence, formatNames, formatRolePorts, truncateList } from '../format.ts';
 import type { Detector, FindingDraft } from './finding.ts';
 
@@ -55,7 +55,7 @@ function serviceMismatch({ settings: { service, identity } }: Evaluation): Findi
     code: 'service-mismatch',
     certainty: 'confirmed',
     summary: `The probe is configured with the service ${service.name}, but this pod belongs to ${identity.service} in the namespace ${identity.namespace}.`,
-    evidence: [`/etc/hosts: ${fullNameOf(identity)}`, `--service: ${service.name}`],
+    evidence: [`/etc/hosts: ${formatPodFqdn(identity)}`, `--service: ${service.name}`],
     cause:
       "The members' names are built from a service under which DNS never publishes them: --service is not the StatefulSet's serviceName.",
     remedy: `Set --service=${identity.service}, or leave it out: with --replicas alone the probe takes it from /etc/hosts. If ${identity.service} is not the headless service that you mean, correct the StatefulSet's serviceName.`,
@@ -80,7 +80,7 @@ function notAMember({ members, sockets, settings, history }: Evaluation): Findin
   return {
     code: 'not-a-member',
     certainty: isUnsure ? 'suspected' : 'confirmed',
-    summary: `This pod, ${fullNameOf(settings.identity) ?? settings.podName} (${formatNames(sockets.podAddresses)}), is not in its own list of members.`,
+    summary: `This pod, ${formatPodFqdn(settings.identity) ?? settings.podName} (${formatNames(sockets.podAddresses)}), is not in its own list of members.`,
     evidence: resolved(members),
     cause:
       'The list of members belongs to another ensemble, is out of date, or has this pod under a name or address that it does not have.',
@@ -101,7 +101,7 @@ function membersUnresolved(evaluation: Evaluation): FindingDraft | null {
   const lost = lostNames(evaluation);
   if (lost.length === 0) return null;
   const isSilent = lost.every(({ answer }) => answer?.kind === 'failed');
-  const full = fullNameOf(evaluation.settings.identity);
+  const full = formatPodFqdn(evaluation.settings.identity);
   return {
     code: 'members-unresolved',
     certainty: isOneShot(evaluation.history) || isSilent ? 'suspected' : 'confirmed',
@@ -117,10 +117,12 @@ function membersUnresolved(evaluation: Evaluation): FindingDraft | null {
 /** Readiness that waits for peers which name resolution hides until they are ready. */
 function hiddenUntilReady(evaluation: Evaluation): FindingDraft | null {
   const { readiness, members, quorumStatus, settings, sockets } = evaluation;
-  const bootstrap = readyWithoutQuorum(readiness)?.by === 'bootstrap';
+  const bootstrap = getReadinessOverride(readiness)?.by === 'bootstrap';
   const { identity, profile } = settings;
   // Being ready publishes the name: the rule goes on, and so does what it says.
-  const self = bootstrap ? members.find((member) => member.self) : hiddenSelf(members, identity);
+  const self = bootstrap
+    ? members.find((member) => member.self)
+    : findUnpublishedSelf(members, identity);
   if ((!bootstrap && quorumStatus.inQuorum.kind === 'in') || self == null) return null;
   const hidden = members.filter(({ answer }) => answer?.kind === 'unpublished');
   const required = listRequiredPorts(profile, members);
@@ -129,7 +131,7 @@ function hiddenUntilReady(evaluation: Evaluation): FindingDraft | null {
   const cannotBind =
     closed === undefined || bootstrap
       ? ''
-      : ` Nothing listens on port ${formatRolePorts(evaluation, closed.role)}, so the bootstrap rule does not apply: a server that binds to its own name cannot do so while that name is not published. If the service must stay as it is, use the members' full names (${fullNameOf(identity) ?? "the pod's stands in its /etc/hosts"}), or set ${profile.advice.listenEverywhere}.`;
+      : ` Nothing listens on port ${formatRolePorts(evaluation, closed.role)}, so the bootstrap rule does not apply: a server that binds to its own name cannot do so while that name is not published. If the service must stay as it is, use the members' full names (${formatPodFqdn(identity) ?? "the pod's stands in its /etc/hosts"}), or set ${profile.advice.listenEverywhere}.`;
   return {
     code: 'bootstrap-unpublished',
     certainty: bootstrap ? 'confirmed' : 'suspected',

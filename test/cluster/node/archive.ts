@@ -17,7 +17,7 @@ export interface ImageConfig {
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64' };
 
 /** Packs a root file system as an image of one layer, in the form that `docker save` writes. */
-export async function archive(
+export async function writeImageArchive(
   root: string,
   name: string,
   config: ImageConfig,
@@ -32,7 +32,7 @@ export async function archive(
       architecture,
       os: 'linux',
       config,
-      rootfs: { type: 'layers', diff_ids: [`sha256:${await sha256Of(layer)}`] },
+      rootfs: { type: 'layers', diff_ids: [`sha256:${await hashFile(layer)}`] },
       history: [{ created_by: 'quorum-probe test' }],
     });
     const id = createHash('sha256').update(image).digest('hex');
@@ -47,7 +47,7 @@ export async function archive(
   }
 }
 
-async function sha256Of(file: string): Promise<string> {
+async function hashFile(file: string): Promise<string> {
   const hash = createHash('sha256');
   for await (const chunk of createReadStream(file)) hash.update(chunk);
   return hash.digest('hex');

@@ -9,7 +9,7 @@ import { install, installLibraries, installNameService } from '../../image/bases
 import { fetchPinnedJars } from '../../lab/jars.ts';
 import { run } from '../../support/programs.ts';
 import { IMAGES } from '../images.ts';
-import { archive, type ImageConfig } from './archive.ts';
+import { type ImageConfig, writeImageArchive } from './archive.ts';
 
 interface Recipe {
   /** The archive's name in the cache; change it whenever the content changes. */
@@ -47,46 +47,46 @@ const SHELL = [
 const ZOOKEEPER_USER = 1000;
 
 const RECIPES: readonly Recipe[] = [
-  { file: 'pause-1.tar', name: 'registry.k8s.io/pause:3.10', fill: pause },
-  { file: 'coredns-2.tar', name: 'localhost/coredns:test', fill: coredns },
-  { file: `zookeeper-${ZOOKEEPER}-2.tar`, name: IMAGES.zookeeper, fill: zookeeper },
-  { file: 'etcd-1.tar', name: IMAGES.etcd, fill: programs(['etcd', 'etcdctl']) },
-  { file: 'redis-1.tar', name: IMAGES.redis, fill: programs(['redis-server', 'redis-cli']) },
+  { file: 'pause-1.tar', name: 'registry.k8s.io/pause:3.10', fill: installPause },
+  { file: 'coredns-2.tar', name: 'localhost/coredns:test', fill: installCoreDns },
+  { file: `zookeeper-${ZOOKEEPER}-2.tar`, name: IMAGES.zookeeper, fill: installZooKeeper },
+  { file: 'etcd-1.tar', name: IMAGES.etcd, fill: createInstaller(['etcd', 'etcdctl']) },
+  { file: 'redis-1.tar', name: IMAGES.redis, fill: createInstaller(['redis-server', 'redis-cli']) },
   {
     file: 'prometheus-2.tar',
     name: IMAGES.prometheus,
     needs: 'bin/prometheus',
-    fill: prometheus,
+    fill: installPrometheus,
   },
 ];
 
-async function pause(root: string, cache: string): Promise<ImageConfig> {
+async function installPause(root: string, cache: string): Promise<ImageConfig> {
   await cp(join(cache, 'bin/pause'), join(root, 'pause'));
   return { Entrypoint: ['/pause'], User: '65535:65535' };
 }
 
-async function coredns(root: string, cache: string): Promise<ImageConfig> {
+async function installCoreDns(root: string, cache: string): Promise<ImageConfig> {
   await cp(join(cache, 'bin/coredns'), join(root, 'coredns'), { dereference: true });
   return { Entrypoint: ['/coredns'], WorkingDir: '/' };
 }
 
-async function prometheus(root: string, cache: string): Promise<ImageConfig> {
+async function installPrometheus(root: string, cache: string): Promise<ImageConfig> {
   await cp(join(cache, 'bin/prometheus'), join(root, 'prometheus'));
   return { Entrypoint: ['/prometheus'], User: '65534:65534' };
 }
 
 /** Returns a recipe step that installs Debian's programs with their libraries. */
-function programs(names: readonly string[]) {
+function createInstaller(names: readonly string[]) {
   return async (root: string): Promise<ImageConfig> => {
-    await skeleton(root);
+    await createSkeleton(root);
     for (const name of names) await installProgram(root, name);
     return { Entrypoint: [`/usr/bin/${names[0]}`], User: '65534:65534' };
   };
 }
 
 /** Installs ZooKeeper's jars and Debian's Java in the layout of the official image. */
-async function zookeeper(root: string): Promise<ImageConfig> {
-  await skeleton(root);
+async function installZooKeeper(root: string): Promise<ImageConfig> {
+  await createSkeleton(root);
   for (const program of SHELL) await installProgram(root, program);
   for (const part of ['bin', 'conf', 'lib']) {
     const options = { recursive: true, dereference: true, filter: isNeeded };
@@ -133,7 +133,7 @@ function isNeeded(path: string): boolean {
   return !/\/(?:src\.zip|ct\.sym|libawt_xawt\.so)$/.test(path);
 }
 
-async function skeleton(root: string): Promise<void> {
+async function createSkeleton(root: string): Promise<void> {
   for (const folder of ['proc', 'sys', 'dev', 'tmp', 'usr/bin', 'usr/lib', 'usr/lib64']) {
     await mkdir(join(root, folder), { recursive: true });
   }
@@ -153,7 +153,7 @@ async function make({ file, name, fill }: Recipe, cache: string): Promise<string
   const root = await mkdtemp(join(cache, 'images/root-'));
   try {
     await chmod(root, 0o755);
-    await archive(root, name, await fill(root, cache), path);
+    await writeImageArchive(root, name, await fill(root, cache), path);
     return path;
   } finally {
     await rm(root, { recursive: true });

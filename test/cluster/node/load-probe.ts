@@ -11,7 +11,7 @@ import { buildRuntimeBase } from '../../image/bases.ts';
 import { run } from '../../support/programs.ts';
 import { cacheFolder } from '../cache.ts';
 import { IMAGES } from '../images.ts';
-import { archive } from './archive.ts';
+import { writeImageArchive } from './archive.ts';
 
 const repository = join(import.meta.dirname, '../../..');
 
@@ -54,7 +54,7 @@ try {
     User: readInstruction('USER'),
     WorkingDir: '/app',
   };
-  await archive(root, IMAGES.probe, config, file);
+  await writeImageArchive(root, IMAGES.probe, config, file);
   await run(join(import.meta.dirname, 'inside'), ['ctr', '-n', 'k8s.io', 'images', 'import', file]);
   console.log(`imported ${IMAGES.probe}`);
 } finally {

@@ -28,14 +28,14 @@ export interface StatefulSet {
   readonly status: { readonly updateRevision?: string };
 }
 
-interface Question {
+interface ReconcileRequest {
   readonly now: string;
   readonly set: StatefulSet;
   readonly pods: readonly Pod[];
 }
 
 /** What the controller does: the pods that it makes, the names of those that it deletes. */
-interface Answer {
+interface ReconcileResult {
   readonly status: StatefulSet['status'];
   readonly created: readonly Pod[] | null;
   readonly deleted: readonly string[] | null;
@@ -47,7 +47,7 @@ export type Release = (typeof RELEASES)[number];
 
 /** The StatefulSet controller of a release of Kubernetes, as `node/build/controller` has it. */
 export interface Controller {
-  ask(question: Question): Promise<Answer>;
+  reconcile(request: ReconcileRequest): Promise<ReconcileResult>;
   stop(): Promise<void>;
 }
 
@@ -58,12 +58,12 @@ export function startController(release: Release): Controller {
   const waiting: ((line: string) => void)[] = [];
   createInterface(child.stdout).on('line', (line) => waiting.shift()?.(line));
   return {
-    async ask(question) {
+    async reconcile(request) {
       const line = new Promise<string>((resolve, reject) => {
         waiting.push(resolve);
         void ended.then(() => reject(new Error(`${program} has ended`)), reject);
       });
-      child.stdin.write(`${JSON.stringify(question)}\n`);
+      child.stdin.write(`${JSON.stringify(request)}\n`);
       return JSON.parse(await line);
     },
     async stop() {

@@ -1,4 +1,4 @@
-import { isAble, type Member, majorityOf } from './member.ts';
+import { canVote, countMajority, type Member } from './member.ts';
 
 /** What an election takes, and joining a quorum that stands. */
 const ELECTION_MS = [500, 4000] as const;
@@ -10,16 +10,16 @@ export interface Ensemble {
   advance(nowMs: number): boolean;
 }
 
-export function newEnsemble(
+export function createEnsemble(
   members: readonly Member[],
   between: (range: readonly [number, number]) => number,
 ): Ensemble {
-  const majority = majorityOf(members);
+  const majority = countMajority(members);
   let leader: Member | null = null;
   let electedAtMs = 0;
   return {
     advance(nowMs) {
-      const able = members.filter((member) => isAble(member, nowMs));
+      const able = members.filter((member) => canVote(member, nowMs));
       const possible = able.length >= majority;
       if (leader !== null && (!possible || !able.includes(leader))) leader = null;
       if (leader === null && (!possible || electedAtMs === 0)) {

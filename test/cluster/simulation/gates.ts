@@ -8,7 +8,7 @@ import type { Gate } from './world.ts';
  * How long after a cut the probes on both sides of it call it one: by the silence of the connection alone, and with
  * a second sign, the silence of the other's probe.
  */
-const NOTICES_MS = { alone: 9000, peersAsked: 3500 };
+const DETECTION_MS = { alone: 9000, peersAsked: 3500 };
 
 const probe = z.looseObject({
   env: z.array(z.looseObject({ name: z.string(), value: z.string().optional() })),
@@ -23,7 +23,7 @@ const component = z.looseObject({
 });
 
 /** The gate with the figures that its component in `deploy/` has. */
-export function shippedGate(): Gate {
+export function readShippedGate(): Gate {
   const file = join(import.meta.dirname, '../../../deploy/components/gate/gate.yaml');
   const { spec } = component.parse(parse(readFileSync(file, 'utf8')));
   const [{ env, readinessProbe }] = spec.template.spec.containers;
@@ -33,14 +33,14 @@ export function shippedGate(): Gate {
     minReadySeconds: spec.minReadySeconds,
     periodSeconds: readinessProbe.periodSeconds,
     failureThreshold: readinessProbe.failureThreshold,
-    noticesMs: asked.includes('peers') ? NOTICES_MS.peersAsked : NOTICES_MS.alone,
+    detectionMs: asked.includes('peers') ? DETECTION_MS.peersAsked : DETECTION_MS.alone,
   };
 }
 
 /** As the gate was up to 0.1.0. */
 export const PARALLEL: Gate = {
   ...{ podManagementPolicy: 'Parallel', minReadySeconds: 20 },
-  ...{ periodSeconds: 3, failureThreshold: 2, noticesMs: NOTICES_MS.alone },
+  ...{ periodSeconds: 3, failureThreshold: 2, detectionMs: DETECTION_MS.alone },
 };
 const ordered: Gate = { ...PARALLEL, podManagementPolicy: 'OrderedReady' };
 
@@ -48,6 +48,6 @@ const ordered: Gate = { ...PARALLEL, podManagementPolicy: 'OrderedReady' };
 export const GATES: Readonly<Record<string, Gate>> = {
   'up to 0.1.0': PARALLEL,
   'the same, OrderedReady': ordered,
-  '… with peers asked': { ...ordered, noticesMs: NOTICES_MS.peersAsked },
-  'the gate': shippedGate(),
+  '… with peers asked': { ...ordered, detectionMs: DETECTION_MS.peersAsked },
+  'the gate': readShippedGate(),
 };

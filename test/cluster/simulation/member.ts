@@ -20,7 +20,7 @@ export interface Member {
   changedAtMs: number;
 }
 
-export function newMember(ordinal: number): Member {
+export function createMember(ordinal: number): Member {
   return {
     ...{ ordinal, pod: null, addressAtMs: 0, serverAtMs: 0, goneAtMs: 0 },
     ...{ fault: null, misconfigured: false, joinsAtMs: 0, inQuorum: false, changedAtMs: 0 },
@@ -32,16 +32,16 @@ export function isDeleted({ pod }: Member): boolean {
 }
 
 /** Whether a majority could use its server now. */
-export function isAble(member: Member, nowMs: number): boolean {
+export function canVote(member: Member, nowMs: number): boolean {
   const { pod, serverAtMs, fault, misconfigured } = member;
   const runs = pod !== null && !isDeleted(member) && nowMs >= serverAtMs;
   return runs && fault === null && !misconfigured;
 }
 
-export function majorityOf(members: readonly Member[]): number {
+export function countMajority(members: readonly Member[]): number {
   return Math.floor(members.length / 2) + 1;
 }
 
-export function nameOf({ ordinal }: Member): string {
+export function getPodName({ ordinal }: Member): string {
   return `zookeeper-${ordinal}`;
 }

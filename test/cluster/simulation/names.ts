@@ -1,4 +1,4 @@
-import type { NameAnswer } from '../../../src/model/names.ts';
+import type { DnsAnswer } from '../../../src/model/names.ts';
 import type { Member } from './member.ts';
 
 /** The cluster's DNS: it knows the pods of the headless service a second late, and keeps its answers for a while. */
@@ -6,37 +6,37 @@ export interface NameServer {
   /** `failing`: it answers SERVFAIL, or nobody does. */
   failing: boolean;
   /** What it says of a member's name. */
-  ask(member: Member, nowMs: number): 'published' | 'unpublished' | 'failed';
+  resolve(member: Member, nowMs: number): 'published' | 'unpublished' | 'failed';
 }
 
 const LATE_MS = 1000;
-const KEPT_MS = 5000;
+const TTL_MS = 5000;
 
 /** `deniedMs`: how long it keeps that there is no such name. */
-export function newNameServer(deniedMs: number): NameServer {
+export function createNameServer(negativeTtlMs: number): NameServer {
   const kept = new Map<Member, { answer: 'published' | 'unpublished'; untilMs: number }>();
   return {
     failing: false,
-    ask(member, nowMs) {
+    resolve(member, nowMs) {
       const cached = kept.get(member);
       if (cached !== undefined && nowMs < cached.untilMs) return cached.answer;
       if (this.failing) return 'failed';
       const published = member.pod !== null && nowMs >= member.addressAtMs + LATE_MS;
       const answer = published ? 'published' : 'unpublished';
-      kept.set(member, { answer, untilMs: nowMs + (published ? KEPT_MS : deniedMs) });
+      kept.set(member, { answer, untilMs: nowMs + (published ? TTL_MS : negativeTtlMs) });
       return answer;
     },
   };
 }
 
 /** The next answer for a name, as the probe's own watch of names keeps it. */
-export function nextAnswer(
-  before: NameAnswer | undefined,
-  said: ReturnType<NameServer['ask']>,
+export function updateAnswer(
+  before: DnsAnswer | undefined,
+  response: ReturnType<NameServer['resolve']>,
   atMs: number,
-): NameAnswer {
+): DnsAnswer {
   const addresses = before?.addresses ?? [];
-  switch (said) {
+  switch (response) {
     case 'published':
       return { kind: 'published', addresses: ['10.244.0.1'], atMs };
     case 'unpublished': {

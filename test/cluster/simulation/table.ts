@@ -5,9 +5,9 @@
 import { parseArgs } from 'node:util';
 import { type Release, startController } from './controller.ts';
 import { GATES } from './gates.ts';
-import { cell, playAll } from './outcomes.ts';
+import { formatOutcomes, simulateSeeds } from './outcomes.ts';
 import { SCENARIOS } from './scenarios.ts';
-import { play } from './world.ts';
+import { simulate } from './world.ts';
 
 const { values: options } = parseArgs({
   options: {
@@ -30,7 +30,7 @@ const [scenario] = scenarios;
 const [[, gate] = []] = gates;
 if (options.show !== undefined && scenario !== undefined && gate !== undefined) {
   const { events } = scenario;
-  const { log, ...outcome } = await play(
+  const { log, ...outcome } = await simulate(
     { seed: Number(options.show), size, gate, events },
     controller,
   );
@@ -44,7 +44,7 @@ if (options.show !== undefined && scenario !== undefined && gate !== undefined) 
   const rows = await Promise.all(
     scenarios.map(async (each) => {
       const cells = gates.map(async ([, gate]) =>
-        cell(await playAll(each, { gate, size, runs }, controller)),
+        formatOutcomes(await simulateSeeds(each, { gate, size, runs }, controller)),
       );
       return `| ${each.name} | ${(await Promise.all(cells)).join(' | ')} |`;
     }),

@@ -1,9 +1,16 @@
 import { randomNumbers } from '../../support/random.ts';
 import type { Controller, Pod, StatefulSet } from './controller.ts';
-import { newEnsemble } from './ensemble.ts';
-import { isAble, isDeleted, type Member, majorityOf, nameOf, newMember } from './member.ts';
-import { type NameServer, newNameServer } from './names.ts';
-import { newProbe, type Probe } from './probe.ts';
+import { createEnsemble } from './ensemble.ts';
+import {
+  canVote,
+  countMajority,
+  createMember,
+  getPodName,
+  isDeleted,
+  type Member,
+} from './member.ts';
+import { createNameServer, type NameServer } from './names.ts';
+import { createProbe, type Probe } from './probe.ts';
 
 /** How a StatefulSet is gated. */
 export interface Gate {
@@ -12,17 +19,17 @@ export interface Gate {
   readonly periodSeconds: number;
   readonly failureThreshold: number;
   /** How long after a cut the probes on both sides of it see it. */
-  readonly noticesMs: number;
+  readonly detectionMs: number;
 }
 
 /** What a run showed. */
 export interface Outcome {
   /** Quorums that a deletion took although the others could see that the member was needed. */
-  readonly taken: number;
+  readonly avoidableLosses: number;
   /** The same where a member was lost so shortly before that nobody could have seen it. */
-  readonly takenUnseen: number;
+  readonly undetectableLosses: number;
   /** Whether there was no quorum at the end. */
-  readonly dead: boolean;
+  readonly deadlocked: boolean;
   readonly longestGapMs: number;
   readonly log: readonly string[];
 }
@@ -37,9 +44,9 @@ export interface World {
   remove(member: Member): void;
   /** Removes a member's pod as a drain does: a PodDisruptionBudget of one lets it while all are ready. */
   evict(member: Member): void;
-  cut(member: Member): void;
+  isolate(member: Member): void;
   hang(member: Member): void;
-  mend(member: Member): void;
+  repair(member: Member): void;
 }
 
 export interface Event {
@@ -54,7 +61,7 @@ const EPOCH_MS = Date.UTC(2026, 0, 1);
 
 const at = (nowMs: number): string => new Date(EPOCH_MS + nowMs).toISOString();
 
-export interface Play {
+export interface Simulation {
   readonly seed: number;
   readonly size: number;
   readonly gate: Gate;
@@ -62,28 +69,28 @@ export interface Play {
 }
 
 /** Plays a thousand seconds of a set's life. What one seed gives is the same each time. */
-export async function play(
-  { seed, size, gate, events }: Play,
+export async function simulate(
+  { seed, size, gate, events }: Simulation,
   controller: Controller,
 ): Promise<Outcome> {
   const random = randomNumbers(seed);
   const between = ([from, to]: readonly [number, number]): number =>
     Math.round((from + random() * (to - from)) / STEP_MS) * STEP_MS;
-  const members = Array.from({ length: size }, (_, ordinal) => newMember(ordinal));
-  const majority = majorityOf(members);
-  const dns = newNameServer([0, 5000, 30_000][Math.floor(random() * 3)] ?? 0);
-  const ensemble = newEnsemble(members, between);
+  const members = Array.from({ length: size }, (_, ordinal) => createMember(ordinal));
+  const majority = countMajority(members);
+  const dns = createNameServer([0, 5000, 30_000][Math.floor(random() * 3)] ?? 0);
+  const ensemble = createEnsemble(members, between);
   const kubelets = new Map<Member, Kubelet>();
   const log: string[] = [];
   let nowMs = 0;
-  let set = statefulSet(`run-${seed}`, size, gate);
+  let set = createStatefulSet(`run-${seed}`, size, gate);
   let changed = true;
   const wakesMs = new Set<number>();
-  const say = (text: string): void => {
+  const record = (text: string): void => {
     log.push(`${(nowMs / 1000).toFixed(2).padStart(7)} ${text}`);
   };
-  let taken = 0;
-  let takenUnseen = 0;
+  let avoidableLosses = 0;
+  let undetectableLosses = 0;
   let lastQuorumMs = 0;
   let longestGapMs = 0;
 
@@ -94,13 +101,13 @@ export async function play(
   const create = (pod: Pod): void => {
     const member = members[Number(pod.metadata.name.split('-').at(-1))];
     if (member === undefined) throw new Error(`no member is called ${pod.metadata.name}`);
-    say(`${nameOf(member)} is created`);
+    record(`${getPodName(member)} is created`);
     change(member, { ...pod, status: { phase: 'Pending' } });
     member.addressAtMs = nowMs + between([1000, 3000]);
     member.serverAtMs = member.addressAtMs + between([1000, 8000]);
     member.misconfigured = pod.metadata.annotations?.['misconfigured'] === 'true';
     if (member.fault?.kind === 'hung') member.fault = null;
-    const probe = newProbe(member, members, dns, gate.noticesMs);
+    const probe = createProbe(member, members, dns, gate.detectionMs);
     kubelets.set(member, { probe, phaseMs: between([0, 3000]), failures: 0 });
   };
   const terminate = (member: Member, seconds: readonly [number, number]): void => {
@@ -110,44 +117,45 @@ export async function play(
     member.goneAtMs = nowMs + between(seconds);
   };
   /** The controller, or a drain, takes a pod away: was it one that the quorum needed? */
-  const take = (member: Member): void => {
-    const able = members.filter((each) => isAble(each, nowMs));
+  const disrupt = (member: Member): void => {
+    const able = members.filter((each) => canVote(each, nowMs));
     const left = able.filter((each) => each !== member).length;
-    const seesMs = gate.noticesMs + gate.failureThreshold * gate.periodSeconds * 1000 + 2 * STEP_MS;
+    const seesMs =
+      gate.detectionMs + gate.failureThreshold * gate.periodSeconds * 1000 + 2 * STEP_MS;
     const unseen = members.filter(
       ({ fault }) => fault !== null && nowMs - fault.sinceMs <= seesMs,
     ).length;
-    const takes = able.length >= majority && left < majority;
-    if (takes && left + unseen >= majority) takenUnseen += 1;
-    else if (takes) taken += 1;
-    say(`${nameOf(member)} is deleted${takes ? ', WHICH TAKES THE QUORUM' : ''}`);
+    const losesQuorum = able.length >= majority && left < majority;
+    if (losesQuorum && left + unseen >= majority) undetectableLosses += 1;
+    else if (losesQuorum) avoidableLosses += 1;
+    record(`${getPodName(member)} is deleted${losesQuorum ? ', WHICH TAKES THE QUORUM' : ''}`);
     terminate(member, [1000, 12_000]);
   };
   const world: World = {
     ...{ members, dns, random },
     restart(misconfigured = false) {
-      say(`roll-out${misconfigured ? ' to a template that cannot join' : ''}`);
+      record(`roll-out${misconfigured ? ' to a template that cannot join' : ''}`);
       const annotations = { restartedAt: at(nowMs), misconfigured: String(misconfigured) };
       set = withAnnotations(set, annotations);
       changed = true;
     },
     remove(member) {
-      say(`${nameOf(member)} is deleted by hand`);
+      record(`${getPodName(member)} is deleted by hand`);
       terminate(member, [500, 10_000]);
     },
     evict(member) {
-      if (members.every((each) => !isDeleted(each) && isReady(each.pod))) take(member);
+      if (members.every((each) => !isDeleted(each) && isReady(each.pod))) disrupt(member);
     },
-    cut(member) {
-      say(`${nameOf(member)} is cut off`);
+    isolate(member) {
+      record(`${getPodName(member)} is cut off`);
       member.fault = { kind: 'cut', sinceMs: nowMs };
     },
     hang(member) {
-      say(`the server of ${nameOf(member)} hangs`);
+      record(`the server of ${getPodName(member)} hangs`);
       member.fault = { kind: 'hung', sinceMs: nowMs };
     },
-    mend(member) {
-      say(`${nameOf(member)} is mended`);
+    repair(member) {
+      record(`${getPodName(member)} is mended`);
       member.fault = null;
     },
   };
@@ -158,14 +166,14 @@ export async function play(
     while (ahead[0] !== undefined && ahead[0].atMs <= nowMs) ahead.shift()?.happens(world);
     if (ensemble.advance(nowMs)) lastQuorumMs = nowMs;
     else if (nowMs >= beginsMs) longestGapMs = Math.max(longestGapMs, nowMs - lastQuorumMs);
-    for (const [member, kubelet] of kubelets) attend(member, kubelet);
+    for (const [member, kubelet] of kubelets) syncPod(member, kubelet);
     if (changed || wakesMs.delete(nowMs)) await reconcile();
   }
-  const dead = nowMs - lastQuorumMs > 30_000;
-  return { taken, takenUnseen, dead, longestGapMs, log };
+  const deadlocked = nowMs - lastQuorumMs > 30_000;
+  return { avoidableLosses, undetectableLosses, deadlocked, longestGapMs, log };
 
   /** What the kubelet does for a pod: it starts it, asks its probe, and ends it. */
-  function attend(member: Member, kubelet: Kubelet): void {
+  function syncPod(member: Member, kubelet: Kubelet): void {
     const { pod } = member;
     if (pod === null) return;
     if (isDeleted(member)) {
@@ -180,8 +188,8 @@ export async function play(
     else kubelet.failures += 1;
     const is = kubelet.failures === 0 || (was && kubelet.failures < gate.failureThreshold);
     if (is === was) return;
-    say(
-      `${nameOf(member)} is ${is ? 'ready' : 'not ready'}, ${member.inQuorum ? 'in' : 'without'} a quorum`,
+    record(
+      `${getPodName(member)} is ${is ? 'ready' : 'not ready'}, ${member.inQuorum ? 'in' : 'without'} a quorum`,
     );
     const status = is ? 'True' : 'False';
     const ready = { type: 'Ready', status, lastTransitionTime: at(nowMs) } as const;
@@ -192,10 +200,10 @@ export async function play(
   async function reconcile(): Promise<void> {
     changed = false;
     const pods = members.flatMap(({ pod }) => (pod === null ? [] : [pod]));
-    const { status, created, deleted } = await controller.ask({ now: at(nowMs), set, pods });
+    const { status, created, deleted } = await controller.reconcile({ now: at(nowMs), set, pods });
     set = { ...set, status };
     for (const pod of created ?? []) create(pod);
-    for (const member of members) if (deleted?.includes(nameOf(member))) take(member);
+    for (const member of members) if (deleted?.includes(getPodName(member))) disrupt(member);
   }
 }
 
@@ -211,7 +219,7 @@ function isReady(pod: Pod | null): boolean {
   return pod?.status.conditions?.some(({ status }) => status === 'True') ?? false;
 }
 
-function statefulSet(namespace: string, replicas: number, gate: Gate): StatefulSet {
+function createStatefulSet(namespace: string, replicas: number, gate: Gate): StatefulSet {
   const labels = { app: 'zookeeper' };
   const { podManagementPolicy, minReadySeconds } = gate;
   const metadata = { name: 'zookeeper', namespace, uid: namespace, generation: 1 };

@@ -1,7 +1,7 @@
 import { EMPTY_CONTEXT, getWatchedPorts, summarizeScan } from '../../../agent/socket-poller.ts';
 import { quote, UsageError } from '../../../config/usage-error.ts';
 import type { QueryResults } from '../../../model/evidence.ts';
-import { type Names, UNKNOWN_POD } from '../../../model/names.ts';
+import { type DnsAnswers, UNKNOWN_POD } from '../../../model/names.ts';
 import type { Profile } from '../../../model/profile.ts';
 import type { Ensemble, EvaluationSettings } from '../../../model/settings.ts';
 import { ONE_SHOT_SETTINGS } from '../../../model/settings.ts';
@@ -19,7 +19,7 @@ import { parseSocketTable } from './read-pod.ts';
 export function decodeCollection(collection: Collection, overrides: Overrides): EnsembleEvidence {
   const { pods, profile } = collection;
   const settings = buildEvaluationSettings(collection, overrides);
-  const names: Names = new Map(
+  const names: DnsAnswers = new Map(
     pods.map(({ facts: { name, addresses } }) => [
       name,
       addresses.length > 0
@@ -82,7 +82,7 @@ function buildMemberList({ pods, size }: Collection, observers: readonly string[
   };
 }
 
-function decodeMember(pod: CollectedPod, profile: Profile, names: Names): ObservedMember {
+function decodeMember(pod: CollectedPod, profile: Profile, names: DnsAnswers): ObservedMember {
   const [first, second] = pod.reads;
   const readings = pod.reads.map((read) => decodeRead(read, pod, profile, names));
   const read = [first, second].find(({ kind }) => kind === 'read');
@@ -101,7 +101,7 @@ function decodeRead(
   read: PodRead,
   pod: CollectedPod,
   profile: Profile,
-  names: Names,
+  names: DnsAnswers,
 ): ObservedRead | string {
   if (read.kind === 'failed') return read.reason;
   const { files, startMs, endMs, at } = read;

@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { install, installNameService } from '../../../image/bases.ts';
-import { archive, type ImageConfig } from '../archive.ts';
+import { type ImageConfig, writeImageArchive } from '../archive.ts';
 
 const VERSION = '1.31.0';
 const EXTENSIONS = '/usr/lib/x86_64-linux-gnu/xtables';
@@ -44,7 +44,7 @@ async function make(name: string, fill: (root: string) => ImageConfig): Promise<
     for (const link of ['bin', 'sbin', 'lib', 'lib64'])
       symlinkSync(`usr/${link}`, join(root, link));
     installNameService(root);
-    await archive(root, `docker.io/istio/${name}:${VERSION}`, fill(root), file);
+    await writeImageArchive(root, `docker.io/istio/${name}:${VERSION}`, fill(root), file);
     rmSync(root, { recursive: true });
   }
   console.log(file);

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { waitForExit } from '../support/programs.ts';
-import { afterwards } from './afterwards.ts';
+import { registerCleanup } from './cleanup.ts';
 import { kubectl } from './kubernetes.ts';
 
 /** Runs a strict server-side dry run and returns the API server's errors and warnings. */
@@ -9,18 +9,18 @@ export async function dryRun(namespace: string, manifests: readonly object[]): P
   const child = spawn('kubectl', ['--namespace', namespace, ...apply], {
     stdio: ['pipe', 'ignore', 'pipe'],
   });
-  let said = '';
+  let stderr = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
-    said += text;
+    stderr += text;
   });
   // A rendered object may name a namespace that does not exist in the test cluster.
-  const here = manifests.map((one) => ({ ...one, metadata: { ...metadataOf(one), namespace } }));
+  const here = manifests.map((one) => ({ ...one, metadata: { ...getMetadata(one), namespace } }));
   child.stdin.end(JSON.stringify({ apiVersion: 'v1', kind: 'List', items: here }));
   const code = await waitForExit(child);
-  return code === 0 ? said : `exit ${code}: ${said}`;
+  return code === 0 ? stderr : `exit ${code}: ${stderr}`;
 }
 
-function metadataOf(manifest: object): object {
+function getMetadata(manifest: object): object {
   return 'metadata' in manifest && typeof manifest.metadata === 'object'
     ? { ...manifest.metadata }
     : {};
@@ -37,7 +37,7 @@ const CUSTOM_RESOURCES = [
  * Creates minimal CRDs for the custom resources in `deploy/`, unless the cluster has the real ones. These CRDs accept
  * any `spec`. The tests in `test/deploy` validate the specs against the upstream schemas.
  */
-export async function makeDefinitions(): Promise<void> {
+export async function createCrds(): Promise<void> {
   const openAPIV3Schema = {
     type: 'object',
     properties: { spec: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
@@ -59,7 +59,7 @@ export async function makeDefinitions(): Promise<void> {
       },
     };
     await kubectl(['create', '--filename=-'], JSON.stringify(definition));
-    afterwards(() => kubectl(['delete', 'crd', name]));
+    registerCleanup(() => kubectl(['delete', 'crd', name]));
     await kubectl(['wait', '--for=condition=Established', '--timeout=60s', `crd/${name}`]);
   }
 }

@@ -1,11 +1,11 @@
-import { afterwards } from './afterwards.ts';
-import { containersOf, podOf } from './ensemble.ts';
+import { registerCleanup } from './cleanup.ts';
+import { getPod, listContainerStatuses } from './ensemble.ts';
 import { IMAGES } from './images.ts';
-import { kubectlIn } from './kubernetes.ts';
+import { runKubectl } from './kubernetes.ts';
 import { makeNamespace } from './namespace.ts';
 
 /** Injects faults through a privileged DaemonSet whose pods enter their node's namespaces. */
-export interface Breaker {
+export interface FaultInjector {
   /** Sends SIGKILL to a container's PID 1, which is not possible from inside the container. */
   kill(namespace: string, pod: string, container: string): Promise<void>;
   /** Pauses or resumes a container's PID 1. */
@@ -14,38 +14,43 @@ export interface Breaker {
    * Partitions a pod from all other pods. The kubelet can still reach it, and with `exceptDns` it
    * can still reach DNS. Returns a function that heals the partition.
    */
-  cut(namespace: string, pod: string, exceptDns?: 'exceptDns'): Promise<() => Promise<void>>;
+  isolate(namespace: string, pod: string, exceptDns?: 'exceptDns'): Promise<() => Promise<void>>;
   /**
    * Drops the packets from one pod to another, in that direction only. Returns a function that
    * undoes it.
    */
-  lose(namespace: string, from: string, to: string): Promise<() => Promise<void>>;
+  dropPackets(namespace: string, from: string, to: string): Promise<() => Promise<void>>;
 }
 
 /**
  * Starts the DaemonSet. The DaemonSet and its iptables rules are removed at the end of the test
  * file.
  */
-export async function startBreaker(): Promise<Breaker> {
+export async function startFaultInjector(): Promise<FaultInjector> {
   const namespace = await makeNamespace('breaker', 'privileged');
-  await kubectlIn(namespace, ['apply', '--filename=-'], JSON.stringify(MANIFEST));
-  await kubectlIn(namespace, ['rollout', 'status', 'daemonset/breaker', '--timeout=60s']);
+  await runKubectl(namespace, ['apply', '--filename=-'], JSON.stringify(MANIFEST));
+  await runKubectl(namespace, ['rollout', 'status', 'daemonset/breaker', '--timeout=60s']);
   const pods: { items: readonly { metadata: { name: string }; spec: { nodeName: string } }[] } =
-    JSON.parse(await kubectlIn(namespace, ['get', 'pods', '--output=json']));
+    JSON.parse(await runKubectl(namespace, ['get', 'pods', '--output=json']));
   const onNode = async (node: string | undefined, script: string): Promise<void> => {
     const breaker = pods.items.find(({ spec }) => spec.nodeName === node)?.metadata.name ?? '';
-    await kubectlIn(namespace, ['exec', breaker, '--', 'bash', '-ec', script]);
+    await runKubectl(namespace, ['exec', breaker, '--', 'bash', '-ec', script]);
   };
   const open = new Set<() => Promise<void>>();
-  afterwards(() => Promise.all([...open].map((heal) => heal())));
-  const toFirst = async (victim: string, name: string, container: string, signal: string) => {
-    const pod = await podOf(victim, name);
-    const id = containersOf(pod).find((status) => status.name === container)?.containerID;
-    await onNode(pod.spec.nodeName, signalScript(id?.replace(/^.*:\/\//, '') ?? '', signal));
+  registerCleanup(() => Promise.all([...open].map((heal) => heal())));
+  const signalContainer = async (
+    victim: string,
+    name: string,
+    container: string,
+    signal: string,
+  ) => {
+    const pod = await getPod(victim, name);
+    const id = listContainerStatuses(pod).find((status) => status.name === container)?.containerID;
+    await onNode(pod.spec.nodeName, buildSignalScript(id?.replace(/^.*:\/\//, '') ?? '', signal));
   };
   const drop = async (node: string | undefined, rules: readonly string[]) => {
     const all = (how: '--insert' | '--delete') =>
-      onNode(node, rules.map((rule) => iptables(how, rule)).join(' && '));
+      onNode(node, rules.map((rule) => buildIptablesCommand(how, rule)).join(' && '));
     const heal = async () => {
       if (open.delete(heal)) await all('--delete');
     };
@@ -54,10 +59,10 @@ export async function startBreaker(): Promise<Breaker> {
     return heal;
   };
   return {
-    kill: (victim, name, container) => toFirst(victim, name, container, 'KILL'),
-    signal: toFirst,
-    async cut(victim, name, exceptDns) {
-      const { spec, status } = await podOf(victim, name);
+    kill: (victim, name, container) => signalContainer(victim, name, container, 'KILL'),
+    signal: signalContainer,
+    async isolate(victim, name, exceptDns) {
+      const { spec, status } = await getPod(victim, name);
       const rules = [
         ['--source', '--dport'],
         ['--destination', '--sport'],
@@ -67,8 +72,8 @@ export async function startBreaker(): Promise<Breaker> {
       });
       return await drop(spec.nodeName, rules);
     },
-    async lose(victim, from, to) {
-      const [sender, receiver] = await Promise.all([podOf(victim, from), podOf(victim, to)]);
+    async dropPackets(victim, from, to) {
+      const [sender, receiver] = await Promise.all([getPod(victim, from), getPod(victim, to)]);
       const rule = `--source ${sender.status.podIP ?? ''} --destination ${receiver.status.podIP ?? ''}`;
       return await drop(sender.spec.nodeName, [rule]);
     },
@@ -77,12 +82,12 @@ export async function startBreaker(): Promise<Breaker> {
 
 const NODE = 'nsenter --target 1 --mount --net --';
 
-function iptables(how: string, rule: string): string {
+function buildIptablesCommand(how: string, rule: string): string {
   return `${NODE} iptables --wait ${how} FORWARD ${rule} --jump DROP`;
 }
 
 /** A container's first process is number 1 in its own namespace, the last of its numbers. */
-function signalScript(containerId: string, signal: string): string {
+function buildSignalScript(containerId: string, signal: string): string {
   if (containerId === '') throw new Error('no such container runs');
   return `for group in $(grep -ls ${containerId} /proc/[0-9]*/cgroup); do
   status=\${group%cgroup}status

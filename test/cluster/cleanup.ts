@@ -8,7 +8,7 @@ const steps: Step[] = [];
  * Registers a cleanup step for the end of the test file. Steps run in reverse order. `after` cannot
  * be used directly, because a call inside a hook would run at the end of that hook.
  */
-export function afterwards(step: Step): void {
+export function registerCleanup(step: Step): void {
   steps.push(step);
 }
 

@@ -3,16 +3,16 @@ import { before } from 'node:test';
 import { parseAllDocuments, stringify } from 'yaml';
 import { runInject } from '../commands/inject/fixtures.ts';
 import { eventually } from '../support/eventually.ts';
-import { clusterCase, seconds } from './case.ts';
-import { type Ensemble, healthy, isReady, podOf } from './ensemble.ts';
+import { clusterCase, formatSeconds } from './case.ts';
+import { type Ensemble, getPod, isReady, waitUntilHealthy } from './ensemble.ts';
 import { IMAGES } from './images.ts';
+import { measureImpact, restartStatefulSet } from './impact.ts';
 import { type Api, startApi } from './kubernetes.ts';
 import { dropNamespace, makeNamespace } from './namespace.ts';
 import { apply, renderExample } from './overlay.ts';
-import { rollOutOf, watchedBy } from './roll-out.ts';
 import { startTimeline, type Timeline } from './timeline.ts';
 
-const PATIENCE_MS = 600_000;
+const TIMEOUT_MS = 600_000;
 const GATED = ['components/observe', 'components/gate'];
 
 interface SetSpec {
@@ -59,13 +59,13 @@ clusterCase('whole', 'inject --gate on a running set that had no gate', async ()
   await apply(namespace, text);
   await eventually({
     what: 'all pods run',
-    withinMs: PATIENCE_MS,
+    withinMs: TIMEOUT_MS,
     ask: async () => {
-      const all = await Promise.all(pods.map((pod) => podOf(namespace, pod)));
+      const all = await Promise.all(pods.map((pod) => getPod(namespace, pod)));
       return all.every(isReady) ? true : null;
     },
   });
-  const { gap, away } = await watchedBy(ensemble, timeline, () =>
+  const { gap, away } = await measureImpact(ensemble, timeline, () =>
     apply(namespace, runInject(text, '--gate', `--image=${IMAGES.probe}`).text),
   );
   assert.equal(away, 1, 'servers that were away at once');
@@ -87,10 +87,10 @@ clusterCase('whole', 'five members: first start, and a roll-out', async () => {
       zooCfg: (lines) => `${lines}${serverLines(more)}`,
     }),
   );
-  await healthy(ensemble, PATIENCE_MS);
-  const started = seconds(timeline.now() - from);
-  const { gap, away } = await watchedBy(ensemble, timeline, () =>
-    rollOutOf(namespace, 'zookeeper'),
+  await waitUntilHealthy(ensemble, TIMEOUT_MS);
+  const started = formatSeconds(timeline.now() - from);
+  const { gap, away } = await measureImpact(ensemble, timeline, () =>
+    restartStatefulSet(namespace, 'zookeeper'),
   );
   assert.equal(away, 1, 'servers that were away at once');
   await dropNamespace(namespace);
@@ -112,10 +112,10 @@ clusterCase('whole', 'one ensemble in two sets: first start, and a roll-out of e
   const from = timeline.now();
   const all = [...objects, ...secondSet(objects, sets.other.length)];
   await apply(namespace, all.map((object) => stringify(object)).join('---\n'));
-  await healthy(ensemble, PATIENCE_MS);
-  const started = seconds(timeline.now() - from);
-  const { gap, away } = await watchedBy(ensemble, timeline, async () => {
-    for (const set of Object.keys(sets)) await rollOutOf(namespace, set);
+  await waitUntilHealthy(ensemble, TIMEOUT_MS);
+  const started = formatSeconds(timeline.now() - from);
+  const { gap, away } = await measureImpact(ensemble, timeline, async () => {
+    for (const set of Object.keys(sets)) await restartStatefulSet(namespace, set);
   });
   assert.equal(away, 1, 'servers that were away at once');
   await dropNamespace(namespace);
