@@ -37,7 +37,7 @@ export async function run(
       return await scan(invocation.settings, { ...io, width: width() });
     }
     case 'scan-auto': {
-      const { scanAuto } = await import('./scan/scan.ts');
+      const { scanWithDetectedProfile: scanAuto } = await import('./scan/scan.ts');
       return await scanAuto(invocation.settings, { ...io, width: width() });
     }
     case 'diagnose': {

@@ -4,19 +4,19 @@ import type { AgentView } from '../model/agent-view.ts';
 import type { EnsembleDocument } from '../model/ensemble.ts';
 import type { Transition } from '../model/format.ts';
 import type { Report } from '../model/report.ts';
-import { createStreams } from './event-streams.ts';
-import { keepNewest } from './memoize.ts';
+import { createEventStreams } from './event-streams.ts';
+import { memoizeLast } from './memoize.ts';
 
 /** Serves the report as JSON, and its JSON Schema. */
-export function reportRouter(view: AgentView): Router {
-  const bytesOf = keepNewest((report: Report) => Buffer.from(JSON.stringify(report)));
+export function createReportRouter(view: AgentView): Router {
+  const serializeReport = memoizeLast((report: Report) => Buffer.from(JSON.stringify(report)));
   let schema: Promise<Buffer> | null = null;
   const router = Router({ caseSensitive: true });
   router.get('/api/v1/report', (_request, response) => {
-    response.type('json').send(bytesOf(view.report()));
+    response.type('json').send(serializeReport(view.report()));
   });
   router.get('/api/v1/report/schema', async (_request, response) => {
-    schema ??= reportSchemaBytes();
+    schema ??= loadReportSchema();
     response.type('application/schema+json').send(await schema);
   });
   return router;
@@ -26,11 +26,11 @@ export function reportRouter(view: AgentView): Router {
  * The build writes the schema to this file, because loading the schema generator costs 3 MiB of
  * heap.
  */
-const SHIPPED = new URL('../report.schema.json', import.meta.url);
+const BUILT_SCHEMA_FILE = new URL('../report.schema.json', import.meta.url);
 
-async function reportSchemaBytes(): Promise<Buffer> {
+async function loadReportSchema(): Promise<Buffer> {
   try {
-    return await readFile(SHIPPED);
+    return await readFile(BUILT_SCHEMA_FILE);
   } catch {
     // The file does not exist if the program runs from its TypeScript sources.
     const { toPublishedJsonSchema: publishedSchema, reportSchema } = await import(
@@ -40,7 +40,7 @@ async function reportSchemaBytes(): Promise<Buffer> {
   }
 }
 
-export interface EvidenceSources {
+export interface EnsembleApiSources {
   readonly onTransition: (listener: (transition: Transition) => void) => () => void;
   /** Aborted when the agent stops. */
   readonly stopSignal: AbortSignal;
@@ -50,9 +50,9 @@ export interface EvidenceSources {
 }
 
 /** Serves `GET /api/v1/events` (as JSON or server-sent events) and `GET /api/v1/ensemble`. */
-export function evidenceRouter(sources: EvidenceSources): Router {
+export function createEnsembleApiRouter(sources: EnsembleApiSources): Router {
   const router = Router();
-  const streams = createStreams({
+  const streams = createEventStreams({
     maxStreams: 8,
     heartbeatMs: 15_000,
     createHeartbeat: () => ': still here\n\n',

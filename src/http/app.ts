@@ -5,10 +5,10 @@ import express, {
   type Router,
 } from 'express';
 import type { AgentView } from '../model/agent-view.ts';
-import { reportRouter } from './api.ts';
-import { healthRouter } from './health.ts';
-import { type MetricsOptions, metricsRouter } from './metrics.ts';
-import { type StopQuestions, stopRouter } from './stop-allowed.ts';
+import { createReportRouter } from './api.ts';
+import { createHealthRouter } from './health.ts';
+import { createMetricsRouter, type MetricsOptions } from './metrics.ts';
+import { createStopRouter, type StopRequestHandler } from './stop-allowed.ts';
 
 export interface AppOptions extends MetricsOptions {
   /**
@@ -17,9 +17,9 @@ export interface AppOptions extends MetricsOptions {
    */
   readonly authenticate: RequestHandler | null;
   /** Decides whether this member's server may stop. */
-  readonly stops: StopQuestions;
+  readonly stops: StopRequestHandler;
   /** Serves `/api/v1/events` and `/api/v1/ensemble`. */
-  readonly evidence: Router;
+  readonly ensembleApi: Router;
   /** Serves the status page, its event stream and the runbook. */
   readonly page: Router;
   /** Called if a request fails with an internal error. Client errors are not reported. */
@@ -31,16 +31,16 @@ export interface AppOptions extends MetricsOptions {
  * GET and HEAD. Handlers read the agent's latest report and never trigger a scan.
  */
 export function createApp(view: AgentView, options: AppOptions): Express {
-  const app = healthFirst(view, options);
+  const app = createBaseApp(view, options);
   if (options.authenticate !== null) app.use(options.authenticate);
-  app.use(metricsRouter(view, options));
-  app.use(reportRouter(view));
-  app.use(options.evidence);
+  app.use(createMetricsRouter(view, options));
+  app.use(createReportRouter(view));
+  app.use(options.ensembleApi);
   app.use(options.page);
   app.use((_request, response) => {
     response.status(404).type('text/plain').send('not found\n');
   });
-  app.use(failure(options.onError));
+  app.use(createErrorHandler(options.onError));
   return app;
 }
 
@@ -49,18 +49,18 @@ export function createHealthApp(
   view: AgentView,
   { onError, ...options }: Pick<AppOptions, 'watched' | 'stops' | 'onError'>,
 ): Express {
-  const app = healthFirst(view, options);
+  const app = createBaseApp(view, options);
   app.use((_request, response) => {
     response.status(404).type('text/plain').send('not found; only health is served here\n');
   });
-  app.use(failure(onError));
+  app.use(createErrorHandler(onError));
   return app;
 }
 
 /**
  * Registers the kubelet's endpoints first, so that later middleware cannot reject them under load.
  */
-function healthFirst(
+function createBaseApp(
   view: AgentView,
   { watched, stops }: Pick<AppOptions, 'watched' | 'stops'>,
 ): Express {
@@ -68,14 +68,14 @@ function healthFirst(
   app.disable('x-powered-by');
   // Responses are never cached, so computing an ETag would waste CPU.
   app.disable('etag');
-  app.use(headers);
-  app.use(readOnly);
-  app.use(healthRouter(view, watched));
-  app.use(stopRouter(stops));
+  app.use(setSecurityHeaders);
+  app.use(rejectWriteMethods);
+  app.use(createHealthRouter(view, watched));
+  app.use(createStopRouter(stops));
   return app;
 }
 
-const headers: RequestHandler = (_request, response, next) => {
+const setSecurityHeaders: RequestHandler = (_request, response, next) => {
   response.set({
     'Cache-Control': 'no-store',
     'Content-Security-Policy': "default-src 'none'; frame-ancestors 'none'",
@@ -86,7 +86,7 @@ const headers: RequestHandler = (_request, response, next) => {
   next();
 };
 
-const readOnly: RequestHandler = (request, response, next) => {
+const rejectWriteMethods: RequestHandler = (request, response, next) => {
   if (request.method === 'GET' || request.method === 'HEAD') {
     next();
   } else {
@@ -94,9 +94,9 @@ const readOnly: RequestHandler = (request, response, next) => {
   }
 };
 
-function failure(onError: AppOptions['onError']): ErrorRequestHandler {
+function createErrorHandler(onError: AppOptions['onError']): ErrorRequestHandler {
   return (error: unknown, _request, response, _next) => {
-    const status = clientFault(error);
+    const status = getClientErrorStatus(error);
     if (status === null) onError(error);
     if (response.headersSent) {
       // Abort the connection so that the client does not mistake a partial response for a complete
@@ -113,7 +113,7 @@ function failure(onError: AppOptions['onError']): ErrorRequestHandler {
  * Returns the 4xx status that Express assigned to a bad request, such as an invalid `%` escape in
  * the path.
  */
-function clientFault(error: unknown): number | null {
+function getClientErrorStatus(error: unknown): number | null {
   if (error instanceof Error && 'status' in error && typeof error.status === 'number') {
     return error.status >= 400 && error.status < 500 ? error.status : null;
   }

@@ -2,7 +2,7 @@ import type { Request, Response } from 'express';
 import { keepOpen } from './server.ts';
 
 /** A client is disconnected if more than this many bytes are buffered for it. */
-const MOST_WAITING_BYTES = 64 * 1024;
+const MAX_BUFFERED_BYTES = 64 * 1024;
 
 interface StreamOptions {
   readonly maxStreams: number;
@@ -15,12 +15,12 @@ interface StreamOptions {
 }
 
 /** Manages a limited number of server-sent event streams. */
-export function createStreams({ maxStreams, heartbeatMs, createHeartbeat }: StreamOptions) {
+export function createEventStreams({ maxStreams, heartbeatMs, createHeartbeat }: StreamOptions) {
   const readers = new Set<Response>();
   let isClosed = false;
 
   function send(reader: Response, event: string): void {
-    if (reader.writableLength > MOST_WAITING_BYTES) reader.destroy();
+    if (reader.writableLength > MAX_BUFFERED_BYTES) reader.destroy();
     else reader.write(event);
   }
 
@@ -37,9 +37,9 @@ export function createStreams({ maxStreams, heartbeatMs, createHeartbeat }: Stre
       keepOpen(request);
       response.set('Content-Type', 'text/event-stream').flushHeaders();
       readers.add(response);
-      const beats = setInterval(() => send(response, createHeartbeat()), heartbeatMs);
+      const heartbeatTimer = setInterval(() => send(response, createHeartbeat()), heartbeatMs);
       response.on('close', () => {
-        clearInterval(beats);
+        clearInterval(heartbeatTimer);
         readers.delete(response);
       });
       response.write(first);

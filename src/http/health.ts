@@ -5,8 +5,8 @@ import { describeReadiness } from '../model/readiness.ts';
 import type { Check, Report } from '../model/report.ts';
 
 /** Responses echo the values of `?exclude`, so their length and number are limited. */
-const LONGEST_NAME = 64;
-const MOST_NAMES = 16;
+const MAX_EXCLUDE_CHARS = 64;
+const MAX_EXCLUDES = 16;
 
 /**
  * Serves the health endpoints, which respond with 200 or 503. The body has the text format of the
@@ -18,19 +18,19 @@ const MOST_NAMES = 16;
  * changed the result, a member could be ready before it has synced, or while the probe cannot read
  * the sockets.
  */
-export function healthRouter(view: AgentView, watched: Watched): Router {
+export function createHealthRouter(view: AgentView, watched: MonitoredTargets): Router {
   const router = Router({ caseSensitive: true });
   router.get('/livez', (request, response) => {
-    sendResult(request, response, livez(view));
+    sendResult(request, response, checkLiveness(view));
   });
   router.get('/readyz', (request, response) => {
-    sendResult(request, response, readyz(view, watched));
+    sendResult(request, response, checkReadiness(view, watched));
   });
   router.get('/healthz', (request, response) => {
-    sendResult(request, response, healthz(view.report(), watched));
+    sendResult(request, response, checkHealth(view.report(), watched));
   });
   router.get('/readyz/:check', (request, response) => {
-    const checks = allChecks(view.report(), watched);
+    const checks = listChecks(view.report(), watched);
     const check = checks.find(({ name }) => name === request.params.check);
     if (check) {
       const passed = check.status === 'pass' || check.status === 'warn';
@@ -46,7 +46,7 @@ export function healthRouter(view: AgentView, watched: Watched): Router {
   return router;
 }
 
-function livez(view: AgentView): HealthAnswer {
+function checkLiveness(view: AgentView): HealthResult {
   const passed = view.alive();
   const [status, reason] = passed
     ? (['pass', 'the scan loop is running'] as const)
@@ -55,31 +55,31 @@ function livez(view: AgentView): HealthAnswer {
   return { endpoint: 'livez', passed, checks, reason: null };
 }
 
-function readyz(view: AgentView, watched: Watched): HealthAnswer {
+function checkReadiness(view: AgentView, watched: MonitoredTargets): HealthResult {
   const report = view.report();
-  const result = { endpoint: 'readyz', checks: allChecks(report, watched) };
-  const words = describeReadiness(report.readiness, Date.now());
+  const result = { endpoint: 'readyz', checks: listChecks(report, watched) };
+  const explanation = describeReadiness(report.readiness, Date.now());
   if (isReady(view, report)) {
-    return { ...result, passed: true, reason: report.bootstrap ? words : null };
+    return { ...result, passed: true, reason: report.bootstrap ? explanation : null };
   }
   const reason = view.stopping()
     ? 'the probe is stopping: it is not ready while connections drain'
-    : words;
-  return { ...result, passed: false, reason, ...following(report) };
+    : explanation;
+  return { ...result, passed: false, reason, ...describeConsequences(report) };
 }
 
-function healthz(report: Report, watched: Watched): HealthAnswer {
+function checkHealth(report: Report, watched: MonitoredTargets): HealthResult {
   const passed = report.verdict === 'healthy' || report.verdict === 'degraded';
   return {
     endpoint: 'healthz',
     passed,
-    checks: allChecks(report, watched),
+    checks: listChecks(report, watched),
     reason: formatPrimaryFinding(report.findings),
-    ...following(report),
+    ...describeConsequences(report),
   };
 }
 
-function following({ findings }: Report): Pick<HealthAnswer, 'following'> {
+function describeConsequences({ findings }: Report): Pick<HealthResult, 'following'> {
   const codes = groupFindingsByCause(findings).following.map(({ code }) => code);
   return codes.length === 0 ? {} : { following: `${SYMPTOMS_HEADING}: ${codes.join(', ')}` };
 }
@@ -87,22 +87,22 @@ function following({ findings }: Report): Pick<HealthAnswer, 'following'> {
 /**
  * Returns the report's checks, followed by the checks that have not run yet, with status `unknown`.
  */
-function allChecks(report: Report, watched: Watched): readonly Check[] {
-  const held = new Set(report.checks.map(({ name }) => name));
+function listChecks(report: Report, watched: MonitoredTargets): readonly Check[] {
+  const reported = new Set(report.checks.map(({ name }) => name));
   const missing = watched.checks
-    .filter((name) => !held.has(name))
+    .filter((name) => !reported.has(name))
     .map((name): Check => ({ name, status: 'unknown', reason: 'not scanned yet' }));
   return [...report.checks, ...missing];
 }
 
-function sendResult(request: Request, response: Response, content: HealthAnswer): void {
+function sendResult(request: Request, response: Response, content: HealthResult): void {
   const exclusion = parseExcludes(request);
   response.status(content.passed ? 200 : 503);
   if (wantsJson(request)) {
-    response.json(healthJson(content, exclusion));
+    response.json(buildHealthJson(content, exclusion));
   } else {
     const verbose = request.query['verbose'] !== undefined;
-    response.type('text/plain').send(healthText(content, exclusion, verbose));
+    response.type('text/plain').send(formatHealthText(content, exclusion, verbose));
   }
 }
 
@@ -115,8 +115,8 @@ function parseExcludes(request: Request): readonly string[] {
   return [request.query['exclude'] ?? []]
     .flat()
     .filter((name) => typeof name === 'string')
-    .slice(0, MOST_NAMES)
-    .map((name) => name.slice(0, LONGEST_NAME));
+    .slice(0, MAX_EXCLUDES)
+    .map((name) => name.slice(0, MAX_EXCLUDE_CHARS));
 }
 
 /** Returns whether `/readyz` responds with 200. A probe that is shutting down is never ready. */
@@ -125,7 +125,7 @@ export function isReady(view: AgentView, report: Report): boolean {
 }
 
 /** The result of a health endpoint, before it is formatted as text or JSON. */
-interface HealthAnswer {
+interface HealthResult {
   /** The endpoint's name for the closing line, such as `readyz`. */
   readonly endpoint: string;
   readonly passed: boolean;
@@ -141,8 +141,8 @@ interface HealthAnswer {
  * A failure starts with the cause and the remedy, because an operator in a hurry reads only the
  * first line.
  */
-export function healthText(
-  result: HealthAnswer,
+export function formatHealthText(
+  result: HealthResult,
   excluded: readonly string[],
   verbose: boolean,
 ): string {
@@ -152,24 +152,24 @@ export function healthText(
   const lines = [
     ...(result.reason === null ? [] : [result.reason]),
     ...(result.following === undefined ? [] : [result.following]),
-    ...result.checks.map((check) => checkLine(check, excluded)),
-    ...warnings(result, excluded),
+    ...result.checks.map((check) => formatCheck(check, excluded)),
+    ...listWarnings(result, excluded),
     `${result.endpoint} check ${result.passed ? 'passed' : 'failed'}`,
   ];
-  return lines.map((line) => `${oneLine(line)}\n`).join('');
+  return lines.map((line) => `${sanitizeLine(line)}\n`).join('');
 }
 
 /** Builds the body for `Accept: application/json`. */
-function healthJson(result: HealthAnswer, excluded: readonly string[]): unknown {
+function buildHealthJson(result: HealthResult, excluded: readonly string[]): unknown {
   return {
     status: result.passed ? 'passed' : 'failed',
     reason: result.reason,
     checks: result.checks.map((check) => ({ ...check, excluded: excluded.includes(check.name) })),
-    warnings: warnings(result, excluded),
+    warnings: listWarnings(result, excluded),
   };
 }
 
-function checkLine({ name, status, reason }: Check, excluded: readonly string[]): string {
+function formatCheck({ name, status, reason }: Check, excluded: readonly string[]): string {
   if (excluded.includes(name)) return `[+]${name} excluded: ok`;
   switch (status) {
     case 'pass':
@@ -183,7 +183,7 @@ function checkLine({ name, status, reason }: Check, excluded: readonly string[])
   }
 }
 
-function warnings({ passed, checks }: HealthAnswer, excluded: readonly string[]): string[] {
+function listWarnings({ passed, checks }: HealthResult, excluded: readonly string[]): string[] {
   const unknown = excluded.filter((name) => !checks.some((check) => check.name === name));
   const lines: string[] = [];
   if (unknown.length > 0) {
@@ -197,7 +197,7 @@ function warnings({ passed, checks }: HealthAnswer, excluded: readonly string[])
 }
 
 /** Replaces control characters, so that text from the network cannot start a new line. */
-function oneLine(text: string): string {
+function sanitizeLine(text: string): string {
   return text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, ' ');
 }
 
@@ -205,7 +205,7 @@ function oneLine(text: string): string {
  * The ports, checks and peers that the configuration defines. Health responses and metrics list all
  * of them from the first request, even before the first scan has finished.
  */
-export interface Watched {
+export interface MonitoredTargets {
   readonly ports: readonly { readonly port: number; readonly role: string }[];
   /** The profile's checks in display order, such as `client-port` and `quorum-link`. */
   readonly checks: readonly string[];

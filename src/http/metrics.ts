@@ -2,17 +2,17 @@ import { Router } from 'express';
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { AgentView } from '../model/agent-view.ts';
 import type { Report } from '../model/report.ts';
-import { isReady, type Watched } from './health.ts';
-import { keepNewest } from './memoize.ts';
-import { askedMetrics } from './metrics/asked.ts';
-import type { Build, MetricDefinition, MetricSource, Sample } from './metrics/definition.ts';
+import { isReady, type MonitoredTargets } from './health.ts';
+import { memoizeLast } from './memoize.ts';
+import { collectorMetrics } from './metrics/collectors.ts';
+import type { BuildInfo, MetricDefinition, MetricSource, Sample } from './metrics/definition.ts';
 import { memberMetrics, peerMetrics } from './metrics/member.ts';
 import { kernelMetrics, portMetrics } from './metrics/ports.ts';
 import { processMetrics, scanMetrics, watchProcess } from './metrics/process.ts';
 
 export interface MetricsOptions {
-  readonly watched: Watched;
-  readonly build: Build;
+  readonly watched: MonitoredTargets;
+  readonly build: BuildInfo;
   /** Returns the number of log lines dropped since startup. */
   readonly logLinesDropped: () => number;
 }
@@ -21,12 +21,14 @@ export interface MetricsOptions {
  * Serves `GET /metrics`. The response is always 200 in Prometheus text format 0.0.4, regardless of
  * the Accept header.
  */
-export function metricsRouter(
+export function createMetricsRouter(
   view: AgentView,
   { watched, build, logLinesDropped }: MetricsOptions,
 ): Router {
   const readProcess = watchProcess();
-  const { contentType, render } = exposition(METRICS, () => view.countError('collect-failed'));
+  const { contentType, render } = createMetricsRenderer(METRICS, () =>
+    view.countError('collect-failed'),
+  );
 
   async function write(report: Report, ready: boolean): Promise<Buffer> {
     const text = await render({
@@ -43,21 +45,21 @@ export function metricsRouter(
 
   // The output for a report is cached for up to a second, so that many scrapers cost no more than
   // one.
-  const textIn = keepNewest((_second: number) =>
-    keepNewest((report: Report) => keepNewest((ready: boolean) => write(report, ready))),
+  const renderCached = memoizeLast((_second: number) =>
+    memoizeLast((report: Report) => memoizeLast((ready: boolean) => write(report, ready))),
   );
   const router = Router();
   router.get('/metrics', async (_request, response) => {
     const report = view.report();
     const second = Math.floor(performance.now() / 1_000);
-    const text = await textIn(second)(report)(isReady(view, report));
+    const text = await renderCached(second)(report)(isReady(view, report));
     response.set('Content-Type', contentType).send(text);
   });
   return router;
 }
 
 /** A registered metric and its latest samples. */
-interface Shown {
+interface RegisteredMetric {
   readonly definition: MetricDefinition;
   samples: readonly Sample[];
   readonly metric: Gauge | Counter;
@@ -68,9 +70,12 @@ interface Shown {
  * metric cannot be collected, the scrape still succeeds: `onFailure` is called, gauges show NaN and
  * counters keep their last values. Calls to `render` must not overlap.
  */
-export function exposition(definitions: readonly MetricDefinition[], onFailure: () => void) {
+export function createMetricsRenderer(
+  definitions: readonly MetricDefinition[],
+  onFailure: () => void,
+) {
   const registry = new Registry();
-  const all = definitions.map((definition): Shown => {
+  const all = definitions.map((definition): RegisteredMetric => {
     const { name, help, labels, type } = definition;
     const configuration = { name, help, labelNames: [...labels], registers: [registry] };
     const metric = type === 'gauge' ? new Gauge(configuration) : new Counter(configuration);
@@ -79,13 +84,13 @@ export function exposition(definitions: readonly MetricDefinition[], onFailure: 
   return {
     contentType: registry.contentType,
     async render(source: MetricSource): Promise<string> {
-      for (const shown of all) {
-        shown.samples = collect(shown, source, onFailure);
+      for (const entry of all) {
+        entry.samples = collect(entry, source, onFailure);
         // Reset the metric first, because stale labels must disappear and counter samples are
         // already totals.
-        shown.metric.reset();
-        for (const { labels, value } of shown.samples) {
-          shown.metric.inc(labels, value ?? Number.NaN);
+        entry.metric.reset();
+        for (const { labels, value } of entry.samples) {
+          entry.metric.inc(labels, value ?? Number.NaN);
         }
       }
       // prom-client writes `Nan`; the format spells it `NaN`.
@@ -95,7 +100,7 @@ export function exposition(definitions: readonly MetricDefinition[], onFailure: 
 }
 
 function collect(
-  { definition: { type, samples }, samples: before }: Shown,
+  { definition: { type, samples }, samples: before }: RegisteredMetric,
   source: MetricSource,
   onFailure: () => void,
 ): readonly Sample[] {
@@ -119,7 +124,7 @@ export const METRICS: readonly MetricDefinition[] = [
   ...portMetrics,
   ...peerMetrics,
   ...kernelMetrics,
-  ...askedMetrics,
+  ...collectorMetrics,
   ...scanMetrics,
   ...processMetrics,
 ];

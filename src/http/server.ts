@@ -11,12 +11,12 @@ interface ListenOptions {
   readonly option?: string;
   /** Called if a connection could not be accepted. The server keeps running. */
   readonly onError: (error: Error) => void;
-  readonly limits?: Limits;
+  readonly limits?: ConnectionLimits;
   /** Creates the server. The default is Node's `http` module. */
-  readonly by?: ServerMaker;
+  readonly factory?: ServerFactory;
 }
 
-export interface ServerMaker {
+export interface ServerFactory {
   createServer(options: ServerOptions, listener: RequestListener): Server;
 }
 
@@ -24,7 +24,7 @@ export interface ServerMaker {
  * Counts of the probe's own HTTP connections, which the agent must not attribute to the monitored
  * server.
  */
-export interface Connections {
+export interface ConnectionCounts {
   /** Total number of connections accepted since startup. */
   readonly accepted: number;
   readonly open: number;
@@ -33,7 +33,7 @@ export interface Connections {
 export interface HttpServer {
   /** The bound port. */
   readonly port: number;
-  connections(): Connections;
+  connections(): ConnectionCounts;
   /**
    * Stops listening, waits up to `graceMs` for responses in flight, and then closes the remaining
    * connections.
@@ -48,7 +48,7 @@ export interface HttpServer {
 const BACKLOG = 4096;
 
 /** Maximum combined size of the request line and the headers. */
-const LONGEST_HEAD_BYTES = 8_192;
+const MAX_HEADER_BYTES = 8_192;
 
 /**
  * Serves `listener` over HTTP, with one request per connection. Rejects with a one-line error if
@@ -56,18 +56,30 @@ const LONGEST_HEAD_BYTES = 8_192;
  */
 export async function listen(
   listener: RequestListener,
-  { host, port, option = '--listen', onError, limits = LIMITS, by = http }: ListenOptions,
+  {
+    host,
+    port,
+    option = '--listen',
+    onError,
+    limits = DEFAULT_CONNECTION_LIMITS,
+    factory = http,
+  }: ListenOptions,
 ): Promise<HttpServer> {
   const { headersMs } = limits;
-  const server = by.createServer(
-    { maxHeaderSize: LONGEST_HEAD_BYTES, headersTimeout: headersMs, noDelay: true },
+  const server = factory.createServer(
+    { maxHeaderSize: MAX_HEADER_BYTES, headersTimeout: headersMs, noDelay: true },
     listener,
   );
   // Node allocates objects for all pipelined requests at once, so 120 clients that each send 1,000
   // requests would exhaust the heap. Node therefore receives only the headers of the first request.
-  readFirst(server, by === http ? 'connection' : 'secureConnection', headersMs, headOfFirst);
-  server.timeout = limits.silentMs;
-  const clients = watchClients(server, limits.mostConnections);
+  interceptFirstBytes(
+    server,
+    factory === http ? 'connection' : 'secureConnection',
+    headersMs,
+    extractFirstRequest,
+  );
+  server.timeout = limits.idleMs;
+  const clients = trackClients(server, limits.maxConnections);
   server.prependListener('request', ({ socket }, response) => {
     response.shouldKeepAlive = false;
     // Adding a data listener detaches Node's HTTP parser. The listener discards further input, so
@@ -90,49 +102,49 @@ export async function listen(
           clearTimeout(grace);
           resolve();
         });
-        clients.end(({ hasAsked }) => !hasAsked);
+        clients.end(({ hasRequest }) => !hasRequest);
       }),
   };
 }
 
-const TOO_SLOW = 'HTTP/1.1 408 Request Timeout\r\nConnection: close\r\n\r\n';
+const TIMEOUT_RESPONSE = 'HTTP/1.1 408 Request Timeout\r\nConnection: close\r\n\r\n';
 
 /**
  * Inspects the first bytes of each connection before Node handles it. `event` is the server event
  * on which Node starts to serve a connection. `inspect` returns the bytes to pass to Node, `null`
  * to wait for more data, or an error response to send before disconnecting.
  */
-export function readFirst(
+export function interceptFirstBytes(
   server: Server,
   event: 'connection' | 'secureConnection',
-  mostMs: number,
-  begins: (sent: Buffer) => Buffer | string | null,
+  timeoutMs: number,
+  inspect: (received: Buffer) => Buffer | string | null,
 ): void {
-  const beginnings = server.listeners(event);
+  const handlers = server.listeners(event);
   server.removeAllListeners(event);
   server.on(event, (socket: Socket) => {
-    let sent = Buffer.alloc(0);
+    let received = Buffer.alloc(0);
     const refuse = (text: string): void => void socket.end(text, () => socket.destroy());
-    const late = setTimeout(refuse, mostMs, TOO_SLOW);
-    const forget = (): void => clearTimeout(late);
-    const fail = (): void => {};
+    const timer = setTimeout(refuse, timeoutMs, TIMEOUT_RESPONSE);
+    const cancelTimer = (): void => clearTimeout(timer);
+    const ignoreError = (): void => {};
     const read = (chunk: Buffer): void => {
-      sent = Buffer.concat([sent, chunk]);
-      const beginning = begins(sent);
-      if (beginning === null) return;
-      forget();
+      received = Buffer.concat([received, chunk]);
+      const result = inspect(received);
+      if (result === null) return;
+      cancelTimer();
       socket.off('data', read);
-      if (typeof beginning === 'string') {
-        refuse(beginning);
+      if (typeof result === 'string') {
+        refuse(result);
         return;
       }
-      socket.off('close', forget).off('error', fail).pause();
-      socket.unshift(beginning);
-      for (const begin of beginnings) begin.call(server, socket);
+      socket.off('close', cancelTimer).off('error', ignoreError).pause();
+      socket.unshift(result);
+      for (const handler of handlers) handler.call(server, socket);
       // The TLS layer resumes a paused socket by itself, but the HTTP parser does not.
       if (socket.listenerCount('data') > 0) socket.resume();
     };
-    socket.on('data', read).on('close', forget).on('error', fail);
+    socket.on('data', read).on('close', cancelTimer).on('error', ignoreError);
   });
 }
 
@@ -141,18 +153,19 @@ export function readFirst(
  * they are incomplete. Invalid input is returned unchanged, so that Node responds with the
  * appropriate error.
  */
-function headOfFirst(sent: Buffer): Buffer | null {
-  const text = sent.toString('latin1');
+function extractFirstRequest(received: Buffer): Buffer | null {
+  const text = received.toString('latin1');
   const start = text.search(/[^\r\n]/);
-  if (start !== -1 && !/[A-Z]/.test(text.charAt(start))) return sent;
+  if (start !== -1 && !/[A-Z]/.test(text.charAt(start))) return received;
   const emptyLine = start === -1 ? null : /\n\r?\n/.exec(text.slice(start));
-  if (emptyLine !== null) return sent.subarray(0, start + emptyLine.index + emptyLine[0].length);
-  return sent.length > LONGEST_HEAD_BYTES ? sent : null;
+  if (emptyLine !== null)
+    return received.subarray(0, start + emptyLine.index + emptyLine[0].length);
+  return received.length > MAX_HEADER_BYTES ? received : null;
 }
 
 function bind(server: Server, host: string | null, port: number, option: string): Promise<number> {
   return new Promise((resolve, reject) => {
-    const refuse = (error: Error) => reject(listenError(error, host, port, option));
+    const refuse = (error: Error) => reject(createListenError(error, host, port, option));
     server.once('error', refuse);
     server.listen({ port, backlog: BACKLOG, ...(host === null ? {} : { host }) }, () => {
       server.off('error', refuse);
@@ -169,7 +182,7 @@ const LISTEN_REMEDIES: Readonly<Record<string, string>> = {
   ENOTFOUND: 'no such host; give an address with',
 };
 
-function listenError(error: Error, host: string | null, port: number, option: string): Error {
+function createListenError(error: Error, host: string | null, port: number, option: string): Error {
   const code = 'code' in error && typeof error.code === 'string' ? error.code : '';
   const remedy = LISTEN_REMEDIES[code];
   const why = remedy === undefined ? error.message : `${remedy} ${option}`;
@@ -178,30 +191,30 @@ function listenError(error: Error, host: string | null, port: number, option: st
 }
 
 /** Limits on the resources that HTTP clients can use. */
-export interface Limits {
+export interface ConnectionLimits {
   /** Timeout for the TLS handshake and, separately, for the request headers. */
   readonly headersMs: number;
   /** A client is disconnected if it reads nothing of its response for this long. */
-  readonly silentMs: number;
+  readonly idleMs: number;
   /** Above this limit, each new connection evicts the connection that has waited longest. */
-  readonly mostConnections: number;
+  readonly maxConnections: number;
 }
 
 /** These limits leave room for the kubelet, Prometheus and browsers, and keep memory use small. */
-export const LIMITS: Limits = {
+export const DEFAULT_CONNECTION_LIMITS: ConnectionLimits = {
   headersMs: 5_000,
-  silentMs: 30_000,
-  mostConnections: 128,
+  idleMs: 30_000,
+  maxConnections: 128,
 };
 
-const stays = new WeakMap<object, () => void>();
+const evictionExemptions = new WeakMap<object, () => void>();
 
 /**
  * Exempts a long-lived response from eviction and from the idle timeout. The caller must limit the
  * number of such responses.
  */
 export function keepOpen({ socket }: IncomingMessage): void {
-  stays.get(socket)?.();
+  evictionExemptions.get(socket)?.();
   socket.setTimeout(0);
 }
 
@@ -210,30 +223,30 @@ export function keepOpen({ socket }: IncomingMessage): void {
  * accepts a burst of connections before it reads any of them, and the kubelet's connection must not
  * be evicted unread.
  */
-const BURST = 3;
+const BURST_FACTOR = 3;
 
 interface Client {
   readonly transport: Socket;
-  readonly hasAsked: boolean;
+  readonly hasRequest: boolean;
 }
 
 /**
  * Counts connections and evicts the one that has waited longest if there are too many. Node's own
  * `maxConnections` rejects the newest connection instead, which could be the kubelet's.
  */
-function watchClients(server: Server, mostConnections: number) {
+function trackClients(server: Server, maxConnections: number) {
   /**
    * Evictable connections, oldest first. The key is the address tuple, because TLS wraps a
    * connection in a second socket object.
    */
   const waiting = new Map<string, Client>();
   let [accepted, open] = [0, 0];
-  let isCrowded = false;
+  let isEvictionScheduled = false;
 
-  function dropBeyond(most: number): void {
-    for (const [end, { transport }] of waiting) {
-      if (waiting.size <= most) return;
-      waiting.delete(end);
+  function evictAbove(limit: number): void {
+    for (const [key, { transport }] of waiting) {
+      if (waiting.size <= limit) return;
+      waiting.delete(key);
       // A reset leaves no TIME_WAIT entry, which would enlarge the socket table that the probe
       // scans.
       transport.resetAndDestroy();
@@ -243,42 +256,42 @@ function watchClients(server: Server, mostConnections: number) {
   server.on('connection', (transport: Socket) => {
     accepted += 1;
     open += 1;
-    const end = endOf(transport);
-    waiting.set(end, { transport, hasAsked: false });
+    const key = getConnectionKey(transport);
+    waiting.set(key, { transport, hasRequest: false });
     transport.once('close', () => {
       open -= 1;
-      if (waiting.get(end)?.transport === transport) waiting.delete(end);
+      if (waiting.get(key)?.transport === transport) waiting.delete(key);
     });
-    dropBeyond(BURST * mostConnections);
-    if (waiting.size <= mostConnections || isCrowded) return;
-    isCrowded = true;
+    evictAbove(BURST_FACTOR * maxConnections);
+    if (waiting.size <= maxConnections || isEvictionScheduled) return;
+    isEvictionScheduled = true;
     // Wait one more iteration of the event loop, so that Node reads the new connections' requests
     // first.
     setImmediate(() =>
       setImmediate(() => {
-        isCrowded = false;
-        dropBeyond(mostConnections);
+        isEvictionScheduled = false;
+        evictAbove(maxConnections);
       }),
     );
   });
   server.prependListener('request', ({ socket }) => {
-    const end = endOf(socket);
-    const client = waiting.get(end);
+    const key = getConnectionKey(socket);
+    const client = waiting.get(key);
     if (client === undefined) return;
-    waiting.delete(end);
-    waiting.set(end, { ...client, hasAsked: true });
-    stays.set(socket, () => waiting.delete(end));
+    waiting.delete(key);
+    waiting.set(key, { ...client, hasRequest: true });
+    evictionExemptions.set(socket, () => waiting.delete(key));
   });
 
   return {
-    count: (): Connections => ({ accepted, open }),
+    count: (): ConnectionCounts => ({ accepted, open }),
     /** Closes the evictable connections that match the predicate. */
-    end(isMeant: (client: Client) => boolean): void {
-      for (const client of waiting.values()) if (isMeant(client)) client.transport.destroy();
+    end(matches: (client: Client) => boolean): void {
+      for (const client of waiting.values()) if (matches(client)) client.transport.destroy();
     },
   };
 }
 
-function endOf({ remoteAddress, remotePort, localAddress }: Socket): string {
+function getConnectionKey({ remoteAddress, remotePort, localAddress }: Socket): string {
   return `${remoteAddress} ${remotePort} ${localAddress}`;
 }

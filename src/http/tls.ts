@@ -1,7 +1,7 @@
 import { createSecureContext, type TLSSocket } from 'node:tls';
 import type { ClientAuthType, TlsServerConfig } from '../model/web-config.ts';
 import { loadHttps } from '../util/node-http.ts';
-import { readFirst, type ServerMaker } from './server.ts';
+import { interceptFirstBytes, type ServerFactory } from './server.ts';
 
 /** A listener's TLS settings, with the PEM contents of its certificate, key and CA files. */
 export interface TlsMaterial {
@@ -12,17 +12,17 @@ export interface TlsMaterial {
 }
 
 /** Creates an HTTPS server whose certificate can be replaced while it runs. */
-export interface TlsServerMaker extends ServerMaker {
+export interface TlsServerFactory extends ServerFactory {
   /** Replaces the certificates for new connections. */
   renew(material: TlsMaterial): void;
 }
 
 /** Throws if the certificate, key and CA bundle are invalid or do not match. */
-export function checkMaterial(material: TlsMaterial): void {
-  createSecureContext(contextOf(material));
+export function validateTlsMaterial(material: TlsMaterial): void {
+  createSecureContext(buildContextOptions(material));
 }
 
-export function tlsServerMaker(material: TlsMaterial): TlsServerMaker {
+export function createTlsServerFactory(material: TlsMaterial): TlsServerFactory {
   const { clientAuth } = material.config;
   let renewServer = (_material: TlsMaterial): void => {};
   return {
@@ -31,7 +31,7 @@ export function tlsServerMaker(material: TlsMaterial): TlsServerMaker {
       const server = loadHttps().createServer(
         {
           ...options,
-          ...contextOf(material),
+          ...buildContextOptions(material),
           handshakeTimeout: headersTimeout,
           requestCert: clientAuth !== 'NoClientCert',
           rejectUnauthorized: clientAuth === 'RequireAndVerifyClientCert',
@@ -39,10 +39,10 @@ export function tlsServerMaker(material: TlsMaterial): TlsServerMaker {
         listener,
       );
       server.prependListener('secureConnection', (socket) => {
-        if (!isWelcome(socket, clientAuth)) socket.destroy();
+        if (!isClientAllowed(socket, clientAuth)) socket.destroy();
       });
-      readFirst(server, 'connection', headersTimeout, handshakeOf);
-      renewServer = (next) => server.setSecureContext(contextOf(next));
+      interceptFirstBytes(server, 'connection', headersTimeout, requireHandshake);
+      renewServer = (next) => server.setSecureContext(buildContextOptions(next));
       return server;
     },
     renew: (next) => renewServer(next),
@@ -58,15 +58,15 @@ const PLAIN_HTTP =
  * Passes a TLS handshake through, or returns an error response for a client that sent plain HTTP.
  * Because TLS starts only after the first byte, idle connections allocate no TLS state.
  */
-function handshakeOf(sent: Buffer): Buffer | string {
+function requireHandshake(sent: Buffer): Buffer | string {
   return sent[0] === HANDSHAKE ? sent : PLAIN_HTTP;
 }
 
-function contextOf({ config: { minVersion, maxVersion }, cert, key, ca }: TlsMaterial) {
+function buildContextOptions({ config: { minVersion, maxVersion }, cert, key, ca }: TlsMaterial) {
   return { cert, key, minVersion, maxVersion, ...(ca === null ? {} : { ca }) };
 }
 
-function isWelcome(socket: TLSSocket, clientAuth: ClientAuthType): boolean {
+function isClientAllowed(socket: TLSSocket, clientAuth: ClientAuthType): boolean {
   switch (clientAuth) {
     case 'NoClientCert':
     case 'RequestClientCert':

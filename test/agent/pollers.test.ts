@@ -11,7 +11,7 @@ import type {
 } from '../../src/model/evidence.ts';
 import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
 import { detectIsolation } from '../../src/quorum/reachability.ts';
-import { leaderReport } from '../http/sample-report.ts';
+import { createLeaderReport } from '../http/sample-report.ts';
 import { DEFAULT_ENVOY_PORT } from '../quorum/asked-evidence.ts';
 import { createFakeClock, createFakeSource, type FakeClock } from './fakes.ts';
 
@@ -34,10 +34,10 @@ const MEMBERS: readonly QueryableMember[] = [
   { name: 'zk-2', addresses: ['10.96.7.10'], voter: true },
 ];
 const TIMEOUT: PeerResponse = { kind: 'timeout', reason: 'no answer' };
-const answered = (changes: Parameters<typeof leaderReport>[0] = {}): PeerResponse => ({
+const answered = (changes: Parameters<typeof createLeaderReport>[0] = {}): PeerResponse => ({
   kind: 'answered',
   rttMs: 1,
-  report: toMemberReport(leaderReport(changes)),
+  report: toMemberReport(createLeaderReport(changes)),
 });
 const both = (answer: PeerResponse): ReadonlyMap<string, PeerResponse> =>
   new Map(MEMBERS.map(({ name }) => [name, answer]));

@@ -5,14 +5,14 @@ import type { PeerResponse } from '../../src/model/evidence.ts';
 import { NO_QUERY_RESULTS, type QueryResults } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
-import { leaderReport } from '../http/sample-report.ts';
+import { createLeaderReport } from '../http/sample-report.ts';
 
 const OTHERS = ['zk-0', 'zk-2'];
 
 /** A member of three, its peers' answers and its clock in the test's hands. */
 function member(own: Partial<Report> = {}) {
   let nowMs = 0;
-  let report: Report = leaderReport({
+  let report: Report = createLeaderReport({
     member: { name: 'zk-1', addresses: [] },
     quorum: { size: 3, majority: 2, votes: 3, margin: 1 },
     ...own,
@@ -59,7 +59,7 @@ function member(own: Partial<Report> = {}) {
       const all = OTHERS.map((name): readonly [string, PeerResponse] => {
         const changes = answers[name];
         if (changes === undefined) return [name, timeout];
-        const other = leaderReport({ member: { name, addresses: [] }, ...changes });
+        const other = createLeaderReport({ member: { name, addresses: [] }, ...changes });
         return [name, { kind: 'answered', rttMs: 1, report: toMemberReport(other) }];
       });
       const history = new Map(

@@ -7,7 +7,7 @@ import {
 } from '../../src/agent/transitions.ts';
 import type { Transition } from '../../src/model/format.ts';
 import type { Report } from '../../src/model/report.ts';
-import { leaderReport, lookingReport } from '../http/sample-report.ts';
+import { createLeaderReport, createLookingReport } from '../http/sample-report.ts';
 
 /** Notes reports a second apart and gives the transitions of each. */
 function note(...reports: readonly Report[]): (readonly Transition[])[] {
@@ -23,11 +23,11 @@ const brief = ({ kind, from, to, lastedMs }: Transition): string =>
   `${kind} ${from} > ${to} after ${lastedMs}`;
 
 test('the first report is no change, and neither is the same one again', () => {
-  assert.deepEqual(note(leaderReport(), leaderReport()), [[], []]);
+  assert.deepEqual(note(createLeaderReport(), createLeaderReport()), [[], []]);
 });
 
 test('losing the quorum changes role, readiness and verdict and brings findings', () => {
-  const [, lost] = note(leaderReport(), lookingReport());
+  const [, lost] = note(createLeaderReport(), createLookingReport());
   assert.deepEqual(lost?.map(brief), [
     'role leader > looking after null',
     'ready ready > not-ready after null',
@@ -39,7 +39,12 @@ test('losing the quorum changes role, readiness and verdict and brings findings'
 });
 
 test('what began under our eyes tells how long it lasted', () => {
-  const reports = [leaderReport(), lookingReport(), lookingReport(), leaderReport()];
+  const reports = [
+    createLeaderReport(),
+    createLookingReport(),
+    createLookingReport(),
+    createLeaderReport(),
+  ];
   assert.deepEqual(note(...reports)[3]?.map(brief), [
     'role looking > leader after 2000',
     'ready not-ready > ready after 2000',
@@ -50,7 +55,7 @@ test('what began under our eyes tells how long it lasted', () => {
 });
 
 test('another summary of the same finding, or one more of its code, is no change', () => {
-  const looking = lookingReport();
+  const looking = createLookingReport();
   const [finding] = looking.findings;
   assert.ok(finding);
   const more = [...looking.findings, { ...finding, summary: 'another peer' }];
@@ -60,15 +65,19 @@ test('another summary of the same finding, or one more of its code, is no change
 });
 
 test('the mesh and its delivery are one value', () => {
-  const loopback = leaderReport({ mesh: { kind: 'istio-sidecar', inbound: 'loopback' } });
-  assert.deepEqual(note(leaderReport(), loopback)[1]?.map(brief), [
+  const loopback = createLeaderReport({ mesh: { kind: 'istio-sidecar', inbound: 'loopback' } });
+  assert.deepEqual(note(createLeaderReport(), loopback)[1]?.map(brief), [
     'mesh istio-sidecar/passthrough > istio-sidecar/loopback after null',
   ]);
 });
 
 test('the wall clock stepping back makes no duration negative', () => {
-  const late = lookingReport({ at: '2020-01-01T00:00:00.000Z' });
-  const [, , back] = note(leaderReport(), late, leaderReport({ at: '2019-01-01T00:00:00.000Z' }));
+  const late = createLookingReport({ at: '2020-01-01T00:00:00.000Z' });
+  const [, , back] = note(
+    createLeaderReport(),
+    late,
+    createLeaderReport({ at: '2019-01-01T00:00:00.000Z' }),
+  );
   assert.equal(back?.[0]?.lastedMs, 1000);
   assert.equal(back[0]?.at, '2019-01-01T00:00:00.000Z');
 });
@@ -76,7 +85,7 @@ test('the wall clock stepping back makes no duration negative', () => {
 test('only the newest transitions are kept, oldest first', () => {
   let memory = NO_TRANSITIONS;
   for (let second = 0; second < 400; second += 1) {
-    const report = second % 2 === 0 ? leaderReport() : lookingReport();
+    const report = second % 2 === 0 ? createLeaderReport() : createLookingReport();
     memory = recordReport(memory, report, second * 1000).memory;
   }
   assert.equal(memory.recent.length, MAX_RECENT_TRANSITIONS);

@@ -1,4 +1,4 @@
-import { agentArguments, BUILT_PROGRAM } from '../demo/agent.ts';
+import { BUILT_PROGRAM, buildAgentArguments } from '../demo/agent.ts';
 import { ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
 import { ownProgram, startProgram } from '../support/programs.ts';
 import { type Namespace, openNamespace } from './network.ts';
@@ -42,5 +42,5 @@ export async function openPod(
 /** The built agent watching the pod's ensemble, on a given Node. */
 export function agentCommand(node: string, program = BUILT_PROGRAM): string[] {
   const options = { program, addresses: MEMBERS, ports: ZOOKEEPER_PORTS };
-  return [node, ...agentArguments({ ...options, listen: `${PORT}`, settleMs: 1_000 })];
+  return [node, ...buildAgentArguments({ ...options, listen: `${PORT}`, settleMs: 1_000 })];
 }

@@ -54,7 +54,7 @@ export async function openPage(
 }
 
 /** What axe-core finds wrong with the page, one line each. */
-export async function violations(page: Page): Promise<unknown> {
+export async function findAccessibilityViolations(page: Page): Promise<unknown> {
   await page.evaluate(axe.source);
   return page.evaluate(
     `axe.run().then(({ violations }) => violations.map((v) => v.id + ': ' + v.nodes.map((n) => n.html + ' ' + n.failureSummary).join(' | ')))`,

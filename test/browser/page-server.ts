@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { Socket } from 'node:net';
 import express from 'express';
-import { pageRouter, STREAM_LIMITS, type StreamLimits } from '../../src/http/page/router.ts';
+import { createPageRouter, STREAM_LIMITS, type StreamLimits } from '../../src/http/page/router.ts';
 import type { PageState } from '../../src/http/page/view.ts';
-import { type FakeView, fakeView } from '../http/page/fake-view.ts';
+import { createFakePageView, type FakeView } from '../http/page/fake-view.ts';
 import { NOW_MS } from '../http/page/states.ts';
 
 export interface PageServer extends FakeView {
@@ -27,9 +27,9 @@ export async function servePage(
   limits: Partial<StreamLimits> = {},
   nowMs: () => number = goingOn(),
 ): Promise<PageServer> {
-  const fake = fakeView(state);
+  const fake = createFakePageView(state);
   const app = express().use(
-    pageRouter(fake.view, { ...STREAM_LIMITS, heartbeatMs: 200, ...limits }, nowMs),
+    createPageRouter(fake.view, { ...STREAM_LIMITS, heartbeatMs: 200, ...limits }, nowMs),
   );
   const server = createServer(app);
   const sockets = new Set<Socket>();

@@ -3,8 +3,8 @@ import { after, before, describe, test } from 'node:test';
 import type { Browser, Page } from 'playwright-core';
 import type { PageState } from '../../src/http/page/view.ts';
 import { HOSTILE, hostileState } from '../http/page/hostile.ts';
-import { leaderOf, longNames, NOW_MS, STATES } from '../http/page/states.ts';
-import { launch, openPage, skip, violations } from './chromium.ts';
+import { createLeaderState, longNames, NOW_MS, STATES } from '../http/page/states.ts';
+import { findAccessibilityViolations, launch, openPage, skip } from './chromium.ts';
 import { type PageServer, servePage } from './page-server.ts';
 
 /** Texts that leave the box around them, and pairs of texts that lie on each other; lists that scroll are left out. */
@@ -88,7 +88,7 @@ describe('the status page in a real browser', () => {
         for (const text of texts) {
           await page.getByText(text).filter({ visible: true }).first().waitFor();
         }
-        assert.deepEqual(await violations(page), []);
+        assert.deepEqual(await findAccessibilityViolations(page), []);
         const width = await page.evaluate('document.documentElement.scrollWidth');
         assert.equal(width, options.viewport.width, 'no sideways scrolling');
         assert.deepEqual(complaints, []);
@@ -100,7 +100,7 @@ describe('the status page in a real browser', () => {
   const WIDTHS = [400, 768, 1_300, 1_900];
   const CROWDED: readonly (readonly [string, PageState])[] = [
     ['five members with long names and IPv6', longNames],
-    ['a crowd', leaderOf(9)],
+    ['a crowd', createLeaderState(9)],
     ['all kinds of links', STATES.asked],
     ['what is broken', STATES.broken],
     ['what is stalled', STATES.stalled],

@@ -8,9 +8,13 @@ import type { MemberReport } from '../../src/model/evidence.ts';
 import { LINK_STATES } from '../../src/model/link.ts';
 import { MEMBER_ROLES, SCHEMA_VERSION, VERDICTS } from '../../src/model/vocabulary.ts';
 import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
-import { blankReport, leaderReport, lookingReport } from '../http/sample-report.ts';
+import {
+  createBlankReport,
+  createLeaderReport,
+  createLookingReport,
+} from '../http/sample-report.ts';
 
-const REPORT: unknown = JSON.parse(JSON.stringify(leaderReport()));
+const REPORT: unknown = JSON.parse(JSON.stringify(createLeaderReport()));
 
 function understood(value: unknown): MemberReport {
   const read = readMemberReport(value);
@@ -40,7 +44,7 @@ test('only the fields that the ensemble view needs are kept', () => {
 });
 
 test('a peer reads the same values from a report as the probe that wrote it', () => {
-  const { links, peers, ...own } = toMemberReport(leaderReport());
+  const { links, peers, ...own } = toMemberReport(createLeaderReport());
   const read = understood(REPORT);
   assert.deepEqual({ ...read, links: [], peers: [] }, { ...own, links: [], peers: [] });
   assert.equal(read.links.entries.length, links.entries.length);
@@ -82,17 +86,17 @@ test('a missing or malformed field becomes unknown without affecting the others'
     links: { links: { entries: [], isWhole: false } },
     peers: { peers: { entries: [], isWhole: false } },
   };
-  for (const key of Object.keys(leaderReport())) {
+  for (const key of Object.keys(createLeaderReport())) {
     if (key === 'schemaVersion') continue;
     const expected = { ...understood(REPORT), ...UNKNOWN[key] };
-    assert.deepEqual(understood({ ...leaderReport(), [key]: undefined }), expected, key);
-    assert.deepEqual(understood({ ...leaderReport(), [key]: 17 }), expected, key);
+    assert.deepEqual(understood({ ...createLeaderReport(), [key]: undefined }), expected, key);
+    assert.deepEqual(understood({ ...createLeaderReport(), [key]: 17 }), expected, key);
   }
 });
 
 test('new enum values become unknown, and an invalid entry marks its list as incomplete', () => {
   const report = understood({
-    ...leaderReport(),
+    ...createLeaderReport(),
     role: 'witness',
     verdict: 'thriving',
     links: [
@@ -119,10 +123,10 @@ test('new enum values become unknown, and an invalid entry marks its list as inc
 
 test('known fields of another schema version are read, but its lists count as incomplete', () => {
   for (const schemaVersion of [0, 2, 9]) {
-    const report = understood({ ...leaderReport(), schemaVersion });
+    const report = understood({ ...createLeaderReport(), schemaVersion });
     assert.equal(report.schema, 'other');
     assert.equal(report.role, 'leader');
-    assert.equal(report.links.entries.length, leaderReport().links.length);
+    assert.equal(report.links.entries.length, createLeaderReport().links.length);
     assert.ok(!report.links.isWhole && !report.peers.isWhole);
   }
 });
@@ -135,9 +139,9 @@ test('a report without known fields is still recognized as a report', () => {
 
 test('control characters and overlong names are rejected', () => {
   for (const name of ['\u001b[2J', 'a'.repeat(300)]) {
-    const report = understood({ ...leaderReport(), peers: [{ name, addresses: [name] }] });
+    const report = understood({ ...createLeaderReport(), peers: [{ name, addresses: [name] }] });
     assert.deepEqual(report.peers, { entries: [], isWhole: false });
-    assert.equal(understood({ ...leaderReport(), member: { name } }).member.name, null);
+    assert.equal(understood({ ...createLeaderReport(), member: { name } }).member.name, null);
   }
 });
 
@@ -161,7 +165,8 @@ const firstRelease = z.object({
 });
 
 test('the first release can read what this one reports', () => {
-  for (const report of [leaderReport(), lookingReport(), blankReport()]) firstRelease.parse(report);
+  for (const report of [createLeaderReport(), createLookingReport(), createBlankReport()])
+    firstRelease.parse(report);
   // Its words are these, and a further one would be nonsense to it.
   assert.deepEqual([...MEMBER_ROLES], firstRelease.shape.role.options);
   assert.deepEqual([...VERDICTS], firstRelease.shape.verdict.options);
@@ -179,7 +184,7 @@ test('arbitrary JSON is parsed or rejected without throwing', () => {
 
 test('arbitrary field values yield a well-formed report', () => {
   const anyReport = fc.dictionary(
-    fc.constantFrom(...Object.keys(leaderReport())),
+    fc.constantFrom(...Object.keys(createLeaderReport())),
     fc.oneof(fc.jsonValue(), fc.constantFrom('leader', 'healthy', true, [], [{}])),
   );
   fc.assert(

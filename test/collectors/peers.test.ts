@@ -4,7 +4,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { type TestContext, test } from 'node:test';
 import { PEER_LIMITS, queryPeers } from '../../src/collectors/peers.ts';
 import type { PeerResponse } from '../../src/model/evidence.ts';
-import { leaderReport } from '../http/sample-report.ts';
+import { createLeaderReport } from '../http/sample-report.ts';
 import {
   drip,
   flood,
@@ -13,7 +13,7 @@ import {
   waitUntilClosed,
 } from './hostile-server.ts';
 
-const REPORT = JSON.stringify(leaderReport());
+const REPORT = JSON.stringify(createLeaderReport());
 const OK = 'HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n';
 const withBody = (body: string): string =>
   `${OK}Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
@@ -188,7 +188,7 @@ for (const [title, field] of [
   ['a name that would steer a terminal', { name: '\u001b[2J' }],
 ] as const) {
   test(`${title} is not accepted as a member's report`, async (t) => {
-    const report = leaderReport({
+    const report = createLeaderReport({
       peers: [{ addresses: [], status: 'linked', reach: 'unknown', vitals: null, ...field }],
     });
     const server = await serve(t, (socket) => socket.write(withBody(JSON.stringify(report))));

@@ -39,7 +39,7 @@ export interface AgentOptions {
 }
 
 /** What Node is started with to run the agent beside the stand-in, the image's flags first. */
-export function agentArguments(options: AgentOptions): string[] {
+export function buildAgentArguments(options: AgentOptions): string[] {
   const { program, addresses, ports, watched } = options;
   return [
     ...IMAGE_FLAGS,
@@ -60,7 +60,7 @@ export function agentArguments(options: AgentOptions): string[] {
 
 /** Starts the agent as a process of its own; what it says on stderr is shown. */
 export function startAgent(options: AgentOptions): Agent {
-  const child = spawn(process.execPath, agentArguments(options), {
+  const child = spawn(process.execPath, buildAgentArguments(options), {
     stdio: ['ignore', 'ignore', 'inherit'],
   });
   const exited = exitOf(child);

@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { buildProgram } from '../support/built-program.ts';
-import { somePorts } from './place.ts';
+import { pickRandomPorts } from './network.ts';
 
 function path(relative: string): string {
   return fileURLToPath(new URL(relative, import.meta.url));
@@ -22,7 +22,7 @@ async function runDemo(
   stopAfter?: RegExp,
   stop = (child: ChildProcess): unknown => child.kill('SIGINT'),
 ): Promise<Outcome> {
-  const ports = somePorts();
+  const ports = pickRandomPorts();
   const child = spawn(process.execPath, [
     ...['--import', 'tsx', path('demo.ts'), ...args, `--listen-port=${ports.election + 1}`],
     `--ports=client=${ports.client},quorum=${ports.quorum},election=${ports.election}`,

@@ -6,8 +6,8 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { type Agent, startAgent } from './agent.ts';
 import type { Member } from './member.ts';
+import { type DemoNetwork, findDemoNetwork, findPort } from './network.ts';
 import { type DemoOptions, HELP, parseOptions } from './options.ts';
-import { findPlace, findPort, type Place } from './place.ts';
 import { type StandIn, startStandIn, ZOOKEEPER_PORTS } from './stand-in.ts';
 import { type Pace, type Stage, tellOnce } from './story.ts';
 
@@ -89,9 +89,9 @@ async function play(options: DemoOptions): Promise<number> {
   }
 }
 
-function placeFor(options: DemoOptions): Promise<Place> {
-  if (options.ports === null) return findPlace(ZOOKEEPER_PORTS, 'replace');
-  return findPlace(options.ports, 'refuse');
+function placeFor(options: DemoOptions): Promise<DemoNetwork> {
+  if (options.ports === null) return findDemoNetwork(ZOOKEEPER_PORTS, 'replace');
+  return findDemoNetwork(options.ports, 'refuse');
 }
 
 /** Resolves to the exit code once told, or as soon as the agent does not follow. */

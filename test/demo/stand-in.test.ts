@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { after, test } from 'node:test';
 import type { Member, Ports } from './member.ts';
-import { findPlace, somePorts } from './place.ts';
+import { findDemoNetwork, pickRandomPorts } from './network.ts';
 import { ESTABLISHED, LISTEN, readRows } from './socket-rows.ts';
 import { type StandIn, startStandIn } from './stand-in.ts';
 
@@ -11,7 +11,7 @@ const running: StandIn[] = [];
 after(() => Promise.all(running.map((standIn) => standIn.close())));
 
 async function startSomewhere(): Promise<StandIn> {
-  const standIn = await startStandIn(await findPlace(somePorts(), 'refuse'));
+  const standIn = await startStandIn(await findDemoNetwork(pickRandomPorts(), 'refuse'));
   running.push(standIn);
   return standIn;
 }

@@ -9,7 +9,7 @@ import {
   listAllQueries,
 } from '../../deploy/generate/scraping.ts';
 import { podExposition } from '../fleet/pods.ts';
-import { parseExposition, seriesKey } from '../http/metrics/parse.ts';
+import { formatSeriesKey, parseExposition } from '../http/metrics/parse.ts';
 import { isKept } from './relabelling.ts';
 import { deployFolder } from './render.ts';
 
@@ -56,7 +56,7 @@ test('each query finds all the series with the keep-list that it finds without i
         if (!isFound(labels, selector)) continue;
         found += 1;
         if (!isKept(buildDefaultKeepList(), name, labels))
-          lost.push(`${seriesKey({ name, labels })}: ${query}`);
+          lost.push(`${formatSeriesKey({ name, labels })}: ${query}`);
       }
     }
   }

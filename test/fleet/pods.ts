@@ -1,15 +1,15 @@
-import type { Watched } from '../../src/http/health.ts';
+import type { MonitoredTargets } from '../../src/http/health.ts';
 import type { MetricSource } from '../../src/http/metrics/definition.ts';
-import { exposition, METRICS } from '../../src/http/metrics.ts';
+import { createMetricsRenderer, METRICS } from '../../src/http/metrics.ts';
 import type { AgentTotals } from '../../src/model/agent-view.ts';
 import { FINDING_CODES, type FindingCode } from '../../src/model/findings.ts';
 import type { Report } from '../../src/model/report.ts';
 import {
   BUILD,
-  check,
-  finding,
-  leaderReport,
-  lookingReport,
+  createCheck,
+  createFinding,
+  createLeaderReport,
+  createLookingReport,
   TOTALS,
   WATCHED,
 } from '../http/sample-report.ts';
@@ -45,14 +45,14 @@ export function podExposition(): (state: PodState, growing: Growing) => Promise<
   const failed = (): never => {
     throw new Error('a metric could not be collected');
   };
-  const { render } = exposition(METRICS, failed);
+  const { render } = createMetricsRenderer(METRICS, failed);
   return (state, growing) => render(sourceOf(state, growing));
 }
 
 function sourceOf(state: PodState, growing: Growing): MetricSource {
   const report = reportOf(state, growing);
   const peers = MEMBERS.filter((name) => name !== state.member);
-  const watched: Watched = { ...WATCHED, peers };
+  const watched: MonitoredTargets = { ...WATCHED, peers };
   const totals: AgentTotals = {
     ...TOTALS,
     scans: { ...TOTALS.scans, change: growing.scans },
@@ -78,9 +78,9 @@ function sourceOf(state: PodState, growing: Growing): MetricSource {
 function reportOf(state: PodState, { nowSeconds }: Growing): Report {
   const { member, role, inQuorum, margin, bootstrap = false, findings = [] } = state;
   const isLeader = role === 'leader';
-  const { ports, scan } = leaderReport();
+  const { ports, scan } = createLeaderReport();
   const at = new Date((nowSeconds - (state.lastScanSecondsAgo ?? 0)) * 1000).toISOString();
-  const base = inQuorum === false ? lookingReport : leaderReport;
+  const base = inQuorum === false ? createLookingReport : createLeaderReport;
   return base({
     member: { name: member, addresses: ['10.96.6.11'] },
     role,
@@ -95,10 +95,12 @@ function reportOf(state: PodState, { nowSeconds }: Growing): Report {
       margin: isLeader ? (margin ?? 1) : null,
     },
     checks: WATCHED.checks.map((name) =>
-      name === 'majority' && inQuorum === false ? check(name, 'fail', 'no quorum') : check(name),
+      name === 'majority' && inQuorum === false
+        ? createCheck(name, 'fail', 'no quorum')
+        : createCheck(name),
     ),
     findings: FINDING_CODES.filter(({ code }) => findings.includes(code)).map(
-      ({ code, severity }) => finding(code, severity),
+      ({ code, severity }) => createFinding(code, severity),
     ),
     ports: ports.map((port) => ({
       ...port,

@@ -3,7 +3,7 @@ import { after, before, test } from 'node:test';
 import { type Namespace, openNamespace, whyNoNamespaces } from '../bench/network.ts';
 import { MEMBERS, PORT } from '../bench/pod.ts';
 import { median } from '../bench/table.ts';
-import { agentArguments } from '../demo/agent.ts';
+import { buildAgentArguments } from '../demo/agent.ts';
 import { ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
 import { type BuiltProgram, buildProgram } from '../support/built-program.ts';
 import { ownProgram, type Program, startProgram } from '../support/programs.ts';
@@ -45,7 +45,7 @@ test('a killed leader is reported within 1.5 s while 64 clients ask for every pa
   await ensemble.nextLine();
   start([
     process.execPath,
-    ...agentArguments({
+    ...buildAgentArguments({
       program: program.path,
       addresses: MEMBERS,
       ports: ZOOKEEPER_PORTS,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { exposition, METRICS } from '../../src/http/metrics.ts';
+import { createMetricsRenderer, METRICS } from '../../src/http/metrics.ts';
 import { renderPage } from '../../src/http/page/render.ts';
 import { NO_TIMELINE } from '../../src/http/page/timeline.ts';
 import type { PeerResponse, SrvrResponse } from '../../src/model/evidence.ts';
@@ -186,7 +186,9 @@ function assertPage({ report, profile }: Campaign): void {
 }
 
 async function assertMetrics({ report, profile }: Campaign): Promise<void> {
-  const { render } = exposition(METRICS, () => assert.fail('a metric could not be collected'));
+  const { render } = createMetricsRenderer(METRICS, () =>
+    assert.fail('a metric could not be collected'),
+  );
   const text = await render({
     report,
     ready: report.ready,

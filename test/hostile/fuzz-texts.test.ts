@@ -13,7 +13,7 @@ import { readProfileFile } from '../../src/config/profile-file.ts';
 import { UsageError } from '../../src/config/usage-error.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { parseCounters, parseInUse } from '../../src/sockets/counters.ts';
-import { leaderReport } from '../http/sample-report.ts';
+import { createLeaderReport } from '../http/sample-report.ts';
 import { row } from '../links/rows.ts';
 import { fileText } from '../sockets/kernel-text.ts';
 import { iterations } from './iterations.ts';
@@ -129,7 +129,12 @@ const READERS: readonly {
   },
   { of: "the server's answer", text: SRVR, read: parseSrvr, runs: 5_000 },
   { of: "the proxy's answer", text: CLUSTERS, read: readJson, runs: 3_000 },
-  { of: "a peer's report", text: JSON.stringify(leaderReport()), read: readJson, runs: 2_000 },
+  {
+    of: "a peer's report",
+    text: JSON.stringify(createLeaderReport()),
+    read: readJson,
+    runs: 2_000,
+  },
   {
     of: "the kernel's counters",
     text: COUNTERS,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
-import { type RawClient, rawClient, requestText } from '../http/raw-client.ts';
+import { connectRawClient, formatRequest, type RawClient } from '../http/raw-client.ts';
 import { type BuiltProgram, buildProgram } from '../support/built-program.ts';
 import { startAgent } from './agent.ts';
 
@@ -25,13 +25,13 @@ before(() => {
 
 test('3 KB of pipelined requests do not affect other connections or delay probes', async (t) => {
   const agent = await startAgent(t, program);
-  const stream = await rawClient(t, agent.port);
-  stream.send(requestText('/api/v1/stream'));
-  const waiting = await rawClient(t, agent.port);
+  const stream = await connectRawClient(t, agent.port);
+  stream.send(formatRequest('/api/v1/stream'));
+  const waiting = await connectRawClient(t, agent.port);
   for (const path of PATHS) {
     for (const method of ['GET', 'HEAD']) {
-      const text = requestText(path, method);
-      const client = await rawClient(t, agent.port);
+      const text = formatRequest(path, method);
+      const client = await connectRawClient(t, agent.port);
       client.send(text.repeat(Math.ceil(3_000 / text.length)));
       const { status, tookMs } = await agent.probe('/livez');
       assert.equal(status, 200, path);
@@ -47,9 +47,9 @@ test('120 connections that pipeline requests without reading use bounded resourc
   for (const path of ['/metrics', '/', '/api/v1/report', '/livez']) {
     const clients: RawClient[] = [];
     for (let index = 0; index < 120; index += 1) {
-      const client = await rawClient(t, agent.port);
+      const client = await connectRawClient(t, agent.port);
       client.socket.pause();
-      client.send(requestText(path).repeat(2_000));
+      client.send(formatRequest(path).repeat(2_000));
       clients.push(client);
     }
     assert.equal((await agent.probe('/livez')).status, 200, path);

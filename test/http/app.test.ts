@@ -4,9 +4,9 @@ import { Ajv2020 } from 'ajv/dist/2020.js';
 import { Router } from 'express';
 import { createHealthApp } from '../../src/http/app.ts';
 import { listen } from '../../src/http/server.ts';
-import { rawClient, requestText } from './raw-client.ts';
-import { fakeView, finding, leaderReport, WATCHED } from './sample-report.ts';
-import { NO_STOPS, serve, until } from './serving.ts';
+import { connectRawClient, formatRequest } from './raw-client.ts';
+import { createFakeView, createFinding, createLeaderReport, WATCHED } from './sample-report.ts';
+import { NO_STOPS, serve, waitUntil } from './test-server.ts';
 
 const PATHS = [
   '/livez',
@@ -20,7 +20,7 @@ const PATHS = [
 ];
 
 test('every path answers GET, a trailing slash, and HEAD without a body', async (t) => {
-  const { get } = await serve(t, fakeView());
+  const { get } = await serve(t, createFakeView());
   for (const path of PATHS) {
     const plain = await get(path);
     assert.equal(plain.status, 200, path);
@@ -34,7 +34,7 @@ test('every path answers GET, a trailing slash, and HEAD without a body', async 
 });
 
 test('any method but GET and HEAD is refused, on unknown paths too', async (t) => {
-  const { get } = await serve(t, fakeView());
+  const { get } = await serve(t, createFakeView());
   for (const method of ['POST', 'PUT', 'DELETE', 'PATCH', 'OPTIONS', 'TRACE']) {
     for (const path of [...PATHS, '/nowhere']) {
       const { status, headers } = await get(path, {}, method);
@@ -45,7 +45,7 @@ test('any method but GET and HEAD is refused, on unknown paths too', async (t) =
 });
 
 test('an unknown path is 404 and is not repeated in the answer', async (t) => {
-  const { get } = await serve(t, fakeView());
+  const { get } = await serve(t, createFakeView());
   for (const path of ['/nowhere', '/READYZ', '/livez/scan', '/metrics/x', '/api/v1', '/<script>']) {
     const { status, body } = await get(path);
     assert.equal(status, 404, path);
@@ -54,14 +54,14 @@ test('an unknown path is 404 and is not repeated in the answer', async (t) => {
 });
 
 test('a path that cannot be decoded is the fault of the client', async (t) => {
-  const { get } = await serve(t, fakeView());
+  const { get } = await serve(t, createFakeView());
   const { status, body } = await get('/readyz/%E0%A4%A');
   assert.equal(status, 400);
   assert.equal(body, 'bad request\n');
 });
 
 test('answers are not cached, not sniffed, not tagged, and do not name the framework', async (t) => {
-  const { get } = await serve(t, fakeView());
+  const { get } = await serve(t, createFakeView());
   for (const path of [...PATHS, '/nowhere']) {
     const { headers } = await get(path);
     assert.equal(headers['cache-control'], 'no-store', path);
@@ -73,8 +73,8 @@ test('answers are not cached, not sniffed, not tagged, and do not name the frame
 });
 
 test('the report is served whole and keeps to the schema served beside it', async (t) => {
-  const report = leaderReport({ findings: [finding('stalled-link', 'warning')] });
-  const { get } = await serve(t, fakeView(report));
+  const report = createLeaderReport({ findings: [createFinding('stalled-link', 'warning')] });
+  const { get } = await serve(t, createFakeView(report));
   const served = await get('/api/v1/report');
   assert.match(String(served.headers['content-type']), /^application\/json/);
   assert.deepEqual(JSON.parse(served.body), report);
@@ -91,7 +91,7 @@ test('a fault of ours is told once, answered without its details, and ends nothi
   page.get('/', () => {
     throw fault;
   });
-  const { get } = await serve(t, fakeView(), { page, onError: (error) => told.push(error) });
+  const { get } = await serve(t, createFakeView(), { page, onError: (error) => told.push(error) });
   const { status, body } = await get('/');
   assert.equal(status, 500);
   assert.equal(body, 'internal error\n');
@@ -104,9 +104,9 @@ test('health is answered however many other answers are under way', async (t) =>
   const evidence = Router().get('/slow', (_request, response) => {
     finish.push(() => response.send('done'));
   });
-  const { get } = await serve(t, fakeView(), { evidence });
+  const { get } = await serve(t, createFakeView(), { ensembleApi: evidence });
   const slow = Array.from({ length: 100 }, () => get('/slow'));
-  await until(() => finish.length === slow.length);
+  await waitUntil(() => finish.length === slow.length);
   for (const path of ['/livez', '/readyz', '/readyz/client-port', '/healthz', '/stop-allowed']) {
     assert.equal((await get(path)).status, 200, path);
   }
@@ -115,7 +115,7 @@ test('health is answered however many other answers are under way', async (t) =>
 });
 
 test('the listener for health alone serves health and nothing else', async (t) => {
-  const app = createHealthApp(fakeView(), {
+  const app = createHealthApp(createFakeView(), {
     watched: WATCHED,
     stops: NO_STOPS,
     onError: () => assert.fail(),
@@ -127,8 +127,8 @@ test('the listener for health alone serves health and nothing else', async (t) =
   });
   t.after(() => server.stop(0));
   const statusOf = async (path: string) => {
-    const client = await rawClient(t, server.port);
-    client.send(requestText(path, 'GET', 'Connection: close\r\n'));
+    const client = await connectRawClient(t, server.port);
+    client.send(formatRequest(path, 'GET', 'Connection: close\r\n'));
     return Number((await client.closed()).slice(9, 12));
   };
   for (const path of ['/livez', '/readyz', '/readyz/client-port', '/healthz']) {

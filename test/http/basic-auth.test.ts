@@ -2,23 +2,25 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { hashSync } from 'bcryptjs';
 import {
-  basicAuth,
-  createPasswordChecks,
-  type Verify,
+  createBasicAuth,
+  createPasswordChecker,
+  type PasswordVerifier,
   verifyInThread,
 } from '../../src/http/auth/passwords.ts';
-import { fakeView } from './sample-report.ts';
-import { serve } from './serving.ts';
+import { createFakeView } from './sample-report.ts';
+import { serve } from './test-server.ts';
 
 const USERS = new Map([['alice', hashSync('a:pass wörd', 4)]]);
 
-async function serving(t: TestContext, verify: Verify = verifyInThread, users = USERS) {
-  const checks = createPasswordChecks({
+async function serving(t: TestContext, verify: PasswordVerifier = verifyInThread, users = USERS) {
+  const checks = createPasswordChecker({
     ...{ verify, onError: () => {} },
     nowMs: () => performance.now(),
     pause: () => Promise.resolve(),
   });
-  const { get } = await serve(t, fakeView(), { authenticate: basicAuth(() => users, checks) });
+  const { get } = await serve(t, createFakeView(), {
+    authenticate: createBasicAuth(() => users, checks),
+  });
   return get;
 }
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { type ClientRequest, type IncomingMessage, request } from 'node:http';
 import { type TestContext, test } from 'node:test';
-import { evidenceRouter } from '../../src/http/api.ts';
+import { createEnsembleApiRouter } from '../../src/http/api.ts';
 import type { EnsembleDocument } from '../../src/model/ensemble.ts';
 import type { Transition } from '../../src/model/format.ts';
-import { fakeView, leaderReport } from './sample-report.ts';
-import { type Serving, serve, until } from './serving.ts';
+import { createFakeView, createLeaderReport } from './sample-report.ts';
+import { serve, type TestServer, waitUntil } from './test-server.ts';
 
 const LOST: Transition = {
   at: '2026-11-22T10:00:01.000Z',
@@ -17,7 +17,7 @@ const LOST: Transition = {
 };
 const TOGETHER: EnsembleDocument = {
   schemaVersion: 1,
-  ...leaderReport().ensemble,
+  ...createLeaderReport().ensemble,
   asked: true,
   quorum: { size: 3, majority: 2 },
   at: '2026-11-22T10:00:01.000Z',
@@ -29,7 +29,7 @@ const TOGETHER: EnsembleDocument = {
   mismatches: [],
 };
 
-interface Evidence extends Serving {
+interface Evidence extends TestServer {
   tells(transition: Transition): void;
   stops(): void;
   /** Asks for a stream, which may be refused. */
@@ -55,13 +55,13 @@ async function serveEvidence(
       to.add(listener);
       return () => to.delete(listener);
     };
-  const evidence = evidenceRouter({
+  const evidence = createEnsembleApiRouter({
     transitions: () => [LOST],
     onTransition: subscribe(onTransition),
     stopSignal: stopping.signal,
     ensemble: () => ensemble,
   });
-  const serving = await serve(t, fakeView(), { evidence });
+  const serving = await serve(t, createFakeView(), { ensembleApi: evidence });
   return {
     ...serving,
     tells(transition) {
@@ -130,7 +130,7 @@ test('each transition reaches each stream once, as one event', async (t) => {
   }
   evidence.tells(LOST);
   evidence.tells({ ...LOST, detail: 'two\nlines' });
-  await until(() => streams.every((stream) => events(stream) === 2));
+  await waitUntil(() => streams.every((stream) => events(stream) === 2));
   const [first, second] = streams[0]?.text().split('\n\n').slice(1) ?? [];
   assert.equal(first, `event: transition\ndata: ${JSON.stringify(LOST)}`);
   assert.equal(second?.split('\n').length, 2);
@@ -145,7 +145,7 @@ test('only so many streams are open at a time, and a closed one makes room', asy
   assert.equal(response.headers['retry-after'], '10');
   assert.equal((await evidence.get('/livez')).status, 200);
   streams[0]?.asking.destroy();
-  await until(() => evidence.server.connections().open <= 7);
+  await waitUntil(() => evidence.server.connections().open <= 7);
   assert.equal((await evidence.stream()).response.statusCode, 200);
 });
 
@@ -161,7 +161,7 @@ test('a reader that takes nothing is dropped, and the others go on', async (t) =
   while (evidence.server.connections().open === open && told < 1_000) {
     evidence.tells(long);
     told += 1;
-    await until(() => events(reader) === told);
+    await waitUntil(() => events(reader) === told);
   }
   assert.ok(told < 1_000, 'the slow reader was kept');
   assert.equal(reader.ended(), false);
@@ -171,7 +171,7 @@ test('streams end when the agent stops', async (t) => {
   const evidence = await serveEvidence(t);
   const streams = await Promise.all([evidence.stream(), evidence.stream()]);
   evidence.stops();
-  await until(() => streams.every((stream) => stream.ended()));
+  await waitUntil(() => streams.every((stream) => stream.ended()));
   assert.ok(streams.every(({ response }) => response.complete));
 });
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { healthText } from '../../src/http/health.ts';
+import { formatHealthText } from '../../src/http/health.ts';
 import { formatPrimaryFinding } from '../../src/model/findings.ts';
 import { CHECK_STATUSES } from '../../src/model/vocabulary.ts';
-import { check, finding } from './sample-report.ts';
+import { createCheck, createFinding } from './sample-report.ts';
 
 const MARKS = { pass: '+', warn: '+', fail: '-', unknown: '?' } as const;
 
@@ -18,12 +18,12 @@ test('whatever a reason, a finding or a client says, each keeps to its one line'
       text,
       fc.array(text, { minLength: 1, maxLength: 3 }),
       (status, passed, reason, summary, unknown) => {
-        const body = healthText(
+        const body = formatHealthText(
           {
             endpoint: 'readyz',
             passed,
-            checks: [check('client-port', status, reason), check('scan')],
-            reason: formatPrimaryFinding([{ ...finding('no-quorum', 'critical'), summary }]),
+            checks: [createCheck('client-port', status, reason), createCheck('scan')],
+            reason: formatPrimaryFinding([{ ...createFinding('no-quorum', 'critical'), summary }]),
           },
           ['scan', ...unknown],
           true,
@@ -49,9 +49,9 @@ test('whatever a reason, a finding or a client says, each keeps to its one line'
 
 test('the leading finding is the first critical one, else the first warning, never information', () => {
   const [info, warning, critical] = [
-    finding('keepalive-off', 'info'),
-    finding('stalled-link', 'warning'),
-    finding('no-quorum', 'critical'),
+    createFinding('keepalive-off', 'info'),
+    createFinding('stalled-link', 'warning'),
+    createFinding('no-quorum', 'critical'),
   ];
   assert.match(formatPrimaryFinding([info, warning, critical]) ?? '', /^no-quorum: /);
   assert.match(formatPrimaryFinding([info, warning]) ?? '', /^stalled-link: /);

@@ -2,18 +2,18 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReadinessReport } from '../../src/model/readiness.ts';
 import {
-  blankReport,
-  check,
-  fakeView,
-  finding,
-  leaderReport,
-  lookingReport,
+  createBlankReport,
+  createCheck,
+  createFakeView,
+  createFinding,
+  createLeaderReport,
+  createLookingReport,
   WATCHED,
 } from './sample-report.ts';
-import { serve } from './serving.ts';
+import { serve } from './test-server.ts';
 
 test('a ready member answers ok, and verbosely with a line for each check', async (t) => {
-  const { get } = await serve(t, fakeView());
+  const { get } = await serve(t, createFakeView());
   const plain = await get('/readyz');
   assert.equal(plain.status, 200);
   assert.equal(plain.body, 'ok');
@@ -27,7 +27,7 @@ test('a ready member answers ok, and verbosely with a line for each check', asyn
 });
 
 test('a member without a quorum answers 503, cause and remedy in the first line', async (t) => {
-  const { get } = await serve(t, fakeView(lookingReport()));
+  const { get } = await serve(t, createFakeView(createLookingReport()));
   const { status, body } = await get('/readyz');
   assert.equal(status, 503);
   const lines = body.split('\n');
@@ -39,15 +39,18 @@ test('a member without a quorum answers 503, cause and remedy in the first line'
 });
 
 test('without a critical finding the first warning explains the failure', async (t) => {
-  const findings = [finding('keepalive-off', 'info'), finding('stalled-link', 'warning')];
-  const { get } = await serve(t, fakeView(lookingReport({ findings })));
+  const findings = [
+    createFinding('keepalive-off', 'info'),
+    createFinding('stalled-link', 'warning'),
+  ];
+  const { get } = await serve(t, createFakeView(createLookingReport({ findings })));
   assert.match((await get('/readyz')).body, /^stalled-link: .* Remedy: Undo the stalled-link\.$/m);
 });
 
 test('a member that passes every check and has not settled yet says so', async (t) => {
   const { get } = await serve(
     t,
-    fakeView(leaderReport({ ready: false, readiness: settling(Date.now() + 2_900) })),
+    createFakeView(createLeaderReport({ ready: false, readiness: settling(Date.now() + 2_900) })),
   );
   const { status, body } = await get('/readyz');
   assert.equal(status, 503);
@@ -55,8 +58,8 @@ test('a member that passes every check and has not settled yet says so', async (
 });
 
 test('a member ready without a quorum says so', async (t) => {
-  const report = lookingReport({ ready: true, bootstrap: true, verdict: 'degraded' });
-  const { get } = await serve(t, fakeView(report));
+  const report = createLookingReport({ ready: true, bootstrap: true, verdict: 'degraded' });
+  const { get } = await serve(t, createFakeView(report));
   assert.equal((await get('/readyz')).body, 'ok');
   const { status, body } = await get('/readyz?verbose');
   assert.equal(status, 200);
@@ -66,17 +69,17 @@ test('a member ready without a quorum says so', async (t) => {
 
 test('a warning check is ok, an unknown one is neither ok nor failed', async (t) => {
   const checks = [
-    check('peers', 'warn', 'one is missing'),
-    check('majority', 'unknown', 'not ours'),
+    createCheck('peers', 'warn', 'one is missing'),
+    createCheck('majority', 'unknown', 'not ours'),
   ];
-  const { get } = await serve(t, fakeView(leaderReport({ checks })));
+  const { get } = await serve(t, createFakeView(createLeaderReport({ checks })));
   const { body } = await get('/readyz?verbose');
   assert.match(body, /^\[\+\]peers ok, with a warning: one is missing$/m);
   assert.match(body, /^\[\?\]majority unknown: not ours$/m);
 });
 
 test('before the first look every check is unknown and the member not ready', async (t) => {
-  const { get } = await serve(t, fakeView(blankReport()));
+  const { get } = await serve(t, createFakeView(createBlankReport()));
   const { status, body } = await get('/readyz');
   assert.equal(status, 503);
   for (const name of WATCHED.checks) {
@@ -86,7 +89,7 @@ test('before the first look every check is unknown and the member not ready', as
 });
 
 test('readiness is refused while stopping, liveness is not', async (t) => {
-  const view = fakeView();
+  const view = createFakeView();
   const { get } = await serve(t, view);
   view.isStopping = true;
   const { status, body } = await get('/readyz');
@@ -96,10 +99,10 @@ test('readiness is refused while stopping, liveness is not', async (t) => {
 });
 
 test('liveness looks at the scan loop and never at the quorum', async (t) => {
-  const view = fakeView(lookingReport());
+  const view = createFakeView(createLookingReport());
   const { get } = await serve(t, view);
   assert.equal((await get('/livez')).status, 200);
-  view.current = leaderReport();
+  view.current = createLeaderReport();
   view.isAlive = false;
   const { status, body } = await get('/livez');
   assert.equal(status, 503);
@@ -110,7 +113,7 @@ test('liveness looks at the scan loop and never at the quorum', async (t) => {
 });
 
 test('health follows the verdict', async (t) => {
-  const view = fakeView();
+  const view = createFakeView();
   const { get } = await serve(t, view);
   for (const [verdict, status] of [
     ['healthy', 200],
@@ -118,12 +121,12 @@ test('health follows the verdict', async (t) => {
     ['broken', 503],
     ['unknown', 503],
   ] as const) {
-    view.current = leaderReport({ verdict });
+    view.current = createLeaderReport({ verdict });
     assert.equal((await get('/healthz')).status, status, verdict);
   }
-  view.current = leaderReport({
+  view.current = createLeaderReport({
     verdict: 'degraded',
-    findings: [finding('stalled-link', 'warning')],
+    findings: [createFinding('stalled-link', 'warning')],
   });
   assert.match(
     (await get('/healthz?verbose')).body,
@@ -133,12 +136,12 @@ test('health follows the verdict', async (t) => {
 
 test('a single check passes or warns with 200, else 503, and an unknown name is 404', async (t) => {
   const checks = [
-    check('client-port'),
-    check('peers', 'warn', 'one is missing'),
-    check('quorum-link', 'fail', 'no link'),
-    check('majority', 'unknown', 'not ours'),
+    createCheck('client-port'),
+    createCheck('peers', 'warn', 'one is missing'),
+    createCheck('quorum-link', 'fail', 'no link'),
+    createCheck('majority', 'unknown', 'not ours'),
   ];
-  const { get } = await serve(t, fakeView(leaderReport({ checks })));
+  const { get } = await serve(t, createFakeView(createLeaderReport({ checks })));
   assert.deepEqual(await statusAndBody('client-port'), [200, 'ok']);
   assert.deepEqual(await statusAndBody('peers'), [200, 'ok']);
   assert.deepEqual(await statusAndBody('quorum-link'), [
@@ -161,7 +164,7 @@ test('a single check passes or warns with 200, else 503, and an unknown name is 
 });
 
 test('an excluded check leaves the list and never makes a member ready', async (t) => {
-  const { get } = await serve(t, fakeView(lookingReport()));
+  const { get } = await serve(t, createFakeView(createLookingReport()));
   const { status, body } = await get('/readyz?exclude=quorum-link&exclude=peers');
   assert.equal(status, 503);
   assert.match(body, /^\[\+\]quorum-link excluded: ok$/m);
@@ -171,7 +174,7 @@ test('an excluded check leaves the list and never makes a member ready', async (
 });
 
 test('an excluded check leaves a ready member ready', async (t) => {
-  const { get } = await serve(t, fakeView());
+  const { get } = await serve(t, createFakeView());
   const { status, body } = await get('/readyz/?verbose&exclude=peers');
   assert.equal(status, 200);
   assert.match(body, /^\[\+\]peers excluded: ok$/m);
@@ -179,7 +182,7 @@ test('an excluded check leaves a ready member ready', async (t) => {
 });
 
 test('excluded names that are no checks draw a warning that cannot break the line', async (t) => {
-  const { get } = await serve(t, fakeView());
+  const { get } = await serve(t, createFakeView());
   const { status, body } = await get('/readyz?verbose&exclude=foo&exclude=a%0A[-]b&exclude[x]=y');
   assert.equal(status, 200);
   assert.ok(
@@ -193,7 +196,7 @@ test('excluded names that are no checks draw a warning that cannot break the lin
 });
 
 test('JSON says the same to programs that ask for it', async (t) => {
-  const { get } = await serve(t, fakeView(lookingReport()));
+  const { get } = await serve(t, createFakeView(createLookingReport()));
   const { status, headers, body } = await get('/readyz?exclude=peers&exclude=foo', {
     accept: 'application/json',
   });
@@ -205,25 +208,31 @@ test('JSON says the same to programs that ask for it', async (t) => {
   assert.equal(answer.warnings.length, 2);
   assert.deepEqual(
     answer.checks.find(({ name }: { name: string }) => name === 'peers'),
-    { ...check('peers'), excluded: true },
+    { ...createCheck('peers'), excluded: true },
   );
   assert.deepEqual(
     answer.checks.find(({ name }: { name: string }) => name === 'quorum-link'),
-    { ...check('quorum-link', 'fail', 'no link to a leader on port 2888'), excluded: false },
+    { ...createCheck('quorum-link', 'fail', 'no link to a leader on port 2888'), excluded: false },
   );
 });
 
 test('text is the answer to every other Accept', async (t) => {
-  const { get } = await serve(t, fakeView());
+  const { get } = await serve(t, createFakeView());
   for (const accept of ['*/*', 'text/plain, */*;q=0.8', 'image/png', 'text/html']) {
     assert.equal((await get('/readyz', { accept })).body, 'ok', accept);
   }
 });
 
 test('what a finding or a reason carries cannot add a line', async (t) => {
-  const hostile = { ...finding('no-quorum', 'critical'), summary: 'a\r\nreadyz check passed\n' };
-  const checks = [check('peers', 'fail', 'x\n[+]fake ok')];
-  const { get } = await serve(t, fakeView(lookingReport({ findings: [hostile], checks })));
+  const hostile = {
+    ...createFinding('no-quorum', 'critical'),
+    summary: 'a\r\nreadyz check passed\n',
+  };
+  const checks = [createCheck('peers', 'fail', 'x\n[+]fake ok')];
+  const { get } = await serve(
+    t,
+    createFakeView(createLookingReport({ findings: [hostile], checks })),
+  );
   const lines = (await get('/readyz')).body.split('\n');
   assert.ok(!lines.includes('readyz check passed'));
   assert.ok(!lines.includes('[+]fake ok'));
@@ -232,7 +241,7 @@ test('what a finding or a reason carries cannot add a line', async (t) => {
 test('a member whose server does not serve yet says for how long, not that it settles', async (t) => {
   const since = new Date(Date.now() - 60_000).toISOString();
   const readiness = { state: 'awaiting-server', by: null, since, until: null, reason: '' } as const;
-  const { get } = await serve(t, fakeView(leaderReport({ ready: false, readiness })));
+  const { get } = await serve(t, createFakeView(createLeaderReport({ ready: false, readiness })));
   const { status, body } = await get('/readyz');
   assert.equal(status, 503);
   assert.match(body, /^the server says that it does not serve yet, for 60 s$/m);

@@ -6,18 +6,18 @@ import { SCAN_ERRORS } from '../../src/model/agent-view.ts';
 import { FINDING_CODES, FINDING_SEVERITIES } from '../../src/model/findings.ts';
 import { TCP_STATES } from '../../src/model/socket.ts';
 import { skipWithout, toolPath } from '../support/tools.ts';
-import { parseExposition, seriesKey } from './metrics/parse.ts';
-import { type RawClient, rawClient, requestText } from './raw-client.ts';
+import { formatSeriesKey, parseExposition } from './metrics/parse.ts';
+import { connectRawClient, formatRequest, type RawClient } from './raw-client.ts';
 import {
-  blankReport,
-  fakeView,
-  leaderReport,
-  lookingReport,
+  createBlankReport,
+  createFakeView,
+  createLeaderReport,
+  createLookingReport,
   PEERS,
   TOTALS,
   WATCHED,
 } from './sample-report.ts';
-import { serve, until } from './serving.ts';
+import { serve, waitUntil } from './test-server.ts';
 
 const GOLDEN = new URL('../fixtures/http/metrics.txt', import.meta.url);
 
@@ -25,7 +25,7 @@ const GOLDEN = new URL('../fixtures/http/metrics.txt', import.meta.url);
 function promisedSeries(): string[] {
   const names: string[] = [];
   const add = (name: string, labels: Record<string, string> = {}) => {
-    names.push(seriesKey({ name: `quorum_probe_${name}`, labels }));
+    names.push(formatSeriesKey({ name: `quorum_probe_${name}`, labels }));
   };
   for (const name of ['ready', 'in_quorum', 'bootstrap', 'voters', 'majority', 'quorum_margin']) {
     add(name);
@@ -89,8 +89,8 @@ function promisedSeries(): string[] {
 }
 
 test('the first scrape, before any look, has every promised series once', async (t) => {
-  const { get } = await serve(t, fakeView(blankReport()));
-  const keys = parseExposition((await get('/metrics')).body).map(seriesKey);
+  const { get } = await serve(t, createFakeView(createBlankReport()));
+  const keys = parseExposition((await get('/metrics')).body).map(formatSeriesKey);
   assert.equal(new Set(keys).size, keys.length);
   for (const key of promisedSeries()) {
     assert.ok(keys.includes(key), key);
@@ -98,7 +98,7 @@ test('the first scrape, before any look, has every promised series once', async 
 });
 
 test('nothing is known before the first look, and nothing unknown is shown as 0', async (t) => {
-  const { get } = await serve(t, fakeView(blankReport()));
+  const { get } = await serve(t, createFakeView(createBlankReport()));
   const values = valuesOf((await get('/metrics')).body);
   for (const key of [
     'quorum_probe_in_quorum',
@@ -117,11 +117,11 @@ test('nothing is known before the first look, and nothing unknown is shown as 0'
 
 test('a ZooKeeper of three takes no more than 310 series, the same in every state, and 10 more for each further member', async (t) => {
   const seriesWith = async (peers: readonly string[]): Promise<number> => {
-    const view = fakeView();
+    const view = createFakeView();
     const { get } = await serve(t, view, { watched: { ...WATCHED, peers } });
-    const leader = parseExposition((await get('/metrics')).body).map(seriesKey);
-    view.current = lookingReport();
-    assert.deepEqual(parseExposition((await get('/metrics')).body).map(seriesKey), leader);
+    const leader = parseExposition((await get('/metrics')).body).map(formatSeriesKey);
+    view.current = createLookingReport();
+    assert.deepEqual(parseExposition((await get('/metrics')).body).map(formatSeriesKey), leader);
     return leader.length;
   };
   const three = await seriesWith(PEERS.slice(0, 2));
@@ -130,7 +130,7 @@ test('a ZooKeeper of three takes no more than 310 series, the same in every stat
 });
 
 test("a leader's exposition is the golden one, process metrics aside", async (t) => {
-  const { get } = await serve(t, fakeView());
+  const { get } = await serve(t, createFakeView());
   const { status, headers, body } = await get('/metrics');
   assert.equal(status, 200);
   assert.equal(headers['content-type'], 'text/plain; version=0.0.4; charset=utf-8');
@@ -142,7 +142,7 @@ test("a leader's exposition is the golden one, process metrics aside", async (t)
 });
 
 test('the format stays the same whatever a scraper asks for', async (t) => {
-  const { get } = await serve(t, fakeView());
+  const { get } = await serve(t, createFakeView());
   const accept = 'application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5';
   const first = await get('/metrics', { accept });
   const second = await get('/metrics');
@@ -153,9 +153,9 @@ test('the format stays the same whatever a scraper asks for', async (t) => {
 test('promtool check metrics has nothing to say', {
   skip: skipWithout('promtool'),
 }, async (t) => {
-  const view = fakeView();
+  const view = createFakeView();
   const { get } = await serve(t, view);
-  for (const report of [leaderReport(), lookingReport(), blankReport()]) {
+  for (const report of [createLeaderReport(), createLookingReport(), createBlankReport()]) {
     view.current = report;
     const input = (await get('/metrics')).body;
     const { status, stdout, stderr } = spawnSync(toolPath('promtool'), ['check', 'metrics'], {
@@ -167,7 +167,7 @@ test('promtool check metrics has nothing to say', {
 });
 
 test('a finding and a failed check are seen in their series', async (t) => {
-  const { get } = await serve(t, fakeView(lookingReport()));
+  const { get } = await serve(t, createFakeView(createLookingReport()));
   const values = valuesOf((await get('/metrics')).body);
   assert.equal(values.get('quorum_probe_finding{code=no-quorum,severity=critical}'), '1');
   assert.equal(values.get('quorum_probe_finding{code=stalled-link,severity=warning}'), '0');
@@ -179,7 +179,7 @@ test('a finding and a failed check are seen in their series', async (t) => {
 });
 
 test('the ready metric says what /readyz says, while stopping too', async (t) => {
-  const view = fakeView();
+  const view = createFakeView();
   const { get } = await serve(t, view);
   assert.equal(valuesOf((await get('/metrics')).body).get('quorum_probe_ready'), '1');
   view.isStopping = true;
@@ -187,24 +187,28 @@ test('the ready metric says what /readyz says, while stopping too', async (t) =>
 });
 
 test('a kernel counter that cannot be read keeps its last value', async (t) => {
-  const view = fakeView();
+  const view = createFakeView();
   const { get } = await serve(t, view);
   await get('/metrics');
-  view.current = leaderReport({ counters: { ...leaderReport().counters, outRsts: null } });
+  view.current = createLeaderReport({
+    counters: { ...createLeaderReport().counters, outRsts: null },
+  });
   for (const _ of ['once', 'and again']) {
     const values = valuesOf((await get('/metrics')).body);
     assert.equal(values.get('quorum_probe_tcp_out_rsts_total'), '4');
     assert.equal(values.get('quorum_probe_tcp_estab_resets_total'), '2');
   }
-  view.current = leaderReport({ counters: { ...leaderReport().counters, outRsts: 11 } });
+  view.current = createLeaderReport({
+    counters: { ...createLeaderReport().counters, outRsts: 11 },
+  });
   const values = valuesOf((await get('/metrics')).body);
   assert.equal(values.get('quorum_probe_tcp_out_rsts_total'), '11');
 });
 
 test('a metric that cannot be collected is counted and leaves the others alone', async (t) => {
-  const view = fakeView();
+  const view = createFakeView();
   const { get } = await serve(t, view);
-  const before = parseExposition((await get('/metrics')).body).map(seriesKey);
+  const before = parseExposition((await get('/metrics')).body).map(formatSeriesKey);
   view.totals = () => ({
     ...TOTALS,
     get linksOpened(): never {
@@ -212,7 +216,7 @@ test('a metric that cannot be collected is counted and leaves the others alone',
     },
   });
   view.current = {
-    ...leaderReport(),
+    ...createLeaderReport(),
     get mesh(): never {
       throw new Error('lost');
     },
@@ -220,7 +224,7 @@ test('a metric that cannot be collected is counted and leaves the others alone',
   const { status, body } = await get('/metrics');
   assert.equal(status, 200);
   assert.deepEqual(view.errors, ['collect-failed', 'collect-failed']);
-  assert.deepEqual(parseExposition(body).map(seriesKey), before);
+  assert.deepEqual(parseExposition(body).map(formatSeriesKey), before);
   const values = valuesOf(body);
   assert.equal(values.get('quorum_probe_mesh_info{inbound=passthrough,kind=istio-sidecar}'), 'NaN');
   assert.equal(values.get('quorum_probe_link_opened_total{port=2888,port_role=quorum}'), '9');
@@ -229,10 +233,12 @@ test('a metric that cannot be collected is counted and leaves the others alone',
 
 test('hostile names stay inside their labels', async (t) => {
   const peer = 'a"} 1\nquorum_probe_ready 1\n#\\';
-  const report = lookingReport({
+  const report = createLookingReport({
     peers: [{ name: peer, addresses: [], status: 'missing', reach: 'unknown', vitals: null }],
   });
-  const { get } = await serve(t, fakeView(report), { watched: { ...WATCHED, peers: [peer] } });
+  const { get } = await serve(t, createFakeView(report), {
+    watched: { ...WATCHED, peers: [peer] },
+  });
   const series = parseExposition((await get('/metrics')).body);
   assert.deepEqual(
     series.filter(({ name }) => name === 'quorum_probe_peer_linked'),
@@ -247,7 +253,7 @@ test('no finding of the catalogue is named twice', () => {
 });
 
 function valuesOf(text: string): ReadonlyMap<string, string> {
-  return new Map(parseExposition(text).map((series) => [seriesKey(series), series.value]));
+  return new Map(parseExposition(text).map((series) => [formatSeriesKey(series), series.value]));
 }
 
 function withoutProcessValues(text: string): string {
@@ -256,7 +262,7 @@ function withoutProcessValues(text: string): string {
 
 test('a scrape that is being rendered serves all who ask meanwhile', async (t) => {
   let read = 0;
-  const view = fakeView();
+  const view = createFakeView();
   const counted = {
     ...view,
     totals: () => {
@@ -266,9 +272,11 @@ test('a scrape that is being rendered serves all who ask meanwhile', async (t) =
   };
   const { server } = await serve(t, counted);
   const scrapers: RawClient[] = [];
-  for (let count = 0; count < 40; count += 1) scrapers.push(await rawClient(t, server.port));
-  await until(() => server.connections().accepted === scrapers.length);
-  for (const scraper of scrapers) scraper.send(requestText('/metrics'));
-  await until(() => scrapers.every((scraper) => scraper.text().includes('process_cpu_seconds')));
+  for (let count = 0; count < 40; count += 1) scrapers.push(await connectRawClient(t, server.port));
+  await waitUntil(() => server.connections().accepted === scrapers.length);
+  for (const scraper of scrapers) scraper.send(formatRequest('/metrics'));
+  await waitUntil(() =>
+    scrapers.every((scraper) => scraper.text().includes('process_cpu_seconds')),
+  );
   assert.ok(read < scrapers.length / 2, `${scrapers.length} scrapes were rendered ${read} times`);
 });

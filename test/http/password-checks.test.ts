@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { createPasswordChecks } from '../../src/http/auth/passwords.ts';
+import { createPasswordChecker } from '../../src/http/auth/passwords.ts';
 
 const USERS = new Map([['alice', 'hash of alice']]);
 
@@ -12,7 +12,7 @@ function checks() {
   const errors: unknown[] = [];
   let fails = false;
   let nowMs = 0;
-  const { check } = createPasswordChecks({
+  const { check } = createPasswordChecker({
     verify: (password, hash) =>
       fails
         ? Promise.reject(new Error('no thread'))

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
-import { until } from './serving.ts';
+import { waitUntil } from './test-server.ts';
 
 /** A connection on which bytes are written as a test wants them, and all that comes is kept. */
 export interface RawClient {
@@ -17,7 +17,7 @@ export interface RawClient {
 }
 
 /** Connects to a port of the loopback; from one of its addresses; destroyed at the test's end. */
-export async function rawClient(
+export async function connectRawClient(
   t: TestContext,
   port: number,
   from = '127.0.0.1',
@@ -43,13 +43,13 @@ export async function rawClient(
     answers: () => text.split('HTTP/1.1 ').length - 1,
     isClosed: () => isClosed,
     async closed() {
-      await until(() => isClosed);
+      await waitUntil(() => isClosed);
       return text;
     },
   };
 }
 
 /** A request as a browser's or scraper's first bytes. */
-export function requestText(path: string, method = 'GET', headers = ''): string {
+export function formatRequest(path: string, method = 'GET', headers = ''): string {
   return `${method} ${path} HTTP/1.1\r\nHost: x\r\n${headers}\r\n`;
 }

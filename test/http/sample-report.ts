@@ -1,14 +1,14 @@
-import type { Watched } from '../../src/http/health.ts';
+import type { MonitoredTargets } from '../../src/http/health.ts';
 import { type AgentTotals, type AgentView, SCAN_ERRORS } from '../../src/model/agent-view.ts';
 import { createZeroCounts } from '../../src/model/collections.ts';
 import type { FindingCode } from '../../src/model/findings.ts';
 import type { Check, Finding, PortReport, Report } from '../../src/model/report.ts';
-import { withReadiness } from './readiness-of.ts';
+import { withReadiness } from './derived-fields.ts';
 
 export const PEERS = ['zk-0.zk', 'zk-1.zk', 'zk-3.zk', 'zk-4.zk'];
 
 /** What a five-member ZooKeeper watches from zk-2. */
-export const WATCHED: Watched = {
+export const WATCHED: MonitoredTargets = {
   ports: [
     { port: 2181, role: 'client' },
     { port: 2281, role: 'client' },
@@ -31,7 +31,7 @@ export const WATCHED: Watched = {
 export const BUILD = { version: '1.2.3', node: 'v20.20.2' };
 
 /** The leader of five in full health. */
-export function leaderReport(changes: Partial<Report> = {}): Report {
+export function createLeaderReport(changes: Partial<Report> = {}): Report {
   return withReadiness({
     schemaVersion: 1,
     at: '2026-11-22T10:00:01.000Z',
@@ -45,7 +45,7 @@ export function leaderReport(changes: Partial<Report> = {}): Report {
     verdict: 'healthy',
     stopping: null,
     quorum: { size: 5, majority: 3, votes: 5, margin: 2 },
-    checks: WATCHED.checks.map((name) => check(name)),
+    checks: WATCHED.checks.map((name) => createCheck(name)),
     findings: [],
     ports: [
       port(2181, 'client', { inbound: 3, states: { listen: 1, established: 3, time_wait: 12 } }),
@@ -123,8 +123,8 @@ export function leaderReport(changes: Partial<Report> = {}): Report {
 }
 
 /** A member that has lost its leader. */
-export function lookingReport(changes: Partial<Report> = {}): Report {
-  return leaderReport({
+export function createLookingReport(changes: Partial<Report> = {}): Report {
+  return createLeaderReport({
     role: 'looking',
     inQuorum: false,
     ready: false,
@@ -132,10 +132,10 @@ export function lookingReport(changes: Partial<Report> = {}): Report {
     quorum: { size: 5, majority: 3, votes: null, margin: null },
     checks: WATCHED.checks.map((name) =>
       name === 'quorum-link'
-        ? check(name, 'fail', 'no link to a leader on port 2888')
-        : check(name),
+        ? createCheck(name, 'fail', 'no link to a leader on port 2888')
+        : createCheck(name),
     ),
-    findings: [finding('peer-connecting', 'warning'), finding('no-quorum', 'critical')],
+    findings: [createFinding('peer-connecting', 'warning'), createFinding('no-quorum', 'critical')],
     peers: PEERS.map((name) => ({
       name,
       addresses: [],
@@ -148,8 +148,8 @@ export function lookingReport(changes: Partial<Report> = {}): Report {
 }
 
 /** Before the first look: nothing known. */
-export function blankReport(): Report {
-  const { readiness: _, ...blank } = leaderReport();
+export function createBlankReport(): Report {
+  const { readiness: _, ...blank } = createLeaderReport();
   return withReadiness({
     ...blank,
     role: 'unknown',
@@ -179,7 +179,7 @@ export function blankReport(): Report {
   });
 }
 
-export function check(
+export function createCheck(
   name: string,
   status: Check['status'] = 'pass',
   reason = 'as it should',
@@ -187,7 +187,7 @@ export function check(
   return { name, status, reason };
 }
 
-export function finding(code: FindingCode, severity: Finding['severity']): Finding {
+export function createFinding(code: FindingCode, severity: Finding['severity']): Finding {
   return {
     code,
     severity,
@@ -236,7 +236,7 @@ export interface FakeView extends AgentView {
   readonly errors: string[];
 }
 
-export function fakeView(report: Report = leaderReport()): FakeView {
+export function createFakeView(report: Report = createLeaderReport()): FakeView {
   const view: FakeView = {
     current: report,
     isAlive: true,

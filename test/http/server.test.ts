@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { request } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { LIMITS, listen } from '../../src/http/server.ts';
-import { fakeView } from './sample-report.ts';
-import { serve, until } from './serving.ts';
+import { DEFAULT_CONNECTION_LIMITS, listen } from '../../src/http/server.ts';
+import { createFakeView } from './sample-report.ts';
+import { serve, waitUntil } from './test-server.ts';
 
-const PATIENT = { ...LIMITS, headersMs: 60_000, silentMs: 60_000 };
+const LONG_TIMEOUTS = { ...DEFAULT_CONNECTION_LIMITS, headersMs: 60_000, idleMs: 60_000 };
 
 async function open(t: TestContext, port: number): Promise<Socket> {
   const socket = connect(port, '127.0.0.1');
@@ -20,8 +20,8 @@ async function open(t: TestContext, port: number): Promise<Socket> {
 }
 
 test('clients that say nothing, or never end their headers, are disconnected', async (t) => {
-  const { server } = await serve(t, fakeView(), {
-    limits: { ...PATIENT, headersMs: 150 },
+  const { server } = await serve(t, createFakeView(), {
+    limits: { ...LONG_TIMEOUTS, headersMs: 150 },
   });
   const silent = await open(t, server.port);
   const slow = await open(t, server.port);
@@ -32,7 +32,7 @@ test('clients that say nothing, or never end their headers, are disconnected', a
 });
 
 test('a client that sends a body without end is answered and disconnected', async (t) => {
-  const { server } = await serve(t, fakeView());
+  const { server } = await serve(t, createFakeView());
   const socket = await open(t, server.port);
   socket.write('POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n');
   const dripping = setInterval(() => socket.write('1\r\na\r\n'), 5);
@@ -51,10 +51,10 @@ test('connections are counted as the kernel hands them over', async (t) => {
   t.after(() => server.stop(0));
   assert.deepEqual(server.connections(), { accepted: 0, open: 0 });
   await exchange(server.port);
-  await until(() => server.connections().open === 0);
+  await waitUntil(() => server.connections().open === 0);
   assert.deepEqual(server.connections(), { accepted: 1, open: 0 });
   await open(t, server.port);
-  await until(() => server.connections().open === 1);
+  await waitUntil(() => server.connections().open === 1);
   assert.deepEqual(server.connections(), { accepted: 2, open: 1 });
 });
 
@@ -96,7 +96,7 @@ test('an answer that does not finish within the grace is cut, and so is a silent
 });
 
 test('a port in use is one clear line that says what to do', async (t) => {
-  const { server } = await serve(t, fakeView());
+  const { server } = await serve(t, createFakeView());
   const again = listen(() => {}, {
     host: '127.0.0.1',
     port: server.port,

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { LIMITS } from '../../src/http/server.ts';
-import type { StopAnswer, StopQuestions } from '../../src/http/stop-allowed.ts';
-import { rawClient, requestText } from './raw-client.ts';
-import { fakeView, leaderReport } from './sample-report.ts';
-import { serve, until } from './serving.ts';
+import { DEFAULT_CONNECTION_LIMITS } from '../../src/http/server.ts';
+import type { StopRequestHandler, StopResponse } from '../../src/http/stop-allowed.ts';
+import { connectRawClient, formatRequest } from './raw-client.ts';
+import { createFakeView, createLeaderReport } from './sample-report.ts';
+import { serve, waitUntil } from './test-server.ts';
 
 const MOST_HELD = 8;
 const CLOSE = 'Connection: close\r\n';
-const HOLD = requestText('/stop-allowed?wait=60s', 'GET', CLOSE);
+const HOLD = formatRequest('/stop-allowed?wait=60s', 'GET', CLOSE);
 
 /** Questions that wait for the test's answer. */
 function questions() {
-  const open = new Map<(answer: StopAnswer) => void, number>();
-  const all: StopQuestions = {
+  const open = new Map<(answer: StopResponse) => void, number>();
+  const all: StopRequestHandler = {
     decide: () => ({ kind: 'held', reason: 'one is missing' }),
     hold(waitMs, answer) {
       open.set(answer, waitMs);
@@ -23,26 +23,26 @@ function questions() {
   return {
     all,
     waits: () => [...open.values()],
-    answer(kind: StopAnswer['kind'], reason: string) {
+    answer(kind: StopResponse['kind'], reason: string) {
       for (const give of open.keys()) give({ kind, reason });
     },
   };
 }
 
-async function serving(t: TestContext, limits: Partial<typeof LIMITS> = {}) {
+async function serving(t: TestContext, limits: Partial<typeof DEFAULT_CONNECTION_LIMITS> = {}) {
   const asked = questions();
-  const { server, get } = await serve(t, fakeView(leaderReport()), {
+  const { server, get } = await serve(t, createFakeView(createLeaderReport()), {
     stops: asked.all,
-    limits: { ...LIMITS, ...limits },
+    limits: { ...DEFAULT_CONNECTION_LIMITS, ...limits },
   });
   return { ...asked, server, get, port: server.port };
 }
 
 test('a stop is held until it is allowed, and other questions are answered meanwhile', async (t) => {
-  const { port, get, waits, answer } = await serving(t, { silentMs: 50 });
-  const hook = await rawClient(t, port);
+  const { port, get, waits, answer } = await serving(t, { idleMs: 50 });
+  const hook = await connectRawClient(t, port);
   hook.send(HOLD);
-  await until(() => waits().length === 1);
+  await waitUntil(() => waits().length === 1);
   assert.deepEqual(waits(), [60_000]);
   for (let count = 0; count < 20; count += 1) assert.equal((await get('/readyz')).status, 200);
   assert.equal(hook.text(), '');
@@ -53,22 +53,22 @@ test('a stop is held until it is allowed, and other questions are answered meanw
 
 test('a wait that has ended is a failure of the hook, which says why', async (t) => {
   const { port, waits, answer } = await serving(t);
-  const hook = await rawClient(t, port);
+  const hook = await connectRawClient(t, port);
   hook.send(HOLD);
-  await until(() => waits().length === 1);
+  await waitUntil(() => waits().length === 1);
   answer('timed-out', 'not spared within 60 s: one is missing');
   assert.match(await hook.closed(), /^HTTP\/1\.1 503 [\s\S]*timed-out: not spared/);
 });
 
 test('a client that goes away ends its question, by a reset and by its end', async (t) => {
   const { port, waits } = await serving(t);
-  const [reset, ended] = [await rawClient(t, port), await rawClient(t, port)];
+  const [reset, ended] = [await connectRawClient(t, port), await connectRawClient(t, port)];
   for (const client of [reset, ended]) client.send(HOLD);
-  await until(() => waits().length === 2);
+  await waitUntil(() => waits().length === 2);
   reset.socket.resetAndDestroy();
-  await until(() => waits().length === 1);
+  await waitUntil(() => waits().length === 1);
   ended.socket.end();
-  await until(() => waits().length === 0);
+  await waitUntil(() => waits().length === 0);
 });
 
 test('without a wait, and to HEAD, the decision of the moment is given and nobody is held', async (t) => {
@@ -102,11 +102,11 @@ for (const wait of [
 
 test('of too many the oldest is answered at once, so that who comes is held', async (t) => {
   const { port, waits } = await serving(t);
-  const first = await rawClient(t, port);
+  const first = await connectRawClient(t, port);
   first.send(HOLD);
-  await until(() => waits().length === 1);
+  await waitUntil(() => waits().length === 1);
   for (let count = 1; count <= MOST_HELD; count += 1) {
-    const client = await rawClient(t, port);
+    const client = await connectRawClient(t, port);
     client.send(HOLD);
   }
   assert.match(await first.closed(), /^HTTP\/1\.1 503 [\s\S]*too many requests are waiting/);
@@ -115,26 +115,26 @@ test('of too many the oldest is answered at once, so that who comes is held', as
 
 test('a crowd from one address loses its own places and not those of another', async (t) => {
   const { port, waits } = await serving(t);
-  const other = await rawClient(t, port, '127.0.0.2');
+  const other = await connectRawClient(t, port, '127.0.0.2');
   other.send(HOLD);
-  await until(() => waits().length === 1);
+  await waitUntil(() => waits().length === 1);
   for (let count = 0; count < 3 * MOST_HELD; count += 1) {
-    const client = await rawClient(t, port);
+    const client = await connectRawClient(t, port);
     client.send(HOLD);
   }
-  const last = await rawClient(t, port);
-  last.send(requestText('/livez'));
+  const last = await connectRawClient(t, port);
+  last.send(formatRequest('/livez'));
   await last.closed();
   assert.equal(other.isClosed(), false);
 });
 
 test('a crowd of connections puts out nobody who is held', async (t) => {
   const { port, waits, answer } = await serving(t);
-  const hook = await rawClient(t, port);
+  const hook = await connectRawClient(t, port);
   hook.send(HOLD);
-  await until(() => waits().length === 1);
+  await waitUntil(() => waits().length === 1);
   for (let count = 0; count < 300; count += 1) {
-    const client = await rawClient(t, port);
+    const client = await connectRawClient(t, port);
     client.send(count % 2 === 0 ? 'GET /stop-allowed?wait=60s HTTP/1.1\r\nX: ' : '');
   }
   assert.equal(hook.isClosed(), false);

@@ -4,20 +4,30 @@ import { request } from 'node:https';
 import { connect as connectPlain } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { connect, type TLSSocket } from 'node:tls';
-import { type HttpServer, keepOpen, LIMITS, type Limits, listen } from '../../src/http/server.ts';
-import { type TlsMaterial, type TlsServerMaker, tlsServerMaker } from '../../src/http/tls.ts';
+import {
+  type ConnectionLimits,
+  DEFAULT_CONNECTION_LIMITS,
+  type HttpServer,
+  keepOpen,
+  listen,
+} from '../../src/http/server.ts';
+import {
+  createTlsServerFactory,
+  type TlsMaterial,
+  type TlsServerFactory,
+} from '../../src/http/tls.ts';
 import type { ClientAuthType } from '../../src/model/web-config.ts';
 import { type Authority, authority, type KeyPair } from '../support/certificates.ts';
 import { skipWithout } from '../support/tools.ts';
-import { rawClient, requestText } from './raw-client.ts';
-import { until } from './serving.ts';
+import { connectRawClient, formatRequest } from './raw-client.ts';
+import { waitUntil } from './test-server.ts';
 
 const skip = skipWithout('openssl');
 const large = Buffer.alloc(3_000_000, 'a');
 
 interface Secured {
   readonly server: HttpServer;
-  readonly maker: TlsServerMaker;
+  readonly maker: TlsServerFactory;
   readonly by: Authority;
   readonly material: TlsMaterial;
   /** Answers the status, or how the connection failed. */
@@ -26,7 +36,10 @@ interface Secured {
 
 async function secured(
   t: TestContext,
-  changes: { readonly clientAuth?: ClientAuthType; readonly limits?: Partial<Limits> } = {},
+  changes: {
+    readonly clientAuth?: ClientAuthType;
+    readonly limits?: Partial<ConnectionLimits>;
+  } = {},
 ): Promise<Secured> {
   const by = authority(t);
   const { cert, key } = by.issue('server', 'IP:127.0.0.1', 'DNS:localhost');
@@ -39,7 +52,7 @@ async function secured(
     key: by.textOf(key),
     ca: by.textOf(by.ca),
   };
-  const maker = tlsServerMaker(material);
+  const maker = createTlsServerFactory(material);
   const server = await listen(
     (asked, response) => {
       if (asked.url === '/open') {
@@ -48,8 +61,8 @@ async function secured(
       } else response.end(asked.url === '/large' ? large : 'ok');
     },
     {
-      ...{ host: '127.0.0.1', port: 0, onError: assert.fail, by: maker },
-      limits: { ...LIMITS, ...changes.limits },
+      ...{ host: '127.0.0.1', port: 0, onError: assert.fail, factory: maker },
+      limits: { ...DEFAULT_CONNECTION_LIMITS, ...changes.limits },
     },
   );
   t.after(() => server.stop(0));
@@ -82,8 +95,8 @@ test('requests are answered over TLS, large answers whole', { skip }, async (t) 
 
 test('plain HTTP on a port that speaks TLS is told so', { skip }, async (t) => {
   const { server } = await secured(t);
-  const client = await rawClient(t, server.port);
-  client.send(requestText('/'));
+  const client = await connectRawClient(t, server.port);
+  client.send(formatRequest('/'));
   assert.match(await client.closed(), /^HTTP\/1\.1 400 [\s\S]*this port speaks TLS; use https\n$/);
 });
 
@@ -121,8 +134,8 @@ test('other certificates are shown to those who come after the change', { skip }
 
 test('a handshake that is not finished ends in the time of headers', { skip }, async (t) => {
   const { server, get } = await secured(t, { limits: { headersMs: 100 } });
-  const silent = await rawClient(t, server.port);
-  const half = await rawClient(t, server.port);
+  const silent = await connectRawClient(t, server.port);
+  const half = await connectRawClient(t, server.port);
   // The first bytes of a record that promises more.
   half.socket.write(Buffer.from([22, 3, 1, 2, 0, 1, 0]));
   await Promise.all([silent.closed(), half.closed()]);
@@ -139,24 +152,24 @@ test('a finished handshake without a request ends in the time of headers, too', 
 });
 
 test('handshakes that are not finished make room for who comes', { skip }, async (t) => {
-  const limits = { mostConnections: 8 };
+  const limits = { maxConnections: 8 };
   const { server, get } = await secured(t, { limits });
   for (let count = 0; count < 40; count += 1) {
-    const client = await rawClient(t, server.port);
+    const client = await connectRawClient(t, server.port);
     if (count % 2 === 0) client.socket.write(Buffer.from([22, 3, 1, 2, 0]));
   }
   for (let count = 0; count < 5; count += 1) assert.equal(await get('/'), 200);
-  await until(() => server.connections().open <= 8);
+  await waitUntil(() => server.connections().open <= 8);
 });
 
 test('an answer that is kept open over TLS outlives a crowd', { skip }, async (t) => {
-  const { server } = await secured(t, { limits: { mostConnections: 8 } });
+  const { server } = await secured(t, { limits: { maxConnections: 8 } });
   const open = await tlsClient(t, server.port);
-  open.write(requestText('/open'));
+  open.write(formatRequest('/open'));
   await once(open, 'data');
-  for (let count = 0; count < 40; count += 1) await rawClient(t, server.port);
+  for (let count = 0; count < 40; count += 1) await connectRawClient(t, server.port);
   const next = await tlsClient(t, server.port);
-  next.write(requestText('/'));
+  next.write(formatRequest('/'));
   await once(next, 'data');
   assert.equal(open.destroyed, false);
 });
@@ -174,14 +187,14 @@ test('a client that stops in the middle of everything leaves nothing behind', {
       () => plain.resetAndDestroy(),
       () => client.destroy(),
       () => client.end(),
-      () => client.end(requestText('/large')),
+      () => client.end(formatRequest('/large')),
     ];
     await once(plain, 'connect');
     if (count % 3 > 0) await once(client, 'secureConnect');
     ends[count % ends.length]?.();
     client.resume();
   }
-  await until(() => server.connections().open === 0);
+  await waitUntil(() => server.connections().open === 0);
 });
 
 async function tlsClient(t: TestContext, port: number): Promise<TLSSocket> {

@@ -7,7 +7,7 @@ import { createServer as createHttpServer, type Server } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startStandIn, ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
-import { leaderReport } from '../http/sample-report.ts';
+import { createLeaderReport } from '../http/sample-report.ts';
 import { untilStdinEnds } from '../support/programs.ts';
 import { WORST_MEMBERS, WORST_PORT } from './worst-case.ts';
 
@@ -57,7 +57,7 @@ function join(): Promise<void> {
 }
 
 function probeOf(address: string): Server {
-  const report = leaderReport({ member: { name: address, addresses: [address] } });
+  const report = createLeaderReport({ member: { name: address, addresses: [address] } });
   const body = JSON.stringify({
     ...report,
     links: WORST_MEMBERS.flatMap((peer) => report.links.map((link) => ({ ...link, peer }))),

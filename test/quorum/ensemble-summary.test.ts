@@ -16,7 +16,7 @@ import { beginLook } from '../../src/quorum/conditions.ts';
 import { reportEnsemble } from '../../src/quorum/ensemble/summary.ts';
 import type { EnsembleEvidence } from '../../src/quorum/ensemble/view.ts';
 import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
-import { leaderReport, lookingReport } from '../http/sample-report.ts';
+import { createLeaderReport, createLookingReport } from '../http/sample-report.ts';
 import {
   answered,
   buildDocument,
@@ -131,31 +131,31 @@ test('peers that do not answer are no failure where the leader holds their links
   const silent: PeerResponse = { kind: 'timeout', reason: 'no answer' };
   const answers = new Map(OTHERS.map((name) => [name, silent]));
   assert.equal(
-    lineOf(five(leaderReport(), answers)),
+    lineOf(five(createLeaderReport(), answers)),
     'healthy: 5 of 5 voters in quorum; it survives 2 failures',
   );
   assert.equal(
-    lineOf(five(lookingReport(), answers)),
+    lineOf(five(createLookingReport(), answers)),
     'unknown: No quorum is seen; zk-2 looking for a leader; zk-0, zk-1, zk-3, zk-4 not seen (its probe: timeout)',
   );
 });
 
 test('a quorum that most have left is lost, though one follower has not noticed', () => {
-  const follower = leaderReport({
+  const follower = createLeaderReport({
     role: 'learner',
     quorum: { size: 5, majority: 3, votes: null, margin: null },
   });
   const answers = OTHERS.map((name): [string, PeerResponse] => [
     name,
-    answered(lookingReport({ member: { name, addresses: [] } })),
+    answered(createLookingReport({ member: { name, addresses: [] } })),
   ]);
   assert.match(lineOf(five(follower, new Map(answers))), /^broken: No quorum: it needs 3 of 5/);
 });
 
 test('an observer that is missing does not lower the count of voters', () => {
-  const own = leaderReport({
+  const own = createLeaderReport({
     quorum: { size: 4, majority: 3, votes: 4, margin: 1 },
-    links: leaderReport().links.filter(({ peer }) => peer !== 'zk-4.zk'),
+    links: createLeaderReport().links.filter(({ peer }) => peer !== 'zk-4.zk'),
   });
   const evidence = { ...five(own, new Map()), observers: new Set(['zk-4.zk']) };
   assert.equal(
@@ -165,15 +165,19 @@ test('an observer that is missing does not lower the count of voters', () => {
 });
 
 test('two leaders at once and another list of members keep an ensemble from being whole', () => {
-  const rival = leaderReport({ member: { name: 'zk-0', addresses: [] }, links: [], peers: [] });
-  const other = leaderReport({
+  const rival = createLeaderReport({
+    member: { name: 'zk-0', addresses: [] },
+    links: [],
+    peers: [],
+  });
+  const other = createLeaderReport({
     role: 'learner',
     member: { name: 'zk-1', addresses: [] },
     peers: [{ name: 'zk-9.zk', addresses: [], status: 'unknown', reach: 'unknown', vitals: null }],
   });
   const document = buildDocument(
     five(
-      leaderReport(),
+      createLeaderReport(),
       new Map([
         ['zk-0.zk', answered(rival)],
         ['zk-1.zk', answered(other)],
@@ -187,10 +191,10 @@ test('two leaders at once and another list of members keep an ensemble from bein
 });
 
 test('a system without a majority counts members, and one of full links by its own', () => {
-  const member = leaderReport({
+  const member = createLeaderReport({
     role: 'member',
     quorum: { size: 5, majority: null, votes: null, margin: null },
-    links: leaderReport().links.map((link) => ({ ...link, role: 'internode', port: 7000 })),
+    links: createLeaderReport().links.map((link) => ({ ...link, role: 'internode', port: 7000 })),
   });
   const rows = (own: Report, profile: typeof cassandra): string => {
     const view = buildEnsembleView({ own, answers: null, profile, observers: new Set() });
@@ -202,9 +206,9 @@ test('a system without a majority counts members, and one of full links by its o
   const port = 'port' in cassandra.quorum ? cassandra.quorum.port : '';
   const gossip = { ...member, links: member.links.map((link) => ({ ...link, role: port })) };
   assert.equal(rows(gossip, cassandra), '5 of 5 members in the cluster');
-  const peers = leaderReport({
+  const peers = createLeaderReport({
     role: 'member',
-    links: leaderReport()
+    links: createLeaderReport()
       .links.slice(1)
       .map((link) => ({ ...link, role: 'peer' })),
   });

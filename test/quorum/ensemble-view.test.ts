@@ -15,7 +15,7 @@ import {
   buildIsolationFinding,
   detectEnsembleFindings,
 } from '../../src/report/findings/ensemble.ts';
-import { blankReport, leaderReport } from '../http/sample-report.ts';
+import { createBlankReport, createLeaderReport } from '../http/sample-report.ts';
 import {
   answered,
   buildEvidence,
@@ -105,7 +105,7 @@ test('without an answer, or from a probe that could not look, nothing is known o
 /** The sample leader's ensemble as its member `zk-N` reports it. */
 function reportOf(ordinal: number, changes: Partial<Report> = {}): Report {
   const all = [0, 1, 2, 3, 4];
-  return leaderReport({
+  return createLeaderReport({
     member: { name: `zk-${ordinal}`, addresses: [`10.96.9.${ordinal}`] },
     role: 'learner',
     peers: all
@@ -262,7 +262,7 @@ test('two leaders are a finding, confirmed when both claim a majority', () => {
 });
 
 test('a report before the first look gives a picture without links', () => {
-  const view = viewFrom(blankReport());
+  const view = viewFrom(createBlankReport());
   assert.deepEqual(view.leaders, []);
   assert.ok(view.links.every(({ sight }) => sight.every((one) => one === 'unknown')));
 });

@@ -9,12 +9,12 @@ import {
   recordPeerReachable,
   recordPeerResponse,
 } from '../../src/quorum/reachability.ts';
-import { leaderReport } from '../http/sample-report.ts';
+import { createLeaderReport } from '../http/sample-report.ts';
 
 const ANSWERED: PeerResponse = {
   kind: 'answered',
   rttMs: 2,
-  report: toMemberReport(leaderReport()),
+  report: toMemberReport(createLeaderReport()),
 };
 const TIMEOUT: PeerResponse = { kind: 'timeout', reason: 'no answer' };
 const fault = (

@@ -18,7 +18,7 @@ import {
 import { reportEnsemble } from '../../src/quorum/ensemble/summary.ts';
 import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
 import { buildPartitionFindings } from '../../src/report/findings/ensemble.ts';
-import { leaderReport } from '../http/sample-report.ts';
+import { createLeaderReport } from '../http/sample-report.ts';
 import { answered } from '../report/captured-ensemble.ts';
 
 const ALL = [1, 2, 3, 4, 5].map((n) => `zk-${n}`);
@@ -47,7 +47,7 @@ function viewOf(says: Saying, members: Members = {}): EnsembleView {
   const self = members.self ?? names[0] ?? '';
   const addressOf = members.addressOf ?? ((_from, to) => `10.0.0.${to.slice(3)}`);
   const report = (from: string) =>
-    leaderReport({
+    createLeaderReport({
       member: { name: from, addresses: [`10.0.0.${from.slice(3)}`] },
       role: 'learner',
       inQuorum: inQuorum(from),
@@ -262,7 +262,7 @@ test('any sayings: whoever puts them together sees the same cut pairs', () => {
 
 test('thousands of configured members of whom one does not answer cost no more than their own links: they ended the process', () => {
   const names = Array.from({ length: 5_000 }, (_, index) => `zk-${index}`);
-  const own = leaderReport({
+  const own = createLeaderReport({
     member: { name: 'zk-0', addresses: ['10.0.0.0'] },
     links: [],
     peers: names.slice(1).map((name, index) => ({

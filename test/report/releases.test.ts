@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { readMemberReport } from '../../src/collectors/peers.ts';
-import { ensembleTable } from '../../src/commands/scan/ensemble-table.ts';
+import { formatEnsembleTable } from '../../src/commands/scan/ensemble-table.ts';
 import type { EnsembleView } from '../../src/model/ensemble.ts';
 import type { PeerResponse } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
@@ -96,7 +96,7 @@ test('a peer of a newer release is read as far as it is understood, and what it 
     [...peersOf([newer, leader])].map(([name, one]) => [name, answerWith(one)]),
   );
   const document = buildDocument({ own, answers, profile: zookeeper, observers: new Set() });
-  const text = ensembleTable(document, { colour: false, width: 100 });
+  const text = formatEnsembleTable(document, { colour: false, width: 100 });
   assert.match(text, /^10\.96\.6\.11: its probe is of another release; /m);
 });
 

@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { reportSchema } from '../../src/model/report-schema.ts';
 import { MEMBERS } from '../bench/pod.ts';
-import { agentArguments } from '../demo/agent.ts';
+import { buildAgentArguments } from '../demo/agent.ts';
 import { startStandIn, ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
 import { startProgram } from '../support/programs.ts';
 import { type Answer, answerOf, type Step } from './beside.ts';
@@ -23,7 +23,7 @@ const standIn = await startStandIn({ addresses: MEMBERS.map((address) => `::ffff
 const agents = SOURCES.map((source, at) => {
   const port = 4_888 + at;
   const options = { program, addresses: MEMBERS, ports: ZOOKEEPER_PORTS, settleMs: SETTLE_MS };
-  const args = agentArguments({ ...options, listen: `127.0.0.1:${port}` });
+  const args = buildAgentArguments({ ...options, listen: `127.0.0.1:${port}` });
   startProgram([process.execPath, ...args, `--socket-source=${source}`]);
   return { source, url: `http://127.0.0.1:${port}/api/v1/report` };
 });

@@ -1,10 +1,10 @@
-import { READ_FORMATS } from '../../../src/commands/scan/listings/formats.ts';
+import { SUPPORTED_FORMATS } from '../../../src/commands/scan/listings/formats.ts';
 import { renderTable } from './markdown-table.ts';
 
 /** Lists the formats that `scan --input` accepts. */
 export function renderListingFormats(): string {
   return renderTable(
     ['Read', 'Commands', 'Does not say'],
-    Object.values(READ_FORMATS).map(({ name, commands, lacks }) => [name, commands, lacks]),
+    Object.values(SUPPORTED_FORMATS).map(({ name, commands, lacks }) => [name, commands, lacks]),
   );
 }

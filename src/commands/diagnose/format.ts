@@ -9,8 +9,8 @@ import {
   type TerminalFormat,
 } from '../../util/terminal.ts';
 import { wrap, wrapWithIndent } from '../../util/text-layout.ts';
-import { linkMatrices } from '../scan/ensemble-table.ts';
-import { findingLines } from '../scan/scan-table.ts';
+import { formatConnectionMatrices } from '../scan/ensemble-table.ts';
+import { formatFinding } from '../scan/scan-table.ts';
 import type { Cause, DiagnosedMember, EnsembleDiagnosis, Health } from './analyze/schema.ts';
 
 const HEALTH_LABELS: Readonly<Record<Health, readonly [string, Style]>> = {
@@ -55,7 +55,9 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalForm
       rest.map(({ code, summary }) => `${code}: ${summary}`),
     ),
     formatMemberTable(members, form),
-    ...(ensemble === null ? [] : linkMatrices(ensemble, form).map((block) => block.split('\n'))),
+    ...(ensemble === null
+      ? []
+      : formatConnectionMatrices(ensemble, form).map((block) => block.split('\n'))),
     ...list(
       'For information:',
       notes.map(({ code, summary, remedy }) =>
@@ -102,7 +104,7 @@ function formatCause(cause: Cause, form: TerminalFormat): string[] {
   const rows = cause.evidence.slice(0, MAX_EVIDENCE_ROWS);
   const more = cause.evidence.length - rows.length;
   return [
-    ...findingLines({ ...cause, ...texts }, form),
+    ...formatFinding({ ...cause, ...texts }, form),
     ...rows.map((row) => applyStyle(`  | ${sanitize(row)}`, form, 'dim')),
     ...(more > 0 ? [applyStyle(`  | and ${more} more`, form, 'dim')] : []),
   ];

@@ -12,12 +12,12 @@ import type { WatchedPorts } from '../../sockets/table.ts';
 import { createTableBuilder } from '../../sockets/table-builder.ts';
 import { decodeText } from '../../util/regular-file.ts';
 import { isForwarded } from './listings/contradictions.ts';
-import { coverageOf } from './listings/coverage.ts';
-import { refusal } from './listings/formats.ts';
-import { type HostListing, hostsOf } from './listings/hosts.ts';
-import { binaryIn } from './listings/lines.ts';
+import { computeCoverage } from './listings/coverage.ts';
+import { explainUnsupportedInput } from './listings/formats.ts';
+import { groupByHost, type HostListing } from './listings/hosts.ts';
+import { detectBinaryFormat } from './listings/lines.ts';
 import { parseListing } from './listings/listing.ts';
-import { reportListing } from './listings/notes.ts';
+import { buildListingReport } from './listings/notes.ts';
 
 /** The observation that a listing provides for one host. */
 export interface ObservedHost {
@@ -37,37 +37,37 @@ export function observeListing(
   bytes: Uint8Array,
 ): ObservedHost[] {
   const startMs = performance.now();
-  return hostsIn(path, bytes).map((host, at) => ({
+  return parseHosts(path, bytes).map((host, at) => ({
     name: host.name ?? `host ${at + 1}`,
     observation: observe(host, command, startMs),
   }));
 }
 
 /** Returns the listening sockets of each host. Throws if the listing contains no socket. */
-export function listenersIn(path: string, bytes: Uint8Array): readonly Socket[][] {
-  return hostsIn(path, bytes).map(({ sockets }) =>
+export function parseListeners(path: string, bytes: Uint8Array): readonly Socket[][] {
+  return parseHosts(path, bytes).map(({ sockets }) =>
     sockets.filter(({ state }) => state === 'listen'),
   );
 }
 
-function hostsIn(path: string, bytes: Uint8Array): readonly HostListing[] {
+function parseHosts(path: string, bytes: Uint8Array): readonly HostListing[] {
   const where = path === '-' ? 'standard input' : path;
-  const binary = binaryIn(bytes);
+  const binary = detectBinaryFormat(bytes);
   if (binary !== null) {
     throw new Error(`${where} is ${binary}, which cannot be read; paste the text of the listing`);
   }
   const text = decodeText(bytes);
-  const hosts = hostsOf(parseListing(text));
+  const hosts = groupByHost(parseListing(text));
   if (hosts.every(({ sockets }) => sockets.length === 0)) {
-    throw new Error(`${where} ${whyNothing(hosts, text)}`);
+    throw new Error(`${where} ${explainEmptyListing(hosts, text)}`);
   }
   return hosts;
 }
 
-function whyNothing(hosts: readonly HostListing[], text: string): string {
+function explainEmptyListing(hosts: readonly HostListing[], text: string): string {
   const unread = hosts.flatMap(({ sections }) => sections.flatMap((section) => section.unread));
   const [first] = unread;
-  if (first === undefined) return refusal(text);
+  if (first === undefined) return explainUnsupportedInput(text);
   const names = unread.some(({ reason }) => reason === 'name');
   const why = names
     ? 'they contain names instead of numbers: use -n, and anonymize an address by replacing it with another address, such as 10.0.0.1'
@@ -82,8 +82,8 @@ function observe(
 ): Observation {
   const watched = getWatchedPorts(judge.profile);
   const votersKnown = judge.ensemble.kind === 'members';
-  const reading = coverageOf(host, judge.profile, watched.capture, votersKnown);
-  const table = tableOfHost(host, watched, reading.coverage);
+  const reading = computeCoverage(host, judge.profile, watched.capture, votersKnown);
+  const table = buildHostTable(host, watched, reading.coverage);
   const at = new Date().toISOString();
   return {
     ...EMPTY_CONTEXT,
@@ -99,13 +99,13 @@ function observe(
       source: 'listing',
       durationMs: performance.now() - startMs,
       truncated: reading.gaps.has('cut'),
-      listing: reportListing(host, reading, judge.profile),
+      listing: buildListingReport(host, reading, judge.profile),
     },
   };
 }
 
 /** Builds a host's socket table with the same row filtering and limits as a live scan. */
-export function tableOfHost(
+export function buildHostTable(
   host: HostListing,
   watched: WatchedPorts,
   coverage: Coverage,

@@ -19,7 +19,7 @@ import { createCpuMeter } from '../../sockets/timing.ts';
 import { listOtherMembers } from '../serve/collectors.ts';
 
 /** Timeout for resolving the members' DNS names. */
-const NAMES_MS = 3_000;
+const DNS_TIMEOUT_MS = 3_000;
 
 type ProcSource = Extract<ScanSource, { kind: 'proc' }>;
 
@@ -67,7 +67,7 @@ export async function observeProc(
     },
   );
   if (!source.live) return observation;
-  return { ...observation, asked: await askOnce(command, judge, observation) };
+  return { ...observation, asked: await queryOnce(command, judge, observation) };
 }
 
 async function lookUpOnce({ ensemble, identity }: EvaluationSettings): Promise<DnsAnswers> {
@@ -78,39 +78,39 @@ async function lookUpOnce({ ensemble, identity }: EvaluationSettings): Promise<D
     clock: () => performance.now(),
     onFailure: () => {},
   });
-  const tooLong = new Promise<void>((resolve) => setTimeout(resolve, NAMES_MS).unref());
-  await Promise.race([names.poll(listNamesToResolve(ensemble), true, true), tooLong]);
+  const timeout = new Promise<void>((resolve) => setTimeout(resolve, DNS_TIMEOUT_MS).unref());
+  await Promise.race([names.poll(listNamesToResolve(ensemble), true, true), timeout]);
   return names.answers();
 }
 
 /** Queries the sources that `--ask` enables, once each and in parallel. */
-async function askOnce(
+async function queryOnce(
   { ask, listen, envoyAdmin, peerClientConfig, ensemble: wantsEnsemble }: ScanCommand,
   { ensemble, podName, profile }: EvaluationSettings,
   { names, podAddresses }: Pick<Observation, 'names' | 'podAddresses'>,
 ): Promise<QueryResults> {
   const port = getClientPort(profile);
-  const timed = async <Answer>(question: Promise<Answer>) => ({
-    answer: await question,
+  const addTimestamp = async <Answer>(request: Promise<Answer>) => ({
+    answer: await request,
     atMs: performance.now(),
   });
   const others = listOtherMembers(podName, { ensemble, names, podAddresses });
   const [srvr, envoy, peers] = await Promise.all([
-    ask.includes('srvr') && port !== null ? timed(askServer(port)) : null,
-    ask.includes('envoy') ? timed(askProxy(profile, envoyAdmin)) : null,
+    ask.includes('srvr') && port !== null ? addTimestamp(queryLocalServer(port)) : null,
+    ask.includes('envoy') ? addTimestamp(queryMeshProxy(profile, envoyAdmin)) : null,
     ask.includes('peers') || wantsEnsemble
-      ? timed(askProbes(others, listen.port, peerClientConfig))
+      ? addTimestamp(queryPeerProbes(others, listen.port, peerClientConfig))
       : null,
   ]);
   return { server: null, srvr, envoy, peers };
 }
 
-export async function askServer(port: number) {
+export async function queryLocalServer(port: number) {
   const { querySrvr: askSrvr } = await import('../../collectors/zookeeper/srvr.ts');
   return await askSrvr({ host: '127.0.0.1', port, ...SERVER_LIMITS });
 }
 
-export async function askProxy(profile: Profile, admin: Partial<EnvoyQuery>) {
+export async function queryMeshProxy(profile: Profile, admin: Partial<EnvoyQuery>) {
   const { queryEnvoy: askEnvoy } = await import('../../collectors/envoy/admin.ts');
   return await askEnvoy({
     watchedPorts: profile.ports.flatMap((spec) => spec.ports),
@@ -120,13 +120,13 @@ export async function askProxy(profile: Profile, admin: Partial<EnvoyQuery>) {
   });
 }
 
-async function askProbes(
+async function queryPeerProbes(
   members: readonly QueryableMember[],
   port: number,
   peerClientConfig: string | null,
 ): Promise<PeerQueryResults> {
   const { queryPeers: askPeers, PEER_LIMITS } = await import('../../collectors/peers.ts');
-  const client = peerClientConfig === null ? undefined : await clientOf(peerClientConfig);
+  const client = peerClientConfig === null ? undefined : await loadPeerClient(peerClientConfig);
   return await pollPeers(
     {
       clock: () => performance.now(),
@@ -142,7 +142,7 @@ async function askProbes(
   );
 }
 
-async function clientOf(path: string): Promise<HttpClientConfig> {
+async function loadPeerClient(path: string): Promise<HttpClientConfig> {
   const { loadClientConfig: readPeerClient } = await import('../../collectors/peer-client.ts');
   return await readPeerClient(path);
 }

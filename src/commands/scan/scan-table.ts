@@ -8,18 +8,18 @@ import { wrap, wrapWithIndent } from '../../util/text-layout.ts';
  * Formats a report for the terminal: the verdict, the findings with their remedies, and then ports,
  * connections and checks.
  */
-export function scanTable(report: Report, form: TerminalFormat): string {
+export function formatScanTable(report: Report, form: TerminalFormat): string {
   const lines = [
-    ...headline(report, form),
+    ...formatHeadline(report, form),
     // With `--profile auto`, show why the profile was chosen.
     ...(report.profileBy === null
       ? []
-      : labelled('profile', `${report.profile}: ${report.profileBy}`, form)),
-    ...listingLines(report, form),
-    ...allFindings(report, form),
+      : formatLabelled('profile', `${report.profile}: ${report.profileBy}`, form)),
+    ...formatListing(report, form),
+    ...formatFindings(report, form),
     '',
-    ...portLines(report, form),
-    ...linkLines(report, form),
+    ...formatPorts(report, form),
+    ...formatConnections(report, form),
     '',
     ...formatTable(
       ['CHECK', 'STATUS', 'REASON'],
@@ -30,7 +30,7 @@ export function scanTable(report: Report, form: TerminalFormat): string {
   return `${lines.join('\n')}\n`;
 }
 
-function headline(report: Report, form: TerminalFormat): readonly string[] {
+function formatHeadline(report: Report, form: TerminalFormat): readonly string[] {
   const [state, style]: [string, Style] = report.ready
     ? ['READY', 'green']
     : [report.readiness.state === 'unknown' ? 'UNKNOWN' : 'NOT READY', 'red'];
@@ -44,11 +44,11 @@ function headline(report: Report, form: TerminalFormat): readonly string[] {
   const delivery = inbound === 'unknown' ? '' : ` (${inbound})`;
   const mesh = kind === 'none' || kind === 'unknown' ? '' : `, mesh ${kind}${delivery}`;
   const text = `${where}: ${formatRole(report.role)}, ${quorum}, ${report.profile}${mesh}, verdict ${report.verdict}`;
-  return labelled(state, text, form, style);
+  return formatLabelled(state, text, form, style);
 }
 
 /** Wraps a text behind a bold label. */
-function labelled(
+function formatLabelled(
   label: string,
   text: string,
   form: TerminalFormat,
@@ -59,19 +59,19 @@ function labelled(
 }
 
 /** Describes what a pasted listing covers and what it omits. */
-function listingLines({ scan: { listing } }: Report, form: TerminalFormat): readonly string[] {
+function formatListing({ scan: { listing } }: Report, form: TerminalFormat): readonly string[] {
   if (listing === null) return [];
   const unread = listing.unread === 0 ? '' : `, ${listing.unread} not read`;
   const read = `${listing.rows} ${listing.rows === 1 ? 'row' : 'rows'} read${unread}: ${listing.formats.join(', ')}`;
   const notes = listing.notes.flatMap((note) => wrapWithIndent('  - ', '    ', note, form.width));
   return [
-    ...labelled('listing', read, form),
+    ...formatLabelled('listing', read, form),
     ...notes.map((line) => applyStyle(line, form, 'yellow')),
   ];
 }
 
 /** Formats the findings. Consequences of the main finding are listed briefly below it. */
-function allFindings({ findings }: Report, form: TerminalFormat): readonly string[] {
+function formatFindings({ findings }: Report, form: TerminalFormat): readonly string[] {
   const { first, following } = groupFindingsByCause(findings);
   const also = following.flatMap(({ code, summary }) =>
     wrapWithIndent('  - ', '    ', `${code}: ${summary}`, form.width),
@@ -80,7 +80,7 @@ function allFindings({ findings }: Report, form: TerminalFormat): readonly strin
     .filter((finding) => !following.includes(finding))
     .flatMap((finding) => [
       '',
-      ...findingLines(finding, form),
+      ...formatFinding(finding, form),
       ...finding.evidence.flatMap((row) =>
         wrapWithIndent('  | ', '  |   ', row, form.width).map((line) =>
           applyStyle(line, form, 'dim'),
@@ -97,28 +97,28 @@ const SEVERITY_STYLE: Readonly<Record<Finding['severity'], Style>> = {
 };
 
 /** In a terminal narrower than this, findings are printed without a separate label column. */
-const NARROW = 70;
+const NARROW_COLUMNS = 70;
 
 /** Formats the summary, cause and remedy of a finding. */
-export function findingLines(
+export function formatFinding(
   finding: Omit<Finding, 'code' | 'evidence'> & { readonly code: string },
   form: TerminalFormat,
 ): readonly string[] {
   const style = SEVERITY_STYLE[finding.severity];
-  const sure = finding.certainty === 'suspected' ? ', suspected' : '';
+  const certainty = finding.certainty === 'suspected' ? ', suspected' : '';
   const text = (label: string, body: string): readonly string[] =>
-    form.width < NARROW
+    form.width < NARROW_COLUMNS
       ? wrapWithIndent(`  ${label}: `, '    ', body, form.width)
       : wrapWithIndent(`  ${label.padEnd(8)}`, ' '.repeat(10), body, form.width);
   return [
-    applyStyle(`${finding.code} (${finding.severity}${sure})`, form, 'bold', style),
+    applyStyle(`${finding.code} (${finding.severity}${certainty})`, form, 'bold', style),
     ...wrap(finding.summary, form.width - 2).map((line) => `  ${line}`),
     ...(finding.severity === 'info' ? [] : text('cause', finding.cause)),
     ...text('do', finding.remedy),
   ];
 }
 
-function portLines(report: Report, form: TerminalFormat): readonly string[] {
+function formatPorts(report: Report, form: TerminalFormat): readonly string[] {
   return formatTable(
     ['PORT', 'ROLE', 'LISTEN', 'WAITING', 'IN', 'OUT', 'EXPECTED', 'STALLED', 'UNREAD', 'UNACKED'],
     report.ports.map(({ port, role, listener, links, unreadBytes, unackedBytes }) => [
@@ -139,28 +139,31 @@ function portLines(report: Report, form: TerminalFormat): readonly string[] {
   );
 }
 
-function linkLines(report: Report, form: TerminalFormat): readonly string[] {
+function formatConnections(report: Report, form: TerminalFormat): readonly string[] {
   if (report.links.length === 0) return [];
-  const showsVitals = report.links.some(({ vitals }) => vitals !== null);
+  const hasTcpInfo = report.links.some(({ vitals }) => vitals !== null);
   const rows = report.links.map((link) => [
     link.role,
     link.direction === 'inbound' ? 'from' : 'to',
     link.peer ?? '(hidden by the mesh)',
     link.state,
     String(link.unackedBytes),
-    seconds(link.stalledMs),
-    ...(showsVitals ? vitalCells(link.vitals) : []),
+    formatSeconds(link.stalledMs),
+    ...(hasTcpInfo ? formatTcpInfo(link.vitals) : []),
   ]);
   const head = ['LINK', '', 'PEER', 'STATE', 'UNACKED', 'STALLED'];
-  return ['', ...formatTable(showsVitals ? [...head, 'HEARD', 'RTT'] : head, rows, form)];
+  return ['', ...formatTable(hasTcpInfo ? [...head, 'HEARD', 'RTT'] : head, rows, form)];
 }
 
 /** Formats the time since data was last received, and the round-trip time. */
-function vitalCells(vitals: Report['links'][number]['vitals']): string[] {
+function formatTcpInfo(vitals: Report['links'][number]['vitals']): string[] {
   const rttMs = vitals?.rttMs ?? null;
-  return [seconds(vitals?.lastHeardMs ?? null), rttMs === null ? '-' : `${rttMs.toFixed(1)}ms`];
+  return [
+    formatSeconds(vitals?.lastHeardMs ?? null),
+    rttMs === null ? '-' : `${rttMs.toFixed(1)}ms`,
+  ];
 }
 
-function seconds(ms: number | null): string {
+function formatSeconds(ms: number | null): string {
   return ms === null ? '-' : `${(ms / 1000).toFixed(1)}s`;
 }

@@ -20,10 +20,10 @@ import { createCpuMeter } from '../../sockets/timing.ts';
 import { readInput } from '../../util/regular-file.ts';
 import type { TerminalFormat, TerminalOutput } from '../../util/terminal.ts';
 import { applyMembersFile, listObservers } from '../serve/collectors.ts';
-import { ensembleTable } from './ensemble-table.ts';
+import { formatEnsembleTable } from './ensemble-table.ts';
 import type { ObservedHost } from './observe-listing.ts';
 import { observeProc } from './scan-sources.ts';
-import { scanTable } from './scan-table.ts';
+import { formatScanTable } from './scan-table.ts';
 
 /**
  * Scans once and prints the report. The exit code is 0 if the member is ready, 1 if it is not, and
@@ -39,7 +39,7 @@ export async function scan(
   let hosts: readonly ObservedHost[];
   try {
     command = await applyMembersFile(given);
-    hosts = await observedHosts(command, read);
+    hosts = await observeHosts(command, read);
   } catch (error) {
     io.error(`quorum-probe: ${describeFileError(error)}\n`);
     return 2;
@@ -58,15 +58,15 @@ export async function scan(
     width: io.width,
   };
   if (command.ensemble) {
-    io.out(ensembleText(command, own.observation, first.report, form));
-    return ensembleCode(first.report, command);
+    io.out(formatEnsemble(command, own.observation, first.report, form));
+    return getEnsembleExitCode(first.report, command);
   }
-  io.out(reportsText(command.output, reports, form));
-  const codes = reports.map(({ report }) => readyCode(report));
+  io.out(formatReports(command.output, reports, form));
+  const codes = reports.map(({ report }) => getMemberExitCode(report));
   return codes.includes(1) ? 1 : Math.max(...codes);
 }
 
-async function observedHosts(
+async function observeHosts(
   command: ScanCommand,
   read: typeof readInput,
 ): Promise<readonly ObservedHost[]> {
@@ -79,7 +79,7 @@ async function observedHosts(
 }
 
 /** Formats the report of each host in the requested output format. */
-function reportsText(
+function formatReports(
   output: ScanCommand['output'],
   hosts: readonly HostReport[],
   form: TerminalFormat,
@@ -91,10 +91,10 @@ function reportsText(
       return `${JSON.stringify(isOne ? only?.report : { schemaVersion: 1, hosts }, null, 2)}\n`;
     case 'short':
       return hosts
-        .map(({ name, report }) => scanShort(isOne ? report.member.name : name, report))
+        .map(({ name, report }) => formatShort(isOne ? report.member.name : name, report))
         .join('');
     case 'table': {
-      const tables = hosts.map(({ report }) => scanTable(report, form));
+      const tables = hosts.map(({ report }) => formatScanTable(report, form));
       if (isOne) return tables.join('');
       const titled = tables.map((table, at) => `=== ${hosts[at]?.name} ===\n${table}`);
       return `The listing has rows of ${hosts.length} hosts; each is evaluated separately.\n\n${titled.join('\n')}`;
@@ -107,18 +107,20 @@ function reportsText(
  * findings are omitted. If no finding explains why a member is not ready, its failed and unknown
  * checks are printed instead.
  */
-function scanShort(name: string, { ready, findings, checks }: Report): string {
+function formatShort(name: string, { ready, findings, checks }: Report): string {
   const problems = findings
     .filter(({ severity }) => severity !== 'info')
     .map(({ code, severity, summary }) => `${severity}: ${code}: ${summary}`);
-  const isOpen = !ready && problems.length === 0;
-  const open = checks.filter(({ status }) => isOpen && (status === 'fail' || status === 'unknown'));
+  const isUnexplained = !ready && problems.length === 0;
+  const open = checks.filter(
+    ({ status }) => isUnexplained && (status === 'fail' || status === 'unknown'),
+  );
   const failing = open.map(({ name, status, reason }) => `${status}: ${name}: ${reason}`);
   return [...problems, ...failing].map((line) => `${name}: ${line}\n`).join('');
 }
 
 /** Formats the state of the ensemble, based on this member's scan and the peers' reports. */
-function ensembleText(
+function formatEnsemble(
   { evaluation: judge, allowDegraded, output }: ScanCommand,
   { asked, names, podAddresses }: Observation,
   own: Report,
@@ -132,14 +134,14 @@ function ensembleText(
     buildEnsembleView({ own, answers, profile, observers }),
   );
   if (output === 'json') return `${JSON.stringify(document, null, 2)}\n`;
-  const table = ensembleTable(document, form);
+  const table = formatEnsembleTable(document, form);
   return document.verdict === 'degraded' && !allowDegraded
     ? `${table}\nThe exit code is 1; with --allow-degraded it is 0 while the quorum holds.\n`
     : table;
 }
 
 /** Returns 0 if the member is ready, 1 if it is not, and 2 if that is unknown. */
-export function readyCode({ readiness, ready }: Report): number {
+export function getMemberExitCode({ readiness, ready }: Report): number {
   if (readiness.state === 'unknown') return 2;
   return ready ? 0 : 1;
 }
@@ -148,14 +150,17 @@ export function readyCode({ readiness, ready }: Report): number {
  * Returns 0 if the ensemble is healthy and this member is ready, 1 if not, and 2 if that is
  * unknown. With `--allow-degraded`, any ensemble that has a quorum gives 0.
  */
-export function ensembleCode(
+export function getEnsembleExitCode(
   report: Report,
   { allowDegraded }: Pick<ScanCommand, 'allowDegraded'>,
 ): number {
   const { verdict } = report.ensemble;
-  const holds = verdict === 'healthy' || verdict === 'degraded';
-  if (allowDegraded && holds) return 0;
-  const codes = [readyCode(report), verdict === 'healthy' ? 0 : verdict === 'unknown' ? 2 : 1];
+  const hasQuorum = verdict === 'healthy' || verdict === 'degraded';
+  if (allowDegraded && hasQuorum) return 0;
+  const codes = [
+    getMemberExitCode(report),
+    verdict === 'healthy' ? 0 : verdict === 'unknown' ? 2 : 1,
+  ];
   return codes.includes(1) ? 1 : Math.max(...codes);
 }
 
@@ -163,13 +168,14 @@ export function ensembleCode(
  * Detects the profile from the listening ports and then scans. If the ports do not identify exactly
  * one system, it prints a one-line error and returns 2.
  */
-export async function scanAuto(auto: AutoScan, io: TerminalOutput): Promise<number> {
+export async function scanWithDetectedProfile(auto: AutoScan, io: TerminalOutput): Promise<number> {
   let command: ScanCommand;
   let bytes: Uint8Array | null;
   try {
     const read = await readListeners(auto);
     const found = detectFromListeners(read.hosts, auto.ports);
-    if (found.kind !== 'known') throw new UsageError(`${auto.where}: ${unknownSystem(found)}`);
+    if (found.kind !== 'known')
+      throw new UsageError(`${auto.where}: ${explainDetectionFailure(found)}`);
     const profile = overridePorts(getBuiltInProfile(found.name), found.ports ?? new Map());
     command = auto.resolve(profile, found.by);
     bytes = read.bytes;
@@ -188,7 +194,7 @@ export async function scanAuto(auto: AutoScan, io: TerminalOutput): Promise<numb
 }
 
 /** Explains in one line why no profile was detected and which option to pass. */
-function unknownSystem(found: Exclude<ListenerDetection, { kind: 'known' }>): string {
+function explainDetectionFailure(found: Exclude<ListenerDetection, { kind: 'known' }>): string {
   switch (found.kind) {
     case 'nothing':
       return 'no listener shows a port of a known system; give the name of a profile';
@@ -212,7 +218,7 @@ interface ReadListeners {
 async function readListeners({ source, ports }: AutoScan): Promise<ReadListeners> {
   if (source.kind === 'input') {
     const bytes = await readInput(source.path);
-    const { listenersIn } = await import('./observe-listing.ts');
+    const { parseListeners: listenersIn } = await import('./observe-listing.ts');
     return { hosts: listenersIn(source.path, bytes), bytes };
   }
   assertReadable(source.root);

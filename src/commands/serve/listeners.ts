@@ -3,10 +3,10 @@ import { Router } from 'express';
 import type { Agent } from '../../agent/loop.ts';
 import type { TransitionHistory } from '../../agent/transitions.ts';
 import type { ServeCommand } from '../../config/settings.ts';
-import { evidenceRouter } from '../../http/api.ts';
+import { createEnsembleApiRouter } from '../../http/api.ts';
 import { type AppOptions, createApp, createHealthApp } from '../../http/app.ts';
-import { ensembleOf, type PageSources, pageView } from '../../http/page/view.ts';
-import { type HttpServer, listen, type ServerMaker } from '../../http/server.ts';
+import { createPageView, type PageSources, readEnsembleView } from '../../http/page/view.ts';
+import { type HttpServer, listen, type ServerFactory } from '../../http/server.ts';
 import { buildEnsembleDocument } from '../../model/ensemble.ts';
 import { listCheckNames } from '../../report/checks.ts';
 import { readPackageVersion } from '../../util/version.ts';
@@ -23,7 +23,7 @@ interface ListenersOptions {
   /** Called if a connection cannot be accepted. */
   readonly onError: (error: Error) => void;
   /** Creates the TLS server for `--listen`. It is `null` for plain HTTP. */
-  readonly by: ServerMaker | null;
+  readonly by: ServerFactory | null;
 }
 
 /** The main listener and the optional health listener, managed as one server. */
@@ -38,7 +38,7 @@ export async function openListeners(
   { app, healthApp }: Apps,
   { onError, by }: ListenersOptions,
 ): Promise<Listeners> {
-  const main = await listen(app, { ...mainPlace, onError, ...(by && { by }) });
+  const main = await listen(app, { ...mainPlace, onError, ...(by && { factory: by }) });
   if (healthPlace === null) return { ...main, healthPort: null };
   const option = '--listen-health';
   const health = await listen(healthApp, { ...healthPlace, option, onError }).catch(
@@ -74,7 +74,7 @@ export function createApps(sources: AppDependencies): Apps {
   const { getQueryResults: asked, listObservers: observers } = podContext;
   const { transitions, onTransition } = history;
   const shown = { ...sources, view: agent, transitions, asked, observers };
-  const page = pageView({ ...shown, onReport: agent.onReport });
+  const page = createPageView({ ...shown, onReport: agent.onReport });
   const watched = {
     ports: profile.ports.flatMap(({ role, ports }) => ports.map((port) => ({ port, role }))),
     checks: listCheckNames(profile),
@@ -83,15 +83,15 @@ export function createApps(sources: AppDependencies): Apps {
     },
   };
   const ensemble = () =>
-    asked().peers === null ? null : buildEnsembleDocument(agent.report(), ensembleOf(shown));
+    asked().peers === null ? null : buildEnsembleDocument(agent.report(), readEnsembleView(shown));
   return {
     app: createApp(agent, {
       ...sources,
       watched,
       build: { version: readPackageVersion(), node: process.version },
-      evidence: evidenceRouter({ transitions, onTransition, stopSignal, ensemble }),
+      ensembleApi: createEnsembleApiRouter({ transitions, onTransition, stopSignal, ensemble }),
       page: createLazyRouter(async () =>
-        (await import('../../http/page/router.ts')).pageRouter(page),
+        (await import('../../http/page/router.ts')).createPageRouter(page),
       ),
     }),
     healthApp: createHealthApp(agent, { ...sources, watched }),

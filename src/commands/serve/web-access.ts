@@ -2,7 +2,7 @@ import type { RequestHandler } from 'express';
 import { type ReadText, readSecretText, watchFiles } from '../../collectors/file-watcher.ts';
 import type { ServeCommand } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import type { TlsMaterial, TlsServerMaker } from '../../http/tls.ts';
+import type { TlsMaterial, TlsServerFactory } from '../../http/tls.ts';
 import { getErrorMessage } from '../../model/format.ts';
 import type { TlsServerConfig, WebConfig } from '../../model/web-config.ts';
 import { MAX_CONFIG_BYTES } from '../../util/regular-file.ts';
@@ -23,7 +23,7 @@ interface WebAccessCallbacks {
 /** TLS and authentication for the `--listen` port. */
 export interface WebAccess {
   /** `null` for plain HTTP. */
-  readonly maker: TlsServerMaker | null;
+  readonly maker: TlsServerFactory | null;
   /** `null` if authentication is disabled. */
   readonly authenticate: RequestHandler | null;
   stop(): void;
@@ -39,7 +39,7 @@ export async function openWebAccess(
   const { webConfig: path } = command;
   if (path === null) return OPEN;
   let first: WebMaterial | null = null;
-  let maker: TlsServerMaker | null = null;
+  let maker: TlsServerFactory | null = null;
   const read = async (text: ReadText) => {
     const got = await readWebMaterial(path, text);
     rejectLockout(command, path, got.config);
@@ -56,7 +56,8 @@ export async function openWebAccess(
       onReloadError(`web configuration: ${reason}; the last good one stays in force`),
   });
   first = file.value();
-  if (first.tls !== null) maker = (await import('../../http/tls.ts')).tlsServerMaker(first.tls);
+  if (first.tls !== null)
+    maker = (await import('../../http/tls.ts')).createTlsServerFactory(first.tls);
   const timer = setInterval(() => void file.poll(), POLL_MS).unref();
   return {
     maker,
@@ -99,9 +100,11 @@ async function createAuthenticator(
   users: () => ReadonlyMap<string, string>,
   onError: (error: unknown) => void,
 ): Promise<RequestHandler> {
-  const { basicAuth, createPasswordChecks, verifyInThread } = await import(
-    '../../http/auth/passwords.ts'
-  );
+  const {
+    createBasicAuth: basicAuth,
+    createPasswordChecker: createPasswordChecks,
+    verifyInThread,
+  } = await import('../../http/auth/passwords.ts');
   const checks = createPasswordChecks({
     verify: verifyInThread,
     nowMs: () => performance.now(),
@@ -141,7 +144,7 @@ async function readTlsMaterial(
     key: await readSecretText(key, read),
     ca: clientCa === null ? null : await readSecretText(clientCa, read),
   };
-  const { checkMaterial } = await import('../../http/tls.ts');
+  const { validateTlsMaterial: checkMaterial } = await import('../../http/tls.ts');
   try {
     checkMaterial(material);
   } catch (error) {

@@ -3,15 +3,15 @@ import { Worker } from 'node:worker_threads';
 import type { RequestHandler, Response } from 'express';
 
 /** Maximum length of the Base64-encoded user name and password. */
-const LONGEST = 1_024;
+const MAX_CREDENTIAL_CHARS = 1_024;
 
 /**
  * Creates middleware for HTTP Basic authentication (RFC 7617) against the current list of users. It
  * allows every request if the list is empty. Unauthenticated routes must be registered before it.
  */
-export function basicAuth(
+export function createBasicAuth(
   users: () => ReadonlyMap<string, string>,
-  checks: PasswordChecks,
+  checks: PasswordChecker,
 ): RequestHandler {
   return async (request, response, next) => {
     const all = users();
@@ -19,37 +19,37 @@ export function basicAuth(
       next();
       return;
     }
-    const given = credentialsIn(request.headers.authorization);
+    const credentials = parseCredentials(request.headers.authorization);
     const from = request.socket.remoteAddress ?? '';
-    const checked = given === null ? 'wrong' : await checks.check(given, all, from);
+    const checked = credentials === null ? 'wrong' : await checks.check(credentials, all, from);
     if (response.destroyed) return;
     if (checked === 'right') next();
-    else if (checked === 'wrong') unauthorized(response);
-    else busy(response);
+    else if (checked === 'wrong') sendUnauthorized(response);
+    else sendBusy(response);
   };
 }
 
-function unauthorized(response: Response): void {
+function sendUnauthorized(response: Response): void {
   response.status(401).set('WWW-Authenticate', 'Basic realm="quorum-probe", charset="UTF-8"');
   response.type('text/plain').send('a user name and a password are required\n');
 }
 
-function busy(response: Response): void {
+function sendBusy(response: Response): void {
   response.status(503).set({ 'Retry-After': '1', Connection: 'close' }).type('text/plain');
   response.send('another password from your address is being checked; retry in a second\n');
 }
 
 /** Parses an `Authorization` header. Returns `null` if it is missing, malformed or not Basic. */
-function credentialsIn(header: string | undefined): Credentials | null {
+function parseCredentials(header: string | undefined): Credentials | null {
   const [, encoded] = /^Basic +([A-Za-z0-9+/]+={0,2}) *$/i.exec(header ?? '') ?? [];
-  if (encoded === undefined || encoded.length > LONGEST) return null;
+  if (encoded === undefined || encoded.length > MAX_CREDENTIAL_CHARS) return null;
   const text = Buffer.from(encoded, 'base64').toString('utf8');
   const colon = text.indexOf(':');
   return colon === -1 ? null : { user: text.slice(0, colon), password: text.slice(colon + 1) };
 }
 
 /** `busy`: another password from the same address is being checked. */
-export type Checked = 'right' | 'wrong' | 'busy';
+export type PasswordCheckResult = 'right' | 'wrong' | 'busy';
 
 export interface Credentials {
   readonly user: string;
@@ -57,16 +57,20 @@ export interface Credentials {
 }
 
 /** Checks passwords and caches the results, so that bcrypt runs only once for each password. */
-export interface PasswordChecks {
+export interface PasswordChecker {
   /**
    * `from` is the client's address. Each address may have one pending check, so that a client that
    * guesses passwords cannot starve the others.
    */
-  check(given: Credentials, users: ReadonlyMap<string, string>, from: string): Promise<Checked>;
+  check(
+    credentials: Credentials,
+    users: ReadonlyMap<string, string>,
+    from: string,
+  ): Promise<PasswordCheckResult>;
 }
 
-export interface CheckEdges {
-  readonly verify: Verify;
+export interface PasswordCheckerDependencies {
+  readonly verify: PasswordVerifier;
   readonly nowMs: () => number;
   readonly pause: (ms: number) => Promise<void>;
   /** Called if a check fails with an internal error. */
@@ -77,40 +81,46 @@ export interface CheckEdges {
  * Size of each result cache. Wrong passwords have a separate cache, so that guesses cannot evict
  * correct ones.
  */
-const MOST_KEPT = 128;
+const MAX_CACHED_RESULTS = 128;
 /**
  * After a wrong password, the next check waits this multiple of the check's duration. This limits
  * guessing to 20% of a core.
  */
-const RESTS = 4;
+const BACKOFF_FACTOR = 4;
 
-export function createPasswordChecks(edges: CheckEdges): PasswordChecks {
+export function createPasswordChecker(dependencies: PasswordCheckerDependencies): PasswordChecker {
   const secret = randomBytes(32);
   const right = new Set<string>();
   const wrong = new Set<string>();
   /** The pending check of each client address. */
-  const asking = new Map<string, { readonly key: string; readonly answer: Promise<Checked> }>();
+  const pending = new Map<
+    string,
+    { readonly key: string; readonly answer: Promise<PasswordCheckResult> }
+  >();
   /** Checks run one at a time. This promise resolves when the last queued check has finished. */
   let turn: Promise<void> = Promise.resolve();
 
-  async function checkInTurn(key: string, isRight: () => Promise<boolean>): Promise<Checked> {
+  async function checkInTurn(
+    key: string,
+    isRight: () => Promise<boolean>,
+  ): Promise<PasswordCheckResult> {
     const before = turn;
     let endTurn = (): void => {};
     turn = new Promise((resolve) => {
       endTurn = resolve;
     });
     await before;
-    const beganMs = edges.nowMs();
+    const beganMs = dependencies.nowMs();
     try {
       const checked = right.has(key) || (await isRight()) ? 'right' : 'wrong';
-      keep(checked === 'right' ? right : wrong, key);
+      addToCache(checked === 'right' ? right : wrong, key);
       return checked;
     } catch (error) {
-      edges.onError(error);
+      dependencies.onError(error);
       return 'busy';
     } finally {
       if (right.has(key)) endTurn();
-      else void edges.pause(RESTS * (edges.nowMs() - beganMs)).then(endTurn);
+      else void dependencies.pause(BACKOFF_FACTOR * (dependencies.nowMs() - beganMs)).then(endTurn);
     }
   }
 
@@ -121,17 +131,17 @@ export function createPasswordChecks(edges: CheckEdges): PasswordChecks {
       // which users exist.
       const hash = own ?? [...users.values()][0];
       if (hash === undefined) return 'wrong';
-      const key = keyOf(secret, [user, own ?? '', password]);
+      const key = computeCacheKey(secret, [user, own ?? '', password]);
       if (right.has(key)) return 'right';
       if (wrong.has(key)) return 'wrong';
-      const before = asking.get(from);
+      const before = pending.get(from);
       if (before !== undefined) return before.key === key ? await before.answer : 'busy';
       const answer = checkInTurn(
         key,
-        async () => (await edges.verify(password, hash)) && own !== undefined,
+        async () => (await dependencies.verify(password, hash)) && own !== undefined,
       );
-      asking.set(from, { key, answer });
-      return await answer.finally(() => asking.delete(from));
+      pending.set(from, { key, answer });
+      return await answer.finally(() => pending.delete(from));
     },
   };
 }
@@ -140,13 +150,13 @@ export function createPasswordChecks(edges: CheckEdges): PasswordChecks {
  * The cache key is an HMAC with a random secret, so that the cache holds no passwords or plain
  * hashes.
  */
-function keyOf(secret: Buffer, parts: readonly string[]): string {
+function computeCacheKey(secret: Buffer, parts: readonly string[]): string {
   return createHmac('sha256', secret).update(JSON.stringify(parts)).digest('base64');
 }
 
-function keep(keys: Set<string>, key: string): void {
+function addToCache(keys: Set<string>, key: string): void {
   keys.add(key);
-  if (keys.size <= MOST_KEPT) return;
+  if (keys.size <= MAX_CACHED_RESULTS) return;
   for (const oldest of keys) {
     keys.delete(oldest);
     return;
@@ -157,7 +167,7 @@ function keep(keys: Set<string>, key: string): void {
  * Resolves to whether the password matches the bcrypt hash. Rejects if the comparison could not
  * run.
  */
-export type Verify = (password: string, hash: string) => Promise<boolean>;
+export type PasswordVerifier = (password: string, hash: string) => Promise<boolean>;
 
 const LIMITS = { maxOldGenerationSizeMb: 16, maxYoungGenerationSizeMb: 2, stackSizeMb: 1 };
 const PROGRAM = new URL('./password-worker.js', import.meta.url);

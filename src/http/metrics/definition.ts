@@ -1,9 +1,9 @@
 import type { AgentTotals } from '../../model/agent-view.ts';
 import type { Report } from '../../model/report.ts';
-import type { Watched } from '../health.ts';
+import type { MonitoredTargets } from '../health.ts';
 
 /** The labels of `quorum_probe_build_info`. */
-export interface Build {
+export interface BuildInfo {
   /** The package's version. */
   readonly version: string;
   /** The Node.js version, from `process.version`. */
@@ -11,7 +11,7 @@ export interface Build {
 }
 
 /** The resource usage of the probe's own process. */
-export interface ProcessFigures {
+export interface ProcessStats {
   readonly cpuSeconds: number;
   readonly residentBytes: number;
   readonly heapUsedBytes: number;
@@ -25,9 +25,9 @@ export interface MetricSource {
   /** Whether `/readyz` responds with 200. Unlike `report.ready`, this is false during shutdown. */
   readonly ready: boolean;
   readonly totals: AgentTotals;
-  readonly watched: Watched;
-  readonly build: Build;
-  readonly process: ProcessFigures;
+  readonly watched: MonitoredTargets;
+  readonly build: BuildInfo;
+  readonly process: ProcessStats;
   /** Number of log lines dropped since startup. */
   readonly logLinesDropped: number;
 }
@@ -55,79 +55,81 @@ export interface MetricDefinition extends Series {
 type Value = number | boolean | null;
 
 /** Either labelled series, or a function that returns the value of an unlabelled metric. */
-type Shown = Series | ((source: MetricSource) => Value);
+type SeriesSource = Series | ((source: MetricSource) => Value);
 
-export function gauge(name: string, help: string, shown: Shown): MetricDefinition {
-  return { name, type: 'gauge', help, ...seriesOf(shown) };
+export function defineGauge(name: string, help: string, values: SeriesSource): MetricDefinition {
+  return { name, type: 'gauge', help, ...toSeries(values) };
 }
 
-export function counter(name: string, help: string, shown: Shown): MetricDefinition {
-  return { name, type: 'counter', help, ...seriesOf(shown) };
+export function defineCounter(name: string, help: string, values: SeriesSource): MetricDefinition {
+  return { name, type: 'counter', help, ...toSeries(values) };
 }
 
-function seriesOf(shown: Shown): Series {
-  if (typeof shown !== 'function') return shown;
-  return { labels: [], samples: (source) => [sample({}, shown(source))] };
+function toSeries(values: SeriesSource): Series {
+  if (typeof values !== 'function') return values;
+  return { labels: [], samples: (source) => [createSample({}, values(source))] };
 }
 
-export function sample(labels: Sample['labels'], value: Value): Sample {
+export function createSample(labels: Sample['labels'], value: Value): Sample {
   return { labels, value: typeof value === 'boolean' ? Number(value) : value };
 }
 
-export function seconds(ms: number | null | undefined): number | null {
+export function toSeconds(ms: number | null | undefined): number | null {
   return ms == null ? null : ms / 1000;
 }
 
 /** Defines an info metric, whose value is always 1 and whose labels hold the data. */
-export function info<Label extends string>(
+export function defineInfoSeries<Label extends string>(
   labels: readonly Label[],
-  told: (source: MetricSource) => Readonly<Record<Label, string>>,
+  getLabels: (source: MetricSource) => Readonly<Record<Label, string>>,
 ): Series {
-  return { labels, samples: (source) => [sample(told(source), 1)] };
+  return { labels, samples: (source) => [createSample(getLabels(source), 1)] };
 }
 
 /** Defines one series for each of `states`. */
-export function each<State extends string>(
+export function defineSeriesPerState<State extends string>(
   label: string,
   states: readonly State[],
   value: (state: State, source: MetricSource) => Value,
 ): Series {
   return {
     labels: [label],
-    samples: (source) => states.map((state) => sample({ [label]: state }, value(state, source))),
+    samples: (source) =>
+      states.map((state) => createSample({ [label]: state }, value(state, source))),
   };
 }
 
 /** Defines a state set: the series of the current state is 1, and the others are 0. */
-export function oneOf(
+export function defineStateSet(
   label: string,
   states: readonly string[],
   current: (source: MetricSource) => string | null,
 ): Series {
-  return each(label, states, (state, source) => state === current(source));
+  return defineSeriesPerState(label, states, (state, source) => state === current(source));
 }
 
 /** Defines one series for each configured peer. */
-export function perPeer(value: (peer: string, source: MetricSource) => Value): Series {
+export function defineSeriesPerPeer(value: (peer: string, source: MetricSource) => Value): Series {
   return {
     labels: ['peer'],
-    samples: (source) => source.watched.peers.map((peer) => sample({ peer }, value(peer, source))),
+    samples: (source) =>
+      source.watched.peers.map((peer) => createSample({ peer }, value(peer, source))),
   };
 }
 
 /** Defines one series for each monitored port. */
-export function perPort(value: (port: number, source: MetricSource) => Value): Series {
+export function defineSeriesPerPort(value: (port: number, source: MetricSource) => Value): Series {
   return {
     labels: ['port', 'port_role'],
     samples: (source) =>
       source.watched.ports.map(({ port, role }) =>
-        sample({ port, port_role: role }, value(port, source)),
+        createSample({ port, port_role: role }, value(port, source)),
       ),
   };
 }
 
 /** Defines one series for each combination of a monitored port and one of `states`. */
-export function perPortAnd<State extends string>(
+export function defineSeriesPerPortAndState<State extends string>(
   label: string,
   states: readonly State[],
   value: (port: number, state: State, source: MetricSource) => Value,
@@ -137,7 +139,7 @@ export function perPortAnd<State extends string>(
     samples: (source) =>
       source.watched.ports.flatMap(({ port, role }) =>
         states.map((state) =>
-          sample({ port, port_role: role, [label]: state }, value(port, state, source)),
+          createSample({ port, port_role: role, [label]: state }, value(port, state, source)),
         ),
       ),
   };

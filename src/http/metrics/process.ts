@@ -1,38 +1,38 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { SCAN_ERRORS } from '../../model/agent-view.ts';
 import {
-  counter,
-  each,
-  gauge,
-  info,
+  defineCounter,
+  defineGauge,
+  defineInfoSeries,
+  defineSeriesPerState,
+  defineStateSet,
   type MetricDefinition,
-  oneOf,
-  type ProcessFigures,
+  type ProcessStats,
 } from './definition.ts';
 
 /** A subset of the standard Prometheus process metrics. */
 export const processMetrics: readonly MetricDefinition[] = [
-  counter(
+  defineCounter(
     'process_cpu_seconds_total',
     'CPU time of the probe, user and system.',
     ({ process }) => process.cpuSeconds,
   ),
-  gauge(
+  defineGauge(
     'process_resident_memory_bytes',
     'Resident memory of the probe.',
     ({ process }) => process.residentBytes,
   ),
-  gauge(
+  defineGauge(
     'process_start_time_seconds',
     'When the probe started, in Unix time.',
     ({ process }) => process.startedAtSeconds,
   ),
-  gauge(
+  defineGauge(
     'nodejs_heap_size_used_bytes',
     "JavaScript heap in use, including garbage; the image's flags limit it to 48 MiB.",
     ({ process }) => process.heapUsedBytes,
   ),
-  gauge(
+  defineGauge(
     'nodejs_eventloop_lag_max_seconds',
     'Longest delay of a one-second timer in the last one to two minutes. Scraping does not reset it.',
     ({ process }) => process.eventLoopLagSeconds,
@@ -48,7 +48,7 @@ const LAG_WINDOW_MS = 60_000;
 /**
  * Starts monitoring event loop lag. Returns a function that reads the current process statistics.
  */
-export function watchProcess(): () => ProcessFigures {
+export function watchProcess(): () => ProcessStats {
   const startedAtSeconds = Date.now() / 1000 - process.uptime();
   const delays = monitorEventLoopDelay({ resolution: LAG_RESOLUTION_MS });
   delays.enable();
@@ -76,39 +76,42 @@ const SCAN_REASONS = ['start', 'change', 'max-age', 'confirm'] as const;
 
 /** Metrics about the probe's scans, logging and build. */
 export const scanMetrics: readonly MetricDefinition[] = [
-  gauge(
+  defineGauge(
     'quorum_probe_scan_duration_seconds',
     'How long the last scan of the socket tables took, from its first read to its last.',
     ({ report }) => report.scan.durationMs / 1000,
   ),
-  gauge(
+  defineGauge(
     'quorum_probe_scan_source',
     'Where the last scan read the socket table: 1 for the source that was used.',
-    oneOf('source', SCAN_SOURCES, ({ report }) => report.scan.source),
+    defineStateSet('source', SCAN_SOURCES, ({ report }) => report.scan.source),
   ),
-  counter(
+  defineCounter(
     'quorum_probe_scans_total',
     'Scans of the socket tables, by trigger.',
-    each('reason', SCAN_REASONS, (reason, { totals }) => totals.scans[reason]),
+    defineSeriesPerState('reason', SCAN_REASONS, (reason, { totals }) => totals.scans[reason]),
   ),
-  counter(
+  defineCounter(
     'quorum_probe_scan_errors_total',
     'Errors while reading sockets and other inputs or publishing results, by reason.',
-    each('reason', SCAN_ERRORS, (reason, { totals }) => totals.scanErrors[reason]),
+    defineSeriesPerState('reason', SCAN_ERRORS, (reason, { totals }) => totals.scanErrors[reason]),
   ),
-  gauge(
+  defineGauge(
     'quorum_probe_last_scan_timestamp_seconds',
     'When the last successful scan began, in Unix time; 0 before the first.',
     ({ report: { scan } }) => (scan.at === null ? 0 : Date.parse(scan.at) / 1000),
   ),
-  counter(
+  defineCounter(
     'quorum_probe_log_lines_dropped_total',
     'Log lines dropped because standard output was blocked or full.',
     ({ logLinesDropped }) => logLinesDropped,
   ),
-  gauge(
+  defineGauge(
     'quorum_probe_build_info',
     'The versions of the probe and of Node.js; always 1.',
-    info(['version', 'node'], ({ build }) => ({ version: build.version, node: build.node })),
+    defineInfoSeries(['version', 'node'], ({ build }) => ({
+      version: build.version,
+      node: build.node,
+    })),
   ),
 ];

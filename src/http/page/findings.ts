@@ -13,9 +13,9 @@ import {
   NOT_APPLICABLE,
   type Report,
 } from '../../model/report.ts';
-import { type Markup, mark, markup, NOTHING } from './markup.ts';
+import { EMPTY_MARKUP, type Markup, markup, renderIcon } from './markup.ts';
+import { canReadSockets, formatClockTime, formatCount, getPhase } from './text.ts';
 import type { PageState } from './view.ts';
-import { clockTime, counted, phaseOf, seesSockets } from './words.ts';
 
 const MOST_FINDINGS = 12;
 const MOST_ROWS = 8;
@@ -27,20 +27,20 @@ export function findingsSection({ report, runbookUrl }: PageState): Markup {
   const folded = notes.slice(0, MOST_FINDINGS - grave.length);
   const left = report.findings.length - grave.length - following.length - folded.length;
   const cards = grave.map((one) => card(one, one === first ? following : [], runbookUrl));
-  return markup`<div class="line"><h2>Findings</h2>${grave.length === 0 ? markup`<p class="quiet">${nothingFound(report)}</p>` : NOTHING}</div>
+  return markup`<div class="line"><h2>Findings</h2>${grave.length === 0 ? markup`<p class="quiet">${nothingFound(report)}</p>` : EMPTY_MARKUP}</div>
 ${cards}
 ${
   folded.length > 0
-    ? markup`<details id="notes"><summary>${counted(folded.length, 'informational finding')}</summary>${folded.map((note) => card(note, [], runbookUrl))}</details>`
-    : NOTHING
+    ? markup`<details id="notes"><summary>${formatCount(folded.length, 'informational finding')}</summary>${folded.map((note) => card(note, [], runbookUrl))}</details>`
+    : EMPTY_MARKUP
 }
-${left > 0 ? markup`<p class="quiet">${left} more in the <a href="api/v1/report">report</a>.</p>` : NOTHING}`;
+${left > 0 ? markup`<p class="quiet">${left} more in the <a href="api/v1/report">report</a>.</p>` : EMPTY_MARKUP}`;
 }
 
 function nothingFound(report: Report): string {
-  if (phaseOf(report) === 'electing') return 'Nothing is wrong so far: elections take seconds.';
+  if (getPhase(report) === 'electing') return 'Nothing is wrong so far: elections take seconds.';
   if (report.verdict === 'healthy') return 'Nothing is wrong with this member.';
-  if (report.verdict === 'unknown' && !seesSockets(report)) {
+  if (report.verdict === 'unknown' && !canReadSockets(report)) {
     return 'The probe cannot see the sockets, so it cannot find anything.';
   }
   return 'No cause was found; see the checks.';
@@ -52,19 +52,19 @@ function card(
   runbookUrl: string | null,
 ): Markup {
   return markup`<article class="finding ${severity}">
-<h3>${mark(severity)} ${summary}</h3>
+<h3>${renderIcon(severity)} ${summary}</h3>
 <p class="tags"><span class="badge ${severity}">${severity}</span> ${certainty} <code>${code}</code></p>
 <dl><dt>Cause</dt><dd>${cause}</dd><dt>Remedy</dt><dd>${remedy}</dd>
-${evidence.length > 0 ? markup`<dt>Evidence</dt><dd>${rows(evidence)}</dd>` : NOTHING}
+${evidence.length > 0 ? markup`<dt>Evidence</dt><dd>${rows(evidence)}</dd>` : EMPTY_MARKUP}
 <dt>Runbook</dt><dd>${runbook(code, runbookUrl)}</dd></dl>
-${following.length > 0 ? markup`<p class="tags">${SYMPTOMS_HEADING}:</p><ul class="also">${following.map((one) => markup`<li>${runbook(one.code, runbookUrl)}: ${one.summary}</li>`)}</ul>` : NOTHING}
+${following.length > 0 ? markup`<p class="tags">${SYMPTOMS_HEADING}:</p><ul class="also">${following.map((one) => markup`<li>${runbook(one.code, runbookUrl)}: ${one.summary}</li>`)}</ul>` : EMPTY_MARKUP}
 </article>`;
 }
 
 function rows(evidence: readonly string[]): Markup {
   const left = evidence.length - MOST_ROWS;
   return markup`<ul class="rows" tabindex="0" aria-label="Evidence rows">${evidence.slice(0, MOST_ROWS).map((row) => markup`<li><code>${row}</code></li>`)}
-${left > 0 ? markup`<li>and ${left} more</li>` : NOTHING}</ul>`;
+${left > 0 ? markup`<li>and ${left} more</li>` : EMPTY_MARKUP}</ul>`;
 }
 
 /** The finding's section of the runbook: of the one that is configured, or of the copy that this probe serves. */
@@ -81,10 +81,10 @@ export function eventsSection({ transitions }: PageState): Markup {
   const moments = [
     ...groupBy(transitions.filter(isNotableTransition), ({ at }) => at),
   ].toReversed();
-  if (moments.length === 0) return NOTHING;
+  if (moments.length === 0) return EMPTY_MARKUP;
   const items = moments.slice(0, MOST_EVENTS).map(([at, changes]) => {
     const details = new Set(changes.map(({ detail }) => detail).filter((detail) => detail !== ''));
-    return markup`<li id="at=${at}"><a href="#at=${at}"><time datetime="${at}">${clockTime(at)}</time></a>
+    return markup`<li id="at=${at}"><a href="#at=${at}"><time datetime="${at}">${formatClockTime(at)}</time></a>
 <span>${changes.map((change, n) => markup`${n === 0 ? '' : ' · '}${words(change)}`)}${[...details].map((detail) => markup`<br>${detail}`)}</span></li>`;
   });
   return markup`<h2>What changed</h2><ol class="transitions">${items}</ol>`;
@@ -120,5 +120,5 @@ function checkLine(
   word: string,
   why: string,
 ): Markup {
-  return markup`<li class="${kind}">${mark(kind)}<span><strong>${name}</strong> <span class="status">${word}</span><br>${why}</span></li>`;
+  return markup`<li class="${kind}">${renderIcon(kind)}<span><strong>${name}</strong> <span class="status">${word}</span><br>${why}</span></li>`;
 }

@@ -8,7 +8,7 @@ export interface Markup {
 export type MarkupValue = string | number | Markup | readonly Markup[];
 
 /** A remedy may hold a whole manifest, which is to be copied from the page. */
-const LONGEST_VALUE = 2_400;
+const MAX_VALUE_CHARS = 2_400;
 const ENTITIES: ReadonlyMap<string, string> = new Map([
   ['&', '&amp;'],
   ['<', '&lt;'],
@@ -23,7 +23,7 @@ const ENTITIES: ReadonlyMap<string, string> = new Map([
  * out, since they could make a name look like another one.
  */
 export function escapeMarkup(text: string): string {
-  const short = text.length > LONGEST_VALUE ? `${text.slice(0, LONGEST_VALUE)}…` : text;
+  const short = text.length > MAX_VALUE_CHARS ? `${text.slice(0, MAX_VALUE_CHARS)}…` : text;
   return short
     .replace(
       /[\p{Cc}\p{Cf}\p{Cs}\p{Co}\u2028\u2029]/gu,
@@ -36,19 +36,19 @@ export function escapeMarkup(text: string): string {
 export function markup(parts: TemplateStringsArray, ...values: readonly MarkupValue[]): Markup {
   const text = parts.reduce((sum, part, i) => {
     const value = values[i - 1];
-    return sum + (value === undefined ? '' : textOf(value)) + part;
+    return sum + (value === undefined ? '' : renderValue(value)) + part;
   });
   return { text };
 }
 
 /** Marks text as safe without escaping it: for the page's own style and script only. */
-export function unsafeMarkup(text: string): Markup {
+export function trustMarkup(text: string): Markup {
   return { text };
 }
 
-export const NOTHING: Markup = { text: '' };
+export const EMPTY_MARKUP: Markup = { text: '' };
 
-function textOf(value: MarkupValue): string {
+function renderValue(value: MarkupValue): string {
   if (typeof value === 'string') return escapeMarkup(value);
   if (typeof value === 'number') return String(value);
   if ('text' in value) return value.text;
@@ -59,7 +59,7 @@ function textOf(value: MarkupValue): string {
 export type Tone = Verdict | 'settling';
 
 /** The leader's mark. */
-export const STAR = markup`<svg viewBox="0 0 18 18" class="star" aria-hidden="true"><path d="M9 1l2.4 5.2 5.6.7-4.1 3.9 1 5.6L9 13.7l-4.9 2.7 1-5.6L1 6.9l5.6-.7z"/></svg>`;
+export const LEADER_ICON = markup`<svg viewBox="0 0 18 18" class="star" aria-hidden="true"><path d="M9 1l2.4 5.2 5.6.7-4.1 3.9 1 5.6L9 13.7l-4.9 2.7 1-5.6L1 6.9l5.6-.7z"/></svg>`;
 
 /** Shapes that differ without their colour, in a 24 by 24 box. */
 const SHAPES = {
@@ -83,7 +83,7 @@ const SHAPE_OF: Readonly<Record<Kind, keyof typeof SHAPES>> = {
 };
 
 /** Signs that stand before a page's title, where only text can go. */
-export const TITLE_SIGN: Readonly<Record<Tone, string>> = {
+export const TITLE_SYMBOLS: Readonly<Record<Tone, string>> = {
   healthy: '✓',
   degraded: '⚠',
   broken: '✗',
@@ -91,6 +91,6 @@ export const TITLE_SIGN: Readonly<Record<Tone, string>> = {
   settling: '◔',
 };
 
-export function mark(kind: Kind): Markup {
-  return markup`<svg class="mark ${kind}" viewBox="0 0 24 24" aria-hidden="true">${unsafeMarkup(SHAPES[SHAPE_OF[kind]])}</svg>`;
+export function renderIcon(kind: Kind): Markup {
+  return markup`<svg class="mark ${kind}" viewBox="0 0 24 24" aria-hidden="true">${trustMarkup(SHAPES[SHAPE_OF[kind]])}</svg>`;
 }

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { Router } from 'express';
 import type { Report } from '../../model/report.ts';
-import { createStreams } from '../event-streams.ts';
-import { keepNewest } from '../memoize.ts';
+import { createEventStreams } from '../event-streams.ts';
+import { memoizeLast } from '../memoize.ts';
 import { renderPage } from './render.ts';
 import { style } from './style.ts';
 import type { PageView } from './view.ts';
@@ -39,7 +39,7 @@ export const STREAM_LIMITS: StreamLimits = { maxStreams: 16, heartbeatMs: 5_000 
  * The status page at `/`, and at `/api/v1/stream` the news that it has changed: then open pages fetch it again. It
  * names what it loads relative to itself, so it works behind a path prefix such as the API server's pod proxy.
  */
-export function pageRouter(
+export function createPageRouter(
   view: PageView,
   limits: StreamLimits = STREAM_LIMITS,
   nowMs: () => number = Date.now,
@@ -47,13 +47,13 @@ export function pageRouter(
   /** Every event bears this clock, so that pages can tell ages whatever theirs says. */
   const eventOf = (name: 'changed' | 'alive'): string =>
     `event: ${name}\ndata: ${JSON.stringify({ nowMs: nowMs() })}\n\n`;
-  const streams = createStreams({ ...limits, createHeartbeat: () => eventOf('alive') });
+  const streams = createEventStreams({ ...limits, createHeartbeat: () => eventOf('alive') });
   view.onReport(() => streams.sendAll(eventOf('changed')));
   view.stopSignal.addEventListener('abort', streams.close);
 
   // One page of a report for all who ask within the same second.
-  const pageIn = keepNewest((_second: number) =>
-    keepNewest((_report: Report) => Buffer.from(renderPage(view.state(nowMs()), script))),
+  const pageIn = memoizeLast((_second: number) =>
+    memoizeLast((_report: Report) => Buffer.from(renderPage(view.state(nowMs()), script))),
   );
   const router = Router();
   router.get('/', (_request, response) => {

@@ -2,7 +2,7 @@ import type { MemberReport, PeerResponse } from '../../model/evidence.ts';
 import type { NameShortener } from '../../model/format.ts';
 import { formatDuration } from '../../model/format.ts';
 import type { Report } from '../../model/report.ts';
-import { type Markup, markup, NOTHING } from './markup.ts';
+import { EMPTY_MARKUP, type Markup, markup } from './markup.ts';
 
 /** The time that one column stands for: what happened within it is shown by the worst of it. */
 export const COLUMN_MS = 6_000;
@@ -152,10 +152,10 @@ export function timelineSection(timeline: Timeline, nowMs: number, short: NameSh
     .map(([name, runs]) => ({ name, runs: drawnRuns(runs, nowMs) }))
     .filter(({ runs }) => runs.length > 0)
     .sort((a, b) => short(a.name).localeCompare(short(b.name), 'en', { numeric: true }));
-  if (rows.length === 0) return NOTHING;
+  if (rows.length === 0) return EMPTY_MARKUP;
   const seen = rows.flatMap(({ runs }) => runs);
   const stages = STAGES.filter((stage) => seen.some((run) => run.stage === stage));
-  const leader = seen.some(({ leads }) => leads) ? legend('leads', 2, 'leader') : NOTHING;
+  const leader = seen.some(({ leads }) => leads) ? legend('leads', 2, 'leader') : EMPTY_MARKUP;
   return markup`<h2>The last 30 minutes</h2>
 <div class="timeline">${rows.map(
     ({ name, runs }) =>
@@ -173,7 +173,7 @@ function legend(kind: Stage | 'leads', y: number, words: string): Markup {
 function linesOf(runs: readonly Run[]): readonly Markup[] {
   const path = (kind: Stage | 'leads', y: number, some: readonly Run[]): Markup => {
     const lines = some.map(({ from, to }) => markup`M${from} ${y}h${to - from}`);
-    return lines.length === 0 ? NOTHING : markup`<path class="${kind}" d="${lines}"/>`;
+    return lines.length === 0 ? EMPTY_MARKUP : markup`<path class="${kind}" d="${lines}"/>`;
   };
   const stages = STAGES.map((stage) => {
     const some = runs.filter((run) => run.stage === stage);

@@ -48,7 +48,7 @@ export interface PageSources {
 }
 
 /** The agent as the status page reads it, with the timeline of the last half hour. */
-export function pageView(sources: PageSources): PageView {
+export function createPageView(sources: PageSources): PageView {
   let timeline = NO_TIMELINE;
   sources.onReport((report) => {
     const answers = sources.asked().peers?.answer.answers ?? null;
@@ -62,13 +62,13 @@ export function pageView(sources: PageSources): PageView {
       probePort: probePort(),
       report: view.report(),
       transitions: transitions(),
-      ensemble: ensembleOf(sources),
+      ensemble: readEnsembleView(sources),
     }),
   };
 }
 
 /** What the members say together; of the others' probes, where they are asked. */
-export function ensembleOf({
+export function readEnsembleView({
   view,
   asked,
   profile,

@@ -16,7 +16,7 @@ export const ROWS = readFileSync(
   .map((line) => line.split('\t'));
 
 /** What `scan` is given to read a captured row. */
-export function captureArguments([
+export function buildCaptureArguments([
   scenario = '',
   moment = '',
   pod = '',

@@ -35,22 +35,22 @@ const CASES = fileURLToPath(new URL('../../fixtures/cases/', import.meta.url));
 
 export const caseNames = readdirSync(CASES).sort();
 
-export function expectationOf(name: string): Expectation {
+export function readExpectation(name: string): Expectation {
   return JSON.parse(readFileSync(`${CASES}${name}/expect.json`, 'utf8'));
 }
 
-export interface Ended {
+export interface ScanResult {
   readonly code: number;
   readonly out: string;
   readonly error: string;
 }
 
-export function scanInput(path: string, ...argv: readonly string[]): Promise<Ended> {
+export function scanInput(path: string, ...argv: readonly string[]): Promise<ScanResult> {
   return scan('--input', path, ...argv);
 }
 
 /** Runs `scan` as the program does, on a host of another name. */
-export async function scan(...argv: readonly string[]): Promise<Ended> {
+export async function scan(...argv: readonly string[]): Promise<ScanResult> {
   const out: string[] = [];
   const error: string[] = [];
   const code = await run(
@@ -70,7 +70,7 @@ export async function scan(...argv: readonly string[]): Promise<Ended> {
 }
 
 /** The reports of a listing's hosts, each checked by its schema. */
-export function hostsOf(out: string): readonly HostReport[] {
+export function parseHostReports(out: string): readonly HostReport[] {
   const parsed: unknown = JSON.parse(out);
   const several = hostsReportSchema.safeParse(parsed);
   if (several.success) return several.data.hosts;
@@ -80,7 +80,7 @@ export function hostsOf(out: string): readonly HostReport[] {
 
 /** Throws where the scan of a case says anything else than expected. */
 export async function checkCase(name: string): Promise<void> {
-  const expected = expectationOf(name);
+  const expected = readExpectation(name);
   const { code, out, error } = await scanInput(
     `${CASES}${name}/input.txt`,
     '--json',
@@ -93,7 +93,7 @@ export async function checkCase(name: string): Promise<void> {
     return;
   }
   assert.equal(error, '');
-  const hosts = hostsOf(out);
+  const hosts = parseHostReports(out);
   assert.equal(hosts.length, expected.hosts?.length);
   for (const [at, host] of (expected.hosts ?? []).entries()) checkHost(hosts[at], host);
 }

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
-import { ensembleTable } from '../../../src/commands/scan/ensemble-table.ts';
+import { formatEnsembleTable } from '../../../src/commands/scan/ensemble-table.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { leaderReport } from '../../http/sample-report.ts';
+import { createLeaderReport } from '../../http/sample-report.ts';
 import {
   buildDocument,
   buildEvidence,
@@ -15,7 +15,7 @@ const PLAIN = { colour: false, width: 100 };
 
 test('a healthy ensemble is one picture', async () => {
   assert.equal(
-    ensembleTable(await capturedDocument('none-basic/healthy'), PLAIN),
+    formatEnsembleTable(await capturedDocument('none-basic/healthy'), PLAIN),
     `HEALTHY  3 of 3 voters in quorum; it survives one failure
 10.96.7.10 leads; 3 of 3 members report
 
@@ -44,7 +44,7 @@ test('a one-sided link is marked in both cells and told below', async () => {
   const [own, learner, leader] = await capturedReports('none-basic/healthy');
   assert.ok(own && learner && leader);
   const forgetful = { ...leader, links: leader.links.filter(({ peer }) => peer !== '10.96.6.11') };
-  const text = ensembleTable(buildDocument(buildEvidence([own, learner, forgetful])), PLAIN);
+  const text = formatEnsembleTable(buildDocument(buildEvidence([own, learner, forgetful])), PLAIN);
   assert.match(text, /^10\.96\.6\.11 +\. +one-sided +-$/m);
   assert.match(text, /^10\.96\.7\.10 +one-sided +\. +up$/m);
   assert.match(
@@ -62,7 +62,7 @@ test('members that did not answer show how, and nothing else', async () => {
     profile: zookeeper,
     observers: new Set(),
   });
-  const text = ensembleTable(view, PLAIN);
+  const text = formatEnsembleTable(view, PLAIN);
   assert.match(text, /^no leader seen; 1 of 3 members report$/m);
   assert.match(text, /^10\.96\.6\.11 +\? +\? +\? +timeout$/m);
   assert.match(text, /^10\.96\.7\.10 +\? +\? +\? +not-asked$/m);
@@ -70,15 +70,15 @@ test('members that did not answer show how, and nothing else', async () => {
 
 test('colour comes on request alone, and takes nothing from the alignment', async () => {
   const view = await capturedDocument('passthrough-basic/healthy');
-  const plain = ensembleTable(view, PLAIN);
-  const coloured = ensembleTable(view, { ...PLAIN, colour: true });
+  const plain = formatEnsembleTable(view, PLAIN);
+  const coloured = formatEnsembleTable(view, { ...PLAIN, colour: true });
   assert.ok(!plain.includes('\u001b'));
   assert.ok(coloured.includes('\u001b[32mup\u001b[0m'));
   assert.equal(stripVTControlCharacters(coloured), plain);
 });
 
 test('a name with control characters cannot steer the terminal', async () => {
-  const own = leaderReport({
+  const own = createLeaderReport({
     peers: [
       {
         name: '\u001b[2J\u0007evil\n',
@@ -89,7 +89,7 @@ test('a name with control characters cannot steer the terminal', async () => {
       },
     ],
   });
-  const text = ensembleTable(
+  const text = formatEnsembleTable(
     buildDocument({ own, answers: new Map(), profile: zookeeper, observers: new Set() }),
     PLAIN,
   );

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { CAPTURES } from '../../support/captures.ts';
-import { caseNames, expectationOf, hostsOf, scan, scanInput } from './cases.ts';
+import { caseNames, parseHostReports, readExpectation, scan, scanInput } from './cases.ts';
 
 const FIXTURES = fileURLToPath(new URL('../../fixtures/', import.meta.url));
 
@@ -23,7 +23,7 @@ interface Capture {
 }
 
 const pasted: readonly Capture[] = caseNames.map((name) => {
-  const { args } = expectationOf(name);
+  const { args } = readExpectation(name);
   const at = args.indexOf('--profile');
   return {
     system: at < 0 ? 'zookeeper' : (args[at + 1] ?? ''),
@@ -58,7 +58,7 @@ async function judgedBy({ args }: Capture): Promise<string | null> {
     return null;
   }
   assert.equal(error, '');
-  const reports = hostsOf(out).map(({ report }) => report);
+  const reports = parseHostReports(out).map(({ report }) => report);
   for (const { profileBy } of reports)
     assert.match(profileBy ?? '', /^ports? [\d, and]+ listens?$/);
   const [profile, ...others] = new Set(reports.map((report) => report.profile));
@@ -86,8 +86,8 @@ test('a report by --profile auto is the one by the name, but for what shows the 
   const auto = await scan('--json', '--profile', 'auto', ...args);
   const named = await scan('--json', '--profile', 'etcd', ...args);
   assert.equal(auto.code, 0);
-  const [one] = hostsOf(auto.out);
-  const [other] = hostsOf(named.out);
+  const [one] = parseHostReports(auto.out);
+  const [other] = parseHostReports(named.out);
   assert.equal(one?.report.profileBy, 'ports 2379 and 2380 listen');
   assert.equal(other?.report.profileBy, null);
   assert.deepEqual(one?.report.checks, other?.report.checks);
@@ -134,7 +134,7 @@ test('other ports by role, and a listing through a file, are taken into account'
     );
     const args = ['--ports', 'client=2479,peer=2480', '--proc', folder];
     const { out } = await scan('--json', '--profile', 'auto', ...args);
-    assert.equal(hostsOf(out)[0]?.report.profile, 'etcd');
+    assert.equal(parseHostReports(out)[0]?.report.profile, 'etcd');
   } finally {
     rmSync(folder, { recursive: true });
   }

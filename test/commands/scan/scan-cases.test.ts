@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { caseNames, checkCase, expectationOf } from './cases.ts';
+import { caseNames, checkCase, readExpectation } from './cases.ts';
 
 /** Cases that the judging does not yet get right, and why. A case that passes must go from this table. */
 const PENDING: ReadonlyMap<string, string> = new Map();
@@ -13,7 +13,7 @@ test('there are cases, and every pending one is among them', () => {
 for (const name of caseNames) {
   const pending = PENDING.get(name);
   if (pending === undefined) {
-    test(`a listing as it was posted is judged as a good operator would: ${name}, ${expectationOf(name).why}`, () =>
+    test(`a listing as it was posted is judged as a good operator would: ${name}, ${readExpectation(name).why}`, () =>
       checkCase(name));
   } else {
     test(`still wrong for ${pending}: ${name}`, async () => {

@@ -6,14 +6,14 @@ import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { Report } from '../../../src/model/report.ts';
 import { reportSchema } from '../../../src/model/report-schema.ts';
-import { expectationOf, scanInput } from './cases.ts';
+import { readExpectation, scanInput } from './cases.ts';
 
 const HEAD =
   'Active Internet connections (servers and established)\nProto Recv-Q Send-Q Local Address           Foreign Address         State\n';
 
 async function reportOfCase(name: string): Promise<Report> {
   const path = fileURLToPath(new URL(`../../fixtures/cases/${name}/input.txt`, import.meta.url));
-  const { out } = await scanInput(path, '--json', ...expectationOf(name).args);
+  const { out } = await scanInput(path, '--json', ...readExpectation(name).args);
   return reportSchema.parse(JSON.parse(out));
 }
 

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import type { Report } from '../../../src/model/report.ts';
 import { reportSchema } from '../../../src/model/report-schema.ts';
 import { buildProgram } from '../../support/built-program.ts';
-import { CAPTURES, captureArguments, ROWS } from './captures.ts';
+import { buildCaptureArguments, CAPTURES, ROWS } from './captures.ts';
 
 const built = buildProgram();
 
@@ -16,10 +16,10 @@ function reportIn(text: string): Report {
 test('the built program reads a ready and an unready capture', () => {
   const healthy = ROWS.find(([, moment]) => moment === 'healthy') ?? [];
   const origin = ROWS.find(([scenario]) => scenario === 'loopback-podip') ?? [];
-  const ready = built.run(['scan', ...captureArguments(healthy)]);
+  const ready = built.run(['scan', ...buildCaptureArguments(healthy)]);
   assert.deepEqual([ready.status, ready.stderr], [0, '']);
   assert.equal(reportIn(ready.stdout).ready, true);
-  const unready = built.run(['scan', ...captureArguments(origin)]);
+  const unready = built.run(['scan', ...buildCaptureArguments(origin)]);
   assert.deepEqual([unready.status, unready.stderr], [1, '']);
   assert.equal(reportIn(unready.stdout).findings[0]?.code, 'mesh-loopback-delivery');
 });
@@ -36,7 +36,7 @@ test('no table is exit code 2, one line and an empty stdout', () => {
 });
 
 test('a reader that has read enough does no harm', () => {
-  const argv = ['scan', ...captureArguments(ROWS[0] ?? [])];
+  const argv = ['scan', ...buildCaptureArguments(ROWS[0] ?? [])];
   for (const reader of ['head -1', 'true']) {
     const { stderr, stdout } = spawnSync(
       '/bin/sh',

@@ -8,7 +8,7 @@ import type { Report } from '../../../src/model/report.ts';
 import { reportSchema } from '../../../src/model/report-schema.ts';
 import { member, POD, row } from '../../links/rows.ts';
 import { fileText } from '../../sockets/kernel-text.ts';
-import { ADDRESSES, CAPTURES, captureArguments, ROWS } from './captures.ts';
+import { ADDRESSES, buildCaptureArguments, CAPTURES, ROWS } from './captures.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-scan-'));
 
@@ -50,7 +50,7 @@ function reportIn(text: string): Report {
 test('every capture is read by its command line, with exit code 0 exactly when ready', async () => {
   for (const expected of ROWS) {
     const [, , , , role = '', ready = '', finding = ''] = expected;
-    const { code, out, error } = await scan(captureArguments(expected));
+    const { code, out, error } = await scan(buildCaptureArguments(expected));
     const report = reportIn(out);
     const which = expected.join(' ');
     assert.equal(error, '', which);
@@ -70,7 +70,7 @@ test('every capture is read by its command line, with exit code 0 exactly when r
 
 test('a capture reads the same without --pod-ip', async () => {
   for (const expected of ROWS.filter(([, moment]) => moment === 'healthy' || moment === '6s')) {
-    const argv = captureArguments(expected);
+    const argv = buildCaptureArguments(expected);
     const guessed = argv.filter((_, at) => at !== 5 && at !== 6);
     const [told, untold] = [await scan(argv), await scan(guessed)];
     assert.equal(untold.code, told.code);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createServer } from 'node:net';
 import { test } from 'node:test';
 import { type Listeners, openListeners } from '../../../src/commands/serve/listeners.ts';
-import { until } from '../../http/serving.ts';
+import { waitUntil } from '../../http/test-server.ts';
 
 const FREE = { host: '127.0.0.1', port: 0 };
 const APPS: Parameters<typeof openListeners>[1] = {
@@ -27,9 +27,9 @@ test('health is served on a listener of its own, and the connections of both cou
   assert.ok(listeners.healthPort !== null && listeners.healthPort !== listeners.port);
   assert.deepEqual(listeners.connections(), { accepted: 0, open: 0 });
   assert.equal(await ask(listeners.port), 'all');
-  await until(() => listeners.connections().open === 0);
+  await waitUntil(() => listeners.connections().open === 0);
   assert.equal(await ask(listeners.healthPort), 'health');
-  await until(() => listeners.connections().open === 0);
+  await waitUntil(() => listeners.connections().open === 0);
   assert.deepEqual(listeners.connections(), { accepted: 2, open: 0 });
   await listeners.stop(0);
   await assert.rejects(ask(listeners.port));
@@ -47,7 +47,7 @@ test('if the health port is in use, the error names its option and the main list
   const other = await open({ listen: FREE, listenHealth: null });
   t.after(() => other.stop(0));
   const spare = createServer().listen(0, '127.0.0.1');
-  await until(() => spare.listening);
+  await waitUntil(() => spare.listening);
   const address = spare.address();
   assert.ok(address !== null && typeof address === 'object');
   await new Promise((resolve) => spare.close(resolve));

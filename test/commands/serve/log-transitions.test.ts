@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { logTransitions } from '../../../src/commands/serve/log.ts';
 import type { Transition } from '../../../src/model/format.ts';
 import { createFakeClock } from '../../agent/fakes.ts';
-import { leaderReport } from '../../http/sample-report.ts';
+import { createLeaderReport } from '../../http/sample-report.ts';
 
 /** What is logged of transitions that a test makes. */
 function logging() {
@@ -23,7 +23,7 @@ function logging() {
         return () => {};
       },
     },
-    () => leaderReport(),
+    () => createLeaderReport(),
     { info: line('info'), warn: line('warn') },
     time.schedule,
   );

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { Report } from '../../../src/model/report.ts';
-import { type Ended, scan } from '../scan/cases.ts';
+import { type ScanResult, scan } from '../scan/cases.ts';
 
 const SELF = '10.0.0.2';
 const LEARNER = `tcp 0 0 0.0.0.0:2182 0.0.0.0:* LISTEN
@@ -24,7 +24,7 @@ function scanWith(
   listing: string,
   members: string,
   ...more: string[]
-): Promise<Ended> {
+): Promise<ScanResult> {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-members-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   writeFileSync(join(folder, 'listing'), listing);
@@ -33,7 +33,7 @@ function scanWith(
   return scan('--json', ...files, ...more);
 }
 
-function reportIn({ out, error }: Ended): Report {
+function reportIn({ out, error }: ScanResult): Report {
   assert.equal(error, '');
   return JSON.parse(out);
 }

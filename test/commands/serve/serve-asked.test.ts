@@ -8,7 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Report } from '../../../src/model/report.ts';
 import { podFolder } from '../../agent/pod.ts';
 import { drip, flood } from '../../collectors/hostile-server.ts';
-import { leaderReport } from '../../http/sample-report.ts';
+import { createLeaderReport } from '../../http/sample-report.ts';
 import { listens } from '../../links/rows.ts';
 import { buildProgram } from '../../support/built-program.ts';
 
@@ -26,7 +26,7 @@ const ANSWER_MS = 1_500;
 const GROWTH_KB = 48 * 1024;
 
 const OK = 'HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n';
-const HEALTHY = JSON.stringify(leaderReport());
+const HEALTHY = JSON.stringify(createLeaderReport());
 
 const HOSTILE: Readonly<Record<string, (socket: Socket) => void>> = {
   'a gigabyte': (socket) => {

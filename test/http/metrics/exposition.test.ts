@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import type { MetricDefinition, MetricSource } from '../../../src/http/metrics/definition.ts';
-import { exposition } from '../../../src/http/metrics.ts';
+import { createMetricsRenderer } from '../../../src/http/metrics.ts';
 import type { Report } from '../../../src/model/report.ts';
-import { BUILD, leaderReport, TOTALS, WATCHED } from '../sample-report.ts';
+import { BUILD, createLeaderReport, TOTALS, WATCHED } from '../sample-report.ts';
 import { parseExposition } from './parse.ts';
 
 function source(report: Report): MetricSource {
@@ -43,11 +43,11 @@ test('scrapes that overlap see each their own moment', async () => {
     { labels: { of: 'a' }, value: report.scan.rows },
     { labels: { of: report.role }, value: report.scan.rows },
   ]);
-  const { render } = exposition([rows], assert.fail);
-  const scan = leaderReport().scan;
+  const { render } = createMetricsRenderer([rows], assert.fail);
+  const scan = createLeaderReport().scan;
   const [first, second] = await Promise.all([
-    render(source(leaderReport({ scan: { ...scan, rows: 1 } }))),
-    render(source(leaderReport({ scan: { ...scan, rows: 2 }, role: 'looking' }))),
+    render(source(createLeaderReport({ scan: { ...scan, rows: 1 } }))),
+    render(source(createLeaderReport({ scan: { ...scan, rows: 2 }, role: 'looking' }))),
   ]);
   const head = '# HELP shown Shown.\n# TYPE shown gauge\n';
   assert.equal(first, `${head}shown{of="a"} 1\nshown{of="leader"} 1\n`);
@@ -62,14 +62,14 @@ test('a gauge that fails after a good scrape turns NaN and comes back', async ()
     }
     return [{ labels: { of: 'a' }, value: 7 }];
   });
-  const { render } = exposition([flaky], () => {
+  const { render } = createMetricsRenderer([flaky], () => {
     failures += 1;
   });
   const shown = async (report: Report) => (await render(source(report))).split('\n')[2];
-  assert.equal(await shown(leaderReport()), 'shown{of="a"} 7');
-  assert.equal(await shown(leaderReport({ role: 'unknown' })), 'shown{of="a"} NaN');
+  assert.equal(await shown(createLeaderReport()), 'shown{of="a"} 7');
+  assert.equal(await shown(createLeaderReport({ role: 'unknown' })), 'shown{of="a"} NaN');
   assert.equal(failures, 1);
-  assert.equal(await shown(leaderReport()), 'shown{of="a"} 7');
+  assert.equal(await shown(createLeaderReport()), 'shown{of="a"} 7');
 });
 
 test('a counter follows its source, a fall included, and keeps what cannot be read', async () => {
@@ -80,8 +80,9 @@ test('a counter follows its source, a fall included, and keeps what cannot be re
   const counted = definition('counter', () =>
     [...values].map(([of, value]) => ({ labels: { of }, value })),
   );
-  const { render } = exposition([counted], assert.fail);
-  const shown = async () => (await render(source(leaderReport()))).trimEnd().split('\n').slice(2);
+  const { render } = createMetricsRenderer([counted], assert.fail);
+  const shown = async () =>
+    (await render(source(createLeaderReport()))).trimEnd().split('\n').slice(2);
   assert.deepEqual(await shown(), ['shown_total{of="a"} 5', 'shown_total{of="b"} NaN']);
   values.set('a', null);
   values.set('b', 3);
@@ -94,7 +95,9 @@ test('any text as a label comes back whole and alone', async () => {
   await fc.assert(
     fc.asyncProperty(fc.string({ unit: 'binary' }), async (of) => {
       const named = definition('gauge', () => [{ labels: { of }, value: 1 }]);
-      const text = await exposition([named], assert.fail).render(source(leaderReport()));
+      const text = await createMetricsRenderer([named], assert.fail).render(
+        source(createLeaderReport()),
+      );
       assert.deepEqual(parseExposition(text), [{ name: 'shown', labels: { of }, value: '1' }]);
     }),
   );
@@ -111,11 +114,13 @@ test('a series of scrapes shows each what a first scrape would have shown', asyn
     fc.asyncProperty(fc.array(samples, { minLength: 1, maxLength: 8 }), async (scrapes) => {
       let next: (typeof scrapes)[number] = [];
       const shown = definition('gauge', () => next);
-      const { render } = exposition([shown], assert.fail);
+      const { render } = createMetricsRenderer([shown], assert.fail);
       for (const scrape of scrapes) {
         next = scrape;
-        const first = await exposition([shown], assert.fail).render(source(leaderReport()));
-        assert.equal(await render(source(leaderReport())), first);
+        const first = await createMetricsRenderer([shown], assert.fail).render(
+          source(createLeaderReport()),
+        );
+        assert.equal(await render(source(createLeaderReport())), first);
       }
     }),
   );

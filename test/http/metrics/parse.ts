@@ -23,7 +23,7 @@ export function parseExposition(text: string): readonly Series[] {
 }
 
 /** A sample's name and labels, in one order. */
-export function seriesKey({ name, labels }: Pick<Series, 'name' | 'labels'>): string {
+export function formatSeriesKey({ name, labels }: Pick<Series, 'name' | 'labels'>): string {
   const pairs = Object.entries(labels)
     .map(([label, value]) => `${label}=${value}`)
     .sort();

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { METRICS } from '../../../src/http/metrics.ts';
 import { HEAP_LIMIT_MIB } from '../../support/image-flags.ts';
-import { fakeView } from '../sample-report.ts';
-import { serve } from '../serving.ts';
+import { createFakeView } from '../sample-report.ts';
+import { serve } from '../test-server.ts';
 import { parseExposition } from './parse.ts';
 
 test('the table documents exactly what is served: names, types, help and labels', async (t) => {
-  const { get } = await serve(t, fakeView());
+  const { get } = await serve(t, createFakeView());
   const { body } = await get('/metrics');
   const heads = METRICS.map(
     ({ name, type, help }) => `# HELP ${name} ${help}\n# TYPE ${name} ${type}`,

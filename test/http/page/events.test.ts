@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Transition } from '../../../src/model/format.ts';
-import { NOW, pageState, sectionOf } from './states.ts';
+import { createPageState, NOW, renderSection } from './states.ts';
 
 /** The lines of a part, as they are read. */
 function textOf(transitions: readonly Transition[]): string {
-  const html = sectionOf(pageState({}, { transitions }), 'transitions');
+  const html = renderSection(createPageState({}, { transitions }), 'transitions');
   const lines = html.replace(/<br>/g, ' | ').replace(/(?=<li)|<\/h2>/g, ' ');
   return lines
     .replace(/<[^>]*>/g, '')
@@ -39,12 +39,12 @@ test('readiness is said in a word, and no news is left out', () => {
 });
 
 test('where nothing changed there is no card', () => {
-  assert.equal(sectionOf(pageState({}), 'transitions'), '');
+  assert.equal(renderSection(createPageState({}), 'transitions'), '');
 });
 
 test('the time of an event is a link to its moment, and what changed in one moment stands together', () => {
   const both = [change({}), change({ kind: 'role', from: 'learner', to: 'looking' })];
-  const html = sectionOf(pageState({}, { transitions: both }), 'transitions');
+  const html = renderSection(createPageState({}, { transitions: both }), 'transitions');
   assert.equal(html.split(`id="at=${NOW}"`).length, 2);
   assert.equal(html.split(`href="#at=${NOW}"`).length, 2);
 });

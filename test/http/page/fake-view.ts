@@ -10,7 +10,7 @@ export interface FakeView {
 }
 
 /** An agent that says what the test tells it to say. */
-export function fakeView(first: PageState): FakeView {
+export function createFakePageView(first: PageState): FakeView {
   let state = first;
   const onReport = new Set<() => void>();
   const stopping = new AbortController();

@@ -1,18 +1,27 @@
 import type { PageState } from '../../../src/http/page/view.ts';
-import { asked, check, ensembleMember, finding, link, NOW, pageState, port } from './states.ts';
+import {
+  createCheck,
+  createEnsembleMember,
+  createFinding,
+  createPageState,
+  createQueryResults,
+  link,
+  NOW,
+  port,
+} from './states.ts';
 
 /** Text that would break out of an element, an attribute, a style, a script or a line. */
 export const HOSTILE =
   '"\'><img src=x onerror=alert(1)></title></style></script><script>alert(1)</script>\u0000\u202e\ud800&amp;\r\nevent: beat';
 
 /** A page's state in which every text that comes from outside is hostile. */
-export const hostileState: PageState = pageState(
+export const hostileState: PageState = createPageState(
   {
     member: { name: HOSTILE, addresses: [HOSTILE] },
     profile: HOSTILE,
-    checks: [check(HOSTILE, 'fail', HOSTILE)],
+    checks: [createCheck(HOSTILE, 'fail', HOSTILE)],
     findings: [
-      finding('no-quorum', 'critical', {
+      createFinding('no-quorum', 'critical', {
         summary: HOSTILE,
         evidence: [HOSTILE],
         cause: HOSTILE,
@@ -33,8 +42,8 @@ export const hostileState: PageState = pageState(
         vitals: null,
       },
     ],
-    asked: asked({ mode: 'leader', version: HOSTILE }),
-    scan: { ...pageState({}).report.scan, error: HOSTILE },
+    asked: createQueryResults({ mode: 'leader', version: HOSTILE }),
+    scan: { ...createPageState({}).report.scan, error: HOSTILE },
   },
   {
     transitions: [
@@ -45,8 +54,8 @@ export const hostileState: PageState = pageState(
       asked: true,
       quorum: { size: 3, majority: 2 },
       members: [
-        ensembleMember(HOSTILE, 'self', 'leader'),
-        ensembleMember(`b${HOSTILE}`, 'answered', 'learner'),
+        createEnsembleMember(HOSTILE, 'self', 'leader'),
+        createEnsembleMember(`b${HOSTILE}`, 'answered', 'learner'),
       ],
       roles: [HOSTILE],
       links: [

@@ -15,15 +15,15 @@ import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
 import { answered } from '../../report/captured-ensemble.ts';
 import { HOSTILE, hostileState } from './hostile.ts';
 import {
-  check,
-  finding,
-  leaderOf,
+  createCheck,
+  createFinding,
+  createLeaderState,
+  createPageState,
   link,
   NOW_MS,
-  pageState,
   port,
+  renderSection,
   STATES,
-  sectionOf,
 } from './states.ts';
 
 const MOST_BYTES = 60 * 1024;
@@ -32,8 +32,8 @@ const SCRIPT = readFileSync(new URL('../../../src/http/page/live.js', import.met
 test('every state’s page is one document under 60 KiB that loads nothing', () => {
   for (const [name, state] of Object.entries({
     ...STATES,
-    nine: leaderOf(9),
-    many: leaderOf(40),
+    nine: createLeaderState(9),
+    many: createLeaderState(40),
   })) {
     const page = renderPage(state, SCRIPT);
     assert.match(page, /^<!doctype html>\n<html lang="en"/, name);
@@ -48,11 +48,11 @@ test('every state’s page is one document under 60 KiB that loads nothing', () 
 });
 
 test('a report with more of everything than fits still makes a page under 60 KiB', () => {
-  const nine = leaderOf(9).report;
-  const crowded = pageState({
+  const nine = createLeaderState(9).report;
+  const crowded = createPageState({
     ...nine,
     findings: FINDING_CODES.map(({ code }) =>
-      finding(code, 'critical', {
+      createFinding(code, 'critical', {
         evidence: Array(50).fill('ESTAB 0 0 10.0.0.1:1 10.0.0.2:2'),
       }),
     ),
@@ -63,7 +63,7 @@ test('a report with more of everything than fits still makes a page under 60 KiB
 });
 
 test('nine members that are asked and never stand still make a page under 120 KiB', () => {
-  const own = leaderOf(9).report;
+  const own = createLeaderState(9).report;
   const names = [own.member.name, ...own.peers.map(({ name }) => name)];
   let timeline = NO_TIMELINE;
   for (let column = 300; column >= 0; column -= 1) {
@@ -78,7 +78,7 @@ test('nine members that are asked and never stand still make a page under 120 Ki
   );
   const evidence = { own, answers, profile: zookeeper, observers: new Set<string>() };
   const page = renderPage(
-    pageState(own, { ensemble: buildEnsembleView(evidence), timeline }),
+    createPageState(own, { ensemble: buildEnsembleView(evidence), timeline }),
     SCRIPT,
   );
   assert.ok(Buffer.byteLength(page) < 2 * MOST_BYTES, `${Buffer.byteLength(page)} bytes`);
@@ -100,7 +100,7 @@ test('the title tells verdict and member', () => {
 });
 
 test('a finding shows evidence, cause, remedy and its section of the runbook', () => {
-  const findings = sectionOf(STATES.broken, 'findings');
+  const findings = renderSection(STATES.broken, 'findings');
   for (const text of ['STATIC 127.0.0.1', 'quorumListenOnAllIPs=true', 'AttemptFails +14']) {
     assert.ok(findings.includes(text), text);
   }
@@ -117,12 +117,18 @@ test('the page never says that nothing is wrong when it could not look', () => {
 test('a member whose sockets are seen and leave the quorum open is not said to be out of sight', () => {
   const checks = STATES.leader.report.checks.map((one) =>
     one.name === 'majority'
-      ? check('majority', 'unknown', 'the size is not known: set members')
+      ? createCheck('majority', 'unknown', 'the size is not known: set members')
       : one,
   );
   const quorum = { size: null, majority: null, votes: 3, margin: null };
-  const state = pageState({ verdict: 'unknown', inQuorum: null, ready: false, checks, quorum });
-  const [verdict, findings] = [sectionOf(state, 'verdict'), sectionOf(state, 'findings')];
+  const state = createPageState({
+    verdict: 'unknown',
+    inQuorum: null,
+    ready: false,
+    checks,
+    quorum,
+  });
+  const [verdict, findings] = [renderSection(state, 'verdict'), renderSection(state, 'findings')];
   assert.match(verdict, /the sockets do not show whether there is a quorum/);
   assert.match(verdict, /The size is not known: set members\./);
   assert.doesNotMatch(`${verdict}${findings}`, /cannot see the sockets/);
@@ -130,7 +136,7 @@ test('a member whose sockets are seen and leave the quorum open is not said to b
 
 test('the padlock stands where mTLS is strict and nowhere else', () => {
   const locks = (state: typeof STATES.mesh) =>
-    sectionOf(state, 'picture').split('class="lock"').length;
+    renderSection(state, 'picture').split('class="lock"').length;
   assert.equal(locks(STATES.leader), 1);
   assert.equal(locks(STATES.mesh), 1 + 2);
 });
@@ -142,7 +148,7 @@ test('of ports that serve one role, only those that listen are drawn', () => {
       port('client', first ? {} : { listener: null }),
       second ? tls : { ...tls, listener: null },
     ];
-    const picture = sectionOf(pageState({ ports }), 'picture');
+    const picture = renderSection(createPageState({ ports }), 'picture');
     return [2181, 2281].filter((number) => picture.includes(`client ${number}`));
   };
   assert.deepEqual(
@@ -152,26 +158,29 @@ test('of ports that serve one role, only those that listen are drawn', () => {
 });
 
 test('more peers than fit are counted, those in trouble drawn first', () => {
-  const { report } = leaderOf(19);
+  const { report } = createLeaderState(19);
   const peers = report.peers.map((peer, i) =>
     i === 17 ? { ...peer, status: 'missing' as const } : peer,
   );
-  const picture = sectionOf(pageState({ ...report, peers }), 'picture');
+  const picture = renderSection(createPageState({ ...report, peers }), 'picture');
   assert.match(picture, /3 more in the <a href="api\/v1\/report">report/);
   assert.match(picture, /title="zk-18\.zk-headless[^"]*">zk-18<[\s\S]*?missing/);
 });
 
 test('links that do not work are shown only when members were asked, each with the end that has it', () => {
-  assert.doesNotMatch(sectionOf(STATES.leader, 'picture'), /Links that do not work/);
+  assert.doesNotMatch(renderSection(STATES.leader, 'picture'), /Links that do not work/);
   const { ensemble } = STATES.asked;
   const links = ensemble.links.map((one) => ({ ...one, need: 'needed' as const }));
-  const picture = sectionOf(pageState({}, { ensemble: { ...ensemble, links } }), 'picture');
+  const picture = renderSection(
+    createPageState({}, { ensemble: { ...ensemble, links } }),
+    'picture',
+  );
   assert.match(picture, /zk-1 – zk-2<\/strong> quorum missing</);
   assert.match(picture, /zk-0 – zk-1<\/strong> election one-sided: only zk-0 has it</);
 });
 
 test('the state of the ensemble stands above the member’s own, where it is known', () => {
-  const verdict = (state: PageState) => sectionOf(state, 'verdict');
+  const verdict = (state: PageState) => renderSection(state, 'verdict');
   assert.match(verdict(STATES.leader), /Ensemble healthy<\/strong> 3 of 3 voters in quorum; /);
   assert.doesNotMatch(verdict(STATES.learner), /Ensemble/, 'what was never asked is no news');
   assert.match(verdict(STATES.asked), /Ensemble degraded<\/strong> /);
@@ -185,13 +194,13 @@ test('a probe that has not looked yet shows a start and no failure', () => {
 });
 
 test('an election among members that reach each other is a state and no failure', () => {
-  const verdict = sectionOf(STATES.electing, 'verdict');
+  const verdict = renderSection(STATES.electing, 'verdict');
   assert.match(verdict, /class="verdict settling"[\s\S]*>electing<[\s\S]*Electing a leader/);
   assert.doesNotMatch(verdict, /broken/);
 });
 
 test('what follows from a cause stands under it', () => {
-  const findings = sectionOf(STATES.broken, 'findings');
+  const findings = renderSection(STATES.broken, 'findings');
   assert.equal(findings.split('<article').length, 2);
   assert.match(findings, /for the same reason:<\/p><ul class="also"><li><a [^>]*>no-quorum<\/a>/);
 });

@@ -4,9 +4,13 @@ import { createServer, get, type IncomingMessage, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import express from 'express';
-import { pageRouter, STREAM_LIMITS, type StreamLimits } from '../../../src/http/page/router.ts';
-import { type FakeView, fakeView } from './fake-view.ts';
-import { pageState, STATES } from './states.ts';
+import {
+  createPageRouter,
+  STREAM_LIMITS,
+  type StreamLimits,
+} from '../../../src/http/page/router.ts';
+import { createFakePageView, type FakeView } from './fake-view.ts';
+import { createPageState, STATES } from './states.ts';
 
 interface Served extends FakeView {
   readonly url: string;
@@ -14,9 +18,9 @@ interface Served extends FakeView {
 }
 
 async function serve(t: TestContext, limits: Partial<StreamLimits> = {}): Promise<Served> {
-  const fake = fakeView(STATES.leader);
+  const fake = createFakePageView(STATES.leader);
   const server = createServer(
-    express().use(pageRouter(fake.view, { ...STREAM_LIMITS, ...limits })),
+    express().use(createPageRouter(fake.view, { ...STREAM_LIMITS, ...limits })),
   );
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
@@ -84,7 +88,7 @@ test('a stream says at once and after each report that the page has changed', as
   const { url, show } = await serve(t);
   const stream = await openStream(url);
   assert.equal((await stream.next()).name, 'changed');
-  show(pageState({ ready: false, verdict: 'degraded' }));
+  show(createPageState({ ready: false, verdict: 'degraded' }));
   const { name, data } = await stream.next();
   assert.equal(name, 'changed');
   assert.ok(Number(data['nowMs']) > 0);

@@ -12,7 +12,7 @@ import type { Check, Finding, PeerReport, PortReport, Report } from '../../../sr
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
 import { reportEnsemble } from '../../../src/quorum/ensemble/summary.ts';
 import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
-import { type ReportWithoutReadiness, withReadiness } from '../readiness-of.ts';
+import { type ReportWithoutReadiness, withReadiness } from '../derived-fields.ts';
 
 /** A fixed moment, so that pictures and texts are the same in every run. */
 export const NOW_MS = Date.parse('2026-03-01T03:14:15.000Z');
@@ -20,7 +20,7 @@ export const NOW = new Date(NOW_MS).toISOString();
 
 type Link = Report['links'][number];
 
-export function peer(n: number, status: PeerReport['status'] = 'linked'): PeerReport {
+export function createPeer(n: number, status: PeerReport['status'] = 'linked'): PeerReport {
   return {
     name: `zk-${n}.zk-headless.prod.svc.cluster.local`,
     addresses: [`10.96.8.${10 + n}`],
@@ -40,7 +40,7 @@ export function link(
     role,
     port: role === 'quorum' ? 2888 : 3888,
     direction,
-    peer: n === null ? null : peer(n).name,
+    peer: n === null ? null : createPeer(n).name,
     state: 'up',
     unackedBytes: 0,
     stalledMs: null,
@@ -72,11 +72,11 @@ export function port(
   };
 }
 
-export function check(name: string, status: Check['status'], reason: string): Check {
+export function createCheck(name: string, status: Check['status'], reason: string): Check {
   return { name, status, reason };
 }
 
-export function finding(
+export function createFinding(
   code: FindingCode,
   severity: Finding['severity'],
   more: Partial<Finding> = {},
@@ -96,7 +96,7 @@ export function finding(
 type Server = NonNullable<Report['asked']['srvr']>;
 
 /** What the server says of itself, and the proxy of the ports on which it demands mutual TLS. */
-export function asked(
+export function createQueryResults(
   server: Pick<Server, 'mode' | 'version'> | null,
   strict: readonly number[] = [],
 ): Report['asked'] {
@@ -123,7 +123,7 @@ const links = (inbound: number, outbound: number, stalled = 0) => ({
 const leader: ReportWithoutReadiness = {
   schemaVersion: 1,
   at: NOW,
-  member: { name: peer(0).name, addresses: ['10.96.8.10'] },
+  member: { name: createPeer(0).name, addresses: ['10.96.8.10'] },
   profile: 'zookeeper',
   profileBy: null,
   role: 'leader',
@@ -134,14 +134,14 @@ const leader: ReportWithoutReadiness = {
   stopping: null,
   quorum: { size: 3, majority: 2, votes: 3, margin: 1 },
   checks: [
-    check('client-port', 'pass', '2181 is open on all addresses'),
-    check('quorum-port', 'pass', '2888 is open on the pod address, as a leader needs'),
-    check('election-port', 'pass', '3888 is open on the pod address'),
-    check('quorum-link', 'pass', '2 learners are linked on 2888'),
-    check('majority', 'pass', '3 of 3 voters, majority 2'),
-    check('peers', 'pass', 'every peer is linked'),
-    check('queues', 'pass', 'no queue waits'),
-    check('scan', 'pass', 'scanned 0.4 s ago'),
+    createCheck('client-port', 'pass', '2181 is open on all addresses'),
+    createCheck('quorum-port', 'pass', '2888 is open on the pod address, as a leader needs'),
+    createCheck('election-port', 'pass', '3888 is open on the pod address'),
+    createCheck('quorum-link', 'pass', '2 learners are linked on 2888'),
+    createCheck('majority', 'pass', '3 of 3 voters, majority 2'),
+    createCheck('peers', 'pass', 'every peer is linked'),
+    createCheck('queues', 'pass', 'no queue waits'),
+    createCheck('scan', 'pass', 'scanned 0.4 s ago'),
   ],
   findings: [],
   ports: [
@@ -155,7 +155,7 @@ const leader: ReportWithoutReadiness = {
     link('election', 'inbound', 1),
     link('election', 'outbound', 2),
   ],
-  peers: [peer(1), peer(2)],
+  peers: [createPeer(1), createPeer(2)],
   mesh: { kind: 'none', inbound: 'none' },
   counters: {
     activeOpens: 41,
@@ -193,7 +193,7 @@ const leader: ReportWithoutReadiness = {
 type Steps = readonly (readonly [number, Stage, 'leads'?])[];
 
 /** The timeline of members, as reports every five seconds would have made it. */
-export function timelineOf(members: Readonly<Record<string, Steps>>): Timeline {
+export function createTimeline(members: Readonly<Record<string, Steps>>): Timeline {
   let timeline = NO_TIMELINE;
   for (let agoMs = 30 * 60_000; agoMs >= 0; agoMs -= 5_000) {
     const standings = new Map(
@@ -208,7 +208,7 @@ export function timelineOf(members: Readonly<Record<string, Steps>>): Timeline {
 }
 
 /** A page's state around a report. */
-export function pageState(report: Partial<Report>, more: Partial<PageState> = {}): PageState {
+export function createPageState(report: Partial<Report>, more: Partial<PageState> = {}): PageState {
   const own = withReadiness({ ...leader, ...report });
   const seen = { own, answers: null, profile: zookeeper, observers: new Set<string>() };
   const view = more.ensemble ?? buildEnsembleView(seen);
@@ -217,7 +217,7 @@ export function pageState(report: Partial<Report>, more: Partial<PageState> = {}
     nowMs: NOW_MS,
     report: { ...own, ensemble },
     profile: zookeeper,
-    timeline: timelineOf({ [own.member.name]: [[14 * 60_000, 'ready']] }),
+    timeline: createTimeline({ [own.member.name]: [[14 * 60_000, 'ready']] }),
     transitions: [],
     ensemble: view,
     probePort: 4888,
@@ -231,9 +231,9 @@ const learnerReport: Partial<Report> = {
   quorum: { size: 3, majority: 2, votes: null, margin: null },
   checks: leader.checks.map((c) =>
     c.name === 'quorum-link'
-      ? check('quorum-link', 'pass', 'the link with the leader zk-2 on 2888 is up')
+      ? createCheck('quorum-link', 'pass', 'the link with the leader zk-2 on 2888 is up')
       : c.name === 'quorum-port'
-        ? check('quorum-port', 'pass', '2888 is closed, as on every learner')
+        ? createCheck('quorum-port', 'pass', '2888 is closed, as on every learner')
         : c,
   ),
   ports: [
@@ -242,11 +242,11 @@ const learnerReport: Partial<Report> = {
     port('election', { links: links(1, 0) }),
   ],
   links: [link('quorum', 'outbound', 2), link('election', 'inbound', 2)],
-  peers: [peer(1, 'unknown'), peer(2)],
+  peers: [createPeer(1, 'unknown'), createPeer(2)],
 };
 
-const recovered = timelineOf({
-  [peer(0).name]: [
+const recovered = createTimeline({
+  [createPeer(0).name]: [
     [28 * 60_000, 'ready'],
     [6 * 60_000, 'out'],
     [5.2 * 60_000, 'settling'],
@@ -254,8 +254,8 @@ const recovered = timelineOf({
   ],
 });
 
-const lost = timelineOf({
-  [peer(0).name]: [
+const lost = createTimeline({
+  [createPeer(0).name]: [
     [12 * 60_000, 'ready'],
     [72_000, 'out'],
   ],
@@ -265,7 +265,7 @@ function at(beforeMs: number): string {
   return new Date(NOW_MS - beforeMs).toISOString();
 }
 
-const loopbackDelivery = finding('mesh-loopback-delivery', 'critical', {
+const loopbackDelivery = createFinding('mesh-loopback-delivery', 'critical', {
   certainty: 'confirmed',
   summary:
     'The istio-sidecar hands peer connections to 127.0.0.1, but ZooKeeper listens on 10.96.8.10:3888 only.',
@@ -280,7 +280,7 @@ const loopbackDelivery = finding('mesh-loopback-delivery', 'critical', {
 });
 
 /** A member as its own probe has it, in the view of the members together. */
-export function ensembleMember(
+export function createEnsembleMember(
   name: string,
   probe: EnsembleMember['probe'],
   role: Report['role'],
@@ -301,7 +301,7 @@ function ensembleLink(
   need: EnsembleLink['need'],
 ): EnsembleLink {
   const oneSided = sight.includes('up') && sight.includes('none');
-  return { role, between: [peer(a).name, peer(b).name], sight, oneSided, need };
+  return { role, between: [createPeer(a).name, createPeer(b).name], sight, oneSided, need };
 }
 
 const ensemble: EnsembleView = {
@@ -310,9 +310,9 @@ const ensemble: EnsembleView = {
   quorum: { size: 3, majority: 2 },
   roles: ['quorum', 'election'],
   members: [
-    ensembleMember(peer(0).name, 'self', 'learner'),
-    ensembleMember(peer(1).name, 'answered', 'learner', false),
-    ensembleMember(peer(2).name, 'answered', 'leader'),
+    createEnsembleMember(createPeer(0).name, 'self', 'learner'),
+    createEnsembleMember(createPeer(1).name, 'answered', 'learner', false),
+    createEnsembleMember(createPeer(2).name, 'answered', 'leader'),
   ],
   links: [
     ensembleLink('quorum', [0, 1], ['none', 'none'], 'not-needed'),
@@ -322,22 +322,22 @@ const ensemble: EnsembleView = {
     ensembleLink('election', [0, 2], ['up', 'unknown'], 'not-needed'),
     ensembleLink('election', [1, 2], ['troubled', 'up'], 'not-needed'),
   ],
-  leaders: [peer(2).name],
+  leaders: [createPeer(2).name],
   reaches: [],
   mismatches: [],
 };
 
 /** A leader of an ensemble of this size with all its links. */
-export function leaderOf(members: number): PageState {
+export function createLeaderState(members: number): PageState {
   const others = Array.from({ length: members - 1 }, (_, i) => i + 1);
-  return pageState({
+  return createPageState({
     quorum: {
       size: members,
       majority: Math.floor(members / 2) + 1,
       votes: members,
       margin: Math.floor((members - 1) / 2),
     },
-    peers: others.map((n) => peer(n)),
+    peers: others.map((n) => createPeer(n)),
     links: others.flatMap((n) => [link('quorum', 'inbound', n), link('election', 'outbound', n)]),
     ports: [
       port('client', { links: links(40, 0) }),
@@ -349,7 +349,7 @@ export function leaderOf(members: number): PageState {
 
 /** The leader of five members whose names and addresses are as long as they get. */
 export const longNames: PageState = (() => {
-  const { report } = leaderOf(5);
+  const { report } = createLeaderState(5);
   const longer = (name: string) =>
     name.replace(/^zk-/, 'acme-payments-zookeeper-production-bookkeeper-ensemble-');
   const peers = report.peers.map((one, n) => ({
@@ -363,7 +363,7 @@ export const longNames: PageState = (() => {
     ...{ pathMtuBytes: null, lastAckMs: null, sentSegments: null, retransmittedSegments: null },
     ...{ sackedSegments: null, segmentBytes: null, windowLimitedMs: null, bufferLimitedMs: null },
   };
-  return pageState({
+  return createPageState({
     ...report,
     member: { ...report.member, name: longer(report.member.name) },
     peers,
@@ -377,9 +377,9 @@ export const longNames: PageState = (() => {
 
 /** One state of the page for each thing that an operator may meet. */
 export const STATES = {
-  leader: pageState({}, { timeline: recovered }),
-  learner: pageState(
-    { ...learnerReport, asked: asked({ mode: 'follower', version: '3.8.4' }) },
+  leader: createPageState({}, { timeline: recovered }),
+  learner: createPageState(
+    { ...learnerReport, asked: createQueryResults({ mode: 'follower', version: '3.8.4' }) },
     {
       timeline: recovered,
       transitions: [
@@ -418,7 +418,7 @@ export const STATES = {
       ],
     },
   ),
-  looking: pageState(
+  looking: createPageState(
     {
       role: 'looking',
       inQuorum: false,
@@ -426,24 +426,24 @@ export const STATES = {
       verdict: 'broken',
       quorum: { size: 3, majority: 2, votes: 1, margin: -1 },
       checks: [
-        check('client-port', 'pass', '2181 is open on all addresses'),
-        check('quorum-port', 'unknown', 'nobody leads'),
-        check('election-port', 'pass', '3888 is open on the pod address'),
-        check('quorum-link', 'fail', 'no link on 2888'),
-        check('majority', 'fail', '1 of 3 voters, majority 2'),
-        check('peers', 'fail', 'zk-1 and zk-2 are not linked'),
-        check('queues', 'pass', 'no queue waits'),
-        check('scan', 'pass', 'scanned 0.4 s ago'),
+        createCheck('client-port', 'pass', '2181 is open on all addresses'),
+        createCheck('quorum-port', 'unknown', 'nobody leads'),
+        createCheck('election-port', 'pass', '3888 is open on the pod address'),
+        createCheck('quorum-link', 'fail', 'no link on 2888'),
+        createCheck('majority', 'fail', '1 of 3 voters, majority 2'),
+        createCheck('peers', 'fail', 'zk-1 and zk-2 are not linked'),
+        createCheck('queues', 'pass', 'no queue waits'),
+        createCheck('scan', 'pass', 'scanned 0.4 s ago'),
       ],
       findings: [
-        finding('no-quorum', 'critical', {
+        createFinding('no-quorum', 'critical', {
           summary: 'zk-0 finds no leader: neither 10.96.8.11 nor 10.96.8.12 answers on 3888.',
           evidence: ['SYN-SENT  0   1     10.96.8.10:41822     10.96.8.11:3888   uid:101'],
           cause: 'Both peers are down, or the network between the pods is cut.',
           remedy:
             'See whether zk-1 and zk-2 run, and whether a network policy allows 2888 and 3888.',
         }),
-        finding('idle-election-links', 'info'),
+        createFinding('idle-election-links', 'info'),
       ],
       ports: [
         port('client', { links: links(0, 0) }),
@@ -451,7 +451,7 @@ export const STATES = {
         port('election'),
       ],
       links: [link('election', 'outbound', 1, { state: 'connecting' })],
-      peers: [peer(1, 'connecting'), peer(2, 'missing')],
+      peers: [createPeer(1, 'connecting'), createPeer(2, 'missing')],
     },
     {
       timeline: lost,
@@ -483,15 +483,15 @@ export const STATES = {
       ],
     },
   ),
-  stalled: pageState(
+  stalled: createPageState(
     {
       verdict: 'degraded',
       quorum: { size: 3, majority: 2, votes: 2, margin: 0 },
       checks: leader.checks.map((c) =>
-        c.name === 'peers' ? check('peers', 'warn', 'the link with zk-1 is stalled') : c,
+        c.name === 'peers' ? createCheck('peers', 'warn', 'the link with zk-1 is stalled') : c,
       ),
       findings: [
-        finding('stalled-link', 'warning', {
+        createFinding('stalled-link', 'warning', {
           summary: 'The quorum link with zk-1 (10.96.8.11) has not answered for 12 s.',
           evidence: [
             'ESTAB     0   468   10.96.8.10:2888      10.96.8.11:51334  uid:101 timer:(on,3.1s,5)',
@@ -506,7 +506,7 @@ export const STATES = {
         link('quorum', 'inbound', 2),
         link('election', 'outbound', 2),
       ],
-      peers: [peer(1, 'stalled'), peer(2)],
+      peers: [createPeer(1, 'stalled'), createPeer(2)],
       ports: [
         port('client', { links: links(12, 0) }),
         port('quorum', { links: links(2, 0, 1) }),
@@ -515,10 +515,10 @@ export const STATES = {
     },
     { timeline: recovered },
   ),
-  mesh: pageState(
+  mesh: createPageState(
     {
       mesh: { kind: 'istio-sidecar', inbound: 'passthrough' },
-      asked: asked({ mode: 'leader', version: '3.9.3' }, [2888, 3888]),
+      asked: createQueryResults({ mode: 'leader', version: '3.9.3' }, [2888, 3888]),
       links: [
         link('quorum', 'inbound', null),
         link('quorum', 'inbound', null),
@@ -530,7 +530,7 @@ export const STATES = {
       timeline: recovered,
     },
   ),
-  broken: pageState(
+  broken: createPageState(
     {
       role: 'looking',
       inQuorum: false,
@@ -538,25 +538,25 @@ export const STATES = {
       verdict: 'broken',
       quorum: { size: 3, majority: 2, votes: 1, margin: -1 },
       mesh: { kind: 'istio-sidecar', inbound: 'loopback' },
-      asked: asked(null, [2888, 3888]),
+      asked: createQueryResults(null, [2888, 3888]),
       checks: [
-        check('client-port', 'pass', '2181 is open on all addresses'),
-        check('quorum-port', 'unknown', 'nobody leads'),
-        check('election-port', 'pass', '3888 is open on the pod address'),
-        check('quorum-link', 'fail', 'no link on 2888'),
-        check('majority', 'fail', '1 of 3 voters, majority 2'),
-        check('peers', 'fail', 'zk-1 and zk-2 are not linked'),
-        check('queues', 'pass', 'no queue waits'),
-        check('scan', 'pass', 'scanned 0.4 s ago'),
+        createCheck('client-port', 'pass', '2181 is open on all addresses'),
+        createCheck('quorum-port', 'unknown', 'nobody leads'),
+        createCheck('election-port', 'pass', '3888 is open on the pod address'),
+        createCheck('quorum-link', 'fail', 'no link on 2888'),
+        createCheck('majority', 'fail', '1 of 3 voters, majority 2'),
+        createCheck('peers', 'fail', 'zk-1 and zk-2 are not linked'),
+        createCheck('queues', 'pass', 'no queue waits'),
+        createCheck('scan', 'pass', 'scanned 0.4 s ago'),
       ],
       findings: [
         loopbackDelivery,
-        finding('no-quorum', 'critical', { summary: 'This member is looking for a leader.' }),
-        finding('peer-missing', 'warning', { summary: 'zk-1 and zk-2 are not linked.' }),
+        createFinding('no-quorum', 'critical', { summary: 'This member is looking for a leader.' }),
+        createFinding('peer-missing', 'warning', { summary: 'zk-1 and zk-2 are not linked.' }),
       ],
       ports: [port('client'), port('quorum', { listener: null }), port('election')],
       links: [],
-      peers: [peer(1, 'missing'), peer(2, 'missing')],
+      peers: [createPeer(1, 'missing'), createPeer(2, 'missing')],
     },
     {
       timeline: lost,
@@ -588,18 +588,20 @@ export const STATES = {
       ],
     },
   ),
-  hung: pageState({
+  hung: createPageState({
     verdict: 'degraded',
     checks: leader.checks.map((c) =>
-      c.name === 'queues' ? check('queues', 'warn', '51 connections wait on 2181 since 34 s') : c,
+      c.name === 'queues'
+        ? createCheck('queues', 'warn', '51 connections wait on 2181 since 34 s')
+        : c,
     ),
     findings: [
-      finding('accept-queue-backlog', 'critical', {
+      createFinding('accept-queue-backlog', 'critical', {
         summary: 'ZooKeeper accepts nothing: 51 connections wait on *:2181 since 34 s.',
         cause: 'The process hangs: a long garbage collection, a stopped process, or a full disk.',
         remedy: 'Take a thread dump of the server, then restart it.',
       }),
-      finding('unread-bytes', 'warning', {
+      createFinding('unread-bytes', 'warning', {
         summary: '8.4 KiB from 10.96.8.11 lie unread on 10.96.8.10:2888 since 34 s.',
       }),
     ],
@@ -612,18 +614,18 @@ export const STATES = {
       port('election', { links: links(1, 1) }),
     ],
   }),
-  unknown: pageState(
+  unknown: createPageState(
     {
       role: 'unknown',
       inQuorum: null,
       ready: false,
       verdict: 'unknown',
       quorum: { size: 3, majority: 2, votes: null, margin: null },
-      checks: [check('scan', 'fail', 'the last good scan is 41 s old')],
+      checks: [createCheck('scan', 'fail', 'the last good scan is 41 s old')],
       findings: [],
       ports: [],
       links: [],
-      peers: [peer(1, 'unknown'), peer(2, 'unknown')],
+      peers: [createPeer(1, 'unknown'), createPeer(2, 'unknown')],
       scan: {
         ...leader.scan,
         error: '/proc/net/tcp: permission denied; mount /proc readable for the probe’s user',
@@ -631,9 +633,9 @@ export const STATES = {
     },
     { timeline: lost },
   ),
-  asked: pageState(learnerReport, { ensemble }),
-  settling: pageState({ ...learnerReport, ready: false }, { timeline: recovered }),
-  starting: pageState(
+  asked: createPageState(learnerReport, { ensemble }),
+  settling: createPageState({ ...learnerReport, ready: false }, { timeline: recovered }),
+  starting: createPageState(
     {
       role: 'unknown',
       inQuorum: null,
@@ -641,17 +643,17 @@ export const STATES = {
       verdict: 'unknown',
       quorum: { size: 3, majority: 2, votes: null, margin: null },
       checks: leader.checks.map(({ name }) =>
-        check(name, 'unknown', 'the first scan is under way'),
+        createCheck(name, 'unknown', 'the first scan is under way'),
       ),
       ports: leader.ports.map((one) => ({ ...one, listener: null, links: links(0, 0) })),
       links: [],
-      peers: [peer(1, 'unknown'), peer(2, 'unknown')],
+      peers: [createPeer(1, 'unknown'), createPeer(2, 'unknown')],
       mesh: { kind: 'unknown', inbound: 'unknown' },
       scan: { ...leader.scan, at: null, rows: 0, durationMs: 0, cpuMs: 0 },
     },
     { timeline: NO_TIMELINE },
   ),
-  electing: pageState(
+  electing: createPageState(
     {
       role: 'looking',
       inQuorum: false,
@@ -663,9 +665,9 @@ export const STATES = {
       },
       quorum: { size: 3, majority: 2, votes: null, margin: null },
       checks: leader.checks.map((c) =>
-        c.name === 'quorum-link' ? check(c.name, 'fail', 'no link to a leader (looking)') : c,
+        c.name === 'quorum-link' ? createCheck(c.name, 'fail', 'no link to a leader (looking)') : c,
       ),
-      findings: [finding('no-quorum', 'info')],
+      findings: [createFinding('no-quorum', 'info')],
       ports: [port('client'), port('quorum', { listener: null }), port('election')],
       links: [link('election', 'inbound', 1), link('election', 'outbound', 2)],
     },
@@ -674,6 +676,6 @@ export const STATES = {
 } as const satisfies Record<string, PageState>;
 
 /** The HTML of one part of a state's page. */
-export function sectionOf(state: PageState, id: keyof typeof SECTIONS): string {
+export function renderSection(state: PageState, id: keyof typeof SECTIONS): string {
   return SECTIONS[id](state).text;
 }

@@ -15,8 +15,15 @@ import {
 import type { EnsembleProblem } from '../../../src/model/ensemble.ts';
 import type { PeerResponse } from '../../../src/model/evidence.ts';
 import { answered } from '../../report/captured-ensemble.ts';
-import { leaderReport, lookingReport } from '../sample-report.ts';
-import { NOW_MS, pageState, peer, STATES, sectionOf, timelineOf } from './states.ts';
+import { createLeaderReport, createLookingReport } from '../sample-report.ts';
+import {
+  createPageState,
+  createPeer,
+  createTimeline,
+  NOW_MS,
+  renderSection,
+  STATES,
+} from './states.ts';
 
 const BEGAN_MS = NOW_MS - (NOW_MS % COLUMN_MS);
 
@@ -80,12 +87,12 @@ test('members that come and go keep their own rows', () => {
 });
 
 test('this member stands as it reports, and the others as their probes answer', () => {
-  const own = leaderReport();
+  const own = createLeaderReport();
   const silent: PeerResponse = { kind: 'timeout', reason: 'no answer' };
   const standings = standingsIn(
     { ...own, ensemble: { ...own.ensemble, troubles: [absent('zk-3.zk')] } },
     new Map([
-      ['zk-0.zk', answered(lookingReport())],
+      ['zk-0.zk', answered(createLookingReport())],
       ['zk-1.zk', silent],
       ['zk-3.zk', silent],
     ]),
@@ -119,7 +126,7 @@ test('however wild the changes, the drawing is whole and bounded', () => {
         atMs += afterMs;
         timeline = rememberStandings(timeline, new Map([['zk-0', { stage, leads: true }]]), atMs);
       }
-      const drawing = sectionOf(pageState({}, { timeline, nowMs: atMs }), 'timeline');
+      const drawing = renderSection(createPageState({}, { timeline, nowMs: atMs }), 'timeline');
       const paths = [...drawing.matchAll(/ d="([^"]*)"/g)].map(([, path = '']) => path);
       assert.ok(paths.length >= 2);
       for (const path of paths) assert.match(path, /^(M\d+ \d+h\d+)+$/);
@@ -139,18 +146,18 @@ test('however wild the changes, the drawing is whole and bounded', () => {
 });
 
 test('every member that was asked has a row, with words for those who do not see it', () => {
-  const timeline = timelineOf({
-    [peer(0).name]: [[20 * 60_000, 'ready', 'leads']],
-    [peer(1).name]: [
+  const timeline = createTimeline({
+    [createPeer(0).name]: [[20 * 60_000, 'ready', 'leads']],
+    [createPeer(1).name]: [
       [20 * 60_000, 'ready'],
       [4 * 60_000, 'absent'],
     ],
   });
-  const text = sectionOf(pageState({}, { timeline }), 'timeline');
+  const text = renderSection(createPageState({}, { timeline }), 'timeline');
   assert.match(text, /zk-0<\/p>/);
   assert.match(text, /of the last 30 minutes: ready for 16 min, absent for 4 min/);
   assert.match(text, />leader<\/span>/);
-  assert.equal(sectionOf(pageState({}, { timeline: NO_TIMELINE }), 'timeline'), '');
+  assert.equal(renderSection(createPageState({}, { timeline: NO_TIMELINE }), 'timeline'), '');
 });
 
 test('a clock that steps back keeps what was before', () => {
@@ -160,7 +167,7 @@ test('a clock that steps back keeps what was before', () => {
 
 test('two states of one timeline differ only where the time goes on', () => {
   assert.deepEqual(
-    sectionOf(STATES.learner, 'timeline'),
-    sectionOf({ ...STATES.learner, nowMs: NOW_MS + 100 }, 'timeline'),
+    renderSection(STATES.learner, 'timeline'),
+    renderSection({ ...STATES.learner, nowMs: NOW_MS + 100 }, 'timeline'),
   );
 });

@@ -3,15 +3,15 @@ import { test } from 'node:test';
 import { renderPage } from '../../../src/http/page/render.ts';
 import type { PageState } from '../../../src/http/page/view.ts';
 import type { Report } from '../../../src/model/report.ts';
-import { check, NOW_MS, pageState, STATES, sectionOf } from './states.ts';
+import { createCheck, createPageState, NOW_MS, renderSection, STATES } from './states.ts';
 
 function of(state: Report['readiness']['state'], more: Partial<Report> = {}): PageState {
   const since = new Date(NOW_MS - 252_000).toISOString();
   const readiness = { state, by: null, since, until: null, reason: 'some reason' };
-  return pageState({ ready: state === 'ready', readiness, ...more });
+  return createPageState({ ready: state === 'ready', readiness, ...more });
 }
 
-const verdictOf = (state: PageState): string => sectionOf(state, 'verdict');
+const verdictOf = (state: PageState): string => renderSection(state, 'verdict');
 
 test('a healthy member that is not ready yet is neither green nor red', () => {
   for (const state of ['settling', 'awaiting-server'] as const) {
@@ -19,7 +19,7 @@ test('a healthy member that is not ready yet is neither green nor red', () => {
     assert.match(html, /class="verdict settling"/);
     assert.doesNotMatch(html, /\b(?:healthy|broken|yes|no)"/, 'no other colour');
     assert.match(renderPage(of(state), ''), /<title>◔ settling · /);
-    assert.match(sectionOf(of(state), 'picture'), /class="member settling"/);
+    assert.match(renderSection(of(state), 'picture'), /class="member settling"/);
   }
 });
 
@@ -45,8 +45,10 @@ test('the headline says since when it holds: by the last change, or by readiness
 });
 
 test('a check that does not apply says so, and is no success', () => {
-  const html = sectionOf(
-    pageState({ checks: [check('peers', 'pass', 'not applicable: no link is required')] }),
+  const html = renderSection(
+    createPageState({
+      checks: [createCheck('peers', 'pass', 'not applicable: no link is required')],
+    }),
     'checks',
   );
   assert.match(

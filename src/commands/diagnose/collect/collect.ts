@@ -4,7 +4,7 @@ import type { Kubectl } from '../../../kubernetes/kubectl.ts';
 import type { PodObject } from '../../../kubernetes/objects.ts';
 import type { EnvoyResponse, MemberReport, PeerResponse } from '../../../model/evidence.ts';
 import { getClientPort, type Profile } from '../../../model/profile.ts';
-import { askProxy, askServer } from '../../scan/scan-sources.ts';
+import { queryLocalServer, queryMeshProxy } from '../../scan/scan-sources.ts';
 import { MIN_READ_INTERVAL_MS } from '../analyze/paths.ts';
 import { type ClusterSource, formatTarget, type Overrides } from '../arguments.ts';
 import type { CollectedPod, Collection } from './collection.ts';
@@ -142,9 +142,9 @@ async function askPod(kubectl: Kubectl, pod: PodObject, profile: Profile): Promi
   const proxy = findMeshProxy(pod);
   const envoy =
     (await askInside(kubectl, name, proxy, profile)) ??
-    (await ask('the mesh proxy', proxy?.port ?? null, (port) => askProxy(profile, { port })));
+    (await ask('the mesh proxy', proxy?.port ?? null, (port) => queryMeshProxy(profile, { port })));
   const srvrPort = profile.ownWord === 'srvr' ? getClientPort(profile) : null;
-  const srvr = await ask('the server', srvrPort, askServer);
+  const srvr = await ask('the server', srvrPort, queryLocalServer);
   if (typeof report === 'string') gaps.push(`${name}: ${report}`);
   if (envoy?.kind === 'failed') {
     gaps.push(`${name}: the mesh proxy gave no answer on port ${proxy?.port}: ${envoy.reason}`);
@@ -170,7 +170,7 @@ async function askInside(
   profile: Profile,
 ): Promise<EnvoyResponse | null> {
   if (proxy === null) return null;
-  const answer = await askProxy(profile, {
+  const answer = await queryMeshProxy(profile, {
     timeoutMs: EXEC_MS,
     async get(path, limits) {
       const request = ['pilot-agent', 'request', 'GET', path.slice(1)];

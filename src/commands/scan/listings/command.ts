@@ -1,9 +1,9 @@
 import type { TcpState } from '../../../model/socket.ts';
-import { type Filter, filtersOf, pipelineOf } from './filters.ts';
-import { stateOfWord } from './row.ts';
+import { parseFilters, type RowFilter, splitPipeline } from './filters.ts';
+import { parseStateName } from './row.ts';
 
 /** Describes which sockets a command prints. */
-export interface Asked {
+export interface SocketSelection {
   readonly listeners: boolean;
   readonly connections: boolean;
   /**
@@ -11,11 +11,11 @@ export interface Asked {
    * server.
    */
   readonly part: 'one-family' | 'some-processes' | null;
-  readonly filters: readonly Filter[];
+  readonly filters: readonly RowFilter[];
 }
 
 /** A command line in the pasted text that lists sockets. */
-export interface Command extends Asked {
+export interface ListingCommand extends SocketSelection {
   readonly tool: 'netstat' | 'ss' | 'lsof' | 'proc';
   readonly text: string;
   /** If `ss` filters by a single state, it omits the state column. This field holds that state. */
@@ -32,36 +32,36 @@ const PROC =
  * command, such as a prompt, `sudo` or `kubectl exec POD --`. A tool's name in a sentence counts
  * only if options follow it.
  */
-export function commandIn(whole: string): Command | null {
+export function parseListingCommand(whole: string): ListingCommand | null {
   if (!ANY_TOOL.test(whole)) return null;
   const line = whole.slice(0, 4000);
   const proc = [...line.matchAll(PROC)].at(-1);
-  if (proc !== undefined) return procCommand(line.slice(proc.index));
+  if (proc !== undefined) return parseProcCommand(line.slice(proc.index));
   for (const match of [...line.matchAll(TOOL)].reverse()) {
-    const command = toolCommand(line.slice(match.index), line.slice(0, match.index));
+    const command = parseToolCommand(line.slice(match.index), line.slice(0, match.index));
     if (command !== null) return command;
   }
   return null;
 }
 
-function toolCommand(text: string, before: string): Command | null {
-  const [[name = '', ...args] = [], ...rest] = pipelineOf(text);
+function parseToolCommand(text: string, before: string): ListingCommand | null {
+  const [[name = '', ...args] = [], ...rest] = splitPipeline(text);
   const tool = /^ss/i.test(name) ? 'ss' : /^lsof/i.test(name) ? 'lsof' : 'netstat';
   const hasOptions = args[0]?.startsWith('-') === true;
   const atPrompt = /(?:^|[$#%>]\s?|\bsudo\s|--\s)$/.test(before.slice(-40).trimStart());
   if (!hasOptions && !(atPrompt && (args.length === 0 || tool === 'ss'))) return null;
-  const asked =
+  const selection =
     tool === 'ss'
-      ? ssAsked(args)
+      ? parseSsArguments(args)
       : tool === 'lsof'
-        ? lsofAsked(args, ROOT.test(before.slice(-200)))
-        : netstatAsked(args);
-  const filters = [...asked.filters, ...filtersOf(rest)];
-  return { ...asked, tool, text: text.slice(0, 200).trim(), filters };
+        ? parseLsofArguments(args, ROOT.test(before.slice(-200)))
+        : parseNetstatArguments(args);
+  const filters = [...selection.filters, ...parseFilters(rest)];
+  return { ...selection, tool, text: text.slice(0, 200).trim(), filters };
 }
 
-function procCommand(text: string): Command {
-  const [words = [], ...rest] = pipelineOf(text);
+function parseProcCommand(text: string): ListingCommand {
+  const [words = [], ...rest] = splitPipeline(text);
   const files = words.filter((word) => word.includes('/net/tcp'));
   const isBoth = files.length > 1 || files.some((file) => /[*}]$/.test(file));
   const isWhole = /^(?:cat|more|less)$/.test(words[0] ?? '');
@@ -71,7 +71,7 @@ function procCommand(text: string): Command {
     listeners: true,
     connections: true,
     part: isBoth ? null : 'one-family',
-    filters: [...(isWhole ? [] : [null]), ...filtersOf(rest)],
+    filters: [...(isWhole ? [] : [null]), ...parseFilters(rest)],
   };
 }
 
@@ -87,7 +87,7 @@ const LONG_OPTIONS: ReadonlyMap<string, string> = new Map([
 /**
  * Returns the letters of all options, whether they are combined (`-tan`) or separate (`-t -a -n`).
  */
-function lettersOf(args: readonly string[]): string {
+function collectOptionLetters(args: readonly string[]): string {
   return args
     .filter((word) => /^[-/]/.test(word))
     .map((word) => (word.startsWith('--') ? (LONG_OPTIONS.get(word) ?? '') : word.slice(1)))
@@ -98,8 +98,8 @@ function lettersOf(args: readonly string[]): string {
  * Parses the arguments of net-tools, BusyBox, BSD or Windows `netstat`. Listeners require `-a` or
  * `-l`, and `-l` alone omits connections.
  */
-function netstatAsked(args: readonly string[]): Asked {
-  const letters = lettersOf(args);
+function parseNetstatArguments(args: readonly string[]): SocketSelection {
+  const letters = collectOptionLetters(args);
   const listens = letters.includes('l');
   const isAll = letters.includes('a');
   const isPart = /[46]/.test(letters) || args.some((word) => /^inet6?$/.test(word));
@@ -112,11 +112,11 @@ function netstatAsked(args: readonly string[]): Asked {
 }
 
 /** Of `-a` and `-l` the last one counts (`misc/ss.c`). Of an expression `state established` alone is understood. */
-function ssAsked(args: readonly string[]): Omit<Command, 'tool' | 'text'> {
-  const letters = lettersOf(args);
+function parseSsArguments(args: readonly string[]): Omit<ListingCommand, 'tool' | 'text'> {
+  const letters = collectOptionLetters(args);
   const part = /[46]/.test(letters) ? 'one-family' : null;
   const [first, name = '', ...others] = args.filter((word) => !word.startsWith('-'));
-  const state = first === 'state' && others.length === 0 ? stateOfWord(name) : null;
+  const state = first === 'state' && others.length === 0 ? parseStateName(name) : null;
   if (state !== null) {
     const [listeners, connections] = [state === 'listen', state === 'established'];
     return { listeners, connections, part, filters: [], onlyState: state };
@@ -139,7 +139,7 @@ const INTERNET = /(?<=^| )-[A-Za-z]*?i ?(?!-)(\S*)/g;
  * Parses the port, state and process selections of `lsof`. Without `-a`, `lsof` combines selections
  * with OR.
  */
-function lsofAsked(args: readonly string[], byRoot: boolean): Asked {
+function parseLsofArguments(args: readonly string[], byRoot: boolean): SocketSelection {
   const line = args.join(' ');
   const conditions = [...line.matchAll(INTERNET)].map(([, condition = '']) =>
     condition.replace(/^[46]?(?:tcp)?:?/i, ''),

@@ -3,10 +3,10 @@ import { getLinksPerPair, isPeerPort, type Profile } from '../../../model/profil
 import type { Socket } from '../../../model/socket.ts';
 import type { HostListing } from './hosts.ts';
 
-export type Ports = ReturnType<typeof portsOf>;
+export type PortGroups = ReturnType<typeof groupProfilePorts>;
 
 /** Groups a profile's ports by the conclusions that their sockets allow. */
-export function portsOf({ ports }: Profile) {
+export function groupProfilePorts({ ports }: Profile) {
   const required = ports.filter(
     ({ listens }) => listens === 'every-member' || listens === 'voters',
   );
@@ -31,7 +31,7 @@ export function portsOf({ ports }: Profile) {
 }
 
 /** Returns whether the host listens on at least one port that every member needs. */
-export function requiredListenerSeen(sockets: readonly Socket[], { required }: Ports): boolean {
+export function hasRequiredListener(sockets: readonly Socket[], { required }: PortGroups): boolean {
   return sockets.some(({ state, local }) => state === 'listen' && required.has(local.port));
 }
 
@@ -40,12 +40,12 @@ export function requiredListenerSeen(sockets: readonly Socket[], { required }: P
  * connection implies a listener, a connected member listens on its client port, and a connection
  * within the host has two rows.
  */
-export function contradictions(
+export function removeContradictedCoverage(
   host: HostListing,
-  ports: Ports,
+  ports: PortGroups,
   how: { readonly stated: boolean; readonly unfiltered: boolean },
   extents: { readonly listeners: Set<number>; readonly connections: Set<number> },
-  gaps: Set<Gap>,
+  gaps: Set<CoverageGap>,
 ): void {
   const { sockets } = host;
   // Both rows of a local connection are not guaranteed in /proc/net/tcp, which is not read
@@ -56,11 +56,11 @@ export function contradictions(
     sockets.filter(({ state }) => state === 'listen').map(({ local }) => local.port),
   );
   const established = sockets.filter(({ state }) => state === 'established');
-  const proven = [...provenListeners(established, watched, pairs)].filter(
+  const proven = [...inferListeningPorts(established, watched, pairs)].filter(
     (port) => !listening.has(port),
   );
-  const halves = pairs ? insidePorts(established).half : [];
-  const lacking = [...halves, ...thinnedPorts(established, ports)].filter((port) =>
+  const halves = pairs ? findLocalConnectionPorts(established).half : [];
+  const lacking = [...halves, ...findUndercountedPorts(established, ports)].filter((port) =>
     extents.connections.has(port),
   );
   if (lacking.length > 0) gaps.add('contradicted');
@@ -73,7 +73,7 @@ export function contradictions(
   );
   // A connected member has at least one listener, so a listing without any has been trimmed.
   const bare = how.unfiltered && linked && listening.size === 0 && extents.listeners.size > 0;
-  const cut = bare || proven.some((port) => extents.listeners.has(port));
+  const isTrimmed = bare || proven.some((port) => extents.listeners.has(port));
   const clientMissing = ports.requiredClient.some(
     (role) =>
       role.every((port) => extents.listeners.has(port)) &&
@@ -83,8 +83,8 @@ export function contradictions(
   // closed.
   const isOther = (port: number): boolean => !watched.has(port) || ports.shortLived.has(port);
   const others = sockets.some(({ local, remote }) => isOther(local.port) && isOther(remote.port));
-  const believed = how.stated && (!how.unfiltered || others);
-  if (!cut && !(linked && clientMissing && !believed)) return;
+  const isTrusted = how.stated && (!how.unfiltered || others);
+  if (!isTrimmed && !(linked && clientMissing && !isTrusted)) return;
   gaps.add('contradicted');
   extents.listeners.clear();
   if (how.stated) {
@@ -100,14 +100,14 @@ export function contradictions(
  * Yields the ports that must have a listener because they have an inbound connection. If `pairs` is
  * set, the targets of connections within the host count too.
  */
-function* provenListeners(
+function* inferListeningPorts(
   established: readonly Socket[],
   watched: ReadonlySet<number>,
   pairs: boolean,
 ): Generator<number> {
   for (const { local, remote } of established) {
     if (watched.has(local.port) && !watched.has(remote.port)) yield local.port;
-    if (pairs && watched.has(remote.port) && isInside(remote.address, local.address))
+    if (pairs && watched.has(remote.port) && isLocalConnection(remote.address, local.address))
       yield remote.port;
   }
 }
@@ -116,29 +116,32 @@ function* provenListeners(
  * Returns the ports on which a peer is connected in both directions, but with fewer connections
  * than the system always opens.
  */
-function thinnedPorts(established: readonly Socket[], { minConnections }: Ports): number[] {
-  const isThinned = ([port, few]: readonly [number, number]): boolean => {
+function findUndercountedPorts(
+  established: readonly Socket[],
+  { minConnections }: PortGroups,
+): number[] {
+  const isUndercounted = ([port, minimum]: readonly [number, number]): boolean => {
     const dialled = established.filter(({ remote }) => remote.port === port);
     const accepted = established.filter(({ local }) => local.port === port);
     const peers = new Set(accepted.map(({ remote }) => remote.address));
     return [...groupBy(dialled, ({ remote }) => remote.address)].some(
-      ([peer, rows]) => rows.length < few && peers.has(peer),
+      ([peer, rows]) => rows.length < minimum && peers.has(peer),
     );
   };
-  return [...minConnections].filter(isThinned).map(([port]) => port);
+  return [...minConnections].filter(isUndercounted).map(([port]) => port);
 }
 
 /**
  * Returns the ports of connections within the host, grouped by whether both ends are listed or only
  * one.
  */
-function insidePorts(
+function findLocalConnectionPorts(
   established: readonly Socket[],
 ): Readonly<Record<'whole' | 'half', ReadonlySet<number>>> {
   const ends = new Set(established.map(({ local, remote }) => `${local.port} ${remote.port}`));
   const ports = { whole: new Set<number>(), half: new Set<number>() };
   for (const { local, remote } of established) {
-    if (!isInside(remote.address, local.address)) continue;
+    if (!isLocalConnection(remote.address, local.address)) continue;
     const found = ends.has(`${remote.port} ${local.port}`) ? ports.whole : ports.half;
     found.add(local.port).add(remote.port);
   }
@@ -146,14 +149,14 @@ function insidePorts(
 }
 
 /** Returns whether the addresses indicate a connection from the host to itself. */
-function isInside(remote: string, local: string): boolean {
+function isLocalConnection(remote: string, local: string): boolean {
   return (
     remote === local || (remote.startsWith('127.') && local.startsWith('127.')) || remote === '::1'
   );
 }
 
 /** A reason why a listing does not show all relevant sockets of a host. */
-export type Gap =
+export type CoverageGap =
   | 'no-listeners'
   | 'no-connections'
   | 'filtered'
@@ -177,7 +180,7 @@ export type Gap =
  * serves clients. A non-voting member looks like this, so without a member list the missing
  * listener does not prove a fault.
  */
-export function unheldByNoVoter(sockets: readonly Socket[], { ports }: Profile): number[] {
+export function findNonVoterPorts(sockets: readonly Socket[], { ports }: Profile): number[] {
   const listens = (port: number): boolean =>
     sockets.some(({ state, local }) => state === 'listen' && local.port === port);
   const serves = ports
@@ -198,16 +201,19 @@ export function unheldByNoVoter(sockets: readonly Socket[], { ports }: Profile):
  * Returns the closed client ports for which the server listens on the next higher port. This
  * numbering is common if a proxy runs in front of each server.
  */
-export function movedPorts(sockets: readonly Socket[], { all, requiredClient }: Ports): number[] {
-  const held = sockets.flatMap(({ state, local: { port }, owner }) =>
+export function findShiftedClientPorts(
+  sockets: readonly Socket[],
+  { all, requiredClient }: PortGroups,
+): number[] {
+  const listeners = sockets.flatMap(({ state, local: { port }, owner }) =>
     state === 'listen' ? [{ port, program: owner.kind === 'process' ? owner.program : null }] : [],
   );
   const isServer = (program: string | null): boolean =>
-    program !== null && held.some((one) => one.program === program && all.includes(one.port));
-  const moved = held.filter(({ port, program }) => !all.includes(port) && isServer(program));
+    program !== null && listeners.some((one) => one.program === program && all.includes(one.port));
+  const moved = listeners.filter(({ port, program }) => !all.includes(port) && isServer(program));
   return requiredClient
     .flat()
-    .filter((own) => held.every(({ port }) => port !== own))
+    .filter((own) => listeners.every(({ port }) => port !== own))
     .filter((own) => moved.some(({ port }) => port === own + 1));
 }
 
@@ -242,11 +248,13 @@ export function isForwarded({ owner }: Socket): boolean {
  * Returns the names of the port-forwarding programs if they own all required listeners. The server
  * then runs in a container or on another host, and its sockets are not in the listing.
  */
-export function forwardersOf(sockets: readonly Socket[], { required }: Ports): string[] {
-  const held = sockets.filter(({ state, local }) => state === 'listen' && required.has(local.port));
-  if (!held.every(isForwarded)) return [];
+export function findPortForwarders(sockets: readonly Socket[], { required }: PortGroups): string[] {
+  const listeners = sockets.filter(
+    ({ state, local }) => state === 'listen' && required.has(local.port),
+  );
+  if (!listeners.every(isForwarded)) return [];
   return [
-    ...new Set(held.flatMap(({ owner }) => (owner.kind === 'process' ? [owner.program] : []))),
+    ...new Set(listeners.flatMap(({ owner }) => (owner.kind === 'process' ? [owner.program] : []))),
   ];
 }
 
@@ -262,15 +270,17 @@ function isForwarder(program: string): boolean {
  * is a connection from the host to one of its own peer ports. Some systems connect to their own
  * port, so for those a second local connection to a listener outside the profile is also required.
  */
-export function seemsSeveralMembers(
+export function hasSeveralMembers(
   sockets: readonly Socket[],
   profile: Profile,
-  ports: Ports,
+  ports: PortGroups,
 ): boolean {
   const listening = new Set(
     sockets.filter(({ state }) => state === 'listen').map(({ local }) => local.port),
   );
-  const inside = insidePorts(sockets.filter(({ state }) => state === 'established')).whole;
+  const inside = findLocalConnectionPorts(
+    sockets.filter(({ state }) => state === 'established'),
+  ).whole;
   const { quorum } = profile;
   const linked = [...inside].filter((port) => ports.links.has(port) && listening.has(port));
   if (linked.length === 0 || quorum.kind === 'star') return false;

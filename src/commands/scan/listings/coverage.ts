@@ -1,25 +1,25 @@
 import type { Profile } from '../../../model/profile.ts';
 import type { Coverage, CoveredPorts, Socket } from '../../../model/socket.ts';
-import { type KnownSection, shows } from './asked-for.ts';
-import type { Asked } from './command.ts';
+import type { SocketSelection } from './command.ts';
 import {
-  contradictions,
-  forwardersOf,
-  type Gap,
-  movedPorts,
-  type Ports,
-  portsOf,
-  requiredListenerSeen,
-  seemsSeveralMembers,
-  unheldByNoVoter,
+  type CoverageGap,
+  findNonVoterPorts,
+  findPortForwarders,
+  findShiftedClientPorts,
+  groupProfilePorts,
+  hasRequiredListener,
+  hasSeveralMembers,
+  type PortGroups,
+  removeContradictedCoverage,
 } from './contradictions.ts';
 import type { HostListing } from './hosts.ts';
 import { hasRows } from './section.ts';
+import { coversPort, type SectionWithKnownSelection } from './selection.ts';
 
 /** How much of a host's socket table a listing covers, and the reasons for any gaps. */
-export interface CoverageReading {
+export interface ListingCoverage {
   readonly coverage: Coverage;
-  readonly gaps: ReadonlySet<Gap>;
+  readonly gaps: ReadonlySet<CoverageGap>;
   /** Profile ports that have no rows because the commands' filters exclude them. */
   readonly filtered: readonly number[];
 }
@@ -33,42 +33,42 @@ interface Extents {
  * Determines which profile ports and mesh proxy ports a host's listing covers. `votersKnown` is
  * true if a configured member list identifies the voters.
  */
-export function coverageOf(
+export function computeCoverage(
   host: HostListing,
   profile: Profile,
   capture: readonly number[],
   votersKnown = false,
-): CoverageReading {
-  const ports = portsOf(profile);
-  const gaps = new Set<Gap>();
-  const asked = host.sections.flatMap((section): KnownSection[] =>
-    section.asked === null ? [] : [{ ...section, asked: section.asked }],
+): ListingCoverage {
+  const ports = groupProfilePorts(profile);
+  const gaps = new Set<CoverageGap>();
+  const selection = host.sections.flatMap((section): SectionWithKnownSelection[] =>
+    section.selection === null ? [] : [{ ...section, selection: section.selection }],
   );
-  const usable = asked.filter((one) => isUsable(one.asked, host, ports, gaps));
-  if (isWhole(host, usable)) return { coverage: { kind: 'whole' }, gaps, filtered: [] };
-  const stated = asked.length > 0;
+  const usable = selection.filter((one) => isUsable(one.selection, host, ports, gaps));
+  if (isCompleteProcTable(host, usable)) return { coverage: { kind: 'whole' }, gaps, filtered: [] };
+  const stated = selection.length > 0;
   const extents = stated
-    ? statedExtents(usable, ports, capture, gaps)
-    : assumedExtents(host.sockets, ports, gaps);
+    ? computeStatedExtents(usable, ports, capture, gaps)
+    : computeAssumedExtents(host.sockets, ports, gaps);
   const listed = new Set(host.sockets.map(({ local }) => local.port));
   const filtered = ports.all.filter(
     (port) => !extents.listeners.has(port) && !extents.connections.has(port) && !listed.has(port),
   );
-  const unfiltered = usable.length > 0 && usable.every((one) => one.asked.filters.length === 0);
-  takeAway(host, profile, ports, extents, gaps);
-  const unheld = votersKnown ? [] : unheldByNoVoter(host.sockets, profile);
-  if (unheld.length > 0) gaps.add('no-voter');
-  const moved = movedPorts(host.sockets, ports);
+  const unfiltered = usable.length > 0 && usable.every((one) => one.selection.filters.length === 0);
+  removeUncertainCoverage(host, profile, ports, extents, gaps);
+  const nonVoterPorts = votersKnown ? [] : findNonVoterPorts(host.sockets, profile);
+  if (nonVoterPorts.length > 0) gaps.add('no-voter');
+  const moved = findShiftedClientPorts(host.sockets, ports);
   if (moved.length > 0) gaps.add('moved');
-  for (const port of [...unheld, ...moved]) extents.listeners.delete(port);
-  contradictions(host, ports, { stated, unfiltered }, extents, gaps);
-  const extentOf = (set: ReadonlySet<number>): CoveredPorts =>
+  for (const port of [...nonVoterPorts, ...moved]) extents.listeners.delete(port);
+  removeContradictedCoverage(host, ports, { stated, unfiltered }, extents, gaps);
+  const toExtent = (set: ReadonlySet<number>): CoveredPorts =>
     unfiltered && [...ports.all, ...capture].every((port) => set.has(port)) ? 'every-port' : set;
   return {
     coverage: {
       kind: 'listing',
-      listeners: extentOf(extents.listeners),
-      connections: extentOf(extents.connections),
+      listeners: toExtent(extents.listeners),
+      connections: toExtent(extents.connections),
       basis: stated ? 'stated' : 'assumed',
     },
     gaps,
@@ -80,13 +80,16 @@ export function coverageOf(
  * Returns whether the listing has every row of /proc/net/tcp and tcp6, which is equivalent to a
  * scan in the pod.
  */
-function isWhole(host: HostListing, usable: readonly KnownSection[]): boolean {
+function isCompleteProcTable(
+  host: HostListing,
+  usable: readonly SectionWithKnownSelection[],
+): boolean {
   return (
     usable.length > 0 &&
     usable.length === host.sections.filter(hasRows).length &&
     usable.every(
-      ({ asked, contiguous, omits, unread, tables }) =>
-        asked.filters.length === 0 &&
+      ({ selection, contiguous, omits, unread, tables }) =>
+        selection.filters.length === 0 &&
         contiguous &&
         !omits &&
         unread.length === 0 &&
@@ -99,22 +102,27 @@ function isWhole(host: HostListing, usable: readonly KnownSection[]): boolean {
  * A listing of one address family or of some processes is usable only if it includes a listener of
  * the server.
  */
-function isUsable(asked: Asked, host: HostListing, ports: Ports, gaps: Set<Gap>): boolean {
-  if (asked.part === null || requiredListenerSeen(host.sockets, ports)) return true;
-  gaps.add(asked.part);
+function isUsable(
+  selection: SocketSelection,
+  host: HostListing,
+  ports: PortGroups,
+  gaps: Set<CoverageGap>,
+): boolean {
+  if (selection.part === null || hasRequiredListener(host.sockets, ports)) return true;
+  gaps.add(selection.part);
   return false;
 }
 
-function statedExtents(
-  sections: readonly KnownSection[],
-  { all: own, roles }: Ports,
+function computeStatedExtents(
+  sections: readonly SectionWithKnownSelection[],
+  { all: own, roles }: PortGroups,
   capture: readonly number[],
-  gaps: Set<Gap>,
+  gaps: Set<CoverageGap>,
 ): Extents {
   const shown = (listens: boolean): Set<number> => {
     const ports = new Set(
       [...own, ...capture].filter((port) =>
-        sections.some((section) => shows(section, port, listens)),
+        sections.some((section) => coversPort(section, port, listens)),
       ),
     );
     // A user filters by the ports that are in use, so one port covers a role that has alternative
@@ -123,14 +131,14 @@ function statedExtents(
     return new Set([...ports, ...used.flat()]);
   };
   const extents = { listeners: shown(true), connections: shown(false) };
-  const listeners = sections.some(({ asked }) => asked.listeners);
-  const connections = sections.some(({ asked }) => asked.connections);
+  const listeners = sections.some(({ selection }) => selection.listeners);
+  const connections = sections.some(({ selection }) => selection.connections);
   if (sections.length > 0 && !listeners) gaps.add('no-listeners');
   if (sections.length > 0 && !connections) gaps.add('no-connections');
   const isMissing =
     (listeners && !own.every((port) => extents.listeners.has(port))) ||
     (connections && !own.every((port) => extents.connections.has(port)));
-  const isUnknown = sections.some(({ asked }) => asked.filters.includes(null));
+  const isUnknown = sections.some(({ selection }) => selection.filters.includes(null));
   if (isMissing) gaps.add(isUnknown ? 'filter-unknown' : 'filtered');
   return extents;
 }
@@ -140,12 +148,16 @@ function statedExtents(
  * listener, it is assumed to cover all profile ports. If all its rows share one port, it covers
  * only that port.
  */
-function assumedExtents(sockets: readonly Socket[], ports: Ports, gaps: Set<Gap>): Extents {
+function computeAssumedExtents(
+  sockets: readonly Socket[],
+  ports: PortGroups,
+  gaps: Set<CoverageGap>,
+): Extents {
   const listens = sockets.some(({ state }) => state === 'listen');
   const connects = sockets.some(({ state }) => state !== 'listen');
   if (!listens) gaps.add('no-listeners');
   if (!connects) gaps.add('no-connections');
-  if (!listens || !connects || !requiredListenerSeen(sockets, ports)) {
+  if (!listens || !connects || !hasRequiredListener(sockets, ports)) {
     gaps.add('fragment');
     return { listeners: new Set(), connections: new Set() };
   }
@@ -164,29 +176,29 @@ function assumedExtents(sockets: readonly Socket[], ports: Ports, gaps: Set<Gap>
 /**
  * Reduces the coverage if rows were omitted or unreadable, or may belong to another host or member.
  */
-function takeAway(
-  { sections, sockets, parted }: HostListing,
+function removeUncertainCoverage(
+  { sections, sockets, wasSplit: parted }: HostListing,
   profile: Profile,
-  ports: Ports,
+  ports: PortGroups,
   { listeners, connections }: Extents,
-  gaps: Set<Gap>,
+  gaps: Set<CoverageGap>,
 ): void {
   const all = [listeners, connections];
-  const unsure: readonly (readonly [Gap, boolean, readonly Set<number>[]])[] = [
+  const unsure: readonly (readonly [CoverageGap, boolean, readonly Set<number>[]])[] = [
     ['omitted', sections.some(({ omits }) => omits), all],
     // Any unresolved name could be a relevant port or peer.
     ['names', sections.some(({ namedRows }) => namedRows > 0), all],
     ['unread', sections.some((one) => one.unread.some(({ reason }) => reason !== 'name')), all],
     ['parted', parted, [listeners]],
-    ['forwarded', forwardersOf(sockets, ports).length > 0, all],
-    ['several-members', seemsSeveralMembers(sockets, profile, ports), [connections]],
+    ['forwarded', findPortForwarders(sockets, ports).length > 0, all],
+    ['several-members', hasSeveralMembers(sockets, profile, ports), [connections]],
   ];
-  for (const [gap, isThere, lost] of unsure) {
-    if (!isThere) continue;
+  for (const [gap, applies, lost] of unsure) {
+    if (!applies) continue;
     gaps.add(gap);
     for (const extent of lost) extent.clear();
   }
-  const cutPorts = sections.flatMap((section) => [...section.cutPorts]);
+  const cutPorts = sections.flatMap((section) => [...section.truncatedPorts]);
   if (cutPorts.length > 0) gaps.add('cut');
   for (const port of cutPorts) connections.delete(port);
 }

@@ -1,21 +1,21 @@
 import type { Endpoint } from '../../../model/socket.ts';
 import { parseAddress } from '../../../sockets/printed-address.ts';
-import type { Tool } from './formats.ts';
+import type { ListingTool } from './formats.ts';
 
 /** The result of parsing an address column. */
-interface PrintedEnd {
+interface ParsedEndpoint {
   readonly endpoint: Endpoint;
   /** True if the address or the port was printed as a name. */
   readonly named: boolean;
   /** True if the tool may have truncated the address. An incomplete address ends in `…`. */
-  readonly cut: boolean;
+  readonly truncated: boolean;
 }
 
 /**
  * Why an endpoint could not be parsed: it has an unknown name, a truncated port or an invalid
  * address.
  */
-export type UnreadEnd = 'name' | 'cut-port' | 'bad-address';
+export type EndpointParseError = 'name' | 'cut-port' | 'bad-address';
 
 /** Without `-W`, Linux `netstat` truncates an endpoint to this width. */
 const COLUMN_CHARS = 23;
@@ -25,29 +25,33 @@ const COLUMN_CHARS = 23;
  * Known service names and `localhost` are resolved. Other host names are accepted only from `lsof`,
  * because the other tools truncate them.
  */
-export function readEnd(text: string, tool: Tool): PrintedEnd | UnreadEnd {
-  const at = text.lastIndexOf(isDotted(text) ? '.' : ':');
+export function parseEndpoint(
+  text: string,
+  tool: ListingTool,
+): ParsedEndpoint | EndpointParseError {
+  const at = text.lastIndexOf(hasDottedPort(text) ? '.' : ':');
   const host = text.slice(0, at);
   const service = text.slice(at + 1);
   const isFull = tool === 'netstat' && text.length === COLUMN_CHARS;
   if (at < 1) return 'bad-address';
   if (service === '') return isFull ? 'cut-port' : 'bad-address';
-  const port = portOf(service);
+  const port = parsePort(service);
   if (port === null) return 'bad-address';
   const address = parseAddress(host);
   const named = !/^(?:\d+|\*)$/.test(service);
-  if (port === 'unknown') return address === null && isBroken(host) ? 'bad-address' : 'name';
-  const end = (found: string, by: 'name' | 'cut' | 'number'): PrintedEnd => ({
+  if (port === 'unknown')
+    return address === null && isDamagedAddress(host) ? 'bad-address' : 'name';
+  const end = (found: string, by: 'name' | 'cut' | 'number'): ParsedEndpoint => ({
     endpoint: { address: found, port },
     named: named || by === 'name',
-    cut: by === 'cut',
+    truncated: by === 'cut',
   });
   if (address !== null) {
-    const isCut = isFull && host.includes(':') && !host.includes('[');
+    const isTruncated = isFull && host.includes(':') && !host.includes('[');
     // BusyBox truncates the end of the column, including the port. net-tools truncates only the
     // address.
-    if (isCut && /^::ffff:[\d.]+$/i.test(host) && port < 10_000) return 'cut-port';
-    return end(address, isCut ? 'cut' : 'number');
+    if (isTruncated && /^::ffff:[\d.]+$/i.test(host) && port < 10_000) return 'cut-port';
+    return end(address, isTruncated ? 'cut' : 'number');
   }
   // The pattern also matches a name that has a domain or is truncated.
   if (/^(?:ip6-)?(?:localhost|loopback)/i.test(host))
@@ -55,18 +59,18 @@ export function readEnd(text: string, tool: Tool): PrintedEnd | UnreadEnd {
   // This pattern matches a truncated IPv6 address.
   if (host.length > 12 && /^[\da-f]*:[\da-f:.]*:[\da-f:.]*$/i.test(host))
     return end(`${host.toLowerCase()}…`, 'cut');
-  if (isBroken(host)) return 'bad-address';
+  if (isDamagedAddress(host)) return 'bad-address';
   const isWholeName = tool === 'lsof' && /^[a-z\d_][\w.-]*$/i.test(host);
   return isWholeName ? end(host.toLowerCase(), 'name') : 'name';
 }
 
 /** Returns whether an unparsable host looks like a damaged IP address rather than a name. */
-function isBroken(host: string): boolean {
+function isDamagedAddress(host: string): boolean {
   return /^[\d.]+$/.test(host) || (/^[\da-f:.]+$/i.test(host) && host.includes(':'));
 }
 
 /** Returns whether a dot separates the port from the address, as on BSD and macOS. */
-export function isDotted(text: string): boolean {
+export function hasDottedPort(text: string): boolean {
   return !text.endsWith(']') && text.lastIndexOf('.') > text.lastIndexOf(':');
 }
 
@@ -74,7 +78,7 @@ export function isDotted(text: string): boolean {
  * Parses a port number or service name. Returns `unknown` for an unrecognized name and `null` for
  * invalid text.
  */
-function portOf(service: string): number | 'unknown' | null {
+function parsePort(service: string): number | 'unknown' | null {
   if (service === '*') return 0;
   if (/^\d+$/.test(service)) return Number(service) <= 65_535 ? Number(service) : null;
   if (!/^[a-z\d][\w.+/-]*$/i.test(service)) return null;

@@ -1,12 +1,12 @@
-import type { Tool } from './formats.ts';
+import type { ListingTool } from './formats.ts';
 
 /**
  * Tests whether a row passes one command of a pipeline. `null` represents an unsupported command.
  */
-export type Filter = ((row: string) => boolean) | null;
+export type RowFilter = ((row: string) => boolean) | null;
 
 /** Longer command lines are truncated before parsing. */
-const MOST_COMMAND_CHARS = 600;
+const MAX_COMMAND_CHARS = 600;
 /**
  * Matches a shell word, a pipe or the end of the pipeline. An unmatched quote ends the pipeline, as
  * in `sh -c 'ss -tan'`.
@@ -14,9 +14,9 @@ const MOST_COMMAND_CHARS = 600;
 const TOKEN = /(?:"[^"]*"|'[^']*'|\\.|[^\s"'\\|;`&]|&(?!&))+|[|;`"']|&&/g;
 
 /** Splits the pipeline at the start of a line into the argument lists of its commands. */
-export function pipelineOf(line: string): readonly (readonly string[])[] {
+export function splitPipeline(line: string): readonly (readonly string[])[] {
   const text = line
-    .slice(0, MOST_COMMAND_CHARS)
+    .slice(0, MAX_COMMAND_CHARS)
     // Word processors and blogs substitute typographic dashes and quotes, and JSON escapes quotes.
     .replace(/[\u2013\u2014\u2212]/g, '-')
     .replace(/[\u201c\u201d]|\\"/g, '"')
@@ -36,25 +36,25 @@ const NEUTRAL = /^(?:(?:sort|cat|more|less|tee|column|nl|tac|uniq)\b|awk \{\s*pr
 const GREP = /^(?:[ef]?grep|findstr)$/;
 
 /** Converts the commands after a pipe to filters. Commands that remove no rows are skipped. */
-export function filtersOf(commands: readonly (readonly string[])[]): readonly Filter[] {
+export function parseFilters(commands: readonly (readonly string[])[]): readonly RowFilter[] {
   return commands
     .map((words) => (words[0] === 'sudo' ? words.slice(1) : words))
     .filter((words) => !NEUTRAL.test(words.join(' ')))
     .map(([name = '', ...rest]) => {
       const command = name.toLowerCase().replace(/\.exe$/, '');
-      return GREP.test(command) ? grep(rest, command === 'findstr') : null;
+      return GREP.test(command) ? parseGrep(rest, command === 'findstr') : null;
     });
 }
 
-const MOST_PATTERN_CHARS = 200;
+const MAX_PATTERN_CHARS = 200;
 /** Longer rows pass without being matched, which limits the time that a pattern can take. */
-const LONGEST_ROW = 1_000;
+const MAX_ROW_CHARS = 1_000;
 
 /**
  * Converts a `grep`, `egrep`, `fgrep` or `findstr` command to a filter. Returns `null` for
  * unsupported options and for patterns that could be slow.
  */
-function grep(words: readonly string[], isFindstr: boolean): Filter {
+function parseGrep(words: readonly string[], isFindstr: boolean): RowFilter {
   const isOption = (word: string): boolean => (isFindstr ? /^\// : /^-./).test(word);
   const options = words.filter((word) => isOption(word) && !/^--colou?r/.test(word));
   const known = isFindstr ? /^\/[inv]$/i : /^-[EFPaeinvw]+$/;
@@ -65,11 +65,11 @@ function grep(words: readonly string[], isFindstr: boolean): Filter {
     .filter((word) => !isOption(word))
     .flatMap((word) => (isFindstr ? word.trim().split(/\s+/) : [word]));
   const source = patterns.join('|').replaceAll('\\|', '|');
-  if (source === '' || !isQuick(source)) return null;
+  if (source === '' || !isSafePattern(source)) return null;
   try {
     const whole = flags.includes('w') ? `(?<!\\w)(?:${source})(?!\\w)` : source;
     const regex = new RegExp(whole, flags.includes('i') ? 'i' : '');
-    return (row) => row.length > LONGEST_ROW || regex.test(row) !== flags.includes('v');
+    return (row) => row.length > MAX_ROW_CHARS || regex.test(row) !== flags.includes('v');
   } catch {
     return null;
   }
@@ -79,33 +79,36 @@ function grep(words: readonly string[], isFindstr: boolean): Filter {
  * Rejects patterns that could backtrack catastrophically, because pasted text is untrusted. It also
  * rejects syntax that has different meanings in grep and JavaScript.
  */
-function isQuick(source: string): boolean {
+function isSafePattern(source: string): boolean {
   const repetitions = source.match(/[*+{]/g)?.length ?? 0;
   return (
-    source.length <= MOST_PATTERN_CHARS &&
+    source.length <= MAX_PATTERN_CHARS &&
     repetitions <= 1 &&
     !/\)[*+?{]|\[:|\\[1-9<>]|\(\?/.test(source)
   );
 }
 
-const HERE = '198.51.100.7';
-const CLIENT = '203.0.113.9:40001';
+const SAMPLE_ADDRESS = '198.51.100.7';
+const SAMPLE_CLIENT = '203.0.113.9:40001';
 
 /** Templates for sample rows in each tool's format, against which filters are tested. */
-const ROWS: Readonly<Record<Tool, (ends: string, listens: boolean, program: string) => string>> = {
-  netstat: (ends, listens, program) => `tcp 0 0 ${ends} ${wordOf(listens)} 1/${program}`,
+const SAMPLE_ROWS: Readonly<
+  Record<ListingTool, (ends: string, listens: boolean, program: string) => string>
+> = {
+  netstat: (ends, listens, program) => `tcp 0 0 ${ends} ${formatState(listens)} 1/${program}`,
   'bsd-netstat': (ends, listens) =>
-    `tcp4 0 0 ${ends.replace(/:(?=\d+\b)/g, '.')} ${wordOf(listens)}`,
-  'windows-netstat': (ends, listens) => `  TCP ${ends} ${wordOf(listens)}${listens ? 'ING' : ''} 1`,
+    `tcp4 0 0 ${ends.replace(/:(?=\d+\b)/g, '.')} ${formatState(listens)}`,
+  'windows-netstat': (ends, listens) =>
+    `  TCP ${ends} ${formatState(listens)}${listens ? 'ING' : ''} 1`,
   ss: (ends, listens, program) =>
     `${listens ? 'LISTEN' : 'ESTAB'} 0 50 ${ends} users:(("${program}",pid=1,fd=2))`,
   lsof: (ends, listens, program) =>
-    `${program} 1 root 23u IPv4 23787 0t0 TCP ${ends.replace(' ', '->')} (${wordOf(listens)})`,
-  columns: (ends, listens) => `${ends} ${wordOf(listens)}`,
+    `${program} 1 root 23u IPv4 23787 0t0 TCP ${ends.replace(' ', '->')} (${formatState(listens)})`,
+  columns: (ends, listens) => `${ends} ${formatState(listens)}`,
   proc: () => '',
 };
 
-function wordOf(listens: boolean): string {
+function formatState(listens: boolean): string {
   return listens ? 'LISTEN' : 'ESTABLISHED';
 }
 
@@ -113,20 +116,27 @@ function wordOf(listens: boolean): string {
  * Returns whether the filters pass every listener (or every connection) on a port, for at least one
  * of the programs.
  */
-export function passAll(
-  filters: readonly Filter[],
-  tool: Tool,
-  of: { readonly port: number; readonly listens: boolean; readonly programs: readonly string[] },
+export function passesAllRows(
+  filters: readonly RowFilter[],
+  tool: ListingTool,
+  target: {
+    readonly port: number;
+    readonly listens: boolean;
+    readonly programs: readonly string[];
+  },
 ): boolean {
   if (filters.length === 0) return true;
   // /proc/net/tcp prints ports in hexadecimal, and filters on that format are not supported.
   if (tool === 'proc') return false;
-  const ends = of.listens
-    ? ['0.0.0.0', '::', HERE].map((address) => `${address}:${of.port} 0.0.0.0:*`)
-    : [`${HERE}:${of.port} ${CLIENT}`, `${HERE}:40001 203.0.113.9:${of.port}`];
-  return of.programs.some((program) =>
+  const ends = target.listens
+    ? ['0.0.0.0', '::', SAMPLE_ADDRESS].map((address) => `${address}:${target.port} 0.0.0.0:*`)
+    : [
+        `${SAMPLE_ADDRESS}:${target.port} ${SAMPLE_CLIENT}`,
+        `${SAMPLE_ADDRESS}:40001 203.0.113.9:${target.port}`,
+      ];
+  return target.programs.some((program) =>
     ends
-      .map((one) => ROWS[tool](one, of.listens, program))
+      .map((one) => SAMPLE_ROWS[tool](one, target.listens, program))
       // A dual-stack server's rows start with tcp6.
       .flatMap((row) => [row, row.replace(/^tcp /, 'tcp6 ')])
       .every((row) => filters.every((filter) => filter?.(row) === true)),

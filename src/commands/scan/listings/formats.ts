@@ -1,5 +1,5 @@
 /** The tools whose output can be parsed. */
-export type Tool =
+export type ListingTool =
   | 'netstat'
   | 'bsd-netstat'
   | 'windows-netstat'
@@ -9,7 +9,7 @@ export type Tool =
   | 'columns';
 
 /** Describes a supported listing format. */
-export interface ReadFormat {
+export interface SupportedFormat {
   readonly name: string;
   /** Examples of supported commands. Additional options are allowed. */
   readonly commands: string;
@@ -20,7 +20,7 @@ export interface ReadFormat {
 }
 
 /** The supported formats by tool. The table in REFERENCE.md is generated from this object. */
-export const READ_FORMATS: Readonly<Record<Tool, ReadFormat>> = {
+export const SUPPORTED_FORMATS: Readonly<Record<ListingTool, SupportedFormat>> = {
   proc: {
     name: '/proc/net/tcp',
     commands: '`cat /proc/net/tcp /proc/net/tcp6`',
@@ -68,74 +68,79 @@ export const READ_FORMATS: Readonly<Record<Tool, ReadFormat>> = {
 };
 
 /** An unsupported format, the pattern that identifies it, and the command to run instead. */
-export interface RefusedFormat {
+export interface UnsupportedFormat {
   readonly name: string;
-  readonly sign: RegExp;
+  readonly pattern: RegExp;
   readonly run: string;
 }
 
 const PROC = 'cat /proc/net/tcp /proc/net/tcp6';
 
 /** Unsupported formats that the error message names. Each pattern must run in linear time. */
-export const REFUSED_FORMATS: readonly RefusedFormat[] = [
+export const UNSUPPORTED_FORMATS: readonly UnsupportedFormat[] = [
   {
     name: 'docker ps',
-    sign: /\bCONTAINER ID\b|\d->\d{1,5}\/(?:tcp|udp)/,
+    pattern: /\bCONTAINER ID\b|\d->\d{1,5}\/(?:tcp|udp)/,
     run: `docker exec CONTAINER ${PROC}`,
   },
   {
     name: 'kubectl get',
-    sign: /^[ \t]{0,20}(?:NAMESPACE[ \t]+)?NAME[ \t]+(?:READY|TYPE|ENDPOINTS|STATUS|DATA|AGE)\b/m,
+    pattern:
+      /^[ \t]{0,20}(?:NAMESPACE[ \t]+)?NAME[ \t]+(?:READY|TYPE|ENDPOINTS|STATUS|DATA|AGE)\b/m,
     run: `kubectl exec POD -- ${PROC}`,
   },
   {
     name: 'nmap',
-    sign: /\bNmap scan report\b|^PORT\s+STATE\s+SERVICE/m,
+    pattern: /\bNmap scan report\b|^PORT\s+STATE\s+SERVICE/m,
     run: `${PROC} on the host itself`,
   },
   {
     name: 'Get-NetTCPConnection',
-    sign: /\bLocalAddress\s+LocalPort\s+RemoteAddress\b/,
+    pattern: /\bLocalAddress\s+LocalPort\s+RemoteAddress\b/,
     run: 'netstat -ano',
   },
   {
     name: 'netstat of Solaris or illumos',
-    sign: /\bSwind\s+Send-Q\s+Rwind\s+Recv-Q\b/,
+    pattern: /\bSwind\s+Send-Q\s+Rwind\s+Recv-Q\b/,
     run: 'lsof -nP -iTCP',
   },
-  { name: 'netstat -L', sign: /\bCurrent listen queue sizes\b/, run: 'netstat -an -p tcp' },
-  { name: 'sockstat', sign: /\bFOREIGN ADDRESS\b/, run: 'netstat -an -p tcp' },
-  { name: 'ss -s', sign: /^[ \t]{0,20}TCP:[ \t]+\d+ \(estab\b/m, run: 'ss -tan' },
+  { name: 'netstat -L', pattern: /\bCurrent listen queue sizes\b/, run: 'netstat -an -p tcp' },
+  { name: 'sockstat', pattern: /\bFOREIGN ADDRESS\b/, run: 'netstat -an -p tcp' },
+  { name: 'ss -s', pattern: /^[ \t]{0,20}TCP:[ \t]+\d+ \(estab\b/m, run: 'ss -tan' },
   {
     name: 'netstat -r or -i',
-    sign: /\bKernel (?:IP routing|Interface) table\b|^Routing tables\b/im,
+    pattern: /\bKernel (?:IP routing|Interface) table\b|^Routing tables\b/im,
     run: 'netstat -tan',
   },
-  { name: 'netstat -s', sign: /\bsegments? (?:retransmit|received|sent out)/, run: 'netstat -tan' },
-  { name: 'conntrack', sign: /\bsrc=\S{1,50} dst=\S{1,50} sport=/, run: PROC },
-  { name: 'tcpdump', sign: /\bIP6? \S{1,60} > \S{1,60}: (?:Flags|tcp)\b/, run: PROC },
-  { name: 'lsof -F', sign: /^p\d{1,10}\r?\nc\S/m, run: 'lsof -nP -iTCP' },
-  { name: 'fuser', sign: /^[ \t]{0,20}\d{1,5}\/tcp:\s+\d/m, run: 'ss -tanp' },
-  { name: 'a table of /proc/net/udp', sign: /\blocal_address\b.{0,200}\bdrops\b/, run: PROC },
+  {
+    name: 'netstat -s',
+    pattern: /\bsegments? (?:retransmit|received|sent out)/,
+    run: 'netstat -tan',
+  },
+  { name: 'conntrack', pattern: /\bsrc=\S{1,50} dst=\S{1,50} sport=/, run: PROC },
+  { name: 'tcpdump', pattern: /\bIP6? \S{1,60} > \S{1,60}: (?:Flags|tcp)\b/, run: PROC },
+  { name: 'lsof -F', pattern: /^p\d{1,10}\r?\nc\S/m, run: 'lsof -nP -iTCP' },
+  { name: 'fuser', pattern: /^[ \t]{0,20}\d{1,5}\/tcp:\s+\d/m, run: 'ss -tanp' },
+  { name: 'a table of /proc/net/udp', pattern: /\blocal_address\b.{0,200}\bdrops\b/, run: PROC },
   {
     name: 'a listing of only UDP sockets',
-    sign: /^[ \t]{0,20}(?:udp[46]?|UDP|UNCONN)\s/m,
+    pattern: /^[ \t]{0,20}(?:udp[46]?|UDP|UNCONN)\s/m,
     run: 'ss -tan',
   },
   {
     name: 'a list of port numbers',
-    sign: /^[ \t]{0,20}\d{1,5}[ \t]{0,20}\r?\n[ \t]{0,20}\d{1,5}[ \t\r]{0,20}$/m,
+    pattern: /^[ \t]{0,20}\d{1,5}[ \t]{0,20}\r?\n[ \t]{0,20}\d{1,5}[ \t\r]{0,20}$/m,
     run: 'netstat -tan',
   },
 ];
 
 /** Only this many leading characters are searched to identify an unsupported format. */
-const SIGN_CHARS = 100_000;
+const MAX_DETECTION_CHARS = 100_000;
 
 /** Explains why a text without socket rows is rejected, and which command to run instead. */
-export function refusal(text: string): string {
-  const beginning = text.slice(0, SIGN_CHARS);
-  const known = REFUSED_FORMATS.find(({ sign }) => sign.test(beginning));
+export function explainUnsupportedInput(text: string): string {
+  const beginning = text.slice(0, MAX_DETECTION_CHARS);
+  const known = UNSUPPORTED_FORMATS.find(({ pattern }) => pattern.test(beginning));
   const accepted = 'paste the output of netstat -na, ss -tan or cat /proc/net/tcp';
   if (known === undefined) return `contains no TCP socket; ${accepted}`;
   return `contains no TCP socket: it looks like ${known.name}, which is not supported; run ${known.run}, or ${accepted}`;

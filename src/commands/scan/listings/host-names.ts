@@ -21,7 +21,7 @@ const SHELLS = /^(?:bash|sh|ash|zsh|ksh)(?:-[\d.]+)?$/;
  * Patterns that capture the arguments of commands that execute in a pod, in a container or on a
  * remote host.
  */
-const ELSEWHERE: readonly RegExp[] = [
+const REMOTE_COMMANDS: readonly RegExp[] = [
   /\b(?:kubectl|oc|k)\s(?:[^|;]{0,120}\s)?(?:exec|rsh|debug)\s+(.{1,200})/,
   /\b(?:docker|podman|nerdctl|crictl|lxc)\s(?:container\s)?exec\s+(.{1,200})/,
   /\bssh\s+(.{1,200})/,
@@ -33,24 +33,24 @@ const OPTION_WITH_VALUE =
  * Identifies the host of the rows that follow a line. `host` is `null` for a prompt without a host
  * name.
  */
-export interface HostSign {
+export interface HostMarker {
   readonly host: string | null;
 }
 
 const FILE = /\.(?:sh|py|txt|log|cfg|conf|ya?ml|json|properties|md|exe|jar)$/i;
 
 /** Parses the host name from a prompt, a remote command or a heading. */
-export function hostSign(line: string): HostSign | null {
+export function parseHostMarker(line: string): HostMarker | null {
   const text = line.slice(0, 400);
-  for (const pattern of ELSEWHERE) {
-    const name = targetOf(pattern.exec(text)?.[1]);
+  for (const pattern of REMOTE_COMMANDS) {
+    const name = parseTarget(pattern.exec(text)?.[1]);
     if (name !== null) return { host: name };
   }
   for (const pattern of PROMPTS) {
     const name = pattern.exec(text)?.[1];
     if (name !== undefined && !SHELLS.test(name)) return { host: name };
   }
-  const heading = headingOf(text);
+  const heading = parseHeading(text);
   if (heading !== null) return { host: heading };
   return NAMELESS_PROMPT.test(text) ? { host: null } : null;
 }
@@ -59,7 +59,7 @@ export function hostSign(line: string): HostSign | null {
  * Parses the host name from the line prefix of a log or parallel shell, such as `zk-0 | `, `zk1: `
  * or `Nov 25 10:00:00 zk-0 agent: `.
  */
-export function hostOfPrefix(before: string): string | null {
+export function parseHostPrefix(before: string): string | null {
   const text = before.trim().slice(-120);
   const syslog = /^[A-Z][a-z]{2}\s{1,2}\d{1,2} [\d:]{8} ([\w.-]{1,80})\s/.exec(text)?.[1];
   if (syslog !== undefined) return syslog;
@@ -72,7 +72,7 @@ export function hostOfPrefix(before: string): string | null {
 }
 
 /** Returns the host or pod name in the first positional argument of a command. */
-function targetOf(args: string | undefined): string | null {
+function parseTarget(args: string | undefined): string | null {
   if (args === undefined) return null;
   const words = args.trim().split(/\s+/);
   for (let at = 0; at < words.length; at += 1) {
@@ -94,7 +94,7 @@ function targetOf(args: string | undefined): string | null {
  * Parses a heading above a host's rows, such as `zk-0:`, `=== node2 ===`, `# Server 1`, `zk1 |
  * CHANGED | rc=0 >>` or `Before:`.
  */
-function headingOf(text: string): string | null {
+function parseHeading(text: string): string | null {
   const ansible = /^([\w.-]{1,80}) \| (?:CHANGED|SUCCESS|FAILED)\b/.exec(text)?.[1];
   if (ansible !== undefined) return ansible;
   const inner = text.replace(/^[\s=#*_<>\-[\]]+|[\s=#*_<>\-:：[\]]+$/g, '');
@@ -129,7 +129,7 @@ function looksLikeHost(word: string): boolean {
 /**
  * Returns whether two names refer to the same host. A short name matches its fully qualified form.
  */
-export function sameHost(a: string, b: string): boolean {
+export function isSameHost(a: string, b: string): boolean {
   const [short, long] =
     a.length <= b.length ? [a.toLowerCase(), b.toLowerCase()] : [b.toLowerCase(), a.toLowerCase()];
   return long === short || long.startsWith(`${short}.`);

@@ -6,43 +6,46 @@ import {
   formatReversedTuple,
   type Socket,
 } from '../../../model/socket.ts';
-import { type AskedSection, newestOf } from './asked-for.ts';
-import { sameHost } from './host-names.ts';
-import { hasRows, type Section } from './section.ts';
+import { isSameHost } from './host-names.ts';
+import { hasRows, type ListingSection } from './section.ts';
+import { type SectionWithSelection, splitSupersededSections } from './selection.ts';
 
 /** The rows of one host, from one or several sections. */
 export interface HostListing {
   /** The host name from a prompt, heading or line prefix, or `null` if the text has none. */
   readonly name: string | null;
   /** The host's sections, except those that a later listing supersedes. */
-  readonly sections: readonly AskedSection[];
+  readonly sections: readonly SectionWithSelection[];
   /** The number of superseded sections. */
   readonly earlier: number;
   /** The sockets in input order, without duplicates. */
   readonly sockets: readonly Socket[];
   readonly duplicates: number;
   /** True if one listing mixed the rows of several hosts and was split by local address. */
-  readonly parted: boolean;
+  readonly wasSplit: boolean;
 }
 
 /** Groups sections by host name. Sections without a name are grouped by their local addresses. */
-export function hostsOf(sections: readonly Section[]): HostListing[] {
-  const groups: Section[][] = [];
+export function groupByHost(sections: readonly ListingSection[]): HostListing[] {
+  const groups: ListingSection[][] = [];
   for (const section of sections) {
-    const group = groupOf(section, groups);
+    const group = findGroup(section, groups);
     if (group === undefined) groups.push([section]);
     else group.push(section);
   }
   const withRows = groups.filter((group) => group.some(hasRows));
-  return withRows.flatMap((group) => partedByAddress(hostOf(group)));
+  return withRows.flatMap((group) => splitByAddress(mergeSections(group)));
 }
 
-function groupOf(section: Section, groups: readonly Section[][]): Section[] | undefined {
+function findGroup(
+  section: ListingSection,
+  groups: readonly ListingSection[][],
+): ListingSection[] | undefined {
   const { host } = section;
   const last = groups.at(-1);
   if (host !== null) {
     const named = groups.find((group) =>
-      group.some((one) => one.host !== null && sameHost(one.host, host)),
+      group.some((one) => one.host !== null && isSameHost(one.host, host)),
     );
     // Reuse a preceding group that has no name or rows, such as the prompt from which a container's
     // shell was opened.
@@ -55,7 +58,7 @@ function groupOf(section: Section, groups: readonly Section[][]): Section[] | un
   return groups.find((group) => !areTwoHosts(group, section));
 }
 
-function rowsOf(group: readonly Section[]): Socket[] {
+function listSockets(group: readonly ListingSection[]): Socket[] {
   return group.flatMap(({ sockets }) => sockets);
 }
 
@@ -64,10 +67,10 @@ function rowsOf(group: readonly Section[]): Socket[] {
  * They must also show opposite ends of a connection, listen on the same port, or repeat the same
  * /proc table.
  */
-function areTwoHosts(group: readonly Section[], section: Section): boolean {
-  const [a, b] = [rowsOf(group), section.sockets];
+function areTwoHosts(group: readonly ListingSection[], section: ListingSection): boolean {
+  const [a, b] = [listSockets(group), section.sockets];
   const meshed = isMeshed([...a, ...b]);
-  const [own, other] = [ownAddresses(a, meshed), ownAddresses(b, meshed)];
+  const [own, other] = [findLocalAddresses(a, meshed), findLocalAddresses(b, meshed)];
   if (own.size === 0 || other.size === 0) return false;
   if ([...own].some((address) => other.has(address))) return false;
   // One host can have several addresses, but different host names almost always mean different
@@ -94,7 +97,7 @@ function isMeshed(rows: readonly Socket[]): boolean {
  * Returns the host's addresses. A mesh proxy may bind to a peer's address, so with a mesh only
  * listeners count, and the fallback is the most frequent local address.
  */
-function ownAddresses(rows: readonly Socket[], meshed: boolean): Set<Address> {
+function findLocalAddresses(rows: readonly Socket[], meshed: boolean): Set<Address> {
   const addresses = rows
     .filter((row) => !meshed || isListener(row))
     .map(({ local }) => local.address);
@@ -122,31 +125,32 @@ function isMirrored(a: readonly Socket[], b: readonly Socket[]): boolean {
   );
 }
 
-function hostOf(group: readonly Section[]): HostListing {
-  const { newest, repeated } = newestOf(group);
+function mergeSections(group: readonly ListingSection[]): HostListing {
+  const { newest, repeated } = splitSupersededSections(group);
   const sockets: Socket[] = [];
-  const places = new Map<string, number>();
+  const indexes = new Map<string, number>();
   let duplicates = 0;
   const add = (socket: Socket, isNewest: boolean): void => {
     const key = formatFourTuple(socket);
-    const place = places.get(key) ?? sockets.length;
-    const known = sockets[place];
+    const index = indexes.get(key) ?? sockets.length;
+    const known = sockets[index];
     if (known === undefined && !isNewest) return;
     if (known !== undefined) duplicates += 1;
     if (known === undefined || (known.owner.kind === 'unknown' && isNewest))
-      sockets[place] = socket;
+      sockets[index] = socket;
     // A superseded row contributes only its owner.
-    else if (known.owner.kind === 'unknown') sockets[place] = { ...known, owner: socket.owner };
+    else if (known.owner.kind === 'unknown') sockets[index] = { ...known, owner: socket.owner };
     // IPv4 and IPv6 wildcard listeners are merged, and the longer accept queue is kept.
-    const kept = sockets[place];
+    const kept = sockets[index];
     if (isNewest && kept !== undefined && known !== undefined && isListener(socket)) {
       const rxQueueBytes = Math.max(known.rxQueueBytes, socket.rxQueueBytes);
-      sockets[place] = { ...kept, rxQueueBytes };
+      sockets[index] = { ...kept, rxQueueBytes };
     }
-    places.set(key, place);
+    indexes.set(key, index);
   };
-  for (const socket of mendReflected(mendCutAddresses(rowsOf(newest)))) add(socket, true);
-  for (const socket of rowsOf(repeated)) add(socket, false);
+  for (const socket of resolveHairpinAddresses(normalizeTruncatedAddresses(listSockets(newest))))
+    add(socket, true);
+  for (const socket of listSockets(repeated)) add(socket, false);
   const name = group.find(({ host }) => host !== null)?.host ?? null;
   return {
     name,
@@ -154,7 +158,7 @@ function hostOf(group: readonly Section[]): HostListing {
     earlier: repeated.length,
     sockets,
     duplicates,
-    parted: false,
+    wasSplit: false,
   };
 }
 
@@ -163,11 +167,11 @@ function hostOf(group: readonly Section[]): HostListing {
  * which means that it mixes two hosts. Wildcard listeners are dropped because their host is
  * unknown. /proc tables and listings with a mesh proxy are never split.
  */
-function partedByAddress(host: HostListing): HostListing[] {
+function splitByAddress(host: HostListing): HostListing[] {
   const { sockets, sections } = host;
   const isOfKernel = sections.some(({ tools }) => tools.has('proc'));
   if (isOfKernel || isMeshed(sockets) || !isMirrored(sockets, sockets)) return [host];
-  const addresses = [...ownAddresses(sockets, false)];
+  const addresses = [...findLocalAddresses(sockets, false)];
   if (addresses.length < 2) return [host];
   return addresses.map((address) => ({
     ...host,
@@ -178,19 +182,21 @@ function partedByAddress(host: HostListing): HostListing[] {
 }
 
 /** The suffix that marks a truncated address. */
-export const CUT = '…';
+export const TRUNCATION_MARK = '…';
 
 /**
  * Normalizes truncated local addresses to their longest prefix, because the truncation depends on
  * the length of the port. A remote address with the same prefix counts as a different host, unless
  * the other end of the connection is also listed.
  */
-function mendCutAddresses(rows: readonly Socket[]): readonly Socket[] {
-  const beginnings = rows.map(({ local }) => local.address).filter((one) => one.endsWith(CUT));
-  const [own] = beginnings.sort((a, b) => b.length - a.length);
+function normalizeTruncatedAddresses(rows: readonly Socket[]): readonly Socket[] {
+  const prefixes = rows
+    .map(({ local }) => local.address)
+    .filter((one) => one.endsWith(TRUNCATION_MARK));
+  const [own] = prefixes.sort((a, b) => b.length - a.length);
   if (own === undefined) return rows;
   const looksOwn = (address: Address): boolean =>
-    address.endsWith(CUT) && own.startsWith(address.slice(0, -CUT.length));
+    address.endsWith(TRUNCATION_MARK) && own.startsWith(address.slice(0, -TRUNCATION_MARK.length));
   const ends = new Set(rows.map(({ local, remote }) => `${local.port} ${remote.port}`));
   return rows.map((row) => {
     const { local, remote } = row;
@@ -210,7 +216,7 @@ function mendCutAddresses(rows: readonly Socket[]): readonly Socket[] {
  * show that address as remote. This function replaces it with the local address so that it does not
  * count as a peer.
  */
-function mendReflected(rows: readonly Socket[]): readonly Socket[] {
+function resolveHairpinAddresses(rows: readonly Socket[]): readonly Socket[] {
   const ends = new Set(
     rows.map(({ local, remote }) => `${remote.address} ${local.port} ${remote.port}`),
   );

@@ -28,9 +28,9 @@ const ENTITIES: ReadonlyMap<string, string> = new Map([
  * and JSON escapes. Blank lines and code fences are yielded as `''`, so that wrapped rows are not
  * joined across them.
  */
-export function* linesOf(text: string): Generator<string> {
+export function* readCleanLines(text: string): Generator<string> {
   // Some editors and terminals end a line with one or two carriage returns.
-  const plain = (HTML.test(text.slice(0, 1_000_000)) ? fromHtml(text) : text).replace(
+  const plain = (HTML.test(text.slice(0, 1_000_000)) ? convertHtmlToText(text) : text).replace(
     /\r+\n?/g,
     '\n',
   );
@@ -41,12 +41,12 @@ export function* linesOf(text: string): Generator<string> {
     const line = plain.slice(start, Math.min(end, start + MAX_LINE_CHARS));
     // Logs and JSON escape a line break as a backslash followed by `n`.
     const parts = line.includes('\\n') ? line.split(/(?:\\r)?\\n/) : [line];
-    for (const part of parts) yield withoutMarks(part);
+    for (const part of parts) yield stripDecoration(part);
     start = end + 1;
   }
 }
 
-function withoutMarks(line: string): string {
+function stripDecoration(line: string): string {
   const bare = stripVTControlCharacters(line)
     .replace(/\u200b|\u200c|\u200d|\u2060|\ufeff|\0/g, '')
     .replace(/\\t/g, '\t')
@@ -60,7 +60,7 @@ function withoutMarks(line: string): string {
   return (bordered ? plain.replace(/[|│┃║]/g, ' ') : plain).trimEnd();
 }
 
-function fromHtml(text: string): string {
+function convertHtmlToText(text: string): string {
   return text
     .replace(/<(?:br|p|div|tr|li|pre)(?:\s[^<>]{0,500})?\/?>|<\/(?:p|div|tr|li|pre)>/gi, '\n')
     .replace(/<\/t[dh]>/gi, ' ')
@@ -88,6 +88,6 @@ const BINARY: readonly (readonly [readonly number[], string])[] = [
  * Returns a description of a known binary file type for an error message, or `null` for other
  * input.
  */
-export function binaryIn(bytes: Uint8Array): string | null {
+export function detectBinaryFormat(bytes: Uint8Array): string | null {
   return BINARY.find(([start]) => start.every((byte, at) => bytes[at] === byte))?.[1] ?? null;
 }

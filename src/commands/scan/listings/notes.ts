@@ -3,42 +3,47 @@ import { isPeerPort, type Profile } from '../../../model/profile.ts';
 import type { ListingReport } from '../../../model/report.ts';
 import type { Coverage } from '../../../model/socket.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
-import { forwardersOf, type Gap, movedPorts, portsOf } from './contradictions.ts';
-import type { CoverageReading } from './coverage.ts';
-import { READ_FORMATS, type Tool } from './formats.ts';
+import {
+  type CoverageGap,
+  findPortForwarders,
+  findShiftedClientPorts,
+  groupProfilePorts,
+} from './contradictions.ts';
+import type { ListingCoverage } from './coverage.ts';
+import { type ListingTool, SUPPORTED_FORMATS } from './formats.ts';
 import type { HostListing } from './hosts.ts';
 import { hasRows } from './section.ts';
 
 /** Builds the part of the report that describes a host's listing and its gaps. */
-export function reportListing(
+export function buildListingReport(
   host: HostListing,
-  { coverage, gaps, filtered }: CoverageReading,
+  { coverage, gaps, filtered }: ListingCoverage,
   profile: Profile,
 ): ListingReport {
   const unread = host.sections.flatMap((section) => section.unread);
   const tools = [...new Set(host.sections.flatMap((section) => [...section.tools]))];
-  const ports = portsOf(profile).all;
+  const ports = groupProfilePorts(profile).all;
   const offPorts = !host.sockets.some(
     ({ local, remote }) => ports.includes(local.port) || ports.includes(remote.port),
   );
   const isMissing = gaps.size > 0 || (offPorts && coverage.kind !== 'whole');
-  const run = isMissing ? commandFor(tools, gaps) : null;
+  const run = isMissing ? suggestCommand(tools, gaps) : null;
   const isAssumed = coverage.kind === 'listing' && coverage.basis === 'assumed' && gaps.size === 0;
   const notes = [
     host.earlier > 0 &&
       'The text lists this host more than once. Only the last listing is evaluated.',
-    ...gapNotes(host, gaps, profile, filtered),
-    offPorts && offPortsNote(host, profile),
+    ...describeGaps(host, gaps, profile, filtered),
+    offPorts && describeUnmatchedPorts(host, profile),
     isAssumed &&
-      `The text does not include the command, so the listing is assumed to be complete for ports ${list(ports)}.`,
+      `The text does not include the command, so the listing is assumed to be complete for ports ${formatList(ports)}.`,
     run !== null &&
       `For a complete picture, run \`${run}\` there and paste all of its output, or for a pod: \`kubectl exec POD -- cat /proc/net/tcp /proc/net/tcp6 | quorum-probe scan --input -\`.`,
   ];
   return {
     rows: host.sockets.length + host.duplicates,
     unread: unread.length,
-    formats: tools.map((tool) => READ_FORMATS[tool].name),
-    ...extentsOf(coverage),
+    formats: tools.map((tool) => SUPPORTED_FORMATS[tool].name),
+    ...serializeCoverage(coverage),
     notes: notes.filter((note) => note !== false),
     run,
   };
@@ -47,16 +52,18 @@ export function reportListing(
 /**
  * Explains that no row uses a profile port, and suggests the most frequent port as the peer port.
  */
-function offPortsNote({ sockets }: HostListing, profile: Profile): string {
+function describeUnmatchedPorts({ sockets }: HostListing, profile: Profile): string {
   const ports = sockets.flatMap(({ local, remote }) => [...new Set([local.port, remote.port])]);
   const [shared, another] = findMostFrequent(ports.filter((one) => one !== 0));
   const role = profile.ports.find(isPeerPort)?.role ?? 'ROLE';
   const port = another === undefined ? 'PORT' : shared;
-  const own = list(portsOf(profile).all);
+  const own = formatList(groupProfilePorts(profile).all);
   return `No row is on a port of ${profile.name} (${own}): if its members use other ports, set them, such as --ports ${role}=${port}.`;
 }
 
-function extentsOf(coverage: Coverage): Pick<ListingReport, 'listeners' | 'connections' | 'basis'> {
+function serializeCoverage(
+  coverage: Coverage,
+): Pick<ListingReport, 'listeners' | 'connections' | 'basis'> {
   if (coverage.kind !== 'listing') {
     return { listeners: 'every-port', connections: 'every-port', basis: 'stated' };
   }
@@ -66,15 +73,15 @@ function extentsOf(coverage: Coverage): Pick<ListingReport, 'listeners' | 'conne
   return { listeners: plain(listeners), connections: plain(connections), basis };
 }
 
-function commandFor(tools: readonly Tool[], gaps: ReadonlySet<Gap>): string {
+function suggestCommand(tools: readonly ListingTool[], gaps: ReadonlySet<CoverageGap>): string {
   const tool = tools[0] ?? 'netstat';
-  const { run } = READ_FORMATS[tool];
+  const { run } = SUPPORTED_FORMATS[tool];
   return tool === 'netstat' && gaps.has('cut') ? `${run}W` : run;
 }
 
-function gapNotes(
+function describeGaps(
   host: HostListing,
-  gaps: ReadonlySet<Gap>,
+  gaps: ReadonlySet<CoverageGap>,
   profile: Profile,
   filtered: readonly number[],
 ): string[] {
@@ -88,10 +95,10 @@ function gapNotes(
     .filter(hasRows)
     .flatMap(({ command }) => (command === null ? [] : [`\`${command.text}\``]));
   const by = commands.length === 0 ? '' : ` by ${[...new Set(commands)].join(' and ')}`;
-  const said: Readonly<Record<Gap, string>> = {
+  const messages: Readonly<Record<CoverageGap, string>> = {
     'no-listeners': `No listeners were listed${by}, so the open ports are unknown.`,
     'no-connections': `Only listeners were listed${by}, so the connections are unknown.`,
-    filtered: `The listing was filtered${by}: ${hidden(profile, filtered)}`,
+    filtered: `The listing was filtered${by}: ${describeFilteredPorts(profile, filtered)}`,
     'filter-unknown': `The listing was filtered${by} with an unsupported filter, so sockets that it does not show may still exist.`,
     'some-processes': `Only the sockets of some processes were listed${by}, and none of them listens on a port of ${profile.name}: the server may be another process.`,
     'one-family': `Only one address family was listed${by}, and the server does not listen there: it may listen on the other family.`,
@@ -102,27 +109,27 @@ function gapNotes(
       'The listing is incomplete, so sockets that it does not show may still exist. It has a connection without a listener, only one end of a local connection, a connected member without a client port, or fewer connections than the system always opens.',
     omitted:
       'The text says that lines were omitted, so sockets that it does not show may still exist.',
-    forwarded: `The ports of ${profile.name} are held by ${list(forwardersOf(host.sockets, portsOf(profile)))}, which only forwards connections to a container or another host, where the server's own sockets are.`,
+    forwarded: `The ports of ${profile.name} are held by ${formatList(findPortForwarders(host.sockets, groupProfilePorts(profile)))}, which only forwards connections to a container or another host, where the server's own sockets are.`,
     'no-voter':
       'This host connects to a port on which every voter listens, but does not listen on it, so it may be a non-voting member. List the members with --members and the non-voting members with --observers.',
-    moved: `The server listens on the next port after ${list(movedPorts(host.sockets, portsOf(profile)))}. If it serves clients there, set that port with --ports.`,
+    moved: `The server listens on the next port after ${formatList(findShiftedClientPorts(host.sockets, groupProfilePorts(profile)))}. If it serves clients there, set that port with --ports.`,
     'several-members':
       'This host connects to its own peer ports, so several members may run on it. The sockets cannot be attributed to one member.',
     fragment: 'This is only a part of a listing, so sockets that it does not show may still exist.',
     parted: `The listing mixes rows of several hosts; this report covers ${host.name ?? 'one of them'}. Paste one host at a time.`,
   };
-  return [...gaps].map((gap) => said[gap]);
+  return [...gaps].map((gap) => messages[gap]);
 }
 
 /** Describes the ports that a filter excluded, using their titles from the profile. */
-function hidden(profile: Profile, filtered: readonly number[]): string {
+function describeFilteredPorts(profile: Profile, filtered: readonly number[]): string {
   const missing = profile.ports
     .filter((spec) => spec.ports.every((port) => filtered.includes(port)))
-    .map((spec) => `the ${spec.title} (${list(spec.ports)})`);
+    .map((spec) => `the ${spec.title} (${formatList(spec.ports)})`);
   if (missing.length === 0) return 'some rows are missing, so their state is unknown.';
-  return `rows of ${list(missing)} are missing, so their state is unknown.`;
+  return `rows of ${formatList(missing)} are missing, so their state is unknown.`;
 }
 
-function list(items: readonly (string | number)[]): string {
+function formatList(items: readonly (string | number)[]): string {
   return joinWithAnd(items.map(String));
 }

@@ -7,13 +7,13 @@ import {
   type TcpState,
 } from '../../../model/socket.ts';
 import type { MalformedRow } from '../../../sockets/proc-row.ts';
-import { readEnd, type UnreadEnd } from './endpoint.ts';
-import type { Tool } from './formats.ts';
+import { type EndpointParseError, parseEndpoint } from './endpoint.ts';
+import type { ListingTool } from './formats.ts';
 
 /**
  * Why a row could not be parsed: a malformed field, an unreadable endpoint or an unknown format.
  */
-export type UnreadReason = MalformedRow | UnreadEnd | 'unknown-form';
+export type RowParseError = MalformedRow | EndpointParseError | 'unknown-form';
 
 /** The result of parsing one row of a listing. */
 export type ListingRow =
@@ -23,13 +23,13 @@ export type ListingRow =
       /** True if a port or an address was printed as a name. */
       readonly named: boolean;
       /** True if the tool may have truncated an address. */
-      readonly cut: boolean;
+      readonly truncated: boolean;
     }
-  | { readonly kind: 'unread'; readonly reason: UnreadReason };
+  | { readonly kind: 'unread'; readonly reason: RowParseError };
 
 /** The unparsed columns of a row. A column is undefined if the tool does not print it. */
 interface PrintedRow {
-  readonly tool: Tool;
+  readonly tool: ListingTool;
   readonly local: string;
   /** Some tools print no remote endpoint for a listener. */
   readonly remote: string | undefined;
@@ -51,20 +51,21 @@ const MAX_QUEUE = 0xffff_ffff;
 const NO_TIMER: TimerReading = { timer: 'none', retransmits: 0, unansweredProbes: 0 };
 
 /** Converts the columns of a row to a socket, or returns the reason why they are unreadable. */
-export function rowOf(printed: PrintedRow): ListingRow {
-  const local = readEnd(printed.local, printed.tool);
-  const remote = readEnd(printed.remote ?? '*:*', printed.tool);
+export function parseRowColumns(printed: PrintedRow): ListingRow {
+  const local = parseEndpoint(printed.local, printed.tool);
+  const remote = parseEndpoint(printed.remote ?? '*:*', printed.tool);
   if (typeof local === 'string' || typeof remote === 'string') {
     const reasons = (['bad-address', 'cut-port'] as const).filter(
       (reason) => local === reason || remote === reason,
     );
-    return unread(reasons[0] ?? 'name');
+    return createUnreadableRow(reasons[0] ?? 'name');
   }
-  const state = stateOf(printed, remote.endpoint);
-  if (state === null) return unread('bad-state');
+  const state = inferState(printed, remote.endpoint);
+  if (state === null) return createUnreadableRow('bad-state');
   const rxQueueBytes = Number(printed.rxQueue ?? 0);
   const txQueueBytes = state === 'listen' ? 0 : Number(printed.txQueue ?? 0);
-  if (!(rxQueueBytes <= MAX_QUEUE && txQueueBytes <= MAX_QUEUE)) return unread('bad-number');
+  if (!(rxQueueBytes <= MAX_QUEUE && txQueueBytes <= MAX_QUEUE))
+    return createUnreadableRow('bad-number');
   const { timer, retransmits, unansweredProbes } = printed.timer ?? NO_TIMER;
   return {
     kind: 'socket',
@@ -81,7 +82,7 @@ export function rowOf(printed: PrintedRow): ListingRow {
       accepted: true,
     },
     named: local.named || remote.named,
-    cut: local.cut || remote.cut,
+    truncated: local.truncated || remote.truncated,
   };
 }
 
@@ -89,14 +90,14 @@ export function rowOf(printed: PrintedRow): ListingRow {
  * Only a listener has no remote port (Windows prints 0), so listeners are recognized in any
  * language.
  */
-function stateOf({ state, impliedState }: PrintedRow, remote: Endpoint): TcpState | null {
+function inferState({ state, impliedState }: PrintedRow, remote: Endpoint): TcpState | null {
   if (state === undefined) return remote.port === 0 ? 'listen' : impliedState;
-  const known = stateOfWord(state);
+  const known = parseStateName(state);
   const isWord = /^\p{L}{4}/u.test(state) && state !== 'UNKNOWN';
   return known === null && remote.port === 0 && isWord ? 'listen' : known;
 }
 
-export function unread(reason: UnreadReason): ListingRow {
+export function createUnreadableRow(reason: RowParseError): ListingRow {
   return { kind: 'unread', reason };
 }
 
@@ -105,7 +106,7 @@ export function unread(reason: UnreadReason): ListingRow {
  * iproute2 (`ss.c`, `sstate_name[]`), BSD and macOS (`tcp_fsm.h`), lsof, and localized versions of
  * Windows.
  */
-const WORDS: Readonly<Record<TcpState, string>> = {
+const STATE_NAMES: Readonly<Record<TcpState, string>> = {
   established:
     'ESTABLISHED ESTAB ESTABLECIDO ESTABLECIDA ESTABELECIDA ESTABELECIDO VERBUNDEN HERGESTELLT SPOJENO ETABLERAD ESTABLERT CONNECTE CONNECTÉ STABILITO USTANOWIONO NAVÁZÁNO УСТАНОВЛЕНО',
   syn_sent: 'SYN_SENT SYN-SENT SYNSENT SYN_GESENDET SYN_ENVIADO ENVIADO_SYN',
@@ -122,11 +123,13 @@ const WORDS: Readonly<Record<TcpState, string>> = {
 };
 
 const STATES: ReadonlyMap<string, TcpState> = new Map(
-  TCP_STATES.flatMap((state) => WORDS[state].split(' ').map((word) => [word, state] as const)),
+  TCP_STATES.flatMap((state) =>
+    STATE_NAMES[state].split(' ').map((word) => [word, state] as const),
+  ),
 );
 
 /** Parses a TCP state name in any supported language. Returns `null` for an unknown name. */
-export function stateOfWord(word: string): TcpState | null {
+export function parseStateName(word: string): TcpState | null {
   return STATES.get(word.toUpperCase()) ?? null;
 }
 
@@ -147,10 +150,10 @@ const TIMERS: ReadonlyMap<string, SocketTimer> = new Map<string, SocketTimer>([
  * `null` if there is none. `ss` prints one retry count for the active timer. `netstat` prints
  * retransmissions and then probes.
  */
-export function printedTimer(text: string): TimerReading | null {
+export function parseTimer(text: string): TimerReading | null {
   const ss = /timer:\((\w{1,16}),[^,()]{1,24},(\d{1,5})\)/.exec(text);
   const match = ss ?? /(?:^|\s)(\w{1,16}) \([\d.,]{1,24}\/(\d{1,5})\/(\d{1,5})\)/.exec(text);
-  if (match === null) return backedOff(text);
+  if (match === null) return parseBackoff(text);
   const [, name = '', count = '', probes = count] = match;
   const timer = TIMERS.get(name);
   if (timer === undefined) return null;
@@ -167,7 +170,7 @@ export function printedTimer(text: string): TimerReading | null {
  * timeout was doubled (`backoff:7`) and how many retransmitted segments are unacknowledged
  * (`retrans:1/8`).
  */
-function backedOff(text: string): TimerReading | null {
+function parseBackoff(text: string): TimerReading | null {
   const backoff = /\bbackoff:(\d{1,5})\b/.exec(text)?.[1];
   if (backoff === undefined || !/\bretrans:[1-9]\d{0,9}\//.test(text)) return null;
   return { timer: 'retransmit', retransmits: Number(backoff), unansweredProbes: 0 };
@@ -180,10 +183,10 @@ export const NO_OWNER: Owner = { kind: 'unknown' };
  * preferred, because users filter by it. Otherwise `-e` provides a uid and an inode; `ss` omits the
  * uid for root. Inode 0 means that no process owns the socket.
  */
-export function ownerIn(text: string): Owner {
+export function parseOwner(text: string): Owner {
   const inode = /\bino:(\d{1,12})/.exec(text)?.[1];
-  const [, user, held] = /^\s*(\d{1,10})\s+(\d{1,12})(?!\S)/.exec(text) ?? [];
-  if ((inode ?? held) === '0') return NO_OWNER;
+  const [, user, netstatInode] = /^\s*(\d{1,10})\s+(\d{1,12})(?!\S)/.exec(text) ?? [];
+  if ((inode ?? netstatInode) === '0') return NO_OWNER;
   // Before 2014 `ss` printed ("java",1,2).
   const [, name, pid] = /\(\("([^"]{1,64})",(?:pid=)?(\d{1,10})/.exec(text) ?? [];
   if (name !== undefined) return { kind: 'process', pid: Number(pid), program: name };
@@ -195,7 +198,7 @@ export function ownerIn(text: string): Owner {
 }
 
 /** Parses the owner from the COMMAND and PID columns of `lsof`, if they are present. */
-export function lsofOwner(line: string): Owner {
+export function parseLsofOwner(line: string): Owner {
   const [, program, pid] = /(?<!\S)(?!IPv)(\S{1,64})\s+(\d{1,10})\s/.exec(line.slice(0, 160)) ?? [];
   return program === undefined ? NO_OWNER : { kind: 'process', pid: Number(pid), program };
 }

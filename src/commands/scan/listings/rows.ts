@@ -1,21 +1,21 @@
 import type { TcpState } from '../../../model/socket.ts';
 import { type RowHead, readHead, readSocket } from '../../../sockets/proc-row.ts';
-import { isDotted } from './endpoint.ts';
-import type { Tool } from './formats.ts';
+import { hasDottedPort } from './endpoint.ts';
+import type { ListingTool } from './formats.ts';
 import {
+  createUnreadableRow,
   type ListingRow,
-  lsofOwner,
   NO_OWNER,
-  ownerIn,
-  printedTimer,
-  rowOf,
-  stateOfWord,
-  unread,
+  parseLsofOwner,
+  parseOwner,
+  parseRowColumns,
+  parseStateName,
+  parseTimer,
 } from './row.ts';
 
 /** One row found in a line. */
-export interface Found {
-  readonly tool: Tool;
+export interface MatchedRow {
+  readonly tool: ListingTool;
   readonly row: ListingRow;
   /** The row number (the `sl` column) in a `/proc/net` table. */
   readonly slot?: number;
@@ -24,13 +24,13 @@ export interface Found {
 /**
  * The rows in one line, and the text before the first row, such as a prompt, log prefix or command.
  */
-export interface FoundInLine {
-  readonly rows: readonly Found[];
+export interface ParsedLine {
+  readonly rows: readonly MatchedRow[];
   readonly before: string;
 }
 
 /** The layout of the rows below a header. */
-export interface Below {
+export interface RowLayout {
   /** True for a UDP or raw socket table, whose rows look like TCP rows. */
   readonly datagrams: boolean;
   /** True if `ss` omitted the state column. */
@@ -50,7 +50,7 @@ const SS_STATE =
   'LISTEN|ESTAB|SYN-SENT|SYN-RECV|FIN-WAIT-[12]|TIME-WAIT|CLOSE-WAIT|LAST-ACK|CLOSING';
 
 /** The row pattern of each tool, in the order in which the patterns are tried. */
-const FORMS: readonly (readonly [Tool, RegExp])[] = [
+const ROW_PATTERNS: readonly (readonly [ListingTool, RegExp])[] = [
   // This pattern has no word boundary, because a lost line break can join a row to the preceding
   // command.
   ['netstat', new RegExp(String.raw`tcp(?:46|64|4|6)?\s+${QUEUES}${ENDS}\s+${STATE}`, 'gu')],
@@ -82,72 +82,72 @@ const COLUMNS = new RegExp(
   String.raw`^[^\w:.*%[\]]{0,4}(?<local>${NUMERIC})\s+(?<remote>${NUMERIC})\s+${STATE}(?=\s|$)`,
   'gu',
 );
-const RAW =
+const PROC_ROW =
   /(?:^|\s)(\d{1,10}):\s{1,8}((?:[\dA-F]{8}){1,4}:[\dA-F]{4}\s{1,8}(?:[\dA-F]{8}){1,4}:[\dA-F]{4}\s.*)/i;
 
 /** Shorter lines cannot contain a row. */
 const MIN_ROW_CHARS = 15;
 
-const NOTHING: FoundInLine = { rows: [], before: '' };
+const NO_ROWS: ParsedLine = { rows: [], before: '' };
 
 /**
  * Parses the TCP socket rows in one line. A line has several rows if line breaks were lost.
  * `onlyState` is the state of `ss` rows that have no state column.
  */
-export function rowsInLine(
+export function parseRowsInLine(
   line: string,
-  { datagrams, stateless }: Below,
+  { datagrams, stateless }: RowLayout,
   onlyState: TcpState | null,
-): FoundInLine {
-  if (line.length < MIN_ROW_CHARS) return NOTHING;
-  const raw = datagrams ? null : rawRow(line);
+): ParsedLine {
+  if (line.length < MIN_ROW_CHARS) return NO_ROWS;
+  const raw = datagrams ? null : parseProcLine(line);
   if (raw !== null) return raw;
-  for (const [tool, form] of FORMS) {
-    const found = printedRows(line, tool, form, null);
+  for (const [tool, pattern] of ROW_PATTERNS) {
+    const found = matchRows(line, tool, pattern, null);
     if (found.rows.length > 0) return found;
   }
-  if (stateless || onlyState !== null) return printedRows(line, 'ss', STATELESS, onlyState);
-  const found = printedRows(line, 'columns', COLUMNS, null);
-  return found.rows[0]?.row.kind === 'socket' ? found : NOTHING;
+  if (stateless || onlyState !== null) return matchRows(line, 'ss', STATELESS, onlyState);
+  const found = matchRows(line, 'columns', COLUMNS, null);
+  return found.rows[0]?.row.kind === 'socket' ? found : NO_ROWS;
 }
 
 /**
  * Parses every match of a row pattern. The text up to the next match holds the row's optional
  * columns.
  */
-function printedRows(
+function matchRows(
   line: string,
-  tool: Tool,
-  form: RegExp,
+  tool: ListingTool,
+  pattern: RegExp,
   impliedState: TcpState | null,
-): FoundInLine {
-  if (tool === 'ss' && OTHER_FAMILY.test(line)) return NOTHING;
-  if (tool === 'lsof' && !/\sIPv[46]\s/.test(line)) return NOTHING;
-  const matches = [...line.matchAll(form)].filter(
+): ParsedLine {
+  if (tool === 'ss' && OTHER_FAMILY.test(line)) return NO_ROWS;
+  if (tool === 'lsof' && !/\sIPv[46]\s/.test(line)) return NO_ROWS;
+  const matches = [...line.matchAll(pattern)].filter(
     // An `ss` connection without a remote endpoint is a wrapped or truncated row.
     ({ groups: { remote, state } = {} }) =>
       tool !== 'ss' || remote !== undefined || state === 'LISTEN',
   );
   let end = 0;
-  const rows = matches.map((match, at): Found => {
+  const rows = matches.map((match, at): MatchedRow => {
     const { local = '', remote, state, rxQueue, txQueue } = match.groups ?? {};
     const before = line.slice(end, match.index);
     end = match.index + match[0].length;
     const after = line.slice(end, matches[at + 1]?.index);
-    const isBsd = tool === 'netstat' && isDotted(local);
-    const owner = tool === 'lsof' ? lsofOwner(before) : isBsd ? NO_OWNER : ownerIn(after);
-    const timer = printedTimer(after);
+    const isBsd = tool === 'netstat' && hasDottedPort(local);
+    const owner = tool === 'lsof' ? parseLsofOwner(before) : isBsd ? NO_OWNER : parseOwner(after);
+    const timer = parseTimer(after);
     const found = isBsd ? 'bsd-netstat' : tool;
     const ends = { tool: found, local, remote, state, impliedState };
-    return { tool: found, row: rowOf({ ...ends, rxQueue, txQueue, timer, owner }) };
+    return { tool: found, row: parseRowColumns({ ...ends, rxQueue, txQueue, timer, owner }) };
   });
   // In `lsof` output, the text before the match is part of the row rather than a prompt.
   return { rows, before: tool === 'lsof' ? '' : line.slice(0, matches[0]?.index) };
 }
 
 /** Parses a row of `/proc/net/tcp` or `tcp6`, which may have a log prefix. */
-function rawRow(line: string): FoundInLine | null {
-  const match = RAW.exec(line);
+function parseProcLine(line: string): ParsedLine | null {
+  const match = PROC_ROW.exec(line);
   if (match === null) return null;
   // Forums replace spaces with tabs and non-breaking spaces.
   const row = Buffer.from(match[0].trimStart().replace(/\s/g, ' '), 'latin1');
@@ -155,14 +155,15 @@ function rawRow(line: string): FoundInLine | null {
   const wrong = readHead(row, 0, row.length, head);
   const before = line.slice(0, match.index);
   const slot = Number(match[1]);
-  if (wrong !== null) return { rows: [{ tool: 'proc', row: unread(wrong), slot }], before };
+  if (wrong !== null)
+    return { rows: [{ tool: 'proc', row: createUnreadableRow(wrong), slot }], before };
   // The text does not reveal the host's byte order, so assume little-endian, which is far more
   // common.
   const socket = readSocket(row, row.length, head, true);
   const found: ListingRow =
     typeof socket === 'string'
-      ? unread(socket)
-      : { kind: 'socket', socket, named: false, cut: false };
+      ? createUnreadableRow(socket)
+      : { kind: 'socket', socket, named: false, truncated: false };
   return { rows: [{ tool: 'proc', row: found, slot }], before };
 }
 
@@ -180,17 +181,17 @@ const DETAILS =
   /^\s*(?:timer:|skmem:|mem:|users:|uid:|ino:|sk:|cgroup:|ts\b|sack\b|ecn\b|cubic\b|bbr|reno\b|vegas\b|dctcp\b|wscale:|rto:|rtt:|mss:|cwnd:|bytes_|segs_|lastsnd:|fwmark:|tcp-ulp|v6only:)/;
 
 /** Returns whether the line is a wrapped or truncated row. */
-export function isPartial(line: string): boolean {
+export function isPartialRow(line: string): boolean {
   return line.length <= 1024 && PARTIAL.test(line);
 }
 
 /** Returns whether a line continues the previous row with its remote endpoint, state or details. */
-export function continues(row: string, line: string): boolean {
+export function continuesRow(row: string, line: string): boolean {
   if (row.length > 4096) return false;
   if (DETAILS.test(line)) return LIKE_A_ROW.test(row);
-  if (line === '' || !isPartial(row)) return false;
+  if (line === '' || !isPartialRow(row)) return false;
   const [first = ''] = line.trim().split(/\s/, 1);
-  return /^\(|[:.](?:[\w-]+|\*)$/.test(first) || stateOfWord(first) !== null;
+  return /^\(|[:.](?:[\w-]+|\*)$/.test(first) || parseStateName(first) !== null;
 }
 
 /**
@@ -200,7 +201,7 @@ const OTHER_FAMILY =
   /(?<![\w.-])(?:udp|raw|p_raw|p_dgr|u_str|u_dgr|u_seq|nl|sctp|mptcp|dccp|tipc|v_\w{1,8}|xdp)\s+\S+\s+\d+\s+\d+\s/;
 
 /** Matches a known tool's row even if its addresses were redacted. */
-const FORM =
+const REDACTED_ROW =
   /(?<![\w.-])(?:tcp(?:46|64|4|6)?|LISTEN|ESTAB|SYN-SENT|SYN-RECV|CLOSE-WAIT)\s+\d{1,20}\s+\d{1,20}\s+\S{1,255}\s+\S|\sIPv[46]\s.{0,80}\sTCP\s+\S/;
 
 /**
@@ -210,8 +211,8 @@ const FORM =
 export function looksLikeRow(line: string): boolean {
   const text = line.slice(0, 512);
   if (OTHER_FAMILY.test(text)) return false;
-  if (FORM.test(text)) return true;
+  if (REDACTED_ROW.test(text)) return true;
   return (
-    LIKE_A_ROW.test(text) && text.split(/[\s,;|()]+/).some((word) => stateOfWord(word) !== null)
+    LIKE_A_ROW.test(text) && text.split(/[\s,;|()]+/).some((word) => parseStateName(word) !== null)
   );
 }

@@ -1,20 +1,20 @@
 import type { Socket } from '../../../model/socket.ts';
-import type { Command } from './command.ts';
-import type { Tool } from './formats.ts';
-import type { UnreadReason } from './row.ts';
+import type { ListingCommand } from './command.ts';
+import type { ListingTool } from './formats.ts';
+import type { RowParseError } from './row.ts';
 
 /** A row that could not be parsed. */
 interface UnreadRow {
-  readonly reason: UnreadReason;
+  readonly reason: RowParseError;
   /** The start of the line, for error messages. */
   readonly text: string;
 }
 
 /** The output of one command, or the part of a pasted text between two headers. */
-export interface Section {
+export interface ListingSection {
   /** The host name from a prompt, heading or line prefix. */
   host: string | null;
-  readonly command: Command | null;
+  readonly command: ListingCommand | null;
   /**
    * `all` if a `netstat` header announces both listeners and connections, and `as-shown` if only
    * the rows can tell which.
@@ -22,9 +22,9 @@ export interface Section {
   header: 'all' | 'as-shown' | null;
   readonly sockets: Socket[];
   readonly unread: UnreadRow[];
-  readonly tools: Set<Tool>;
+  readonly tools: Set<ListingTool>;
   /** Ports of the rows whose addresses may be truncated. */
-  readonly cutPorts: Set<number>;
+  readonly truncatedPorts: Set<number>;
   /**
    * The number of rows with a host or service name instead of a number, including unreadable rows.
    */
@@ -46,7 +46,7 @@ export interface Section {
   ended: boolean;
 }
 
-export function newSection(host: string | null, command: Command | null): Section {
+export function createSection(host: string | null, command: ListingCommand | null): ListingSection {
   return {
     host,
     command,
@@ -54,7 +54,7 @@ export function newSection(host: string | null, command: Command | null): Sectio
     sockets: [],
     unread: [],
     tools: new Set(),
-    cutPorts: new Set(),
+    truncatedPorts: new Set(),
     namedRows: 0,
     tables: new Set(),
     nextSlot: 0,
@@ -66,13 +66,13 @@ export function newSection(host: string | null, command: Command | null): Sectio
 }
 
 /** Returns whether the section has any TCP rows, including unreadable ones. */
-export function hasRows(section: Section): boolean {
+export function hasRows(section: ListingSection): boolean {
   return section.sockets.length > 0 || section.unread.length > 0;
 }
 
 /** A parsed header line, which identifies the table or the kinds of rows below it. */
-export type Header =
-  | { readonly kind: 'netstat'; readonly asked: Section['header'] }
+export type ListingHeader =
+  | { readonly kind: 'netstat'; readonly selection: ListingSection['header'] }
   /**
    * `cut` is true if the header ends inside the peer address column, because the terminal truncated
    * it.
@@ -94,7 +94,7 @@ const TOGETHER = /including|\s(?:and|y|und|et|e|i|a|och|ja|и|da)\s|と|和|及|
 const MIN_HEADER_CHARS = 12;
 
 /** Reads the header lines of `netstat`, `ss` and `/proc/net`. */
-export function headerOf(line: string): Header | null {
+export function parseHeader(line: string): ListingHeader | null {
   if (line.length < MIN_HEADER_CHARS) return null;
   if (/\blocal_address\s+rem(?:ote)?_address\b/.test(line)) {
     // Only datagram tables have a `drops` column.
@@ -105,10 +105,13 @@ export function headerOf(line: string): Header | null {
     const words = /[(（]([^()（）]{2,80})[)）]\s*$/.exec(line)?.[1]?.trim();
     // BSD prints no suffix if listeners were not requested.
     const isBare = /^[\s#>*]{0,8}Active Internet connections\s*$/.test(line);
-    if (words === undefined && isBare) return { kind: 'netstat', asked: 'as-shown' };
+    if (words === undefined && isBare) return { kind: 'netstat', selection: 'as-shown' };
     if (words !== undefined) {
       const isAll = TOGETHER.test(words);
-      return { kind: 'netstat', asked: !SERVERS.test(words) ? null : isAll ? 'all' : 'as-shown' };
+      return {
+        kind: 'netstat',
+        selection: !SERVERS.test(words) ? null : isAll ? 'all' : 'as-shown',
+      };
     }
   }
   if (/\bRecv-Q\s+Send-Q\s+Local Address:Port\b/.test(line)) {
@@ -129,7 +132,7 @@ const DOTS =
 const SNIP =
   /^[\s#*/<[({.…-]{0,12}(?:snip(?:ped)?|cut|truncated|omitted|elided|gekürzt|省略)[\s\])}>*/.…-]{0,12}$/i;
 /** Matches a phrase that says that rows were omitted. */
-const WORDS =
+const OMISSION_PHRASE =
   /\b(?:omitted|truncated|snipped|elided|trimmed|removed|skipped|left out|cut off)\b.{0,60}\b(?:lines?|rows?|entries|connections?|sockets?|output|listing|brevity|rest)\b|\b(?:lines?|rows?|entries|connections?|sockets?|output|listing)\s.{0,30}\b(?:omitted|truncated|snipped|elided|trimmed|removed|skipped|left out|cut off)\b|^[\s#*/<[({.…-]{0,12}(?:and )?(?:\d{1,7}|many|several|some|lots of) more\b/i;
 
 /** Longer lines are assumed to be unrelated prose. */
@@ -139,8 +142,8 @@ const MAX_CHARS = 160;
  * Detects whether a line indicates omitted rows, either with a marker (`...`, `[snip]`, `--More--`)
  * or in words (`(20 more lines omitted)`).
  */
-export function omissionIn(line: string): 'mark' | 'words' | null {
+export function detectOmission(line: string): 'mark' | 'words' | null {
   if (line.length > MAX_CHARS) return null;
   if (DOTS.test(line) || SNIP.test(line)) return 'mark';
-  return WORDS.test(line) ? 'words' : null;
+  return OMISSION_PHRASE.test(line) ? 'words' : null;
 }

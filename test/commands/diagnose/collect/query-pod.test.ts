@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { diagnosisSchema } from '../../../../src/commands/diagnose/analyze/schema.ts';
 import type { Report } from '../../../../src/model/report.ts';
 import { readEnvoyFixture } from '../../../collectors/envoy/fixture.ts';
-import { leaderReport } from '../../../http/sample-report.ts';
+import { createLeaderReport } from '../../../http/sample-report.ts';
 import { ADDRESSES } from '../../scan/captures.ts';
 import {
   type FakeCluster,
@@ -45,7 +45,7 @@ function http(body: string, status = '200 OK'): string {
 
 function reportOf(name: string, changes: Partial<Report> = {}): string {
   const member = { name, addresses: [] };
-  return JSON.stringify(leaderReport({ member, ...changes }));
+  return JSON.stringify(createLeaderReport({ member, ...changes }));
 }
 
 async function parsed(cluster: FakeCluster, words: readonly string[] = []) {

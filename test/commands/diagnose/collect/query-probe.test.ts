@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { fetchProbeReport } from '../../../../src/commands/diagnose/collect/collect.ts';
 import { listen } from '../../../../src/http/server.ts';
-import { tlsServerMaker } from '../../../../src/http/tls.ts';
+import { createTlsServerFactory } from '../../../../src/http/tls.ts';
 import type { ClientAuthType } from '../../../../src/model/web-config.ts';
-import { leaderReport } from '../../../http/sample-report.ts';
+import { createLeaderReport } from '../../../http/sample-report.ts';
 import { authority } from '../../../support/certificates.ts';
 import { skipWithout } from '../../../support/tools.ts';
 
@@ -20,17 +20,17 @@ async function probe(
   const by =
     clientAuth === undefined
       ? undefined
-      : tlsServerMaker({
+      : createTlsServerFactory({
           config: { clientAuth, minVersion: 'TLSv1.2', maxVersion: 'TLSv1.3' },
           ...{ cert: signer.textOf(cert), key: signer.textOf(key), ca: signer.textOf(signer.ca) },
         });
   const server = await listen(
     (_, response) => {
       response.statusCode = status;
-      response.end(JSON.stringify(leaderReport()));
+      response.end(JSON.stringify(createLeaderReport()));
     },
     {
-      ...{ host: '127.0.0.1', port: 0, ...(by && { by }) },
+      ...{ host: '127.0.0.1', port: 0, ...(by && { factory: by }) },
       onError: (error) => assert.fail(error),
     },
   );

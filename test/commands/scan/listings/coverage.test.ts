@@ -4,7 +4,11 @@ import { test } from 'node:test';
 import { coversConnections, coversListener } from '../../../../src/model/socket.ts';
 import { etcd } from '../../../../src/profiles/etcd.ts';
 import { redisCluster } from '../../../../src/profiles/redis-cluster.ts';
-import { type Covers, covers, readings } from './covers.ts';
+import {
+  type CoverageSummary,
+  computeHostCoverage,
+  summarizeCoverage,
+} from './coverage-summary.ts';
 
 const row = (local: string, remote = '0.0.0.0:*', state = 'LISTEN', program = ''): string =>
   `tcp        0      0 ${local.padEnd(23)} ${remote.padEnd(23)} ${state.padEnd(11)} ${program}`;
@@ -20,13 +24,13 @@ const ALL = 'every-port';
 const EACH = '2181 2281 2888 3888';
 const CLIENTS = '2181 2281';
 
-const stated = (listeners: string, connections: string, gaps = ''): Covers => ({
+const stated = (listeners: string, connections: string, gaps = ''): CoverageSummary => ({
   listeners,
   connections,
   basis: 'stated',
   gaps,
 });
-const assumed = (ports: string, gaps = ''): Covers => ({
+const assumed = (ports: string, gaps = ''): CoverageSummary => ({
   listeners: ports,
   connections: ports,
   basis: 'assumed',
@@ -34,7 +38,11 @@ const assumed = (ports: string, gaps = ''): Covers => ({
 });
 
 /** What is pasted, line by line, and what it covers. */
-const LISTINGS: readonly (readonly [title: string, lines: readonly string[], covers: Covers])[] = [
+const LISTINGS: readonly (readonly [
+  title: string,
+  lines: readonly string[],
+  covers: CoverageSummary,
+])[] = [
   ['netstat -an shows all', ['$ netstat -an', CLIENT, ELECTION, LINK], stated(ALL, ALL)],
   ['netstat -t no listener', ['$ netstat -tn', LINK], stated('-', ALL, 'no-listeners')],
   ['netstat -l no connection', ['# netstat -tln', CLIENT], stated(ALL, '-', 'no-connections')],
@@ -333,7 +341,8 @@ const LISTINGS: readonly (readonly [title: string, lines: readonly string[], cov
 ];
 
 for (const [title, lines, expected] of LISTINGS) {
-  test(`what is covered: ${title}`, () => assert.deepEqual(covers(lines.join('\n')), expected));
+  test(`what is covered: ${title}`, () =>
+    assert.deepEqual(summarizeCoverage(lines.join('\n')), expected));
 }
 
 test('both tables of the kernel, row by row, are as good as a look at the pod', () => {
@@ -345,16 +354,16 @@ test('both tables of the kernel, row by row, are as good as a look at the pod', 
     ].join('\n');
   const raw = (slot: number, port: string): string =>
     `   ${slot}: 00000000:${port} 00000000:0000 0A 00000000:00000000 00:00000000 00000000  1000        0 7 1`;
-  assert.equal(covers(tables([raw(0, '0885'), raw(1, '0F30')])).basis, 'whole');
-  const torn = covers(tables([raw(0, '0885'), raw(2, '0F30')]));
+  assert.equal(summarizeCoverage(tables([raw(0, '0885'), raw(1, '0F30')])).basis, 'whole');
+  const torn = summarizeCoverage(tables([raw(0, '0885'), raw(2, '0F30')]));
   assert.deepEqual(torn, assumed('-', 'fragment no-connections'));
   const [one] = tables([raw(0, '0016')]).split('\n  sl  local_address   ');
-  assert.equal(covers(one ?? '').gaps, 'one-family');
+  assert.equal(summarizeCoverage(one ?? '').gaps, 'one-family');
 });
 
 test('other systems are covered by their own ports', () => {
   assert.deepEqual(
-    covers(
+    summarizeCoverage(
       [
         '# netstat -tulnp | grep etcd',
         row('10.1.1.1:2379', '0.0.0.0:*', 'LISTEN', '2164/./etcd'),
@@ -364,13 +373,18 @@ test('other systems are covered by their own ports', () => {
     stated('2379 2380', '-', 'no-connections'),
   );
   assert.deepEqual(
-    covers(['$ netstat -anp | grep 6379', row('0.0.0.0:16379')].join('\n'), redisCluster),
+    summarizeCoverage(
+      ['$ netstat -anp | grep 6379', row('0.0.0.0:16379')].join('\n'),
+      redisCluster,
+    ),
     stated('6379 16379', '6379 16379'),
   );
 });
 
 test('a filter of the ports says nothing of a mesh, whose listeners it leaves out', () => {
-  const [reading] = readings(['$ netstat -an | egrep "2181|2888|3888"', CLIENT, LINK].join('\n'));
+  const [reading] = computeHostCoverage(
+    ['$ netstat -an | egrep "2181|2888|3888"', CLIENT, LINK].join('\n'),
+  );
   assert.ok(reading);
   assert.equal(coversListener(reading.coverage, 3888), true);
   assert.equal(coversListener(reading.coverage, 15_006), false);
@@ -382,5 +396,5 @@ test("the article's broken pod is taken to be listed with all of its ports", () 
     new URL('../../../fixtures/article/before.netstat', import.meta.url),
     'utf8',
   );
-  assert.deepEqual(covers(text), assumed(EACH));
+  assert.deepEqual(summarizeCoverage(text), assumed(EACH));
 });

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Tool } from '../../../../src/commands/scan/listings/formats.ts';
+import type { ListingTool } from '../../../../src/commands/scan/listings/formats.ts';
 import {
-  READ_FORMATS,
-  REFUSED_FORMATS,
-  refusal,
+  explainUnsupportedInput,
+  SUPPORTED_FORMATS,
+  UNSUPPORTED_FORMATS,
 } from '../../../../src/commands/scan/listings/formats.ts';
 import { parseListing } from '../../../../src/commands/scan/listings/listing.ts';
 
 /** A row of every format that the documentation says is read. */
-const ROWS: Readonly<Record<Tool, readonly string[]>> = {
+const ROWS: Readonly<Record<ListingTool, readonly string[]>> = {
   proc: ['   0: 0100000A:0B48 00000000:0000 0A 00000000:00000000 00:00000000 00000000 1000 0 77 1'],
   ss: [
     'LISTEN 0 50 *:2181 *:*',
@@ -52,7 +52,7 @@ for (const [tool, rows] of Object.entries(ROWS)) {
 }
 
 test('the documentation names a command to run for every format that is read', () => {
-  assert.deepEqual(new Set(Object.keys(READ_FORMATS)), new Set(Object.keys(ROWS)));
+  assert.deepEqual(new Set(Object.keys(SUPPORTED_FORMATS)), new Set(Object.keys(ROWS)));
 });
 
 /** A text of every format that is refused by its name. */
@@ -82,21 +82,24 @@ const REFUSED: Readonly<Record<string, string>> = {
 };
 
 test('what is refused is refused by its name, with the command to run instead', () => {
-  assert.deepEqual(new Set(REFUSED_FORMATS.map(({ name }) => name)), new Set(Object.keys(REFUSED)));
-  for (const { name, run } of REFUSED_FORMATS) {
+  assert.deepEqual(
+    new Set(UNSUPPORTED_FORMATS.map(({ name }) => name)),
+    new Set(Object.keys(REFUSED)),
+  );
+  for (const { name, run } of UNSUPPORTED_FORMATS) {
     const text = REFUSED[name] ?? '';
     assert.ok(
       parseListing(text).every(({ sockets }) => sockets.length === 0),
       name,
     );
-    const why = refusal(text);
+    const why = explainUnsupportedInput(text);
     assert.ok(why.includes(`looks like ${name}`) && why.includes(run), `${name}: ${why}`);
   }
 });
 
 test('a text of nothing that is known is refused without a name', () => {
   assert.equal(
-    refusal('command not found: netstat'),
+    explainUnsupportedInput('command not found: netstat'),
     'contains no TCP socket; paste the output of netstat -na, ss -tan or cat /proc/net/tcp',
   );
 });

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { filtersOf } from '../../../../src/commands/scan/listings/filters.ts';
-import { refusal } from '../../../../src/commands/scan/listings/formats.ts';
+import { parseFilters } from '../../../../src/commands/scan/listings/filters.ts';
+import { explainUnsupportedInput } from '../../../../src/commands/scan/listings/formats.ts';
 import { PROFILES } from '../../../../src/profiles/index.ts';
 import { decodeText } from '../../../../src/util/regular-file.ts';
-import { readings } from './covers.ts';
+import { computeHostCoverage } from './coverage-summary.ts';
 import { read } from './reading.ts';
 
 /** Pieces that the readers look for, each of which might be repeated for a long time. */
@@ -50,8 +50,8 @@ test('half a hostile megabyte is read in well under two seconds, in one line or 
       `${piece}\n`.repeat(500_000 / (piece.length + 1)),
     ]) {
       const started = process.cpuUsage().user;
-      readings(text);
-      refusal(text);
+      computeHostCoverage(text);
+      explainUnsupportedInput(text);
       assert.ok(process.cpuUsage().user - started < 2_000_000, JSON.stringify(piece));
     }
   }
@@ -75,7 +75,7 @@ test('no bytes and no text make the readers throw, for any profile', () => {
   const text = fc.array(words, { maxLength: 80 }).map((parts) => parts.join(''));
   fc.assert(
     fc.property(text, fc.constantFrom(...PROFILES.values()), (input, profile) => {
-      readings(input, profile);
+      computeHostCoverage(input, profile);
       for (const { local, remote } of read(input).sockets) {
         assert.ok(local.port <= 65_535 && remote.port <= 65_535);
       }
@@ -87,13 +87,13 @@ test('no bytes and no text make the readers throw, for any profile', () => {
 
 test('patterns that could run long are not run', () => {
   for (const source of ['(a*)*b', '(a+)+$', '(a|a)*b', '.*.*x', 'a{1,9}*', '(?=a)', '\\1']) {
-    assert.deepEqual(filtersOf([['egrep', source]]), [null], source);
+    assert.deepEqual(parseFilters([['egrep', source]]), [null], source);
   }
-  assert.deepEqual(filtersOf([['grep', 'x'.repeat(300)]]), [null]);
+  assert.deepEqual(parseFilters([['grep', 'x'.repeat(300)]]), [null]);
 });
 
 test('patterns find what grep finds', () => {
-  const finds = (words: string, row: string) => filtersOf([words.split(' ')])[0]?.(row);
+  const finds = (words: string, row: string) => parseFilters([words.split(' ')])[0]?.(row);
   for (const [words, text, found] of [
     ['grep -E 2888|3888', ':3888 ', true],
     ['grep 2888\\|3888', ':3888 ', true],

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { binaryIn } from '../../../../src/commands/scan/listings/lines.ts';
+import { detectBinaryFormat } from '../../../../src/commands/scan/listings/lines.ts';
 import type { Socket } from '../../../../src/model/socket.ts';
 import { decodeText } from '../../../../src/util/regular-file.ts';
 import { read } from './reading.ts';
@@ -72,7 +72,7 @@ test('UTF-16 is read in either byte order, with its mark and without', () => {
     Buffer.concat([Buffer.from([0xfe, 0xff]), big]),
     Buffer.concat([Buffer.from([0xef, 0xbb, 0xbf]), Buffer.from(TEXT)]),
   ]) {
-    assert.equal(binaryIn(bytes), null);
+    assert.equal(detectBinaryFormat(bytes), null);
     assert.deepEqual(read(decodeText(bytes)).sockets.map(shape), EXPECTED);
   }
 });
@@ -83,7 +83,7 @@ test('an archive, a picture and a packet capture are named', () => {
     [[0x89, 0x50, 0x4e, 0x47], 'picture'],
     [[0xd4, 0xc3, 0xb2, 0xa1], 'packet capture'],
   ] as const) {
-    assert.ok(binaryIn(Uint8Array.from([...start, 0, 0]))?.includes(what));
+    assert.ok(detectBinaryFormat(Uint8Array.from([...start, 0, 0]))?.includes(what));
   }
 });
 

@@ -1,11 +1,11 @@
-import { hostsOf } from '../../../../src/commands/scan/listings/hosts.ts';
+import { groupByHost } from '../../../../src/commands/scan/listings/hosts.ts';
 import { parseListing } from '../../../../src/commands/scan/listings/listing.ts';
-import { tableOfHost } from '../../../../src/commands/scan/observe-listing.ts';
+import { buildHostTable } from '../../../../src/commands/scan/observe-listing.ts';
 import { FULL_COVERAGE, type Socket } from '../../../../src/model/socket.ts';
 import type { WatchedPorts } from '../../../../src/sockets/table.ts';
 
 /** What a listing says of all its hosts together. */
-export interface Read {
+export interface ParsedListing {
   readonly sockets: readonly Socket[];
   readonly duplicates: number;
   readonly malformed: Readonly<Record<string, number>>;
@@ -16,12 +16,12 @@ export interface Read {
 
 const NONE: WatchedPorts = { counted: [], peer: [], capture: [], markers: [] };
 
-export function read(text: string): Read {
+export function read(text: string): ParsedListing {
   const sections = parseListing(text);
-  const hosts = hostsOf(sections);
+  const hosts = groupByHost(sections);
   const malformed: Record<string, number> = {};
   for (const host of hosts) {
-    for (const [reason, rows] of Object.entries(tableOfHost(host, NONE, FULL_COVERAGE).malformed)) {
+    for (const [reason, rows] of Object.entries(buildHostTable(host, NONE, FULL_COVERAGE).malformed)) {
       malformed[reason] = (malformed[reason] ?? 0) + rows;
     }
   }
@@ -29,7 +29,7 @@ export function read(text: string): Read {
     sockets: hosts.flatMap(({ sockets }) => sockets),
     duplicates: hosts.reduce((sum, { duplicates }) => sum + duplicates, 0),
     malformed,
-    mayBeCut: sections.some(({ cutPorts }) => cutPorts.size > 0),
+    mayBeCut: sections.some(({ truncatedPorts: cutPorts }) => cutPorts.size > 0),
     hosts: hosts.map(({ name }) => name),
   };
 }

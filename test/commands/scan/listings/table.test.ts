@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { hostsOf } from '../../../../src/commands/scan/listings/hosts.ts';
+import { groupByHost } from '../../../../src/commands/scan/listings/hosts.ts';
 import { parseListing } from '../../../../src/commands/scan/listings/listing.ts';
-import { tableOfHost } from '../../../../src/commands/scan/observe-listing.ts';
+import { buildHostTable } from '../../../../src/commands/scan/observe-listing.ts';
 import { FULL_COVERAGE, type SocketTable } from '../../../../src/model/socket.ts';
 import { createTableScanner } from '../../../../src/sockets/proc.ts';
 import type { WatchedPorts } from '../../../../src/sockets/table.ts';
@@ -21,11 +21,11 @@ const watched: WatchedPorts = {
 
 /** The table of a listing of one host. */
 function tableOf(text: string): SocketTable {
-  const hosts = hostsOf(parseListing(text));
+  const hosts = groupByHost(parseListing(text));
   assert.ok(hosts.length <= 1);
   const [host] = hosts;
   if (host === undefined) return createTableScanner({ watched, rowCap: 1 }).table();
-  return tableOfHost(host, watched, FULL_COVERAGE);
+  return buildHostTable(host, watched, FULL_COVERAGE);
 }
 
 const captures = [fixtures, CAPTURES].flatMap((folder) =>

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { askedMetrics } from '../../../src/http/metrics/asked.ts';
+import { collectorMetrics } from '../../../src/http/metrics/collectors.ts';
 import type { Sample } from '../../../src/http/metrics/definition.ts';
 import type { AgentTotals } from '../../../src/model/agent-view.ts';
 import type { AskedReport } from '../../../src/model/report.ts';
-import { BUILD, leaderReport, TOTALS, WATCHED } from '../sample-report.ts';
+import { BUILD, createLeaderReport, TOTALS, WATCHED } from '../sample-report.ts';
 
 const NOTHING: AskedReport = { srvr: null, envoy: null, peers: null };
 
@@ -13,9 +13,9 @@ function samples(
   asked: Partial<AskedReport>,
   totals: AgentTotals = TOTALS,
 ): readonly Sample[] {
-  const definition = askedMetrics.find((one) => one.name === name);
+  const definition = collectorMetrics.find((one) => one.name === name);
   assert.ok(definition);
-  const report = leaderReport({ asked: { ...NOTHING, ...asked } });
+  const report = createLeaderReport({ asked: { ...NOTHING, ...asked } });
   return definition.samples({
     report,
     ready: report.ready,

@@ -3,15 +3,15 @@ import { test } from 'node:test';
 import type { PageState } from '../../../src/http/page/view.ts';
 import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
 import { buildEvidence, capturedReports } from '../../report/captured-ensemble.ts';
-import { link, pageState, STATES, sectionOf } from './states.ts';
+import { createPageState, link, renderSection, STATES } from './states.ts';
 
-const pictureOf = (state: PageState): string => sectionOf(state, 'picture');
+const pictureOf = (state: PageState): string => renderSection(state, 'picture');
 
 /** The page of a captured follower that asks the others. */
 async function captured(moment: string): Promise<PageState> {
   const [dead, own, leader] = await capturedReports(moment);
   assert.ok(dead && own && leader);
-  return pageState(own, { ensemble: buildEnsembleView(buildEvidence([own, dead, leader])) });
+  return createPageState(own, { ensemble: buildEnsembleView(buildEvidence([own, dead, leader])) });
 }
 
 test('a dead voter and the link that it lacks stand on another follower’s page', async () => {
@@ -36,7 +36,9 @@ test('a leader whose probe is silent keeps its star, and the link that this memb
   const evidence = buildEvidence([own, other, leader]);
   const silent = { kind: 'timeout', reason: 'no answer' } as const;
   const answers = new Map(evidence.answers).set(leader.member.addresses[0] ?? '', silent);
-  const text = pictureOf(pageState(own, { ensemble: buildEnsembleView({ ...evidence, answers }) }));
+  const text = pictureOf(
+    createPageState(own, { ensemble: buildEnsembleView({ ...evidence, answers }) }),
+  );
   assert.match(text, />probe silent</);
   assert.equal(text.split('class="star"').length, 2);
   assert.match(text, /class="lane up outbound"/);
@@ -48,7 +50,7 @@ test('without asking nothing is said of what is not known', () => {
 
 test('a peer that needs no link has no line that looks as if it mattered', () => {
   const links = [link('quorum', 'outbound', 2), link('election', 'outbound', 1)];
-  const text = pictureOf(pageState({ ...STATES.learner.report, links }));
+  const text = pictureOf(createPageState({ ...STATES.learner.report, links }));
   assert.match(
     text,
     /class="peer unknown spare">\n<ul class="lanes"><li class="lane up outbound">/,

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { peerFigures } from '../../../src/http/page/lanes.ts';
+import { buildDiagramPeers } from '../../../src/http/page/diagram-model.ts';
 import type { PageState } from '../../../src/http/page/view.ts';
-import { link, pageState, peer, STATES, sectionOf } from './states.ts';
+import { createPageState, createPeer, link, renderSection, STATES } from './states.ts';
 
 /** The picture as lines of text: peer, status, role, then each of its lines. */
 function drawn(state: PageState): readonly string[] {
-  return peerFigures(state).map(({ name, status, role, lanes }) => {
+  return buildDiagramPeers(state).map(({ name, status, role, lines: lanes }) => {
     const lines = lanes.map((lane) => `${lane.label} ${lane.direction ?? '-'} ${lane.state}`);
     return `${name.split('.')[0]} ${status} ${role}: ${lines.join(', ')}`;
   });
@@ -41,18 +41,20 @@ test('links that the mesh proxy hides are drawn as seen at the proxy', () => {
 });
 
 test('a stalled link bears its time and its unacknowledged bytes', () => {
-  assert.match(sectionOf(STATES.stalled, 'picture'), />stalled 12 s · 468 B</);
+  assert.match(renderSection(STATES.stalled, 'picture'), />stalled 12 s · 468 B</);
 });
 
 test('links of one kind become one line with a count', () => {
-  const twice = pageState({ links: [link('quorum', 'inbound', 1), link('quorum', 'inbound', 1)] });
-  assert.match(sectionOf(twice, 'picture'), />quorum 2888 ×2</);
+  const twice = createPageState({
+    links: [link('quorum', 'inbound', 1), link('quorum', 'inbound', 1)],
+  });
+  assert.match(renderSection(twice, 'picture'), />quorum 2888 ×2</);
 });
 
 test('a link is its peer’s by name or by address', () => {
-  const byAddress = pageState({
-    links: [{ ...link('quorum', 'inbound', 1), peer: peer(1).addresses[0] ?? null }],
-    peers: [peer(1)],
+  const byAddress = createPageState({
+    links: [{ ...link('quorum', 'inbound', 1), peer: createPeer(1).addresses[0] ?? null }],
+    peers: [createPeer(1)],
   });
   assert.deepEqual(drawn(byAddress), [
     'zk-1 linked learner: quorum 2888 inbound up, election 3888 - idle',
@@ -61,8 +63,8 @@ test('a link is its peer’s by name or by address', () => {
 
 test('an address of no member is a stranger where members are known, a peer where none are', () => {
   const links = [{ ...link('election', 'inbound', 1), peer: '10.0.0.9' }];
-  assert.match(drawn(pageState({ links })).at(-1) ?? '', /^10 stranger/);
-  assert.match(drawn(pageState({ links, peers: [] })).at(-1) ?? '', /^10 linked/);
+  assert.match(drawn(createPageState({ links })).at(-1) ?? '', /^10 stranger/);
+  assert.match(drawn(createPageState({ links, peers: [] })).at(-1) ?? '', /^10 linked/);
 });
 
 test('a peer that is known by its links alone is not called linked beside a link that has stalled', () => {
@@ -71,7 +73,7 @@ test('a peer that is known by its links alone is not called linked beside a link
       ...link('election', 'inbound', 1, { state }),
       peer: '10.0.0.9',
     }));
-    return peerFigures(pageState({ links, peers: [] }))[0]?.status;
+    return buildDiagramPeers(createPageState({ links, peers: [] }))[0]?.status;
   };
   assert.equal(statusWith('up', 'stalled', 'connecting'), 'stalled');
   assert.equal(statusWith('connecting', 'up'), 'linked');
@@ -85,15 +87,15 @@ test('a peer that this role needs no link with is not unknown because an electio
     link('election', 'outbound', 1),
     link('election', 'inbound', 2),
   ];
-  const state = pageState({ ...STATES.learner.report, links });
-  const [peerOne] = peerFigures(state);
-  assert.ok(peerOne?.status === 'unknown' && peerOne.lanes.some(({ state }) => state === 'up'));
-  assert.match(sectionOf(state, 'picture'), /class="status">no link needed</);
+  const state = createPageState({ ...STATES.learner.report, links });
+  const [peerOne] = buildDiagramPeers(state);
+  assert.ok(peerOne?.status === 'unknown' && peerOne.lines.some(({ state }) => state === 'up'));
+  assert.match(renderSection(state, 'picture'), /class="status">no link needed</);
 });
 
 test('roles that the members told themselves go first', () => {
   assert.deepEqual(
-    peerFigures(STATES.asked).map(({ role }) => role),
+    buildDiagramPeers(STATES.asked).map(({ role }) => role),
     ['learner', 'leader'],
   );
 });

@@ -1,90 +1,90 @@
 import { MTLS_MODES, SERVER_MODES } from '../../model/vocabulary.ts';
 import {
-  counter,
-  gauge,
-  info,
+  defineCounter,
+  defineGauge,
+  defineInfoSeries,
+  defineSeriesPerPeer,
+  defineSeriesPerPortAndState,
+  defineStateSet,
   type MetricDefinition,
-  oneOf,
-  perPeer,
-  perPortAnd,
-  seconds,
+  toSeconds,
 } from './definition.ts';
 
-const connectFailures = perPeer((name, { report, totals }) => {
+const connectFailures = defineSeriesPerPeer((name, { report, totals }) => {
   const addresses = report.peers.find((peer) => peer.name === name)?.addresses ?? [];
-  const shown = addresses.flatMap((address) => totals.failedConnects.get(address) ?? []);
+  const counts = addresses.flatMap((address) => totals.failedConnects.get(address) ?? []);
   // If the proxy lists no host for the peer, the count is unknown rather than 0, because the proxy
   // may have removed a failing host.
-  return shown.length === 0 ? null : shown.reduce((sum, each) => sum + each, 0);
+  return counts.length === 0 ? null : counts.reduce((sum, each) => sum + each, 0);
 });
 
 /** Metrics from the sources that `--ask` enables. A value is NaN if its source is unavailable. */
-export const askedMetrics: readonly MetricDefinition[] = [
-  gauge(
+export const collectorMetrics: readonly MetricDefinition[] = [
+  defineGauge(
     'quorum_probe_server_info',
     'Version that the server reports (--ask srvr), or an empty label if unknown. The value is always 1.',
-    info(['version'], ({ report }) => ({ version: report.asked.srvr?.version ?? '' })),
+    defineInfoSeries(['version'], ({ report }) => ({ version: report.asked.srvr?.version ?? '' })),
   ),
-  gauge(
+  defineGauge(
     'quorum_probe_server_mode',
     'Mode that the server reports (--ask srvr): 1 for the current mode. All series are 0 if the mode is unknown.',
-    oneOf('mode', SERVER_MODES, ({ report }) => report.asked.srvr?.mode ?? null),
+    defineStateSet('mode', SERVER_MODES, ({ report }) => report.asked.srvr?.mode ?? null),
   ),
-  gauge(
+  defineGauge(
     'quorum_probe_server_answers',
     'Whether the server responded to the last srvr request. NaN if the probe does not query the server.',
     ({ report: { asked } }) => asked.srvr && asked.srvr.state !== 'failed',
   ),
-  gauge(
+  defineGauge(
     'quorum_probe_server_outstanding_requests',
     'Number of queued requests that the server reports.',
     ({ report }) => report.asked.srvr?.outstanding ?? null,
   ),
-  gauge(
+  defineGauge(
     'quorum_probe_server_connections',
     'Number of client connections that the server reports.',
     ({ report }) => report.asked.srvr?.connections ?? null,
   ),
-  gauge(
+  defineGauge(
     'quorum_probe_server_latency_avg_seconds',
     'Average request latency that the server reports since it started.',
-    ({ report }) => seconds(report.asked.srvr?.latencyMs?.avg),
+    ({ report }) => toSeconds(report.asked.srvr?.latencyMs?.avg),
   ),
-  gauge(
+  defineGauge(
     'quorum_probe_proxy_answers',
     "Whether the mesh proxy's admin interface responded to the last request. NaN without --ask envoy.",
     ({ report: { asked } }) => asked.envoy && asked.envoy.state === 'answered',
   ),
-  gauge(
+  defineGauge(
     'quorum_probe_mtls_mode',
     "Mutual TLS mode of the port's inbound connections, from the proxy's admin interface. All series are 0 without --ask envoy.",
-    perPortAnd('mode', MTLS_MODES, (port, mode, { report: { asked } }) =>
+    defineSeriesPerPortAndState('mode', MTLS_MODES, (port, mode, { report: { asked } }) =>
       Boolean(asked.envoy?.ports.some((one) => one.port === port && one.mtls === mode)),
     ),
   ),
-  counter(
+  defineCounter(
     'quorum_probe_proxy_connect_failures_total',
     'Connections to the peer that the mesh proxy failed to open. NaN until the proxy lists an address of the peer.',
     connectFailures,
   ),
-  gauge(
+  defineGauge(
     'quorum_probe_proxy_connect_failures',
     'Deprecated: the same as quorum_probe_proxy_connect_failures_total.',
     connectFailures,
   ),
-  gauge(
+  defineGauge(
     'quorum_probe_peer_probe_up',
     "Whether the peer's probe responded to the last request. NaN without --ask peers.",
-    perPeer((peer, { report }) => {
+    defineSeriesPerPeer((peer, { report }) => {
       const asked = report.asked.peers?.find(({ name }) => name === peer);
       return asked ? asked.state === 'answered' || asked.state === 'not-understood' : null;
     }),
   ),
-  gauge(
+  defineGauge(
     'quorum_probe_peer_probe_rtt_seconds',
     "Round-trip time of the last request to the peer's probe. NaN if there was no response.",
-    perPeer((peer, { report }) =>
-      seconds(report.asked.peers?.find(({ name }) => name === peer)?.roundTripMs),
+    defineSeriesPerPeer((peer, { report }) =>
+      toSeconds(report.asked.peers?.find(({ name }) => name === peer)?.roundTripMs),
     ),
   ),
 ];

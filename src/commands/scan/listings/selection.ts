@@ -1,21 +1,21 @@
-import type { Asked } from './command.ts';
-import { passAll } from './filters.ts';
-import { hasRows, type Section } from './section.ts';
+import type { SocketSelection } from './command.ts';
+import { passesAllRows } from './filters.ts';
+import { hasRows, type ListingSection } from './section.ts';
 
 /**
  * A section and the sockets that its command selected. The selection is `null` if no command or
  * header reveals it.
  */
-export interface AskedSection extends Section {
-  readonly asked: Asked | null;
+export interface SectionWithSelection extends ListingSection {
+  readonly selection: SocketSelection | null;
 }
 
 /** A section whose selection is known. */
-export interface KnownSection extends AskedSection {
-  readonly asked: Asked;
+export interface SectionWithKnownSelection extends SectionWithSelection {
+  readonly selection: SocketSelection;
 }
 
-function askedFor(section: Section): Asked | null {
+function inferSelection(section: ListingSection): SocketSelection | null {
   const { command, header, sockets, tables } = section;
   const listens = sockets.some(({ state }) => state === 'listen');
   const connects = sockets.some(({ state }) => state !== 'listen');
@@ -25,7 +25,7 @@ function askedFor(section: Section): Asked | null {
     (command?.listeners !== false || !listens) &&
     (command?.connections !== false || !connects);
   if (command !== null && isPrinted && (hasRows(section) || section.ended)) return command;
-  const all: Asked = { listeners: true, connections: true, part: null, filters: [] };
+  const all: SocketSelection = { listeners: true, connections: true, part: null, filters: [] };
   if (header === 'all') return all;
   if (header === 'as-shown') return { ...all, listeners: listens, connections: connects };
   if (tables.size === 0 || !section.contiguous) return null;
@@ -36,18 +36,18 @@ function askedFor(section: Section): Asked | null {
 const MAX_PROGRAMS = 6;
 
 /** Returns whether the section would include every listener (or every connection) on the port. */
-export function shows(
-  { asked, sockets, tools, command }: KnownSection,
+export function coversPort(
+  { selection, sockets, tools, command }: SectionWithKnownSelection,
   port: number,
   listens: boolean,
 ): boolean {
-  if (!(listens ? asked.listeners : asked.connections)) return false;
+  if (!(listens ? selection.listeners : selection.connections)) return false;
   const programs = new Set(
     sockets.flatMap(({ owner }) => (owner.kind === 'process' ? [owner.program] : [])),
   );
   const [tool = command?.tool ?? 'netstat'] = tools;
   const tried = ['-', ...programs].slice(0, MAX_PROGRAMS);
-  return passAll(asked.filters, tool, { port, listens, programs: tried });
+  return passesAllRows(selection.filters, tool, { port, listens, programs: tried });
 }
 
 /**
@@ -55,29 +55,29 @@ export function shows(
  * `netstat -c` or a loop. Connections in a superseded section may no longer exist. Sections that
  * complement each other, such as `ss -4tan` and `ss -6tan`, all count as latest.
  */
-export function newestOf(
-  sections: readonly Section[],
-): Readonly<Record<'newest' | 'repeated', readonly AskedSection[]>> {
-  const all = sections.map((section) => ({ ...section, asked: askedFor(section) }));
+export function splitSupersededSections(
+  sections: readonly ListingSection[],
+): Readonly<Record<'newest' | 'repeated', readonly SectionWithSelection[]>> {
+  const all = sections.map((section) => ({ ...section, selection: inferSelection(section) }));
   const repeated = all.filter(
-    (one, at) => hasRows(one) && all.some((later, place) => place > at && repeats(later, one)),
+    (one, at) => hasRows(one) && all.some((later, place) => place > at && supersedes(later, one)),
   );
   return { newest: all.filter((one) => !repeated.includes(one)), repeated };
 }
 
 /** Returns whether the later section selects every socket that the earlier section selected. */
-function repeats(later: AskedSection, earlier: AskedSection): boolean {
+function supersedes(later: SectionWithSelection, earlier: SectionWithSelection): boolean {
   // Sorting a listing can move its header between the rows.
   const isSorted = later.command === null && earlier.header === null && earlier.tables.size === 0;
-  if (later.asked === null || !hasRows(later) || isSorted) return false;
+  if (later.selection === null || !hasRows(later) || isSorted) return false;
   if ([...earlier.tables].some((table) => !later.tables.has(table))) return false;
-  const { listeners, connections, part, filters } = later.asked;
+  const { listeners, connections, part, filters } = later.selection;
   const isWhole = part === null && filters.length === 0;
   if (isWhole && listeners && connections) return true;
   return (
-    earlier.asked !== null &&
+    earlier.selection !== null &&
     (isWhole || later.command?.text === earlier.command?.text) &&
-    (listeners || !earlier.asked.listeners) &&
-    (connections || !earlier.asked.connections)
+    (listeners || !earlier.selection.listeners) &&
+    (connections || !earlier.selection.connections)
   );
 }

@@ -1,12 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { clockTime, headline, size, why } from '../../../src/http/page/words.ts';
+import {
+  explainVerdict,
+  formatBytes,
+  formatClockTime,
+  formatHeadline,
+} from '../../../src/http/page/text.ts';
 import {
   createNameShortener,
   formatDuration,
   getFirstDnsLabel,
 } from '../../../src/model/format.ts';
-import { pageState, STATES } from './states.ts';
+import { createPageState, STATES } from './states.ts';
 
 test('durations have at most two units', () => {
   const cases: readonly (readonly [number, string])[] = [
@@ -24,7 +29,7 @@ test('durations have at most two units', () => {
 
 test('sizes are binary', () => {
   assert.deepEqual(
-    [size(0), size(1023), size(1536), size(2_097_152)],
+    [formatBytes(0), formatBytes(1023), formatBytes(1536), formatBytes(2_097_152)],
     ['0 B', '1023 B', '1.5 KiB', '2.0 MiB'],
   );
 });
@@ -55,15 +60,15 @@ test('a member that is known by its address is called by its pod, where its prob
 });
 
 test('a time that is none is shown as it is', () => {
-  assert.equal(clockTime('2026-03-01T03:14:15.926Z'), '03:14:15 UTC');
-  assert.equal(clockTime('later'), 'later');
+  assert.equal(formatClockTime('2026-03-01T03:14:15.926Z'), '03:14:15 UTC');
+  assert.equal(formatClockTime('later'), 'later');
 });
 
 test('every state has a headline and a reason of its own', () => {
   const words = Object.entries(STATES).map(([name, { report, profile }]) => [
     name,
-    headline(report),
-    why(report, profile, Date.parse(report.at)),
+    formatHeadline(report),
+    explainVerdict(report, profile, Date.parse(report.at)),
   ]);
   assert.deepEqual(words, [
     ['leader', 'Leading the quorum', '2 learners are linked on 2888.'],
@@ -106,11 +111,13 @@ test('every state has a headline and a reason of its own', () => {
 });
 
 test('a member that is healthy and not yet ready is settling', () => {
-  const { report, profile } = pageState({ ready: false });
-  assert.match(why(report, profile, Date.parse(report.at)), /^Settling, ready in 3 s/);
+  const { report, profile } = createPageState({ ready: false });
+  assert.match(explainVerdict(report, profile, Date.parse(report.at)), /^Settling, ready in 3 s/);
 });
 
 test('a finding for information is no reason', () => {
-  const { report, profile } = pageState({ findings: STATES.looking.report.findings.slice(1) });
-  assert.match(why(report, profile, Date.parse(report.at)), /2 learners/);
+  const { report, profile } = createPageState({
+    findings: STATES.looking.report.findings.slice(1),
+  });
+  assert.match(explainVerdict(report, profile, Date.parse(report.at)), /2 learners/);
 });

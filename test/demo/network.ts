@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import type { Ports } from './member.ts';
 
 /** Where the stand-in's members may listen: nothing else holds these ports there. */
-export interface Place {
+export interface DemoNetwork {
   readonly addresses: readonly string[];
   readonly ports: Ports;
 }
@@ -15,7 +15,10 @@ const TRIES = 20;
  * Finds three loopback addresses where the ports are free: the usual ones, else some at random;
  * else (a listener on all addresses holds a port) `replace` takes other ports, `refuse` throws.
  */
-export async function findPlace(ports: Ports, whenTaken: 'replace' | 'refuse'): Promise<Place> {
+export async function findDemoNetwork(
+  ports: Ports,
+  whenTaken: 'replace' | 'refuse',
+): Promise<DemoNetwork> {
   const usual = { addresses: USUAL_ADDRESSES, ports };
   if (await isFree(usual)) return usual;
   for (let tried = 0; tried < TRIES; tried += 1) {
@@ -23,7 +26,7 @@ export async function findPlace(ports: Ports, whenTaken: 'replace' | 'refuse'): 
     if (await isFree(place)) return place;
   }
   for (let tried = 0; whenTaken === 'replace' && tried < TRIES; tried += 1) {
-    const place = { addresses: someAddresses(), ports: somePorts() };
+    const place = { addresses: someAddresses(), ports: pickRandomPorts() };
     if (await isFree(place)) return place;
   }
   const { client, quorum, election } = ports;
@@ -42,7 +45,7 @@ export async function findPort(wanted: number, addresses: readonly string[]): Pr
   return wanted;
 }
 
-async function isFree({ addresses, ports }: Place): Promise<boolean> {
+async function isFree({ addresses, ports }: DemoNetwork): Promise<boolean> {
   for (const port of [ports.client, ports.quorum, ports.election]) {
     if (!(await isFreeOn(port, addresses))) return false;
   }
@@ -72,7 +75,7 @@ function someAddresses(): string[] {
 }
 
 /** Three ports below the kernel's usual range for outgoing connections, which starts at 32768. */
-export function somePorts(): Ports {
+export function pickRandomPorts(): Ports {
   const first = between(10_000, 32_000);
   return { client: first, quorum: first + 1, election: first + 2 };
 }

@@ -7,19 +7,19 @@ import type { Tone } from './markup.ts';
 import type { PageState } from './view.ts';
 
 /** A size for people, in binary units. */
-export function size(bytes: number): string {
+export function formatBytes(bytes: number): string {
   if (bytes < 1024) return `${bytes} B`;
   const kib = bytes / 1024;
   return kib < 1024 ? `${kib.toFixed(kib < 10 ? 1 : 0)} KiB` : `${(kib / 1024).toFixed(1)} MiB`;
 }
 
 /** A count with its noun: `1 link`, `2 links`. */
-export function counted(count: number, noun: string): string {
+export function formatCount(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 /** The time of day in UTC, as an operator finds it in logs. */
-export function clockTime(iso: string): string {
+export function formatClockTime(iso: string): string {
   const time = /T(\d\d:\d\d:\d\d)/.exec(iso)?.[1];
   return time ? `${time} UTC` : iso;
 }
@@ -39,14 +39,20 @@ const OUT_OF_QUORUM: Readonly<Partial<Record<MemberRole, string>>> = {
 };
 
 /** Whether the last scan showed the sockets; what they do not answer may still be unknown. */
-export function seesSockets({ checks }: Report): boolean {
+export function canReadSockets({ checks }: Report): boolean {
   return checks.some(({ name, status }) => name === 'scan' && ['pass', 'warn'].includes(status));
 }
 
 /** What passes by itself: nothing was looked at yet, the members elect, or their quorum has yet to hold. */
-export type Phase = 'starting' | 'electing' | 'settling';
+export type TransientPhase = 'starting' | 'electing' | 'settling';
 
-export function phaseOf({ scan, role, findings, verdict, readiness }: Report): Phase | null {
+export function getPhase({
+  scan,
+  role,
+  findings,
+  verdict,
+  readiness,
+}: Report): TransientPhase | null {
   if (scan.at === null && scan.error === null) return 'starting';
   const isElecting = findings.some(
     ({ code, severity }) => code === 'no-quorum' && severity === 'info',
@@ -56,17 +62,17 @@ export function phaseOf({ scan, role, findings, verdict, readiness }: Report): P
   return verdict === 'healthy' && isOnItsWay ? 'settling' : null;
 }
 
-export function toneOf(report: Report): Tone {
-  return phaseOf(report) === null ? report.verdict : 'settling';
+export function getTone(report: Report): Tone {
+  return getPhase(report) === null ? report.verdict : 'settling';
 }
 
 /** The verdict as one line. */
-export function headline(report: Report): string {
-  const phase = phaseOf(report);
+export function formatHeadline(report: Report): string {
+  const phase = getPhase(report);
   if (phase === 'starting') return 'Starting';
   if (phase === 'electing') return 'Electing a leader';
   if (report.verdict === 'unknown') {
-    return seesSockets(report)
+    return canReadSockets(report)
       ? 'Unknown: the sockets do not show whether there is a quorum'
       : 'Unknown: the probe cannot see the sockets';
   }
@@ -78,17 +84,17 @@ export function headline(report: Report): string {
 }
 
 /** Why the verdict is what it is: the worst finding, the first failing check, or what holds. */
-export function why(report: Report, profile: Profile, nowMs: number): string {
-  return sentence(reason(report, profile, nowMs));
+export function explainVerdict(report: Report, profile: Profile, nowMs: number): string {
+  return formatSentence(findReason(report, profile, nowMs));
 }
 
-function reason(report: Report, profile: Profile, nowMs: number): string {
+function findReason(report: Report, profile: Profile, nowMs: number): string {
   if (report.verdict === 'unknown' && report.scan.error) return report.scan.error;
   const worst = groupFindingsByCause(report.findings).first;
   if (worst) return worst.summary;
-  if (phaseOf(report) === 'electing') return report.readiness.reason;
-  const bad = withStatus(report, 'fail') ?? withStatus(report, 'warn');
-  const open = report.verdict === 'unknown' ? withStatus(report, 'unknown') : undefined;
+  if (getPhase(report) === 'electing') return report.readiness.reason;
+  const bad = findCheck(report, 'fail') ?? findCheck(report, 'warn');
+  const open = report.verdict === 'unknown' ? findCheck(report, 'unknown') : undefined;
   const first = bad ?? open;
   if (first) return first.reason;
   if (!report.ready) return describeReadiness(report.readiness, nowMs);
@@ -96,17 +102,17 @@ function reason(report: Report, profile: Profile, nowMs: number): string {
   return link?.reason ?? `Ready: ${profile.ready}`;
 }
 
-function withStatus({ checks }: Report, wanted: CheckStatus) {
+function findCheck({ checks }: Report, wanted: CheckStatus) {
   return checks.find(({ status }) => status === wanted);
 }
 
 /** Names and paths keep their first letter as it is. */
-function sentence(text: string): string {
+function formatSentence(text: string): string {
   const begun = /^[a-z]+,? /.test(text) ? text.charAt(0).toUpperCase() + text.slice(1) : text;
   return /[.!?]$/.test(begun) ? begun : `${begun}.`;
 }
 
 /** What a member is called on the page: its pod, where that tells it from the others. */
-export function namesIn({ report, ensemble }: PageState): NameShortener {
+export function createNameFormatter({ report, ensemble }: PageState): NameShortener {
   return createNameShortener([...report.peers, report.member, ...ensemble.members]);
 }

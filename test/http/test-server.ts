@@ -3,29 +3,33 @@ import type { TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Router } from 'express';
 import { type AppOptions, createApp } from '../../src/http/app.ts';
-import type { Limits } from '../../src/http/server.ts';
+import type { ConnectionLimits } from '../../src/http/server.ts';
 import { type HttpServer, listen } from '../../src/http/server.ts';
 import type { AgentView } from '../../src/model/agent-view.ts';
 import { BUILD, WATCHED } from './sample-report.ts';
 
-export interface Answer {
+export interface TestResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: string;
 }
 
-export interface Serving {
+export interface TestServer {
   readonly server: HttpServer;
   /** One request on a connection of its own. */
-  get(path: string, headers?: Readonly<Record<string, string>>, method?: string): Promise<Answer>;
+  get(
+    path: string,
+    headers?: Readonly<Record<string, string>>,
+    method?: string,
+  ): Promise<TestResponse>;
 }
 
 /** A real server over `view` on a free port of the loopback, stopped at the test's end. */
 export async function serve(
   t: TestContext,
   view: AgentView,
-  changes: Partial<AppOptions> & { readonly limits?: Limits } = {},
-): Promise<Serving> {
+  changes: Partial<AppOptions> & { readonly limits?: ConnectionLimits } = {},
+): Promise<TestServer> {
   const { limits, ...options } = changes;
   const fail = (error: unknown) => {
     throw error;
@@ -36,7 +40,7 @@ export async function serve(
     logLinesDropped: () => 0,
     stops: NO_STOPS,
     authenticate: null,
-    evidence: Router(),
+    ensembleApi: Router(),
     page: plainPage(),
     onError: fail,
     ...options,
@@ -71,7 +75,7 @@ function plainPage(): Router {
 }
 
 /** Waits for what another part of this process is about to do. */
-export async function until(condition: () => boolean): Promise<void> {
+export async function waitUntil(condition: () => boolean): Promise<void> {
   while (!condition()) {
     await delay(5);
   }
@@ -82,7 +86,7 @@ function ask(
   path: string,
   headers: Readonly<Record<string, string>>,
   method: string,
-): Promise<Answer> {
+): Promise<TestResponse> {
   return new Promise((resolve, reject) => {
     const asking = request(
       { host: '127.0.0.1', port, path, headers, method, agent: false },

@@ -1,8 +1,8 @@
 import {
-  type CoverageReading,
-  coverageOf,
+  computeCoverage,
+  type ListingCoverage,
 } from '../../../../src/commands/scan/listings/coverage.ts';
-import { hostsOf } from '../../../../src/commands/scan/listings/hosts.ts';
+import { groupByHost } from '../../../../src/commands/scan/listings/hosts.ts';
 import { parseListing } from '../../../../src/commands/scan/listings/listing.ts';
 import { CAPTURE_PORTS } from '../../../../src/links/mesh.ts';
 import type { Profile } from '../../../../src/model/profile.ts';
@@ -10,20 +10,20 @@ import type { CoveredPorts } from '../../../../src/model/socket.ts';
 import { zookeeper } from '../../../../src/profiles/zookeeper.ts';
 
 /** What the only host of a listing shows, in one line: `every-port` or ports of the profile, `-` for none. */
-export interface Covers {
+export interface CoverageSummary {
   readonly listeners: string;
   readonly connections: string;
   readonly basis: 'stated' | 'assumed' | 'whole';
   readonly gaps: string;
 }
 
-export function readings(text: string, profile: Profile = zookeeper): CoverageReading[] {
-  const hosts = hostsOf(parseListing(text));
-  return hosts.map((host) => coverageOf(host, profile, CAPTURE_PORTS));
+export function computeHostCoverage(text: string, profile: Profile = zookeeper): ListingCoverage[] {
+  const hosts = groupByHost(parseListing(text));
+  return hosts.map((host) => computeCoverage(host, profile, CAPTURE_PORTS));
 }
 
-export function covers(text: string, profile: Profile = zookeeper): Covers {
-  const found = readings(text, profile);
+export function summarizeCoverage(text: string, profile: Profile = zookeeper): CoverageSummary {
+  const found = computeHostCoverage(text, profile);
   const [reading] = found;
   if (reading === undefined || found.length > 1) throw new Error(`${found.length} hosts`);
   const { coverage, gaps } = reading;

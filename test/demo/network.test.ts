@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import { test } from 'node:test';
-import { findPlace, findPort, somePorts } from './place.ts';
+import { findDemoNetwork, findPort, pickRandomPorts } from './network.ts';
 
 async function listenOn(port: number, address: string): Promise<Server> {
   const server = createServer().listen(port, address);
@@ -11,17 +11,17 @@ async function listenOn(port: number, address: string): Promise<Server> {
 }
 
 test('free ports are taken on the usual addresses', async () => {
-  const ports = somePorts();
-  assert.deepEqual(await findPlace(ports, 'refuse'), {
+  const ports = pickRandomPorts();
+  assert.deepEqual(await findDemoNetwork(ports, 'refuse'), {
     addresses: ['127.0.0.11', '127.0.0.12', '127.0.0.13'],
     ports,
   });
 });
 
 test('a port taken on one of the usual addresses moves the members to others', async () => {
-  const ports = somePorts();
+  const ports = pickRandomPorts();
   const holder = await listenOn(ports.quorum, '127.0.0.12');
-  const place = await findPlace(ports, 'refuse');
+  const place = await findDemoNetwork(ports, 'refuse');
   holder.close();
   assert.deepEqual(place.ports, ports);
   assert.equal(new Set(place.addresses).size, 3);
@@ -29,17 +29,17 @@ test('a port taken on one of the usual addresses moves the members to others', a
 });
 
 test('a port taken on all addresses is replaced, or refused by name where it was asked for', async () => {
-  const ports = somePorts();
+  const ports = pickRandomPorts();
   const holder = await listenOn(ports.client, '0.0.0.0');
-  const place = await findPlace(ports, 'replace');
-  const refusal = await findPlace(ports, 'refuse').catch(String);
+  const place = await findDemoNetwork(ports, 'replace');
+  const refusal = await findDemoNetwork(ports, 'refuse').catch(String);
   holder.close();
   assert.notEqual(place.ports.client, ports.client);
   assert.match(String(refusal), new RegExp(`ports ${ports.client}, .* are not free.*--ports`));
 });
 
 test('the wanted port is used while it is free on all addresses, else another', async () => {
-  const { client } = somePorts();
+  const { client } = pickRandomPorts();
   const addresses = ['127.0.0.11', '127.0.0.12'];
   assert.equal(await findPort(client, addresses), client);
   const holder = await listenOn(client, '127.0.0.12');
