@@ -1,7 +1,7 @@
 /**
- * Runs the parts of the tests that are named, such as `pure http`, some files at once; fails where a test or a file
- * fails. Under QUORUM_TEST_TRIES=2 a file that has a process of its own runs once more, by itself, where a test of it
- * failed. It prints what failed and the sums; with --verbose, each test. What each part holds is in runner/parts.ts.
+ * Runs the named parts of the tests, such as `pure http`, and prints failures and totals. With
+ * --verbose it lists every test. runner/parts.ts defines the parts, and runner/retries.ts lists
+ * the files that may be retried.
  */
 import { availableParallelism } from 'node:os';
 import { relative } from 'node:path';
@@ -10,19 +10,12 @@ import { parseArgs } from 'node:util';
 import { fetchTools } from './deploy/tools.ts';
 import { ALONE, groupFilesByPart, PARTS, resolveTestPath, testFolder } from './runner/parts.ts';
 import { report } from './runner/report.ts';
+import { retryTimingTest } from './runner/retries.ts';
 
-/** How often a file with time limits may run until it passes: others may use the same machine. */
-const TRIES = Number(process.env['QUORUM_TEST_TRIES'] ?? '1');
-const OWN_PROCESS = new Set(
-  [...PARTS].flatMap(([name, part]) =>
-    part.sharedBy === undefined ? (groupFilesByPart().get(name) ?? []) : [],
-  ),
-);
-
-/** Many files wait for a program most of the time: one more than there are cores keeps these busy. */
+/** Many files mostly wait for a child process, so one extra file keeps all cores busy. */
 const AT_ONCE = availableParallelism() + 1;
 
-/** Parts that their own programs run. */
+/** These parts have their own runners. */
 const OWN_PROGRAM = new Set(['lab', 'cluster']);
 
 const { values, positionals } = parseArgs({
@@ -35,29 +28,26 @@ async function runParts(names: readonly string[]): Promise<number> {
   const unknown = names.filter((name) => !PARTS.has(name) || OWN_PROGRAM.has(name));
   if (names.length === 0 || unknown.length > 0) {
     const known = [...PARTS.keys()].filter((name) => !OWN_PROGRAM.has(name)).join(', ');
-    console.error(`no part of the tests is called "${unknown.join()}": name some of ${known}`);
+    console.error(`unknown test part "${unknown.join()}": choose from ${known}`);
     return 2;
   }
   if (names.includes('deploy')) fetchIfPossible();
-  const files = names.flatMap(entriesOf);
+  const files = names.flatMap(listEntryPoints);
   if (files.length === 0) {
     console.log(`there is no test in ${names.join(', ')} yet`);
     return 0;
   }
-  const alone = files.filter((file) => ALONE.has(inPart(file)));
-  let failed = await failedOf([
+  const alone = files.filter((file) => ALONE.has(toRelativePath(file)));
+  const failed = await runRounds([
     { files: files.filter((file) => !alone.includes(file)), concurrency: AT_ONCE },
     { files: alone, concurrency: 1 },
   ]);
-  for (
-    let attempt = 2;
-    attempt <= TRIES && failed.length > 0 && failed.every(isRepeated);
-    attempt += 1
-  ) {
-    console.log(`# again, attempt ${attempt}, after a failure: ${failed.map(inPart).join(', ')}`);
-    failed = await failedOf([{ files: failed, concurrency: 1 }]);
+  let exitCode = 0;
+  for (const file of failed) {
+    const rerun = async () => (await runRounds([{ files: [file], concurrency: 1 }])).length === 0;
+    if (!(await retryTimingTest(toRelativePath(file), rerun))) exitCode = 1;
   }
-  return failed.length === 0 ? 0 : 1;
+  return exitCode;
 }
 
 interface Round {
@@ -65,8 +55,8 @@ interface Round {
   readonly concurrency: number;
 }
 
-/** Runs the files round by round; resolves to those of them in which a test failed. */
-async function failedOf(rounds: readonly Round[]): Promise<string[]> {
+/** Runs the files round by round, and returns the files in which a test failed. */
+async function runRounds(rounds: readonly Round[]): Promise<string[]> {
   const failed = new Set<string>();
   async function* events() {
     for (const round of rounds.filter(({ files }) => files.length > 0)) {
@@ -77,17 +67,12 @@ async function failedOf(rounds: readonly Round[]): Promise<string[]> {
   return [...failed];
 }
 
-/** What only computes is right or wrong at once: only a file with a process of its own waits for others. */
-function isRepeated(file: string): boolean {
-  return OWN_PROCESS.has(inPart(file));
-}
-
-function inPart(file: string): string {
+function toRelativePath(file: string): string {
   return relative(testFolder, file);
 }
 
-/** What node's test runner starts for a part: the programs that load its files, or each of these. */
-function entriesOf(name: string): string[] {
+/** Returns a part's shared entry points, or its test files if it has none. */
+function listEntryPoints(name: string): string[] {
   return (PARTS.get(name)?.sharedBy ?? groupFilesByPart().get(name) ?? []).map(resolveTestPath);
 }
 

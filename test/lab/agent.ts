@@ -14,19 +14,19 @@ const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 let staged: Promise<string> | undefined;
 
 /**
- * Copies what the image holds, the built code and its production dependencies, to where any uid
- * may read it: a checkout in a private directory must not matter. Gives the copy's directory.
+ * Copies the built code and its production dependencies to a directory that every uid can read,
+ * because the checkout may be private. Returns that directory.
  */
 export function stageAgent(): Promise<string> {
   staged ??= stageCheckout(ROOT, join(getWorkspace().directory, 'agent'));
   return staged;
 }
 
-/** What an agent runs on, where it is not the Node that runs the lab. */
+/** Runs an agent on a Node.js other than the lab's own. */
 export interface AgentRuntime {
   /** An executable that every uid may run. */
   readonly node: string;
-  /** For Node, after the image's flags. */
+  /** Node.js arguments that follow the image's flags. */
   readonly nodeArguments: readonly string[];
   readonly within: (command: readonly string[]) => readonly string[];
 }

@@ -3,22 +3,29 @@ import { isServing, type Mode } from './sample.ts';
 import { describePod, type PodState } from './watch.ts';
 import { SYNC_LIMIT_TICKS, TICK_TIME_MS } from './zookeeper.ts';
 
-/** Compares what the agents say with what the servers say at every answer of a server. */
+/** Compares each `srvr` response with the latest report of the same member's agent. */
 export interface Agreement {
-  /** To be called at each fault and each repair: ZooKeeper is given time to notice. */
+  /** Call this at each fault and repair, so that ZooKeeper gets time to notice the change. */
   markDisruption(): void;
-  /** The disagreements since the last call that no tolerance covers, each with its socket tables. */
+  /**
+   * Returns the disagreements since the last call that lasted too long, each with its socket
+   * tables.
+   */
   takeDisagreements(): Promise<string[]>;
 }
 
-/** How long a server may not have noticed a fault that the agent sees. */
+/** How much later than the agent a server may detect a fault. */
 const SERVER_LAG_MS = TICK_TIME_MS * SYNC_LIMIT_TICKS + 2000;
-/** How long the agent may take to follow, and the server's polling interval on top. */
+/** How much later than the server the agent may detect a change, plus the polling interval. */
 const AGENT_LAG_MS = 1500 + 500;
 const SETTLE_MS = 5000;
 
-/** `less`: the agent denies what the server says; `settling`: it withholds readiness; `more`: it claims more. */
-type Kind = 'less' | 'settling' | 'more' | 'more-than-silence';
+/**
+ * - `out-while-serving`: the server serves, but the agent reports another role or no quorum.
+ * - `settling`: both agree on the quorum, but the agent is not ready yet.
+ * - `ready-while-down` and `ready-while-hung`: the agent is ready, but the server does not serve.
+ */
+type Kind = 'out-while-serving' | 'settling' | 'ready-while-down' | 'ready-while-hung';
 
 interface Episode {
   readonly kind: Kind;
@@ -64,33 +71,37 @@ export function watchAgreement(ensemble: Ensemble): Agreement {
 
 function compare(state: PodState, mode: Mode): Kind | null {
   const { report, readyz } = state;
-  // A dead agent says nothing that could disagree.
+  // A dead agent has no verdict to compare.
   if (report === null || readyz === null || readyz === 0) return null;
   const ready = readyz === 200;
   if (isServing(mode)) {
-    if (report.role !== toRole(mode) || report.inQuorum !== true) return 'less';
+    if (report.role !== toRole(mode) || report.inQuorum !== true) return 'out-while-serving';
     return ready ? null : 'settling';
   }
-  // Links stand before the data is synced: a server that does not serve yet may show as in quorum.
+  // A follower connects before it has synced, so the agent may report a quorum before the server
+  // serves.
   if (!ready) return null;
-  return mode === 'timeout' ? 'more-than-silence' : 'more';
+  return mode === 'timeout' ? 'ready-while-hung' : 'ready-while-down';
 }
 
 function isTolerated(kind: Kind, lastedMs: number, sinceFaultMs: number): boolean {
   switch (kind) {
-    case 'less':
+    case 'out-while-serving':
       return sinceFaultMs <= SERVER_LAG_MS || lastedMs <= AGENT_LAG_MS;
     case 'settling':
       return lastedMs <= SETTLE_MS + AGENT_LAG_MS;
-    case 'more':
+    case 'ready-while-down':
       return lastedMs <= AGENT_LAG_MS;
-    case 'more-than-silence':
+    case 'ready-while-hung':
       // A hung process is out of its quorum only when its peers have given up on it.
       return lastedMs <= SERVER_LAG_MS + AGENT_LAG_MS;
   }
 }
 
-/** The role that sockets can show for a server's mode: observers look like followers. */
+/**
+ * Returns the role that corresponds to a server's mode. Sockets do not distinguish observers from
+ * followers.
+ */
 function toRole(mode: Mode): string {
   if (mode === 'follower' || mode === 'observer') return 'learner';
   return mode;

@@ -10,11 +10,14 @@ import { ENSEMBLE_LABELS, startPrometheus } from './prometheus.ts';
 import { checkRequirements, NEEDS } from './requirements.ts';
 import { groupByRole, waitUntilSettled } from './scenario.ts';
 
-const PATIENCE_MS = 20_000;
-/** Losing the lead four times makes eight changes; the start and earlier scenarios may spare one or two. */
-const MOST_ELECTIONS = 5;
+const TIMEOUT_MS = 20_000;
+/**
+ * Four elections cause eight role changes. The start and the earlier tests may already have caused
+ * some.
+ */
+const MAX_ELECTIONS = 5;
 
-/** What Grafana puts in for its variables; four scrapes make a rate. */
+/** The values that Grafana substitutes for its variables. A rate needs four scrapes. */
 const VARIABLES = { cluster: '', ...ENSEMBLE_LABELS, __rate_interval: '4s' };
 
 const skip = await checkRequirements(NEEDS.prometheus);
@@ -35,7 +38,7 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
     };
     ensemble = await createEnsemble({ label: 'alerts', size: 3, mesh });
     prometheus = await startPrometheus(ensemble.fabric);
-    await prometheus.until('vector(1)', PATIENCE_MS, (answer) => answer.length === 1);
+    await prometheus.until('vector(1)', TIMEOUT_MS, (answer) => answer.length === 1);
     await startTogether(ensemble);
   });
   after(() => ensemble.stop());
@@ -45,14 +48,15 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
   const everyPod = (alert: string): string[] =>
     ensemble.members.map(({ pod }) => `${alert} ${pod.name}`);
 
-  it('name the mesh that delivers to loopback, until it is upgraded', () =>
+  it('fire for a mesh that delivers to loopback, until the mesh is upgraded', () =>
     runAlertScenario(ensemble, prometheus, {
       fault: async () => {},
       fires: ['QuorumLost', 'QuorumNoLeader', ...everyPod('QuorumMeshLoopbackDelivery')],
       mayFire: [
         ...everyPod('QuorumMemberNotReady'),
         ...everyPod('QuorumCriticalFinding'),
-        // The repair restarts them one after the other, which can be the first leader: scrapes are a moment apart.
+        // The repair restarts the members in turn, including the first leader, and their scrapes
+        // are not simultaneous.
         'QuorumMembersMissing',
         'QuorumTwoLeaders',
       ],
@@ -65,19 +69,19 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
       },
     }));
 
-  it('evaluate without a failure, of members that are ready and one that leads', async () => {
+  it('evaluate without errors for a healthy ensemble', async () => {
     await waitUntilSettled(ensemble);
     const isOne = (answer: readonly unknown[]): boolean => answer.length === 1;
     await prometheus.until(
       'sum(up{job="quorum-probe"}) == 3 and sum(quorum_probe_ready) == 3 and sum(quorum_probe_member_role{role="leader"}) == 1',
-      PATIENCE_MS,
+      TIMEOUT_MS,
       isOne,
     );
-    await prometheus.until('sum(prometheus_rule_group_rules) > 0', PATIENCE_MS, isOne);
+    await prometheus.until('sum(prometheus_rule_group_rules) > 0', TIMEOUT_MS, isOne);
     assert.deepEqual(await failures(), []);
   });
 
-  it('tell a lost follower, while every panel of the dashboard shows something', async () => {
+  it('fire for a dead follower, and every dashboard panel has data', async () => {
     await waitUntilSettled(ensemble);
     const [follower] = groupByRole(ensemble).followers;
     await runAlertScenario(ensemble, prometheus, {
@@ -94,7 +98,7 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
         for (const query of listDashboardQueries()) {
           const expression = expandVariables(query, VARIABLES);
           const answer = await prometheus.query(expression);
-          // A mark in the panels stands where there was a change a minute ago.
+          // An annotation has data only shortly after a change.
           if (answer.length === 0 && query.of !== 'annotation') {
             empty.push(`${query.at}: ${expression}`);
           }
@@ -105,7 +109,7 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
     });
   });
 
-  it('tell a lost quorum', async () => {
+  it('fire for a lost quorum', async () => {
     await waitUntilSettled(ensemble);
     const { leader, followers } = groupByRole(ensemble);
     const killed = [leader, followers[0]];
@@ -117,14 +121,14 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
     });
   });
 
-  it('tell the link that stalls to a follower cut off in silence, then what it costs', async () => {
+  it('fire for the stalled connection to an isolated follower, and then for the lost margin', async () => {
     await waitUntilSettled(ensemble);
     const { leader, followers } = groupByRole(ensemble);
     const [follower] = followers;
-    let cut: NetworkFault | undefined;
+    let partition: NetworkFault | undefined;
     await runAlertScenario(ensemble, prometheus, {
       fault: async () => {
-        cut = await ensemble.fabric.isolate(follower.pod);
+        partition = await ensemble.fabric.isolate(follower.pod);
       },
       fires: [
         `QuorumStalledLink ${leader.pod.name}`,
@@ -132,16 +136,16 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
         'QuorumMembersMissing',
         `QuorumMemberOut ${follower.pod.name}`,
       ],
-      // Once it has given up, it calls an election that nobody hears.
+      // After its timeout, the follower starts an election that no peer receives.
       mayFire: [
         `QuorumStalledLink ${follower.pod.name}`,
         `QuorumMemberNotReady ${follower.pod.name}`,
       ],
-      repair: async () => cut?.heal(),
+      repair: async () => partition?.heal(),
     });
   });
 
-  it('tell a hung process', async () => {
+  it('fire for a hung process', async () => {
     await waitUntilSettled(ensemble);
     const { leader, followers } = groupByRole(ensemble);
     const [follower] = followers;
@@ -153,7 +157,8 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
         'QuorumMembersMissing',
         `QuorumMemberOut ${follower.pod.name}`,
       ],
-      // The leader's probe hears it fall silent; QuorumProcessHung inhibits that.
+      // The leader's probe sees a silent peer. In Alertmanager, QuorumProcessHung inhibits that
+      // alert.
       mayFire: [
         `QuorumMemberNotReady ${follower.pod.name}`,
         `QuorumStalledLink ${leader.pod.name}`,
@@ -162,7 +167,7 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
     });
   });
 
-  it('tell a probe that is gone, and say nothing of the member', async () => {
+  it('fire for a dead probe, but not for its member', async () => {
     await waitUntilSettled(ensemble);
     const [follower] = groupByRole(ensemble).followers;
     await runAlertScenario(ensemble, prometheus, {
@@ -172,20 +177,20 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
     });
   });
 
-  it('tell a leader that changes again and again', async () => {
-    for (let election = 0; election < MOST_ELECTIONS; election++) {
+  it('fire for a flapping leader', async () => {
+    for (let election = 0; election < MAX_ELECTIONS; election++) {
       await waitUntilSettled(ensemble);
       if ((await queryAlerts(prometheus)).includes('QuorumLeaderFlapping')) break;
       const { leader } = groupByRole(ensemble);
       await leader.server.stop('SIGKILL');
-      await ensemble.watch.until('another leads', PATIENCE_MS, (states) =>
+      await ensemble.watch.until('another member is the leader', TIMEOUT_MS, (states) =>
         states.some(({ report }, pod) => report?.role === 'leader' && pod !== leader.pod.index),
       );
       await leader.server.start();
     }
-    await prometheus.until('ALERTS{alertname="QuorumLeaderFlapping"}', PATIENCE_MS, (answer) =>
+    await prometheus.until('ALERTS{alertname="QuorumLeaderFlapping"}', TIMEOUT_MS, (answer) =>
       answer.some(({ labels }) => labels['alertstate'] === 'firing'),
     );
-    assert.deepEqual(await failures(), [], 'each alert has been written out by now');
+    assert.deepEqual(await failures(), [], 'no rule may fail to evaluate');
   });
 });

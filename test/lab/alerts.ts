@@ -6,11 +6,11 @@ import { waitUntilSettled } from './scenario.ts';
 
 export interface AlertScenario {
   readonly fault: () => Promise<unknown>;
-  /** The alerts that must fire: the name, and the pod where it is about one. */
+  /** The alerts that must fire, as `NAME` or `NAME POD`. */
   readonly fires: readonly string[];
-  /** Those that may fire too; any other is one too many. */
+  /** Alerts that may also fire. Any other alert fails the test. */
   readonly mayFire?: readonly string[];
-  /** Done while they fire. */
+  /** Runs while the alerts fire. */
   readonly during?: () => Promise<void>;
   readonly repair: () => Promise<unknown>;
 }
@@ -21,8 +21,8 @@ const POLL_MS = 500;
 const FIRING = 'ALERTS{alertstate="firing"}';
 
 /**
- * In an ensemble without alerts: breaks it, waits until all of the expected alerts have fired, repairs it,
- * waits until none fires, and asserts that no unexpected one has.
+ * Injects a fault, waits for the expected alerts, repairs the fault, and waits until all alerts
+ * have resolved. Asserts that no unexpected alert fired.
  */
 export async function runAlertScenario(
   ensemble: Ensemble,
@@ -30,7 +30,9 @@ export async function runAlertScenario(
   { fault, fires, mayFire = [], during, repair }: AlertScenario,
 ): Promise<void> {
   const began = Date.now();
-  /** All that has fired since: some alerts end before others begin. */
+  /**
+   * Returns every alert that has fired since the start, because some resolve before others fire.
+   */
   const fired = async (): Promise<string[]> => {
     const seconds = Math.ceil((Date.now() - began) / 1000);
     return queryAlerts(prometheus, `count_over_time(${FIRING}[${seconds}s])`);
@@ -55,11 +57,11 @@ export async function runAlertScenario(
   assert.deepEqual(
     (await fired()).filter((name) => !expected.includes(name)),
     [],
-    'these alerts are too many',
+    'unexpected alerts fired',
   );
 }
 
-/** The alerts in an answer, each by its name and the pod it is about. */
+/** Returns the alerts that match the expression, as `NAME` or `NAME POD`. */
 export async function queryAlerts(prometheus: Prometheus, expression = FIRING): Promise<string[]> {
   const answer = await prometheus.query(expression);
   const names = answer.map(({ labels }) =>

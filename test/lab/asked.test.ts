@@ -5,14 +5,14 @@ import { checkRequirements, NEEDS } from './requirements.ts';
 import { createEmptyOutcome, record } from './results.ts';
 import { groupByRole, waitUntilSettled } from './scenario.ts';
 
-/** Its own sockets would stay silent for ten seconds; its peers' probes must not. */
-const TOLD_WITHIN_MS = 4_000;
-const PATIENCE_MS = 20_000;
+/** Sockets alone need almost ten seconds. Querying the peers must detect the partition sooner. */
+const DETECTION_MS = 4_000;
+const TIMEOUT_MS = 20_000;
 
 const skip = await checkRequirements(NEEDS.ensemble);
 
-describe('three members whose probes ask the server and each other', { skip }, () => {
-  it('tell a follower at once that it is cut off', async () => {
+describe('three members whose probes query the server and each other', { skip }, () => {
+  it('detect an isolated follower within seconds', async () => {
     const ensemble = await createEnsemble({
       label: 'asked',
       size: 3,
@@ -27,20 +27,23 @@ describe('three members whose probes ask the server and each other', { skip }, (
       await startTogether(ensemble);
       await waitUntilSettled(ensemble);
       const [follower] = groupByRole(ensemble).followers;
-      // Its questions reach it from within the pod: what is cut is the way to the others.
-      const told = ensemble.watch.when(
+      // The poller still reaches the probe, because only traffic between pods is dropped.
+      const detected = ensemble.watch.when(
         follower.pod.index,
-        PATIENCE_MS,
+        TIMEOUT_MS,
         ({ readyz }) => readyz === 503,
       );
-      const cut = await ensemble.fabric.isolate(follower.pod);
-      const toldMs = await told;
-      await cut.heal();
+      const partition = await ensemble.fabric.isolate(follower.pod);
+      const detectedMs = await detected;
+      await partition.heal();
       record({
-        ...createEmptyOutcome('plain', 'follower cut off in silence, probes ask each other'),
-        notReady: toldMs === null ? null : toldMs / 1000,
+        ...createEmptyOutcome('plain', 'follower isolated, probes query each other'),
+        notReady: detectedMs === null ? null : detectedMs / 1000,
       });
-      assert.ok(toldMs !== null && toldMs <= TOLD_WITHIN_MS, `not ready after ${toldMs} ms`);
+      assert.ok(
+        detectedMs !== null && detectedMs <= DETECTION_MS,
+        `not ready after ${detectedMs} ms`,
+      );
       await waitUntilSettled(ensemble);
     } finally {
       await ensemble.stop();

@@ -7,8 +7,11 @@ import { createEmptyOutcome, record } from './results.ts';
 import { waitUntilSettled } from './scenario.ts';
 import { deleteAll, type Policy, rollOut } from './stateful-set.ts';
 
-/** Two members may each wait the 30 s after which an unpublished name counts as a deadlock, and their servers elect between. */
-const PATIENCE_MS = 180_000;
+/**
+ * Two members may each wait 30 s before an unpublished name counts as a deadlock, and the servers
+ * also need an election.
+ */
+const TIMEOUT_MS = 180_000;
 const FINDING = 'bootstrap-unpublished';
 /** Longer than the 30 s after which an unpublished name would count as a deadlock. */
 const STRICT_MS = 40_000;
@@ -16,19 +19,19 @@ const STRICT_MS = 40_000;
 const skip = await checkRequirements(NEEDS.names);
 
 describe('three members that find each other by names', { skip, concurrency: true }, () => {
-  it('stays strict where pods are published before they are ready', async () => {
+  it('requires a quorum if the Service publishes unready pods', async () => {
     await withNames('published', async (ensemble, resolver) => {
       const policy = { management: 'Parallel', publishNotReadyAddresses: true } as const;
       for (const what of ['first start', 'full restart']) {
         const bootstrapped = collectBootstraps(ensemble);
-        await measured(`${what}, names published always`, ensemble, resolver, policy);
+        await measureRollout(`${what}, names published always`, ensemble, resolver, policy);
         assert.deepEqual(bootstrapped(), [], 'readiness must be strict');
         await deleteAll(ensemble, resolver);
       }
     });
   });
 
-  it('stays strict under OrderedReady too, so that the second pod is never made', async () => {
+  it('also requires a quorum under OrderedReady, so the second pod is never created', async () => {
     await withNames('ordered', async (ensemble, resolver) => {
       const policy = { management: 'OrderedReady', publishNotReadyAddresses: true } as const;
       const bootstrapped = collectBootstraps(ensemble);
@@ -49,11 +52,8 @@ describe('three members that find each other by names', { skip, concurrency: tru
         const policy = { management: 'OrderedReady', publishNotReadyAddresses: true } as const;
         for (const what of ['first start', 'full restart']) {
           const reasons = collectReasons(ensemble);
-          await measured(`${what}, gated, OrderedReady`, ensemble, resolver, policy);
-          assert.ok(
-            reasons().some((reason) => reason.startsWith('zk-0: ready without a quorum: zk-1')),
-            reasons().join('\n'),
-          );
+          await measureRollout(`${what}, gated, OrderedReady`, ensemble, resolver, policy);
+          assert.ok(reasons().includes('zk-0: zk-1'), reasons().join('\n'));
           await deleteAll(ensemble, resolver);
         }
       },
@@ -61,12 +61,12 @@ describe('three members that find each other by names', { skip, concurrency: tru
     );
   });
 
-  it('does not deadlock under OrderedReady where only ready pods are published', async () => {
+  it('does not deadlock under OrderedReady if only ready pods are published', async () => {
     await withNames('unpublished', async (ensemble, resolver) => {
       const policy = { management: 'OrderedReady', publishNotReadyAddresses: false } as const;
       for (const what of ['first start', 'full restart']) {
         const bootstrapped = collectBootstraps(ensemble);
-        await measured(
+        await measureRollout(
           `${what}, only ready pods published, OrderedReady`,
           ensemble,
           resolver,
@@ -108,20 +108,23 @@ async function withNames(
   }
 }
 
-async function measured(
+async function measureRollout(
   scenario: string,
   ensemble: Ensemble,
   resolver: Resolver,
   policy: Policy,
 ): Promise<void> {
   const started = Date.now();
-  await rollOut(ensemble, resolver, policy, PATIENCE_MS);
+  await rollOut(ensemble, resolver, policy, TIMEOUT_MS);
   await waitUntilSettled(ensemble);
   const readyAgain = (Date.now() - started) / 1000;
   record({ ...createEmptyOutcome('plain, by names', scenario), readyAgain });
 }
 
-/** Gathers the members that were ready only by the bootstrap rule, with the finding that says so. */
+/**
+ * Collects the members that were ready only because of the bootstrap rule, and marks those that
+ * lacked its finding.
+ */
 function collectBootstraps({ watch, members }: Ensemble): () => string[] {
   const names = new Set<string>();
   const unsubscribe = watch.subscribe((sample) => {
@@ -135,12 +138,13 @@ function collectBootstraps({ watch, members }: Ensemble): () => string[] {
   };
 }
 
-/** Gathers why members were ready without a quorum. */
+/** Collects `MEMBER: MISSING_POD` for each member that was ready without a quorum. */
 function collectReasons({ watch, members }: Ensemble): () => string[] {
   const reasons = new Set<string>();
   const unsubscribe = watch.subscribe((sample) => {
     if (sample.kind !== 'report' || !sample.report.bootstrap) return;
-    reasons.add(`${members[sample.pod]?.pod.name}: ${sample.report.readiness.reason}`);
+    const missing = /zk-\d/.exec(sample.report.readiness.reason)?.[0];
+    reasons.add(`${members[sample.pod]?.pod.name}: ${missing}`);
   });
   return () => {
     unsubscribe();

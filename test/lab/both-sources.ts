@@ -7,18 +7,21 @@ import type { RunningProcess } from './processes.ts';
 import type { PodState, Watch } from './watch.ts';
 
 /**
- * Whether a second agent runs beside each member's, which reads /proc alone while the first uses netlink alone:
- * `--both-sources`. That is twice the load: how soon they tell of a fault, the lab holds without it.
+ * With `--both-sources`, each member has one agent that uses netlink and one that reads /proc.
+ * Detection times are not asserted in this mode, because it doubles the load.
  */
 export const BOTH_SOURCES = process.env['QUORUM_LAB_BOTH_SOURCES'] === 'yes';
 
-/** Where the second one listens. */
+/** The port of the agent that reads /proc. */
 export const SECOND_PORT = AGENT_PORT + 1;
 
 const BY_NETLINK = ['--socket-source=netlink'];
 const BY_PROC = ['--socket-source=proc', `--listen=${SECOND_PORT}`];
 
-/** Starts a member's agent, or both, by `begin`, which takes what is to be added to the arguments. */
+/**
+ * Starts a member's agent, or both agents. `launch` receives the extra arguments and a name for the
+ * log.
+ */
 export function startAgents(
   launch: (added: readonly string[], name: string) => RunningProcess,
 ): RunningProcess {
@@ -34,19 +37,21 @@ export function startAgents(
   };
 }
 
-/** How long the slower way, which reads the table each 5 to 15 s, may take to come to the same. */
+/** How long the /proc agent may take to agree. It reads the table only every 5 to 15 s. */
 const AGREE_MS = 40_000;
 const POLL_MS = 250;
-/** How many times in a row both must answer the same. */
 const MIN_CONSECUTIVE_MATCHES = 8;
 
-/** What only netlink can know: since when a peer is silent, and what is lost on the way to it. */
+/** These findings need TCP info, which /proc does not provide. */
 const NETLINK_ONLY_FINDINGS = new Set(['silent-peer', 'lossy-link', 'slow-peer', 'mtu-black-hole']);
 
-/** What depends on the moment of a look: an attempt to connect that is under way, and how often one came and went. */
+/** These findings depend on whether a scan happens to see a short-lived connection. */
 const TRANSIENT_FINDINGS = new Set(['peer-connecting', 'connection-churn']);
 
-/** Waits until both agents of every member answer the same and go on doing so; fails with the difference. */
+/**
+ * Waits until both agents of every member keep reporting the same. Otherwise it fails with the
+ * difference.
+ */
 export async function assertSourcesAgree(
   { states }: Pick<Watch, 'states'>,
   { pods }: Pick<Fabric, 'pods'>,
@@ -81,7 +86,10 @@ function isSame({ report, second }: PodState): boolean {
 
 type OptionalReport = Report | null | undefined;
 
-/** What must not depend on the source, nor on the moment; where netlink alone knows of something, not what follows from it. */
+/**
+ * Returns the fields that must not depend on the socket source or on timing. If there is a
+ * netlink-only finding, the fields that it affects are left out.
+ */
 function pickComparableFields(report: OptionalReport, other: OptionalReport) {
   if (report === null || report === undefined) return null;
   const { role, ready, inQuorum, quorum, verdict, checks, findings, ports, links, peers } = report;
@@ -89,12 +97,15 @@ function pickComparableFields(report: OptionalReport, other: OptionalReport) {
     one?.findings.some(({ code }) => NETLINK_ONLY_FINDINGS.has(code)),
   );
   const follows = {
-    ...{ quorum, verdict },
+    quorum,
+    verdict,
     checks: checks.map(({ name, status }) => `${name} ${status}`),
     peers: peers.map(({ name, status }) => `${name} ${status}`),
   };
   return {
-    ...{ role, ready, inQuorum },
+    role,
+    ready,
+    inQuorum,
     ...(knowsMore ? {} : follows),
     findings: findings
       .filter(({ code }) => !NETLINK_ONLY_FINDINGS.has(code) && !TRANSIENT_FINDINGS.has(code))

@@ -6,22 +6,25 @@ import { expectMargin, expectOutOfQuorum, expectStalledLinks } from './metrics.t
 import { createEmptyOutcome, record } from './results.ts';
 import { groupByRole, runScenario, waitUntilSettled } from './scenario.ts';
 
-/** The network a scenario is played in, as the table names it. */
+/** The ensemble that a scenario runs on. `network` is its name in the results table. */
 export interface ScenarioContext {
   readonly network: string;
   readonly ensemble: Ensemble;
   readonly agreement: Agreement;
 }
 
-/** How soon a kill, or a repair, must be followed in role, links and readiness. */
+/** How soon role, links and readiness must reflect a kill or a repair. */
 export const DETECTION_MS = 1500;
-/** How soon a leader whose packets vanish must know, while ZooKeeper waits for its sync limit. */
+/** How soon an isolated leader must be unready. ZooKeeper itself waits for its sync limit. */
 export const ISOLATED_LEADER_MS = 3500;
-/** How soon a follower that hears its leader no more must know, by silence alone: 0.8 of ZooKeeper's ten seconds. */
+/**
+ * How soon a follower must be unready if it receives nothing from its leader. The probe waits for
+ * 80 % of ZooKeeper's 10 s timeout.
+ */
 export const SILENT_LEADER_MS = 8_800;
-/** How long ZooKeeper itself may take to notice silence, with something to spare. */
+/** How long ZooKeeper itself may take to detect a silent peer, with a margin. */
 export const SILENCE_MS = 16_000;
-/** How long an agent that has just started is watched for a wrong word. */
+/** How long a restarted agent is watched for a wrong verdict. */
 const AGENT_START_MS = 8000;
 
 export async function testKilledFollower(context: ScenarioContext): Promise<void> {
@@ -71,15 +74,15 @@ export async function testTwoKilled(context: ScenarioContext): Promise<void> {
 }
 
 /**
- * A silent follower sends nothing itself: that the leader is heard no more is all its sockets show, and that the
- * leader's segments go unanswered is all the leader's do.
+ * A follower only responds to pings. Its own sockets therefore show only silence, while the
+ * leader's show unacknowledged data.
  */
 export async function testIsolatedFollower(context: ScenarioContext): Promise<void> {
   const { leader, follower } = await waitForRoles(context);
   let partition: NetworkFault | undefined;
   return runScenario(context.ensemble, context.agreement, {
     network: context.network,
-    name: 'follower cut off in silence',
+    name: 'follower isolated',
     subject: follower,
     fault: async () => {
       partition = await context.ensemble.fabric.isolate(follower.pod);
@@ -97,7 +100,7 @@ export async function testIsolatedLeader(context: ScenarioContext): Promise<void
   let partition: NetworkFault | undefined;
   return runScenario(context.ensemble, context.agreement, {
     network: context.network,
-    name: 'leader cut off in silence',
+    name: 'leader isolated',
     subject: leader,
     fault: async () => {
       partition = await context.ensemble.fabric.isolate(leader.pod);
@@ -121,7 +124,7 @@ export async function testBlockedPort(context: ScenarioContext, port: 2888 | 388
       partition = await context.ensemble.fabric.blockPort(leader.pod, follower.pod, port);
     },
     repair: async () => partition?.heal(),
-    // A silent election link matters to nobody before the next election.
+    // A blocked election connection has no effect until the next election.
     ...(port === 3888
       ? { timeoutMs: 6000, notReadyWithinMs: 'never' }
       : {
@@ -148,7 +151,10 @@ export async function testHungFollower(context: ScenarioContext): Promise<void> 
   });
 }
 
-/** An agent that starts while its member is down must not call it ready for want of memory. */
+/**
+ * An agent that starts during an outage has no history, but it must still report the member as
+ * unready.
+ */
 export async function testRestartedAgent({
   network,
   ensemble,
@@ -190,7 +196,10 @@ export async function testRestartedAgent({
   assert.deepEqual(await agreement.takeDisagreements(), [], 'agent and server disagree');
 }
 
-/** The members by role once all is well: who leads may have changed since the last scenario. */
+/**
+ * Waits for a healthy ensemble and returns the current roles, because the last scenario may have
+ * changed the leader.
+ */
 async function waitForRoles({ ensemble }: ScenarioContext): Promise<{
   leader: Ensemble['members'][number];
   follower: Ensemble['members'][number];

@@ -6,13 +6,12 @@ import { fileURLToPath } from 'node:url';
 import { run } from '../support/programs.ts';
 import { getWorkspace } from './workspace.ts';
 
-/** Puts what one of the lab's folders, `home`, asks for into an empty directory. */
+/** Downloads the dependencies that the lab folder `home` declares into an empty directory. */
 export type Fetch = (home: string, directory: string) => Promise<unknown>;
 
 /**
- * Fetches what one of the lab's folders asks for, once, into the user's cache, and gives the paths, in a
- * copy that servers may read, of the files that its `checksums.txt` pins.
- * @throws when a file is not the one that is pinned.
+ * Downloads a lab folder's dependencies into the user's cache once. Returns the paths of readable
+ * copies of the files in its `checksums.txt`, and throws if a checksum differs.
  */
 export async function fetchPinnedFiles(
   folder: string,
@@ -53,7 +52,7 @@ async function isFilled(directory: string): Promise<boolean> {
   return names.length > 0;
 }
 
-/** Downloads beside the cache first, so that an aborted download is not taken for a whole one. */
+/** Downloads to a temporary directory first, so that an aborted download does not look complete. */
 async function fill(
   directory: string,
   fetch: (partial: string) => Promise<unknown>,

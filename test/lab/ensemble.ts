@@ -16,12 +16,12 @@ import {
   startServer,
 } from './zookeeper.ts';
 
-/** One container of a pod, which can end and start again. */
+/** One container of a pod. It can be stopped and started again. */
 export interface Container {
   /** Null while the process is not running. */
   readonly pid: number | null;
   start(): Promise<void>;
-  /** Ends it and waits for the end; does nothing while it does not run. */
+  /** Stops the process, if it is running, and waits for it to exit. */
   stop(signal?: NodeJS.Signals): Promise<void>;
   signal(name: NodeJS.Signals): void;
 }
@@ -32,7 +32,7 @@ export interface Member {
   readonly agent: Container;
   /** Null without a mesh. */
   readonly proxy: Container | null;
-  /** What the agent has logged, one JSON value a line. */
+  /** Returns the agent's log as JSON lines. */
   agentLog(): Promise<string>;
   /** The pod's tcp and tcp6 tables as the kernel prints them. */
   socketTables(): Promise<string>;
@@ -46,7 +46,7 @@ export interface Ensemble {
 }
 
 export interface EnsembleOptions {
-  /** Tells several ensembles of one run apart. */
+  /** Distinguishes the ensembles of one run. */
   readonly label: string;
   readonly size: number;
   readonly mesh?: MeshOptions;
@@ -54,11 +54,11 @@ export interface EnsembleOptions {
   readonly agentArguments?: (pod: Pod, fabric: Fabric) => readonly string[];
   /** By default the lab's own Node. */
   readonly agentRuntime?: (pod: Pod) => AgentRuntime | undefined;
-  /** Called when the fabric stands and before anything runs in it. */
+  /** Called after the fabric is created and before any process starts in it. */
   readonly prepare?: (fabric: Fabric) => Promise<void>;
 }
 
-/** Makes the pods and everything in them, with proxies running and servers and agents still down. */
+/** Creates the pods and starts their proxies. Servers and agents are not started. */
 export async function createEnsemble(options: EnsembleOptions): Promise<Ensemble> {
   const code = await stageAgent();
   const fabric = await createFabric(options.label, options.size);
@@ -121,7 +121,7 @@ async function createMember(
   };
 }
 
-/** The agent told of its ensemble by addresses, so that it looks up no names. */
+/** Lists the members by address, so that the agent makes no DNS lookups. */
 function buildAddressArguments(
   server: ServerOptions,
 ): (pod: Pod, fabric: Fabric) => readonly string[] {
@@ -135,7 +135,6 @@ function buildAddressArguments(
   };
 }
 
-/** A container that runs what `begin` starts. */
 export function createContainer(launch: () => Promise<RunningProcess>): Container {
   let running: RunningProcess | null = null;
   return {

@@ -2,11 +2,14 @@ import { buildClientTls, buildServerTls, type Identity, isMutual } from './envoy
 import type { EnvoyOptions } from './mesh.ts';
 import { PORTS } from './zookeeper.ts';
 
-/** The headless service of the members, all of whose ports are those that the servers listen on. */
+/** The members' headless Service. It lists every port that the servers listen on. */
 const SERVICE = 'zk-headless.lab.svc.cluster.local';
 const LISTENER = { '@type': 'type.googleapis.com/envoy.config.listener.v3.Listener' };
 
-/** What Istio's `listener_builder.go`, `listener.go` and `listener_inbound.go` make for the ports between members. */
+/**
+ * Builds the listeners that Istio's `listener_builder.go`, `listener.go` and `listener_inbound.go`
+ * generate for these ports.
+ */
 export function buildListeners(
   options: EnvoyOptions,
   identity: Identity,
@@ -22,7 +25,7 @@ export function buildListeners(
       use_original_dst: true,
       filter_chains: [chain('PassthroughCluster')],
     },
-    // Of a headless service each member has listeners of its own, this pod excepted.
+    // For a headless Service, Istio generates listeners for each pod except the local one.
     ...peers.flatMap((peer) =>
       Object.values(PORTS).map((port) => ({
         ...LISTENER,
@@ -37,7 +40,9 @@ export function buildListeners(
   ];
 }
 
-/** Catch-all chains stand among those of the ports; which one serves is a matter of port, TLS and ALPN. */
+/**
+ * Builds the inbound listener. Envoy chooses a per-port or catch-all chain by port, TLS and ALPN.
+ */
 function buildVirtualInbound(options: EnvoyOptions, identity: Identity): object {
   const { mtls } = options;
   const ports = Object.values(PORTS);
@@ -119,7 +124,7 @@ function buildTcpProxy(cluster: string, idleTimeoutS: number): object {
   };
 }
 
-/** What Istio's `cluster_builder.go` makes for them. */
+/** Builds the clusters that Istio's `cluster_builder.go` generates for these ports. */
 export function buildClusters(
   { delivery, mtls }: EnvoyOptions,
   identity: Identity,
@@ -129,7 +134,7 @@ export function buildClusters(
   const clusters = [
     { name: 'BlackHoleCluster', type: 'STATIC' },
     { name: 'PassthroughCluster', ...ORIGINAL_DESTINATION },
-    // The members of a headless service are dialled where the application dialled them.
+    // For a headless Service, Envoy connects to the address that the application dialed.
     ...ports.map((port) => ({
       name: `outbound|${port}||${SERVICE}`,
       ...ORIGINAL_DESTINATION,
@@ -162,7 +167,7 @@ function toLoopback(port: number): object {
   };
 }
 
-/** An address as Envoy's API has it. */
+/** Builds a socket address in the format of Envoy's API. */
 export function buildAddress(host: string, port: number, more: object = {}): object {
   return { socket_address: { address: host, port_value: port, ...more } };
 }

@@ -1,15 +1,15 @@
 import type { EnvoyOptions } from './mesh.ts';
 import { PORTS } from './zookeeper.ts';
 
-/** Files of secrets that Envoy takes as the pilot agent's SDS would give them. */
+/** Paths of the files that replace the secrets from the pilot agent's SDS. */
 export interface Identity {
-  /** Of the secret `default`: the certificate and its key. */
+  /** The secret `default`, which has the certificate and its key. */
   readonly certificate: string;
-  /** Of the secret `ROOTCA`. */
+  /** The secret `ROOTCA`. */
   readonly root: string;
 }
 
-/** Clients are outside the mesh: their port stays plain, as by `portLevelMtls`. */
+/** Clients are outside the mesh, so their port stays plaintext, as with `portLevelMtls`. */
 export function isMutual(port: number, mtls: EnvoyOptions['mtls']): boolean {
   return mtls === 'strict' && port !== PORTS.client;
 }
@@ -29,7 +29,7 @@ export function buildClientTls(identity: Identity): object {
   });
 }
 
-/** The secrets themselves, as `path_config_source` reads them. */
+/** Builds the secrets in the format that `path_config_source` reads. */
 export function buildSecrets(files: {
   readonly certificate: string;
   readonly key: string;

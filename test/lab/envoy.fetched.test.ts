@@ -17,7 +17,7 @@ import { PORTS } from './zookeeper.ts';
 
 const skip = await checkRequirements(NEEDS.envoy);
 
-/** The admin is asked each 30 s. */
+/** The probe queries the admin API every 30 s. */
 const ASKED_WITHIN_MS = 45_000;
 /** Envoy drops hosts of an ORIGINAL_DST cluster that were not used for 5 s. */
 const FORGOTTEN_WITHIN_MS = 60_000;
@@ -25,7 +25,7 @@ const FINDING = 'mesh-loopback-delivery';
 
 defineMeshSuite({ network: 'mesh, Envoy', skip, mesh: ENVOY });
 
-describe('a real Envoy whose admin is asked', { skip }, () => {
+describe('a real Envoy whose admin API is queried', { skip }, () => {
   let ensemble: Ensemble;
   let delivery: Delivery = 'loopback';
   let mtls: EnvoyOptions['mtls'] = 'disable';
@@ -56,7 +56,7 @@ describe('a real Envoy whose admin is asked', { skip }, () => {
 
   it('confirms delivery to loopback and names the setting of that Istio', async () => {
     const began = Date.now();
-    await everyReport('the finding is confirmed', ({ findings }) =>
+    await waitForReports('the finding is confirmed', ({ findings }) =>
       findings.some(({ code, certainty }) => code === FINDING && certainty === 'confirmed'),
     );
     record({
@@ -68,7 +68,7 @@ describe('a real Envoy whose admin is asked', { skip }, () => {
       const finding = report?.findings.find(({ code }) => code === FINDING);
       assert.match(finding?.cause ?? '', /inboundTrafficPolicy/);
       assert.equal(readyz, 503);
-      assert.deepEqual(answered(report), [ISTIO_VERSION, 'loopback', 'disable']);
+      assert.deepEqual(pickMeshSettings(report), [ISTIO_VERSION, 'loopback', 'disable']);
     }
   });
 
@@ -80,24 +80,24 @@ describe('a real Envoy whose admin is asked', { skip }, () => {
       await Promise.all([proxy?.start(), server.start()]);
     }
     await waitUntilSettled(ensemble);
-    await everyReport('the admin says so', (report) => {
-      const [version, way, mode] = answered(report);
+    await waitForReports('the admin says so', (report) => {
+      const [version, way, mode] = pickMeshSettings(report);
       return version === ISTIO_VERSION && way === 'original-destination' && mode === 'strict';
     });
     for (const { report } of ensemble.watch.states) assert.equal(report?.verdict, 'healthy');
   });
 
-  it('answers the narrowed questions with nothing of other services', async () => {
+  it('returns no other services for the filtered queries', async () => {
     const [pod] = ensemble.fabric.pods;
     assert.ok(pod);
     const ports = Object.values(PORTS);
     const paths = buildEnvoyPaths(ports, [PORTS.quorum, PORTS.election], [pod.address]);
-    const clusters = namesIn(await adminOf(pod, paths.clusters));
+    const clusters = listNames(await queryAdmin(pod, paths.clusters));
     assert.deepEqual(new Set(clusters), new Set(ports.map((port) => `inbound|${port}||`)));
-    assert.deepEqual(namesIn(await adminOf(pod, paths.listeners)), ['virtualInbound']);
-    const all = namesIn(await adminOf(pod, '/config_dump?resource=dynamic_active_clusters'));
+    assert.deepEqual(listNames(await queryAdmin(pod, paths.listeners)), ['virtualInbound']);
+    const all = listNames(await queryAdmin(pod, '/config_dump?resource=dynamic_active_clusters'));
     assert.ok(all.some((name) => name.startsWith('outbound|')));
-    const hosts = namesIn(await adminOf(pod, paths.peers));
+    const hosts = listNames(await queryAdmin(pod, paths.peers));
     assert.ok(hosts.some((name) => name.startsWith(`outbound|${PORTS.election}|`)));
     for (const name of hosts) {
       assert.match(name, /^(?:outbound\|(?:2888|3888)\||PassthroughCluster$)/);
@@ -107,7 +107,7 @@ describe('a real Envoy whose admin is asked', { skip }, () => {
   it('keeps the failed connects that Envoy forgets', async () => {
     const [survivor, ...others] = ensemble.members;
     assert.ok(survivor);
-    // Without their proxies too: what they do not take is refused to the dialling proxy itself.
+    // The proxies stop too, so that the survivor's proxy sees refused connections.
     await Promise.all(others.flatMap(({ proxy, server }) => [proxy?.stop(), server.stop()]));
     const failed = (report: Report | null): boolean =>
       others.every(({ pod }) =>
@@ -123,36 +123,36 @@ describe('a real Envoy whose admin is asked', { skip }, () => {
     await survivor.server.stop();
     const url = buildEnvoyPaths([], [PORTS.quorum, PORTS.election], []).peers;
     const untilMs = performance.now() + FORGOTTEN_WITHIN_MS;
-    while (/cx_connect_fail/.test(await adminOf(survivor.pod, url))) {
+    while (/cx_connect_fail/.test(await queryAdmin(survivor.pod, url))) {
       assert.ok(performance.now() < untilMs, 'Envoy forgets no host');
       await delay(500);
     }
     assert.ok(failed(reportOf(ensemble.watch.states)));
   });
 
-  function everyReport(what: string, condition: (report: Report) => boolean): Promise<void> {
+  function waitForReports(what: string, condition: (report: Report) => boolean): Promise<void> {
     return ensemble.watch.until(what, ASKED_WITHIN_MS, (states) =>
       states.every(({ report }) => report !== null && condition(report)),
     );
   }
 });
 
-/** The admin's answer, asked from inside the pod. */
-function adminOf(pod: Pod, path: string): Promise<string> {
+/** Queries the admin API from inside the pod. */
+function queryAdmin(pod: Pod, path: string): Promise<string> {
   const url = `http://127.0.0.1:${ENVOY_ADMIN_PORT}${path}`;
   return run('ip', ['netns', 'exec', pod.namespace, 'curl', '--silent', '--globoff', url]);
 }
 
-/** The names of clusters or listeners in an answer. */
-function namesIn(text: string): string[] {
+/** Returns the names of the clusters or listeners in a response. */
+function listNames(text: string): string[] {
   const answer: unknown = JSON.parse(text);
   return [...getList(answer, 'configs'), ...getList(answer, 'cluster_statuses')].flatMap(
     (entry) => getString(getField(entry, 'cluster') ?? entry, 'name') ?? [],
   );
 }
 
-/** What the admin said: the version, and how the election port is delivered and secured. */
-function answered(report: Report | null): (string | null | undefined)[] {
+/** Returns the reported Istio version, and the delivery and mTLS mode of the election port. */
+function pickMeshSettings(report: Report | null): (string | null | undefined)[] {
   const envoy = report?.asked.envoy;
   const port = envoy?.ports.find((each) => each.port === 3888);
   return [envoy?.version, port?.delivery, port?.mtls];

@@ -10,7 +10,7 @@ import { type RunningProcess, start, UIDS } from './processes.ts';
 import { getWorkspace } from './workspace.ts';
 
 const VERSION = '1.40.0';
-/** The Istio whose configuration this is; Envoy shows it in its node's metadata. */
+/** The Istio version that this configuration imitates. Envoy reports it in the node metadata. */
 export const ISTIO_VERSION = '1.30.0';
 
 let program: Promise<string> | undefined;
@@ -28,7 +28,9 @@ function fetchEnvoy(): Promise<string> {
 
 let created: Promise<Identity> | undefined;
 
-/** One certificate for all pods, which is its own root: who is who does not matter to mTLS modes. */
+/**
+ * All pods share one self-signed certificate, because the mTLS modes do not depend on identities.
+ */
 function getMeshIdentity(): Promise<Identity> {
   created ??= createIdentity(getWorkspace().directory);
   return created;
@@ -48,7 +50,9 @@ async function createIdentity(directory: string): Promise<Identity> {
   return files;
 }
 
-/** Starts a real Envoy as Istio's sidecar, with what Istiod would send it in files. */
+/**
+ * Starts a real Envoy as an Istio sidecar. Files replace the configuration that Istiod would send.
+ */
 export async function startEnvoy(
   directory: string,
   pod: Pod,

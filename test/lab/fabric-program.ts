@@ -5,8 +5,8 @@ import { waitForExit } from '../support/programs.ts';
 import type { Fabric } from './fabric.ts';
 
 /**
- * Starts one of the lab's own programs in a namespace, the fabric's own or a pod's, and hands on
- * each line it prints. Gives the way to stop it.
+ * Starts one of the lab's programs in the namespace of the fabric or of a pod, and calls `onLine`
+ * for each line of its output.
  */
 export function startInFabric(
   fabric: Pick<Fabric, 'namespace'>,

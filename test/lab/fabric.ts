@@ -10,36 +10,36 @@ export interface Pod {
   readonly namespace: string;
 }
 
-/** A fault in the fabric; healing it twice does no harm. */
+/** An injected network fault. `heal` is idempotent. */
 export interface NetworkFault {
   heal(): Promise<void>;
 }
 
-/** The pods and the routed network between them, with nothing of the host's own network in it. */
+/** The pods and the router between them. The fabric is not connected to the host's network. */
 export interface Fabric {
   readonly namespace: string;
   readonly pods: readonly Pod[];
   /** An address of the fabric itself, where the kubelet, a resolver or Prometheus would be. */
   readonly nodeAddress: string;
-  /** Drops every packet of one pod without a word, as a dead switch port does. */
+  /** Silently drops all packets between one pod and the others. */
   isolate(pod: Pod): Promise<NetworkFault>;
-  /** Drops what two pods send each other to or from one TCP port, and nothing else. */
+  /** Drops the traffic between two pods on one TCP port. */
   blockPort(a: Pod, b: Pod, port: number): Promise<NetworkFault>;
-  /** Loses this share of the packets that one pod sends another, at random. */
+  /** Drops a random share of the packets from one pod to another. */
   dropRandomly(from: Pod, to: Pod, share: number): Promise<NetworkFault>;
-  /** Drops every packet that the first of each two pods sends the second, all at the same moment. */
+  /** Drops all packets in each `[from, to]` direction. All rules take effect together. */
   partition(directions: readonly (readonly [Pod, Pod])[]): Promise<NetworkFault>;
-  /** Drops every packet of more than `bytes` that one pod sends another, and no ICMP tells of it. */
+  /** Drops packets larger than `bytes` without an ICMP error, like an MTU black hole. */
   dropLargePackets(from: Pod, to: Pod, bytes: number): Promise<NetworkFault>;
   /**
-   * Gives a pod another address of its subnet, as one that is made anew gets, and lets nothing through to the old
-   * one. Gives the pod as it is now; `pods` keep the old address.
+   * Gives a pod a new address, as if it had been recreated, and drops packets to the old one.
+   * Returns the updated pod; `pods` keeps the old address.
    */
   renumber(pod: Pod): Promise<Pod>;
   remove(): void;
 }
 
-/** Pods on subnets of their own, in no numeric order, as a cluster gives them. */
+/** As in a real cluster, each pod has its own subnet and the addresses are not in order. */
 const ADDRESSES = [
   '10.96.8.10',
   '10.96.6.11',
@@ -148,7 +148,7 @@ function matchDirection(from: Pod, to: Pod): readonly string[] {
   return ['-s', from.address, '-d', to.address];
 }
 
-/** The fabric's end of a pod's cable. */
+/** Returns the name of the router's end of a pod's veth pair. */
 export function getInterfaceName(pod: Pod): string {
   return `pod${pod.index}`;
 }

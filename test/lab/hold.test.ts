@@ -6,13 +6,13 @@ import { checkRequirements, NEEDS } from './requirements.ts';
 import { createEmptyOutcome, record } from './results.ts';
 import { groupByRole, waitUntilSettled } from './scenario.ts';
 
-/** While no round of questions is late; two rounds are needed before any stop. */
+/** A stop needs two rounds of peer queries. This limit assumes that neither is late. */
 const RELEASED_WITHIN_MS = 6_000;
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 
 const skip = await checkRequirements(NEEDS.ensemble);
 
-describe('members whose stop is held until the others can spare them', { skip }, () => {
+describe('/stop-allowed on real members', { skip }, () => {
   let ensemble: Ensemble;
   beforeEach(async () => {
     ensemble = await createEnsemble({
@@ -28,18 +28,19 @@ describe('members whose stop is held until the others can spare them', { skip },
     await startTogether(ensemble);
     await waitUntilSettled(ensemble);
   });
-  // One of its own for each: who was allowed to stop and did not is taken for going for two minutes.
+  // Each test needs a new ensemble, because a member whose stop was approved counts as stopping for
+  // two minutes.
   afterEach(() => ensemble.stop());
 
-  it('is allowed while all are there, and of two at once one is held until the other is back', async () => {
+  it('allows one of two simultaneous stops, and holds the other until the first member is back', async () => {
     const [first, second] = groupByRole(ensemble).followers;
-    const asked = askToStop(ensemble, [second, first]);
+    const asked = requestStops(ensemble, [second, first]);
     const lower = await asked.next();
     assert.deepEqual([lower.status, lower.address], [200, first.pod.address]);
     assert.ok(lower.tookMs < RELEASED_WITHIN_MS, `allowed after ${lower.tookMs} ms`);
-    await stateOf(ensemble, second, 'held');
+    await waitForStopState(ensemble, second, 'held');
     await first.server.stop();
-    await ensemble.watch.until('the first is seen to be gone', PATIENCE_MS, (states) => {
+    await ensemble.watch.until('the first is seen to be gone', TIMEOUT_MS, (states) => {
       const state = states[first.pod.index];
       return state?.mode === 'refused' && state.readyz === 503;
     });
@@ -49,31 +50,32 @@ describe('members whose stop is held until the others can spare them', { skip },
     assert.deepEqual([higher.status, higher.address], [200, second.pod.address]);
     await asked.stop();
     await second.server.stop();
-    await ensemble.watch.until('the second is gone', PATIENCE_MS, (states) => {
+    await ensemble.watch.until('the second is gone', TIMEOUT_MS, (states) => {
       return states[second.pod.index]?.mode === 'refused';
     });
     await second.server.start();
     await waitUntilSettled(ensemble);
   });
 
-  it('is held with a member cut off, and released when the cut is healed', async () => {
+  it('holds a stop while a member is isolated, and allows it after the repair', async () => {
     const { leader, followers } = groupByRole(ensemble);
-    const [cutOff, other] = followers;
-    const cut = await ensemble.fabric.isolate(cutOff.pod);
-    const cutMs = performance.now();
-    // The other follower hears of it by asking the probes, seconds later: what is not known is allowed.
-    await ensemble.watch.until('all have seen the cut', PATIENCE_MS, (states) => {
-      return states[cutOff.pod.index]?.readyz === 503 && performance.now() - cutMs > 8_000;
+    const [isolated, other] = followers;
+    const partition = await ensemble.fabric.isolate(isolated.pod);
+    const isolatedMs = performance.now();
+    // The other follower learns of the partition from its peers a few seconds later. Until then it
+    // allows a stop.
+    await ensemble.watch.until('all members have detected the partition', TIMEOUT_MS, (states) => {
+      return states[isolated.pod.index]?.readyz === 503 && performance.now() - isolatedMs > 8_000;
     });
-    const asked = askToStop(ensemble, [other, leader]);
-    await Promise.all([other, leader].map((member) => stateOf(ensemble, member, 'held')));
+    const asked = requestStops(ensemble, [other, leader]);
+    await Promise.all([other, leader].map((member) => waitForStopState(ensemble, member, 'held')));
     const before = performance.now();
-    await ensemble.watch.until('the leader still leads', PATIENCE_MS, (states) => {
+    await ensemble.watch.until('the leader still leads', TIMEOUT_MS, (states) => {
       return states[leader.pod.index]?.mode === 'leader' && performance.now() - before > 5_000;
     });
-    assert.equal(asked.answers(), 0, 'both stops are held while a member is cut off');
+    assert.equal(asked.answers(), 0, 'both stops are held while a member is isolated');
     const healedMs = performance.now();
-    await cut.heal();
+    await partition.heal();
     const released = await asked.next();
     const tookMs = performance.now() - healedMs;
     assert.equal(released.status, 200);
@@ -81,7 +83,7 @@ describe('members whose stop is held until the others can spare them', { skip },
     record(
       createEmptyOutcome(
         'plain',
-        `a stop held with a member cut off: released ${(tookMs / 1000).toFixed(1)} s after it healed`,
+        `a stop held with a member isolated: released ${(tookMs / 1000).toFixed(1)} s after it healed`,
       ),
     );
   });
@@ -93,13 +95,13 @@ interface Answer {
   readonly tookMs: number;
 }
 
-/** Asks for several members at once, as their containers' hooks would. */
-function askToStop({ fabric }: Ensemble, members: readonly Member[]) {
+/** Requests stops for several members at once, as their preStop hooks would. */
+function requestStops({ fabric }: Ensemble, members: readonly Member[]) {
   const lines: string[] = [];
   let awaited: (() => void) | null = null;
   let taken = 0;
   const addresses = members.map(({ pod }) => pod.address);
-  const program = startInFabric(fabric, './stop-asker.ts', ['60s', ...addresses], (line) => {
+  const program = startInFabric(fabric, './stop-client.ts', ['60s', ...addresses], (line) => {
     lines.push(line);
     awaited?.();
   });
@@ -119,8 +121,12 @@ function askToStop({ fabric }: Ensemble, members: readonly Member[]) {
   };
 }
 
-function stateOf({ watch }: Ensemble, { pod }: Member, state: 'held' | 'going'): Promise<void> {
-  return watch.until(`${pod.name} reports its stop as ${state}`, PATIENCE_MS, (states) => {
+function waitForStopState(
+  { watch }: Ensemble,
+  { pod }: Member,
+  state: 'held' | 'going',
+): Promise<void> {
+  return watch.until(`${pod.name} reports its stop as ${state}`, TIMEOUT_MS, (states) => {
     return states[pod.index]?.report?.stopping?.state === state;
   });
 }

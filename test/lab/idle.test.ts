@@ -10,8 +10,8 @@ import { createEmptyOutcome, record } from './results.ts';
 import { waitUntilSettled } from './scenario.ts';
 import { collectAlarms } from './steady-scenarios.ts';
 
-const NETWORK = 'mesh, idle time-out 5 s';
-/** Longer than the proxy keeps a silent link, twice over. */
+const NETWORK = 'mesh, idle timeout 5 s';
+/** More than twice the proxy's idle timeout. */
 const WATCHED_MS = 12_000;
 
 const skip = await checkRequirements(NEEDS.mesh);
@@ -19,7 +19,7 @@ const skip = await checkRequirements(NEEDS.mesh);
 describe('three members behind a proxy that closes silent connections', { skip }, () => {
   let ensemble: Ensemble;
   let agreement: Agreement;
-  const stage = (): ScenarioContext => ({ network: NETWORK, ensemble, agreement });
+  const getContext = (): ScenarioContext => ({ network: NETWORK, ensemble, agreement });
 
   before(async () => {
     const mesh = { ...HAPROXY, idleTimeoutS: 5 };
@@ -40,10 +40,10 @@ describe('three members behind a proxy that closes silent connections', { skip }
     );
     const alarms = collectAlarms(ensemble);
     await sleep(WATCHED_MS);
-    record(createEmptyOutcome(NETWORK, 'all election links cut for being idle'));
+    record(createEmptyOutcome(NETWORK, 'all election links closed for being idle'));
     assert.deepEqual(alarms(), []);
     assert.deepEqual(await agreement.takeDisagreements(), []);
   });
 
-  it('follows the next election all the same', () => testKilledLeader(stage()));
+  it('still detects the next election', () => testKilledLeader(getContext()));
 });

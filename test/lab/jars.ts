@@ -3,8 +3,8 @@ import { run } from '../support/programs.ts';
 import { fetchPinnedFiles } from './downloads.ts';
 
 /**
- * The class path of the jars that the `pom.xml` of one of the lab's folders asks for, fetched by Maven.
- * @throws when a jar is not the one that the folder's `checksums.txt` pins.
+ * Fetches the jars in a lab folder's `pom.xml` with Maven and returns the class path. Throws if a
+ * jar does not match the folder's `checksums.txt`.
  */
 export function fetchPinnedJars(folder: string, version: string): Promise<readonly string[]> {
   return fetchPinnedFiles(folder, version, (home, directory) => {

@@ -1,10 +1,10 @@
 /**
- * As much of ZooKeeper's client protocol as writing needs: length-prefixed records in network
- * order (zookeeper-jute, `zookeeper.jute` and `Request`/`Reply` headers).
+ * The part of ZooKeeper's client protocol that the lab needs. Records are length-prefixed and
+ * big-endian, as defined in `zookeeper.jute`.
  */
 
 const OPERATIONS = { create: 1, getData: 4, setData: 5, reconfig: 16, closeSession: -11 } as const;
-/** World, anyone, all permissions. */
+/** The ACL `world:anyone` with all permissions. */
 const OPEN_ACL = Buffer.concat([int(1), int(31), text('world'), text('anyone')]);
 const ANY_VERSION = -1;
 const HEADER_BYTES = 16;
@@ -52,7 +52,7 @@ export function encodeCloseSession(xid: number): Buffer {
   return frame(int(xid), int(OPERATIONS.closeSession));
 }
 
-/** Splits whole records off the front of what has arrived; the rest waits for more. */
+/** Splits the received bytes into complete records and an incomplete rest. */
 export function takeRecords(received: Buffer): { records: Buffer[]; rest: Buffer } {
   const records: Buffer[] = [];
   let rest = received;

@@ -1,4 +1,7 @@
-/** Makes a fabric with a process in a pod, says so, and leaves both for its own end to clean up. */
+/**
+ * Creates a fabric with one process and prints their names. It leaves the clean-up to the
+ * workspace's exit handler.
+ */
 import { join } from 'node:path';
 import { createFabric } from './fabric.ts';
 import { start, UIDS } from './processes.ts';

@@ -12,8 +12,11 @@ import { collectAlarms } from './steady-scenarios.ts';
 
 const MESH = { ...HAPROXY, delivery: 'loopback' } as const;
 const FINDING = 'mesh-loopback-delivery';
-/** Attempts to reach a peer must fail for ten seconds, and the servers try ever more seldom. */
-const FINDING_PATIENCE_MS = 60_000;
+/**
+ * The finding needs ten seconds of failed connection attempts, and the servers back off between
+ * attempts.
+ */
+const FINDING_TIMEOUT_MS = 60_000;
 const WATCHED_MS = 10_000;
 
 const skip = await checkRequirements(NEEDS.mesh);
@@ -22,7 +25,7 @@ describe('three members behind a mesh that delivers to 127.0.0.1', {
   skip,
   concurrency: true,
 }, () => {
-  it('names the mesh where peer ports listen on the pod address only', async () => {
+  it('reports the mesh if the peer ports listen only on the pod address', async () => {
     const ensemble = await createEnsemble({ label: 'loopback', size: 3, mesh: MESH });
     try {
       const agreement = watchAgreement(ensemble);
@@ -30,7 +33,7 @@ describe('three members behind a mesh that delivers to 127.0.0.1', {
         ensemble.members.map(({ pod }) =>
           ensemble.watch.when(
             pod.index,
-            FINDING_PATIENCE_MS,
+            FINDING_TIMEOUT_MS,
             ({ report }) => report?.findings.some(({ code }) => code === FINDING) ?? false,
           ),
         ),
@@ -59,7 +62,7 @@ describe('three members behind a mesh that delivers to 127.0.0.1', {
     }
   });
 
-  it('is content where they listen on all addresses', async () => {
+  it('reports nothing if the peer ports listen on all addresses', async () => {
     const server = { configuration: ['quorumListenOnAllIPs=true'] };
     const ensemble = await createEnsemble({ label: 'wildcard', size: 3, mesh: MESH, server });
     try {

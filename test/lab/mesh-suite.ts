@@ -23,7 +23,7 @@ interface Suite {
   readonly mesh: MeshOptions;
 }
 
-/** What must hold for three members behind a mesh that delivers from 127.0.0.6. */
+/** Defines the tests for three members behind a mesh that delivers from 127.0.0.6. */
 export function defineMeshSuite({ network, skip, mesh }: Suite): void {
   describe(`three members behind a mesh that delivers from 127.0.0.6: ${network}`, { skip }, () => {
     let ensemble: Ensemble;
@@ -43,16 +43,15 @@ export function defineMeshSuite({ network, skip, mesh }: Suite): void {
         assert.deepEqual(report?.mesh, { kind: 'istio-sidecar', inbound: 'passthrough' });
       }
     });
-    it('follows a follower that is killed and comes back', () => testKilledFollower(getContext()));
-    it('follows a leader that is killed and comes back', () => testKilledLeader(getContext()));
-    it('names the stalled link to a follower that fell silent', () =>
+    it('detects a killed follower and its return', () => testKilledFollower(getContext()));
+    it('detects a killed leader and its return', () => testKilledLeader(getContext()));
+    it('reports the stalled connection to an isolated follower', () =>
       testIsolatedFollower(getContext()));
-    it('knows a leader that fell silent before ZooKeeper does', () =>
-      testIsolatedLeader(getContext()));
-    it('tells a hung process', () => testHungFollower(getContext()));
+    it('detects an isolated leader before ZooKeeper does', () => testIsolatedLeader(getContext()));
+    it('detects a hung process', () => testHungFollower(getContext()));
     it('stays ready through a storm of clients', () => testClientStorm(getContext()));
 
-    it('follows a proxy that is killed and comes back', async () => {
+    it('detects a killed proxy and its return', async () => {
       await waitUntilSettled(ensemble);
       const [follower] = groupByRole(ensemble).followers;
       const { proxy } = follower;

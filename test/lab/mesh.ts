@@ -15,7 +15,7 @@ interface ProxyOptions {
   readonly idleTimeoutS: number;
 }
 
-/** HAProxy stands in for Envoy on its ports, where nothing may be downloaded. */
+/** HAProxy replaces Envoy in the tests that must not download anything. */
 export interface HaproxyOptions extends ProxyOptions {
   readonly proxy: 'haproxy';
 }
@@ -27,7 +27,7 @@ export interface EnvoyOptions extends ProxyOptions {
 
 export type MeshOptions = HaproxyOptions | EnvoyOptions;
 
-/** As Istio sets it up, where a connection that was silent for an hour is closed. */
+/** Istio's defaults, including its idle timeout of one hour. */
 export const HAPROXY: HaproxyOptions = {
   proxy: 'haproxy',
   delivery: 'passthrough',
@@ -37,10 +37,10 @@ export const ENVOY: EnvoyOptions = { ...HAPROXY, proxy: 'envoy', mtls: 'strict' 
 
 /** The port of the probe, which the lab's pods exclude from interception by their annotation. */
 export const EXCLUDED_PORT = 4888;
-/** The last is that of a second agent beside it. */
+/** The last port belongs to the second agent, if there is one. */
 const EXCLUDED_PORTS = [15008, 15020, 15021, 15090, EXCLUDED_PORT, EXCLUDED_PORT + 1] as const;
 
-/** Lays the redirect rules of istio-init's REDIRECT mode (tools/istio-iptables/pkg/capture). */
+/** Installs the iptables rules of istio-init's REDIRECT mode (tools/istio-iptables/pkg/capture). */
 export async function installRedirectRules(pod: Pod): Promise<void> {
   const uid = String(UIDS.proxy);
   const rules = [

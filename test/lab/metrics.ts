@@ -2,7 +2,7 @@ import type { Member } from './ensemble.ts';
 
 type Series = Readonly<Record<string, number>>;
 
-/** A change of a series that an alert would rest on. */
+/** An expected change in a metric that an alert depends on. */
 export interface MetricChange {
   readonly at: Member;
   readonly name: string;
@@ -24,7 +24,7 @@ export function expectStalledLinks(at: Member): MetricChange {
   };
 }
 
-/** The leader's count of voters that may still be lost. */
+/** Expects the number of voters that can still fail without losing the quorum. */
 export function expectMargin(at: Member, expected: number): MetricChange {
   return {
     at,

@@ -1,20 +1,20 @@
 /**
- * Stands before a pod's probe and answers the other pods as a probe of another release would: what the
- * lab itself asks for is handed on as it is. Arguments: the release, the probe's port, the port to listen
- * on, and the addresses of the other pods.
+ * Usage: `other-release.ts older|newer PROBE_PORT LISTEN_PORT PEER_ADDRESS…`. A proxy in front of a
+ * probe that rewrites the reports for its peers into the format of another release. The lab's own
+ * requests pass unchanged.
  */
 import { createServer } from 'node:http';
 import type { Report } from '../../src/model/report.ts';
 
 const [release, probePort, port, ...others] = process.argv.slice(2);
 
-/** As the first release wrote it, before it had said what readiness waits for. */
+/** Removes the fields that the first release did not have. */
 function toOlderReport({ readiness: _, ...report }: Report): unknown {
   const { listing: __, ...scan } = report.scan;
   return { ...report, scan };
 }
 
-/** An imagined one: other words, other shapes, and fields that nobody here knows. */
+/** Imitates a future release with unknown values, changed types and extra fields. */
 function toNewerReport(report: Report): unknown {
   const { member, role, links, peers, inQuorum: _, ...rest } = report;
   return {

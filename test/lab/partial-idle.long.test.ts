@@ -8,13 +8,13 @@ import { createEmptyOutcome, record } from './results.ts';
 import { waitUntilSettled } from './scenario.ts';
 import { collectAlarms } from './steady-scenarios.ts';
 
-const NETWORK = 'mesh, five, idle time-out 5 s, `--ask peers`';
+const NETWORK = 'mesh, five, idle timeout 5 s, `--ask peers`';
 const WATCHED_MS = 30_000;
 
 const skip = await checkRequirements(NEEDS.mesh);
 
 describe('five members behind a proxy that closes silent connections', { skip }, () => {
-  it('find no partition in the election links that are gone', async () => {
+  it('do not mistake closed election connections for a partition', async () => {
     const ensemble = await createEnsemble({
       label: 'partial-idle',
       size: 5,
@@ -41,7 +41,7 @@ describe('five members behind a proxy that closes silent connections', { skip },
         (report?.peers ?? []).map(({ reach }) => reach),
       );
       console.log(`reach of ${reaches.length} pairs: ${[...new Set(reaches)].join(', ')}`);
-      record(createEmptyOutcome(NETWORK, 'all election links cut for being idle'));
+      record(createEmptyOutcome(NETWORK, 'all election links closed for being idle'));
       assert.deepEqual(alarms(), []);
     } finally {
       await ensemble.stop();

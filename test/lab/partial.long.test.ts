@@ -19,15 +19,15 @@ import { waitUntilSettled } from './scenario.ts';
 const skip = await checkRequirements(NEEDS.ensemble);
 
 const ALL = [0, 1, 2, 3, 4];
-/** ZooKeeper gives up after 10 s and elects for some time. */
+/** ZooKeeper times out after 10 s, and the elections take some more time. */
 const WATCHED_MS = 45_000;
 
-interface Played {
+interface PartitionResult {
   readonly raised: readonly Raised[];
   readonly hub: number;
 }
 
-describe('five members of ZooKeeper, some of whom cannot reach each other', { skip }, () => {
+describe('five ZooKeeper members in a partial network partition', { skip }, () => {
   let ensemble: Ensemble;
 
   before(async () => {
@@ -53,17 +53,24 @@ describe('five members of ZooKeeper, some of whom cannot reach each other', { sk
   };
   const followers = (): number[] => ALL.filter((index) => index !== leader());
 
-  /** Severs, watches, calls `during`, heals, and waits until all is well and nothing is raised. */
-  async function play(scenario: string, severed: Partition, hub: number): Promise<Played> {
+  /**
+   * Applies a partition, records the findings, repairs it, and waits until the findings have
+   * cleared.
+   */
+  async function runPartition(
+    scenario: string,
+    pairsToDrop: Partition,
+    hub: number,
+  ): Promise<PartitionResult> {
     await waitUntilSettled(ensemble);
     const { watch, fabric } = ensemble;
     const follow = trackPartitionFindings(watch);
-    const served = followLeaders(ensemble);
+    const served = trackModes(ensemble);
     const before = `leader zk-${leader()}, hub zk-${hub}`;
-    const cut = await applyPartition(fabric, severed);
+    const partition = await applyPartition(fabric, pairsToDrop);
     await sleep(WATCHED_MS);
     console.log(`${scenario}: ${before}\n${formatRaised(follow.raised)}\n  servers: ${served()}`);
-    await cut.heal();
+    await partition.heal();
     await waitUntilSettled(ensemble);
     await watch.until('no finding is left', 30_000, (states) =>
       states.every(({ report }) =>
@@ -79,8 +86,11 @@ describe('five members of ZooKeeper, some of whom cannot reach each other', { sk
     return { raised: follow.raised, hub };
   }
 
-  /** The hub knows both ends of each pair, once all have noticed. */
-  const namesAll = ({ raised, hub }: Played, { pairs }: Partition): void => {
+  /**
+   * The hub reaches every member, so its evidence must eventually list both ends of each
+   * partitioned pair.
+   */
+  const assertAllPairsReported = ({ raised, hub }: PartitionResult, { pairs }: Partition): void => {
     const lines = Math.min(13, pairs.length * 2);
     const whole = raised.filter(
       ({ pod, certainty, evidence }) =>
@@ -89,79 +99,88 @@ describe('five members of ZooKeeper, some of whom cannot reach each other', { sk
     assert.ok(whole.length > 0, formatRaised(raised));
   };
 
-  it('names the one pair of a chain, and says that the quorum holds', async () => {
+  it('reports a single partitioned pair as a warning', async () => {
     const [hub = 0, other = 0] = followers();
-    const severed = { pairs: [[leader(), other] as const], both: true };
-    const played = await play('chained', severed, hub);
-    namesAll(played, severed);
-    assert.ok(played.raised.every(({ severity }) => severity === 'warning'));
+    const pairsToDrop = { pairs: [[leader(), other] as const], both: true };
+    const result = await runPartition('chained', pairsToDrop, hub);
+    assertAllPairsReported(result, pairsToDrop);
+    assert.ok(result.raised.every(({ severity }) => severity === 'warning'));
   });
 
-  it('names the hub through which alone all are linked, and that no quorum is seen', async () => {
+  it('reports a critical finding if the members can reach only one hub', async () => {
     const [hub = 0] = followers();
-    const severed = { pairs: listPairs(ALL.filter((index) => index !== hub)), both: true };
-    const played = await play('quorum-loss', severed, hub);
-    namesAll(played, severed);
-    assert.ok(played.raised.some(({ pod, severity }) => pod === hub && severity === 'critical'));
+    const pairsToDrop = { pairs: listPairs(ALL.filter((index) => index !== hub)), both: true };
+    const result = await runPartition('quorum-loss', pairsToDrop, hub);
+    assertAllPairsReported(result, pairsToDrop);
+    assert.ok(result.raised.some(({ pod, severity }) => pod === hub && severity === 'critical'));
   });
 
-  it('names the hub of those who have lost their leader', async () => {
+  it('reports the pairs among the remaining members after the leader is isolated', async () => {
     const [hub = 0, ...rest] = followers();
     const lost = leader();
     const pairs = [...listPairsAcross([lost], [hub, ...rest]), ...listPairs(rest)];
-    const played = await play('constrained election', { pairs, both: true }, hub);
-    namesAll(played, { pairs: listPairs(rest), both: true });
-    const others = played.raised.filter(({ pod }) => pod !== lost);
-    assert.ok(others.every(({ summary }) => !summary.includes(addressOf(ensemble, lost))));
+    const result = await runPartition('constrained election', { pairs, both: true }, hub);
+    assertAllPairsReported(result, { pairs: listPairs(rest), both: true });
+    const others = result.raised.filter(({ pod }) => pod !== lost);
+    assert.ok(others.every(({ summary }) => !summary.includes(getAddress(ensemble, lost))));
   });
 
-  it('names the one whom both sides of a partial partition reach', async () => {
+  it('reports two groups that can both reach one member', async () => {
     const [hub = 0, a = 0, b = 0, c = 0] = followers();
-    const severed = { pairs: listPairsAcross([leader(), a], [b, c]), both: true };
-    namesAll(await play('partial, two and two', severed, hub), severed);
+    const pairsToDrop = { pairs: listPairsAcross([leader(), a], [b, c]), both: true };
+    assertAllPairsReported(
+      await runPartition('partial, two and two', pairsToDrop, hub),
+      pairsToDrop,
+    );
   });
 
   it('finds no partial partition in a complete one', async () => {
     const [a = 0, ...rest] = followers();
     const pairs = listPairsAcross([leader(), a], rest);
-    const { raised } = await play('complete, two and three', { pairs, both: true }, a);
+    const { raised } = await runPartition('complete, two and three', { pairs, both: true }, a);
     assert.deepEqual(raised, []);
   });
 
-  it('finds no partial partition where all that two members send is lost', async () => {
+  it('finds no partial partition if all packets from one group to the other are dropped', async () => {
     const [a = 0, ...rest] = followers();
     const pairs = listPairsAcross([leader(), a], rest);
-    const { raised } = await play('simplex, two to three', { pairs, both: false }, a);
+    const { raised } = await runPartition('simplex, two to three', { pairs, both: false }, a);
     assert.deepEqual(raised, []);
   });
 
-  it('names the pair of which one direction is lost, while others reach both', async () => {
+  it('reports a pair that is partitioned in one direction', async () => {
     const [hub = 0, a = 0, b = 0] = followers();
-    const played = await play('simplex, one to one', { pairs: [[a, b]], both: false }, hub);
-    namesAll(played, { pairs: [[a, b]], both: false });
+    const result = await runPartition('simplex, one to one', { pairs: [[a, b]], both: false }, hub);
+    assertAllPairsReported(result, { pairs: [[a, b]], both: false });
   });
 
-  it('names the hub where that is the third of five by its id', async () => {
+  it('reports the partition if the hub has the middle server id', async () => {
     const hub = 2;
-    const severed = { pairs: listPairs(ALL.filter((index) => index !== hub)), both: true };
-    namesAll(await play('quorum-loss, the hub is the third', severed, hub), severed);
+    const pairsToDrop = { pairs: listPairs(ALL.filter((index) => index !== hub)), both: true };
+    assertAllPairsReported(
+      await runPartition('quorum-loss, the hub is the third', pairsToDrop, hub),
+      pairsToDrop,
+    );
   });
 });
 
-function addressOf({ members }: Ensemble, index: number): string {
+function getAddress({ members }: Ensemble, index: number): string {
   return members[index]?.pod.address ?? '';
 }
 
-/** Keeps from now on which server leads and since when, as text. */
-function followLeaders({ watch, members }: Ensemble): () => string {
+/**
+ * Records each change of a server's mode. The returned function stops recording and formats the
+ * changes.
+ */
+function trackModes({ watch, members }: Ensemble): () => string {
   const from = Date.now();
-  const said = new Map<Member, Mode>();
+  const modes = new Map<Member, Mode>();
   const lines: string[] = [];
   const stop = watch.subscribe((sample) => {
     const member = members[sample.pod];
     if (sample.kind !== 'srvr' || member === undefined) return;
-    if (said.get(member) === sample.mode) return;
-    said.set(member, sample.mode);
+    if (modes.get(member) === sample.mode) return;
+    modes.set(member, sample.mode);
     lines.push(`${((sample.at - from) / 1000).toFixed(0)} s zk-${sample.pod} ${sample.mode}`);
   });
   return () => {

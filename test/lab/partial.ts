@@ -2,7 +2,10 @@ import type { Finding } from '../../src/model/report.ts';
 import type { Fabric, NetworkFault, Pod } from './fabric.ts';
 import type { Watch } from './watch.ts';
 
-/** Two members by their numbers; what the first sends the second is dropped, and the other way round where `both`. */
+/**
+ * Pairs of pod indexes. Packets from the first to the second pod are dropped, and with `both` also
+ * the reverse.
+ */
 export interface Partition {
   readonly pairs: readonly (readonly [number, number])[];
   readonly both: boolean;
@@ -13,7 +16,7 @@ export function listPairs(members: readonly number[]): (readonly [number, number
   return members.flatMap((a, at) => members.slice(at + 1).map((b) => [a, b] as const));
 }
 
-/** Each member of one group with each of the other. */
+/** Pairs each member of one group with each member of the other. */
 export function listPairsAcross(
   some: readonly number[],
   others: readonly number[],
@@ -45,7 +48,7 @@ export interface Raised {
   readonly evidence: readonly string[];
 }
 
-/** Keeps from now on who raises `partial-partition`, and as what. */
+/** Records each distinct `partial-partition` finding from now on. */
 export function trackPartitionFindings(watch: Watch): {
   readonly raised: readonly Raised[];
   stop(): void;
@@ -78,7 +81,7 @@ export function trackPartitionFindings(watch: Watch): {
   return { raised, stop };
 }
 
-/** What was raised, for the log of a run. */
+/** Formats the recorded findings for the test log. */
 export function formatRaised(raised: readonly Raised[]): string {
   const lines = raised.map(
     ({ pod, seconds, severity, certainty, summary }) =>

@@ -15,33 +15,33 @@ const skip = await checkRequirements(NEEDS.ensemble);
 const WRITERS = 3;
 const LOST = 0.08;
 const LOSSY_MS = 75_000;
-/** Smaller than what the pods' interfaces carry. */
+/** Smaller than the MTU of the pods' interfaces. */
 const TUNNEL_BYTES = 1_300;
-const SWALLOWED_MS = 12_000;
+const BLACK_HOLE_MS = 12_000;
 const SLOW_MS = 60_000;
 /** Loss is remembered for a minute. */
 const QUIET_MS = 120_000;
-/** How long a slow reader stands still, and how long it runs in between. */
-const STANDS_MS = 450;
+/** A slow reader alternates between being paused and running for these times. */
+const PAUSED_MS = 450;
 const RUNS_MS = 50;
 
-describe('ways and peers that are half broken', { skip }, () => {
+describe('degraded network paths and slow peers', { skip }, () => {
   let ensemble: Ensemble;
 
   before(async () => {
-    ensemble = await createEnsemble({ label: 'paths', size: 3, prepare: smallBuffers });
+    ensemble = await createEnsemble({ label: 'paths', size: 3, prepare: shrinkBuffers });
     await startTogether(ensemble);
-    await quiet(ensemble);
+    await waitForNoFindings(ensemble);
   });
   after(() => ensemble.stop());
 
-  /** Breaks under load, and gives the seconds until `member` names it. */
-  async function found(
+  /** Injects a fault under write load, and asserts that the member reports the finding in time. */
+  async function expectFinding(
     code: string,
     scenario: string,
-    { at, bytes, withinMs, fault }: Breaking,
+    { at, bytes, withinMs, fault }: PathFault,
   ): Promise<void> {
-    const writers = Array.from({ length: WRITERS }, () => writer(ensemble, bytes));
+    const writers = Array.from({ length: WRITERS }, () => startWriter(ensemble, bytes));
     const raised = collectFindings(ensemble.watch, ensemble.fabric);
     const shown = ensemble.watch.when(
       at.pod.index,
@@ -55,47 +55,57 @@ describe('ways and peers that are half broken', { skip }, () => {
     console.log(`${scenario}: findings ${raised() || 'none'}`);
     const seconds = shownMs === null ? null : shownMs / 1000;
     record({ ...createEmptyOutcome('plain', scenario), finding: { name: code, seconds } });
-    await quiet(ensemble);
+    await waitForNoFindings(ensemble);
     assert.notEqual(shownMs, null, `${code} is missing`);
   }
 
-  it('names a way that loses packets', async () => {
+  it('reports packet loss', async () => {
     const { leader, followers } = groupByRole(ensemble);
-    await found('lossy-link', `${LOST * 100} % of the packets to a follower lost`, {
-      ...{ at: leader, bytes: 4_000, withinMs: LOSSY_MS },
+    await expectFinding('lossy-link', `${LOST * 100} % of the packets to a follower lost`, {
+      at: leader,
+      bytes: 4_000,
+      withinMs: LOSSY_MS,
       fault: async () => {
-        const cut = await ensemble.fabric.dropRandomly(leader.pod, followers[0].pod, LOST);
-        return () => cut.heal();
+        const partition = await ensemble.fabric.dropRandomly(leader.pod, followers[0].pod, LOST);
+        return () => partition.heal();
       },
     });
   });
 
-  it('names a way that swallows full-size packets', async () => {
+  it('reports an MTU black hole', async () => {
     const { leader, followers } = groupByRole(ensemble);
-    await found('mtu-black-hole', `packets above ${TUNNEL_BYTES} bytes to a follower dropped`, {
-      ...{ at: leader, bytes: 20_000, withinMs: SWALLOWED_MS },
-      fault: async () => {
-        const cut = await ensemble.fabric.dropLargePackets(
-          leader.pod,
-          followers[0].pod,
-          TUNNEL_BYTES,
-        );
-        return () => cut.heal();
+    await expectFinding(
+      'mtu-black-hole',
+      `packets above ${TUNNEL_BYTES} bytes to a follower dropped`,
+      {
+        at: leader,
+        bytes: 20_000,
+        withinMs: BLACK_HOLE_MS,
+        fault: async () => {
+          const partition = await ensemble.fabric.dropLargePackets(
+            leader.pod,
+            followers[0].pod,
+            TUNNEL_BYTES,
+          );
+          return () => partition.heal();
+        },
       },
-    });
+    );
   });
 
-  it('names a follower that reads too slowly', async () => {
+  it('reports a follower that reads too slowly', async () => {
     const { leader, followers } = groupByRole(ensemble);
-    await found('slow-peer', 'a follower stands still for nine tenths of the time', {
-      ...{ at: leader, bytes: 20_000, withinMs: SLOW_MS },
-      fault: async () => slowed(followers[0]),
+    await expectFinding('slow-peer', 'a follower is paused 90 % of the time', {
+      at: leader,
+      bytes: 20_000,
+      withinMs: SLOW_MS,
+      fault: async () => slowDown(followers[0]),
     });
   });
 });
 
-/** A reader that is slow shows by little data where its kernel takes little in advance. */
-async function smallBuffers({ pods }: Fabric): Promise<void> {
+/** With small receive buffers, a little data is enough to fill the window of a slow reader. */
+async function shrinkBuffers({ pods }: Fabric): Promise<void> {
   for (const { namespace } of pods) {
     await run(
       'ip',
@@ -105,8 +115,8 @@ async function smallBuffers({ pods }: Fabric): Promise<void> {
   }
 }
 
-/** Waits until all is well, and what was found before is forgotten. */
-async function quiet(ensemble: Ensemble): Promise<void> {
+/** Waits until all members are ready and earlier findings have cleared. */
+async function waitForNoFindings(ensemble: Ensemble): Promise<void> {
   await waitUntilSettled(ensemble);
   await ensemble.watch.until('nothing is found any more', QUIET_MS, (states) =>
     states.every(({ report }) =>
@@ -115,29 +125,29 @@ async function quiet(ensemble: Ensemble): Promise<void> {
   );
 }
 
-interface Breaking {
+interface PathFault {
   readonly at: Member;
-  /** How much each write carries. */
+  /** The size of each write. */
   readonly bytes: number;
   readonly withinMs: number;
-  /** Gives the way to heal it. */
+  /** Injects the fault and returns a function that repairs it. */
   readonly fault: () => Promise<() => Promise<void>>;
 }
 
-function writer(ensemble: Ensemble, bytes: number): ReturnType<typeof startInFabric> {
+function startWriter(ensemble: Ensemble, bytes: number): ReturnType<typeof startInFabric> {
   // The leader's own clients do not wait for the follower that is broken.
   const { leader } = groupByRole(ensemble);
   const args = [String(PORTS.client), leader.pod.address, `--bytes=${bytes}`];
   return startInFabric(ensemble.fabric, './writer.ts', args, () => {});
 }
 
-/** Stops and resumes a server by turns; gives the way to let it run. */
-function slowed({ server }: Member): () => Promise<void> {
+/** Pauses and resumes a server in a loop. Returns a function that ends the loop. */
+function slowDown({ server }: Member): () => Promise<void> {
   let isOver = false;
   const turns = (async () => {
     while (!isOver) {
       server.signal('SIGSTOP');
-      await sleep(STANDS_MS);
+      await sleep(PAUSED_MS);
       server.signal('SIGCONT');
       await sleep(RUNS_MS);
     }

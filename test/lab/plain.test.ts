@@ -21,7 +21,7 @@ const skip = await checkRequirements(NEEDS.ensemble);
 describe('three members without a mesh', { skip }, () => {
   let ensemble: Ensemble;
   let agreement: Agreement;
-  const stage = (): ScenarioContext => ({ network: 'plain', ensemble, agreement });
+  const getContext = (): ScenarioContext => ({ network: 'plain', ensemble, agreement });
 
   before(async () => {
     ensemble = await createEnsemble({ label: 'plain', size: 3 });
@@ -31,15 +31,16 @@ describe('three members without a mesh', { skip }, () => {
   });
   after(() => ensemble.stop());
 
-  it('follows a follower that is killed and comes back', () => testKilledFollower(stage()));
-  it('follows a leader that is killed and comes back', () => testKilledLeader(stage()));
-  it('says that the last of three has no quorum', () => testTwoKilled(stage()));
-  it('names the stalled link to a follower that fell silent', () => testIsolatedFollower(stage()));
-  it('knows a leader that fell silent before ZooKeeper does', () => testIsolatedLeader(stage()));
-  it('tells a blocked quorum port', () => testBlockedPort(stage(), 2888));
-  it('keeps a member ready whose election port alone is blocked', () =>
-    testBlockedPort(stage(), 3888));
-  it('tells a hung process', () => testHungFollower(stage()));
-  it('stays ready through a storm of clients', () => testClientStorm(stage()));
-  it('tells the truth from an agent restarted in mid-outage', () => testRestartedAgent(stage()));
+  it('detects a killed follower and its return', () => testKilledFollower(getContext()));
+  it('detects a killed leader and its return', () => testKilledLeader(getContext()));
+  it('reports that the last of three members has no quorum', () => testTwoKilled(getContext()));
+  it('reports the stalled connection to an isolated follower', () =>
+    testIsolatedFollower(getContext()));
+  it('detects an isolated leader before ZooKeeper does', () => testIsolatedLeader(getContext()));
+  it('detects a blocked quorum port', () => testBlockedPort(getContext(), 2888));
+  it('keeps a member ready if only its election port is blocked', () =>
+    testBlockedPort(getContext(), 3888));
+  it('detects a hung process', () => testHungFollower(getContext()));
+  it('stays ready through a storm of clients', () => testClientStorm(getContext()));
+  it('reports the outage if the agent restarts during it', () => testRestartedAgent(getContext()));
 });

@@ -1,6 +1,6 @@
 /**
- * Runs inside the fabric's namespace, where the kubelet would be: asks every agent and every
- * server over and over, and prints each answer as a line of JSON.
+ * Runs in the fabric's namespace, like a kubelet. It polls every agent and server, and prints each
+ * response as a line of JSON.
  */
 import { Agent, get } from 'node:http';
 import { connect } from 'node:net';
@@ -10,7 +10,7 @@ import { MODES, type Mode, type Sample, type Targets } from './sample.ts';
 const INTERVALS_MS = { readyz: 100, report: 200, second: 500, metrics: 500, srvr: 500 } as const;
 const TIMEOUT_MS = 1000;
 
-/** The series that alerts rest on. */
+/** The metrics that alerts depend on. */
 const WATCHED = /^quorum_probe_(ready|in_quorum|quorum_margin|stalled_links|listening)\b/;
 const RAISED = /^quorum_probe_finding\{.*\} 1$/;
 

@@ -7,10 +7,10 @@ export const UIDS = { application: 1001, agent: 1002, proxy: 1337, tools: 65534 
 
 export interface RunningProcess {
   readonly pid: number;
-  /** Settles when the process has ended, by itself or not. */
+  /** Resolves with the exit code or signal when the process exits. */
   readonly ended: Promise<number | string>;
   signal(name: NodeJS.Signals): void;
-  /** Ends it with a signal and waits for its end; SIGKILL follows after 10 s. */
+  /** Sends a signal and waits for the process to exit. SIGKILL follows after 10 s. */
   stop(name?: NodeJS.Signals): Promise<void>;
 }
 
@@ -22,13 +22,13 @@ export interface ProcessOptions {
   /** Standard output and error are appended here. */
   readonly logFile: string;
   readonly environment?: Readonly<Record<string, string>>;
-  /** Puts the whole command into something, such as a cgroup; it must end in the command by exec. */
+  /** Wraps the command, for example to enter a cgroup. The wrapper must `exec` the command. */
   readonly within?: (command: readonly string[]) => readonly string[];
 }
 
 const STOP_TIMEOUT_MS = 10_000;
 
-/** Starts a command inside a namespace, with one uid and no privilege left. */
+/** Starts an unprivileged process in a network namespace. */
 export function start(options: ProcessOptions): RunningProcess {
   const log = openSync(options.logFile, 'a');
   const entered = [
@@ -62,7 +62,9 @@ export function start(options: ProcessOptions): RunningProcess {
   };
 }
 
-/** Arguments for `ip` that end in the command itself by exec, so that its pid is the child's. */
+/**
+ * Builds the arguments for `ip`. Each wrapper calls `exec`, so the command keeps the child's pid.
+ */
 export function buildNamespaceArguments(
   namespace: string,
   uid: number,

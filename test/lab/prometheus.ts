@@ -13,12 +13,12 @@ const PORT = 9090;
 /** The labels that a pod monitor gives every series of the lab's ensemble, with `pod`. */
 export const ENSEMBLE_LABELS = { namespace: 'lab', ensemble: 'zk' } as const;
 
-/** How much sooner than in earnest an alert fires here: its `for` divided by this. */
+/** Each alert's `for` duration is divided by this factor. */
 const SPEEDUP = 30;
 
 /**
- * Starts Prometheus in the fabric, scraping every agent as a pod monitor would label it, with the project's rules,
- * whose patience alone is shortened. It ends with the fabric.
+ * Starts Prometheus in the fabric with the project's rules and shortened `for` durations. It labels
+ * the agents as the PodMonitor would, and stops when the fabric is removed.
  */
 export function startPrometheus({ namespace, nodeAddress, pods }: Fabric): Promise<Prometheus> {
   const folder = join(getWorkspace().directory, `prometheus-${namespace}`);
@@ -37,12 +37,13 @@ export function startPrometheus({ namespace, nodeAddress, pods }: Fabric): Promi
             labels: { ...ENSEMBLE_LABELS, pod: name },
           })),
         },
-        // Its own series tell whether the rules could be evaluated.
+        // Prometheus' own metrics show whether any rule failed to evaluate.
         { job_name: 'prometheus', static_configs: [{ targets: [listen] }] },
       ],
     },
     {
-      ...{ folder, listen },
+      folder,
+      listen,
       inside: (command) => ['ip', ...enter, ...command],
       get: (url) => run('ip', [...enter, 'curl', '--silent', '--show-error', url]),
     },

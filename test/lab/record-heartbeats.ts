@@ -1,7 +1,7 @@
 /**
- * Records when a real follower last heard its leader, as its probe read it, through rest, load, rest, a leader
- * that stands still for three seconds, and rest again: `node --import tsx test/lab/record-heartbeats.ts FILE`,
- * as root. The file holds the phases with their readings: milliseconds of the reading, and of the last data.
+ * Usage, as root: `node --import tsx test/lab/record-heartbeats.ts FILE`. Records when a real
+ * follower last received data from its leader: while idle, under load, and while the leader is
+ * paused. Each reading is the time of the scan and the time of the last data, in milliseconds.
  */
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';

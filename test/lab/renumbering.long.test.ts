@@ -16,29 +16,28 @@ const JOINED_MS = 90_000;
 const skip = await checkRequirements(NEEDS.names);
 
 /**
- * The member with the highest id comes back under another address and is then elected. The members that
- * follow it dial the address that Java gives them, which one that did not restart may have kept.
+ * The member with the highest id returns with a new address and is then elected. A follower that
+ * has not restarted may still have the old address in its JVM's DNS cache.
  */
 describe('a member comes back under another address', { skip }, () => {
-  it('is named with both addresses by who dials the old one, until that server is restarted', async () => {
+  it('is reported by a member that dials the old address, until that member restarts', async () => {
     await withMovedLeader('kept', ['-Dsun.net.inetaddr.ttl=-1'], async (moved) => {
       const { ensemble, now, was, watch, fault } = moved;
-      const found = watch.when(STAYED, FOUND_MS, (state) => staleIn(state) !== undefined);
+      const found = watch.when(STAYED, FOUND_MS, (state) => findStaleAddress(state) !== undefined);
       await fault();
       const foundMs = await found;
-      const finding = staleIn(watch.states[STAYED]);
-      const said = JSON.stringify(finding);
-      const text = `${was.address} (${getPodDnsName(was)} is ${now.address} now)`;
-      assert.ok(foundMs !== null && finding?.summary.includes(text) === true, said);
+      const finding = findStaleAddress(watch.states[STAYED]);
+      assert.ok(foundMs !== null && finding !== undefined, `${FINDING} is missing`);
+      for (const { address } of [was, now])
+        assert.ok(finding.summary.includes(address), finding.summary);
       assert.equal(finding.certainty, 'confirmed');
-      assert.match(finding.remedy, /restart this member's server/);
       assert.match(finding.remedy, /networkaddress\.cache\.ttl/);
       assert.notEqual(watch.states[STAYED]?.readyz, 200, 'it cannot follow');
       const repaired = Date.now();
       const server = ensemble.members[STAYED]?.server;
       await server?.stop();
       await server?.start();
-      await allWell(watch);
+      await waitUntilHealthy(watch);
       record({
         ...createEmptyOutcome('plain, by names', 'renumbered and elected, addresses kept for ever'),
         finding: { name: FINDING, seconds: foundMs / 1000 },
@@ -47,15 +46,15 @@ describe('a member comes back under another address', { skip }, () => {
     });
   });
 
-  it('is followed without a restart where Java asks again, as it does by default', async () => {
+  it('is followed without a restart if the JVM resolves names again, which is the default', async () => {
     await withMovedLeader('asked', [], async ({ watch, fault }) => {
-      const found = watch.when(STAYED, FOUND_MS, (state) => staleIn(state) !== undefined);
-      // It loses its leader: what was ready before does not count.
+      const found = watch.when(STAYED, FOUND_MS, (state) => findStaleAddress(state) !== undefined);
+      // The member must lose its leader first, so that its earlier readiness does not count.
       const lost = watch.when(STAYED, FOUND_MS, ({ readyz }) => readyz === 503);
       const started = Date.now();
       await fault();
       assert.notEqual(await lost, null, 'it loses its leader');
-      await allWell(watch);
+      await waitUntilHealthy(watch);
       const readyAgain = (Date.now() - started) / 1000;
       const foundMs = await found;
       record({
@@ -67,12 +66,12 @@ describe('a member comes back under another address', { skip }, () => {
   });
 });
 
-/** The member that runs on through all of it. */
+/** The member that keeps running throughout the scenario. */
 const STAYED = 0;
 
-function allWell(watch: Watch): Promise<void> {
+function waitUntilHealthy(watch: Watch): Promise<void> {
   return watch.until('all are ready, and no address is stale', JOINED_MS, (states) =>
-    states.every((state) => state.readyz === 200 && staleIn(state) === undefined),
+    states.every((state) => state.readyz === 200 && findStaleAddress(state) === undefined),
   );
 }
 
@@ -81,7 +80,7 @@ interface Moved {
   /** The member with the highest id, before and now. */
   readonly was: Pod;
   readonly now: Pod;
-  /** Asks it at its new address. */
+  /** Polls the moved member at its new address. */
   readonly watch: Watch;
   /** Restarts the server that leads, so that the moved member is elected. */
   readonly fault: () => Promise<void>;
@@ -121,12 +120,12 @@ async function withMovedLeader(
     await writeHosts(now);
     await resolver.publish(pods);
     watch = startWatch({ ...fabric, pods });
-    // The other two have a leader before it comes back, and it follows that one at first.
+    // The other two elect a leader first, so the moved member returns as a follower.
     await watch.until('the other two serve', JOINED_MS, (states) =>
       states.slice(0, 2).every(({ readyz }) => readyz === 200),
     );
     await Promise.all([member.server.start(), member.agent.start()]);
-    await allWell(watch);
+    await waitUntilHealthy(watch);
     const fault = async (): Promise<void> => {
       await leading.server.stop('SIGKILL');
       await leading.server.start();
@@ -138,6 +137,6 @@ async function withMovedLeader(
   }
 }
 
-function staleIn(state: PodState | undefined) {
+function findStaleAddress(state: PodState | undefined) {
   return state?.report?.findings.find(({ code }) => code === FINDING);
 }

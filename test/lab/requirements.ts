@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 
 const execute = promisify(execFile);
 
-/** What one part of the lab needs of the machine, named as its Debian package. */
+/** A tool or privilege that a test needs. The name includes the Debian package. */
 export interface Requirement {
   readonly name: string;
   readonly met: () => Promise<boolean>;
@@ -80,8 +80,8 @@ export const NEEDS = {
 } as const satisfies Record<string, readonly Requirement[]>;
 
 /**
- * The reason to skip, naming every missing part, or `false` when all are there.
- * Throws under `CI=true`, where a missing part is a failure.
+ * Returns a reason to skip that names everything missing, or `false` if nothing is missing. With
+ * `CI=true` it throws instead of returning a reason.
  */
 export async function checkRequirements(needs: readonly Requirement[]): Promise<string | false> {
   const absent: string[] = [];

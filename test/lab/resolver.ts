@@ -15,7 +15,7 @@ export function getPodDnsName(pod: Pod): string {
   return `${pod.name}.${DOMAIN}`;
 }
 
-/** A real DNS server in the fabric that answers for the published pods alone. */
+/** A real DNS server in the fabric that resolves only the published pods. */
 export interface Resolver {
   publish(pods: readonly Pod[]): Promise<void>;
 }
@@ -48,7 +48,7 @@ export async function startResolver(fabric: Fabric): Promise<Resolver> {
       ...[`--listen-address=${fabric.nodeAddress}`, '--bind-interfaces'],
     ],
   });
-  // Before it has started, the signal that makes it read its hosts again would end it.
+  // SIGHUP would terminate dnsmasq if it arrived before the start-up is complete.
   await waitForLog(logFile, 'started');
   return {
     async publish(pods) {

@@ -1,15 +1,18 @@
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 
-/** What one scenario showed, in seconds after the fault; null where it did not happen. */
+/**
+ * The times that one scenario measured, in seconds after the fault. Null means that the event did
+ * not happen.
+ */
 export interface Outcome {
   readonly network: string;
   readonly scenario: string;
-  /** Seconds until `/readyz` refused. */
+  /** Seconds until `/readyz` returned 503. */
   readonly notReady: number | null;
-  /** The finding and metric looked for, with the seconds until they showed. */
+  /** The expected finding and metric, with the seconds until they appeared. */
   readonly finding: Detection | null;
   readonly metric: Detection | null;
-  /** Seconds until the server itself told of it: ZooKeeper's `srvr`, or the like. */
+  /** Seconds until the server's own status, such as `srvr`, showed the fault. */
   readonly zookeeper: number | null;
   /** Seconds from the repair until the server served and `/readyz` agreed again. */
   readonly servingAgain: number | null;
@@ -32,13 +35,13 @@ const COLUMNS: readonly (readonly [string, (outcome: Outcome) => string])[] = [
   ['ready again', ({ readyAgain }) => seconds(readyAgain)],
 ];
 
-/** Keeps an outcome for the table at the end, in the file that the runner names. */
+/** Appends an outcome to the results file, which the runner prints as a table. */
 export function record(outcome: Outcome): void {
   const file = process.env['QUORUM_LAB_RESULTS'];
   if (file !== undefined) appendFileSync(file, `${JSON.stringify(outcome)}\n`);
 }
 
-/** A line of the table for a scenario in which readiness must hold. */
+/** Creates an outcome without any times. */
 export function createEmptyOutcome(network: string, scenario: string): Outcome {
   return {
     network,

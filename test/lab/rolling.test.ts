@@ -14,7 +14,7 @@ const GENEROUS_MS = 20_000;
 /** A gap between two acknowledged writes that a client would notice. */
 const INTERRUPTION_MS = 500;
 const WORST_RATIO = 1.5;
-/** One restart may meet an election more than the other: which member leads after each is a matter of luck. */
+/** One run may have one more election than the other, because the next leader is unpredictable. */
 const ELECTION_MS = 3_000;
 
 const skip = await checkRequirements(NEEDS.ensemble);
@@ -27,8 +27,8 @@ describe('a rolling restart under a client that keeps writing', { skip }, () => 
   after(() => ensemble.stop());
 
   it('interrupts the client no longer when gated on readiness than with generous waits', async () => {
-    const waiting = await interruption(ensemble, () => sleep(GENEROUS_MS));
-    const gated = await interruption(ensemble, (member) =>
+    const waiting = await measureInterruption(ensemble, () => sleep(GENEROUS_MS));
+    const gated = await measureInterruption(ensemble, (member) =>
       ensemble.watch.until(`${member.pod.name} is ready`, 60_000, (states) => {
         const state = states[member.pod.index];
         return state?.readyz === 200;
@@ -43,7 +43,7 @@ describe('a rolling restart under a client that keeps writing', { skip }, () => 
 });
 
 /** Restarts every pod, highest ordinal first as a StatefulSet does, and sums the client's gaps. */
-async function interruption(
+async function measureInterruption(
   ensemble: Ensemble,
   wait: (member: Member) => Promise<void>,
 ): Promise<{ interruptedMs: number; durationMs: number }> {
@@ -73,10 +73,13 @@ async function interruption(
   const before = written.length;
   await until(() => written.length > before + 20);
   await writer.stop();
-  return { interruptedMs: sumOfGaps(written.slice(from - 1)), durationMs };
+  return { interruptedMs: sumGaps(written.slice(from - 1)), durationMs };
 }
 
-/** The same start each time: the highest ordinal leads, so that both runs lose the leader once first. */
+/**
+ * Restarts the ensemble with the highest ordinal as its leader, so that both runs begin by losing
+ * the leader.
+ */
 async function startAnew({ members, watch }: Ensemble): Promise<void> {
   await Promise.all(members.flatMap(({ server, agent }) => [server.stop(), agent.stop()]));
   const serving = (from: number): Promise<void> =>
@@ -96,7 +99,7 @@ async function startAnew({ members, watch }: Ensemble): Promise<void> {
   );
 }
 
-function sumOfGaps(times: readonly number[]): number {
+function sumGaps(times: readonly number[]): number {
   const gaps = times.map((time, index) => time - (times[index - 1] ?? time));
   return gaps.filter((gap) => gap > INTERRUPTION_MS).reduce((sum, gap) => sum + gap, 0);
 }

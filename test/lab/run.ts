@@ -1,11 +1,13 @@
 /**
- * Runs the lab's test files whose names contain one of the arguments, or all of them, and prints the table of what
- * they measured. They mostly wait, and each has namespaces of its own: some run side by side, `--at-once=N` of them.
- * Those of programs that must be downloaded (`.fetched.test.ts`), and those that take long (`.long.test.ts`), run
- * when they are named, or with --all.
- * With --releases=all ZooKeeper's newest release runs beside Debian's; --soak-seconds=N is how long the soak
- * test watches, and --soak-pauses has it stop members for some seconds as well. With --both-sources a second agent
- * reads /proc beside each member's, which uses netlink, and both must answer the same wherever things have come to rest.
+ * Runs the lab's test files and prints a table of the measured times. Positional arguments select
+ * the files whose names contain them.
+ *
+ *   --all             include `*.fetched.test.ts` (downloads) and `*.long.test.ts`
+ *   --at-once=N       run N files side by side
+ *   --releases=all    test the newest ZooKeeper release as well as Debian's
+ *   --soak-seconds=N  set the duration of the soak tests
+ *   --soak-pauses     also pause members for a few seconds during the soak
+ *   --both-sources    run a netlink agent and a /proc agent on each member, and compare them
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -13,6 +15,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { retryTimingTest } from '../runner/retries.ts';
 import { waitForExit } from '../support/programs.ts';
 import { formatOutcomes, readResults } from './results.ts';
 
@@ -27,7 +30,7 @@ const { values: options, positionals: wanted } = parseArgs({
     'both-sources': { type: 'boolean', default: false },
   },
 });
-/** What the test files read of the options: each runs in a process of its own. */
+/** Each test file runs in its own process, so it receives the options as environment variables. */
 const passedOn = Object.entries({
   QUORUM_LAB_RELEASES: options.releases,
   QUORUM_LAB_SOAK_SECONDS: options['soak-seconds'],
@@ -44,10 +47,7 @@ const files = readdirSync(directory)
 /** Two agents beside each member are twice the load. */
 const sideBySide = Number(options['at-once'] ?? (options['both-sources'] ? '1' : '2'));
 
-/** How often a file may run until it passes: a busy machine delays servers past what any bound forgives. */
-const tries = Number(process.env['QUORUM_TEST_TRIES'] ?? '1');
-
-/** Those that share downloads or fill the machine, and the one that looks at what others leave, run by themselves. */
+/** These files run alone because they share downloads, use the whole machine or inspect leftovers. */
 const ALONE = /^workspace\.|\.(?:fetched|long)\./;
 
 const results = mkdtempSync(join(tmpdir(), 'quorum-lab-results-'));
@@ -61,20 +61,20 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   });
 }
 
-/** Runs the files, so many at once, and gives those that failed. */
-async function failedOf(names: readonly string[], atOnce: number): Promise<string[]> {
+/** Runs the files, `atOnce` at a time, and returns those that failed. */
+async function runFiles(names: readonly string[], atOnce: number): Promise<string[]> {
   const waiting = [...names];
   const failed: string[] = [];
   const lane = async (): Promise<void> => {
     for (let name = waiting.shift(); name !== undefined; name = waiting.shift()) {
-      if (interrupted || !(await passes(name))) failed.push(name);
+      if (interrupted || !(await runFile(name))) failed.push(name);
     }
   };
   await Promise.all(Array.from({ length: atOnce }, lane));
   return failed;
 }
 
-async function passes(name: string): Promise<boolean> {
+async function runFile(name: string): Promise<boolean> {
   const outcomes = join(results, name);
   rmSync(outcomes, { force: true });
   const argv = ['--import', 'tsx', '--test-reporter=spec', join(directory, name)];
@@ -97,16 +97,14 @@ async function passes(name: string): Promise<boolean> {
 
 const together = files.filter((name) => !ALONE.test(name));
 const alone = files.filter((name) => ALONE.test(name));
-const repeated: string[] = [];
-let failed = [...(await failedOf(together, sideBySide)), ...(await failedOf(alone, 1))];
-for (let attempt = 2; attempt <= tries && failed.length > 0 && !interrupted; attempt += 1) {
-  repeated.push(...failed);
-  failed = await failedOf(failed, 1);
+const failed: string[] = [];
+for (const name of [...(await runFiles(together, sideBySide)), ...(await runFiles(alone, 1))]) {
+  const rerun = async () => !interrupted && runFile(name);
+  if (interrupted || !(await retryTimingTest(`lab/${name}`, rerun))) failed.push(name);
 }
 
 const outcomes = files.flatMap((name) => readResults(join(results, name)));
 if (outcomes.length > 0) console.log(`\n${formatOutcomes(outcomes)}`);
 rmSync(results, { recursive: true, force: true });
-if (repeated.length > 0) console.log(`\nrun again after a failure: ${repeated.join(', ')}`);
 if (failed.length > 0) console.log(`\nfailed: ${failed.join(', ')}`);
 process.exitCode = failed.length === 0 && !interrupted ? 0 : 1;

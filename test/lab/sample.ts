@@ -1,8 +1,8 @@
 import type { Report } from '../../src/model/report.ts';
 
 /**
- * What `srvr` came back with: a mode, `not-serving` (up, outside a quorum),
- * `refused` (nothing answers) or `timeout` (connected, but no answer within a second).
+ * The result of `srvr`: the server's mode, `not-serving` (running without a quorum), `refused` (no
+ * connection) or `timeout` (no response within a second).
  */
 export const MODES = [
   'leader',
@@ -16,9 +16,12 @@ export const MODES = [
 ] as const;
 export type Mode = (typeof MODES)[number];
 
-/** One answer, with the time it arrived in epoch milliseconds. */
+/** One response, with its arrival time in epoch milliseconds. */
 export type Sample =
-  /** The status of `/readyz` and its text; status 0 and why when the agent did not answer. */
+  /**
+   * The status and body of `/readyz`. If the request failed, the status is 0 and the text is the
+   * error.
+   */
   | {
       readonly kind: 'readyz';
       readonly pod: number;
@@ -26,14 +29,14 @@ export type Sample =
       readonly status: number;
       readonly text: string;
     }
-  /** `second` is of the agent beside, where two sources are compared. */
+  /** `second` is the report of the second agent of `--both-sources`. */
   | {
       readonly kind: 'report' | 'second';
       readonly pod: number;
       readonly at: number;
       readonly report: Report;
     }
-  /** Series by their text in the exposition, labels included; findings only while they are raised. */
+  /** Values by series name and labels. Only active findings are included. */
   | {
       readonly kind: 'metrics';
       readonly pod: number;
@@ -42,12 +45,12 @@ export type Sample =
     }
   | { readonly kind: 'srvr'; readonly pod: number; readonly at: number; readonly mode: Mode };
 
-/** What the watching process is told to ask, as its one argument in JSON. */
+/** The poller's targets, which it receives as one JSON argument. */
 export interface Targets {
   readonly agentPort: number;
-  /** Where a second agent listens; null where there is none. */
+  /** The port of the second agent, or null if there is none. */
   readonly secondPort: number | null;
-  /** Where to ask `srvr`; null where the servers are not ZooKeeper's. */
+  /** The port for `srvr`, or null if the servers are not ZooKeeper. */
   readonly clientPort: number | null;
   readonly addresses: readonly string[];
 }

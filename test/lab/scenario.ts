@@ -14,31 +14,37 @@ export interface Scenario {
   readonly subject: Member;
   readonly fault: () => Promise<unknown>;
   readonly repair: () => Promise<unknown>;
-  /** How long the fault may go on showing itself. */
+  /** How long to wait for the fault to be detected. */
   readonly timeoutMs: number;
-  /** How soon `/readyz` must refuse; `never`: the subject must stay ready. */
+  /** How soon `/readyz` must return 503, or `never` if the subject must stay ready. */
   readonly notReadyWithinMs: number | 'never';
   /** The finding that names the fault, and the member that must raise it. */
   readonly finding?: { readonly at: Member; readonly code: string };
-  /** The series an alert would rest on. */
+  /** The metric that must change, because an alert depends on it. */
   readonly metric?: {
     readonly at: Member;
     readonly name: string;
     readonly changed: (series: Readonly<Record<string, number>>) => boolean;
   };
-  /** How the server tells of the fault; by default it no longer serves. */
+  /**
+   * Whether the server's own mode shows the fault. By default it does once the server stops
+   * serving.
+   */
   readonly noticed?: (mode: Mode) => boolean;
 }
 
-/** How long readiness is withheld after the quorum link came back, and what following it may add. */
+/** How long readiness is withheld after the quorum connection returns. */
 const SETTLE_MS = 5000;
 const DETECTION_MS = 1500;
 const POLL_MS = 500;
 const RECOVERY_MS = 90_000;
-/** How much of the agent's log goes with a bound that was missed. */
+/** The number of log lines in a failure message. */
 const LOG_LINES = 8;
 
-/** Breaks, watches, repairs and watches again; asserts the bounds and records what was measured. */
+/**
+ * Injects a fault and repairs it. Records the detection and recovery times, and asserts their
+ * limits.
+ */
 export async function runScenario(
   ensemble: Ensemble,
   agreement: Agreement,
@@ -117,7 +123,7 @@ export async function waitUntilSettled({ watch, fabric }: Ensemble): Promise<voi
   await assertSourcesAgree(watch, fabric, 'every member serves and is ready');
 }
 
-/** The members by what their servers say: the leader, and the others in order. */
+/** Returns the leader and the followers according to `srvr`. */
 export function groupByRole(ensemble: Ensemble): { leader: Member; followers: [Member, Member] } {
   const { members, watch } = ensemble;
   const leader = members.find(({ pod }) => watch.states[pod.index]?.mode === 'leader');
@@ -127,8 +133,8 @@ export function groupByRole(ensemble: Ensemble): { leader: Member; followers: [M
 }
 
 /**
- * Milliseconds from now until the server began to serve for good: one that was hung answers once
- * from what it last knew before it finds itself out of the quorum.
+ * Measures the milliseconds until the server starts to serve without interruption. A resumed server
+ * responds once with its old mode before it notices that it has left the quorum.
  */
 function trackServing({ watch }: Ensemble, { pod }: Member): () => number | null {
   const from = Date.now();
@@ -144,7 +150,10 @@ function trackServing({ watch }: Ensemble, { pod }: Member): () => number | null
   };
 }
 
-/** Gathers what is raised from now on, as text: code, member and seconds until it first showed. */
+/**
+ * Collects findings from now on. The returned function formats each code with its member and first
+ * time.
+ */
 export function collectFindings(watch: Watch, { pods }: Fabric): () => string {
   const from = Date.now();
   const seen = new Map<string, number>();

@@ -10,10 +10,10 @@ import { groupByRole, waitUntilSettled } from './scenario.ts';
 import { collectAlarms } from './steady-scenarios.ts';
 import { PORTS } from './zookeeper.ts';
 
-/** For each network, half of it with pauses. */
+/** The duration for each network. The second half has the pauses. */
 const SECONDS = Number(process.env['QUORUM_LAB_SOAK_SECONDS'] ?? 90);
 const PAUSES_S = [1, 2, 3, 5];
-/** Between two pauses: long enough for what a pause raised to go. */
+/** The time between two pauses, long enough for findings to clear. */
 const REST_MS = 6_000;
 const WRITERS = 8;
 
@@ -29,7 +29,7 @@ const NETWORKS: readonly { readonly network: string; readonly mesh?: MeshOptions
 
 for (const { network, mesh } of NETWORKS) {
   describe(`members that stand still for some seconds: ${network}`, { skip }, () => {
-    it('costs nobody else its readiness, and a load that ends is no silence', async () => {
+    it('keeps the other members ready, and does not mistake the end of a load for a silent peer', async () => {
       const ensemble = await createEnsemble({
         label: `pauses-${network}`,
         size: 3,
@@ -47,7 +47,7 @@ for (const { network, mesh } of NETWORKS) {
   });
 }
 
-/** Writes as fast as the servers take them, and then nothing: no finding in either. */
+/** Writes at full speed and then stays idle. Neither may cause a finding. */
 async function loadAndRest(ensemble: Ensemble, network: string): Promise<void> {
   const alarms = collectAlarms(ensemble);
   let written = 0;
@@ -79,7 +79,7 @@ async function pauses(ensemble: Ensemble, network: string): Promise<void> {
   } while (Date.now() < endsAt);
 }
 
-/** Stops the leader or a follower for some seconds, and says what the others make of it. */
+/** Pauses the leader or a follower, and records the other members' findings. */
 async function pause(
   ensemble: Ensemble,
   network: string,

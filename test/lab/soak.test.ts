@@ -11,11 +11,9 @@ import { waitUntilSettled } from './scenario.ts';
 import { collectAlarms } from './steady-scenarios.ts';
 import { PORTS } from './zookeeper.ts';
 
-/** Ten minutes by `npm run test:soak`; less where every commit waits for it. */
+/** `npm run test:soak` sets ten minutes. The default is short because CI runs it. */
 const SECONDS = Number(process.env['QUORUM_LAB_SOAK_SECONDS'] ?? 45);
 const WRITERS = 5;
-/** pino's number for `info`. */
-const INFO = 30;
 
 const skip = await checkRequirements(NEEDS.mesh);
 
@@ -33,11 +31,11 @@ describe('a healthy meshed ensemble under client load', { skip }, () => {
         startInFabric(ensemble.fabric, './writer.ts', args, (line) => written.push(line));
       }
       const alarms = collectAlarms(ensemble);
-      const logged = await logLengths(ensemble.members);
+      const logged = await measureLogs(ensemble.members);
       await sleep(SECONDS * 1000);
       record(createEmptyOutcome('mesh', `healthy for ${SECONDS} s, ${written.length} writes`));
       assert.deepEqual(alarms(), []);
-      assert.deepEqual(await loudLines(ensemble.members, logged), []);
+      assert.deepEqual(await readWarnings(ensemble.members, logged), []);
       assert.deepEqual(await agreement.takeDisagreements(), []);
       assert.ok(written.length > SECONDS * WRITERS, `${written.length} writes are no load`);
     } finally {
@@ -46,12 +44,15 @@ describe('a healthy meshed ensemble under client load', { skip }, () => {
   });
 });
 
-async function logLengths(members: readonly Member[]): Promise<number[]> {
+async function measureLogs(members: readonly Member[]): Promise<number[]> {
   return Promise.all(members.map(async (member) => (await member.agentLog()).length));
 }
 
-/** The lines above info that the agents logged since, and lines that are not of the log at all. */
-async function loudLines(members: readonly Member[], since: readonly number[]): Promise<string[]> {
+/** Returns the new log lines that are above the info level or are not JSON. */
+async function readWarnings(
+  members: readonly Member[],
+  since: readonly number[],
+): Promise<string[]> {
   const logs = await Promise.all(members.map((member) => member.agentLog()));
   return logs
     .flatMap((log, index) => log.slice(since[index]).split('\n'))
@@ -59,6 +60,6 @@ async function loudLines(members: readonly Member[], since: readonly number[]): 
     .filter((line) => {
       if (!line.startsWith('{')) return true;
       const { level }: { level?: unknown } = JSON.parse(line);
-      return typeof level !== 'number' || level > INFO;
+      return level !== 'info';
     });
 }

@@ -2,9 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Ensemble, Member } from './ensemble.ts';
 import type { Resolver } from './resolver.ts';
 
-/** What a StatefulSet and its headless service say about pods that are not ready. */
+/** The settings of a StatefulSet and its headless Service that affect unready pods. */
 export interface Policy {
-  /** `OrderedReady` makes a pod only when the one before it is ready. */
+  /** `OrderedReady` creates a pod only after the previous one is ready. */
   readonly management: 'OrderedReady' | 'Parallel';
   /** Whether the service publishes pods before they are ready. */
   readonly publishNotReadyAddresses: boolean;
@@ -13,9 +13,9 @@ export interface Policy {
 const PROBE_PERIOD_MS = 1000;
 
 /**
- * Does what the controller, the kubelet and the cluster's DNS do between them: makes the pods,
- * asks their readiness each second and publishes their names by it. Ends when all are ready.
- * @throws when they are not within `withinMs`.
+ * Imitates the StatefulSet controller, the kubelet and cluster DNS. It creates the pods, checks
+ * their readiness every second and publishes their names. Throws if the pods are not all ready
+ * within `withinMs`.
  */
 export async function rollOut(
   { members, watch }: Ensemble,
@@ -48,7 +48,7 @@ export async function rollOut(
   }
 }
 
-/** Ends every container of every pod, as when a whole set is deleted. */
+/** Stops all containers, as if the StatefulSet had been deleted. */
 export async function deleteAll({ members }: Ensemble, resolver: Resolver): Promise<void> {
   await Promise.all(members.flatMap(({ server, agent }) => [server.stop(), agent.stop()]));
   await resolver.publish([]);

@@ -11,7 +11,7 @@ const STORM = 1000;
 const STORM_OPENS_MS = 30_000;
 const STORM_LASTS_MS = 10_000;
 
-/** A thousand clients of one follower change nothing about its place in the quorum. */
+/** A thousand client connections must not change a follower's verdict. */
 export async function testClientStorm({
   network,
   ensemble,
@@ -45,7 +45,7 @@ export async function testClientStorm({
   assert.deepEqual(await agreement.takeDisagreements(), []);
 }
 
-/** Gathers from now on what a healthy ensemble must never show: lost readiness and findings above info. */
+/** Collects lost readiness and findings above info from now on. A healthy ensemble has neither. */
 export function collectAlarms({ watch, members }: Ensemble): () => string[] {
   const alarms = new Set<string>();
   const silent = new Set<string>();
@@ -53,7 +53,7 @@ export function collectAlarms({ watch, members }: Ensemble): () => string[] {
     const name = members[sample.pod]?.pod.name;
     if (name === undefined) return;
     if (sample.kind === 'readyz') {
-      // A busy machine may delay one answer; the kubelet forgives that too.
+      // A busy machine may delay one response. The gate's `failureThreshold` also tolerates that.
       const forgiven = sample.status === 0 && !silent.has(name);
       if (sample.status === 0) silent.add(name);
       else silent.delete(name);

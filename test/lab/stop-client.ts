@@ -1,6 +1,6 @@
 /**
- * Runs inside the fabric's namespace, where the kubelet would be: asks each address given whether its member
- * may stop, all at once, and prints each answer as `ADDRESS STATUS MILLISECONDS`.
+ * Usage: `stop-client.ts WAIT ADDRESS…`. Requests `/stop-allowed` from all addresses at once, and
+ * prints each response as `ADDRESS STATUS MILLISECONDS`.
  */
 import { get } from 'node:http';
 import { AGENT_PORT } from './agent.ts';

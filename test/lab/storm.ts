@@ -12,7 +12,8 @@ const [address, port, count] = process.argv.slice(2);
 let open = 0;
 for (let index = 0; index < Number(count); index++) {
   const socket = connect({ host: address ?? '', port: Number(port) });
-  // A full accept queue drops a handshake's end in silence: data makes the client try again.
+  // A full accept queue silently drops the handshake's last ACK. Sending data makes the client
+  // retransmit it.
   socket.write(encodeConnect(SESSION_MS));
   socket.once('data', () => {
     open += 1;

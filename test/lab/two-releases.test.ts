@@ -7,21 +7,21 @@ import { startInFabric } from './fabric-program.ts';
 import { checkRequirements, NEEDS } from './requirements.ts';
 import { groupByRole, waitUntilSettled } from './scenario.ts';
 
-/** Where the probes of the other releases really listen. */
+/** The port of the real probe behind each proxy that imitates another release. */
 const BEHIND_PORT = 4889;
 const RELEASES = new Map([
   [1, 'older'],
   [2, 'newer'],
 ]);
-/** What no report of another release may ever lead to. */
+/** Findings that a report from another release must never cause. */
 const NEVER = new Set(['duplicate-leader', 'member-list-mismatch', 'isolated']);
 const SEEN_WITHIN_MS = 30_000;
 
 const skip = BOTH_SOURCES
-  ? 'each pod has room for one probe and what stands before it'
+  ? 'the proxy for the other release needs the port of the second agent'
   : await checkRequirements(NEEDS.ensemble);
 
-describe('a probe beside one of the release before and one of the release after', { skip }, () => {
+describe('a probe whose peers run an older and a newer release', { skip }, () => {
   let ensemble: Ensemble;
   const standIns: { stop(): Promise<void> }[] = [];
 
@@ -55,7 +55,7 @@ describe('a probe beside one of the release before and one of the release after'
     await ensemble.stop();
   });
 
-  it('reads of both what it understands, and finds no fault in either through an election', async () => {
+  it('reads the fields that it knows, and reports no false finding during an election', async () => {
     const { watch } = ensemble;
     await waitUntilSettled(ensemble);
     const found = new Set<string>();
@@ -66,11 +66,11 @@ describe('a probe beside one of the release before and one of the release after'
       const peers = state?.report?.asked.peers ?? [];
       return peers.length === 2 && peers.every((peer) => peer.ready === true);
     });
-    const saidOf = (pod: number) =>
+    const findPeer = (pod: number) =>
       watch.states[0]?.report?.asked.peers?.find(
         ({ name }) => name === ensemble.fabric.pods[pod]?.address,
       );
-    const [older, newer] = [saidOf(1), saidOf(2)];
+    const [older, newer] = [findPeer(1), findPeer(2)];
     assert.ok(older?.role === 'leader' || older?.role === 'learner', `older is ${older?.role}`);
     assert.ok(newer?.role === 'leader' || newer?.role === 'unknown', `newer is ${newer?.role}`);
 

@@ -42,7 +42,7 @@ for (const release of releases) {
       });
     }
 
-    it('becomes ready in turn where members start in order', async () => {
+    it('becomes ready member by member if the servers start in order', async () => {
       const ensemble = await createEnsemble({ label: 'order', size: 3, server: { release } });
       try {
         await startInOrder(ensemble);
@@ -81,7 +81,7 @@ async function startAndLoseLeader(ensemble: Ensemble, name: string): Promise<voi
   assert.deepEqual(await agreement.takeDisagreements(), []);
 }
 
-/** The first alone has no quorum; the second makes one; the third joins it. */
+/** The first member has no quorum, the second completes one, and the third joins it. */
 async function startInOrder(ensemble: Ensemble): Promise<void> {
   const agreement = watchAgreement(ensemble);
   const { watch, members } = ensemble;

@@ -6,11 +6,11 @@ import { startInFabric } from './fabric-program.ts';
 import type { Mode, Sample } from './sample.ts';
 import { PORTS } from './zookeeper.ts';
 
-/** The newest answers of one pod; null where none has come yet. */
+/** The latest responses from one pod. A field is null until its first response. */
 export interface PodState {
   readonly readyz: number | null;
   readonly report: Report | null;
-  /** The report of a second agent that reads by another source. */
+  /** The report of the second agent of `--both-sources`. */
   readonly second: Report | null;
   readonly series: Readonly<Record<string, number>> | null;
   readonly mode: Mode | null;
@@ -18,11 +18,11 @@ export interface PodState {
 
 export interface Watch {
   readonly states: readonly PodState[];
-  /** Calls back at every sample; gives the way to stop. */
+  /** Calls the listener for every sample. Returns a function that unsubscribes. */
   subscribe(listener: (sample: Sample) => void): () => void;
   /**
-   * Milliseconds from now until a pod's answers, counted from now on, first meet a condition;
-   * null when they have not within `withinMs`.
+   * Returns the milliseconds until a pod's new responses meet a condition, or null after
+   * `withinMs`.
    */
   when(
     pod: number,
@@ -30,8 +30,8 @@ export interface Watch {
     condition: (state: PodState) => boolean,
   ): Promise<number | null>;
   /**
-   * Waits until the newest answers of all pods meet a condition.
-   * @throws with what every pod said last when they have not within `withinMs`.
+   * Waits until the latest responses of all pods meet a condition. After `withinMs` it throws an
+   * error that describes each pod.
    */
   until(
     what: string,
@@ -49,7 +49,7 @@ const EMPTY_STATE: PodState = {
   mode: null,
 };
 
-/** Starts the poller in the fabric's namespace and keeps what it prints. */
+/** Starts the poller in the fabric's namespace and tracks each pod's latest responses. */
 export function startWatch(fabric: Fabric, clientPort: number | null = PORTS.client): Watch {
   const targets = JSON.stringify({
     agentPort: AGENT_PORT,
@@ -109,7 +109,7 @@ export function startWatch(fabric: Fabric, clientPort: number | null = PORTS.cli
   };
 }
 
-/** One pod's newest answers in a line. */
+/** Formats a pod's latest responses as one line. */
 export function describePod(state: PodState, pod: number): string {
   const { report } = state;
   const findings = report?.findings.map((finding) => finding.code).join(', ') || 'none';

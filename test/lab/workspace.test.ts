@@ -18,25 +18,28 @@ interface Left {
 
 const skip = await checkRequirements(NEEDS.fabric);
 
-describe("the lab's own traces", { skip }, () => {
+describe('the namespaces, processes and files of a lab run', { skip }, () => {
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     it(`are gone after ${signal}, and the host's network is as it was`, async () => {
-      const before = await hostNetwork();
+      const before = await describeHostNetwork();
       const left = await leaveOpen(signal);
-      assert.deepEqual(await remainsOf(left), []);
-      assert.equal(await hostNetwork(), before);
+      assert.deepEqual(await listLeftovers(left), []);
+      assert.equal(await describeHostNetwork(), before);
     });
   }
 
   it('are removed by the next run when a run was killed outright', async () => {
     const left = await leaveOpen('SIGKILL');
-    assert.deepEqual(await remainsOf(left), ['directory', 'namespace', 'process']);
+    assert.deepEqual(await listLeftovers(left), ['directory', 'namespace', 'process']);
     getWorkspace();
-    assert.deepEqual(await remainsOf(left), []);
+    assert.deepEqual(await listLeftovers(left), []);
   });
 });
 
-/** Runs a program that makes a fabric, and ends it by a signal, sent twice as a terminal and a runner do. */
+/**
+ * Starts a program that creates a fabric, and signals it twice, as a terminal and a test runner
+ * together would.
+ */
 async function leaveOpen(signal: NodeJS.Signals): Promise<Left> {
   const program = fileURLToPath(new URL('./left-open.ts', import.meta.url));
   const child = spawn(process.execPath, ['--import', 'tsx', program], {
@@ -48,13 +51,13 @@ async function leaveOpen(signal: NodeJS.Signals): Promise<Left> {
   });
   child.kill(signal);
   child.kill(signal);
-  // Its own child keeps the pipe open when it is killed outright.
+  // After SIGKILL, the program's own child would keep the pipe open.
   child.stdout.destroy();
   await ended;
   return JSON.parse(line);
 }
 
-async function remainsOf({ directory, namespace, sleeper }: Left): Promise<string[]> {
+async function listLeftovers({ directory, namespace, sleeper }: Left): Promise<string[]> {
   const namespaces = await run('ip', ['netns', 'list']);
   const remains = {
     directory: existsSync(directory),
@@ -64,7 +67,7 @@ async function remainsOf({ directory, namespace, sleeper }: Left): Promise<strin
   return Object.entries(remains).flatMap(([what, remain]) => (remain ? [what] : []));
 }
 
-/** Gives a killed process a moment to go; a zombie that nobody has reaped has no command line. */
+/** Waits briefly for a killed process to exit. A zombie has an empty command line. */
 async function stillRuns(pid: number): Promise<boolean> {
   for (let tries = 0; tries < 20; tries++) {
     const commandLine = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '');
@@ -75,7 +78,7 @@ async function stillRuns(pid: number): Promise<boolean> {
 }
 
 /** Links, addresses, routes and packet filter of the host itself. */
-async function hostNetwork(): Promise<string> {
+async function describeHostNetwork(): Promise<string> {
   const parts = [
     run('ip', ['-oneline', 'link']),
     run('ip', ['-oneline', 'address']),

@@ -13,20 +13,22 @@ const RETRY_MS = 50;
 const ETC_NETNS = '/etc/netns';
 
 /**
- * The names that belong to one run of the lab, made from its process id:
- * two runs never meet, and what a killed run left behind can be told and removed.
+ * The directory and namespace names of one lab run. They contain the process id, so runs do not
+ * collide and a later run can remove the leftovers of a killed one.
  */
 export interface Workspace {
   /** A directory of this run that every uid may enter. */
   readonly directory: string;
   namespace(part: string): string;
-  /** Files of /etc that hold inside one namespace alone, such as resolv.conf. */
+  /** Creates the directory for files such as resolv.conf that override /etc in one namespace. */
   createEtcDirectory(namespace: string): string;
 }
 
 let current: Workspace | undefined;
 
-/** Opens this process's workspace, once; it goes away with the process, however that ends. */
+/**
+ * Returns this process's workspace. It is created on first use and removed when the process exits.
+ */
 export function getWorkspace(): Workspace {
   if (current !== undefined) return current;
   process.umask(0o022);
@@ -36,7 +38,7 @@ export function getWorkspace(): Workspace {
   mkdirSync(directory);
   chmodSync(directory, 0o755);
   process.once('exit', () => remove(process.pid));
-  // Kept for good: a second signal, from the terminal and from the runner, must not cut the clean-up short.
+  // The handlers stay installed, so that a second signal does not interrupt the clean-up.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     process.on(signal, () => process.exit(130));
   }
@@ -52,7 +54,7 @@ export function getWorkspace(): Workspace {
   return current;
 }
 
-/** Ends every process inside a namespace, by its id, and deletes the namespace. */
+/** Kills every process in a namespace and deletes the namespace. */
 export function deleteNamespace(name: string): void {
   for (const pid of runIp('netns', 'pids', name).split('\n').filter(Boolean))
     killProcess(Number(pid));
@@ -68,7 +70,7 @@ function sweepDeadRuns(): void {
 }
 
 function remove(owner: number): void {
-  // A command under way when the run was ended may still have made one: look again until none is left.
+  // A command that was still running may create another namespace, so repeat until none is left.
   for (let tries = 0; tries < MAX_ATTEMPTS; tries++) {
     const owned = listNamespaces().filter((name) => parseOwnerPid(NAMESPACE, name) === owner);
     if (owned.length === 0) break;
@@ -95,7 +97,7 @@ function killProcess(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL');
   } catch {
-    // It ended between the listing and now.
+    // The process has already exited.
   }
 }
 

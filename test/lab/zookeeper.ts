@@ -5,7 +5,9 @@ import { type RunningProcess, start, UIDS } from './processes.ts';
 
 export const PORTS = { client: 2181, quorum: 2888, election: 3888 } as const;
 
-/** As the sample configuration has it; how long ZooKeeper takes to notice a silent peer. */
+/**
+ * The values of ZooKeeper's sample configuration. Their product is the timeout for a silent peer.
+ */
 export const TICK_TIME_MS = 2000;
 export const SYNC_LIMIT_TICKS = 5;
 
@@ -27,7 +29,7 @@ export const DEBIAN: Release = {
 
 export interface ServerOptions {
   readonly release: Release;
-  /** Pods that only watch the quorum. */
+  /** Indexes of the pods that have no vote. */
   readonly observers: readonly number[];
   /** Further lines of zoo.cfg, such as `quorumListenOnAllIPs=true`. */
   readonly configuration: readonly string[];
@@ -106,7 +108,7 @@ function renderConfig(
     ...options.configuration,
   ];
   if (options.observers.includes(pod.index)) lines.push('peerType=observer');
-  // A lone server is standalone: it reads no server lines.
+  // A single server runs standalone and needs no server list.
   if (fabric.pods.length > 1) {
     for (const member of fabric.pods) {
       const suffix = options.observers.includes(member.index) ? ':observer' : '';

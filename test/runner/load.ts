@@ -4,12 +4,12 @@ import { pathToFileURL } from 'node:url';
 import fc from 'fast-check';
 import { groupFilesByPart, resolveTestPath } from './parts.ts';
 
-// A commit that passed there passes again; everywhere else each run tries other inputs.
+// CI uses a fixed seed so that its results are repeatable. Other runs try new inputs each time.
 if (process.env['CI'] === 'true') fc.configureGlobal({ seed: 1 });
 
 /**
- * Loads the files of a part into this process, or each `of`th of them from `first` on; one that cannot be loaded is a
- * failed test.
+ * Loads one shard of a part's test files into this process. A file that cannot be loaded fails a
+ * test.
  */
 export async function loadPart(part: string, shard = 0, shardCount = 1): Promise<void> {
   failOnEarlyExit();
@@ -35,7 +35,10 @@ export async function loadPart(part: string, shard = 0, shardCount = 1): Promise
   loaded();
 }
 
-/** Where a test ended the process, those after it were lost: that fails, with whatever code it ended. */
+/**
+ * Fails the run if a test exits the process, even with code 0, because the remaining tests would
+ * not run.
+ */
 function failOnEarlyExit(): void {
   let complete = false;
   after(() => {

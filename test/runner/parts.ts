@@ -4,19 +4,19 @@ import { fileURLToPath } from 'node:url';
 
 /** A part of the tests, which `npm run test:NAME` runs. */
 export interface Part {
-  /** What belongs to it: folders of `test/` (with a `/` at the end) and test files. */
+  /** Test files and folders, relative to `test/`. A folder ends with `/`. */
   readonly paths: readonly string[];
   /**
-   * The programs among which its files are shared out, each a process: that saves the start of one for each file.
-   * Without any, each file has a process of its own.
+   * Entry points that each load a share of the files into one process, which saves start-up time.
+   * Without them, each file runs in its own process.
    */
   readonly sharedBy?: readonly string[];
 }
 
-/** The part of every test file that no other part holds: what only computes, or is quick. */
+/** The default part, for quick tests that no other part lists. */
 export const PURE = 'pure';
 
-/** Each test file belongs to the part that names it most closely. */
+/** A test file belongs to the part with the longest matching path. */
 export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
   [PURE, { paths: [''], sharedBy: ['runner/pure.ts', 'runner/pure-rest.ts'] }],
   [
@@ -95,13 +95,13 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
     },
   ],
   ['image', { paths: ['image/'] }],
-  // Its own program runs it: test/lab/run.ts.
+  // test/lab/run.ts runs this part.
   ['lab', { paths: ['lab/'] }],
-  // And this one's: test/cluster/run.ts.
+  // test/cluster/run.ts runs this part.
   ['cluster', { paths: ['cluster/'] }],
 ]);
 
-/** Files with bounds on how soon a program answers: each runs by itself, after the others. */
+/** These files assert response times under load, so they run one at a time after the others. */
 export const ALONE: ReadonlySet<string> = new Set([
   'hostile/busy-clients.test.ts',
   'hostile/full-house.test.ts',
@@ -112,7 +112,7 @@ export const ALONE: ReadonlySet<string> = new Set([
 
 export const testFolder = fileURLToPath(new URL('..', import.meta.url));
 
-/** All test files by the part that holds them, as paths below `test/`. */
+/** Groups test files by part. The paths are relative to `test/`. */
 export function groupFilesByPart(
   files: readonly string[] = listTestFiles(),
 ): ReadonlyMap<string, string[]> {

@@ -8,7 +8,10 @@ type TestFail = Extract<TestEvent, { type: 'test:fail' }>['data'];
 /** Tests that were skipped, counted by the reason they gave. */
 type Skips = Map<string, number>;
 
-/** What failed and the sums; with `isVerbose` Node's own report, which names each test. */
+/**
+ * Prints failures and totals. With `isVerbose` it uses Node's spec reporter, which lists every
+ * test.
+ */
 export async function* report(
   events: AsyncIterable<TestEvent>,
   isVerbose: boolean,
@@ -43,14 +46,14 @@ function formatFailure({ name, file, line, details }: TestFail): string {
   return `FAILED ${name}${place}\n${text.replaceAll(/^/gm, '  ')}\n\n`;
 }
 
-/** Tests that were skipped for the same reason are one line at the end: a missing tool would show a hundred times otherwise. */
+/** Formats one line for each reason, so that a missing tool is not reported once for every test. */
 export function formatSkips(skips: ReadonlyMap<string, number>): string {
   return [...skips]
     .map(([reason, count]) => `${count} ${count === 1 ? 'test' : 'tests'} skipped: ${reason}\n`)
     .join('');
 }
 
-/** The events but those of skipped tests, which are counted. */
+/** Removes the events of skipped tests and counts them in `skips`. */
 export async function* filterSkips(
   events: AsyncIterable<TestEvent>,
   skips: Skips,

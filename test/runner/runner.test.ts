@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { groupFilesByPart, PARTS, PURE, resolveTestPath } from './parts.ts';
 import { filterSkips, formatSkips, summarize } from './report.ts';
 
-test('a test file that no part names is pure, so that none is forgotten', () => {
+test('a test file that no part lists belongs to the pure part', () => {
   const parts = groupFilesByPart(['new/thing.test.ts', 'demo/new.test.ts', 'http/server.test.ts']);
   assert.deepEqual(parts.get(PURE), ['new/thing.test.ts']);
   assert.deepEqual(parts.get('demo'), ['demo/new.test.ts']);
@@ -27,7 +27,7 @@ test('every part has a script of its own, and the continuous integration runs it
   const { scripts } = z
     .looseObject({ scripts: z.record(z.string(), z.string()) })
     .parse(JSON.parse(readFileSync('package.json', 'utf8')));
-  const [, called = ''] = /^for words in (.*); do$/m.exec(readFileSync('.ci/run', 'utf8')) ?? [];
+  const [, called = ''] = /^for script in (.*); do$/m.exec(readFileSync('.ci/run', 'utf8')) ?? [];
   const run = `${scripts['test']} ${called}`.split(/[^a-z]+/);
   for (const part of PARTS.keys()) {
     assert.ok(scripts[`test:${part}`], part);
@@ -60,7 +60,7 @@ function passed(name: string, skip?: string): TestEvent {
   };
 }
 
-test('tests that are skipped for one reason are one line with their count', async () => {
+test('tests that are skipped for one reason are reported in one line', async () => {
   const skips = new Map<string, number>();
   const shown: TestEvent[] = [];
   async function* events(): AsyncGenerator<TestEvent> {
@@ -76,7 +76,7 @@ test('tests that are skipped for one reason are one line with their count', asyn
   );
 });
 
-test('a run tells what failed, where and why, and the sums', async () => {
+test('a run prints each failure with its location and cause, and the totals', async () => {
   async function* events(): AsyncGenerator<TestEvent> {
     yield* [started('runs'), passed('runs'), started('breaks')];
     const error = Object.assign(new Error('1 test failed'), { cause: new Error('3 is not 4') });
