@@ -10,6 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { fetchTools } from '../deploy/tools.ts';
+import { retryTimingTest } from '../runner/retries.ts';
 import { waitForExit } from '../support/programs.ts';
 import type { CaseResult } from './case.ts';
 import { createProvider, type Extra, PROVIDERS, type Provider } from './providers.ts';
@@ -102,9 +103,6 @@ function selectFiles(): readonly string[] {
   );
 }
 
-/** How often a file may run until it passes: a busy machine delays servers past what any bound forgives. */
-const tries = Number(process.env['QUORUM_TEST_TRIES'] ?? '1');
-
 async function runFile(
   { commandPrefix: within }: Provider,
   file: string,
@@ -112,8 +110,9 @@ async function runFile(
 ): Promise<boolean> {
   const runner = ['--test', '--test-reporter=spec', join(import.meta.dirname, file)];
   const [program = '', ...args] = [...within, process.execPath, '--import', 'tsx', ...runner];
-  for (let attempt = 1; attempt <= tries && !interrupted; attempt += 1) {
-    console.log(`\n== ${file}${attempt === 1 ? '' : `, attempt ${attempt}`}`);
+  const runOnce = async (): Promise<boolean> => {
+    if (interrupted) return false;
+    console.log(`\n== ${file}`);
     running = spawn(program, args, {
       stdio: ['ignore', 'inherit', 'inherit'],
       env: {
@@ -123,9 +122,9 @@ async function runFile(
         QUORUM_CLUSTER_QUICK: options.quick ? '1' : '0',
       },
     });
-    if ((await waitForExit(running)) === 0) return true;
-  }
-  return false;
+    return (await waitForExit(running)) === 0;
+  };
+  return (await runOnce()) || retryTimingTest(`cluster/${file}`, runOnce);
 }
 
 /** Formats the results as a Markdown table. */
