@@ -17,7 +17,7 @@ export interface Netlink {
 
 export type OpenedNetlink =
   | { readonly kind: 'open'; readonly netlink: Netlink }
-  /** The optional `koffi` package is not installed, which is not an error. */
+  /** The optional `koffi` package or the kernel's support is missing, which is not an error. */
   | { readonly kind: 'absent'; readonly reason: string }
   | { readonly kind: 'denied'; readonly reason: string };
 
@@ -55,7 +55,11 @@ type Libc = Exclude<Awaited<ReturnType<typeof loadLibc>>, string>;
 function open(libc: Libc): OpenedNetlink {
   const calls = bindLibcCalls(libc);
   const opened = openSocket(calls, NO_GROUPS);
-  if (typeof opened === 'string') return { kind: 'denied', reason: opened };
+  if (typeof opened === 'string') {
+    // Sandboxed kernels such as gVisor do not implement socket diagnostics.
+    const isUnsupported = /EPROTONOSUPPORT|EAFNOSUPPORT/.test(opened);
+    return { kind: isUnsupported ? 'absent' : 'denied', reason: opened };
+  }
   const { fd, receive } = opened;
   const { send, close, result } = calls;
   // Notifications are optional, because lookups also detect closed sockets.

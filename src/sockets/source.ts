@@ -116,12 +116,16 @@ export function createAutoSource(root: string, deps: SourceDependencies): Socket
   /** When to try netlink next. `null` postpones the attempt until after the first scan. */
   let tryAtMs = deps.first === 'proc' ? null : deps.clock();
 
+  let reportedError: SourceError | null = null;
+
   function fallBackToProc(code: SourceError, reason: string): void {
     if (netlink !== null) deps.onChange('proc', reason);
     netlink?.close();
     netlink = null;
     tryAtMs = deps.clock() + NETLINK_RETRY_MS;
-    deps.onError(code, reason);
+    // A failed retry is not counted again, or a kernel without netlink would keep an alert firing.
+    if (code !== reportedError) deps.onError(code, reason);
+    reportedError = code;
   }
 
   async function tryNetlink(watched: WatchedPorts, timing: ReadTiming): Promise<void> {
@@ -135,6 +139,7 @@ export function createAutoSource(root: string, deps: SourceDependencies): Socket
     const found = await compareSources(root, table, watched, timing);
     if (found === null) {
       netlink = table;
+      reportedError = null;
       return deps.onChange('netlink', 'it agrees with /proc');
     }
     table.close();

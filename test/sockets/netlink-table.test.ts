@@ -69,7 +69,7 @@ test('a rejected, truncated or endless dump is an error', async () => {
   const failures: [Answer, RegExp][] = [
     [(_request, writing) => [errorMessage(1, writing)], /EPERM/],
     [() => [], /EAGAIN/],
-    [() => [Buffer.alloc(5)], /cut short/],
+    [() => [Buffer.alloc(5)], /truncated/],
     [() => [big], /a piece of 70000 bytes/],
     [
       (_request, writing) => {

@@ -155,7 +155,7 @@ test('if netlink is denied, /proc is used and netlink is retried after ten minut
   passes(TEN_MINUTES_MS);
   await read();
   assert.equal(opens(), 2);
-  assert.deepEqual(said, ['netlink-failed', 'netlink-failed']);
+  assert.deepEqual(said, ['netlink-failed'], 'a failed retry must not keep the alert firing');
 });
 
 test('a netlink error falls back to /proc within the same scan', async (t) => {
