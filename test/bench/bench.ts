@@ -13,16 +13,27 @@ import { skipWithout } from '../support/tools.ts';
 import { openCrowd } from './crowd.ts';
 import { benchFleet } from './fleet.ts';
 import { openIdlePods } from './idle.ts';
+import { benchInstalled } from './installed.ts';
 import { benchJudge } from './judge.ts';
 import { benchMemory } from './memory.ts';
 import { whyNoMemoryCgroup } from './memory-cgroup.ts';
 import { whyNoNamespaces } from './network.ts';
-import { measuredMajors, type NodeRelease, nodeRelease } from './node-release.ts';
+import { imageMajor, measuredMajors, type NodeRelease, nodeRelease } from './node-release.ts';
 import { benchPage } from './page.ts';
 import { benchScan } from './scan.ts';
 import { measureTicks, tickTable } from './tick.ts';
 
-const PARTS = ['scan', 'tick', 'judge', 'idle', 'page', 'memory', 'fleet', 'accuracy'] as const;
+const PARTS = [
+  'installed',
+  'scan',
+  'tick',
+  'judge',
+  'idle',
+  'page',
+  'memory',
+  'fleet',
+  'accuracy',
+] as const;
 const NEIGHBOUR_SOCKETS = 100_000;
 const NEIGHBOUR = 'neighbour of 100,000 sockets';
 const FULL = {
@@ -33,6 +44,7 @@ const FULL = {
   ],
   tickRounds: 21,
   judge: { rounds: 9, every: 1 },
+  installed: { warmUpMs: 60_000, durationMs: 60_000 },
   idleMs: 60_000,
   pageMs: 30_000,
   memory: { scrapes: 6_000, readersSeconds: 60 },
@@ -45,19 +57,24 @@ const QUICK: typeof FULL = {
   scan: FULL.scan.map(({ sockets }) => ({ sockets, rounds: 3 })),
   tickRounds: 5,
   judge: { rounds: 3, every: 5 },
+  installed: { warmUpMs: 25_000, durationMs: 30_000 },
   idleMs: 15_000,
   pageMs: 5_000,
   memory: { scrapes: 600, readersSeconds: 10 },
   fleet: FULL.fleet.map(({ isKeepList }) => ({
-    ...{ pods: 100, intervalSeconds: 2, isKeepList, rounds: 4 },
+    pods: 100,
+    intervalSeconds: 2,
+    isKeepList,
+    rounds: 4,
   })),
 };
 /** V8 tidies up after the start, and the agent learns what a scan costs. */
 const WARM_UP_MS = 15_000;
 
-const HELP = `npm run bench -- [--only scan,tick,judge,idle,page,memory,fleet,accuracy] [--against MAIN] [--quick]
+const HELP = `npm run bench -- [--only installed,scan,tick,judge,idle,page,memory,fleet,accuracy] [--against MAIN] [--quick]
   --only LIST     run only these parts; by default all but accuracy, which takes over an hour
-  --against MAIN  another build's dist/main.js, whose memory is measured beside this one's
+  --against MAIN  another build's dist/main.js, which the parts installed and memory also measure
+  --members LIST  the ensemble sizes for the part installed (default: 3,9,30)
   --quick         fewer rounds: shows that it works, its figures are not to be quoted
 
 ${ACCURACY_HELP}`;
@@ -67,6 +84,7 @@ const { values } = parseArgs({
     only: { type: 'string', default: PARTS.filter((part) => part !== 'accuracy').join(',') },
     ...ACCURACY_FLAGS,
     quick: { type: 'boolean', default: false },
+    members: { type: 'string', default: '3,9,30' },
     against: { type: 'string' },
     help: { type: 'boolean', default: false },
   },
@@ -120,6 +138,15 @@ async function bench(parts: ReadonlySet<string>, plan: typeof FULL): Promise<voi
     if (idle !== null) say(`### Idle, probed each 5 s\n\n${idle.result()}`);
   } finally {
     for (const step of undo.reverse()) await step();
+  }
+  if (parts.has('installed')) {
+    const { name, path: node } = await nodeRelease(imageMajor());
+    const builds = new Map([['gated probe', BUILT_PROGRAM]]);
+    if (values.against !== undefined) builds.set('the other build', values.against);
+    for (const members of values.members.split(',').map(Number)) {
+      const table = await benchInstalled({ ...plan.installed, node, builds, members });
+      say(`### As installed: ${members} members, ${name}\n\n${table}`);
+    }
   }
   if (parts.has('judge')) {
     const { rounds, every } = plan.judge;

@@ -47,7 +47,8 @@ const ADDRESSES = [
   '10.96.9.12',
   '10.96.5.13',
   '10.96.4.14',
-] as const;
+  ...Array.from({ length: 100 }, (_, index) => `10.96.${100 + index}.10`),
+];
 const NODE_ADDRESS = '10.96.0.1';
 
 /**

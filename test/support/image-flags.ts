@@ -1,13 +1,15 @@
 import { readFileSync } from 'node:fs';
 
-const { scripts } = JSON.parse(
-  readFileSync(new URL('../../package.json', import.meta.url), 'utf8'),
-) as { scripts: { start: string } };
+/** Reads the Node.js flags of `npm start` from a package.json. */
+export function readStartFlags(path: string | URL): string[] {
+  const command: string = JSON.parse(readFileSync(path, 'utf8')).scripts.start;
+  return command.split(' ').filter((argument) => argument.startsWith('--'));
+}
 
-/** The Node.js flags of `npm start`. A test checks that the Dockerfile uses the same ones. */
-export const IMAGE_FLAGS: readonly string[] = scripts.start
-  .split(' ')
-  .filter((word) => word.startsWith('--'));
+/** A test checks that the Dockerfile uses the same flags. */
+export const IMAGE_FLAGS: readonly string[] = readStartFlags(
+  new URL('../../package.json', import.meta.url),
+);
 
 export const HEAP_LIMIT_MIB = Number(
   IMAGE_FLAGS.find((flag) => flag.startsWith('--max-old-space-size='))?.split('=')[1],
