@@ -6,17 +6,13 @@ import type { Observation } from '../model/observation.ts';
 import type { Profile } from '../model/profile.ts';
 import type { Counters, ScanReport } from '../model/report.ts';
 import type { ScanSettings } from '../model/settings.ts';
-import {
-  formatFourTuple,
-  type Kernel,
-  type RowFilter,
-  type Socket,
-  type SocketTable,
-} from '../model/socket.ts';
+import { type Kernel, type RowFilter, type SocketTable } from '../model/socket.ts';
 import { listTablesInUse, readCounters, TABLE_FILES } from '../sockets/proc.ts';
 import type { SocketSource, SourceReading, TableFile, WatchedPorts } from '../sockets/table.ts';
 import { groupWatchedPorts } from '../sockets/table.ts';
 import type { CpuMeter } from '../sockets/timing.ts';
+import { createChangeDetector } from './change-detector.ts';
+import type { OwnConnections } from './outbound-connections.ts';
 import type { TotalsRecorder } from './totals.ts';
 
 /** The parts of an observation that do not come from the socket table. */
@@ -171,7 +167,7 @@ export interface PollerDependencies extends ObserveDependencies {
    */
   readonly isLiveProc: boolean;
   /** Counts the probe's own connections, which also change the kernel's TCP counters. */
-  readonly ownConnections: () => { readonly accepted: number; readonly open: number };
+  readonly ownConnections: () => OwnConnections;
   readonly totals: TotalsRecorder;
 }
 
@@ -195,7 +191,7 @@ export function createSocketPoller(
   deps: PollerDependencies,
 ): (before: PollRequest) => Promise<Observation | null> {
   const { clock, totals, procRoot, sockets, ownConnections } = deps;
-  const needsEvaluation = createChangeDetector(profile);
+  const hasChanged = createChangeDetector(profile);
   /**
    * The last full scan: its time, the counters at that time, and whether a connection has changed
    * since.
@@ -238,7 +234,8 @@ export function createSocketPoller(
       // The first scan includes compilation time, so its cost is not representative.
       if (reason !== 'start') costsMs = [...costsMs, observation.scan.cpuMs].slice(-2);
     }
-    return needsEvaluation(observation, before) ? observation : null;
+    const isDue = wasWhole || before.expectsMore || before.confirms;
+    return hasChanged(observation) || isDue ? observation : null;
   };
 }
 
@@ -261,13 +258,13 @@ function computeScanIntervalMs(
  * Returns `null` if the counters are unreadable, in which case every poll assumes a change.
  */
 function fingerprintCounters(
-  { passiveOpens, currEstab, ...others }: Counters,
-  own: ReturnType<PollerDependencies['ownConnections']>,
+  { activeOpens, passiveOpens, currEstab, ...others }: Counters,
+  own: OwnConnections,
 ): string | null {
-  if (passiveOpens === null || currEstab === null) return null;
-  const { activeOpens, attemptFails, estabResets, retransSegs, outRsts } = others;
-  const opened = [passiveOpens - own.accepted, currEstab - own.open];
-  return [...opened, activeOpens, attemptFails, estabResets, retransSegs, outRsts].join(' ');
+  if (activeOpens === null || passiveOpens === null || currEstab === null) return null;
+  const { attemptFails, estabResets, retransSegs, outRsts } = others;
+  const opened = [activeOpens - own.dialed, passiveOpens - own.accepted, currEstab - own.open];
+  return [...opened, attemptFails, estabResets, retransSegs, outRsts].join(' ');
 }
 
 function countScanErrors({ scan, counters }: Observation, totals: TotalsRecorder): void {
@@ -275,50 +272,4 @@ function countScanErrors({ scan, counters }: Observation, totals: TotalsRecorder
   if (scan.truncated) totals.countError('table-truncated');
   totals.countError('table-malformed', countMalformedRows(scan.malformed));
   if (counters.attemptFails === null) totals.countError('counters-unreadable');
-}
-
-/**
- * Evaluation continues this long after a change, because most conditions must last 10 s to be
- * reported.
- */
-const EVALUATE_AFTER_CHANGE_MS = 15_000;
-
-/** A silent connection is re-evaluated only between 500 ms and twice the server's timeout. */
-const MIN_SILENCE_MS = 500;
-const TIMEOUT_FACTOR = 2;
-
-/** Creates a function that decides whether an observation could change the last evaluation. */
-function createChangeDetector({
-  ports,
-}: Profile): (seen: Observation, before: PollRequest) => boolean {
-  const heartbeats = ports.flatMap(({ heartbeat }) => heartbeat ?? []);
-  const fromMs = Math.max(MIN_SILENCE_MS, Math.min(...heartbeats.map(({ everyMs }) => everyMs)));
-  const untilMs = TIMEOUT_FACTOR * Math.max(...heartbeats.map(({ bearsMs }) => bearsMs));
-  const isSilent = ({ vitals }: Socket): boolean => {
-    const ageMs = vitals?.lastHeardMs ?? 0;
-    return ageMs >= fromMs && ageMs < untilMs;
-  };
-  let rows = '';
-  let changedMs = 0;
-  let answers: Observation['asked'] | null = null;
-  return ({ table, asked, nowMs, scan }, { expectsMore, confirms }) => {
-    const rowsNow = [...(table?.listeners ?? []), ...(table?.connections ?? [])]
-      .map(fingerprintSocket)
-      .join();
-    if (rowsNow !== rows) changedMs = nowMs;
-    rows = rowsNow;
-    const isAnswered = asked !== answers;
-    answers = asked;
-    if (scan.reason !== 'tick' || expectsMore || confirms || isAnswered) return true;
-    return (
-      nowMs - changedMs < EVALUATE_AFTER_CHANGE_MS || (table?.connections.some(isSilent) ?? true)
-    );
-  };
-}
-
-/** Summarizes the fields of a socket that do not change merely because time passes. */
-function fingerprintSocket(row: Socket): string {
-  const { state, txQueueBytes, rxQueueBytes, retransmits, unansweredProbes, owner } = row;
-  const uid = owner.kind === 'uid' ? owner.uid : '';
-  return `${formatFourTuple(row)} ${state} ${txQueueBytes} ${rxQueueBytes} ${retransmits} ${unansweredProbes} ${uid}`;
 }

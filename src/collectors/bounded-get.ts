@@ -106,7 +106,7 @@ export function boundedGet(request: BoundedGet): Promise<GetResult> {
   });
 }
 
-function createRequest({
+export function createRequest({
   host,
   port,
   path,
@@ -141,7 +141,11 @@ function createRequest({
   });
 }
 
-function classifyTimeout(elapsedMs: number, timeoutMs: number, bytesRead: number): GetResult {
+export function classifyTimeout(
+  elapsedMs: number,
+  timeoutMs: number,
+  bytesRead: number,
+): GetResult {
   if (elapsedMs > timeoutMs + LATE_MS) {
     return { kind: 'not-asked', reason: 'this process was suspended while it waited' };
   }

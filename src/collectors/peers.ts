@@ -1,5 +1,6 @@
 import type { MemberReport, PartialList, PeerResponse } from '../model/evidence.ts';
 import { LINK_STATES, MESH_KINDS } from '../model/link.ts';
+import type { Report } from '../model/report.ts';
 import type { Address } from '../model/socket.ts';
 import {
   MEMBER_ROLES,
@@ -9,11 +10,11 @@ import {
   VERDICTS,
 } from '../model/vocabulary.ts';
 import { parseBoundedJson } from './bounded.ts';
-import { boundedGet, type HttpClientConfig } from './bounded-get.ts';
+import { boundedGet, type GetResult, type HttpClientConfig } from './bounded-get.ts';
 import { getField, getList } from './json-fields.ts';
 
 /** The address of another member's probe. */
-interface PeerTarget {
+export interface PeerTarget {
   readonly name: string;
   readonly address: Address;
   readonly port: number;
@@ -33,25 +34,35 @@ export async function queryPeers(
   targets: readonly PeerTarget[],
   limits = PEER_LIMITS,
   client?: HttpClientConfig,
+  query = queryPeer,
 ): Promise<ReadonlyMap<string, PeerResponse>> {
   const answers = new Map<string, PeerResponse>();
   const waiting = targets.values();
   const runWorker = async (): Promise<void> => {
-    for (const target of waiting) answers.set(target.name, await queryPeer(target, limits, client));
+    for (const target of waiting) answers.set(target.name, await query(target, limits, client));
   };
   await Promise.all(Array.from({ length: Math.min(limits.atOnce, targets.length) }, runWorker));
   return answers;
 }
 
-async function queryPeer(
+export async function queryPeer(
   { name, address: host, port }: PeerTarget,
   { timeoutMs, maxBytes }: typeof PEER_LIMITS,
   client: HttpClientConfig | undefined,
 ): Promise<PeerResponse> {
   const path = '/api/v1/report';
-  const got = await boundedGet({ host, name, port, path, client, timeoutMs, maxBytes });
-  if (got.kind === 'body') return readReport(got.text, got.elapsedMs);
-  return got.kind === 'too-long' ? { kind: 'invalid', reason: got.reason } : got;
+  return toPeerResponse(await boundedGet({ host, name, port, path, client, timeoutMs, maxBytes }));
+}
+
+/** Converts the result of a request for a peer's report. */
+export function toPeerResponse(result: GetResult): PeerResponse {
+  if (result.kind === 'body') return readReport(result.text, result.elapsedMs);
+  return result.kind === 'too-long' ? { kind: 'invalid', reason: result.reason } : result;
+}
+
+/** Summarizes the fields that other probes read from a report, except for its timestamp. */
+export function fingerprintReport(report: Report): string {
+  return JSON.stringify(readMemberReport({ ...report, at: null }));
 }
 
 /** Even a report with hundreds of members and connections stays below these limits. */

@@ -275,7 +275,7 @@ test('expensive scans lengthen the interval, but a single outlier does not', asy
 test("the probe's own connections do not trigger a scan", async (t) => {
   const pod = podFolder(t, LEARNER);
   const own = { accepted: 0, open: 0 };
-  const watching = watch(pod, { ownConnections: () => ({ ...own }) });
+  const watching = watch(pod, { ownConnections: () => ({ ...own, dialed: 0 }) });
   await ready(watching);
   const before = watching.scans.length;
   for (let at = 0; at < 4; at += 1) {

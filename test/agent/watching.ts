@@ -73,7 +73,7 @@ export function watch(
     meter: () => ({ begin() {}, end() {}, spentMs: () => costMs }),
     pause: () => Promise.resolve(),
     kernel: 'linux',
-    ownConnections: () => ({ accepted: 0, open: 0 }),
+    ownConnections: () => ({ dialed: 0, accepted: 0, open: 0 }),
     podContext: {
       now: () => ({
         ensemble: settings.ensemble,

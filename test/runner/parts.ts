@@ -25,6 +25,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
       paths: [
         'commands/diagnose/collect/query-probe.test.ts',
         'collectors/envoy/admin.test.ts',
+        'collectors/peer-pool.test.ts',
         'collectors/peers.test.ts',
         'collectors/zookeeper/srvr.test.ts',
         'http/app.test.ts',

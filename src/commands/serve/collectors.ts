@@ -223,13 +223,13 @@ async function loadPeerQuery(
   peerClientConfig: string | null,
   onError: (reason: string) => void,
 ): Promise<typeof askPeersPlainly> {
-  const { queryPeers: askPeers, PEER_LIMITS } = await import('../../collectors/peers.ts');
-  if (peerClientConfig === null) return askPeers;
+  const query = (await import('../../collectors/peer-pool.ts')).createPeerPool();
+  if (peerClientConfig === null) return query;
   const { watchClientConfig: followPeerClient } = await import('../../collectors/peer-client.ts');
   const client = await followPeerClient(peerClientConfig, onError);
-  return async (targets, limits = PEER_LIMITS) => {
+  return async (targets, limits) => {
     await client.poll();
-    return await askPeers(targets, limits, client.value());
+    return await query(targets, limits, client.value());
   };
 }
 

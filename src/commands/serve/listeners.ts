@@ -2,10 +2,12 @@ import type { RequestListener } from 'node:http';
 import { Router } from 'express';
 import type { Agent } from '../../agent/loop.ts';
 import type { TransitionHistory } from '../../agent/transitions.ts';
+import { fingerprintReport } from '../../collectors/peers.ts';
 import type { ServeCommand } from '../../config/settings.ts';
 import { createEnsembleApiRouter } from '../../http/api.ts';
 import { type AppOptions, createApp, createHealthApp } from '../../http/app.ts';
 import { createPageView, type PageSources, readEnsembleView } from '../../http/page/view.ts';
+import { createReportChannelRouter } from '../../http/report-channel.ts';
 import { type HttpServer, listen, type ServerFactory } from '../../http/server.ts';
 import { buildEnsembleDocument } from '../../model/ensemble.ts';
 import { listCheckNames } from '../../report/checks.ts';
@@ -89,7 +91,14 @@ export function createApps(sources: AppDependencies): Apps {
       ...sources,
       watched,
       build: { version: readPackageVersion(), node: process.version },
-      ensembleApi: createEnsembleApiRouter({ transitions, onTransition, stopSignal, ensemble }),
+      ensembleApi: Router().use(
+        createEnsembleApiRouter({ transitions, onTransition, stopSignal, ensemble }),
+        createReportChannelRouter({
+          getReport: agent.report,
+          fingerprint: fingerprintReport,
+          stopSignal,
+        }),
+      ),
       page: createLazyRouter(async () =>
         (await import('../../http/page/router.ts')).createPageRouter(page),
       ),

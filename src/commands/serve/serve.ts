@@ -1,4 +1,5 @@
 import { createAgent } from '../../agent/loop.ts';
+import { trackOutboundConnections } from '../../agent/outbound-connections.ts';
 import { createStopRequests } from '../../agent/stop-requests.ts';
 import { createTotals } from '../../agent/totals.ts';
 import { trackTransitions } from '../../agent/transitions.ts';
@@ -80,6 +81,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
     onChange: () => log.info({}, 'web configuration read again'),
     onError: (error) => log.error({ err: error }, 'a password could not be checked'),
   });
+  const outbound = trackOutboundConnections();
   let listeners: Listeners | null = null;
   const agent = createAgent(judge, command.scan, {
     procRoot,
@@ -93,7 +95,14 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
     wallClock: () => new Date(),
     meter: createCpuMeter,
     pause: () => new Promise((resolve) => setImmediate(resolve)),
-    ownConnections: () => listeners?.connections() ?? { accepted: 0, open: 0 },
+    ownConnections() {
+      const { accepted = 0, open = 0 } = listeners?.connections() ?? {};
+      return {
+        dialed: outbound.dialed,
+        accepted: accepted + outbound.accepted,
+        open: open + outbound.open,
+      };
+    },
     schedule: (work, afterMs) => void setTimeout(work, afterMs),
   });
   const history = trackTransitions(agent, clock);

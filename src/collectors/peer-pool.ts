@@ -1,0 +1,78 @@
+import type { MemberReport, PeerResponse } from '../model/evidence.ts';
+import type { HttpClientConfig } from './bounded-get.ts';
+import { PEER_LIMITS, type PeerTarget, queryPeer, queryPeers, toPeerResponse } from './peers.ts';
+import { openReportChannel, type ReportChannel } from './report-channel.ts';
+
+/** Older probes and some mesh proxies reject the upgrade, so it is retried only after this many polls. */
+const UPGRADE_RETRY_POLLS = 60;
+
+const TIMESTAMP = /^[\dT:.-]{19,32}Z$/;
+
+/**
+ * Creates a variant of `queryPeers` that keeps a report channel open to each peer. It falls back to
+ * plain HTTP requests whenever a peer has no working channel.
+ */
+export function createPeerPool(): typeof queryPeers {
+  const connections = new Map<string, PeerConnection>();
+  const getKey = ({ name, address, port }: PeerTarget): string => `${name} ${address} ${port}`;
+  const query: typeof queryPeer = (target, limits, client) => {
+    const connection = connections.get(getKey(target)) ?? createPeerConnection(target);
+    connections.set(getKey(target), connection);
+    return connection.query(limits, client);
+  };
+  return (targets, limits = PEER_LIMITS, client = undefined) => {
+    const current = new Set(targets.map(getKey));
+    for (const [key, connection] of connections) {
+      if (current.has(key)) continue;
+      connection.close();
+      connections.delete(key);
+    }
+    return queryPeers(targets, limits, client, query);
+  };
+}
+
+interface PeerConnection {
+  query(limits: typeof PEER_LIMITS, client: HttpClientConfig | undefined): Promise<PeerResponse>;
+  close(): void;
+}
+
+function createPeerConnection(target: PeerTarget): PeerConnection {
+  let channel: ReportChannel | null = null;
+  /** The last full report received over the channel. */
+  let report: MemberReport | null = null;
+  let pollsUntilUpgrade = 0;
+
+  function close(): void {
+    channel?.close();
+    channel = null;
+    report = null;
+  }
+
+  async function pollChannel(): Promise<PeerResponse | null> {
+    const result = (await channel?.poll()) ?? null;
+    if (result?.kind === 'body' && report !== null && TIMESTAMP.test(result.text)) {
+      return { kind: 'answered', rttMs: result.elapsedMs, report: { ...report, at: result.text } };
+    }
+    const response = result === null ? null : toPeerResponse(result);
+    if (response?.kind === 'answered') {
+      report = response.report;
+      pollsUntilUpgrade = 0;
+    } else close();
+    return response;
+  }
+
+  return {
+    close,
+    async query(limits, client) {
+      const polled = await pollChannel();
+      if (polled !== null) return polled;
+      const response = await queryPeer(target, limits, client);
+      pollsUntilUpgrade -= 1;
+      if (response.kind === 'answered' && pollsUntilUpgrade <= 0) {
+        pollsUntilUpgrade = UPGRADE_RETRY_POLLS;
+        channel = await openReportChannel({ ...target, ...limits, host: target.address, client });
+      }
+      return response;
+    },
+  };
+}

@@ -1,0 +1,80 @@
+import type { Socket } from 'node:net';
+import { REPORT_CHANNEL } from '../model/report-channel.ts';
+import { createBoundedBuffer } from './bounded.ts';
+import { type BoundedGet, classifyTimeout, createRequest, type GetResult } from './bounded-get.ts';
+
+/** The client side of the protocol that `REPORT_CHANNEL` describes. Calls must not overlap. */
+export interface ReportChannel {
+  /**
+   * Requests one line. Resolves to `null` if the connection is closed or the peer violates the
+   * protocol. Any result other than a body leaves the channel closed.
+   */
+  poll(): Promise<GetResult | null>;
+  close(): void;
+}
+
+type ChannelOptions = Omit<BoundedGet, 'path'>;
+
+const NEWLINE = 0x0a;
+
+/** Opens a channel. Resolves to `null` if the peer, or a proxy in between, does not upgrade. */
+export function openReportChannel(options: ChannelOptions): Promise<ReportChannel | null> {
+  return new Promise((resolve) => {
+    const { path, protocol } = REPORT_CHANNEL;
+    const request = createRequest({ ...options, path });
+    const fail = (): void => {
+      clearTimeout(timer);
+      request.destroy();
+      resolve(null);
+    };
+    const timer = setTimeout(fail, options.timeoutMs);
+    request.on('error', fail).on('response', fail).on('information', fail);
+    request.on('upgrade', (_response, socket) => {
+      clearTimeout(timer);
+      resolve(createChannel(socket, options));
+    });
+    request.setHeader('Connection', 'Upgrade').setHeader('Upgrade', protocol).end();
+  });
+}
+
+function createChannel(socket: Socket, { timeoutMs, maxBytes }: ChannelOptions): ReportChannel {
+  /** Receives the response to the current request, or `null` when the connection closes. */
+  let receive: ((chunk: Buffer | null) => void) | null = null;
+  const close = (): void => void socket.destroy();
+  socket.unref().setNoDelay();
+  socket.on('data', (chunk: Buffer) => (receive === null ? close() : receive(chunk)));
+  socket
+    .on('error', close)
+    .on('end', close)
+    .on('close', () => receive?.(null));
+
+  function poll(): Promise<GetResult | null> {
+    if (socket.destroyed) return Promise.resolve(null);
+    return new Promise((resolve) => {
+      const startedMs = performance.now();
+      const line = createBoundedBuffer(maxBytes);
+      const settle = (result: GetResult | null): void => {
+        clearTimeout(timer);
+        receive = null;
+        if (result?.kind !== 'body') close();
+        resolve(result);
+      };
+      const timer = setTimeout(
+        () => settle(classifyTimeout(performance.now() - startedMs, timeoutMs, line.size())),
+        timeoutMs,
+      );
+      receive = (chunk) => {
+        if (chunk === null || !line.add(chunk)) return settle(null);
+        if (chunk.at(-1) !== NEWLINE) return;
+        settle({
+          kind: 'body',
+          text: line.text().trimEnd(),
+          elapsedMs: performance.now() - startedMs,
+        });
+      };
+      socket.write('\n');
+    });
+  }
+
+  return { poll, close };
+}

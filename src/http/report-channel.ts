@@ -1,0 +1,67 @@
+import type { Socket } from 'node:net';
+import { Router } from 'express';
+import type { Report } from '../model/report.ts';
+import { REPORT_CHANNEL } from '../model/report-channel.ts';
+import { memoizeLast } from './memoize.ts';
+
+interface ReportChannelOptions {
+  readonly getReport: () => Report;
+  /** Summarizes the fields that peers read. The report is sent again only if this changes. */
+  readonly fingerprint: (report: Report) => string;
+  readonly stopSignal: AbortSignal;
+}
+
+/**
+ * A channel closes after about five minutes of normal polling, so that changed passwords and
+ * certificates take effect. The request limit also bounds the work that one connection can cause.
+ */
+const MAX_REQUESTS = 300;
+const MAX_AGE_MS = 300_000;
+
+const SWITCHING_PROTOCOLS = `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${REPORT_CHANNEL.protocol}\r\n\r\n`;
+
+/**
+ * Serves the report channel (see `REPORT_CHANNEL`). Channels count toward the server's connection
+ * limit and idle timeout like any other connection.
+ */
+export function createReportChannelRouter(options: ReportChannelOptions): Router {
+  const getFingerprint = memoizeLast(options.fingerprint);
+  const serialize = memoizeLast((report: Report) => Buffer.from(`${JSON.stringify(report)}\n`));
+  const sockets = new Set<Socket>();
+  options.stopSignal.addEventListener('abort', () => {
+    for (const socket of sockets) socket.destroy();
+  });
+
+  function serveChannel(socket: Socket): void {
+    const expiresMs = performance.now() + MAX_AGE_MS;
+    let sentFingerprint: string | null = null;
+    let requests = 0;
+    sockets.add(socket);
+    socket.once('close', () => sockets.delete(socket));
+    socket.on('data', (chunk: Buffer) => {
+      requests += 1;
+      const isExpired = requests > MAX_REQUESTS || performance.now() > expiresMs;
+      // A client must read each response before it sends the next request.
+      if (isExpired || chunk.length > 1 || socket.writableLength > 0) {
+        socket.destroy();
+        return;
+      }
+      const report = options.getReport();
+      const fingerprint = getFingerprint(report);
+      socket.write(fingerprint === sentFingerprint ? `${report.at}\n` : serialize(report));
+      sentFingerprint = fingerprint;
+    });
+    socket.write(SWITCHING_PROTOCOLS);
+  }
+
+  const router = Router({ caseSensitive: true });
+  router.get('/api/v1/report/channel', (request, response) => {
+    if (request.method === 'GET' && request.headers.upgrade === REPORT_CHANNEL.protocol) {
+      serveChannel(request.socket);
+    } else {
+      response.status(426).set('Upgrade', REPORT_CHANNEL.protocol).type('text/plain');
+      response.send('this endpoint is for other probes; use /api/v1/report\n');
+    }
+  });
+  return router;
+}

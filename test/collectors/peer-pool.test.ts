@@ -1,0 +1,121 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect, type Socket } from 'node:net';
+import { type TestContext, test } from 'node:test';
+import express, { type RequestHandler } from 'express';
+import { createPeerPool } from '../../src/collectors/peer-pool.ts';
+import { fingerprintReport, PEER_LIMITS, queryPeers } from '../../src/collectors/peers.ts';
+import { createReportChannelRouter } from '../../src/http/report-channel.ts';
+import { listen } from '../../src/http/server.ts';
+import { REPORT_CHANNEL } from '../../src/model/report-channel.ts';
+import { createLeaderReport, createLookingReport } from '../http/sample-report.ts';
+
+const LIMITS = { ...PEER_LIMITS, timeoutMs: 10_000 };
+const UPGRADE = `Connection: Upgrade\r\nUpgrade: ${REPORT_CHANNEL.protocol}\r\n\r\n`;
+
+/** Starts a peer. `handleUpgrade` replaces the real channel endpoint. */
+async function startPeer(t: TestContext, handleUpgrade?: RequestHandler) {
+  const state = { report: createLeaderReport() };
+  const stop = new AbortController();
+  const app = express();
+  app.get('/api/v1/report', (_request, response) => response.json(state.report));
+  app.use(
+    handleUpgrade ??
+      createReportChannelRouter({
+        getReport: () => state.report,
+        fingerprint: fingerprintReport,
+        stopSignal: stop.signal,
+      }),
+  );
+  const server = await listen(app, { host: '127.0.0.1', port: 0, onError: assert.fail });
+  const targets = [{ name: 'peer', address: '127.0.0.1', port: server.port }];
+  const pool = createPeerPool();
+  t.after(async () => {
+    await pool([]);
+    await server.stop(0);
+  });
+  const poll = async (limits = LIMITS, query = pool) => (await query(targets, limits)).get('peer');
+  const read = async (query = pool) => {
+    const response = await poll(LIMITS, query);
+    assert.ok(response?.kind === 'answered', response?.kind);
+    return response.report;
+  };
+  return { state, stop, server, poll, read };
+}
+
+function upgradeThen(onRequest: (socket: Socket) => void): RequestHandler {
+  return ({ socket }) => {
+    socket.on('data', () => onRequest(socket));
+    socket.write(`HTTP/1.1 101 Switching Protocols\r\n${UPGRADE}`);
+  };
+}
+
+test('polls share one connection and return what a plain request returns', async (t) => {
+  const { state, server, read } = await startPeer(t);
+  await read();
+  const first = await read();
+  state.report = { ...state.report, at: '2030-01-01T00:00:00.000Z' };
+  const unchanged = await read();
+  assert.equal(server.connections().accepted, 2);
+  assert.equal(unchanged.links, first.links, 'an unchanged report is not sent again');
+  assert.deepEqual(unchanged, await read(queryPeers));
+  state.report = createLookingReport();
+  assert.deepEqual(await read(), await read(queryPeers));
+});
+
+test('an expired channel is reopened without a failed poll', async (t) => {
+  const { server, read } = await startPeer(t);
+  for (let count = 0; count < 320; count += 1) await read();
+  assert.equal(server.connections().accepted, 4);
+});
+
+for (const status of [403, 404]) {
+  test(`a peer that responds to the upgrade with ${status} is polled over plain HTTP`, async (t) => {
+    const { server, read } = await startPeer(t, (_request, response) =>
+      response.sendStatus(status),
+    );
+    for (let count = 0; count < 5; count += 1) await read();
+    assert.equal(server.connections().accepted, 6);
+  });
+}
+
+test('a silent channel never returns a cached report, and the next poll reconnects', async (t) => {
+  const { poll, read } = await startPeer(
+    t,
+    upgradeThen(() => {}),
+  );
+  await poll({ ...LIMITS, timeoutMs: 1_500 });
+  // On a busy machine the timer fires late, which is reported as `not-asked`.
+  assert.match((await poll())?.kind ?? '', /^(timeout|not-asked)$/);
+  await read();
+});
+
+test('an oversized channel response falls back to plain HTTP', async (t) => {
+  const { server, read } = await startPeer(
+    t,
+    upgradeThen((socket) => socket.write('x'.repeat(LIMITS.maxBytes + 1))),
+  );
+  await read();
+  await read();
+  assert.equal(server.connections().accepted, 3);
+});
+
+test('a stopped peer is reported as refused', async (t) => {
+  const { stop, server, poll, read } = await startPeer(t);
+  await read();
+  await read();
+  stop.abort();
+  await server.stop(60_000);
+  assert.equal((await poll())?.kind, 'refused');
+});
+
+test('the server disconnects a client that pipelines channel requests', async (t) => {
+  const { server } = await startPeer(t);
+  const socket = connect(server.port, '127.0.0.1');
+  socket.write(`GET ${REPORT_CHANNEL.path} HTTP/1.1\r\nHost: peer\r\n${UPGRADE}`);
+  const [head] = await once(socket, 'data');
+  assert.match(String(head), /^HTTP\/1.1 101/);
+  socket.write('\n'.repeat(100));
+  await once(socket, 'close');
+  assert.equal(socket.bytesRead, head.length);
+});
