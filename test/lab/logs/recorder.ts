@@ -73,11 +73,12 @@ async function createServer(profile: string, launcher: Launcher, place: Place) {
     shell,
     stop,
     waitFor,
-    /** Restarts the server with an empty log, as the kubelet restarts a container. */
-    async start(...args: readonly string[]): Promise<void> {
-      await stop();
+    /** Restarts the server with an empty log, as the kubelet restarts a container. Returns its pid. */
+    async start(...args: readonly string[]): Promise<number> {
+await stop();
       await shell('rm -f *.log');
       running = launcher.start(place, args);
+return running.pid;
     },
     fillDisk: () => shell('cat /dev/zero > data/filler || true'),
     /** Waits until the log matches, and saves its tail as the fixture `name`. */
@@ -93,7 +94,7 @@ async function createServer(profile: string, launcher: Launcher, place: Place) {
   };
 }
 
-/** Keeps the tail of a log and the first frame of each stack trace, without the local paths. */
+/** Keeps the startup warnings, the tail of the log and the first frame of each stack trace, without the local paths. */
 function shorten(log: string, directory: string): string {
   const lines = log
     .replaceAll(directory, '/srv')
@@ -102,5 +103,7 @@ function shorten(log: string, directory: string): string {
     .replace(/^(\s+at .*\n)(?:\s+at .*\n)+/gm, '$1')
     .split('\n')
     .filter((line) => line.length < 2_000 && !/Server environment:|Hostname:|pid\[/.test(line));
-  return lines.slice(-MAX_SAVED_LINES).join('\n');
+  const tailStart = Math.max(0, lines.length - MAX_SAVED_LINES);
+  const warnings = lines.slice(0, tailStart).filter((line) => /WARN.*QuorumPeerMain/.test(line));
+  return [...warnings, ...lines.slice(tailStart)].join('\n');
 }

@@ -1,5 +1,6 @@
 import { run } from '../../support/programs.ts';
 import { fetchPinnedJars } from '../jars.ts';
+import { buildNamespaceArguments, UIDS } from '../processes.ts';
 import { DEBIAN, DEFAULT_SERVER_OPTIONS, prepareServer, startServer } from '../zookeeper.ts';
 import type { Launcher, LogScenario, Server } from './recorder.ts';
 
@@ -88,6 +89,8 @@ export const ZOOKEEPER_SCENARIOS: Readonly<Record<string, LogScenario>> = {
     await a.waitFor(JOINED);
     await a.save('healthy.follower', JOINED);
     await b.save('healthy.leader', JOINED);
+ await runClient(a, [`create /large ${'x'.repeat(2_000_000)}`]);
+ await a.save('request-too-large', /Len error/);
   },
   async damagedData(a, b) {
     await formQuorum(a, b);
@@ -102,7 +105,8 @@ export const ZOOKEEPER_SCENARIOS: Readonly<Record<string, LogScenario>> = {
       'epoch-mismatch.accepted': 'printf 0 > acceptedEpoch',
       'epoch-mismatch.empty-file': ': > currentEpoch',
       'snapshot-missing': 'rm snapshot.*',
-      'corrupt-snapshot': 'truncate -s 100 snapshot.*',
+      'snapshot-missing.truncated': 'truncate -s 100 snapshot.*',
+'corrupt-snapshot': `for file in snapshot.*; do ${overwrite} of=$file; done`,
       'corrupt-transaction-log': `${overwrite} seek=1000 of=$(ls log.*)`,
       'corrupt-transaction-log.header': `${overwrite} of=$(ls log.*)`,
       'database-unreadable': 'cp -a log.* log.200000001; truncate -s 3 log.1*',
@@ -132,22 +136,27 @@ export const ZOOKEEPER_SCENARIOS: Readonly<Record<string, LogScenario>> = {
     await configure(c, 'quorumListenOnAllIPs=true');
     await c.shell('echo 2 > data/myid');
     await c.start();
-    await c.waitFor(/Notification time out: 3200|- broadcast/);
-    await c.save('none.duplicate-id', /./);
-    await c.stop();
-    await c.shell(
-      `sed -i 's/^server.2/server.x/; s/^server.3/server.2/; s/^server.x/server.3/' zoo.cfg`,
-    );
-    await c.start();
-    await b.save('duplicate-myid', /our own ID/);
+    await c.save('duplicate-myid', /our own ID/);
   },
   async tls(a, b) {
     for (const server of [a, b]) await enableTls(server);
     for (const server of [a, b]) await server.start();
     await b.save('tls-handshake-failed', /SSLHandshakeException/);
     await b.shell(`cp ${a.directory}/*.pem .`);
-    await b.start();
-    await b.save('tls-hostname-mismatch', /Failed to verify both/);
+    // FIPS mode, the default of ZooKeeper 3.9, skips host name verification between servers.
+ await b.start('-Dzookeeper.fips-mode=false');
+ await b.save('tls-hostname-mismatch', /Failed to verify both/);
+  },
+  async leaderPort(a, b) {
+    await b.shell("sed -i '/^server.2/s/:2888/:2181/' zoo.cfg");
+    for (const server of [a, b]) await server.start();
+    await b.save('port-in-use.leader', /Leader failed to initialize/);
+  },
+  async fileDescriptors(a) {
+    const pid = await a.start();
+    await a.waitFor(/Notification time out/);
+    await run('ip', buildNamespaceArguments(a.pod.namespace, UIDS.application, ['prlimit', `--pid=${pid}`, '--nofile=3']));
+    await a.save('too-many-open-files', /Too many open files/);
   },
   async sasl(a, b) {
     const login = 'org.apache.zookeeper.server.auth.DigestLoginModule required';
