@@ -7,6 +7,7 @@ import { parseObjectList } from './objects.ts';
 /** The reason why a kubectl call failed. */
 export type KubectlFailure =
   | 'no-kubectl'
+  | 'unauthenticated'
   | 'forbidden'
   | 'not-found'
   | 'no-such-kind'
@@ -30,6 +31,8 @@ export type KubectlResult = { readonly kind: 'ok'; readonly out: Buffer } | Fail
 interface CallLimits {
   readonly timeoutMs: number;
   readonly maxBytes: number;
+  /** The text to write to kubectl's standard input. */
+  readonly input?: string;
 }
 
 /** A local port that forwards to a pod until it is closed. */
@@ -61,13 +64,13 @@ export type GetFailure = Pick<Failed, 'why' | 'reason'>;
  */
 export async function getObjects<T>(
   kubectl: Kubectl,
-  words: readonly string[],
+  args: readonly string[],
   read: (objects: readonly unknown[]) => T[],
 ): Promise<{ readonly objects: T[]; readonly failure: GetFailure | null }> {
-  const result = await kubectl.run(['get', ...words, '-o', 'json'], OBJECT_LIMITS);
+  const result = await kubectl.run(['get', ...args, '-o', 'json'], OBJECT_LIMITS);
   const all = parseObjectList(result.out);
   const unread =
-    all === null ? ({ why: 'failed', reason: 'the answer is not JSON' } as const) : null;
+    all === null ? ({ why: 'failed', reason: 'the response is not JSON' } as const) : null;
   return { objects: read(all ?? []), failure: result.kind === 'failed' ? result : unread };
 }
 
@@ -82,8 +85,8 @@ interface KubectlOptions {
 
 const MAX_STDERR_BYTES = 65_536;
 
-export function createKubectl({ program, flags, concurrency: atOnce }: KubectlOptions): Kubectl {
-  const schedule = limitConcurrency(atOnce);
+export function createKubectl({ program, flags, concurrency }: KubectlOptions): Kubectl {
+  const schedule = limitConcurrency(concurrency);
   const children = new Set<ChildProcess>();
   const track = (child: ChildProcess): void => {
     children.add(child);
@@ -97,7 +100,7 @@ export function createKubectl({ program, flags, concurrency: atOnce }: KubectlOp
         stdio: ['ignore', 'pipe', 'pipe'],
       });
       track(child);
-      return forward(child, program, timeoutMs);
+      return waitForPortForward(child, program, timeoutMs);
     },
     end() {
       for (const child of children) child.kill('SIGKILL');
@@ -106,11 +109,11 @@ export function createKubectl({ program, flags, concurrency: atOnce }: KubectlOp
 }
 
 /** Returns a scheduler that runs a limited number of tasks at a time and queues the others. */
-function limitConcurrency(atOnce: number): <T>(work: () => Promise<T>) => Promise<T> {
+function limitConcurrency(concurrency: number): <T>(work: () => Promise<T>) => Promise<T> {
   let running = 0;
   const waiting: (() => void)[] = [];
   return async (work) => {
-    if (running >= atOnce) await new Promise<void>((resolve) => waiting.push(resolve));
+    if (running >= concurrency) await new Promise<void>((resolve) => waiting.push(resolve));
     running += 1;
     try {
       return await work();
@@ -124,7 +127,7 @@ function limitConcurrency(atOnce: number): <T>(work: () => Promise<T>) => Promis
 function runProcess(
   program: string,
   args: readonly string[],
-  { timeoutMs, maxBytes }: CallLimits,
+  { timeoutMs, maxBytes, input }: CallLimits,
   track: (child: ChildProcess) => void,
 ): Promise<KubectlResult> {
   const limits = { timeout: timeoutMs, maxBuffer: maxBytes, killSignal: 'SIGKILL' } as const;
@@ -133,39 +136,55 @@ function runProcess(
       program,
       args,
       { encoding: 'buffer', ...limits },
-      (error, out, words) => {
+      (error, out, stderr) => {
         const fail = (why: KubectlFailure, reason: string): void =>
           resolve({ kind: 'failed', why, reason, out });
         if (error === null) resolve({ kind: 'ok', out });
         else if (error.code === 'ERR_CHILD_PROCESS_STDIO_MAXBUFFER') {
-          fail('too-long', `the answer is longer than ${maxBytes} bytes`);
+          fail('too-long', `the response is longer than ${maxBytes} bytes`);
         } else if (typeof error.code === 'string') {
           fail(
             error.code === 'ENOENT' ? 'no-kubectl' : 'failed',
             describeSpawnError(program, error.code),
           );
-        } else if (error.killed === true) fail('timeout', `no answer within ${timeoutMs / 1000} s`);
-        else resolve(parseKubectlError(words.toString(), error.code ?? null, out));
+        } else if (error.killed === true)
+          fail('timeout', describeTimeout(timeoutMs, stderr.toString()));
+        else resolve(parseKubectlError(stderr.toString(), error.code ?? null, out));
       },
     );
-    child.stdin?.end();
+    // If kubectl exits without reading its input, the exit status reports the failure.
+    child.stdin?.on('error', () => {}).end(input);
     track(child);
   });
 }
 
-function describeSpawnError(program: string, code: string | undefined): string {
-  return `${program} cannot be started (${code ?? 'for no known reason'})`;
+/** Includes standard error, because a credential plugin prints its login prompt there and then waits. */
+function describeTimeout(timeoutMs: number, stderr: string): string {
+  const printed = sanitizeLine(stderr);
+  return `no response within ${timeoutMs / 1000} s${printed === '' ? '' : ` (kubectl printed: ${printed})`}`;
 }
 
+function describeSpawnError(program: string, code: string | undefined): string {
+  return `${program} cannot be started (${code ?? 'unknown error'})`;
+}
+
+const LOGIN_ERROR =
+  /getting credentials|\(Unauthorized\)|must be logged in|provide credentials|auth plugin has been removed|no Auth Provider/i;
+
 /** Classifies a failed kubectl call by its standard error output. */
-export function parseKubectlError(words: string, code: number | null, out: Buffer): Failed {
-  const lines = words.split('\n').filter((line) => line.trim() !== '');
+export function parseKubectlError(stderr: string, code: number | null, out: Buffer): Failed {
+  const lines = stderr.split('\n').filter((line) => line.trim() !== '');
   const messages = lines.filter(
     (line) => !/^(?:W|I)\d{4} |^Defaulted container|^command terminated with/.test(line),
   );
-  const line = messages.at(-1) ?? lines.at(-1) ?? `it ended with ${code ?? 'a signal'}`;
+  // kubectl follows a credential error with several lines of general advice.
+  const line =
+    messages.findLast((message) => LOGIN_ERROR.test(message)) ??
+    messages.at(-1) ??
+    lines.at(-1) ??
+    `kubectl exited with ${code ?? 'a signal'}`;
   const reason = sanitizeLine(line.replace(/^(?:error|Error from server)(?: \(\w+\))?: /i, ''));
-  const why = ERROR_PATTERNS.find(([, pattern]) => pattern.test(words))?.[0] ?? 'failed';
+  const why = ERROR_PATTERNS.find(([, pattern]) => pattern.test(stderr))?.[0] ?? 'failed';
   return { kind: 'failed', why, reason, out };
 }
 
@@ -174,7 +193,8 @@ export function parseKubectlError(words: string, code: number | null, out: Buffe
  * applies.
  */
 const ERROR_PATTERNS: readonly (readonly [KubectlFailure, RegExp])[] = [
-  ['forbidden', /\(Forbidden\)|is forbidden|\(Unauthorized\)|must be logged in/i],
+  ['unauthenticated', LOGIN_ERROR],
+  ['forbidden', /\(Forbidden\)|is forbidden/i],
   ['no-such-kind', /doesn't have a resource type|could not find the requested resource/i],
   ['no-container', /container not found|container .* is not running|current phase is/i],
   [
@@ -188,13 +208,13 @@ const ERROR_PATTERNS: readonly (readonly [KubectlFailure, RegExp])[] = [
  * Waits until kubectl reports the local port that it chose, as in `Forwarding from 127.0.0.1:40123
  * -> 2181`.
  */
-function forward(
+function waitForPortForward(
   child: ChildProcessByStdio<null, Readable, Readable>,
   program: string,
   timeoutMs: number,
 ): Promise<PortForward | string> {
   return new Promise((resolve) => {
-    const [printed, words] = [
+    const [printed, stderr] = [
       createBoundedBuffer(MAX_STDERR_BYTES),
       createBoundedBuffer(MAX_STDERR_BYTES),
     ];
@@ -215,10 +235,10 @@ function forward(
       clearTimeout(deadline);
       resolve({ port: Number(port), close });
     });
-    child.stderr.on('data', (chunk: Buffer) => words.add(chunk));
+    child.stderr.on('data', (chunk: Buffer) => stderr.add(chunk));
     child.on('error', ({ code }: NodeJS.ErrnoException) => fail(describeSpawnError(program, code)));
     child.on('close', (code) =>
-      fail(parseKubectlError(words.text(), code, Buffer.alloc(0)).reason),
+      fail(parseKubectlError(stderr.text(), code, Buffer.alloc(0)).reason),
     );
   });
 }

@@ -16,6 +16,8 @@ const anyValues = maybe(z.record(z.string(), z.unknown()));
 const metadata = z.looseObject({
   name: z.string(),
   namespace: text,
+  uid: text,
+  deletionTimestamp: text,
   labels,
   annotations: anyValues,
   ownerReferences: list(

@@ -94,7 +94,7 @@ clusterCase('whole', 'pods and exec are the rights that diagnose needs', async (
       gaps.join('\n'),
     );
   }
-  const unasked = /^zookeeper-0: the server could not be asked: .*portforward/;
+  const unasked = /^zookeeper-0: the server could not be queried: .*portforward/;
   assert.ok(
     gaps.some((gap) => unasked.test(gap)),
     gaps.join('\n'),

@@ -98,8 +98,12 @@ const OBJECT_REFERENCE =
 /**
  * Parses the positional arguments and the label selector. Throws a UsageError if they are invalid.
  */
-function parseTarget(args: readonly string[], selector: string | null): Target {
-  const objects = args.map((arg) => {
+export function parseTarget(args: readonly string[], selector: string | null): Target {
+  // Like kubectl, accept `statefulset NAME` as well as `statefulset/NAME`.
+  const [kind, ...names] = args;
+  const hasKind = OBJECT_REFERENCE.test(`${kind}/name`) && (names.length > 0 || selector !== null);
+  const references = hasKind ? names.map((name) => `${kind}/${name}`) : args;
+  const objects = references.map((arg) => {
     const [, set, name] = OBJECT_REFERENCE.exec(arg) ?? [];
     if (name !== undefined) return { name, isSet: set !== undefined };
     throw new UsageError(

@@ -13,24 +13,14 @@ import {
   type FakeCluster,
   loadCapturedCluster,
   pod,
-  type RecordedPod,
   runDiagnose,
   runDiagnoseWith,
+  withObjects,
+  withPod,
 } from './fake-cluster.ts';
 
 const TARGET = 'statefulset/zookeeper';
 const healthy = (): FakeCluster => loadCapturedCluster('none-basic', 'healthy', 'healthy');
-
-/** The cluster with one pod's answers changed. */
-function withPod(cluster: FakeCluster, name: string, change: Partial<RecordedPod>): FakeCluster {
-  const before = cluster.pods[name];
-  assert.ok(before);
-  return { ...cluster, pods: { ...cluster.pods, [name]: { ...before, ...change } } };
-}
-
-function withObjects(cluster: FakeCluster, objects: FakeCluster['objects']): FakeCluster {
-  return { ...cluster, objects: { ...cluster.objects, ...objects } };
-}
 
 /** What the first line says of each captured fault, and the exit code. */
 const FAULTS: readonly (readonly [string, string, string, string, number, RegExp])[] = [
@@ -141,6 +131,8 @@ test('pods by label and by name are the same ensemble, whose StatefulSet gives i
     ['-l', 'app=zookeeper'],
     ['zookeeper-0', 'pod/zookeeper-1', 'zookeeper-2'],
     ['zookeeper-1'],
+    ['statefulset', 'zookeeper'],
+    ['pods', '-l', 'app=zookeeper'],
   ]) {
     const { code, first } = await runDiagnose(healthy(), words);
     assert.equal(code, 0, first);
@@ -447,7 +439,7 @@ test('with --watch it diagnoses until it is stopped, also past a cluster that is
     () => stopped,
   );
   assert.equal(ran.out.match(/HEALTHY/g)?.length, 2);
-  assert.match(ran.error, /cannot be found: Unable to connect to the server: EOF/);
+  assert.match(ran.error, /Unable to connect to the server: EOF/);
   assert.equal(ran.code, 0);
 });
 
@@ -461,7 +453,7 @@ test('a saved folder gives the same diagnosis again, and its reads are folders f
   const folder = join(createTempFolder(t), 'saved');
   const cluster = loadCapturedCluster('none-cut-follower', 'cut-8', 'cut-late');
   const live = await runDiagnose(cluster, [TARGET, '--save', folder]);
-  assert.match(live.error, /what was read is in /);
+  assert.match(live.error, /saved the collected data in /);
   const again = await runDiagnoseWith(['--from', folder]);
   assert.equal(again.out, live.out);
   assert.equal(again.code, 1);
@@ -593,4 +585,16 @@ test('a roll-out that may take several members at once is named', async () => {
   const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 2 } };
   const { out } = await runDiagnose(gated({ updateStrategy }, '37'), [TARGET]);
   assert.match(out, /roll-out of zookeeper may take 2 members at once/);
+});
+
+test('a failed login is not mistaken for a wrong namespace or a missing permission', async () => {
+  for (const statefulset of [
+    'error: You must be logged in to the server (Unauthorized)',
+    'Unable to connect to the server: getting credentials: exec: executable kubelogin not found',
+  ]) {
+    const { code, error } = await runDiagnose(withObjects(healthy(), { statefulset }), [TARGET]);
+    assert.equal(code, 2);
+    assert.match(error, /cannot log in/);
+    assert.doesNotMatch(error, /NAMESPACE|RBAC/);
+  }
 });

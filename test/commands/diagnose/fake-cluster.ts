@@ -3,6 +3,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as z from 'zod';
+import { diagnosisSchema } from '../../../src/commands/diagnose/analyze/schema.ts';
 import type { CollectDependencies } from '../../../src/commands/diagnose/collect/read-pod.ts';
 import { diagnose } from '../../../src/commands/diagnose/diagnose.ts';
 import {
@@ -19,6 +20,8 @@ export interface FakeCluster {
   readonly objects: Readonly<Record<string, readonly unknown[] | string>>;
   readonly pods: Readonly<Record<string, RecordedPod>>;
   readonly raw?: Readonly<Record<string, string>>;
+  /** The resources that RBAC allows, such as `pods/exec`. By default everything is allowed. */
+  readonly permissions?: readonly string[];
 }
 
 type PortResponse = string | ((request: string) => string);
@@ -195,6 +198,8 @@ export function createFakeDependencies(
   const answer = (args: readonly string[]): KubectlResult => {
     calls.push([...args.slice(0, 1), ...flags, ...args.slice(1)].join(' '));
     nowMs += 1;
+    const denial = checkPermission(cluster, args);
+    if (denial !== null) return parseKubectlError(denial, 1, NOTHING);
     if (args[0] === 'get') return fakeKubectlGet(cluster, args.slice(1));
     if (args[0] === 'exec') return exec(cluster, args.slice(1), reads);
     return parseKubectlError(`error: unknown command "${args[0]}" for "kubectl"`, 1, NOTHING);
@@ -204,7 +209,8 @@ export function createFakeDependencies(
       run: (args) => Promise.resolve(answer(args)),
       forward: (pod, port) => {
         calls.push(['port-forward', ...flags, pod, port].join(' '));
-        return forward(cluster, pod, port);
+        const denial = checkPermission(cluster, ['port-forward']);
+        return denial === null ? forward(cluster, pod, port) : Promise.resolve(denial);
       },
       end: () => {},
     },
@@ -219,6 +225,25 @@ export function createFakeDependencies(
 }
 
 const NOTHING = Buffer.alloc(0);
+
+const SUBRESOURCES: Readonly<Record<string, string>> = {
+  exec: 'pods/exec',
+  logs: 'pods/log',
+  debug: 'pods/ephemeralcontainers',
+  'port-forward': 'pods/portforward',
+};
+
+/** Returns the API server's error if RBAC forbids the call. */
+function checkPermission(
+  { permissions }: FakeCluster,
+  [verb = '', kind = '', path]: readonly string[],
+): string | null {
+  const resource =
+    SUBRESOURCES[verb] ?? (kind === '--raw' ? 'pods/proxy' : kind.replace(/s?$/, 's'));
+  if (permissions === undefined || path === '/version' || permissions.includes(resource))
+    return null;
+  return `Error from server (Forbidden): ${resource} is forbidden: User "sre" cannot access resource "${resource}"`;
+}
 
 /** What `kubectl get` prints of these objects. */
 export function fakeKubectlGet(
@@ -335,4 +360,35 @@ export function createTempFolder(t: { after(done: () => void): void }): string {
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   mkdirSync(folder, { recursive: true });
   return folder;
+}
+
+/** Returns the cluster with one pod's responses changed. */
+export function withPod(
+  cluster: FakeCluster,
+  name: string,
+  change: Partial<RecordedPod>,
+): FakeCluster {
+  return {
+    ...cluster,
+    pods: { ...cluster.pods, [name]: { reads: [], ...cluster.pods[name], ...change } },
+  };
+}
+
+export function withObjects(cluster: FakeCluster, objects: FakeCluster['objects']): FakeCluster {
+  return { ...cluster, objects: { ...cluster.objects, ...objects } };
+}
+
+/** Diagnoses the StatefulSet, and returns the validated JSON output with the exit code and the cause codes. */
+export async function diagnoseAsJson(cluster: FakeCluster, args: readonly string[] = []) {
+  const { out, error, code, calls } = await runDiagnose(cluster, [
+    'statefulset/zookeeper',
+    '--json',
+    ...args,
+  ]);
+  if (out === '') throw new Error(error);
+  const diagnosis = diagnosisSchema.parse(JSON.parse(out));
+  const codes = diagnosis.causes
+    .filter(({ severity }) => severity !== 'info')
+    .map((cause) => cause.code);
+  return { ...diagnosis, exitCode: code, codes, calls };
 }

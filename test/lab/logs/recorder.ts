@@ -75,10 +75,10 @@ async function createServer(profile: string, launcher: Launcher, place: Place) {
     waitFor,
     /** Restarts the server with an empty log, as the kubelet restarts a container. Returns its pid. */
     async start(...args: readonly string[]): Promise<number> {
-await stop();
+      await stop();
       await shell('rm -f *.log');
       running = launcher.start(place, args);
-return running.pid;
+      return running.pid;
     },
     fillDisk: () => shell('cat /dev/zero > data/filler || true'),
     /** Waits until the log matches, and saves its tail as the fixture `name`. */

@@ -89,8 +89,8 @@ export const ZOOKEEPER_SCENARIOS: Readonly<Record<string, LogScenario>> = {
     await a.waitFor(JOINED);
     await a.save('healthy.follower', JOINED);
     await b.save('healthy.leader', JOINED);
- await runClient(a, [`create /large ${'x'.repeat(2_000_000)}`]);
- await a.save('request-too-large', /Len error/);
+    await runClient(a, [`create /large ${'x'.repeat(2_000_000)}`]);
+    await a.save('request-too-large', /Len error/);
   },
   async damagedData(a, b) {
     await formQuorum(a, b);
@@ -106,7 +106,7 @@ export const ZOOKEEPER_SCENARIOS: Readonly<Record<string, LogScenario>> = {
       'epoch-mismatch.empty-file': ': > currentEpoch',
       'snapshot-missing': 'rm snapshot.*',
       'snapshot-missing.truncated': 'truncate -s 100 snapshot.*',
-'corrupt-snapshot': `for file in snapshot.*; do ${overwrite} of=$file; done`,
+      'corrupt-snapshot': `for file in snapshot.*; do ${overwrite} of=$file; done`,
       'corrupt-transaction-log': `${overwrite} seek=1000 of=$(ls log.*)`,
       'corrupt-transaction-log.header': `${overwrite} of=$(ls log.*)`,
       'database-unreadable': 'cp -a log.* log.200000001; truncate -s 3 log.1*',
@@ -144,8 +144,8 @@ export const ZOOKEEPER_SCENARIOS: Readonly<Record<string, LogScenario>> = {
     await b.save('tls-handshake-failed', /SSLHandshakeException/);
     await b.shell(`cp ${a.directory}/*.pem .`);
     // FIPS mode, the default of ZooKeeper 3.9, skips host name verification between servers.
- await b.start('-Dzookeeper.fips-mode=false');
- await b.save('tls-hostname-mismatch', /Failed to verify both/);
+    await b.start('-Dzookeeper.fips-mode=false');
+    await b.save('tls-hostname-mismatch', /Failed to verify both/);
   },
   async leaderPort(a, b) {
     await b.shell("sed -i '/^server.2/s/:2888/:2181/' zoo.cfg");
@@ -155,7 +155,14 @@ export const ZOOKEEPER_SCENARIOS: Readonly<Record<string, LogScenario>> = {
   async fileDescriptors(a) {
     const pid = await a.start();
     await a.waitFor(/Notification time out/);
-    await run('ip', buildNamespaceArguments(a.pod.namespace, UIDS.application, ['prlimit', `--pid=${pid}`, '--nofile=3']));
+    await run(
+      'ip',
+      buildNamespaceArguments(a.pod.namespace, UIDS.application, [
+        'prlimit',
+        `--pid=${pid}`,
+        '--nofile=3',
+      ]),
+    );
     await a.save('too-many-open-files', /Too many open files/);
   },
   async sasl(a, b) {

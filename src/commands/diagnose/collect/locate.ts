@@ -46,7 +46,7 @@ export async function locateEnsemble(kubectl: Kubectl, target: Target): Promise<
   }
   if (names.length > MAX_MEMBERS) {
     throw new UsageError(
-      `${formatTarget(target)} has ${names.length} pods; at most ${MAX_MEMBERS} are asked: name one ensemble`,
+      `${formatTarget(target)} has ${names.length} pods; at most ${MAX_MEMBERS} are supported, so select a single ensemble`,
     );
   }
   const maps = [...new Set(pods.flatMap(listConfigMapNames))];
@@ -86,10 +86,12 @@ async function findMembers(kubectl: Kubectl, target: Target): Promise<FoundMembe
     return all.filter((pod) => getOwningStatefulSet(pod) === owner);
   };
   if (set !== undefined) return listStatefulSetMembers(set, await getOwnedPods());
-  const reason = 'no right to read the StatefulSet';
+  const reason = 'the StatefulSet cannot be read';
   return {
     ...listStandalonePods(named ?? (await getOwnedPods()), { kind: 'unknown', reason }),
-    gaps: [`the StatefulSet cannot be read: ${failure?.reason ?? 'its answer is not understood'}`],
+    gaps: [
+      `the StatefulSet cannot be read: ${failure?.reason ?? 'the response is not a valid StatefulSet'}`,
+    ],
   };
 }
 
@@ -148,7 +150,7 @@ async function getSizeFromOwner(
     : { objects: [] };
   const [members] = objects;
   return members === undefined
-    ? { kind: 'unknown', reason: 'no one StatefulSet owns these pods' }
+    ? { kind: 'unknown', reason: 'these pods do not belong to a single StatefulSet' }
     : { kind: 'known', members, by: `pods of ${owner}` };
 }
 
@@ -166,12 +168,18 @@ function createLookupError(target: Target, { why, reason }: GetFailure): UsageEr
   if (why === 'no-kubectl') {
     return new UsageError(`${reason}; install kubectl, or put it on the PATH`);
   }
-  const what = why === 'timeout' ? `the cluster gives ${reason}` : reason;
+  if (why === 'unauthenticated') {
+    return new UsageError(
+      `kubectl cannot log in to the cluster: ${reason}; renew the credentials or install the credential plugin, and check with kubectl auth whoami`,
+    );
+  }
   const advice =
-    why === 'forbidden'
-      ? 'ask for the right to get pods'
-      : why === 'not-found'
-        ? 'see kubectl get statefulsets,pods, and give -n NAMESPACE'
-        : 'check kubectl with the same --context and -n';
-  return new UsageError(`${formatTarget(target)} cannot be found: ${what}; ${advice}`);
+    LOOKUP_ADVICE[why] ?? 'check that kubectl get pods works with the same --context and -n';
+  return new UsageError(`cannot get ${formatTarget(target)}: ${reason}; ${advice}`);
 }
+
+const LOOKUP_ADVICE: Partial<Record<GetFailure['why'], string>> = {
+  forbidden: 'request the RBAC permissions to get and list pods',
+  'not-found': 'check the name with kubectl get statefulsets,pods, and set -n NAMESPACE',
+  timeout: 'run kubectl get pods to check the connection and to complete any interactive login',
+};

@@ -110,7 +110,7 @@ test('a proxy is asked in its own container where there is no port-forward', asy
   assert.ok(first.startsWith(`${RISK}${BY_NAME}`), first);
   const asked = 'exec zookeeper-0 -c istio-proxy -- pilot-agent request GET server_info';
   assert.ok(calls.includes(asked), calls.join('\n'));
-  assert.doesNotMatch(out, /mesh proxy could not be asked/);
+  assert.doesNotMatch(out, /mesh proxy could not be queried/);
 });
 
 test('what the proxies said is in a saved folder too', async (t) => {

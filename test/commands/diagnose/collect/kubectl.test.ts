@@ -32,12 +32,12 @@ test('a call that does not end is ended, and one that prints too much too', asyn
   const slow = await kubectl(t, 'exec sleep 600').run(['get'], { ...LIMITS, timeoutMs: 200 });
   assert.deepEqual(slow.kind === 'failed' && [slow.why, slow.reason], [
     'timeout',
-    'no answer within 0.2 s',
+    'no response within 0.2 s',
   ]);
   const long = await kubectl(t, 'exec yes').run(['get'], LIMITS);
   assert.deepEqual(long.kind === 'failed' && [long.why, long.reason], [
     'too-long',
-    'the answer is longer than 10000 bytes',
+    'the response is longer than 10000 bytes',
   ]);
 });
 
@@ -50,8 +50,13 @@ const FAILURES: readonly (readonly [string, string, string])[] = [
   ],
   [
     'error: You must be logged in to the server (Unauthorized)',
-    'forbidden',
+    'unauthenticated',
     'You must be logged in to the server (Unauthorized)',
+  ],
+  [
+    'Unable to connect to the server: getting credentials: exec: executable kubelogin not found\n\nIt looks like you are trying to use a client-go credential plugin that is not installed.\n\nTo learn more about this feature, consult the documentation available at:\n      https://kubernetes.io/docs/reference/access-authn-authz/authentication/#client-go-credential-plugins',
+    'unauthenticated',
+    'Unable to connect to the server: getting credentials: exec: executable kubelogin not found',
   ],
   [
     'Error from server (NotFound): statefulsets.apps "b" not found',
@@ -136,4 +141,15 @@ test('not more run at a time than are allowed, and all of them run', async (t) =
     results.map(({ out }) => out.toString().trim()),
     ['0', '1', '2', '3', '4', '5', '6'],
   );
+});
+
+test('a timeout shows the login prompt that kubectl printed', async (t) => {
+  const waiting = kubectl(t, 'echo "enter the code ABCD" >&2; exec sleep 600');
+  const result = await waiting.run(['get'], { ...LIMITS, timeoutMs: 2_000 });
+  assert.match(result.kind === 'failed' ? result.reason : '', /enter the code ABCD/);
+});
+
+test('the input of a call reaches kubectl', async (t) => {
+  const { out } = await kubectl(t, 'cat').run(['create'], { ...LIMITS, input: '{}' });
+  assert.equal(out.toString(), '{}');
 });

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { diagnosisSchema } from '../../../../src/commands/diagnose/analyze/schema.ts';
+
 import type { Report } from '../../../../src/model/report.ts';
 import { readEnvoyFixture } from '../../../collectors/envoy/fixture.ts';
 import { createLeaderReport } from '../../../http/sample-report.ts';
 import { ADDRESSES } from '../../scan/captures.ts';
 import {
+  diagnoseAsJson,
   type FakeCluster,
   loadCapturedCluster,
   pod,
@@ -48,17 +49,11 @@ function reportOf(name: string, changes: Partial<Report> = {}): string {
   return JSON.stringify(createLeaderReport({ member, ...changes }));
 }
 
-async function parsed(cluster: FakeCluster, words: readonly string[] = []) {
-  const { out, error } = await runDiagnose(cluster, [TARGET, '--json', ...words]);
-  assert.equal(error, '');
-  return diagnosisSchema.parse(JSON.parse(out));
-}
-
 test('the report of a probe in the pod comes through the port-forward', async () => {
   const cluster = beside([PROBE], ({ forward }, name) => ({
     forward: { ...forward, 4888: http(reportOf(name)) },
   }));
-  const { health, members, gaps } = await parsed(cluster);
+  const { health, members, gaps } = await diagnoseAsJson(cluster);
   assert.equal(health, 'healthy');
   assert.deepEqual(gaps, []);
   for (const { probe, report } of members) {
@@ -68,13 +63,13 @@ test('the report of a probe in the pod comes through the port-forward', async ()
 });
 
 test('without a port-forward the tables are judged alone, and what was not asked is told', async () => {
-  const { health, gaps } = await parsed(beside([], () => ({ forward: undefined })));
+  const { health, gaps } = await diagnoseAsJson(beside([], () => ({ forward: undefined })));
   assert.equal(health, 'healthy');
   assert.deepEqual(
     gaps,
     ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'].map(
       (name) =>
-        `${name}: the server could not be asked: pods "${name}" is forbidden: cannot create pods/portforward`,
+        `${name}: the server could not be queried: pods "${name}" is forbidden: cannot create pods/portforward`,
     ),
   );
 });
@@ -83,11 +78,11 @@ test('a probe that lets nobody in is one line, and the tables are judged without
   const cluster = beside([PROBE], ({ forward }) => ({
     forward: { ...forward, 4888: http('', '401 Unauthorized') },
   }));
-  const { health, members, gaps } = await parsed(cluster);
+  const { health, members, gaps } = await diagnoseAsJson(cluster);
   assert.equal(health, 'healthy');
   assert.ok(members.every(({ probe }) => probe === null));
   assert.equal(gaps.length, 3);
-  assert.equal(gaps[0], 'zookeeper-0: the probe wants a password (HTTP status 401)');
+  assert.equal(gaps[0], 'zookeeper-0: the probe requires a password (HTTP status 401)');
 });
 
 test('where no container may be entered, the probes are heard and nothing is called healthy', async () => {
@@ -120,7 +115,7 @@ test('where no container has a cat, the tables are read by the Node.js of the pr
     containers: [],
     forward: { ...forward, 4888: http(reportOf(name)) },
   }));
-  const { health, members } = await parsed(cluster);
+  const { health, members } = await diagnoseAsJson(cluster);
   assert.equal(health, 'healthy');
   assert.ok(members.every(({ container }) => container === 'quorum-probe'));
   const alone = await runDiagnose(
@@ -141,15 +136,15 @@ test('the admin of the mesh proxy is asked through the port-forward', async () =
   const admin = (request: string): string =>
     http(readEnvoyFixture(answers.find(([asked]) => asked.test(request))?.[1] ?? ''));
   const cluster = beside([PROXY], ({ forward }) => ({ forward: { ...forward, 15000: admin } }));
-  const { members, gaps } = await parsed(cluster);
+  const { members, gaps } = await diagnoseAsJson(cluster);
   assert.deepEqual(gaps, []);
   assert.ok(members.every(({ report }) => report?.asked.envoy?.state === 'answered'));
   const silent = beside([PROXY], () => ({}));
-  const without = await parsed(silent);
+  const without = await diagnoseAsJson(silent);
   assert.equal(without.gaps.length, 3);
   assert.match(
     without.gaps[0] ?? '',
-    /^zookeeper-0: the mesh proxy gave no answer on port 15000: /,
+    /^zookeeper-0: the mesh proxy did not respond on port 15000: /,
   );
   // The server is asked all the same, through another port-forward.
   assert.ok(without.members.every(({ report }) => report?.asked.srvr?.state === 'serving'));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { fetchProbeReport } from '../../../../src/commands/diagnose/collect/collect.ts';
+import { fetchProbeReport } from '../../../../src/commands/diagnose/collect/query-probe.ts';
 import { listen } from '../../../../src/http/server.ts';
 import { createTlsServerFactory } from '../../../../src/http/tls.ts';
 import type { ClientAuthType } from '../../../../src/model/web-config.ts';
@@ -49,12 +49,12 @@ test('a probe is asked in plain HTTP, and by TLS where it speaks that', { skip }
 test('what keeps diagnose out of a probe is named', { skip }, async (t) => {
   const locked = await probe(t, { clientAuth: 'RequireAndVerifyClientCert' });
   const answer = await fetchProbeReport('zk-0', locked);
-  assert.match(String(answer), /^the probe wants a client's certificate \(/);
+  assert.match(String(answer), /^the probe requires a client certificate \(/);
   for (const clientAuth of [undefined, 'NoClientCert'] as const) {
     const port = await probe(t, { status: 401, ...(clientAuth && { clientAuth }) });
     const guarded = await fetchProbeReport('zk-0', port);
-    assert.equal(guarded, 'the probe wants a password (HTTP status 401)');
+    assert.equal(guarded, 'the probe requires a password (HTTP status 401)');
   }
   const broken = await fetchProbeReport('zk-0', await probe(t, { status: 500 }));
-  assert.equal(broken, 'the probe gave no report: HTTP status 500');
+  assert.equal(broken, 'the probe returned no report: HTTP status 500');
 });

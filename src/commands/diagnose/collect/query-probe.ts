@@ -1,0 +1,59 @@
+import type { HttpClientConfig } from '../../../collectors/bounded-get.ts';
+import { PEER_LIMITS, queryPeers, readReport } from '../../../collectors/peers.ts';
+import { CALL_LIMITS, type Kubectl } from '../../../kubernetes/kubectl.ts';
+import type { PodObject } from '../../../kubernetes/objects.ts';
+import type { MemberReport, PeerResponse } from '../../../model/evidence.ts';
+
+const PROBE_TIMEOUT_MS = 3_000;
+
+/** The certificate is not verified, because the request contains no secret and kubectl has already identified the pod. */
+const UNVERIFIED_TLS: HttpClientConfig = {
+  tls: { serverName: null, isUnverified: true },
+  authorization: null,
+};
+
+/** Fetches a probe's report from a forwarded port, over HTTP or HTTPS. Returns an error message on failure. */
+export async function fetchProbeReport(
+  pod: string,
+  localPort: number,
+): Promise<MemberReport | string> {
+  const target = { name: pod, address: '127.0.0.1', port: localPort };
+  const query = async (client?: HttpClientConfig): Promise<PeerResponse | undefined> =>
+    (await queryPeers([target], { ...PEER_LIMITS, timeoutMs: PROBE_TIMEOUT_MS }, client)).get(pod);
+  const plain = await query();
+  // A probe that uses TLS responds to plain HTTP with status 400 (`http/tls.ts`).
+  const usesTls = plain?.kind === 'http-error' && plain.reason.endsWith(' 400');
+  const response = usesTls ? await query(UNVERIFIED_TLS) : plain;
+  if (response?.kind === 'answered') return response.report;
+  const reason = response?.reason ?? 'it was not queried';
+  if (/ 40[13]$/.test(reason)) return `the probe requires a password (${reason})`;
+  // The probe disconnects a client without a certificate after the handshake (`http/tls.ts`).
+  const isRejected = usesTls && (response?.kind === 'reset' || response?.kind === 'invalid');
+  return isRejected
+    ? `the probe requires a client certificate (${reason})`
+    : `the probe returned no report: ${reason}`;
+}
+
+/**
+ * Fetches a probe's report through the API server proxy, which needs the RBAC permission to get `pods/proxy`.
+ * Returns an error message on failure.
+ */
+export async function fetchProbeReportByProxy(
+  kubectl: Kubectl,
+  { metadata: { name, namespace } }: PodObject,
+  port: number,
+): Promise<MemberReport | string> {
+  let reason = '';
+  for (const scheme of ['', 'https:']) {
+    const path = `/api/v1/namespaces/${namespace}/pods/${scheme}${name}:${port}/proxy/api/v1/report`;
+    const result = await kubectl.run(['get', '--raw', path], {
+      ...CALL_LIMITS,
+      maxBytes: PEER_LIMITS.maxBytes,
+    });
+    const response = result.kind === 'ok' ? readReport(result.out.toString('utf8'), 0) : result;
+    if (response.kind === 'answered') return response.report;
+    reason = response.reason;
+    if (result.kind === 'failed' && ['forbidden', 'timeout'].includes(result.why)) break;
+  }
+  return `the probe is reachable neither by port-forward nor through the API server proxy: ${reason}`;
+}

@@ -1,0 +1,50 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { createKubectl } from '../../kubernetes/kubectl.ts';
+import { analyzeEnsemble } from './analyze/analyze.ts';
+import type { EnsembleDiagnosis } from './analyze/schema.ts';
+import { formatTarget, type Overrides } from './arguments.ts';
+import { applyOverrides, type CollectRequest, collect } from './collect/collect.ts';
+import type { Collection } from './collect/collection.ts';
+import { decodeCollection } from './collect/decode.ts';
+import { type LocatedEnsemble, locateEnsemble } from './collect/locate.ts';
+import type { CollectDependencies } from './collect/read-pod.ts';
+
+/** The current state of an ensemble: its Kubernetes objects, the collected data and their analysis. */
+export interface Inspection {
+  readonly located: LocatedEnsemble;
+  readonly collection: Collection;
+  readonly diagnosis: EnsembleDiagnosis;
+}
+
+/** Each kubectl process takes about 60 MB and mostly waits for the network. */
+const MAX_KUBECTL_PROCESSES = 12;
+
+/** Collects and analyzes a live ensemble. Rejects with a UsageError if its pods or its system cannot be identified. */
+export async function inspectEnsemble(
+  request: CollectRequest,
+  dependencies: CollectDependencies,
+): Promise<Inspection> {
+  const { target, overrides } = request;
+  dependencies.onProgress(`looking up ${formatTarget(target)}`);
+  const located = await locateEnsemble(dependencies.kubectl, target);
+  const collection = applyOverrides(await collect(located, request, dependencies), overrides);
+  return { located, collection, diagnosis: analyzeCollection(collection, overrides) };
+}
+
+export function analyzeCollection(collection: Collection, overrides: Overrides): EnsembleDiagnosis {
+  return analyzeEnsemble(decodeCollection(collection, overrides));
+}
+
+/** Uses the kubectl on the PATH and the real clocks. The caller must call `kubectl.end()`. */
+export function createCollectDependencies(
+  flags: readonly string[],
+  onProgress: (text: string) => void,
+): CollectDependencies {
+  return {
+    kubectl: createKubectl({ program: 'kubectl', flags, concurrency: MAX_KUBECTL_PROCESSES }),
+    clock: () => performance.now(),
+    wallClock: () => new Date(),
+    delay: (ms) => delay(ms),
+    onProgress,
+  };
+}
