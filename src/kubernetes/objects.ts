@@ -17,6 +17,8 @@ const metadata = z.looseObject({
   name: z.string(),
   namespace: text,
   uid: text,
+  generation: number,
+  creationTimestamp: text,
   deletionTimestamp: text,
   labels,
   annotations: anyValues,
@@ -97,6 +99,7 @@ const pod = z.looseObject({
 const statefulSet = z.looseObject({
   kind: z.literal('StatefulSet'),
   metadata,
+  status: maybe(z.looseObject({ updateRevision: text, observedGeneration: number })),
   spec: z.looseObject({
     serviceName: text,
     replicas: z.int().min(0).nullish(),

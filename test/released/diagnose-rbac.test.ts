@@ -10,7 +10,7 @@ import {
   withPod,
 } from '../commands/diagnose/fake-cluster.ts';
 import { ADDRESSES } from '../commands/scan/captures.ts';
-import { leaderReport } from '../http/sample-report.ts';
+import { createLeaderReport } from '../http/sample-report.ts';
 
 const BROKEN_POD = 'zookeeper-1';
 const CONTAINERS = [
@@ -29,7 +29,7 @@ function createCluster(
   for (const [name, { forward }] of Object.entries(cluster.pods)) {
     const fault = { verdict: 'broken', inQuorum: false, role: 'looking' } as const;
     const report = JSON.stringify(
-      leaderReport({
+      createLeaderReport({
         member: { name, addresses: [] },
         ...(hasBrokenProbe && name === BROKEN_POD ? fault : {}),
       }),

@@ -2,7 +2,7 @@ import type { Kubectl } from '../../../kubernetes/kubectl.ts';
 import type { PodObject } from '../../../kubernetes/objects.ts';
 import type { EnvoyResponse, MemberReport } from '../../../model/evidence.ts';
 import { getClientPort, type Profile } from '../../../model/profile.ts';
-import { askProxy, askServer } from '../../scan/scan-sources.ts';
+import { queryLocalServer, queryMeshProxy } from '../../scan/scan-sources.ts';
 import type { CollectedPod } from './collection.ts';
 import { findMeshProxy, findProbePort } from './detect-profile.ts';
 import { fetchProbeReport, fetchProbeReportByProxy } from './query-probe.ts';
@@ -37,7 +37,7 @@ export async function queryPod(
   const query = { kubectl, pod, profile, reportGap };
   // The queries run in sequence to limit the number of kubectl processes.
   const report = await queryProbe(query);
-  const envoy = await queryMeshProxy(query);
+  const envoy = await queryEnvoy(query);
   const srvr = await queryServerStatus(query);
   return { srvr, envoy, report, gaps };
 }
@@ -71,13 +71,15 @@ async function queryProbe(query: PodQuery): Promise<MemberReport | null> {
   return null;
 }
 
-async function queryMeshProxy(query: PodQuery): Promise<EnvoyResponse | null> {
+async function queryEnvoy(query: PodQuery): Promise<EnvoyResponse | null> {
   const { pod, profile, reportGap } = query;
   const proxy = findMeshProxy(pod);
   if (proxy === null) return null;
   const fromAgent = await queryIstioAgent(query, proxy.container);
   if (fromAgent.kind === 'answered') return fromAgent;
-  const result = await withPortForward(query, proxy.port, (port) => askProxy(profile, { port }));
+  const result = await withPortForward(query, proxy.port, (port) =>
+    queryMeshProxy(profile, { port }),
+  );
   if ('error' in result) {
     reportGap(`the mesh proxy could not be queried: ${result.error}`);
     return null;
@@ -93,7 +95,7 @@ function queryIstioAgent(
   { kubectl, pod, profile }: PodQuery,
   container: string,
 ): Promise<EnvoyResponse> {
-  return askProxy(profile, {
+  return queryMeshProxy(profile, {
     timeoutMs: EXEC_TIMEOUT_MS,
     async get(path, limits) {
       const request = ['pilot-agent', 'request', 'GET', path.slice(1)];
@@ -112,7 +114,7 @@ async function queryServerStatus(query: PodQuery): Promise<CollectedPod['srvr']>
   const { profile, reportGap } = query;
   const port = profile.ownWord === 'srvr' ? getClientPort(profile) : null;
   if (port === null) return null;
-  const result = await withPortForward(query, port, askServer);
+  const result = await withPortForward(query, port, queryLocalServer);
   if ('error' in result) {
     reportGap(`the server could not be queried: ${result.error}`);
     return null;
