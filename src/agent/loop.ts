@@ -2,7 +2,7 @@ import type { AgentView } from '../model/agent-view.ts';
 import type { Report, StoppingReport, Verdict } from '../model/report.ts';
 import type { Ensemble, EvaluationSettings, ScanSettings } from '../model/settings.ts';
 import type { Address } from '../model/socket.ts';
-import type { FollowUp } from '../quorum/evaluate.ts';
+import type { FollowUp } from '../quorum/follow-up.ts';
 import {
   buildRowFilter,
   type EvaluatorState,

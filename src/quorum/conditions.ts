@@ -1,58 +1,96 @@
-import type { MemberRole } from '../model/report.ts';
+import type { FindingCode } from '../model/findings.ts';
+import type { MemberRole } from '../model/vocabulary.ts';
 
-/** How long something has held without a break. */
-export interface Held {
+/** A fact whose duration matters. A condition is active for as long as every scan observes it. */
+export type Condition =
+  /** A socket with this four-tuple exists, or is stalled. */
+  | `${'socket' | 'stalled'} ${string}`
+  /** The server is connecting to this address and port. */
+  | `connecting ${string} ${number}`
+  | 'server-running'
+  | `role ${MemberRole}`
+  /** The member's connections form a quorum. The suffix is `RuleResult.basis`. */
+  | `in-quorum ${string}`
+  /** The member list consists of these names. */
+  | `member-list ${string}`
+  /** The probe of this peer reports a fault of its own server. */
+  | `peer-fault ${string}`
+  /** These two members cannot reach each other. */
+  | `partitioned ${string} ${string}`
+  | `ensemble-problem ${string}`
+  /** The detector of a finding matches. The suffix identifies the peer, port or connection. */
+  | `finding ${FindingCode} ${string}`
+  | `untyped ${string}`;
+
+export interface ConditionAge {
   readonly sinceMs: number;
-  /** Readings in a row that showed it, this one included. */
-  readonly readings: number;
+  /** The number of consecutive scans that observed the condition. */
+  readonly scans: number;
 }
 
-/** What holds, by words for it. */
-export type HeldConditions = ReadonlyMap<string, Held>;
+export type ConditionAges = ReadonlyMap<Condition, ConditionAge>;
 
-/**
- * What has lasted, at one look. Whoever says `noteHeld` or `holdsFor` says that it is so now, and the next look knows of
- * nothing else: so it is said at each look that shows it, and never of what is not so.
- */
+/** The conditions that were active in the previous scan, and the time of the current scan. */
 export interface ConditionTracker {
   readonly nowMs: number;
-  /** How long what one look shows must last to count; 0 where one look is all there is. */
+  /** How long a backlog or a missing peer must last before it counts. Zero in a one-shot scan. */
   readonly persistMs: number;
-  readonly before: HeldConditions;
-  /** What holds at this look; it grows while the look is judged. */
-  readonly held: Map<string, Held>;
+  readonly conditions: ConditionAges;
+  readonly untyped: Set<Condition>;
 }
 
-/** Begins a look. */
-export function beginLook(
-  before: HeldConditions,
-  { nowMs, persistMs }: Pick<ConditionTracker, 'nowMs' | 'persistMs'>,
-): ConditionTracker {
-  return { nowMs, persistMs, before, held: new Map() };
-}
-
-/** Whether nothing is known of the time before, nor will be of that after: then what is seen counts. */
+/** Returns true if no scan precedes or follows this one, so that durations cannot be measured. */
 export function isOneShot({ persistMs }: Pick<ConditionTracker, 'persistMs'>): boolean {
   return persistMs === 0;
 }
 
-/** Says that something holds now, and gives since when. */
-export function noteHeld({ before, held, nowMs }: ConditionTracker, what: string): Held {
-  const known = held.get(what);
-  if (known !== undefined) return known;
-  const earlier = before.get(what);
-  const now = { sinceMs: earlier?.sinceMs ?? nowMs, readings: (earlier?.readings ?? 0) + 1 };
-  held.set(what, now);
-  return now;
+/** Returns the age of a condition that the caller has observed in the current scan. */
+export function getConditionAge(
+  { conditions, nowMs }: ConditionTracker,
+  condition: Condition,
+): ConditionAge {
+  const previous = conditions.get(condition);
+  return { sinceMs: previous?.sinceMs ?? nowMs, scans: (previous?.scans ?? 0) + 1 };
 }
 
-/** Since when this member has had its role. */
-export function holdsRole(lasting: ConditionTracker, role: MemberRole): Held {
-  return noteHeld(lasting, `role ${role}`);
+/** Returns true if a condition that is active now has lasted `durationMs`. Always true in a one-shot scan. */
+export function hasLasted(
+  tracker: ConditionTracker,
+  condition: Condition,
+  durationMs: number,
+): boolean {
+  return (
+    isOneShot(tracker) || tracker.nowMs - getConditionAge(tracker, condition).sinceMs >= durationMs
+  );
 }
 
-/** Says that something holds now, and whether it has for so long. One look grants it always. */
-export function holdsFor(lasting: ConditionTracker, what: string, ms: number): boolean {
-  const { sinceMs } = noteHeld(lasting, what);
-  return isOneShot(lasting) || lasting.nowMs - sinceMs >= ms;
+/** Computes the conditions for the next scan. A condition that is not in `active` starts again from zero. */
+export function updateConditions(
+  tracker: ConditionTracker,
+  active: readonly Condition[],
+): ConditionAges {
+  return new Map(
+    [...active, ...tracker.untyped].map((condition) => [
+      condition,
+      getConditionAge(tracker, condition),
+    ]),
+  );
+}
+
+/** @deprecated Use `getConditionAge`. */
+export function noteHeld(tracker: ConditionTracker, key: string) {
+  tracker.untyped.add(`untyped ${key}`);
+  const { sinceMs, scans } = getConditionAge(tracker, `untyped ${key}`);
+  return { sinceMs, readings: scans };
+}
+
+/** @deprecated Use `getConditionAge`. */
+export function holdsRole(tracker: ConditionTracker, role: MemberRole) {
+  return noteHeld(tracker, `role ${role}`);
+}
+
+/** @deprecated Use `hasLasted`. */
+export function holdsFor(tracker: ConditionTracker, key: string, ms: number): boolean {
+  noteHeld(tracker, key);
+  return hasLasted(tracker, `untyped ${key}`, ms);
 }

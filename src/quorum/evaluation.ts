@@ -13,36 +13,33 @@ export interface CounterSample {
   readonly counters: Counters;
 }
 
-/** What one scan is judged by and leaves to the next. */
+/** Records that each scan updates and passes on to the next scan. */
 export interface PeerRecords {
-  /** Addresses that members' names had, at this scan or before. */
+  /** The current and former addresses of the members' DNS names. */
   readonly addressHistory: AddressHistory;
-  /** When the peers were last heard, where the kernel says it. */
   readonly heartbeats: HeartbeatsByPeer;
   /** Samples of the last two minutes, oldest first. */
   readonly counterSamples: readonly CounterSample[];
-  /** What was exchanged with each peer, where the kernel says it. */
   readonly traffic: TrafficByPeer;
-  /** When a link with each member last lived for longer than a handshake takes. */
   readonly lastStableLinks: LastStableLinks;
 }
 
-/** Where this member stands at one moment, with all that it was judged by. */
+/** The part of the evaluation from which readiness is decided. */
 export interface ReadinessInput extends RuleInput, PeerRecords {
   readonly table: SocketTable;
   readonly quorumStatus: QuorumStatus;
   readonly peers: readonly ConfiguredPeer[];
-  /** Peers that were heard at each heartbeat and are heard no more. */
+  /** Peers whose heartbeats have stopped. */
   readonly silences: readonly PeerSilence[];
 }
 
-/** How far the bootstrap rule has come in this process; once ended, it is never applied again. */
+/** The state of the bootstrap rule. After the rule has ended, this process never applies it again. */
 export type Bootstrap =
   | { readonly kind: 'waiting' }
   | { readonly kind: 'given'; readonly sinceMs: number }
   | { readonly kind: 'ended' };
 
-/** The same with what it means for clients: all that was judged, and all that the report explains. */
+/** The result of evaluating one scan, together with its input. The report only explains this result. */
 export interface Evaluation extends ReadinessInput {
   readonly readiness: Readiness;
   readonly bootstrap: Bootstrap;

@@ -1,65 +1,69 @@
 import { getQuorumPort, type Heartbeat } from '../model/profile.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import type { Address, Socket } from '../model/socket.ts';
-import type { Snapshot } from './input.ts';
+import type { EvaluationInput } from './input.ts';
 import { groupRoleRowsByPeer, groupRowsByPeer } from './links.ts';
 import { findMemberByAddress } from './members.ts';
 
-/** What is remembered of when a peer was heard; times are of the agent's steady clock. */
+type HeartbeatInput = Pick<EvaluationInput, 'settings' | 'observation' | 'sockets' | 'members'>;
+
+/** Tracks one peer's heartbeats. Times come from the monotonic clock. */
 export interface HeartbeatState {
-  /** When data last came from it. */
   readonly lastReceivedAtMs: number;
-  /** Since when it missed no heartbeat; `null` once it was seen to keep one: of who never did, silence says nothing. */
+  /**
+   * The start of the current series of punctual heartbeats, or null once the heartbeat is established. Silence
+   * counts only for a peer whose heartbeat is established.
+   */
   readonly steadySinceMs: number | null;
-  /** Readings in a row that found it late. */
+  /** The number of consecutive scans in which the heartbeat was late. */
   readonly lateReadings: number;
 }
 
-/** One reading of the time since a peer's data last came. */
+/** One measurement of the time since data last arrived from a peer. */
 interface ReceiveAge {
   readonly ageMs: number;
   readonly nowMs: number;
-  /** Since when this process has run without a break: before it, silence may be its own. */
+  /** When the probe last resumed after a pause. Earlier silence may be caused by a pause of the whole pod. */
   readonly awakeSinceMs: number;
 }
 
 /**
- * Heartbeats in a row that prove one, and how many of them a peer is late by, and silent for a finding. The heartbeat is the
- * least: a φ-accrual detector (Hayashibara et al., 2004), which learns from the gaps alone, takes the first idle heartbeats
- * after ten minutes of load for a failure (`test/quorum/accrual.test.ts`).
+ * The thresholds are fixed multiples of the heartbeat interval. An adaptive φ-accrual detector (Hayashibara et
+ * al., 2004) reports a false failure when an ensemble becomes idle after ten minutes of load. See
+ * `test/quorum/accrual.test.ts`.
  */
 const BEATS_TO_ESTABLISH = 5;
 const BEATS_UNTIL_LATE = 1.5;
 const BEATS_UNTIL_SILENT = 2.5;
 const MIN_SILENCE_MS = 1_000;
-/** Silence alone withdraws readiness after this share of what the system itself bears. */
+/** Without other evidence, a link times out after this fraction of the server's own timeout. */
 const SERVER_TIMEOUT_FRACTION = 0.8;
-/** Looks take their time: the moment at which data came is not known better. */
+/** A scan takes time, so the computed arrival time of data is only this precise. */
 const CLOCK_TOLERANCE_MS = 200;
 
-/** How a peer's silence is judged: by the figures of the profile, or of the members file. */
+/** The thresholds derive from the heartbeat settings of the profile or the members file. */
 interface SilenceThresholds {
-  /** Silence from which it is a finding. */
+  /** A silence of this length raises a finding. */
   readonly warnAfterMs: number;
-  /** Silence that withdraws readiness without any other sign. */
+  /** After a silence of this length, the link counts as broken without other evidence. */
   readonly timeoutMs: number;
-  /** The heartbeat that it is measured by. */
+  /** The heartbeat interval. */
   readonly everyMs: number;
 }
 
 export function getSilenceThresholds({ everyMs, bearsMs }: Heartbeat): SilenceThresholds {
   const limitMs = SERVER_TIMEOUT_FRACTION * bearsMs;
-  // A system may bear hardly more than two of its heartbeats.
+  // The timeout of some systems is only slightly longer than two heartbeat intervals.
   const warnAfterMs = Math.max(MIN_SILENCE_MS, Math.min(BEATS_UNTIL_SILENT * everyMs, limitMs));
   return { warnAfterMs, timeoutMs: Math.max(warnAfterMs, limitMs), everyMs };
 }
 
-/** How long a peer has been silent, as far as this process was awake to hear it. */
+/** Returns how long a peer has been silent, excluding the time before the probe last resumed. */
 export function measureSilenceMs({ ageMs, nowMs, awakeSinceMs }: ReceiveAge): number {
   return Math.max(0, Math.min(ageMs, nowMs - awakeSinceMs));
 }
 
-/** Whether two readings have shown that a peer which kept its heartbeat before is silent for `silentMs`, long enough. */
+/** Returns true if two scans confirm that an established heartbeat has stopped. */
 export function isSilent(
   { steadySinceMs, lateReadings }: HeartbeatState,
   silentMs: number,
@@ -68,12 +72,12 @@ export function isSilent(
   return steadySinceMs === null && lateReadings >= 2 && silentMs >= warnAfterMs;
 }
 
-/** Whether more readings soon would tell of a silence. */
+/** Returns true if one scan found the heartbeat late, so that a second scan should confirm it. */
 export function isFallingSilent({ steadySinceMs, lateReadings }: HeartbeatState): boolean {
   return steadySinceMs === null && lateReadings === 1;
 }
 
-/** What is remembered of a peer after one more reading; `before` is `null` for a new one. */
+/** Adds one measurement to a peer's heartbeat state. `before` is null for a new peer. */
 export function updateHeartbeat(
   before: HeartbeatState | null,
   age: ReceiveAge,
@@ -83,10 +87,11 @@ export function updateHeartbeat(
   const receivedAtMs = nowMs - age.ageMs;
   if (before === null)
     return { lastReceivedAtMs: receivedAtMs, steadySinceMs: nowMs, lateReadings: 0 };
-  // What was heard stays heard when the connection that it came by has ended.
+  // The last arrival time stays valid after the connection that received the data has closed.
   const lastReceivedAtMs = Math.max(receivedAtMs, before.lastReceivedAtMs);
   const ageMs = nowMs - lastReceivedAtMs;
-  // Whose connection ended while it spoke is gone for good; those that are left were not seen to speak.
+  // If the connection that carried the heartbeat has closed, the remaining connections may be idle by design, so
+  // the heartbeat must be established again.
   const hasLeft =
     receivedAtMs < before.lastReceivedAtMs - CLOCK_TOLERANCE_MS && before.lateReadings === 0;
   const { steadySinceMs } = before;
@@ -101,42 +106,42 @@ export function updateHeartbeat(
   };
 }
 
-/** What is remembered of the peers that are heard, by address; under `ANYONE` of all of them together. */
+/** Heartbeat states by peer address, or a single state under the key `ANY_PEER`. */
 export type HeartbeatsByPeer = ReadonlyMap<Address, HeartbeatState>;
 
-/** The key of all peers together, where only some pairs of members speak at each heartbeat. */
+/** Stands for all peers together in systems in which only some pairs of members exchange heartbeats. */
 const ANY_PEER = '*';
 
-/** A sign, independent of silence, that a silent peer cannot be reached: own data, or the peer's probe, goes unanswered. */
+/** Independent evidence that a silent peer is unreachable: it acknowledges no data, or its probe times out. */
 type Corroboration = 'unacknowledged' | 'probe-silent';
 
-/** A peer, or all of them, that was heard at each heartbeat and is heard no more. */
+/** Describes one peer, or all peers together, whose heartbeats have stopped. */
 export interface PeerSilence {
   readonly peers: readonly Address[];
   readonly silentMs: number;
   readonly thresholds: SilenceThresholds;
   readonly corroboration: Corroboration | null;
-  /** Whether it lasts for so long, or has a second sign, that the links count as broken. */
+  /** True if the links count as broken, because the silence is long enough or is corroborated. */
   readonly hasTimedOut: boolean;
 }
 
-/** The port role that carries the quorum and its heartbeat; `null` where silence there means nothing. */
+/** Returns the quorum port's role and heartbeat settings, or null if the system has no heartbeat. */
 function getQuorumHeartbeat({ profile, ensemble }: EvaluationSettings) {
   const port = getQuorumPort(profile);
   if (port === null || port.heartbeat === null) return null;
-  // Only a system with such a rule has a file of members that sets it.
+  // Only systems with the `hub` rule have a members file that can override the heartbeat settings.
   const given =
     ensemble.kind === 'members' && profile.quorum.kind === 'hub' ? ensemble.heartbeat : undefined;
   return { role: port.role, heartbeat: { ...port.heartbeat, ...given } };
 }
 
 /**
- * Carries what is remembered of the peers to this scan. Nothing is, where one scan is all there is, or where
- * the table came without the time since data was last received.
+ * Updates the heartbeat state of every peer. The result is empty in a one-shot scan, and if the socket source
+ * provides no TCP info.
  */
 export function updateHeartbeats(
   before: HeartbeatsByPeer,
-  { settings, observation, sockets }: Snapshot,
+  { settings, observation, sockets }: HeartbeatInput,
 ): HeartbeatsByPeer {
   const { nowMs, awakeSinceMs } = observation;
   const beat = getQuorumHeartbeat(settings);
@@ -144,7 +149,7 @@ export function updateHeartbeats(
   const { role, heartbeat } = beat;
   const ages = [...groupRoleRowsByPeer(sockets, role)].flatMap(
     ([peer, rows]): [Address, number][] => {
-      // What nobody accepted was not heard by the server: whoever gives one up that hangs dials it again and again.
+      // Connections in the accept queue do not count, because peers keep reconnecting to a hung server.
       const held = rows.filter(({ accepted }) => accepted);
       const known = held.flatMap(({ vitals }) => vitals?.lastHeardMs ?? []);
       return known.length === 0 ? [] : [[peer, Math.min(...known)]];
@@ -160,10 +165,9 @@ export function updateHeartbeats(
   );
 }
 
-/** Every silence that two readings have shown. */
 export function findSilentPeers(
   heartbeats: HeartbeatsByPeer,
-  input: Snapshot,
+  input: HeartbeatInput,
 ): readonly PeerSilence[] {
   const { nowMs, awakeSinceMs } = input.observation;
   const beat = getQuorumHeartbeat(input.settings);
@@ -180,7 +184,7 @@ export function findSilentPeers(
     const peers = coversAllPeers
       ? [...groupRoleRowsByPeer(input.sockets, beat.role).keys()]
       : [peer];
-    // That one of them does not answer says nothing of the others.
+    // Evidence against a single peer does not corroborate the silence of all peers.
     const corroboration = coversAllPeers ? null : findCorroboration(peer, input);
     const hasTimedOut = corroboration !== null || silentMs >= thresholds.timeoutMs;
     return [{ peers, silentMs, thresholds, corroboration, hasTimedOut }];
@@ -189,9 +193,8 @@ export function findSilentPeers(
 
 function findCorroboration(
   peer: Address,
-  { sockets, members, observation }: Snapshot,
+  { sockets, members, observation }: HeartbeatInput,
 ): Corroboration | null {
-  // Own data was sent again, and is not acknowledged.
   const isUnacknowledged = ({ state, timer, txQueueBytes, retransmits }: Socket): boolean =>
     state === 'established' && timer === 'retransmit' && txQueueBytes > 0 && retransmits > 0;
   if (groupRowsByPeer(sockets).get(peer)?.some(isUnacknowledged)) return 'unacknowledged';

@@ -3,48 +3,48 @@ import { groupBy, memoizeByObject } from '../model/collections.ts';
 import type { Link, ServerSockets } from '../model/link.ts';
 import { type Address, formatFourTuple, type Socket } from '../model/socket.ts';
 import {
+  type Condition,
+  type ConditionAge,
+  type ConditionAges,
   type ConditionTracker,
-  type Held,
-  type HeldConditions,
+  getConditionAge,
   isOneShot,
-  noteHeld,
 } from './conditions.ts';
 import type { LinkHistory } from './input.ts';
 import { getReceiveQueueKey, isQueueStuck } from './queues.ts';
 
-/** Asked for many times in one judgement, as what follows is. */
 const groupLinksByRole = memoizeByObject(({ links }: ServerSockets) =>
   groupBy(links, ({ role }) => role),
 );
 
-/** The links of one port role with other members, or with strangers. */
+/** Returns the links on the ports of one role, including links with unknown addresses. */
 export function getLinksByRole(sockets: ServerSockets, role: string): readonly Link[] {
   return groupLinksByRole(sockets).get(role) ?? [];
 }
 
-/** Every row of a link, and of the proxy's with the peers that it hides. */
+/** Lists the sockets of all links, and the mesh proxy's inbound sockets. */
 export function listPeerRows({ links, capturedPeers }: ServerSockets): readonly Socket[] {
   return [...links, ...capturedPeers].flatMap(({ rows }) => rows);
 }
 
 type RowsByPeer = ReadonlyMap<Address, readonly Socket[]>;
 
-/** The rows that end at each peer, by its address, on all ports between members; asked for again and again. */
+/** Groups the peer-facing sockets of all peer ports by the peer's address. */
 export const groupRowsByPeer = memoizeByObject(
   (sockets: ServerSockets): RowsByPeer => groupRows(sockets, sockets.links),
 );
 
-/** The same on the ports of one role. */
+/** Groups the peer-facing sockets of one port role by the peer's address. */
 export function groupRoleRowsByPeer(sockets: ServerSockets, role: string): RowsByPeer {
   return groupRows(sockets, getLinksByRole(sockets, role));
 }
 
-/** The row that ends at the peer: of a link through a proxy the proxy's, where it is known. */
+/** Returns the socket that is connected to the peer. Behind a mesh, this is the proxy's socket. */
 export function getPeerFacingRow({ path, rows }: Link): Socket | undefined {
   return path === 'direct' ? rows[0] : rows[1];
 }
 
-/** Where a mesh hides whose links came in, those on its capture port are among them, whatever port they serve. */
+/** If a mesh hides the source of a link, the result includes all sockets on the proxy's capture port. */
 function groupRows({ capturedPeers }: ServerSockets, links: readonly Link[]): RowsByPeer {
   // Several links may share the proxy's one tunnel to their peer.
   const byPeer = new Map<Address, Set<Socket>>();
@@ -64,40 +64,34 @@ function groupRows({ capturedPeers }: ServerSockets, links: readonly Link[]): Ro
 }
 
 /**
- * Under which it is kept since when a row is there, and is stalled; each is asked for many times in one judgement. An attempt
- * to connect goes on in the next one to the same address: a server may give up each after a second, and dial again.
+ * Connection attempts to the same endpoint share one condition, because some servers abandon an attempt after a
+ * second and retry from a new source port.
  */
-const rowSeen = memoizeByObject((row: Socket): string =>
-  row.state === 'syn_sent'
-    ? `dialling ${row.remote.address} ${row.remote.port}`
-    : `row ${formatFourTuple(row)}`,
+const toSocketCondition = memoizeByObject(
+  (row: Socket): Condition =>
+    row.state === 'syn_sent'
+      ? `connecting ${row.remote.address} ${row.remote.port}`
+      : `socket ${formatFourTuple(row)}`,
 );
-export const rowStalled = memoizeByObject(
-  (row: Socket): string => `stalled ${formatFourTuple(row)}`,
-);
+export const rowStalled = (row: Socket): Condition => `stalled ${formatFourTuple(row)}`;
 
-/** Keeps what each row shows now. */
-export function holdRows(lasting: ConditionTracker, rows: readonly Socket[]): void {
-  for (const row of rows) {
-    noteHeld(lasting, rowSeen(row));
-    if (detectStall(row) !== null) noteHeld(lasting, rowStalled(row));
-  }
+export function listSocketConditions(sockets: ServerSockets): Condition[] {
+  const rows = listPeerRows(sockets);
+  const stalled = rows.filter((row) => detectStall(row) !== null);
+  return [...rows.map(toSocketCondition), ...stalled.map(rowStalled)];
 }
 
-/** Whether something that is kept of a row, such as that it is stalled, is of one that a look saw. */
-export function isOfRowIn(held: HeldConditions, what: string): boolean {
-  return held.has(`row ${what.slice(what.indexOf(' ') + 1)}`);
+/** Returns true if a condition key or queue key ends in the four-tuple of a socket that the scan saw. */
+export function isKeyOfPresentSocket(conditions: ConditionAges, key: string): boolean {
+  return conditions.has(`socket ${key.slice(key.indexOf(' ') + 1)}`);
 }
 
-/** How long a row has been there; one that is not in the table is new. */
-export function getRowAge(
-  { held, nowMs }: Pick<ConditionTracker, 'held' | 'nowMs'>,
-  row: Socket,
-): Held {
-  return held.get(rowSeen(row)) ?? { sinceMs: nowMs, readings: 0 };
+/** Returns how long a socket of the current scan has existed. */
+export function getRowAge(tracker: ConditionTracker, row: Socket): ConditionAge {
+  return getConditionAge(tracker, toSocketCondition(row));
 }
 
-/** When the first of some rows was first seen; in the only look there is, before any name was looked up for it. */
+/** Returns when the oldest socket first appeared. In a one-shot scan, all sockets predate the DNS lookups. */
 export function getFirstSeenMs(rows: readonly Socket[], history: LinkHistory): number {
   if (isOneShot(history)) return Number.MIN_SAFE_INTEGER;
   return Math.min(...rows.map((row) => getRowAge(history, row).sinceMs));
@@ -109,42 +103,46 @@ export function isNewer(row: Socket, stalled: readonly Socket[], history: LinkHi
   return stalled.every((one) => sinceMs > getStallStartMs(history, one));
 }
 
-/** Since when a row has been stalled; one that is not stalls now at the earliest. */
-function getStallStartMs({ held, nowMs }: LinkHistory, row: Socket): number {
-  return held.get(rowStalled(row))?.sinceMs ?? nowMs;
+/** Returns when the socket's stall began, or the current time if the socket is not stalled. */
+export function getStallStartMs(tracker: ConditionTracker, row: Socket): number {
+  return detectStall(row) === null
+    ? tracker.nowMs
+    : getConditionAge(tracker, rowStalled(row)).sinceMs;
 }
 
-/** How long a link has been stalled, in milliseconds; 0 where it is not. */
+/** Returns 0 if the link is not stalled. */
 export function getStallDurationMs({ rows }: Link, history: LinkHistory): number {
   const { nowMs } = history;
   return Math.max(0, ...rows.map((row) => nowMs - getStallStartMs(history, row)));
 }
 
-/** Seen in two readings: a probe's or a script's connection is not a peer. A single scan believes what it sees. */
+/**
+ * A socket counts only after two scans have seen it, which excludes the short connections of health checks and
+ * scripts. In a one-shot scan, every socket counts.
+ */
 export function isSeenTwice(row: Socket, history: LinkHistory): boolean {
-  return isOneShot(history) || getRowAge(history, row).readings >= 2;
+  return isOneShot(history) || getRowAge(history, row).scans >= 2;
 }
 
 export function isLinkSeenTwice({ rows: [row] }: Link, history: LinkHistory): boolean {
   return row !== undefined && isSeenTwice(row, history);
 }
 
-/** Whether this process has left what the peer sent unread for longer than a queue may last. */
+/** Returns true if the local server has left the peer's data unread for longer than `persistMs`. */
 export function hasStuckReceiveQueue(link: Link, history: LinkHistory): boolean {
-  // Most links have nothing unread, and need no reading of what is carried.
   if (link.unreadBytes === 0 || !isQueueStuck(history, getReceiveQueueKey(link))) return false;
   return history.isServerHung || !isOneShot(history);
 }
 
-/** Whether its peer has fallen silent for too long on the port that carries the quorum. */
+/** Returns true if this is a quorum link whose peer has missed too many heartbeats. */
 export function hasHeartbeatTimedOut(
   { role, peer }: Link,
-  { timedOutPeers: mute, quorumRole }: LinkHistory,
+  { timedOutPeers, quorumRole }: LinkHistory,
 ): boolean {
-  return role === quorumRole && mute.has(peer ?? '');
+  return role === quorumRole && timedOutPeers.has(peer ?? '');
 }
 
-/** Whether a link carries: up and read from, or held by a closed window for less than a queue may last. */
+/** A link is usable if it is up and the server reads from it. A zero window is tolerated for `persistMs`. */
 export function isUsable(link: Link, history: LinkHistory): boolean {
   if (!isLinkSeenTwice(link, history) || hasStuckReceiveQueue(link, history)) return false;
   if (hasHeartbeatTimedOut(link, history)) return false;
@@ -152,14 +150,14 @@ export function isUsable(link: Link, history: LinkHistory): boolean {
   return link.stall === 'zero-window' && getStallDurationMs(link, history) < history.persistMs;
 }
 
-/** Whether the link is one that this member is dialling and nobody has answered yet. */
+/** Returns true for an outbound connection whose TCP handshake has not completed. */
 export function isPendingConnect({ state, direction }: Link): boolean {
   return state === 'connecting' && direction === 'outbound';
 }
 
 /**
- * A second first segment has gone out: the peer's kernel, where it is there, would have answered. Without a timer, which
- * every attempt has, the row is of a listing that prints none: there the attempt has to do.
+ * Returns true if the SYN had to be retransmitted. A pending connection without a timer comes from a listing that
+ * prints no timers, and counts as unanswered too.
  */
 export function isConnectUnanswered(link: Link, history: LinkHistory): boolean {
   return (

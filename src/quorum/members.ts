@@ -21,7 +21,7 @@ export interface Member {
   readonly literal: boolean;
 }
 
-/** The configured members with their present addresses; empty where only the size is known. */
+/** Returns the members with their current addresses. The list is empty if only the ensemble size is known. */
 export function resolveMembers(
   ensemble: Ensemble,
   names: DnsAnswers,
@@ -34,7 +34,7 @@ export function resolveMembers(
   const byName = members.filter(({ name, literal }) => !literal && toPodName(name) === ownLabel);
   const podHas = new Set(podAddresses);
   const byAddress = members.filter(({ addresses }) => addresses.some((one) => podHas.has(one)));
-  // Two clusters of one ensemble have pods of the same name: the address tells them apart.
+  // An ensemble that spans two clusters can have pods of the same name, so the address decides between them.
   const byBoth = byName.filter((member) => byAddress.includes(member));
   const own = new Set([byBoth, byName, byAddress].find(({ length }) => length > 0));
   return members.map((member) => ({ ...member, self: own.has(member) }));
@@ -56,7 +56,7 @@ function resolve(member: MemberName, names: DnsAnswers): Member {
 
 const byAddress = memoizeByObject(
   (members: readonly Member[]): ReadonlyMap<Address, Member> =>
-    // The first of those that share an address.
+    // The reversal makes the first member win if several share an address.
     new Map(
       members
         .flatMap((member) => member.addresses.map((address) => [address, member] as const))
@@ -64,7 +64,6 @@ const byAddress = memoizeByObject(
     ),
 );
 
-/** The first member that has the address. */
 export function findMemberByAddress(
   members: readonly Member[],
   address: Address,
@@ -72,7 +71,7 @@ export function findMemberByAddress(
   return byAddress(members).get(address);
 }
 
-/** The members without a vote; this one by its pod's name, as its report has it. */
+/** Lists the members without a vote. The local member appears under its pod name, as in its report. */
 export function listObserverNames(
   members: readonly Member[],
   podName: string,
@@ -81,7 +80,7 @@ export function listObserverNames(
   return new Set(observers.map(({ name, self }) => (self ? podName : name)));
 }
 
-/** Every address that a member is known by; `null` where members are not known by address. */
+/** Returns the addresses of all members, or null if there is no member list. */
 export function listMemberAddresses(
   ensemble: Ensemble,
   names: DnsAnswers,
@@ -90,7 +89,7 @@ export function listMemberAddresses(
   return new Set(ensemble.members.flatMap((member) => resolve(member, names).addresses));
 }
 
-/** Host names compare without regard to case; a pod's is the first label of its full name. */
+/** A pod's name is the first label of its DNS name. DNS names are case-insensitive. */
 function toPodName(name: string): string {
   return (name.split('.')[0] ?? name).toLowerCase();
 }
@@ -104,7 +103,7 @@ export function listNamesToResolve(ensemble: Ensemble): string[] {
     .map(({ name }) => name);
 }
 
-/** Whether a leader of this ensemble serves clients: as told, else as the members file has it, else it does. */
+/** The command-line option takes precedence over the members file. By default, a leader serves clients. */
 export function doesLeaderServeClients({
   leaderServes: given,
   ensemble,
@@ -112,68 +111,65 @@ export function doesLeaderServeClients({
   return given ?? (ensemble.kind === 'members' ? ensemble.leaderServes : undefined) ?? true;
 }
 
-/** What makes a quorum of an ensemble; `null` where it is a majority of heads. */
+/** Returns the ensemble's special quorum definition, or null if it uses a simple majority. */
 export function getQuorumVerifier(ensemble: Ensemble): QuorumVerifier | null {
   return ensemble.kind === 'members' ? (ensemble.verifier ?? null) : null;
 }
 
-/** Voters of the ensemble, or `null` where it is not known. */
+/** Returns null if the ensemble size is unknown. */
 export function countVoters(ensemble: Ensemble): number | null {
   if (ensemble.kind === 'size') return ensemble.voters;
   return ensemble.kind === 'unset' ? null : ensemble.members.filter((one) => !one.observer).length;
 }
 
-/** Voters that make a majority; `null` where their number is not known or does not count, and for systems without one. */
+/** Returns the number of voters in a majority. Returns null if it is unknown or the system does not use one. */
 export function getMajoritySize({ profile, ensemble }: EvaluationSettings): number | null {
   const size = countVoters(ensemble);
   if (size === null || !needsMajority(profile.quorum)) return null;
-  // Where votes have weights or an oracle speaks, no number of voters is a majority.
+  // With weighted votes or an oracle, the number of voters alone does not decide the quorum.
   return profile.quorum.kind === 'hub' && getQuorumVerifier(ensemble) !== null
     ? null
     : Math.floor(size / 2) + 1;
 }
 
-/** Observers of the ensemble; 0 where nothing is known. */
 export function countObservers(ensemble: Ensemble): number {
   if (ensemble.kind === 'size') return ensemble.observers;
   return ensemble.kind === 'unset' ? 0 : ensemble.members.filter((one) => one.observer).length;
 }
 
-/** Whether this member is one without a vote. */
+/** Returns true if the local member has no vote. */
 export function isObserver(members: readonly Member[]): boolean {
   return members.some((member) => member.self && member.observer);
 }
 
-/** Whether a serving member of this one's kind listens on the port. */
+/** Returns true if the local member must listen on the port, given whether it votes. */
 export function mustListen(spec: PortSpec, members: readonly Member[]): boolean {
   return spec.listens === 'every-member' || (spec.listens === 'voters' && !isObserver(members));
 }
 
-/** The ports that it listens on. */
 export function listRequiredPorts({ ports }: Profile, members: readonly Member[]): PortSpec[] {
   return ports.filter((spec) => mustListen(spec, members));
 }
 
-/** Ports without which this member does not serve, election ports aside: those only choose a leader. */
+/** Lists the ports that the member needs in order to serve. The election port is only needed for elections. */
 export function listServingPorts(profile: Profile, members: readonly Member[]): PortSpec[] {
   const election = profile.quorum.kind === 'hub' ? profile.quorum.election : null;
   return listRequiredPorts(profile, members).filter(({ role }) => role !== election);
 }
 
-/** Whose an address is by the members' names, or was. */
+/** The member whose DNS name resolves, or used to resolve, to an address. */
 interface AddressOwner {
   readonly name: string;
-  /** When the name was first looked up and had the address no more; `null` while it has it. */
+  /** The time of the first lookup that no longer returned the address. Null while the address is current. */
   readonly leftMs: number | null;
 }
 
 /** Addresses that members' names have had since the agent began, each with the member that had it last. */
 export type AddressHistory = ReadonlyMap<Address, AddressOwner>;
 
-/** Kept of addresses that no name has any more, beside as many as the names have. */
 const MAX_FORMER_ADDRESSES = 64;
 
-/** Adds the present addresses of members given by name; the oldest that nobody has any more go first. */
+/** Records the current addresses of the members' DNS names, and evicts the oldest former addresses. */
 export function updateAddressHistory(
   before: AddressHistory,
   members: readonly Member[],
@@ -197,11 +193,11 @@ export function updateAddressHistory(
 /** A member that had an address and has another one now. */
 export interface FormerMember {
   readonly member: Member;
-  /** When its name was first looked up and had the address no more. */
+  /** The time of the first lookup that no longer returned the old address. */
   readonly leftMs: number;
 }
 
-/** Whose address it was, where it is no member's now; `null` where no name is known to have had it. */
+/** Finds the member that used to have this address. Returns null if the address is current or unknown. */
 export function findFormerMember(
   named: AddressHistory,
   members: readonly Member[],
@@ -213,12 +209,12 @@ export function findFormerMember(
 }
 
 /**
- * Between the lookup that gave a member another address and the one that confirms it. CoreDNS answers for a
- * headless service out of its cache for 5 s unless told otherwise.
+ * The delay before a second lookup confirms a changed address. By default, CoreDNS caches the records of a
+ * headless Service for 5 s.
  */
 export const DNS_CONFIRMATION_MS = 5_000;
 
-/** Whether the lookup is still to come that confirms that a member has an address no more. */
+/** Returns true if the lookup that confirms a changed address is due. */
 export function needsSecondLookup(
   address: Address,
   named: AddressHistory,

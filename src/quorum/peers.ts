@@ -21,34 +21,32 @@ import { findMemberByAddress, type Member } from './members.ts';
 
 export type PeerStatus = PeerReport['status'];
 
-/** Who is at the other end of a port's links, and how these stand together. */
+/** One peer's links on the quorum port, and their combined status. */
 export interface Peer {
-  /** `null` for all whom a mesh hides. */
+  /** Null for the single entry that holds all links whose source a mesh hides. */
   readonly address: Link['peer'];
   readonly links: readonly Link[];
-  /** How many of them carry. */
+  /** The number of usable links. */
   readonly usable: number;
   readonly status: PeerStatus;
 }
 
-/** Who is at the other end of the links that carry the quorum. */
+/** The links on the quorum port, divided into members and clients. */
 export interface QuorumPeers {
-  /** Those who count as members, as far as is known. */
   readonly members: readonly Peer[];
-  /** Links of clients, as far as is known. */
   readonly clientLinks: readonly Link[];
-  /** How many of the others may be members all the same, because nobody said who the members are. */
+  /** The number of presumed clients that could be members, because the member list is missing or incomplete. */
   readonly ambiguousCount: number;
-  /** How the peers behind a proxy's inbound capture port stand, whatever port they serve. */
+  /** The peers on the mesh proxy's inbound capture port. The sockets do not show which server port they use. */
   readonly captured: readonly (CapturedPeer & { readonly status: PeerStatus })[];
 }
 
-/** What the rules of the quorum judge by. */
+/** The input of a quorum rule. */
 export interface RuleInput extends EvaluationInput {
   readonly quorumPeers: QuorumPeers;
 }
 
-/** Worked out once for each look; votes, missing members and findings count it. */
+/** Groups the links on the quorum port by peer, and computes each peer's status. */
 export function findQuorumPeers(input: EvaluationInput): QuorumPeers {
   const { sockets, history, settings } = input;
   const captured = sockets.capturedPeers.map((peer) => {
@@ -56,34 +54,33 @@ export function findQuorumPeers(input: EvaluationInput): QuorumPeers {
   });
   const spec = getQuorumPort(settings.profile);
   if (spec === null) return { members: [], clientLinks: [], ambiguousCount: 0, captured };
-  const { links, clientLinks: others, ambiguousCount: unsure } = separateMemberLinks(input, spec);
-  const asMembers = [...groupBy(links, ({ peer }) => peer)].map(([address, own]): Peer => {
+  const { links, clientLinks, ambiguousCount } = separateMemberLinks(input, spec);
+  const members = [...groupBy(links, ({ peer }) => peer)].map(([address, own]): Peer => {
     const usable = own.filter((link) => isUsable(link, history)).length;
     return { address, links: own, usable, status: combineLinkStatus(input, own, spec) };
   });
-  return { members: asMembers, clientLinks: others, ambiguousCount: unsure, captured };
+  return { members, clientLinks, ambiguousCount, captured };
 }
 
-/** The links of some peers. */
 export function listPeerLinks(peers: readonly Peer[]): readonly Link[] {
   return peers.flatMap(({ links }) => links);
 }
 
-/** How many links carry whose peers a mesh hides. */
+/** Counts the usable links whose source address a mesh hides. */
 export function countUsableHiddenLinks(peers: readonly Peer[]): number {
   return peers.find(({ address }) => address === null)?.usable ?? 0;
 }
 
-/** Members of any kind that are linked with this one; at least 1 where a mesh hides them. */
+/** Counts the connected voters and observers. Links with a hidden source prove only one peer. */
 export function countConnectedPeers(peers: readonly Peer[]): number {
   const named = peers.filter(({ address, status }) => address !== null && status === 'linked');
   return Math.max(named.length, countUsableHiddenLinks(peers) > 0 ? 1 : 0);
 }
 
 /**
- * The links with members. Where others connect to the port as well, and where all members are known and one alone is
- * followed, a link is a member's only if its address is one. While members are not known, or a name may have moved, an
- * address that this server itself dials is one too.
+ * Separates the links of members from those of clients. If clients share the port, or if the `star` rule applies
+ * and all members are known, a link needs a member's address. An address that the local server dials also counts
+ * while the members are unknown or a DNS answer may be outdated.
  */
 function separateMemberLinks(
   { sockets, settings, members, history }: EvaluationInput,
@@ -94,7 +91,7 @@ function separateMemberLinks(
     members.length > 0 && members.every(({ self, addresses }) => self || addresses.length > 0);
   const isShared = spec.alsoUsedBy !== undefined;
   const isFollowed = membersAreKnown && settings.profile.quorum.kind === 'star';
-  // A pair that dials both ways is linked by what this server dialled, whoever else connects.
+  // If members dial each other, a peer needs an outbound link, so a client can never count as a member.
   if ((!isShared && !isFollowed) || dialsBothWays(spec))
     return { links, clientLinks: [], ambiguousCount: 0 };
   const lookedUpMs = getOldestLookupMs(members);
@@ -109,28 +106,27 @@ function separateMemberLinks(
   const byMembers = sockets.capturedPeers.flatMap(({ address, rows }) =>
     isMember(address) ? rows.filter(({ state }) => state === 'established') : [],
   );
-  // Behind a mesh no more of them are members' than members are connected with the proxy.
+  // Behind a mesh, the members' connections to the proxy limit how many hidden links can belong to members.
   const hidden = links.filter(({ peer }) => peer === null);
   const hiddenMembers = new Set(hidden.slice(0, byMembers.length));
   const isKnown = (link: Link): boolean =>
     link.peer === null ? hiddenMembers.has(link) : isMember(link.peer);
-  const others = links.filter((link) => !isKnown(link));
-  const named = new Set(others.flatMap(({ peer }) => peer ?? [])).size;
+  const clientLinks = links.filter((link) => !isKnown(link));
+  const named = new Set(clientLinks.flatMap(({ peer }) => peer ?? [])).size;
   const unnamed = hidden.length - hiddenMembers.size;
-  const unsure =
+  const ambiguousCount =
     membersAreKnown && isShared ? (showsCapturePort(sockets) ? 0 : unnamed) : named + unnamed;
-  return { links: links.filter(isKnown), clientLinks: others, ambiguousCount: unsure };
+  return { links: links.filter(isKnown), clientLinks, ambiguousCount };
 }
 
-/** A listing cut down to the watched ports shows no capture port, and so not who the hidden peers are. */
+/** Returns false if a listing omits the capture port, so that the peers behind the proxy cannot be identified. */
 export function showsCapturePort({ capturedPeers, mesh }: ServerSockets): boolean {
   return capturedPeers.length > 0 || mesh.proxyOwner.kind === 'uid';
 }
 
 /**
- * When the names that are published were last looked up: an address that appeared after that, and that
- * none of them has, may be a member's new one until they are looked up again. A name that is not
- * published makes no member of a stranger.
+ * Returns the time of the oldest lookup among the names that resolve. An unknown address that appeared later may
+ * be a member's new address. Names that do not resolve are ignored, so they never give an unknown address a vote.
  */
 export function getOldestLookupMs(members: readonly Member[]): number {
   return Math.min(
@@ -141,7 +137,7 @@ export function getOldestLookupMs(members: readonly Member[]): number {
   );
 }
 
-/** How a peer behind the proxy's inbound capture port stands, whatever port it serves. */
+/** Computes the status of a peer from its connections to the mesh proxy's inbound capture port. */
 function getCapturedPeerStatus(peer: CapturedPeer, history: LinkHistory): PeerStatus {
   const settled = peer.rows.filter(
     (row) => row.state === 'established' && isSeenTwice(row, history),

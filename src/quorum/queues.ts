@@ -4,33 +4,32 @@ import type { Profile } from '../model/profile.ts';
 import { getQuorumPort } from '../model/profile.ts';
 import { isOneShot } from './conditions.ts';
 
-/** A queue of bytes or connections that was not seen to fall since its first reading. */
+/** A receive queue or accept queue that has not shrunk since `sinceMs`. */
 interface QueueState {
   readonly sinceMs: number;
-  /** When it was last read. */
+  /** The time of the latest scan that saw the queue. */
   readonly seenMs: number;
-  /** Readings in a row that showed it, the first one included. */
+  /** The number of consecutive scans in which the queue did not shrink. */
   readonly readings: number;
-  /** The level it was last seen at. */
+  /** The latest queue length, in bytes or connections. */
   readonly level: number;
 }
 
 export type QueueStates = ReadonlyMap<string, QueueState>;
 
-/** Names of the queues that are followed. */
 export const getReceiveQueueKey = memoizeByObject((link: Link): string => `unread ${link.key}`);
 export const getAcceptQueueKey = (port: number): string => `backlog ${port}`;
 
-/** Readings in a row, none lower than the one before, that show that nobody works on a queue. */
+/** A queue counts as stuck only if it has not shrunk in this many consecutive scans. */
 const MIN_STUCK_READINGS = 10;
 
-/** Readings further apart say nothing of the time between; scans without a reason are 5 s apart. */
+/** A queue may have drained unnoticed between scans that are further apart. Idle scans are 5 s apart. */
 const MAX_READING_GAP_MS = 4_000;
 
-/** A single ping may wait for a moment; more in the only look there is means that nobody reads, or nobody answers. */
+/** A one-shot scan ignores a smaller queue, because a single heartbeat may wait briefly on a healthy link. */
 export const MIN_BACKLOG_BYTES = 64;
 
-/** Every queue that holds something now, by name, with its level. */
+/** Returns the length of every non-empty queue, by queue key. */
 export function readQueueLevels(
   { links, listeners }: ServerSockets,
   persistMs: number,
@@ -47,9 +46,8 @@ export function readQueueLevels(
 }
 
 /**
- * Carries queues from one reading to the next. The kernel's counts fall only when the process reads or
- * accepts, so a fall begins the queue anew; so does a long time without a reading, in which it may have
- * been empty, unless it was known to stand by then.
+ * Updates the queue states. A queue shrinks only when the server reads or accepts, so a shorter queue restarts the
+ * timer. A long gap between scans also restarts it, unless the queue was already stuck.
  */
 export function updateQueues(
   before: QueueStates,
@@ -74,13 +72,12 @@ export function updateQueues(
   return queues;
 }
 
-/** The queues of a look, and how long one may last. */
 interface QueueHistory {
   readonly queues: QueueStates;
   readonly persistMs: number;
 }
 
-/** Whether the queue is known to stand: never seen to fall for as long as one may last. A single scan believes what it sees. */
+/** Returns true if the queue has not shrunk for `persistMs`. In a one-shot scan, any backlog counts. */
 export function isQueueStuck({ queues, persistMs }: QueueHistory, name: string): boolean {
   const queue = queues.get(name);
   return queue !== undefined && (persistMs === 0 || isStuck(queue, persistMs));
@@ -90,23 +87,22 @@ function isStuck({ sinceMs, seenMs, readings }: QueueState, persistMs: number): 
   return readings >= MIN_STUCK_READINGS && seenMs - sinceMs >= persistMs;
 }
 
-/** Whether more readings soon would tell of a queue if anybody works on it. */
+/** Returns true if further scans are needed to decide whether a queue is stuck. */
 export function hasUndecidedQueue(queues: QueueStates, persistMs: number): boolean {
   return persistMs > 0 && [...queues.values()].some((queue) => !isStuck(queue, persistMs));
 }
 
 /**
- * Whether this server's own process seems to stand still: connections wait to be accepted, or bytes of
- * every peer lie unread, for as long as a queue may last. A single scan knows no duration: it wants both signs,
- * and only where every member is linked with every other: such links carry little and often, while a busy
- * leader always has something of its followers unread.
+ * The server counts as hung if an accept queue is stuck, or if the receive queues of all peers are stuck. A
+ * one-shot scan cannot measure durations, so it requires both, and applies only to the `pairwise` rule. Under
+ * other rules, a busy leader always has unread data from its followers.
  */
 export function detectHungServer(
   sockets: ServerSockets,
   profile: Profile,
   history: QueueHistory,
 ): boolean {
-  // An optional port may be another program's.
+  // An optional port may belong to another program.
   const own = profile.ports.filter(({ listens }) => listens !== 'optional').map(({ role }) => role);
   const backlogged = sockets.listeners.some(
     ({ role, port }) => own.includes(role) && isQueueStuck(history, getAcceptQueueKey(port)),

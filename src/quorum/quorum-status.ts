@@ -33,7 +33,7 @@ import {
 } from './peers.ts';
 import { getReceiveQueueKey, isQueueStuck, MIN_BACKLOG_BYTES } from './queues.ts';
 import { evaluateIsolation, type Isolation } from './reachability.ts';
-import { outcomeOf } from './rules/index.ts';
+import { applyQuorumRule } from './rules/index.ts';
 
 /** Where this member stands. */
 export type QuorumStatus = RuleResult & {
@@ -50,7 +50,7 @@ export function evaluateQuorumStatus(input: RuleInput): QuorumStatus {
   const { sockets } = input;
   const result = markUnknownIfTimersMissing(
     input,
-    markUnknownIfRowsMissing(input, markUnknownIfPeersAmbiguous(input, outcomeOf(input))),
+    markUnknownIfRowsMissing(input, markUnknownIfPeersAmbiguous(input, applyQuorumRule(input))),
   );
   // Whether the connections may be taken for the server's own.
   const isOwned = sockets.owner.kind !== 'unproven' || sockets.owner.trusted;

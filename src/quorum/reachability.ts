@@ -1,12 +1,11 @@
 import { detectStall } from '../links/stall.ts';
 import type { PeerQueryHistory, PeerResponse, QueryResults } from '../model/evidence.ts';
 import type { Observation } from '../model/observation.ts';
-import type { QuorumRule } from '../model/profile.ts';
-import { needsMajority } from '../model/profile.ts';
+import { needsMajority, type QuorumRule } from '../model/profile.ts';
 import { isQuorum, listWeightedVoters, type QuorumVerifier } from '../model/settings.ts';
 import type { Address, Socket } from '../model/socket.ts';
 import type { Reach } from '../model/vocabulary.ts';
-import type { EvaluationInput, Snapshot } from './input.ts';
+import type { EvaluationInput } from './input.ts';
 import { groupRowsByPeer } from './links.ts';
 import { findMemberByAddress, getQuorumVerifier } from './members.ts';
 import type { RuleResult } from './membership.ts';
@@ -17,10 +16,10 @@ export const EMPTY_PEER_HISTORY: PeerQueryHistory = {
   silentSinceMs: null,
 };
 
-/** By configured name: every voting peer, asked or not. */
+/** The request history of every voting peer, by configured name. */
 export type PeerHistory = ReadonlyMap<string, PeerQueryHistory>;
 
-/** Adds one answer, to a question asked at `askedMs`. */
+/** Records the result of a request that was sent at `askedMs`. */
 export function recordPeerResponse(
   memory: PeerQueryHistory,
   answer: PeerResponse,
@@ -39,7 +38,7 @@ export function recordPeerResponse(
   return { ...memory, lastAnswerMs, timeouts: 0, silentSinceMs: null };
 }
 
-/** Adds that the peer's packets arrive all the same, such as its own questions or another port's answers. */
+/** Clears a peer's timeouts after other evidence, such as a response on another port, proved it reachable. */
 export function recordPeerReachable(memory: PeerQueryHistory): PeerQueryHistory {
   return { ...memory, timeouts: 0, silentSinceMs: null };
 }
@@ -48,24 +47,23 @@ export type Isolation =
   | { readonly kind: 'isolated'; readonly silent: readonly string[]; readonly sinceMs: number }
   | { readonly kind: 'connected' };
 
-/** How lately a peer must have answered for its silence to mean anything. */
+/** Timeouts count only for a probe that responded within this time. */
 const ANSWERED_WITHIN_MS = 30_000;
 
-/** One lost SYN, sent again after a second, is one time-out. */
+/** A single lost SYN already causes one timeout. */
 const MIN_TIMEOUTS = 2;
 
 /**
- * A cut silences all at once. Who fell silent longer before may be a pod that was replaced, which is asked at its old address
- * until DNS has the new one.
+ * A network partition affects all peers at once. A peer that stopped responding earlier may be a replaced pod,
+ * which is queried at its old address until DNS returns the new one.
  */
 const SIMULTANEOUS_WITHIN_MS = 5_000;
 
 /**
- * Whether this member is cut off: a majority of its voting peers, each of which answered within the
- * last 30 s, now lets one question after another time out. With a majority of its
- * peers lost no member can be in a quorum. A refusal, a reset or an HTTP error comes from the other
- * end, so it proves the network. Where no majority is needed, either half of a divided system serves
- * on: there, all peers must be silent. Where votes have weights, those that are left must be no quorum; an oracle is not heard.
+ * A member is isolated if requests to a majority of its voting peers repeatedly time out, although these peers
+ * responded recently. Refusals, resets and HTTP errors do not count, because they prove that the network works. In
+ * a system that needs no majority, all peers must time out. With weighted votes, the remaining voters must fall
+ * short of a quorum. An ensemble with an oracle is never considered isolated.
  */
 export function detectIsolation(
   history: PeerHistory,
@@ -90,11 +88,11 @@ export function detectIsolation(
 }
 
 /**
- * The same for the peers that this member asks; without any to ask nothing speaks for it. Whom its leader still answers
- * belongs to that one's majority, whoever else is out of reach.
+ * Checks whether the requests to the peers' probes show that this member is isolated. A follower that still
+ * reaches its leader is never isolated.
  */
 export function evaluateIsolation(
-  { observation, settings, members }: Snapshot,
+  { observation, settings, members }: EvaluationInput,
   result: RuleResult,
 ): Isolation {
   const { asked, nowMs } = observation;
@@ -122,19 +120,19 @@ function isSilent({ lastAnswerMs, timeouts }: PeerQueryHistory, nowMs: number): 
   return nowMs - lastAnswerMs <= ANSWERED_WITHIN_MS;
 }
 
-/** The second of two SYNs sent again, 3 s after the first: three in a row went unanswered. */
+/** The second retransmission of a SYN occurs 3 s after the first attempt. */
 const UNANSWERED_SYNS = 2;
 
-/** Data that came in within this time shows that the way from the peer, and that of the acknowledgements, works. */
+/** Data received within this time proves that the network path works in both directions. */
 const RECEIVING_WITHIN_MS = 3_000;
 
-/** A probe on a busy node may miss a question: until it misses another, its last answer counts for so long. */
+/** A probe on a busy node may miss one request. Its previous response stays valid for this long. */
 const RESPONSE_VALID_MS = 3_000;
 
 /**
- * Whether what this member sends to a peer is answered. Only positive signs count: the kernel's own, which sent
- * the same several times over seconds, and two rounds of questions to a probe that answered before. That no link
- * is there is no sign, nor is one connection that goes unanswered while the peer is heard on another.
+ * Decides whether a peer is reachable. Only positive evidence makes it unreachable: repeated retransmissions, or
+ * two timeouts of a probe that responded before. A missing connection is not evidence, and neither is one stalled
+ * connection while another connection receives data from the peer.
  */
 export function evaluateReachability(
   { sockets, observation }: Pick<EvaluationInput, 'sockets' | 'observation'>,
@@ -151,7 +149,7 @@ export function evaluateReachability(
   if (answer === 'answered' || answer === 'not-understood') return 'answered';
   if (rows.some((row) => detectStall(row) === 'retransmission')) return 'data-unanswered';
   if (asked === null || memory === undefined || memory.lastAnswerMs === null) return 'unknown';
-  // A question that this process could not put in time changes nothing.
+  // A request that the local probe failed to send is not evidence against the peer.
   if (answer !== 'timeout' && answer !== 'not-asked') return 'unknown';
   if (memory.timeouts >= MIN_TIMEOUTS) return 'probe-unanswered';
   return asked.atMs - memory.lastAnswerMs <= RESPONSE_VALID_MS ? 'answered' : 'unknown';

@@ -4,37 +4,36 @@ import type { Observation } from '../model/observation.ts';
 import type { Readiness } from '../model/readiness.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import { type Address, formatOwner, isPassthroughSource, type RowFilter } from '../model/socket.ts';
-import type { HeldConditions } from './conditions.ts';
+import { type Condition, type ConditionAges, updateConditions } from './conditions.ts';
 import type { CounterSample, Evaluation, PeerRecords } from './evaluation.ts';
-import { isOfRowIn, isUsable } from './links.ts';
+import { isKeyOfPresentSocket, isUsable, listSocketConditions } from './links.ts';
 import { listMemberAddresses, type Member, resolveMembers } from './members.ts';
 import { countUnmatchedVotes } from './membership.ts';
 import type { QueueStates } from './queues.ts';
 import type { ReadinessState } from './readiness.ts';
 
-/** What the judging must remember from one scan to the next; a plain value, kept by the caller. */
+/** The state that the caller passes from one scan to the next. */
 export interface EvaluatorState extends ReadinessState, PeerRecords {
-  readonly held: HeldConditions;
-  /** Bytes and connections that were not seen to drain. */
+  readonly conditions: ConditionAges;
   readonly queues: QueueStates;
-  /** True once a link with another member carried. */
+  /** True if a link to another member has worked since the probe started. */
   readonly everLinked: boolean;
-  /** Whether peers came from other addresses than their names have. */
+  /** True if votes were counted from addresses that no member's name resolves to. */
   readonly hadUnmatchedVotes: boolean;
-  /** Addresses of members that links came in from. */
+  /** Member addresses from which connections have arrived. */
   readonly confirmedAddresses: ReadonlySet<Address>;
-  /** Who the server runs as, once its listeners' owner was seen on a connection with a peer port; empty before. */
+  /** The server's socket owners. Empty until the owner of the listeners also owns a peer connection. */
   readonly serverOwners: readonly string[];
-  /** Who a server that binds as root was taken to run as, while it was ready; empty before. */
+  /** For a server that binds as root: the owners of its connections when it first became ready. */
   readonly trustedOwners: readonly string[];
-  /** Whose the mesh proxy is; `null` where there is none, or none that names its owner. */
+  /** The mesh proxy's socket owner. Null if there is no proxy or its owner is unknown. */
   readonly proxyOwner: string | null;
-  /** Whether its mesh delivers from 127.0.0.6. */
+  /** True if the mesh proxy has delivered connections from 127.0.0.6. */
   readonly passthrough: boolean;
 }
 
 export const INITIAL_STATE: EvaluatorState = {
-  held: new Map(),
+  conditions: new Map(),
   queues: new Map(),
   heartbeats: new Map(),
   traffic: new Map(),
@@ -53,29 +52,26 @@ export const INITIAL_STATE: EvaluatorState = {
   readiness: { kind: 'out', sinceMs: 0 },
 };
 
-/** What the next scan is judged with. */
-export function buildNextState(before: EvaluatorState, now: Evaluation): EvaluatorState {
-  const { observation, sockets, quorumStatus, history, members } = now;
-  const {
-    heartbeats: hearing,
-    traffic,
-    lastStableLinks: lived,
-    addressHistory: named,
-    readiness,
-    bootstrap,
-  } = now;
+/** Computes the state for the next scan. This is the only place that updates the condition tracker. */
+export function buildNextState(
+  before: EvaluatorState,
+  evaluation: Evaluation,
+  findingConditions: readonly Condition[],
+): EvaluatorState {
+  const { observation, sockets, quorumStatus, history, members, readiness } = evaluation;
   const isIn = quorumStatus.inQuorum.kind === 'in';
   const { owner } = sockets;
   return {
-    ...{
-      heartbeats: hearing,
-      traffic,
-      lastStableLinks: lived,
-      addressHistory: named,
-      readiness,
-      bootstrap,
-    },
-    held: history.held,
+    heartbeats: evaluation.heartbeats,
+    traffic: evaluation.traffic,
+    lastStableLinks: evaluation.lastStableLinks,
+    addressHistory: evaluation.addressHistory,
+    readiness,
+    bootstrap: evaluation.bootstrap,
+    conditions: updateConditions(history, [
+      ...listActiveConditions(evaluation),
+      ...findingConditions,
+    ]),
     queues: history.queues,
     counterSamples: updateCounterSamples(before.counterSamples, observation),
     hadUnmatchedVotes: countUnmatchedVotes(quorumStatus) > 0 || (before.hadUnmatchedVotes && !isIn),
@@ -86,42 +82,57 @@ export function buildNextState(before: EvaluatorState, now: Evaluation): Evaluat
       owner.kind === 'known' && owner.by === 'link' ? [...owner.names] : before.serverOwners,
     trustedOwners: updateTrustedOwners(owner, before.trustedOwners, readiness),
     everInQuorum: before.everInQuorum || isIn,
-    // One with a client of the port counts: a member takes clients once it has joined.
+    // A client's link also counts, because a member accepts clients only after it has joined.
     everLinked: before.everLinked || sockets.links.some((link) => isUsable(link, history)),
   };
 }
 
 /**
- * What to remember of a look that is not believed yet. A row that it missed is not gone before the next has missed it too:
- * forgotten at once, it would have to settle anew, and its peer to keep a heartbeat before its silence tells. Of the
- * rows that it saw it is right.
+ * Returns the state to keep after a scan that still needs confirmation. One scan can miss a socket, so the history
+ * of a missing socket is kept until the next scan misses it too. Otherwise the member would have to settle again
+ * and the peer's heartbeat would have to be established again.
  */
 export function mergeUnconfirmedState(
   before: EvaluatorState,
   after: EvaluatorState,
 ): EvaluatorState {
   const { readiness, bootstrap } = before;
-  const missed = <Kept>(known: ReadonlyMap<string, Kept>): [string, Kept][] =>
-    [...known].filter(([what]) => !isOfRowIn(after.held, what));
+  function merge<Key extends string, Value>(
+    previous: ReadonlyMap<Key, Value>,
+    current: ReadonlyMap<Key, Value>,
+  ): Map<Key, Value> {
+    const missed = [...previous].filter(([key]) => !isKeyOfPresentSocket(after.conditions, key));
+    return new Map([...missed, ...current]);
+  }
   return {
-    ...{ ...after, readiness, bootstrap },
-    held: new Map([...missed(before.held), ...after.held]),
-    queues: new Map([...missed(before.queues), ...after.queues]),
+    ...after,
+    readiness,
+    bootstrap,
+    conditions: merge(before.conditions, after.conditions),
+    queues: merge(before.queues, after.queues),
     heartbeats: new Map([...before.heartbeats, ...after.heartbeats]),
   };
 }
 
-/** The first owner of connections that readiness was rested on, where the listeners are root's. */
+function listActiveConditions(evaluation: Evaluation): Condition[] {
+  const { role, basis, inQuorum } = evaluation.quorumStatus;
+  const active: Condition[] = [...listSocketConditions(evaluation.sockets), `role ${role}`];
+  if (role !== 'absent') active.push('server-running');
+  if (inQuorum.kind === 'in') active.push(`in-quorum ${basis}`);
+  return active;
+}
+
+/** Records who owns the connections when a server that binds as root first becomes ready. */
 function updateTrustedOwners(
   owner: ServerOwner,
   before: readonly string[],
   { kind }: Readiness,
 ): readonly string[] {
-  const rests = before.length === 0 && kind === 'ready';
-  return rests && owner.kind === 'unproven' && owner.trusted ? [...owner.others] : before;
+  const isFirstReady = before.length === 0 && kind === 'ready';
+  return isFirstReady && owner.kind === 'unproven' && owner.trusted ? [...owner.others] : before;
 }
 
-/** The members' present addresses that links came in from, now or in an earlier scan: those names are right. */
+/** An inbound connection from a member's address confirms that this address is not translated. */
 function updateConfirmedAddresses(
   { links }: ServerSockets,
   members: readonly Member[],
@@ -146,10 +157,7 @@ function updateCounterSamples(
   return [...recent, { atMs: nowMs, counters }];
 }
 
-/**
- * Which rows of the next table matter: those of the server's and its proxy's owners, once they are known,
- * and those with members, where each member has an address.
- */
+/** Builds the filter that gives priority to the sockets of the server, its mesh proxy and the members. */
 export function buildRowFilter(
   { ensemble, serverUids }: Pick<EvaluationSettings, 'ensemble' | 'serverUids'>,
   names: DnsAnswers,
@@ -157,7 +165,7 @@ export function buildRowFilter(
 ): RowFilter {
   const server = serverUids.length > 0 ? serverUids : serverOwners.flatMap(parseUid);
   const uids = new Set(server.length === 0 ? [] : [...server, ...parseUid(proxyOwner ?? '')]);
-  // Rows of a member that is known by no address yet could not be told from a stranger's.
+  // If a member has no address yet, the filter cannot distinguish its sockets from unrelated ones.
   const isLocated = resolveMembers(ensemble, names, '', []).every(
     ({ addresses }) => addresses.length > 0,
   );

@@ -1,16 +1,16 @@
 import { type Address, formatFourTuple, type Socket } from '../model/socket.ts';
-import type { EvaluationInput, Snapshot } from './input.ts';
+import type { EvaluationInput } from './input.ts';
 import { getRowAge, groupRowsByPeer } from './links.ts';
 import { findMemberByAddress, type Member } from './members.ts';
 
-/** What connections have carried, in figures that only grow. */
+/** Cumulative TCP counters of one or more connections. */
 interface TrafficCounters {
   readonly sentBytes: number;
   readonly receivedBytes: number;
   readonly retransmittedBytes: number;
   readonly sentSegments: number;
   readonly retransmittedSegments: number;
-  /** How long data waited for room in the peer's window, of all connections together. */
+  /** How long sending was limited by the peer's receive window. */
   readonly windowLimitedMs: number;
 }
 
@@ -29,34 +29,36 @@ function subtractCounters(now: TrafficCounters, then: TrafficCounters): TrafficC
   return buildCounters((counter) => now[counter] - then[counter]);
 }
 
-/** What was exchanged with one peer, over all its links since each was first seen. */
+/** The traffic exchanged with one peer over all of its links. */
 interface PeerTraffic {
   readonly total: TrafficCounters;
-  /** The kernel's own figures of the present connections, by four-tuple. */
+  /** The kernel's counters for the current connections, by four-tuple. */
   readonly connections: ReadonlyMap<string, TrafficCounters>;
   /** Totals of the last minute, oldest first; the first may be a little older. */
   readonly samples: readonly { readonly atMs: number; readonly total: TrafficCounters }[];
 }
 
-/** By the peer's configured name, or by its address where the members are not given; strangers have none. */
+/** The key is the member's name, or the peer's address if no member list is configured. */
 export type TrafficByPeer = ReadonlyMap<string, PeerTraffic>;
 
 const SAMPLE_RETENTION_MS = 60_000;
 const SAMPLE_INTERVAL_MS = 5_000;
 
-/** Whoever opens connections makes as many addresses as they like. */
+/** Limits memory use, because connections can arrive from any number of addresses. */
 const MAX_PEERS = 64;
 
-/** The name under which a peer's traffic is kept. */
 export function getTrafficKey(members: readonly Member[], peer: Address): string {
   return findMemberByAddress(members, peer)?.name ?? peer;
 }
 
 /**
- * Carries what was exchanged with each peer to this scan. A configured member's totals stay when its links
- * end; a connection counts from its first sight on, since it may be older than this probe.
+ * Updates each peer's traffic totals. A configured member keeps its totals after its links close. A connection is
+ * counted from the scan that first saw it, because it may be older than the probe.
  */
-export function updateTraffic(before: TrafficByPeer, input: Snapshot): TrafficByPeer {
+export function updateTraffic(
+  before: TrafficByPeer,
+  input: Pick<EvaluationInput, 'sockets' | 'members' | 'observation'>,
+): TrafficByPeer {
   const present = readCountersByPeer(input);
   const gone = input.members.filter(({ name }) => before.has(name) && !present.has(name));
   const traffic = new Map<string, PeerTraffic>();
@@ -67,7 +69,7 @@ export function updateTraffic(before: TrafficByPeer, input: Snapshot): TrafficBy
     for (const [connection, now] of connections) {
       const then = known?.connections.get(connection) ?? now;
       const before = total;
-      // Another connection between the same ends begins with nothing.
+      // The counters restart from zero if a new connection reuses the four-tuple.
       total = buildCounters(
         (counter) => before[counter] + Math.max(0, now[counter] - then[counter]),
       );
@@ -81,7 +83,10 @@ export function updateTraffic(before: TrafficByPeer, input: Snapshot): TrafficBy
 function readCountersByPeer({
   sockets,
   members,
-}: Snapshot): Map<string, Map<string, TrafficCounters>> {
+}: Pick<EvaluationInput, 'sockets' | 'members' | 'observation'>): Map<
+  string,
+  Map<string, TrafficCounters>
+> {
   const byPeer = new Map<string, Map<string, TrafficCounters>>();
   for (const [address, rows] of groupRowsByPeer(sockets)) {
     const peer = getTrafficKey(members, address);
@@ -97,7 +102,7 @@ function readCountersByPeer({
   return byPeer;
 }
 
-/** `null` where the kernel does not say all of it. */
+/** Returns null if the kernel does not provide all counters. */
 function readCounters({ vitals }: Socket): TrafficCounters | null {
   if (vitals === undefined) return null;
   const counters = buildCounters((counter) => vitals[counter] ?? Number.NaN);
@@ -111,17 +116,17 @@ function appendSample(samples: PeerTraffic['samples'], total: TrafficCounters, n
   return [...samples.slice(Math.max(0, firstKept)), { atMs: nowMs, total }];
 }
 
-/** What was exchanged between a moment of the last minute and now. */
+/** The traffic exchanged with one peer in a recent period of up to a minute. */
 export interface RecentTraffic extends TrafficCounters {
   readonly elapsedMs: number;
   /**
-   * How many of the five-second intervals in between saw retransmissions while data got through. In a break
-   * most of what is sent is sent again, and that goes on into the intervals beside it.
+   * The number of five-second intervals with retransmissions. Intervals during or next to an outage, in which most
+   * segments are retransmitted, do not count.
    */
   readonly lossyIntervals: number;
 }
 
-/** What was exchanged since the oldest sample that is at most `withinMs` old. */
+/** Measures the traffic since the oldest sample that is at most `withinMs` old. */
 export function measureRecentTraffic(
   { total, samples }: PeerTraffic,
   withinMs: number,
@@ -145,13 +150,12 @@ export function measureRecentTraffic(
   };
 }
 
-/** A link that lives longer has got through its handshake. */
+/** A link that stays open for this long has completed the application's handshake. */
 export const MIN_STABLE_LINK_MS = 1_000;
 
-/** By the members' names: when a link with each, on a port between members, was last seen that lived. */
+/** For each member name, the last time that a link older than `MIN_STABLE_LINK_MS` existed. */
 export type LastStableLinks = ReadonlyMap<string, number>;
 
-/** Carries when links with each member last lived to this scan. */
 export function updateLastStableLinks(
   before: LastStableLinks,
   { sockets, members, history }: EvaluationInput,

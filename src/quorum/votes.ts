@@ -1,24 +1,16 @@
 import { dialsBothWays, getLinksPerPair, type PortSpec } from '../model/profile.ts';
-import {
-  type Ensemble,
-  isQuorum,
-  listWeightedVoters,
-  type QuorumVerifier,
-  type VoteWeights,
-} from '../model/settings.ts';
+import type { Ensemble } from '../model/settings.ts';
 import type { Address, Socket } from '../model/socket.ts';
 import type { EvaluationInput } from './input.ts';
 import { getFirstSeenMs, isLinkSeenTwice, isPendingConnect } from './links.ts';
-import { countObservers, countVoters, findMemberByAddress, type Member } from './members.ts';
+import { countObservers, findMemberByAddress, type Member } from './members.ts';
 import {
   compareWithMajority,
   createUnknownMembership,
   IN_QUORUM,
   type Membership,
-  OUT_OF_QUORUM,
 } from './membership.ts';
 import {
-  countConnectedPeers,
   countUsableHiddenLinks,
   getOldestLookupMs,
   type Peer,
@@ -27,36 +19,32 @@ import {
 } from './peers.ts';
 import { isLeaderByServerStatus } from './reachability.ts';
 
-/** Voters that this member is linked with, as far as their addresses tell. */
 interface LinkedVoters {
-  /** Members by their addresses, and those that a mesh hides. */
+  /** The number of connected voters, including those behind a mesh proxy. */
   readonly voters: number;
-  /** Addresses that no member is known by, each as often as it may be a member. */
+  /** Addresses of no known member. An address is repeated if several members may share it through NAT. */
   readonly unknownAddresses: readonly Address[];
-  /** Voting members without a link, this one left out. */
+  /** The other voters that have no link. */
   readonly missing: readonly Member[];
-  /** Whether more are linked than there are members: then some of them have no vote, and none is counted. */
+  /** True if more peers are connected than the ensemble has voters, so that some of them cannot be voters. */
   readonly tooMany: boolean;
 }
 
-/**
- * Voters other than this member among the peers of the port that carries the quorum: those that are linked and are
- * not observers.
- */
+/** Counts the other voters that have a working link on the quorum port. */
 function countLinkedVoters(input: RuleInput, peers: readonly Peer[], spec: PortSpec): LinkedVoters {
   const { ensemble } = input.settings;
   const linked = dropTransientPeers(input, listLinkedPeers(peers, spec));
   const named = matchVoters(input, linked);
-  // Where each end dials the other, the links that go out show every peer by name.
+  // If members dial each other, the outbound links identify every peer.
   const isEachNamed = dialsBothWays(spec);
   const unknownAddresses = linked
     .filter(({ address }) => !isEachNamed && named.unknownAddresses.has(address))
     .flatMap(({ address, pairs }) => Array.from({ length: pairs }, () => address));
   const hidden = isEachNamed ? 0 : countUsableHiddenLinks(peers);
   if (hidden === 0) {
-    const tried = spec.alsoUsedBy === undefined ? 0 : countUnansweredPeers(input, peers);
+    const unanswered = spec.alsoUsedBy === undefined ? 0 : countUnansweredPeers(input, peers);
     return {
-      ...limitToEnsembleSize(ensemble, named, 0, tried),
+      ...limitToEnsembleSize(ensemble, named, 0, unanswered),
       unknownAddresses,
       missing: named.missing,
     };
@@ -72,8 +60,8 @@ function countLinkedVoters(input: RuleInput, peers: readonly Peer[], spec: PortS
 }
 
 /**
- * Voters whose links a mesh hides: no more than there are links, and no more than there are distinct peers on the
- * proxy's capture port.
+ * Counts the voters whose source address a mesh hides. The count is limited by the number of links and by the
+ * number of distinct peers on the proxy's capture port.
  */
 function countHiddenVoters(
   input: RuleInput,
@@ -92,35 +80,38 @@ function countHiddenVoters(
     settings.ensemble.kind === 'members'
       ? located.length + countUnlocated(members)
       : countObservers(settings.ensemble);
-  const carried = Math.max(0, links - observers);
-  // A crowd on the capture port hides peers too: then the links are all there is.
+  const voterLinks = Math.max(0, links - observers);
+  // If the scan did not cover the capture port completely, only the number of links is available.
   const isShown = sockets.coverage.kind !== 'truncated' && showsCapturePort(sockets);
-  return { voters: isShown ? Math.min(carried, voters) : carried, linked };
+  return { voters: isShown ? Math.min(voterLinks, voters) : voterLinks, linked };
 }
 
-/** Observers that any unknown address may be: their names have none. */
+/** Counts the observers whose names do not resolve. Any unknown address may belong to one of them. */
 function countUnlocated(members: readonly Member[]): number {
   return members.filter(({ observer, addresses }) => observer && addresses.length === 0).length;
 }
 
 /**
- * Voters that are seen, and `more` that a mesh hides; who cannot all be members are not counted. Where others listen on
- * the port as well, those that do not answer may be the members, and as many of those that are linked are not.
+ * Adds identified and hidden voters, and discards a count that exceeds the ensemble size. If non-voters listen on
+ * the same port, the peers that do not answer may be the voters, so they reduce the count.
  */
 function limitToEnsembleSize(
   ensemble: Ensemble,
   { voters, tooMany }: VoterMatch,
-  more: number,
-  tried: number,
+  hidden: number,
+  unanswered: number,
 ): Pick<LinkedVoters, 'voters' | 'tooMany'> {
-  if (ensemble.kind !== 'size') return { voters: voters + more, tooMany };
+  if (ensemble.kind !== 'size') return { voters: voters + hidden, tooMany };
   const others = ensemble.voters - 1;
   if (voters > others) return { voters: 0, tooMany: true };
-  if (voters + tried > others) return { voters: Math.max(0, others - tried), tooMany: true };
-  return voters + more > others ? { voters, tooMany: true } : { voters: voters + more, tooMany };
+  if (voters + unanswered > others)
+    return { voters: Math.max(0, others - unanswered), tooMany: true };
+  return voters + hidden > others
+    ? { voters, tooMany: true }
+    : { voters: voters + hidden, tooMany };
 }
 
-/** Peers that this server dials and none of whose links was answered. */
+/** Counts the peers that have only pending connection attempts. */
 function countUnansweredPeers({ history }: EvaluationInput, peers: readonly Peer[]): number {
   return peers.filter(
     ({ address, links }) =>
@@ -129,32 +120,17 @@ function countUnansweredPeers({ history }: EvaluationInput, peers: readonly Peer
   ).length;
 }
 
-/**
- * Votes where any member may have become a voter: by configuration, but never fewer than there must be
- * among the linked members, nor more than there can be.
- */
-export function estimateVotesAfterFailovers(
-  { settings: { ensemble }, quorumPeers }: RuleInput,
-  configured: number | null,
-): number | null {
-  const voters = countVoters(ensemble);
-  const observers = countObservers(ensemble);
-  if (configured === null || voters === null || observers === 0) return configured;
-  const together = 1 + countConnectedPeers(quorumPeers.members);
-  return Math.min(Math.max(configured, together - observers), voters, together);
-}
-
 interface SeenPeer {
   readonly address: Address;
   readonly rows: readonly Socket[];
 }
 
 interface LinkedPeer extends SeenPeer {
-  /** As many members as its links may be, as behind NAT. */
+  /** The number of members that these links can represent. It exceeds 1 if members share an address through NAT. */
   readonly pairs: number;
 }
 
-/** Those whom no mesh hides, and whose links are enough and carry. */
+/** Lists the peers that have a visible address and enough working links. */
 function listLinkedPeers(peers: readonly Peer[], spec: PortSpec): LinkedPeer[] {
   return peers.flatMap(({ address, links, usable, status }) => {
     if (address === null || status !== 'linked') return [];
@@ -164,8 +140,8 @@ function listLinkedPeers(peers: readonly Peer[], spec: PortSpec): LinkedPeer[] {
 }
 
 /**
- * Who comes while all places are taken, as a scanner of ports does, makes nobody's vote doubtful for a moment. One that
- * stays does: it may be a member, and one of the others an observer that nobody told of.
+ * Ignores a new peer, such as a port scanner, that connects while all voters are already connected. A peer that
+ * stays for `persistMs` is kept, because it may be a voter while an earlier peer is an unlisted observer.
  */
 function dropTransientPeers(
   { settings, history }: EvaluationInput,
@@ -184,19 +160,18 @@ function dropTransientPeers(
   return areTransient ? taken : linked;
 }
 
-/** Who of the ensemble is among some addresses. */
+/** The result of matching peer addresses against the member list. */
 interface VoterMatch {
   readonly voters: number;
   readonly linked: ReadonlySet<Member>;
-  /** Voters, other than this member, that are not. */
+  /** The other voters that no address matched. */
   readonly missing: readonly Member[];
-  /** Addresses that no member is known by. */
   readonly unknownAddresses: ReadonlySet<Address>;
-  /** Whether more addresses may be members' than there are members without one. */
+  /** True if there are more new addresses than unmatched voters. */
   readonly tooMany: boolean;
 }
 
-/** Distinct voters among the addresses; the ensemble says who may vote. */
+/** Counts the distinct voters among the connected peers. */
 function matchVoters(
   { settings: { ensemble }, members, history }: EvaluationInput,
   seen: readonly SeenPeer[],
@@ -226,14 +201,13 @@ function matchVoters(
   return { voters, linked, missing, unknownAddresses: new Set(left), tooMany };
 }
 
-/** Votes, how many of them are from addresses that no member is known by, and what they come to. */
+/** A vote count and its result. `unmatched` counts the votes from addresses of no known member. */
 interface Votes {
   readonly votes: number | null;
   readonly unmatched: number;
   readonly inQuorum: Membership;
 }
 
-/** The same with another number of votes. */
 export function replaceVoteCount(
   count: Votes,
   votes: number | null,
@@ -244,21 +218,20 @@ export function replaceVoteCount(
 }
 
 /**
- * What the linked voters come to, together with `base` votes that need no link. An address that is no member's gives a vote
- * - where only the number of members is known;
- * - where it appeared after the names were last looked up, while a member given by name has no link: its pod may have moved;
- * - where the names are at fault, as with a ClusterIP for each pod, NAT or the other address family (`areUnmatched`).
+ * Counts the votes of the connected peers, plus `ownVote`. An unknown address counts as a voter in three cases:
+ * only the ensemble size is configured; the address appeared after the last DNS lookup while a named voter has no
+ * link, so that voter's pod may have moved; or `areAddressesTranslated` is true.
  */
 export function countVotes(
   input: RuleInput,
   peers: readonly Peer[],
   spec: PortSpec,
-  base: number,
+  ownVote: number,
 ): Votes {
   const { majority, confirmedAddresses, sockets, observation } = input;
   const leads = isLeaderByServerStatus(observation);
   const linked = countLinkedVoters(input, peers, spec);
-  const matched = base + linked.voters;
+  const matched = ownVote + linked.voters;
   if (linked.tooMany && (majority === null || matched < majority)) {
     return {
       votes: null,
@@ -266,8 +239,8 @@ export function countVotes(
       inQuorum: leads ? IN_QUORUM : createUnknownMembership('too-many'),
     };
   }
-  // A member that came in from its own address before, or that this server dials there in vain, is not to be looked for
-  // behind another one.
+  // An unknown address cannot stand for a member that has connected from its own address before, or that does not
+  // answer connection attempts.
   const dialled = new Set(sockets.links.filter(isPendingConnect).map(({ peer }) => peer));
   const isAccountedFor = (address: Address): boolean =>
     confirmedAddresses.has(address) || dialled.has(address);
@@ -283,16 +256,16 @@ export function countVotes(
 }
 
 /**
- * Whether the names are at fault, and not a stranger at the door: there are exactly as many as members
- * without a link (more of them are somebody else's); or as many as are `needed` have an address that cannot
- * be theirs; or it was so before; or the server itself says that it leads.
+ * Decides whether the unknown addresses belong to members, as with a ClusterIP per pod, NAT or dual-stack
+ * networking. This is assumed if it was true before, if the server reports that it leads, if there are exactly as
+ * many unknown addresses as missing voters, or if `needed` missing voters have implausible addresses.
  */
 function areAddressesTranslated(
   { sockets, members, hadUnmatchedVotes, observation }: EvaluationInput,
   { unknownAddresses, missing }: LinkedVoters,
   needed: number,
 ): boolean {
-  // Where this pod is not found in the list by name or address either, one of the missing is itself.
+  // If the local pod matches no entry of the member list, one of the missing voters is the pod itself.
   const others = missing.length - (members.some(({ self }) => self) ? 0 : 1);
   if (
     hadUnmatchedVotes ||
@@ -310,32 +283,4 @@ function areAddressesTranslated(
         addresses.every((address) => !families.has(isIpv6(address)))),
   );
   return needed > 0 && wrong.length >= needed;
-}
-
-/** Whether a leader with these votes is in a quorum by the ensemble's own rule. */
-export function verifiedMembership(
-  input: RuleInput,
-  verifier: QuorumVerifier,
-  votes: number,
-): Membership {
-  if (verifier.kind === 'weights') return weighedMembership(input, verifier);
-  return votes >= 2 ? IN_QUORUM : createUnknownMembership('oracle');
-}
-
-/**
- * Whether a leader and the voters linked with it make a quorum where votes have weights. It needs to know
- * whose links they are: where a mesh hides that, or an address is no member's, it may be unknown.
- */
-function weighedMembership({ members, quorumPeers }: RuleInput, weights: VoteWeights): Membership {
-  const self = members.find((member) => member.self);
-  const linked = quorumPeers.members
-    .filter(({ status }) => status === 'linked')
-    .flatMap(({ address }) => (address === null ? [] : [findMemberByAddress(members, address)]));
-  const named = [self, ...linked].flatMap((member) => member?.name ?? []);
-  if (isQuorum(weights, new Set(named))) return IN_QUORUM;
-  if (self === undefined) return createUnknownMembership('whose-votes');
-  const isUnnamed = linked.includes(undefined) || countUsableHiddenLinks(quorumPeers.members) > 0;
-  return isUnnamed && isQuorum(weights, new Set(listWeightedVoters(weights)))
-    ? createUnknownMembership('whose-votes')
-    : OUT_OF_QUORUM;
 }

@@ -1,7 +1,8 @@
 import type { Observation } from '../model/observation.ts';
 import type { Report } from '../model/report.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
-import { evaluate, type FollowUp, NO_FOLLOW_UP, planFollowUp } from '../quorum/evaluate.ts';
+import { evaluate } from '../quorum/evaluate.ts';
+import { type FollowUp, NO_FOLLOW_UP, planFollowUp } from '../quorum/follow-up.ts';
 import { buildNextState, type EvaluatorState } from '../quorum/state.ts';
 import { buildReport } from './build-report.ts';
 import { buildUnobservableReport } from './unobservable.ts';
@@ -12,8 +13,8 @@ export interface Assessment extends FollowUp {
 }
 
 /**
- * Judges one scan of the pod and explains it. Pure: what must be remembered comes in as `memory` and goes out anew.
- * The same function serves the agent, one scan of a capture, and every test.
+ * Evaluates one scan and builds its report and the state for the next scan. This function is pure, so the agent,
+ * `scan`, `diagnose` and the tests all share it.
  */
 export function assess(
   observation: Observation,
@@ -22,11 +23,10 @@ export function assess(
 ): Assessment {
   const { table } = observation;
   if (table === null) {
-    // What was known before is kept for the next scan.
+    // A failed scan leaves the state unchanged.
     return { ...NO_FOLLOW_UP, report: buildUnobservableReport(observation, settings), state };
   }
   const evaluation = evaluate(table, observation, state, settings);
   const report = buildReport(evaluation);
-  // Last, since findings say what holds now.
-  return { ...planFollowUp(evaluation), report, state: buildNextState(state, evaluation) };
+  return { ...planFollowUp(evaluation), report, state: buildNextState(state, evaluation, []) };
 }

@@ -12,10 +12,9 @@ import { reportSchema } from '../../src/model/report-schema.ts';
 import { cassandra } from '../../src/profiles/cassandra.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { beginLook } from '../../src/quorum/conditions.ts';
+import { type Condition, updateConditions } from '../../src/quorum/conditions.ts';
 import { reportEnsemble } from '../../src/quorum/ensemble/summary.ts';
-import type { EnsembleEvidence } from '../../src/quorum/ensemble/view.ts';
-import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
+import { buildEnsembleView, type EnsembleEvidence } from '../../src/quorum/ensemble/view.ts';
 import { createLeaderReport, createLookingReport } from '../http/sample-report.ts';
 import {
   answered,
@@ -220,9 +219,19 @@ test('how long a member has been absent is counted from when it was first seen s
   assert.ok(evidence);
   const view = buildEnsembleView(evidence);
   const at = (seconds: number) => new Date(seconds * 1_000).toISOString();
-  const first = beginLook(new Map(), { nowMs: 5_000, persistMs: 10_000 });
+  const first = {
+    conditions: new Map(),
+    untyped: new Set<Condition>(),
+    nowMs: 5_000,
+    persistMs: 10_000,
+  };
   reportEnsemble(view, zookeeper.quorum, { at: at(100) }, first);
-  const next = beginLook(first.held, { nowMs: 245_000, persistMs: 10_000 });
+  const next = {
+    conditions: updateConditions(first, []),
+    untyped: new Set<Condition>(),
+    nowMs: 245_000,
+    persistMs: 10_000,
+  };
   const later = reportEnsemble(view, zookeeper.quorum, { at: at(340) }, next);
   assert.equal(later.ensemble.troubles[0]?.since, at(100));
   assert.equal(
@@ -230,9 +239,14 @@ test('how long a member has been absent is counted from when it was first seen s
     '2 of 3 voters in quorum; one more failure loses it; 10.96.8.10 absent for 4 min 12 s',
   );
   const whole = buildEnsembleView({ ...evidence, answers: new Map() });
-  const gone = beginLook(next.held, { nowMs: 250_000, persistMs: 10_000 });
+  const gone = {
+    conditions: updateConditions(next, []),
+    untyped: new Set<Condition>(),
+    nowMs: 250_000,
+    persistMs: 10_000,
+  };
   reportEnsemble(whole, zookeeper.quorum, { at: at(345) }, gone);
-  assert.ok(![...gone.held.keys()].some((key) => key.includes('absent')));
+  assert.ok(![...updateConditions(gone, []).keys()].some((key) => key.includes('absent')));
 });
 
 test('a probe that cannot see its own member knows nothing of the ensemble', async () => {

@@ -5,7 +5,11 @@ import type { EnsembleView } from '../../src/model/ensemble.ts';
 import type { PeerResponse } from '../../src/model/evidence.ts';
 import { REACHES, type Reach } from '../../src/model/vocabulary.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { beginLook, type HeldConditions } from '../../src/quorum/conditions.ts';
+import {
+  type Condition,
+  type ConditionAges,
+  updateConditions,
+} from '../../src/quorum/conditions.ts';
 import {
   combineReachability,
   findLastingPartition,
@@ -74,15 +78,21 @@ function viewOf(says: Saying, members: Members = {}): EnsembleView {
 }
 
 const once = (view: EnsembleView) =>
-  findLastingPartition(view, beginLook(new Map(), { nowMs: 0, persistMs: 0 }));
+  findLastingPartition(view, {
+    conditions: new Map(),
+    untyped: new Set<Condition>(),
+    nowMs: 0,
+    persistMs: 0,
+  });
 
 /** What one look after the other says. */
 function watching(): (nowMs: number, view: EnsembleView) => PartialPartition | null {
-  let held: HeldConditions = new Map();
+  let held: ConditionAges = new Map();
   return (nowMs, view) => {
-    const lasting = beginLook(held, { nowMs, persistMs: 10_000 });
-    held = lasting.held;
-    return findLastingPartition(view, lasting);
+    const lasting = { conditions: held, untyped: new Set<Condition>(), nowMs, persistMs: 10_000 };
+    const partition = findLastingPartition(view, lasting);
+    held = updateConditions(lasting, []);
+    return partition;
   };
 }
 

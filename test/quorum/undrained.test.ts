@@ -146,9 +146,9 @@ test('what a look saw move on is remembered as such, also where the look is not 
     for (let nowMs = 0; nowMs < 9_000; nowMs += 500) scans.scan(nowMs, waiting(changes));
     const before = scans.last().state;
     scans.scan(9_000, waiting({}));
-    const { held, queues } = mergeUnconfirmedState(before, scans.last().state);
+    const { conditions, queues } = mergeUnconfirmedState(before, scans.last().state);
     const isHeldUp = (what: string) => /^(?:stalled|unread) /.test(what);
-    assert.ok([...before.held.keys(), ...before.queues.keys()].some(isHeldUp));
-    assert.deepEqual([...held.keys(), ...queues.keys()].filter(isHeldUp), []);
+    assert.ok([...before.conditions.keys(), ...before.queues.keys()].some(isHeldUp));
+    assert.deepEqual([...conditions.keys(), ...queues.keys()].filter(isHeldUp), []);
   }
 });

@@ -124,9 +124,9 @@ test('the memory of a look holds what the look saw, and nothing of what went', (
     row(`${POD}:3888`, `10.97.0.1:${index + 1}`),
   );
   zk.scan(0, [...LEARNER, ...crowd]);
-  assert.ok(zk.last().state.held.size >= 500);
+  assert.ok(zk.last().state.conditions.size >= 500);
   zk.scan(1_000, LEARNER);
-  assert.ok(zk.last().state.held.size < 10);
+  assert.ok(zk.last().state.conditions.size < 10);
   for (let second = 2; second < 600; second += 1) zk.scan(second * 1_000, LEARNER);
   assert.ok(zk.last().state.counterSamples.length <= 61);
 });

@@ -8,10 +8,9 @@ import {
   getCombinedLinkStatus,
 } from '../../model/ensemble.ts';
 import { createNameShortener, type NameShortener } from '../../model/format.ts';
-import type { QuorumRule } from '../../model/profile.ts';
-import { needsMajority } from '../../model/profile.ts';
+import { needsMajority, type QuorumRule } from '../../model/profile.ts';
 import { formatNames } from '../../report/format.ts';
-import { beginLook, type ConditionTracker, noteHeld } from '../conditions.ts';
+import { type ConditionTracker, noteHeld } from '../conditions.ts';
 import { describePartition, findLastingPartition, type PartialPartition } from './partition.ts';
 
 /** One thing that keeps the ensemble from being whole, without its duration. */
@@ -25,7 +24,7 @@ export function reportEnsemble(
   view: EnsembleView,
   rule: QuorumRule,
   { at }: { readonly at: string },
-  lasting: ConditionTracker = beginLook(new Map(), { nowMs: 0, persistMs: 0 }),
+  lasting: ConditionTracker = { nowMs: 0, persistMs: 0, conditions: new Map(), untyped: new Set() },
 ): { readonly ensemble: EnsembleReport; readonly partition: PartialPartition | null } {
   const partition = findLastingPartition(view, lasting);
   const standings = standingsOf(view, rule);

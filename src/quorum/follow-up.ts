@@ -1,0 +1,67 @@
+import { isStalling } from '../links/stall.ts';
+import type { Address } from '../model/socket.ts';
+import type { Evaluation } from './evaluation.ts';
+import { isFallingSilent } from './heartbeat.ts';
+import { getRowAge, isLinkSeenTwice, listPeerRows } from './links.ts';
+import { findMemberByAddress, needsSecondLookup } from './members.ts';
+import { hasUndecidedQueue } from './queues.ts';
+
+/** The work that the polling loop should do after an evaluation. */
+export interface FollowUp {
+  /**
+   * Whether another scan is useful even if no kernel counter changes. `soon`: a new socket, a late heartbeat or a
+   * retransmission needs confirmation. `later`: a queue may be stuck, or the member is about to become ready.
+   */
+  readonly rescan: 'soon' | 'later' | 'none';
+  /** Peer addresses that belong to no known member. They trigger a new DNS lookup of the members. */
+  readonly unknownAddresses: readonly Address[];
+  /** True if a connection appears to end at the local mesh proxy, so that the proxy should be queried. */
+  readonly unattributed: boolean;
+  /** The port of each current link, by link key. The agent counts opened and lost links from this map. */
+  readonly links: ReadonlyMap<string, number>;
+}
+
+export const NO_FOLLOW_UP: FollowUp = {
+  rescan: 'none',
+  unknownAddresses: [],
+  unattributed: false,
+  links: new Map(),
+};
+
+export function planFollowUp(evaluation: Evaluation): FollowUp {
+  const { sockets, history } = evaluation;
+  const confirmed = sockets.links.filter((link) => isLinkSeenTwice(link, history));
+  return {
+    rescan: planRescan(evaluation),
+    unknownAddresses: findAddressesToLookUp(evaluation),
+    unattributed: sockets.links.some(({ path }) => path === 'unattributed'),
+    links: new Map(confirmed.map(({ key, port }) => [key, port])),
+  };
+}
+
+function planRescan({ sockets, history, heartbeats, readiness }: Evaluation): FollowUp['rescan'] {
+  const needsConfirmation = listPeerRows(sockets).some(
+    (row) => getRowAge(history, row).scans === 1 || isStalling(row),
+  );
+  if (needsConfirmation || [...heartbeats.values()].some(isFallingSilent)) return 'soon';
+  const isAlmostReady = readiness.kind === 'settling' || readiness.kind === 'awaiting-server';
+  return isAlmostReady || hasUndecidedQueue(history.queues, history.persistMs) ? 'later' : 'none';
+}
+
+function findAddressesToLookUp({
+  sockets,
+  members,
+  addressHistory,
+  history,
+}: Evaluation): Address[] {
+  const { nowMs } = history;
+  const named = members.filter(({ literal, self }) => !literal && !self);
+  if (named.length === 0) return [];
+  const askedMs = Math.min(...named.map(({ answer }) => answer?.atMs ?? Number.NEGATIVE_INFINITY));
+  const unknown = sockets.links.filter(({ peer, rows: [row] }) => {
+    if (peer === null || findMemberByAddress(members, peer) !== undefined) return false;
+    const firstSeenMs = row === undefined ? nowMs : getRowAge(history, row).sinceMs;
+    return askedMs < firstSeenMs || needsSecondLookup(peer, addressHistory, { askedMs, nowMs });
+  });
+  return [...new Set(unknown.flatMap(({ peer }) => peer ?? []))];
+}

@@ -1,0 +1,74 @@
+import { getPortSpec, type QuorumRule } from '../../model/profile.ts';
+import {
+  isQuorum,
+  listWeightedVoters,
+  type QuorumVerifier,
+  type VoteWeights,
+} from '../../model/settings.ts';
+import { isLinkSeenTwice, isUsable } from '../links.ts';
+import { findMemberByAddress, getQuorumVerifier } from '../members.ts';
+import {
+  ABSENT_RESULT,
+  createUnknownMembership,
+  IN_QUORUM,
+  isListening,
+  LOOKING_RESULT,
+  type Membership,
+  OUT_OF_QUORUM,
+  type RuleResult,
+} from '../membership.ts';
+import { countUsableHiddenLinks, listPeerLinks, type RuleInput } from '../peers.ts';
+import { countVotes } from '../votes.ts';
+
+/**
+ * Under the `hub` rule, only the leader listens on the quorum port, and the other members connect to it. Every
+ * running member listens on the election port and the client port.
+ */
+export function applyHubRule(
+  input: RuleInput,
+  rule: Extract<QuorumRule, { kind: 'hub' }>,
+): RuleResult {
+  const { sockets, size, history, settings } = input;
+  const peers = input.quorumPeers.members;
+  if (isListening(sockets, rule.port)) {
+    const count = countVotes(input, peers, getPortSpec(settings.profile, rule.port), 1);
+    const verifier = getQuorumVerifier(settings.ensemble);
+    const inQuorum =
+      verifier === null ? count.inQuorum : applyVerifier(input, verifier, count.votes ?? 1);
+    return { role: 'leader', basis: 'leader', ...count, inQuorum };
+  }
+  const outbound = listPeerLinks(peers).filter((link) => link.direction === 'outbound');
+  const usable = outbound.find((link) => isUsable(link, history));
+  const leader = usable ?? outbound.find((link) => isLinkSeenTwice(link, history));
+  if (leader !== undefined) {
+    const inQuorum = usable === undefined ? OUT_OF_QUORUM : IN_QUORUM;
+    return { role: 'learner', inQuorum, basis: `learner ${leader.key}`, leader };
+  }
+  if (isListening(sockets, rule.election)) return LOOKING_RESULT;
+  if (sockets.listeners.length === 0) return ABSENT_RESULT;
+  if (size === 1) return { role: 'standalone', inQuorum: IN_QUORUM, basis: 'standalone' };
+  const inQuorum = size === null ? createUnknownMembership('ensemble-size') : OUT_OF_QUORUM;
+  return { role: 'unknown', inQuorum, basis: 'none' };
+}
+
+/** Decides whether a leader has a quorum in an ensemble with weighted votes or an oracle. */
+function applyVerifier(input: RuleInput, verifier: QuorumVerifier, votes: number): Membership {
+  if (verifier.kind === 'weights') return applyWeights(input, verifier);
+  return votes >= 2 ? IN_QUORUM : createUnknownMembership('oracle');
+}
+
+/** Weights belong to named members, so the result can be unknown if a connection cannot be attributed to one. */
+function applyWeights({ members, quorumPeers }: RuleInput, weights: VoteWeights): Membership {
+  const self = members.find((member) => member.self);
+  const linked = quorumPeers.members
+    .filter(({ status }) => status === 'linked')
+    .flatMap(({ address }) => (address === null ? [] : [findMemberByAddress(members, address)]));
+  const names = [self, ...linked].flatMap((member) => member?.name ?? []);
+  if (isQuorum(weights, new Set(names))) return IN_QUORUM;
+  if (self === undefined) return createUnknownMembership('whose-votes');
+  const hasUnknownPeer =
+    linked.includes(undefined) || countUsableHiddenLinks(quorumPeers.members) > 0;
+  return hasUnknownPeer && isQuorum(weights, new Set(listWeightedVoters(weights)))
+    ? createUnknownMembership('whose-votes')
+    : OUT_OF_QUORUM;
+}

@@ -1,0 +1,38 @@
+import { getPortSpec, type QuorumRule } from '../../model/profile.ts';
+import { countObservers, countVoters, isObserver } from '../members.ts';
+import type { RuleResult } from '../membership.ts';
+import { countConnectedPeers, type RuleInput } from '../peers.ts';
+import { countVotes, replaceVoteCount } from '../votes.ts';
+
+/** Under the `pairwise` rule, every voter connects to every other voter, and a member must reach a majority. */
+export function applyPairwiseRule(
+  input: RuleInput,
+  rule: Extract<QuorumRule, { kind: 'pairwise' }>,
+): RuleResult {
+  const { members, quorumPeers, settings, majority } = input;
+  const ownVote = isObserver(members) ? 0 : 1;
+  const count = countVotes(
+    input,
+    quorumPeers.members,
+    getPortSpec(settings.profile, rule.port),
+    ownVote,
+  );
+  const votes =
+    rule.voters === 'fixed' ? count.votes : estimateVotesAfterFailovers(input, count.votes);
+  return { role: 'member', basis: 'member', ...replaceVoteCount(count, votes, majority) };
+}
+
+/**
+ * A failover can give a vote to any member, so the configured voters may be outdated. This function clamps their
+ * count to the range that is possible for the number of connected members.
+ */
+function estimateVotesAfterFailovers(
+  { settings: { ensemble }, quorumPeers }: RuleInput,
+  configured: number | null,
+): number | null {
+  const voters = countVoters(ensemble);
+  const observers = countObservers(ensemble);
+  if (configured === null || voters === null || observers === 0) return configured;
+  const connected = 1 + countConnectedPeers(quorumPeers.members);
+  return Math.min(Math.max(configured, connected - observers), voters, connected);
+}

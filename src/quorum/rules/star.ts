@@ -1,0 +1,170 @@
+import { groupBy } from '../../model/collections.ts';
+import { type Direction, isOpen, type Link } from '../../model/link.ts';
+import { getPortSpec, type QuorumRule } from '../../model/profile.ts';
+import { isOneShot } from '../conditions.ts';
+import type { LinkHistory } from '../input.ts';
+import {
+  getRowAge,
+  isConnectUnanswered,
+  isLinkSeenTwice,
+  isPendingConnect,
+  isUsable,
+} from '../links.ts';
+import { isObserver } from '../members.ts';
+import {
+  createUnknownMembership,
+  IN_QUORUM,
+  LOOKING_RESULT,
+  OUT_OF_QUORUM,
+  type RuleResult,
+} from '../membership.ts';
+import { listPeerLinks, type RuleInput } from '../peers.ts';
+import { countVotes, replaceVoteCount } from '../votes.ts';
+
+type StarRule = Extract<QuorumRule, { kind: 'star' }>;
+
+/** Leaders and followers share one basis, so that a change of leader does not restart the settling time. */
+const BASIS = 'star';
+
+/** A replication link receives data many times within this period. */
+const IDLE_AFTER_MS = 10_000;
+
+interface StarLinks {
+  /** All links with members that two scans have seen. */
+  readonly links: readonly Link[];
+  /** Peers that have not answered a connection attempt. */
+  readonly unansweredPeers: ReadonlySet<Link['peer']>;
+  /** Open links whose direction suggests that the peer is the leader. */
+  readonly withLeader: readonly Link[];
+  /** Open links whose direction suggests that the peer is a follower. */
+  readonly withFollowers: readonly Link[];
+}
+
+/**
+ * Under the `star` rule, every voter listens on the same port, and most links connect the leader with a follower.
+ * The profile states which side opens these links, so their direction indicates this member's role.
+ */
+export function applyStarRule(input: RuleInput, rule: StarRule): RuleResult {
+  const links = listPeerLinks(input.quorumPeers.members).filter((link) =>
+    isLinkSeenTwice(link, input.history),
+  );
+  const open = dropIdleLinks(links.filter(isOpen));
+  const leaderDirection: Direction = rule.dials === 'followers' ? 'inbound' : 'outbound';
+  const star: StarLinks = {
+    links,
+    unansweredPeers: new Set(links.filter(isPendingConnect).map(({ peer }) => peer)),
+    withLeader: open.filter((link) => link.direction !== leaderDirection),
+    withFollowers: open.filter((link) => link.direction === leaderDirection),
+  };
+  return appearsToLead(input, rule, star)
+    ? evaluateLeader(input, rule, star)
+    : evaluateFollower(input, rule, star);
+}
+
+function appearsToLead(
+  { size, history, quorumPeers, members }: RuleInput,
+  rule: StarRule,
+  { withLeader, withFollowers, unansweredPeers }: StarLinks,
+): boolean {
+  if (isObserver(members)) return false;
+  // Non-voters also fetch from the leader, so their links reveal a leader that has lost all of its followers.
+  const servesNonVoters =
+    rule.dials === 'followers' &&
+    withLeader.length + withFollowers.length === 0 &&
+    quorumPeers.clientLinks.some((link) => isUsable(link, history));
+  // In some server versions, the leader and each follower dial each other, so the directions are balanced. The
+  // leader is then the member that talks to several peers.
+  const followers = new Set(withFollowers.filter(isActive).map(({ peer }) => peer));
+  const hasSeveralPeers = followers.size > 0 && followers.size + unansweredPeers.size > 1;
+  const surplus = withFollowers.length - withLeader.length;
+  return surplus > 0 || (surplus === 0 && hasSeveralPeers) || servesNonVoters || size === 1;
+}
+
+function evaluateLeader(
+  input: RuleInput,
+  rule: StarRule,
+  { unansweredPeers, withFollowers }: StarLinks,
+): RuleResult {
+  const { size, majority, settings } = input;
+  // A peer that does not answer a connection attempt is not a follower. Its remaining links may be half-open.
+  const following = new Set(withFollowers.map(({ peer }) => peer));
+  const followers = input.quorumPeers.members.filter(
+    ({ address }) => following.has(address) && !unansweredPeers.has(address),
+  );
+  const count = countVotes(input, followers, getPortSpec(settings.profile, rule.port), 1);
+  // This limit also excludes the unreachable peers if a mesh hides the source of the inbound links.
+  const maxVotes = size === null ? Number.POSITIVE_INFINITY : size - unansweredPeers.size;
+  const votes = count.votes === null ? null : Math.min(count.votes, maxVotes);
+  const result = replaceVoteCount(count, votes, majority);
+  // A leader soon stops dialing unreachable peers, but a candidate keeps retrying. Pending connections without a
+  // majority therefore mean an election.
+  if (result.inQuorum.kind === 'out' && unansweredPeers.size > 0) return LOOKING_RESULT;
+  return { role: 'leader', basis: BASIS, ...result };
+}
+
+function evaluateFollower(
+  input: RuleInput,
+  rule: StarRule,
+  { links, unansweredPeers, withLeader, withFollowers }: StarLinks,
+): RuleResult {
+  const { size, majority, history, quorumPeers } = input;
+  // A server without links may be the only member of its cluster.
+  if (size === null && links.length === 0 && isOneShot(history)) {
+    return { role: 'unknown', inQuorum: createUnknownMembership('ensemble-size'), basis: 'none' };
+  }
+  const linked = new Set(
+    quorumPeers.members.filter(({ status }) => status === 'linked').map(({ address }) => address),
+  );
+  const isWorking = (link: Link): boolean =>
+    linked.has(link.peer) && isUsable(link, history) && !isIdle(link);
+  // The most likely leader is the peer with the largest surplus of links in the leader's direction.
+  const leaders = groupBy(withLeader, ({ peer }) => peer);
+  const followers = groupBy(withFollowers, ({ peer }) => peer);
+  const countSurplus = ({ peer }: Link): number =>
+    (leaders.get(peer)?.length ?? 0) - (followers.get(peer)?.length ?? 0);
+  const working = withLeader.filter(isWorking);
+  const [leader] = (working.length > 0 ? working : withLeader).toSorted(
+    (a, b) => countSurplus(b) - countSurplus(a),
+  );
+  if (leader === undefined) return LOOKING_RESULT;
+  // A member that has a leader does not keep dialing other peers, so these links are left over from an election.
+  if (rule.dials === 'followers' && keepsDialing(links, history)) return LOOKING_RESULT;
+  if (unansweredPeers.size > 0 && countSurplus(leader) <= 0) return LOOKING_RESULT;
+  const unreachable = new Set(
+    links.filter((link) => isConnectUnanswered(link, history)).map(({ peer }) => peer),
+  );
+  if (size !== null && majority !== null && size - unreachable.size < majority)
+    return LOOKING_RESULT;
+  const inQuorum = isWorking(leader) ? IN_QUORUM : OUT_OF_QUORUM;
+  return { role: 'learner', inQuorum, basis: BASIS, leader };
+}
+
+/** A follower may briefly retry its previous leader, so only attempts that last longer than `persistMs` count. */
+function keepsDialing(links: readonly Link[], history: LinkHistory): boolean {
+  return links
+    .filter(isPendingConnect)
+    .flatMap(({ rows }) => rows)
+    .some((row) => history.nowMs - getRowAge(history, row).sinceMs > history.persistMs);
+}
+
+/**
+ * A candidate that lost an election keeps idle connections to the other voters, often more than it has to its leader.
+ * These connections are ignored if any other link is active.
+ */
+function dropIdleLinks(links: readonly Link[]): readonly Link[] {
+  return links.some(isActive) ? links.filter((link) => !isIdle(link)) : links;
+}
+
+/** Returns null if the socket source provides no TCP info. */
+function getIdleMs({ rows }: Link): number | null {
+  const ages = rows.flatMap(({ vitals }) => vitals?.lastHeardMs ?? []);
+  return ages.length === 0 ? null : Math.min(...ages);
+}
+
+function isActive(link: Link): boolean {
+  return (getIdleMs(link) ?? Number.POSITIVE_INFINITY) <= IDLE_AFTER_MS;
+}
+
+function isIdle(link: Link): boolean {
+  return (getIdleMs(link) ?? 0) > IDLE_AFTER_MS;
+}
