@@ -17,7 +17,7 @@ interface Allowed {
 }
 
 const ADAPTER: Allowed = {
-  terms: /^(?:srvr|zoo\.cfg|server\.n|leaderserves|zookeeper|synclimit|ticktime)$/,
+  terms: /^(?:srvr|zoo\.cfg|server\.n|leaderserves|zookeeper|clickhouse|synclimit|ticktime)$/,
   because: 'reads what one system alone writes: its answer to srvr, its members file, its settings',
 };
 const CONTRACT: Allowed = {
@@ -34,7 +34,7 @@ const POSTED: Allowed = {
 };
 
 const PROTOCOLS: Allowed = {
-  terms: /^(?:zookeeper|clickhouse|redis|srvr)$/,
+  terms: /^(?:zookeeper|clickhouse|redis|elasticsearch|srvr)$/,
   because: 'lists or implements the status protocols',
 };
 
@@ -47,6 +47,8 @@ const MESH: Allowed = {
 const ALLOWED = new Map<string, Allowed>([
   ['collectors/zookeeper/', ADAPTER],
   ['model/status-query-schema.ts', PROTOCOLS],
+  ['collectors/server/', PROTOCOLS],
+  ['collectors/redis/', PROTOCOLS],
   ['links/mesh.ts', MESH],
   ['model/link.ts', MESH],
   ['config/', CONTRACT],

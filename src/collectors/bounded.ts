@@ -25,6 +25,8 @@ export function createBoundedBuffer(maxBytes: number) {
       used = needed;
       return true;
     },
+    /** Returns the collected bytes without copying them. */
+    view: (): Buffer => buffer.subarray(0, used),
     size: () => used,
     text: () => buffer.toString('utf8', 0, used),
     /** A copy of what is held. */
@@ -84,7 +86,7 @@ function findStringEnd(text: string, start: number): number {
 }
 
 /** How long the server's answer may take, and how long it may be. */
-export const SERVER_LIMITS = { timeoutMs: 2_000, maxBytes: 16_384 };
+export const SERVER_LIMITS = { timeoutMs: 2_000, maxBytes: 262_144 };
 
 /** How long all answers of the proxy's admin may take together, and how long each may be. */
 export const PROXY_LIMITS = { timeoutMs: 4_000, maxBytes: 1_048_576 };

@@ -8,8 +8,7 @@ import { type ReadText, readSecretText, watchFiles } from './file-watcher.ts';
  * when it changes. Rejects if the file is unreadable or invalid.
  */
 export function watchClientConfig(path: string, onError: (reason: string) => void) {
-  const trouble = (reason: string) => onError(`peer client configuration: ${reason}`);
-  return watchFiles((read) => loadClientConfig(path, read), { change() {}, error: trouble });
+  return watchFiles((read) => loadClientConfig(path, read), { change() {}, error: onError });
 }
 
 /** Reads a client configuration file and the certificates and password that it references. */
@@ -17,14 +16,23 @@ export async function loadClientConfig(
   path: string,
   read: ReadText = readRegularFile,
 ): Promise<HttpClientConfig> {
-  const { tls, basicAuth } = readClientConfig(path, await read(path, MAX_CONFIG_BYTES));
-  const pems = [tls?.ca, tls?.cert, tls?.key, basicAuth?.password];
-  const [ca, cert, key, password = ''] = await Promise.all(
+  const { tls, basicAuth, token } = readClientConfig(path, await read(path, MAX_CONFIG_BYTES));
+  const pems = [tls?.ca, tls?.cert, tls?.key, basicAuth?.password ?? token?.credentials];
+  const [ca, cert, key, secret = ''] = await Promise.all(
     pems.map((pem) => (pem == null ? undefined : readSecretText(pem, read))),
   );
+  const authorization =
+    token === null
+      ? basicAuth && encodeBasicAuth(basicAuth.username, secret.trimEnd())
+      : `${token.type} ${secret.trim()}`;
+  if (authorization !== null && /[^ -~]/.test(authorization)) {
+    throw new Error(
+      `${path}: authorization must be one line of printable ASCII; check the credentials`,
+    );
+  }
   return {
     tls: tls && { ca, cert, key, serverName: tls.serverName, isUnverified: tls.isUnverified },
-    authorization: basicAuth && encodeBasicAuth(basicAuth.username, password.trimEnd()),
+    authorization,
   };
 }
 

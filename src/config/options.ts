@@ -87,7 +87,7 @@ function defineFlag(name: string, more: Omit<OptionDetails, 'default'>) {
 
 const KNOWN_MESHES = MESH_KINDS.filter((kind) => kind !== 'unknown');
 const SOCKET_SOURCES: readonly SocketSourceName[] = ['auto', 'proc', 'netlink'];
-const ASKED: readonly QuerySource[] = ['srvr', 'envoy', 'peers'];
+const ASKED: readonly QuerySource[] = ['server', 'srvr', 'envoy', 'peers'];
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
 
 const YES_OR_NO = scalarType((given) => oneOf(['yes', 'no'])(given) === 'yes', 'yes|no');
@@ -213,12 +213,18 @@ export const QUERY_OPTIONS = {
   ask: defineOption('ask', listType(oneOf(ASKED), String), {
     help: `The sources to query over the network: ${ASKED.join(', ')}. By default the probe queries none.`,
   }),
+  serverClientConfig: defineOption('server-client-config', text('FILE'), {
+    help: 'TLS settings and credentials for --ask server, in the format of --peer-client-config. The file is reloaded when it changes.',
+  }),
+  serverStatusPort: defineOption('server-status-port', scalarType(parsePort, 'PORT'), {
+    help: "The port on which --ask server queries the local server, if it differs from the profile's.",
+  }),
   envoyAdmin: defineOption('envoy-admin', scalarType(parseEnvoyAdmin, '[HOST:]PORT'), {
     default: '15000',
     help: "The mesh proxy's admin interface, for --ask envoy: Istio's proxyAdminPort, on 127.0.0.1 or ::1.",
   }),
   peerClientConfig: defineOption('peer-client-config', text('FILE'), {
-    help: "TLS settings and credentials for requests to the other members' probes: a YAML file with tls_config and basic_auth, as in a Prometheus scrape configuration.",
+    help: "TLS settings and credentials for requests to the other members' probes: a YAML file with tls_config and either basic_auth or authorization, as in a Prometheus scrape configuration.",
   }),
 };
 

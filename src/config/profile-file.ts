@@ -1,5 +1,6 @@
 import { getClientPort, type Profile, type QuorumRule } from '../model/profile.ts';
 import { profileSchema } from '../model/profile-schema.ts';
+import { SRVR_PROTOCOL } from '../model/status-query-schema.ts';
 import { isRecord, parseYamlFile } from './config-file.ts';
 import { didYouMean, quote, UsageError } from './usage-error.ts';
 import { checkPorts } from './values.ts';
@@ -18,7 +19,45 @@ export function readProfileFile(file: string, text: string): Profile {
   } catch (error) {
     throw error instanceof UsageError ? new UsageError(`${file}: ${error.message}`) : error;
   }
-  return parsed.data;
+  return addImpliedStatus(parsed.data);
+}
+
+/** Profiles of earlier releases have no `status`, but `ownWord` names the same request. */
+function addImpliedStatus(profile: Profile): Profile {
+  const client = profile.ports.find(({ links }) => links.kind === 'clients');
+  if (profile.status !== undefined || profile.ownWord === null || client === undefined)
+    return profile;
+  return { ...profile, status: { protocol: SRVR_PROTOCOL, port: client.role } };
+}
+
+/** Checks that the status section refers only to ports and requests that exist. */
+function checkStatus({ status }: Profile, roles: readonly string[]): void {
+  if (typeof status?.port === 'string' && !roles.includes(status.port)) {
+    throw new UsageError(
+      `status.port: no port has the role ${quote(status.port)}; write a port number or one of ${roles.join(', ')}`,
+    );
+  }
+  if (status?.protocol !== 'http') return;
+  const { requests, rules, clusterId, leader, selfId, leaderId, members } = status;
+  const names = requests.map(({ name }) => name);
+  if (new Set(names).size < names.length)
+    throw new UsageError('status.requests: two requests have the same name; rename one');
+  const fields = [
+    ...rules.flatMap(({ when }) => Object.keys(when)),
+    clusterId,
+    leader,
+    selfId,
+    leaderId,
+    members?.list,
+  ];
+  const unknown = fields.find(
+    (field) => field !== undefined && !names.some((name) => field.startsWith(`${name}.`)),
+  );
+  if (unknown !== undefined) {
+    throw new UsageError(
+      `status: the field ${quote(unknown)} names no request; start it with one of ${names.join(', ')}`,
+    );
+  }
 }
 
 type Issue = NonNullable<ReturnType<typeof profileSchema.safeParse>['error']>['issues'][number];
@@ -44,6 +83,7 @@ function checkConsistency(profile: Profile): void {
   if (twice !== undefined)
     throw new UsageError(`ports: two entries have the role ${quote(twice)}; rename one`);
   checkPorts(profile, new Map());
+  checkStatus(profile, roles);
   if (profile.ownWord !== null && getClientPort(profile) === null) {
     throw new UsageError(
       `ownWord: ${profile.ownWord} is asked on the client port, and no port has links of kind clients; write null`,

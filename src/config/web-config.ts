@@ -105,13 +105,17 @@ function parseUsers(file: string, mapping: Mapping): ReadonlyMap<string, string>
  * UsageError for any other key.
  */
 export function readClientConfig(file: string, text: string) {
-  const known = ['tls_config', 'basic_auth'];
+  const known = ['tls_config', 'basic_auth', 'authorization'];
   const fields = createFieldReader(parseRootMapping(file, text), { file, at: '' }, known);
   const [tls, auth] = [fields.mapping('tls_config'), fields.mapping('basic_auth')];
+  const token = fields.mapping('authorization');
+  if (auth !== null && token !== null)
+    fields.fail('authorization', 'and basic_auth are both set; remove one');
   return {
     /** `null` means plain HTTP. */
     tls: tls === null ? null : parseClientTls(file, tls),
     basicAuth: auth === null ? null : parseBasicAuth(file, auth),
+    token: token === null ? null : parseAuthorization(file, token),
   };
 }
 
@@ -146,6 +150,15 @@ function parseBasicAuth(file: string, mapping: Mapping) {
   return {
     username: fields.text('username') ?? fields.fail('username', 'is missing'),
     password: fields.pem('password') ?? fields.fail('password_file', 'is missing'),
+  };
+}
+
+function parseAuthorization(file: string, mapping: Mapping) {
+  const known = ['type', 'credentials', 'credentials_file'];
+  const fields = createFieldReader(mapping, { file, at: 'authorization' }, known);
+  return {
+    type: fields.text('type') ?? 'Bearer',
+    credentials: fields.pem('credentials') ?? fields.fail('credentials_file', 'is missing'),
   };
 }
 

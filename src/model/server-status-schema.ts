@@ -17,6 +17,13 @@ export const serverStatusSchema = z.strictObject({
   role: z.enum(SERVER_ROLES).nullable(),
   leader: printableText.nullable(),
   clusterId: printableText.nullable(),
-  commits: z.strictObject({ position: printableText, pending: countSchema }).nullable(),
+  commits: z
+    .strictObject({
+      position: printableText,
+      pending: countSchema,
+      responses: countSchema.optional(),
+      isBlocked: z.boolean().optional(),
+    })
+    .nullable(),
   members: z.array(memberSchema).max(MAX_SERVER_MEMBERS).nullable(),
 });

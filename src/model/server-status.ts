@@ -27,6 +27,18 @@ export interface ServerMember {
   readonly self: boolean;
 }
 
+/** The counters that show whether a server commits. */
+export interface CommitProgress {
+  /** The last committed transaction. */
+  readonly position: string;
+  /** The number of requests that are waiting. */
+  readonly pending: number;
+  /** The number of responses that the server has sent since it started. */
+  readonly responses?: number | undefined;
+  /** True if a request of the probe that needs a commit has timed out at this position. */
+  readonly isBlocked?: boolean | undefined;
+}
+
 /** The local server's own status, in the same form for every system. A field is null if the server does not report it. */
 export interface ServerStatus {
   readonly state: ServerState;
@@ -41,8 +53,7 @@ export interface ServerStatus {
   readonly leader: string | null;
   /** Servers with different IDs belong to different clusters. */
   readonly clusterId: string | null;
-  /** The last committed transaction and the number of requests that are waiting. */
-  readonly commits: { readonly position: string; readonly pending: number } | null;
+  readonly commits: CommitProgress | null;
   /** The complete member list, with at least one voter. */
   readonly members: readonly ServerMember[] | null;
 }
@@ -76,6 +87,17 @@ export function createServerStatus(
   };
 }
 
+/** Lists the DNS names that the server has reported, which the probe must resolve to match them with sockets. */
+export function listServerHostNames(evidence: ServerEvidence | null): string[] {
+  if (evidence === null) return [];
+  const { members, leader } = evidence.status;
+  const hosts = [
+    ...(members ?? []).flatMap((member) => member.hosts),
+    ...(leader === null ? [] : [leader]),
+  ];
+  return hosts.filter((host) => !/^[\d.]+$|:/.test(host));
+}
+
 /** Adds the result of one poll to the history. `previous` is null for the first poll. */
 export function recordServerStatus(
   previous: ServerEvidence | null,
@@ -88,15 +110,29 @@ export function recordServerStatus(
     status,
     atMs,
     consecutive: previous.consecutive + 1,
-    stalledMs: isStalled(previous.status, status) ? previous.stalledMs + atMs - previous.atMs : 0,
+    stalledMs: isStalled(previous.status.commits, status.commits, atMs - previous.atMs)
+      ? previous.stalledMs + atMs - previous.atMs
+      : 0,
   };
 }
 
+/** A read takes well under a millisecond, so at this rate consecutive polls do not each find one in flight. */
+const MAX_QUIET_RESPONSES_PER_SECOND = 50;
+
 /**
  * Reads do not advance the commit position, so a server under heavy read-only load also has waiting requests at an
- * unchanged position. Its queue shrinks and grows, however, while the queue of a stalled server never shrinks.
+ * unchanged position. A busy server therefore counts as stalled only if the probe's own request is blocked too.
  */
-function isStalled({ commits: before }: ServerStatus, { commits: now }: ServerStatus): boolean {
+function isStalled(
+  before: CommitProgress | null,
+  now: CommitProgress | null,
+  elapsedMs: number,
+): boolean {
   if (before === null || now === null) return false;
-  return before.pending > 0 && now.pending >= before.pending && now.position === before.position;
+  if (before.pending === 0 || now.pending === 0 || now.position !== before.position) return false;
+  const responses = (now.responses ?? 0) - (before.responses ?? 0);
+  return (
+    now.isBlocked === true ||
+    responses <= MAX_QUIET_RESPONSES_PER_SECOND * Math.max(1, elapsedMs / 1_000)
+  );
 }

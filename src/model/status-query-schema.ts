@@ -1,6 +1,9 @@
 import * as z from 'zod';
 import { SERVER_ROLES } from './server-status.ts';
 
+/** The protocol that `ownWord: srvr` implies. */
+export const SRVR_PROTOCOL = 'zookeeper';
+
 const text = z.string('write a text').trim().min(1, 'is empty; write a text');
 
 const field = z
@@ -34,6 +37,11 @@ const request = z.strictObject(
       .string('write a path, such as /health')
       .regex(/^\/[!-~]*$/, 'write a path that starts with / and has no spaces'),
     body: text.optional().describe('A JSON body. If it is set, the method is POST instead of GET.'),
+    intervalMs: z
+      .int('write a whole number of milliseconds')
+      .min(0, 'write at least 0')
+      .optional()
+      .describe('How long the response is reused. The first request is sent with every poll.'),
   },
   'write a mapping with name and path',
 );

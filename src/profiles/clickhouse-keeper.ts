@@ -31,6 +31,7 @@ export const clickhouseKeeper: Profile = {
       'Keeper has no leader: it serves no client, and replicated tables of ClickHouse turn read-only.',
   },
   ownWord: null,
+  status: { protocol: 'clickhouse-keeper', port: 'client' },
   ready:
     'the server leads with a majority of the servers linked, or holds a working link with the leader over the raft port',
   checkedAgainst: null,

@@ -30,6 +30,25 @@ export const consul: Profile = {
       'Consul has no leader: it refuses writes and consistent reads; stale reads and DNS keep working.',
   },
   ownWord: null,
+  status: {
+    protocol: 'http',
+    port: 'client',
+    requests: [
+      { name: 'leader', path: '/v1/status/leader' },
+      // A returning server has a leader before autopilot gives it a vote. With ACLs, this needs operator:read.
+      { name: 'raft', path: '/v1/operator/raft/configuration?stale' },
+    ],
+    rules: [
+      {
+        when: { 'leader.code': '200', 'leader.text': '""' },
+        state: 'not-serving',
+        reason: 'the server has no leader',
+      },
+      { when: { 'leader.code': '200', 'leader.json': '.+' }, state: 'serving' },
+    ],
+    leader: 'leader.json',
+    members: { list: 'raft.json.Servers', address: 'Address', nonVoterWhen: { Voter: 'false' } },
+  },
   ready:
     'the server leads with a majority of the servers linked, or holds a working link with the leader over the server port',
   checkedAgainst: null,

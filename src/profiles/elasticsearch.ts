@@ -35,6 +35,34 @@ export const elasticsearch: Profile = {
     withoutQuorum: 'Elasticsearch has no elected master: it refuses writes and changes to indices.',
   },
   ownWord: null,
+  status: {
+    protocol: 'http',
+    port: 'http',
+    // Both requests use the node's own cluster state. /_cluster/health would hang without a master.
+    requests: [
+      { name: 'state', path: '/_cluster/state/master_node?local=true' },
+      { name: 'master', path: '/_cat/master?local=true&format=json&h=ip' },
+    ],
+    rules: [
+      { when: { 'state.json.master_node': '.+' }, state: 'serving' },
+      { when: { 'state.json.cluster_manager_node': '.+' }, state: 'serving' },
+      {
+        when: { 'state.json.cluster_uuid': '.+' },
+        state: 'not-serving',
+        reason: 'the node has no elected master',
+      },
+      {
+        when: {
+          'state.code': '503',
+          'state.json.error.type': 'cluster_block_exception|.*not_discovered_exception',
+        },
+        state: 'not-serving',
+        reason: 'the node has not joined a cluster',
+      },
+    ],
+    clusterId: 'state.json.cluster_uuid',
+    leader: 'master.json.0.ip',
+  },
   ready:
     'the node is linked both ways with a majority of the master-eligible nodes, and its HTTP port is open',
   checkedAgainst: 'real servers, 8.19.21 from Maven Central',

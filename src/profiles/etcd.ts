@@ -29,6 +29,43 @@ export const etcd: Profile = {
     withoutQuorum: 'etcd refuses writes and linearizable reads.',
   },
   ownWord: null,
+  status: {
+    protocol: 'http',
+    port: 'client',
+    requests: [
+      // A member with a full database keeps its quorum, and an operator must reach it to free space.
+      { name: 'health', path: '/health?exclude=NOSPACE' },
+      { name: 'status', path: '/v3/maintenance/status', body: '{}' },
+      { name: 'members', path: '/v3/cluster/member/list', body: '{}', intervalMs: 5_000 },
+    ],
+    rules: [
+      { when: { 'health.json.health': 'true' }, state: 'serving' },
+      {
+        when: { 'health.json.reason': 'ALARM CORRUPT' },
+        state: 'not-serving',
+        reason: 'the CORRUPT alarm is active',
+      },
+      {
+        when: { 'health.json.health': 'false' },
+        state: 'not-serving',
+        reason: 'the member has no leader or cannot complete a quorum read',
+      },
+      {
+        when: { 'status.json.errors': '.*NOSPACE.*' },
+        warning: 'the database has reached its quota (alarm NOSPACE), so the server rejects writes',
+      },
+      { when: { 'status.json.isLearner': 'true' }, role: 'observer' },
+    ],
+    clusterId: 'status.json.header.cluster_id',
+    selfId: 'status.json.header.member_id',
+    leaderId: 'status.json.leader',
+    members: {
+      list: 'members.json.members',
+      address: 'peerURLs',
+      id: 'ID',
+      nonVoterWhen: { isLearner: 'true' },
+    },
+  },
   ready:
     'the member is linked both ways with a majority of the voters over the peer port, and its client port is open',
   checkedAgainst: "real servers, Debian's 3.4 and 3.7.3 from its Go module",

@@ -30,6 +30,20 @@ export const nats: Profile = {
       'JetStream creates and stores nothing; core NATS keeps working between linked servers.',
   },
   ownWord: null,
+  status: {
+    protocol: 'http',
+    port: 8222,
+    requests: [{ name: 'health', path: '/healthz?js-meta-only=true' }],
+    rules: [
+      { when: { 'health.json.status': 'ok' }, state: 'serving' },
+      // Older releases ignore js-meta-only and also fail for a single stream, which must not make the server unready.
+      {
+        when: { 'health.json.error': '.* meta (leader|layer).*' },
+        state: 'not-serving',
+        reason: 'JetStream is not current with a meta leader',
+      },
+    ],
+  },
   ready:
     'the server is linked with a majority of the servers over the route port, and its client port is open',
   checkedAgainst: 'real servers, 2.15.1 from PyPI',

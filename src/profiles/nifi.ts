@@ -31,6 +31,21 @@ export const nifi: Profile = {
     withoutQuorum: 'No NiFi node has its web and cluster ports open.',
   },
   ownWord: null,
+  status: {
+    protocol: 'http',
+    // NiFi 2 runs its management server on this loopback port (`HealthClusterHttpHandler`).
+    port: 52_020,
+    requests: [{ name: 'health', path: '/health/cluster' }],
+    // The status code is 200 while the node is still connecting, so the body decides.
+    rules: [
+      { when: { 'health.text': 'Cluster Status: CONNECTED' }, state: 'serving' },
+      {
+        when: { 'health.text': 'Cluster Status: (CONNECTING|DISCONNECT(ING|ED)|OFFLOAD(ING|ED))' },
+        state: 'not-serving',
+        reason: 'the node is not connected to its cluster',
+      },
+    ],
+  },
   ready: 'the web and cluster protocol ports are open; its connections are too short to show more',
   checkedAgainst:
     "NiFi's own framework, 1.28.1 from Maven Central; a stand-in for its web application",

@@ -29,6 +29,7 @@ export const redisCluster: Profile = {
     withoutQuorum: 'Redis Cluster answers CLUSTERDOWN to every query.',
   },
   ownWord: null,
+  status: { protocol: 'redis-cluster', port: 'client' },
   ready:
     'the node is linked both ways with a majority of the masters over the bus, and its client port is open',
   checkedAgainst:

@@ -29,6 +29,7 @@ export const redisSentinel: Profile = {
     withoutQuorum: 'No sentinel can start a failover; the Redis servers keep running.',
   },
   ownWord: null,
+  status: { protocol: 'redis-sentinel', port: 'sentinel' },
   ready: 'the sentinel is linked both ways with a majority of all sentinels',
   checkedAgainst: "real servers, Debian's 7.0; Valkey 9.1.2 from PyPI",
 };

@@ -30,6 +30,65 @@ export const vault: Profile = {
     withoutQuorum: 'Vault has no active node: every request that needs storage fails.',
   },
   ownWord: null,
+  status: {
+    protocol: 'http',
+    port: 'client',
+    requests: [
+      { name: 'health', path: '/v1/sys/health' },
+      { name: 'leader', path: '/v1/sys/leader' },
+      // This request needs a token, and it appears in the audit log.
+      { name: 'raft', path: '/v1/sys/storage/raft/configuration', intervalMs: 10_000 },
+    ],
+    rules: [
+      {
+        when: { 'health.json.initialized': 'false' },
+        state: 'not-serving',
+        reason: 'the server is not initialized',
+      },
+      {
+        when: { 'health.json.sealed': 'true' },
+        state: 'not-serving',
+        reason: 'the server is sealed',
+      },
+      {
+        when: { 'health.json.removed_from_cluster': 'true' },
+        state: 'not-serving',
+        reason: 'the server was removed from the cluster',
+      },
+      {
+        when: { 'health.code': '200', 'health.json.standby': 'false' },
+        state: 'serving',
+        role: 'leader',
+      },
+      // A deposed leader omits ha_connection_healthy. Releases that never send it also lack removed_from_cluster.
+      {
+        when: {
+          'health.code': '429|474',
+          'health.json.removed_from_cluster': 'false',
+          'health.json.ha_connection_healthy': '|false',
+        },
+        state: 'not-serving',
+        reason: 'the standby cannot reach an active node',
+      },
+      {
+        when: { 'leader.json.ha_enabled': 'true', 'leader.json.leader_address': '' },
+        state: 'not-serving',
+        reason: 'the cluster has no active node',
+      },
+      {
+        when: { 'health.code': '429|473', 'health.json.standby': 'true' },
+        state: 'serving',
+        role: 'follower',
+      },
+    ],
+    clusterId: 'health.json.cluster_id',
+    leader: 'leader.json.leader_cluster_address',
+    members: {
+      list: 'raft.json.data.config.servers',
+      address: 'address',
+      nonVoterWhen: { voter: 'false' },
+    },
+  },
   ready:
     'the server leads with a majority of the servers linked, or holds a working link with the leader over the cluster port',
   checkedAgainst: null,

@@ -1,15 +1,17 @@
-import { pollPeers } from '../../agent/pollers.ts';
+import { pollPeers } from '../../agent/peer-poller.ts';
 import { EMPTY_CONTEXT, observeSockets } from '../../agent/socket-poller.ts';
 import { PROXY_LIMITS, SERVER_LIMITS } from '../../collectors/bounded.ts';
 import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
 import type { EnvoyQuery } from '../../collectors/envoy/admin.ts';
 import { readNodeLoad, watchInterfaces } from '../../collectors/interfaces.ts';
 import { createClusterLookup, createDnsPoller } from '../../collectors/names.ts';
+import type { LocalListeners } from '../../collectors/server/hosts.ts';
 import type { ScanCommand, ScanSource } from '../../config/settings.ts';
 import type { PeerQueryResults, QueryableMember, QueryResults } from '../../model/evidence.ts';
 import type { DnsAnswers } from '../../model/names.ts';
 import type { Observation } from '../../model/observation.ts';
-import { getClientPort, listPeerPorts, type Profile } from '../../model/profile.ts';
+import { listPeerPorts, type Profile } from '../../model/profile.ts';
+import { listServerHostNames, recordServerStatus } from '../../model/server-status.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
 import { listNamesToResolve } from '../../quorum/members.ts';
 import { buildRowFilter, INITIAL_STATE } from '../../quorum/state.ts';
@@ -17,6 +19,7 @@ import { assertReadable, readCounters, readKernel, TABLE_FILES } from '../../soc
 import { openSource } from '../../sockets/source.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
 import { listOtherMembers } from '../serve/collectors.ts';
+import { isServerQueried } from '../serve/queries.ts';
 
 /** Timeout for resolving the members' DNS names. */
 const DNS_TIMEOUT_MS = 3_000;
@@ -39,7 +42,9 @@ export async function observeProc(
   });
   const interfaces = watchInterfaces(source.root);
   const podAddresses = command.podAddresses ?? (source.live ? interfaces.addresses() : null);
-  const names = source.live ? await lookUpOnce(judge) : new Map();
+  const names = source.live
+    ? await lookUpOnce(judge, listNamesToResolve(judge.ensemble))
+    : new Map();
   const { observation } = await observeSockets(
     {
       procRoot: source.root,
@@ -67,10 +72,39 @@ export async function observeProc(
     },
   );
   if (!source.live) return observation;
-  return { ...observation, asked: await queryOnce(command, judge, observation) };
+  const local = await queryServer(command, judge.profile, {
+    listeners: observation.table?.listeners.map((socket) => socket.local) ?? [],
+    localAddresses: interfaces.addresses() ?? [],
+  });
+  const serverNames = listServerHostNames(local.server).filter((name) => !names.has(name));
+  const resolved = {
+    ...observation,
+    names: new Map([...names, ...(await lookUpOnce(judge, serverNames))]),
+  };
+  return { ...resolved, asked: { ...local, ...(await queryOnce(command, judge, resolved)) } };
 }
 
-async function lookUpOnce({ ensemble, identity }: EvaluationSettings): Promise<DnsAnswers> {
+async function queryServer(
+  command: ScanCommand,
+  profile: Profile,
+  local: LocalListeners,
+): Promise<Pick<QueryResults, 'server' | 'srvr'>> {
+  if (!isServerQueried(command)) return { server: null, srvr: null };
+  const { ask, serverClientConfig, serverStatusPort } = command;
+  const { buildLocalTarget, queryServerOnce } = await import('../../collectors/server/query.ts');
+  const client = serverClientConfig === null ? undefined : await loadClient(serverClientConfig);
+  const target = buildLocalTarget(profile, serverStatusPort, client, local);
+  const { status, srvr } = await queryServerOnce(profile, target, {
+    srvrOnly: !ask.includes('server'),
+  });
+  const atMs = performance.now();
+  return { server: recordServerStatus(null, status, atMs), srvr: srvr && { answer: srvr, atMs } };
+}
+
+async function lookUpOnce(
+  { identity }: EvaluationSettings,
+  hosts: readonly string[],
+): Promise<DnsAnswers> {
   const names = createDnsPoller({
     // A single DNS lookup cannot prove that a pod does not exist.
     isPodMissing: () => Promise.resolve(false),
@@ -79,30 +113,28 @@ async function lookUpOnce({ ensemble, identity }: EvaluationSettings): Promise<D
     onFailure: () => {},
   });
   const timeout = new Promise<void>((resolve) => setTimeout(resolve, DNS_TIMEOUT_MS).unref());
-  await Promise.race([names.poll(listNamesToResolve(ensemble), true, true), timeout]);
+  await Promise.race([names.poll(hosts, true, true), timeout]);
   return names.answers();
 }
 
-/** Queries the sources that `--ask` enables, once each and in parallel. */
+/** Queries the mesh proxy and the peers in parallel, if `--ask` enables them. */
 async function queryOnce(
   { ask, listen, envoyAdmin, peerClientConfig, ensemble: wantsEnsemble }: ScanCommand,
   { ensemble, podName, profile }: EvaluationSettings,
   { names, podAddresses }: Pick<Observation, 'names' | 'podAddresses'>,
-): Promise<QueryResults> {
-  const port = getClientPort(profile);
+): Promise<Pick<QueryResults, 'envoy' | 'peers'>> {
   const addTimestamp = async <Answer>(request: Promise<Answer>) => ({
     answer: await request,
     atMs: performance.now(),
   });
   const others = listOtherMembers(podName, { ensemble, names, podAddresses });
-  const [srvr, envoy, peers] = await Promise.all([
-    ask.includes('srvr') && port !== null ? addTimestamp(queryLocalServer(port)) : null,
+  const [envoy, peers] = await Promise.all([
     ask.includes('envoy') ? addTimestamp(queryMeshProxy(profile, envoyAdmin)) : null,
     ask.includes('peers') || wantsEnsemble
       ? addTimestamp(queryPeerProbes(others, listen.port, peerClientConfig))
       : null,
   ]);
-  return { server: null, srvr, envoy, peers };
+  return { envoy, peers };
 }
 
 export async function queryLocalServer(port: number) {
@@ -126,7 +158,7 @@ async function queryPeerProbes(
   peerClientConfig: string | null,
 ): Promise<PeerQueryResults> {
   const { queryPeers: askPeers, PEER_LIMITS } = await import('../../collectors/peers.ts');
-  const client = peerClientConfig === null ? undefined : await loadPeerClient(peerClientConfig);
+  const client = peerClientConfig === null ? undefined : await loadClient(peerClientConfig);
   return await pollPeers(
     {
       clock: () => performance.now(),
@@ -142,7 +174,7 @@ async function queryPeerProbes(
   );
 }
 
-async function loadPeerClient(path: string): Promise<HttpClientConfig> {
+async function loadClient(path: string): Promise<HttpClientConfig> {
   const { loadClientConfig: readPeerClient } = await import('../../collectors/peer-client.ts');
   return await readPeerClient(path);
 }

@@ -1,6 +1,5 @@
-import type { EnvoyQueries } from '../../agent/envoy-poller.ts';
 import type { PodContext, PodContextSource, ScanFeedback } from '../../agent/loop.ts';
-import { createPollers, type PollerDependencies } from '../../agent/pollers.ts';
+import { createPollers } from '../../agent/pollers.ts';
 import { isReachable } from '../../collectors/bounded-get.ts';
 import type { CertificateDependencies } from '../../collectors/certificate.ts';
 import { readNodeLoad, watchInterfaces } from '../../collectors/interfaces.ts';
@@ -9,7 +8,6 @@ import {
   createDnsPoller,
   createMissingPodCheck,
 } from '../../collectors/names.ts';
-import type { queryPeers as askPeersPlainly } from '../../collectors/peers.ts';
 import { readMembersFile, watchMembersFile } from '../../collectors/zookeeper/members-file.ts';
 import { resolveFilePorts } from '../../collectors/zookeeper/parse-members-file.ts';
 import type { ServeCommand, Settings } from '../../config/settings.ts';
@@ -18,10 +16,12 @@ import type { QueryableMember, QueryResults } from '../../model/evidence.ts';
 import { getErrorMessage } from '../../model/format.ts';
 import { getClientPort, listPeerPorts } from '../../model/profile.ts';
 import type { NodeLoad } from '../../model/report.ts';
+import { listServerHostNames } from '../../model/server-status.ts';
 import type { Address } from '../../model/socket.ts';
 import { overridePorts } from '../../profiles/index.ts';
 import { listNamesToResolve, listObserverNames, resolveMembers } from '../../quorum/members.ts';
 import { readSettings } from '../../util/regular-file.ts';
+import { loadEnvoyQueries, loadPeerQuery, loadServerQuery } from './queries.ts';
 
 interface CollectorDependencies {
   /** Milliseconds of a clock that never steps back. */
@@ -77,6 +77,7 @@ export async function createCollectors(
   const interfaces = watchInterfaces(command.procRoot);
   let node: NodeLoad | null = null;
   let last: ScanFeedback | null = null;
+  let topology = '';
   let isUrgent = false;
   let timers: readonly NodeJS.Timeout[] = [];
 
@@ -85,11 +86,14 @@ export async function createCollectors(
     names: names.answers(),
     podAddresses: command.podAddresses ?? interfaces.addresses(),
   });
-  const queries = await loadQueries(command, (reason) =>
-    onError('web-config-unreadable', 'peer client configuration', reason),
-  );
+  const reportReloadError = (source: string) => (reason: string) =>
+    onError('web-config-unreadable', source, `${source}: ${reason}`);
+  const server = await loadServerQuery(command, clock, reportReloadError('server client configuration'));
   const pollers = createPollers({
-    ...{ ...queries, clock, onFault, onFailedConnects, envoyAdmin: command.envoyAdmin },
+    server: server && (() => server.query({ listeners: listListeners(last), localAddresses: interfaces.addresses() ?? [] })),
+    envoy: await loadEnvoyQueries(command),
+    peers: await loadPeerQuery(command, reportReloadError('peer client configuration')),
+    clock, onFault, onFailedConnects, envoyAdmin: command.envoyAdmin,
     schedule: (work, afterMs) => void setTimeout(work, afterMs).unref(),
     // Behind a mesh the local proxy accepts for everybody: an open connection proves nothing there. Until a scan has
     // shown that there is none, a proxy may be there.
@@ -106,7 +110,7 @@ export async function createCollectors(
     void members.poll();
     void certificate.poll();
     void names.poll(
-      listNamesToResolve(members.ensemble()),
+      [...new Set([...listNamesToResolve(members.ensemble()), ...listServerHostNames(pollers.getResults().server)])],
       last === null || isWaiting(last),
       isUrgent,
     );
@@ -133,8 +137,13 @@ export async function createCollectors(
     }),
     onScan(seen) {
       if (seen.unknownAddresses.length > 0) isUrgent = true;
-      if (last !== null && last.report.role !== seen.report.role) pollers.refreshServer();
       last = seen;
+      if (server === null) return;
+      const current = describeTopology(seen, pollers.getResults());
+      if (current === topology) return;
+      topology = current;
+      server.invalidate();
+      pollers.refreshServer();
     },
     getQueryResults: pollers.getResults,
     listOtherMembers: () => listOtherMembers(podName, getMembership()),
@@ -153,6 +162,22 @@ export async function createCollectors(
       for (const timer of timers) clearInterval(timer);
     },
   };
+}
+
+function listListeners(scan: ScanFeedback | null) {
+  return (scan?.report.ports ?? []).flatMap(({ port, listener }) => (listener?.addresses ?? []).map((address) => ({ address, port })));
+}
+
+/** Summarizes everything whose change suggests that the server's role or member list has changed too. */
+function describeTopology({ report, unknownAddresses }: ScanFeedback, { peers }: QueryResults): string {
+  const peerSizes = [...(peers?.answer.answers.values() ?? [])].flatMap((response) => response.kind === 'answered' ? [response.report.quorum.size] : []);
+  return [
+    report.role,
+    report.ports.map(({ listener }) => listener !== null),
+    report.peers.map(({ status }) => status),
+    unknownAddresses.length,
+    [...new Set(peerSizes)],
+  ].join(';');
 }
 
 /** Whether a mesh proxy's failed connects may explain what was seen. */
@@ -203,41 +228,6 @@ export async function applyMembersFile<Command extends Settings>(
     const reason = getErrorMessage(error);
     throw new Error(`members file ${membersFile}: ${reason}`);
   }
-}
-
-/** The ways to ask that `--ask` opted into; a source's code is loaded only where it is asked. */
-export async function loadQueries(
-  { ask, peerClientConfig }: ServeCommand,
-  onConfigError: (reason: string) => void,
-): Promise<Pick<PollerDependencies, 'srvr' | 'envoy' | 'peers'>> {
-  return {
-    srvr: ask.includes('srvr')
-      ? (await import('../../collectors/zookeeper/srvr.ts')).querySrvr
-      : null,
-    envoy: ask.includes('envoy') ? await loadEnvoyQueries() : null,
-    peers: ask.includes('peers') ? await loadPeerQuery(peerClientConfig, onConfigError) : null,
-  };
-}
-
-async function loadPeerQuery(
-  peerClientConfig: string | null,
-  onError: (reason: string) => void,
-): Promise<typeof askPeersPlainly> {
-  const query = (await import('../../collectors/peer-pool.ts')).createPeerPool();
-  if (peerClientConfig === null) return query;
-  const { watchClientConfig: followPeerClient } = await import('../../collectors/peer-client.ts');
-  const client = await followPeerClient(peerClientConfig, onError);
-  return async (targets, limits) => {
-    await client.poll();
-    return await query(targets, limits, client.value());
-  };
-}
-
-async function loadEnvoyQueries(): Promise<EnvoyQueries> {
-  const { queryEnvoy: askEnvoy, queryConnectFailures: askConnectFailures } = await import(
-    '../../collectors/envoy/admin.ts'
-  );
-  return { all: askEnvoy, failures: askConnectFailures };
 }
 
 /** The members without a vote, by the names that this member's report has for them. */

@@ -1,0 +1,80 @@
+import type { isReachable } from '../collectors/bounded-get.ts';
+import type { queryPeers } from '../collectors/peers.ts';
+import type { PeerQueryHistory, PeerQueryResults, QueryableMember } from '../model/evidence.ts';
+import { updateReportTimings } from '../quorum/ensemble/report-timing.ts';
+import {
+  EMPTY_PEER_HISTORY,
+  type PeerHistory,
+  recordPeerReachable,
+  recordPeerResponse,
+} from '../quorum/reachability.ts';
+
+const INTERVAL_MS = 1_000;
+/** A first timeout is retried almost immediately, which confirms a network partition sooner. */
+const RETRY_INTERVAL_MS = 100;
+const CONNECT_TIMEOUT_MS = 800;
+
+export interface PeerPollerDependencies {
+  readonly clock: () => number;
+  /** Tests whether a port responds to a connection attempt in any way. */
+  readonly isAnswered: typeof isReachable;
+  /** The server's client port, or null if the system has none. */
+  readonly clientPort: number | null;
+  /** Lists the other members with their known addresses. */
+  readonly members: () => readonly QueryableMember[];
+}
+
+export function choosePeerInterval({ history }: PeerQueryResults): number {
+  return [...history.values()].some(({ timeouts }) => timeouts === 1)
+    ? RETRY_INTERVAL_MS
+    : INTERVAL_MS;
+}
+
+/** Queries the probes of all other members once. `before` is the previous result, or null for the first poll. */
+export async function pollPeers(
+  dependencies: PeerPollerDependencies,
+  query: typeof queryPeers,
+  port: number,
+  before: PeerQueryResults | null,
+): Promise<PeerQueryResults> {
+  const members = dependencies.members();
+  const targets = members.flatMap(({ name, addresses: [address] }) =>
+    address === undefined ? [] : [{ name, address, port }],
+  );
+  const askedMs = dependencies.clock();
+  const known: PeerHistory = before?.history ?? new Map();
+  const silent = members.filter(({ name }) => (known.get(name)?.timeouts ?? 0) > 0);
+  const [answers, reachable] = await Promise.all([
+    query(targets),
+    findReachableMembers(dependencies, silent),
+  ]);
+  const history = new Map<string, PeerQueryHistory>();
+  for (const { name, voter } of members) {
+    if (!voter) continue;
+    const answer = answers.get(name);
+    const memory = known.get(name) ?? EMPTY_PEER_HISTORY;
+    const next = answer === undefined ? memory : recordPeerResponse(memory, answer, askedMs);
+    history.set(name, reachable.has(name) ? recordPeerReachable(next) : next);
+  }
+  const sights = updateReportTimings(before?.sights, answers, askedMs, dependencies.clock());
+  return { answers, history, sights };
+}
+
+/**
+ * Returns the members whose client port responds although their probe does not. A NetworkPolicy on
+ * the probe's port, or a restart of the probe, is not a network partition.
+ */
+async function findReachableMembers(
+  { isAnswered, clientPort }: PeerPollerDependencies,
+  silent: readonly QueryableMember[],
+): Promise<ReadonlySet<string>> {
+  if (clientPort === null) return new Set();
+  const answers = await Promise.all(
+    silent.map(async ({ name, addresses: [address] }) =>
+      address !== undefined && (await isAnswered(address, clientPort, CONNECT_TIMEOUT_MS))
+        ? [name]
+        : [],
+    ),
+  );
+  return new Set(answers.flat());
+}

@@ -1,0 +1,88 @@
+import {
+  createServerStatus,
+  type ServerMember,
+  type ServerStatus,
+} from '../../model/server-status.ts';
+import { type StatusAdapter, validateMembers } from '../server/adapter.ts';
+import { extractHost } from '../server/hosts.ts';
+import { convertUnexpectedReply, createRedisAdapter, type SendCommands } from './adapter.ts';
+
+const SLOT_COUNT = 16_384;
+
+/** One line of `CLUSTER NODES`. */
+interface ClusterNode {
+  readonly id: string;
+  readonly masterId: string;
+  readonly isFailing: boolean;
+  readonly member: ServerMember;
+}
+
+export function createRedisClusterAdapter(): StatusAdapter {
+  return createRedisAdapter(queryCluster);
+}
+
+async function queryCluster(send: SendCommands): Promise<ServerStatus> {
+  const [info, nodeList] = await send([
+    ['CLUSTER', 'INFO'],
+    ['CLUSTER', 'NODES'],
+  ]);
+  if (typeof info !== 'string' || !/^cluster_state:(?:ok|fail)$/m.test(info)) {
+    return convertUnexpectedReply('CLUSTER INFO', info);
+  }
+  const nodes = typeof nodeList === 'string' ? nodeList.split('\n').flatMap(parseNode) : [];
+  const members = validateMembers(nodes.map(({ member }) => member));
+  const slotProblem = describeSlotProblem(info);
+  if (/^cluster_state:ok$/m.test(info)) {
+    // With cluster-require-full-coverage off, the cluster serves the slots that it still has.
+    return createServerStatus('serving', {
+      members,
+      warning: slotProblem,
+      stopRisk: describeStopRisk(nodes),
+    });
+  }
+  const cause = slotProblem ?? 'the node has not rejoined a majority of the masters';
+  return createServerStatus('not-serving', {
+    members,
+    reason: `cluster_state is fail because ${cause}`,
+  });
+}
+
+function describeSlotProblem(info: string): string | null {
+  const unassigned = SLOT_COUNT - Number(/^cluster_slots_assigned:(\d+)/m.exec(info)?.[1]);
+  if (unassigned > 0) return `no master owns ${unassigned} of the ${SLOT_COUNT} hash slots`;
+  const failed = Number(/^cluster_slots_fail:(\d+)/m.exec(info)?.[1]);
+  return failed > 0 ? `failed masters own ${failed} of the ${SLOT_COUNT} hash slots` : null;
+}
+
+/** A master that never had a replica is not reported, because waiting would not make its stop any safer. */
+function describeStopRisk(nodes: readonly ClusterNode[]): string | null {
+  const self = nodes.find(({ member }) => member.self);
+  if (self === undefined) return null;
+  const masterId = self.member.voter ? self.id : self.masterId;
+  const shardPeers = nodes.filter(
+    (node) =>
+      node !== self && masterId !== '-' && (node.id === masterId || node.masterId === masterId),
+  );
+  return shardPeers.length > 0 && shardPeers.every(({ isFailing }) => isFailing)
+    ? 'this node is the last working copy of its hash slots'
+    : null;
+}
+
+/** Parses `ID IP:PORT@BUS[,HOSTNAME] FLAGS MASTER PING PONG EPOCH LINK SLOT...`. */
+function parseNode(line: string): ClusterNode[] {
+  const [id = '', endpoint = '', flagList = '', masterId = '', , , , link, ...slots] = line
+    .trim()
+    .split(' ');
+  const flags = flagList.split(',');
+  if (link === undefined || flags.includes('handshake')) return [];
+  // Only masters that own a slot vote (`clusterUpdateState`). A slot in brackets is still being migrated.
+  const voter = flags.includes('master') && slots.some((slot) => !slot.startsWith('['));
+  const self = flags.includes('myself');
+  const [address = '', hostname] = endpoint.split(',');
+  const hosts = [address.slice(0, address.lastIndexOf(':')), hostname].flatMap(
+    (host) => extractHost(host) ?? [],
+  );
+  if (hosts.length === 0 && !voter && !self) return [];
+  const isFailing = link !== 'connected' || flags.some((flag) => flag.startsWith('fail'));
+  return [{ id, masterId, isFailing, member: { hosts, voter, self } }];
+}

@@ -1,0 +1,56 @@
+import { RequestError } from '../server/connection.ts';
+
+/** A value of the Redis serialization protocol, RESP2. An error keeps only its code, such as `NOAUTH`. */
+export type Reply = string | null | { readonly error: string } | Reply[];
+
+export type Command = readonly string[];
+
+/** `SENTINEL MASTERS`, a list of lists, has the deepest reply. */
+const MAX_DEPTH = 2;
+
+export function encodeCommand(command: Command): string {
+  const parts = command.map((part) => `$${Buffer.byteLength(part)}\r\n${part}\r\n`);
+  return `*${command.length}\r\n${parts.join('')}`;
+}
+
+/** Returns the code of an error reply, or null for any other reply. */
+export function getErrorCode(reply: Reply | undefined): string | null {
+  return typeof reply === 'object' && reply !== null && 'error' in reply ? reply.error : null;
+}
+
+/** Parses `count` consecutive replies. Returns undefined if they are incomplete, and throws if they are invalid. */
+export function parseReplies(bytes: Buffer, count: number): Reply[] | undefined {
+  let offset = 0;
+
+  function readList(length: number, depth: number): Reply[] | undefined {
+    const replies: Reply[] = [];
+    while (replies.length < length) {
+      const reply = readReply(depth);
+      if (reply === undefined) return undefined;
+      replies.push(reply);
+    }
+    return replies;
+  }
+
+  function readBulkString(length: number): string | undefined {
+    const start = offset;
+    offset += length + 2;
+    return offset > bytes.length ? undefined : bytes.toString('utf8', start, start + length);
+  }
+
+  function readReply(depth: number): Reply | undefined {
+    const end = bytes.indexOf('\r\n', offset);
+    if (end === -1) return undefined;
+    const line = bytes.toString('utf8', offset, end);
+    offset = end + 2;
+    if (/^[+:]/.test(line)) return line.slice(1);
+    if (line.startsWith('-')) return { error: /^-([A-Z]{1,20})\b/.exec(line)?.[1] ?? 'ERR' };
+    if (/^[$*]-1$/.test(line)) return null;
+    if (/^\$\d{1,9}$/.test(line)) return readBulkString(Number(line.slice(1)));
+    if (/^\*\d{1,9}$/.test(line) && depth < MAX_DEPTH)
+      return readList(Number(line.slice(1)), depth + 1);
+    throw new RequestError('not-understood', 'the response is not in the Redis protocol');
+  }
+
+  return readList(count, 0);
+}

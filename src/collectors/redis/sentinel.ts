@@ -1,0 +1,69 @@
+import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
+import type { StatusAdapter } from '../server/adapter.ts';
+import { convertUnexpectedReply, createRedisAdapter, type SendCommands } from './adapter.ts';
+import { getErrorCode, type Reply } from './resp.ts';
+
+interface MonitoredMaster {
+  readonly name: string;
+  /** A sentinel remembers dead sentinels until `SENTINEL RESET`, and they count towards the majority. */
+  readonly knownSentinels: number;
+  /** A failover needs both the configured quorum and a majority of the known sentinels. */
+  readonly requiredSentinels: number;
+}
+
+export function createSentinelAdapter(): StatusAdapter {
+  return createRedisAdapter(querySentinel);
+}
+
+async function querySentinel(send: SendCommands): Promise<ServerStatus> {
+  const [list] = await send([['SENTINEL', 'MASTERS']]);
+  if (!Array.isArray(list)) return convertUnexpectedReply('SENTINEL MASTERS', list);
+  const masters = list.flatMap(parseMaster);
+  if (masters.length === 0)
+    return createServerStatus('unknown', { reason: 'the sentinel does not monitor a master' });
+  const replies = await send(masters.map(({ name }) => ['SENTINEL', 'CKQUORUM', name]));
+  const unexpected = replies.find(
+    (reply) => parseUsableCount(reply) === null && getErrorCode(reply) !== 'NOQUORUM',
+  );
+  if (unexpected !== undefined) return convertUnexpectedReply('SENTINEL CKQUORUM', unexpected);
+
+  const usable = replies.map(parseUsableCount);
+  const lost = masters.find((_, index) => usable[index] === null);
+  const problem = lost === undefined ? null : `${describeRequirement(lost)}, but fewer are usable`;
+  if (usable.every((count) => count === null))
+    return createServerStatus('not-serving', { reason: problem });
+  const atRisk = masters.find(
+    ({ requiredSentinels }, index) => usable[index] === requiredSentinels,
+  );
+  return createServerStatus('serving', {
+    warning: problem,
+    stopRisk:
+      atRisk === undefined ? null : `${describeRequirement(atRisk)}, and no more are usable`,
+  });
+}
+
+function parseUsableCount(reply: Reply): number | null {
+  const match = typeof reply === 'string' ? /^OK (\d+) usable/.exec(reply) : null;
+  return match === null ? null : Number(match[1]);
+}
+
+/** Parses a flat list of alternating keys and values. */
+function parseMaster(entry: Reply): MonitoredMaster[] {
+  if (!Array.isArray(entry)) return [];
+  const getValue = (key: string) =>
+    entry.find((_, index) => index % 2 === 1 && entry[index - 1] === key);
+  const name = getValue('name');
+  const knownSentinels = Number(getValue('num-other-sentinels')) + 1;
+  const requiredSentinels = Math.max(
+    Number(getValue('quorum')),
+    Math.floor(knownSentinels / 2) + 1,
+  );
+  return typeof name === 'string' && requiredSentinels > 0
+    ? [{ name, knownSentinels, requiredSentinels }]
+    : [];
+}
+
+function describeRequirement({ name, knownSentinels, requiredSentinels }: MonitoredMaster): string {
+  const printableName = name.slice(0, 64).replace(/[^\w.-]/g, '?');
+  return `a failover of ${printableName} needs ${requiredSentinels} of the ${knownSentinels} known sentinels`;
+}

@@ -1,0 +1,29 @@
+import type { SrvrResponse } from '../../model/evidence.ts';
+import {
+  MAX_SERVER_MEMBERS,
+  type ServerMember,
+  type ServerStatus,
+} from '../../model/server-status.ts';
+import type { ServerTarget } from './connection.ts';
+
+export interface ServerResponse {
+  readonly status: ServerStatus;
+  /** The full response to `srvr`, which the report and the metrics expose. Null for other protocols. */
+  readonly srvr: SrvrResponse | null;
+}
+
+/** Queries a server's status in one protocol. An adapter can keep a connection and cached responses between queries. */
+export interface StatusAdapter {
+  /** Reports a failed request as a status instead of rejecting. Calls must not overlap. */
+  query(target: ServerTarget): Promise<ServerResponse>;
+  /** Marks cached responses as outdated, because the membership may have changed. */
+  invalidate?(): void;
+  close?(): void;
+}
+
+/** Returns null for a list that cannot define a quorum, so that the configured members apply. */
+export function validateMembers(members: readonly ServerMember[]): readonly ServerMember[] | null {
+  return members.length <= MAX_SERVER_MEMBERS && members.some(({ voter }) => voter)
+    ? members
+    : null;
+}

@@ -1,0 +1,168 @@
+import { createRequire } from 'node:module';
+import { connect, isIP, type Socket } from 'node:net';
+import type * as Tls from 'node:tls';
+import type { SrvrFailure } from '../../model/evidence.ts';
+import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
+import { createBoundedBuffer } from '../bounded.ts';
+import type { HttpClientConfig } from '../bounded-get.ts';
+
+/** Where and how to query the server. */
+export interface ServerTarget {
+  readonly host: string;
+  readonly port: number;
+  readonly client?: HttpClientConfig | undefined;
+  /** The timeout for one request, including the connect. */
+  readonly timeoutMs: number;
+  /** The size limit for one response. */
+  readonly maxBytes: number;
+}
+
+/** A failed request. The message never quotes the server, because a server can echo credentials. */
+export class RequestError extends Error {
+  readonly reason: SrvrFailure;
+
+  constructor(reason: SrvrFailure, message: string) {
+    super(message);
+    this.reason = reason;
+  }
+}
+
+/** Classifies any error that a request raised. */
+export function toRequestError(error: unknown): RequestError {
+  if (error instanceof RequestError) return error;
+  const code =
+    error instanceof Error && 'code' in error ? String(error.code) : 'the request failed';
+  if (code === 'ECONNREFUSED') return new RequestError('refused', code);
+  return new RequestError(
+    code === 'ECONNRESET' || code === 'EPIPE' ? 'reset' : 'unreachable',
+    code,
+  );
+}
+
+/** The TLS alerts with which a server rejects a missing or untrusted client certificate. */
+const REJECTED_CERTIFICATE = /ALERT_(?:BAD_CERTIFICATE|CERTIFICATE_|UNKNOWN_CA)/;
+
+/** Converts a failed request to a status. Only a timeout is evidence against the server. */
+export function convertErrorToStatus(error: unknown): ServerStatus {
+  const { reason, message } = toRequestError(error);
+  if (REJECTED_CERTIFICATE.test(message)) {
+    return createServerStatus('unauthorized', {
+      reason: 'the server requires a trusted client certificate',
+    });
+  }
+  return createServerStatus(reason === 'timeout' ? 'unresponsive' : 'unknown', {
+    reason: /^[A-Z\d_/]+$/.test(message) ? `the request failed with ${message}` : message,
+  });
+}
+
+/** If a timer fires this late, the probe itself was not running and the server is not to blame. */
+const MAX_TIMER_DELAY_MS = 500;
+
+/** Calls `onExpired` with the error to report once the timeout has passed. */
+export function startDeadline(
+  timeoutMs: number,
+  onExpired: (error: RequestError) => void,
+): NodeJS.Timeout {
+  const dueMs = performance.now() + timeoutMs;
+  return setTimeout(() => {
+    onExpired(
+      performance.now() - dueMs > MAX_TIMER_DELAY_MS
+        ? new RequestError('unreachable', 'the probe was suspended while it waited')
+        : new RequestError('timeout', `the server did not respond within ${timeoutMs} ms`),
+    );
+  }, timeoutMs);
+}
+
+export function createSizeError(maxBytes: number): RequestError {
+  return new RequestError('too-long', `the response is larger than ${maxBytes} bytes`);
+}
+
+/** Whether a connection that was opened for one target can be reused for the other. */
+export function isSameTarget(a: ServerTarget, b: ServerTarget): boolean {
+  return a.host === b.host && a.port === b.port && a.client === b.client;
+}
+
+/** Opens a TCP or TLS socket. Throws if the TLS key or certificate is invalid. */
+export function openSocket({ host, port, client }: ServerTarget): Socket {
+  if (client?.tls == null) return connect({ host, port });
+  // Most probes never use TLS, so they should not pay for the module's memory.
+  const tls: typeof Tls = createRequire(import.meta.url)('node:tls');
+  const { ca, cert, key, serverName, isUnverified } = client.tls;
+  const expectedName = serverName ?? host;
+  return tls.connect({
+    host,
+    port,
+    ca,
+    cert,
+    key,
+    // RFC 6066 does not allow an IP address as the server name indication.
+    servername: isIP(expectedName) === 0 ? expectedName : undefined,
+    checkServerIdentity: (_, certificate) => tls.checkServerIdentity(expectedName, certificate),
+    rejectUnauthorized: !isUnverified,
+  });
+}
+
+/** Returns the parsed response, or undefined if more bytes are needed. Throws if the bytes are invalid. */
+export type ResponseParser<Value> = (received: Buffer, hasEnded: boolean) => Value | undefined;
+
+/** A connection for protocols that alternate between a request and its response. */
+export interface Connection {
+  readonly target: ServerTarget;
+  /** Rejects and closes the connection on any failure. */
+  request<Value>(data: string | Buffer, parse: ResponseParser<Value>): Promise<Value>;
+  isOpen(): boolean;
+  close(): void;
+}
+
+export function openConnection(target: ServerTarget): Connection {
+  const { timeoutMs, maxBytes } = target;
+  const socket = openSocket(target).unref();
+  let isHandshaking = target.client?.tls != null;
+  let pending: { receive(chunk: Buffer | null): void; reject(error: unknown): void } | null = null;
+
+  function fail(error: unknown): void {
+    socket.destroy();
+    pending?.reject(error);
+  }
+
+  socket.on('secureConnect', () => {
+    isHandshaking = false;
+  });
+  socket.on('data', (chunk: Buffer) =>
+    pending === null ? socket.destroy() : pending.receive(chunk),
+  );
+  socket.on('end', () => pending?.receive(null));
+  socket.on('error', fail);
+  socket.on('close', () =>
+    pending?.reject(new RequestError('reset', 'the server closed the connection')),
+  );
+
+  async function request<Value>(data: string | Buffer, parse: ResponseParser<Value>) {
+    if (!socket.writable) throw new RequestError('reset', 'the server closed the connection');
+    const received = createBoundedBuffer(maxBytes);
+    // A healthy plaintext server can ignore a TLS handshake, and that mistake must not make it unready.
+    const deadline = startDeadline(timeoutMs, (error) =>
+      fail(isHandshaking ? new RequestError('unreachable', 'the TLS handshake timed out') : error),
+    );
+    try {
+      return await new Promise<Value>((resolve, reject) => {
+        function receive(chunk: Buffer | null): void {
+          try {
+            if (chunk !== null && !received.add(chunk)) throw createSizeError(maxBytes);
+            const value = parse(received.view(), chunk === null);
+            if (value !== undefined) resolve(value);
+          } catch (error) {
+            fail(error);
+          }
+        }
+        pending = { receive, reject };
+        socket.write(data);
+      });
+    } finally {
+      pending = null;
+      clearTimeout(deadline);
+    }
+  }
+
+  return { target, request, isOpen: () => socket.writable, close: () => void socket.destroy() };
+}

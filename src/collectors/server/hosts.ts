@@ -1,0 +1,45 @@
+import { isHostName, isWildcard, toCanonicalAddress } from '../../config/hosts.ts';
+
+const MAX_ENDPOINT_LENGTH = 512;
+
+/** Extracts the host from a URL, a `host:port` pair or a bare host. Returns null for a wildcard or invalid host. */
+export function extractHost(endpoint: unknown): string | null {
+  if (typeof endpoint !== 'string' || endpoint.length > MAX_ENDPOINT_LENGTH) return null;
+  const [, bracketed, plain] =
+    /^(?:\w+:\/\/)?(?:\[([^\]]+)\]|([^:/]+))(?::\d+)?(?:\/|$)/.exec(endpoint) ?? [];
+  const host = bracketed ?? plain ?? endpoint;
+  const address = toCanonicalAddress(host);
+  if (address !== null) return isWildcard(address) ? null : address;
+  return isHostName(host) ? host : null;
+}
+
+export interface Endpoint {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** What the probe knows about where the local server listens. */
+export interface LocalListeners {
+  readonly listeners: readonly { readonly address: string; readonly port: number }[];
+  /** The addresses of this network namespace. Credentials are never sent to any other address. */
+  readonly localAddresses: readonly string[];
+}
+
+/**
+ * Chooses the endpoint for status requests, because some servers listen only on the pod's address or only on their
+ * TLS port. `ports` is in order of preference, and `fallbackPort` applies if none of them is known to listen.
+ */
+export function chooseEndpoint(
+  ports: readonly number[],
+  fallbackPort: number,
+  { listeners, localAddresses }: LocalListeners,
+): Endpoint {
+  const port = ports.find((candidate) => listeners.some((listener) => listener.port === candidate));
+  const bound = listeners
+    .filter((listener) => listener.port === port)
+    .map(({ address }) => address);
+  const host = bound.includes('*')
+    ? undefined
+    : ['127.0.0.1', '::1', ...localAddresses].find((address) => bound.includes(address));
+  return { host: host ?? '127.0.0.1', port: port ?? fallbackPort };
+}

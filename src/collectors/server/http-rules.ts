@@ -1,0 +1,99 @@
+import type { HttpStatusQuery } from '../../model/profile.ts';
+import {
+  createServerStatus,
+  type ServerMember,
+  type ServerRole,
+  type ServerStatus,
+} from '../../model/server-status.ts';
+import { getField } from '../json-fields.ts';
+import { validateMembers } from './adapter.ts';
+import { extractHost } from './hosts.ts';
+
+/** A response as the fields of a profile address it. */
+export interface HttpResponse {
+  readonly code: number;
+  readonly text: string;
+  /** Undefined if the body is not JSON. */
+  readonly json: unknown;
+}
+
+/** The responses by request name. A failed request has no entry. */
+export type HttpResponses = Readonly<Record<string, HttpResponse>>;
+
+const MAX_HOSTS_PER_MEMBER = 8;
+/** Patterns see only the start of a longer value, which bounds the time that a match can take. */
+const MAX_MATCHED_LENGTH = 4_096;
+
+/** Applies a profile's rules to the responses. `code` is the HTTP status of the first request. */
+export function evaluateHttpResponses(
+  query: HttpStatusQuery,
+  responses: HttpResponses,
+  code: number,
+): ServerStatus {
+  const rules = query.rules.filter(({ when }) => matchesAll(responses, when));
+  const { state = 'unknown', reason = `the server responded with HTTP status ${code}` } =
+    rules.find((rule) => rule.state !== undefined) ?? {};
+  const selfId = readId(responses, query.selfId);
+  const leaderId = readId(responses, query.leaderId);
+  const entries = readMembers(query, responses, selfId);
+  const clusterId = readId(responses, query.clusterId);
+  const members = validateMembers(entries.map(({ member }) => member));
+  // A server that has lost its quorum can still name its last leader, so only a serving one is believed.
+  if (state !== 'serving') return createServerStatus(state, { reason, clusterId, members });
+  const leaderEntry = entries.find(({ id }) => id !== null && id === leaderId);
+  return createServerStatus(state, {
+    warning: rules.find((rule) => rule.warning !== undefined)?.warning ?? null,
+    stopRisk: rules.find((rule) => rule.stopRisk !== undefined)?.stopRisk ?? null,
+    role: rules.find((rule) => rule.role !== undefined)?.role ?? deriveRole(selfId, leaderId),
+    leader: extractHost(readValue(responses, query.leader)) ?? leaderEntry?.member.hosts[0] ?? null,
+    clusterId,
+    members,
+  });
+}
+
+function deriveRole(selfId: string | null, leaderId: string | null): ServerRole | null {
+  if (selfId === null || leaderId === null) return null;
+  return selfId === leaderId ? 'leader' : 'follower';
+}
+
+/** Returns no entries if one has no usable address, because a partial list would give a wrong majority. */
+function readMembers(
+  { members }: HttpStatusQuery,
+  responses: HttpResponses,
+  selfId: string | null,
+): readonly { readonly id: string | null; readonly member: ServerMember }[] {
+  const list = readValue(responses, members?.list);
+  if (members === undefined || !Array.isArray(list)) return [];
+  const entries = list.map((entry: unknown) => {
+    const id = readId(entry, members.id);
+    const endpoints = [readValue(entry, members.address)].flat().slice(0, MAX_HOSTS_PER_MEMBER);
+    const hosts = [...new Set(endpoints.flatMap((endpoint) => extractHost(endpoint) ?? []))];
+    const voter = members.nonVoterWhen === undefined || !matchesAll(entry, members.nonVoterWhen);
+    return { id, member: { hosts, voter, self: id !== null && id === selfId } };
+  });
+  return entries.every(({ member }) => member.self || member.hosts.length > 0) ? entries : [];
+}
+
+function matchesAll(root: unknown, patterns: Readonly<Record<string, string>>): boolean {
+  return Object.entries(patterns).every(([path, pattern]) =>
+    new RegExp(`^(?:${pattern})$`, 's').test(readText(root, path).slice(0, MAX_MATCHED_LENGTH)),
+  );
+}
+
+function readValue(root: unknown, path: string | undefined): unknown {
+  return path === undefined ? undefined : getField(root, ...path.split('.'));
+}
+
+/** A missing value and an object read as the empty string, and a list reads as its items joined with commas. */
+function readText(root: unknown, path: string | undefined): string {
+  return [readValue(root, path)]
+    .flat()
+    .map((item) => (item === undefined || typeof item === 'object' ? '' : String(item)))
+    .join(',');
+}
+
+/** Elasticsearch reports `_na_` as the ID of a cluster that has not formed yet. */
+function readId(root: unknown, path: string | undefined): string | null {
+  const text = readText(root, path);
+  return /^[!-~]{1,128}$/.test(text) && text !== '_na_' ? text : null;
+}

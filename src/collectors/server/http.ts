@@ -1,0 +1,139 @@
+import type { Agent } from 'node:http';
+import type { HttpStatusQuery } from '../../model/profile.ts';
+import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
+import { http } from '../../util/node-http.ts';
+import { createBoundedBuffer, parseBoundedJson } from '../bounded.ts';
+import type { StatusAdapter } from './adapter.ts';
+import {
+  convertErrorToStatus,
+  createSizeError,
+  isSameTarget,
+  openSocket,
+  RequestError,
+  type ServerTarget,
+  startDeadline,
+} from './connection.ts';
+import { evaluateHttpResponses, type HttpResponse } from './http-rules.ts';
+
+type StatusRequest = HttpStatusQuery['requests'][number];
+
+const MAX_JSON_VALUES = 32_768;
+/** A server can log every denied request, so the probe rarely retries one that it can do without. */
+const DENIED_RETRY_MS = 300_000;
+
+/** A persistent connection to one target, and the responses that are not due again yet. */
+interface Session {
+  readonly target: ServerTarget;
+  readonly agent: Agent;
+  readonly cache: Map<string, { readonly response: HttpResponse; readonly expiresAtMs: number }>;
+}
+
+/** Creates the adapter for any server whose status a profile describes as HTTP requests and rules. */
+export function createHttpAdapter(query: HttpStatusQuery, clock: () => number): StatusAdapter {
+  let session: Session | null = null;
+
+  async function queryStatus(current: Session): Promise<ServerStatus> {
+    const [first, ...optional] = query.requests;
+    if (first === undefined) return createServerStatus('unknown');
+    const response = await sendRequest(current, first);
+    if (isDenied(response)) {
+      const reason = `the server denied the request with HTTP status ${response.code}`;
+      return createServerStatus('unauthorized', { reason });
+    }
+    const responses = { [first.name]: response };
+    // Further requests can hang while the server has no leader, which would delay the result.
+    const early = evaluateHttpResponses(query, responses, response.code);
+    if (early.state === 'not-serving') return early;
+    for (const request of optional) {
+      const details = await sendCachedRequest(current, request, clock()).catch(() => null);
+      if (details === null) break;
+      responses[request.name] = details;
+    }
+    return evaluateHttpResponses(query, responses, response.code);
+  }
+
+  return {
+    async query(target) {
+      if (session === null || !isSameTarget(session.target, target)) {
+        session?.agent.destroy();
+        session = openSession(target);
+      }
+      return { status: await queryStatus(session).catch(convertErrorToStatus), srvr: null };
+    },
+    invalidate() {
+      for (const [name, { response }] of session?.cache ?? []) {
+        if (!isDenied(response)) session?.cache.delete(name);
+      }
+    },
+    close: () => session?.agent.destroy(),
+  };
+}
+
+function openSession(target: ServerTarget): Session {
+  const agent = Object.assign(new http.Agent({ keepAlive: true }), {
+    createConnection: () => openSocket(target),
+  });
+  return { target, agent, cache: new Map() };
+}
+
+function isDenied({ code }: HttpResponse): boolean {
+  return code === 401 || code === 403;
+}
+
+async function sendCachedRequest(
+  session: Session,
+  request: StatusRequest,
+  nowMs: number,
+): Promise<HttpResponse> {
+  const cached = session.cache.get(request.name);
+  if (cached !== undefined && nowMs < cached.expiresAtMs) return cached.response;
+  const response = await sendRequest(session, request);
+  const intervalMs = isDenied(response) ? DENIED_RETRY_MS : (request.intervalMs ?? 0);
+  session.cache.set(request.name, { response, expiresAtMs: nowMs + intervalMs });
+  return response;
+}
+
+/** Resolves with the body for every status code, and never follows a redirect. */
+function sendRequest(
+  { target, agent }: Session,
+  { path, body }: StatusRequest,
+): Promise<HttpResponse> {
+  const { host, port, client, timeoutMs, maxBytes } = target;
+  return new Promise((resolve, reject) => {
+    const headers: Record<string, string> = { accept: 'application/json, */*' };
+    if (body !== undefined) headers['content-type'] = 'application/json';
+    if (client?.authorization != null) headers['authorization'] = client.authorization;
+    const method = body === undefined ? 'GET' : 'POST';
+    const request = http.request({ host, port, path, method, headers, agent });
+    const deadline = startDeadline(timeoutMs, fail);
+
+    function fail(error: Error): void {
+      clearTimeout(deadline);
+      request.destroy();
+      reject(error);
+    }
+
+    request.on('error', fail);
+    request.on('information', () =>
+      fail(new RequestError('not-understood', 'the server sent an informational response')),
+    );
+    request.on('response', (response) => {
+      const received = createBoundedBuffer(maxBytes);
+      response.on('error', fail);
+      response.on('data', (chunk: Buffer) => {
+        if (!received.add(chunk)) fail(createSizeError(maxBytes));
+      });
+      response.on('end', () => {
+        clearTimeout(deadline);
+        const text = received.text().trim();
+        const parsed = parseBoundedJson(text, MAX_JSON_VALUES);
+        resolve({
+          code: response.statusCode ?? 0,
+          text,
+          json: parsed.kind === 'json' ? parsed.value : undefined,
+        });
+      });
+    });
+    request.end(body);
+  });
+}

@@ -1,0 +1,71 @@
+import { listStatusPorts, type Profile, type StatusQuery } from '../../model/profile.ts';
+import { createServerStatus } from '../../model/server-status.ts';
+import { SERVER_LIMITS } from '../bounded.ts';
+import type { HttpClientConfig } from '../bounded-get.ts';
+import type { ServerResponse, StatusAdapter } from './adapter.ts';
+import type { ServerTarget } from './connection.ts';
+import { chooseEndpoint, type Endpoint, type LocalListeners } from './hosts.ts';
+
+export interface AdapterOptions {
+  readonly clock: () => number;
+  /** True for `--ask srvr`, which sends that one command and never opens a session. */
+  readonly srvrOnly: boolean;
+  /** True if there is no later query that could deliver a slow member list. */
+  readonly isOneShot: boolean;
+}
+
+/** Creates the adapter for a protocol. The sidecar loads only the code that its profile needs. */
+export async function loadStatusAdapter(
+  query: StatusQuery,
+  options: AdapterOptions,
+): Promise<StatusAdapter> {
+  switch (query.protocol) {
+    case 'http':
+      return (await import('./http.ts')).createHttpAdapter(query, options.clock);
+    case 'zookeeper':
+    case 'clickhouse-keeper': {
+      const { createSrvrAdapter, createZooKeeperAdapter } = await import('../zookeeper/adapter.ts');
+      return query.protocol === 'zookeeper' && !options.srvrOnly
+        ? createZooKeeperAdapter(options)
+        : createSrvrAdapter();
+    }
+    case 'redis-cluster':
+      return (await import('../redis/cluster.ts')).createRedisClusterAdapter();
+    case 'redis-sentinel':
+      return (await import('../redis/sentinel.ts')).createSentinelAdapter();
+  }
+}
+
+/** Builds the target for the server in this pod. Profiles list a TLS port after the plaintext port. */
+export function buildLocalTarget(
+  profile: Profile,
+  portOverride: number | null,
+  client: HttpClientConfig | undefined,
+  local: LocalListeners,
+): ServerTarget {
+  const ports = portOverride === null ? listStatusPorts(profile) : [portOverride];
+  const preferred = client?.tls == null ? ports : ports.toReversed();
+  return { ...chooseEndpoint(preferred, ports[0] ?? 0, local), client, ...SERVER_LIMITS };
+}
+
+/** Queries a server's status and member list once, and closes the connection. */
+export async function queryServerOnce(
+  profile: Profile,
+  target: Endpoint & Partial<ServerTarget>,
+  { srvrOnly = false } = {},
+): Promise<ServerResponse> {
+  if (profile.status === undefined) {
+    const reason = `the profile ${profile.name} does not define a status request`;
+    return { status: createServerStatus('unknown', { reason }), srvr: null };
+  }
+  const adapter = await loadStatusAdapter(profile.status, {
+    clock: () => performance.now(),
+    srvrOnly,
+    isOneShot: true,
+  });
+  try {
+    return await adapter.query({ ...SERVER_LIMITS, ...target });
+  } finally {
+    adapter.close?.();
+  }
+}

@@ -1,0 +1,90 @@
+import type { ServerMember } from '../../model/server-status.ts';
+import { validateMembers } from '../server/adapter.ts';
+import { openConnection, RequestError, type ServerTarget } from '../server/connection.ts';
+import { parseMembersFile } from './parse-members-file.ts';
+
+// The records are defined in zookeeper.jute. Each is prefixed with its length, and integers are big-endian.
+const CONFIG_PATH = '/zookeeper/config';
+const OP_GET_DATA = 4;
+const OP_CLOSE_SESSION = -11;
+const SESSION_TIMEOUT_MS = 10_000;
+const PASSWORD_BYTES = 16;
+/** A reply starts with a request ID (4 bytes), a zxid (8) and an error code (4). */
+const ERROR_OFFSET = 12;
+const REPLY_HEADER_BYTES = 16;
+
+/** Stands for a server at a wildcard address, which is how container images list the local server. */
+const SELF = 'self.invalid';
+
+export interface ServerConfig {
+  /** Null if the list is empty, unreadable, or uses weights that a plain list of voters cannot express. */
+  readonly members: readonly ServerMember[] | null;
+  /** Whether dynamic reconfiguration can change the list while the server runs. */
+  readonly isDynamic: boolean;
+}
+
+/** Reads the member list from `/zookeeper/config` in a short session. Rejects if a request fails. */
+export async function readConfigNode(target: ServerTarget): Promise<ServerConfig> {
+  const connection = openConnection(target);
+  const send = (...parts: Buffer[]) =>
+    connection.request(prefixLength(Buffer.concat(parts)), (received) =>
+      parseRecord(received, target.maxBytes),
+    );
+  try {
+    // Protocol version, last zxid (64 bits), timeout, session ID (64 bits), password and the read-only flag.
+    await send(
+      encodeIntegers(0, 0, 0, SESSION_TIMEOUT_MS, 0, 0),
+      prefixLength(Buffer.alloc(PASSWORD_BYTES)),
+      Buffer.of(0),
+    );
+    const reply = await send(
+      encodeIntegers(1, OP_GET_DATA),
+      prefixLength(Buffer.from(CONFIG_PATH)),
+      Buffer.of(0),
+    );
+    // If closing fails, the session expires by itself.
+    await send(encodeIntegers(2, OP_CLOSE_SESSION)).catch(() => null);
+    const data =
+      reply.readInt32BE(ERROR_OFFSET) === 0
+        ? parseRecord(reply.subarray(REPLY_HEADER_BYTES), target.maxBytes)
+        : undefined;
+    return parseConfigNode(data?.toString() ?? '');
+  } finally {
+    connection.close();
+  }
+}
+
+/** Parses the node's data, which has the format of a dynamic configuration file. */
+export function parseConfigNode(text: string): ServerConfig {
+  const isDynamic = /^version=0*[1-9a-f]/m.test(text);
+  const file = parseMembersFile(text, SELF);
+  if (file.kind === 'invalid' || file.ensemble.verifier !== undefined)
+    return { members: null, isDynamic };
+  const members = file.ensemble.members.map(({ name, also = [], observer }) => {
+    const hosts = [name, ...also.map((host) => host.name)];
+    return {
+      hosts: hosts.filter((host) => host !== SELF),
+      voter: !observer,
+      self: hosts.includes(SELF),
+    };
+  });
+  return { members: validateMembers(members), isDynamic };
+}
+
+function parseRecord(received: Buffer, maxBytes: number): Buffer | undefined {
+  if (received.length < 4) return undefined;
+  const end = 4 + received.readUInt32BE(0);
+  if (end > maxBytes)
+    throw new RequestError('not-understood', 'the response is not a ZooKeeper record');
+  return received.length < end ? undefined : received.subarray(4, end);
+}
+
+function prefixLength(bytes: Buffer): Buffer {
+  return Buffer.concat([encodeIntegers(bytes.length), bytes]);
+}
+
+function encodeIntegers(...values: number[]): Buffer {
+  const bytes = Buffer.alloc(4 * values.length);
+  for (const [index, value] of values.entries()) bytes.writeInt32BE(value, 4 * index);
+  return bytes;
+}

@@ -1,0 +1,71 @@
+// Each loader returns null unless `--ask` enables its source. The imports are dynamic, so that a
+// passive sidecar does not hold the code in memory.
+import type { EnvoyQueries } from '../../agent/envoy-poller.ts';
+import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
+import type * as Peers from '../../collectors/peers.ts';
+import type { ServerResponse } from '../../collectors/server/adapter.ts';
+import type { LocalListeners } from '../../collectors/server/hosts.ts';
+import type { ServeCommand, Settings } from '../../config/settings.ts';
+
+/** Receives the reason why a changed client configuration could not be reloaded. */
+type ReloadErrorHandler = (reason: string) => void;
+
+export interface ServerQuery {
+  query(local: LocalListeners): Promise<ServerResponse>;
+  /** Requests a fresh member list, because the membership may have changed. */
+  invalidate(): void;
+}
+
+export function isServerQueried({ ask, evaluation }: Settings): boolean {
+  return (
+    evaluation.profile.status !== undefined && (ask.includes('server') || ask.includes('srvr'))
+  );
+}
+
+export async function loadServerQuery(
+  command: ServeCommand,
+  clock: () => number,
+  onError: ReloadErrorHandler,
+): Promise<ServerQuery | null> {
+  const { profile } = command.evaluation;
+  if (profile.status === undefined || !isServerQueried(command)) return null;
+  const { buildLocalTarget, loadStatusAdapter } = await import('../../collectors/server/query.ts');
+  const srvrOnly = !command.ask.includes('server');
+  const adapter = await loadStatusAdapter(profile.status, { clock, srvrOnly, isOneShot: false });
+  const getClient = await openClientConfig(command.serverClientConfig, onError);
+  return {
+    query: async (local) =>
+      adapter.query(buildLocalTarget(profile, command.serverStatusPort, await getClient(), local)),
+    invalidate: () => adapter.invalidate?.(),
+  };
+}
+
+export async function loadPeerQuery(
+  { ask, peerClientConfig }: ServeCommand,
+  onError: ReloadErrorHandler,
+): Promise<typeof Peers.queryPeers | null> {
+  if (!ask.includes('peers')) return null;
+  const { queryPeers } = await import('../../collectors/peers.ts');
+  const getClient = await openClientConfig(peerClientConfig, onError);
+  return async (targets, limits) => queryPeers(targets, limits, await getClient());
+}
+
+export async function loadEnvoyQueries({ ask }: ServeCommand): Promise<EnvoyQueries | null> {
+  if (!ask.includes('envoy')) return null;
+  const { queryEnvoy, queryConnectFailures } = await import('../../collectors/envoy/admin.ts');
+  return { all: queryEnvoy, failures: queryConnectFailures };
+}
+
+/** Returns a function that reloads the configuration if its files have changed, and returns the current one. */
+async function openClientConfig(
+  path: string | null,
+  onError: ReloadErrorHandler,
+): Promise<() => Promise<HttpClientConfig | undefined>> {
+  if (path === null) return () => Promise.resolve(undefined);
+  const { watchClientConfig } = await import('../../collectors/peer-client.ts');
+  const config = await watchClientConfig(path, onError);
+  return async () => {
+    await config.poll();
+    return config.value();
+  };
+}
