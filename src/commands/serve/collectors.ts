@@ -88,12 +88,25 @@ export async function createCollectors(
   });
   const reportReloadError = (source: string) => (reason: string) =>
     onError('web-config-unreadable', source, `${source}: ${reason}`);
-  const server = await loadServerQuery(command, clock, reportReloadError('server client configuration'));
+  const server = await loadServerQuery(
+    command,
+    clock,
+    reportReloadError('server client configuration'),
+  );
   const pollers = createPollers({
-    server: server && (() => server.query({ listeners: listListeners(last), localAddresses: interfaces.addresses() ?? [] })),
+    server:
+      server &&
+      (() =>
+        server.query({
+          listeners: listListeners(last),
+          localAddresses: interfaces.addresses() ?? [],
+        })),
     envoy: await loadEnvoyQueries(command),
     peers: await loadPeerQuery(command, reportReloadError('peer client configuration')),
-    clock, onFault, onFailedConnects, envoyAdmin: command.envoyAdmin,
+    clock,
+    onFault,
+    onFailedConnects,
+    envoyAdmin: command.envoyAdmin,
     schedule: (work, afterMs) => void setTimeout(work, afterMs).unref(),
     // Behind a mesh the local proxy accepts for everybody: an open connection proves nothing there. Until a scan has
     // shown that there is none, a proxy may be there.
@@ -110,7 +123,12 @@ export async function createCollectors(
     void members.poll();
     void certificate.poll();
     void names.poll(
-      [...new Set([...listNamesToResolve(members.ensemble()), ...listServerHostNames(pollers.getResults().server)])],
+      [
+        ...new Set([
+          ...listNamesToResolve(members.ensemble()),
+          ...listServerHostNames(pollers.getResults().server),
+        ]),
+      ],
       last === null || isWaiting(last),
       isUrgent,
     );
@@ -165,12 +183,19 @@ export async function createCollectors(
 }
 
 function listListeners(scan: ScanFeedback | null) {
-  return (scan?.report.ports ?? []).flatMap(({ port, listener }) => (listener?.addresses ?? []).map((address) => ({ address, port })));
+  return (scan?.report.ports ?? []).flatMap(({ port, listener }) =>
+    (listener?.addresses ?? []).map((address) => ({ address, port })),
+  );
 }
 
 /** Summarizes everything whose change suggests that the server's role or member list has changed too. */
-function describeTopology({ report, unknownAddresses }: ScanFeedback, { peers }: QueryResults): string {
-  const peerSizes = [...(peers?.answer.answers.values() ?? [])].flatMap((response) => response.kind === 'answered' ? [response.report.quorum.size] : []);
+function describeTopology(
+  { report, unknownAddresses }: ScanFeedback,
+  { peers }: QueryResults,
+): string {
+  const peerSizes = [...(peers?.answer.answers.values() ?? [])].flatMap((response) =>
+    response.kind === 'answered' ? [response.report.quorum.size] : [],
+  );
   return [
     report.role,
     report.ports.map(({ listener }) => listener !== null),
