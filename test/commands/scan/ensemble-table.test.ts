@@ -34,8 +34,9 @@ ELECTION    10.96.6.11  10.96.7.10  pod
 10.96.7.10  up          .           up
 pod         up          up          .
 
-Row: observer. Column: observed. up: linked. missing: needed, but not there. troubled: stalled,
-opening or closing. one-sided: only one end sees it. -: not needed. ?: unknown. *: this member.
+Each row shows that member's connections to the members in the columns. up: connected. missing:
+required but absent. troubled: stalled, opening or closing. one-sided: only one end sees it. -: not
+needed. ?: unknown. *: this member.
 `,
   );
 });
@@ -49,7 +50,7 @@ test('a one-sided link is marked in both cells and told below', async () => {
   assert.match(text, /^10\.96\.7\.10 +one-sided +\. +up$/m);
   assert.match(
     text,
-    /^! quorum: 10\.96\.6\.11 sees a link with 10\.96\.7\.10 that 10\.96\.7\.10 does not see$/m,
+    /^! quorum: 10\.96\.6\.11 sees a connection to 10\.96\.7\.10 that 10\.96\.7\.10 does not see$/m,
   );
 });
 

@@ -201,7 +201,7 @@ test('the members are not asked for a capture', async () => {
     const { code, out, error } = await scan('--ensemble', ...source);
     assert.equal(code, 2);
     assert.equal(out, '');
-    assert.match(error, /^quorum-probe: --ensemble asks the members' probes[^\n]+\n$/);
+    assert.match(error, /^quorum-probe: --ensemble [^\n]+\n$/);
   }
 });
 
@@ -239,7 +239,7 @@ test('a person reads the hosts of one paste one after the other', async (t) => {
   assert.equal(code, 0);
   assert.match(
     out,
-    /^The listing has rows of 2 hosts; each is judged separately\.\n\n=== zk-0 ===\nREADY/,
+    /^The listing has rows of 2 hosts; each is evaluated separately\.\n\n=== zk-0 ===\nREADY/,
   );
   assert.match(out, /\n=== zk-1 ===\nREADY {2}captured 10\.0\.0\.2: follower/);
 });

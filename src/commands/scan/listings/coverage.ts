@@ -1,6 +1,5 @@
 import type { Profile } from '../../../model/profile.ts';
 import type { Coverage, CoveredPorts, Socket } from '../../../model/socket.ts';
-import type { SocketSelection } from './command.ts';
 import {
   type CoverageGap,
   findNonVoterPorts,
@@ -12,6 +11,7 @@ import {
   type PortGroups,
   removeContradictedCoverage,
 } from './contradictions.ts';
+import type { SocketSelection } from './filters.ts';
 import type { HostListing } from './hosts.ts';
 import { hasRows } from './section.ts';
 import { coversPort, type SectionWithKnownSelection } from './selection.ts';

@@ -78,7 +78,7 @@ export function hasDottedPort(text: string): boolean {
  * Parses a port number or service name. Returns `unknown` for an unrecognized name and `null` for
  * invalid text.
  */
-function parsePort(service: string): number | 'unknown' | null {
+export function parsePort(service: string): number | 'unknown' | null {
   if (service === '*') return 0;
   if (/^\d+$/.test(service)) return Number(service) <= 65_535 ? Number(service) : null;
   if (!/^[a-z\d][\w.+/-]*$/i.test(service)) return null;

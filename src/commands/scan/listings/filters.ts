@@ -1,144 +1,153 @@
-import type { ListingTool } from './formats.ts';
+import type { Endpoint, TcpState } from '../../../model/socket.ts';
+import { compilePatterns, type PatternOptions } from './pattern.ts';
 
-/**
- * Tests whether a row passes one command of a pipeline. `null` represents an unsupported command.
- */
-export type RowFilter = ((row: string) => boolean) | null;
-
-/** Longer command lines are truncated before parsing. */
-const MAX_COMMAND_CHARS = 600;
-/**
- * Matches a shell word, a pipe or the end of the pipeline. An unmatched quote ends the pipeline, as
- * in `sh -c 'ss -tan'`.
- */
-const TOKEN = /(?:"[^"]*"|'[^']*'|\\.|[^\s"'\\|;`&]|&(?!&))+|[|;`"']|&&/g;
-
-/** Splits the pipeline at the start of a line into the argument lists of its commands. */
-export function splitPipeline(line: string): readonly (readonly string[])[] {
-  const text = line
-    .slice(0, MAX_COMMAND_CHARS)
-    // Word processors and blogs substitute typographic dashes and quotes, and JSON escapes quotes.
-    .replace(/[\u2013\u2014\u2212]/g, '-')
-    .replace(/[\u201c\u201d]|\\"/g, '"')
-    .replace(/[\u2018\u2019]/g, "'")
-    .replace(/\d?>&?\s?[^\s|]*/g, ' ');
-  const commands: string[][] = [[]];
-  for (const [token] of text.matchAll(TOKEN)) {
-    if (/^(?:[;`#]|&&|["']$)/.test(token)) break;
-    if (token === '|') commands.push([]);
-    else commands.at(-1)?.push(token.replace(/["']/g, ''));
-  }
-  return commands.filter((words) => words.length > 0);
+/** A row as filters see it. `grep` tests the text, while `ss` and `lsof` test the endpoints. */
+export interface FilterInput {
+  readonly text: string;
+  readonly local: Endpoint;
+  readonly remote: Endpoint;
 }
 
-/** Matches commands that remove no rows. */
-const NEUTRAL = /^(?:(?:sort|cat|more|less|tee|column|nl|tac|uniq)\b|awk \{\s*print\b[^{}]*\}$)/;
-const GREP = /^(?:[ef]?grep|findstr)$/;
+/** Tests whether a row passes a filter. `null` represents an unsupported filter. */
+export type RowFilter = ((row: FilterInput) => boolean) | null;
 
-/** Converts the commands after a pipe to filters. Commands that remove no rows are skipped. */
-export function parseFilters(commands: readonly (readonly string[])[]): readonly RowFilter[] {
-  return commands
-    .map((words) => (words[0] === 'sudo' ? words.slice(1) : words))
-    .filter((words) => !NEUTRAL.test(words.join(' ')))
-    .map(([name = '', ...rest]) => {
-      const command = name.toLowerCase().replace(/\.exe$/, '');
-      return GREP.test(command) ? parseGrep(rest, command === 'findstr') : null;
-    });
+/** Describes which sockets a command prints. */
+export interface SocketSelection {
+  readonly listeners: boolean;
+  readonly connections: boolean;
+  /** Set if the command covers only one address family or some processes. */
+  readonly part: 'one-family' | 'some-processes' | null;
+  readonly filters: readonly RowFilter[];
+  /** If `ss` filters by a single state, it omits the state column. This field holds that state. */
+  readonly onlyState?: TcpState;
 }
 
-const MAX_PATTERN_CHARS = 200;
-/** Longer rows pass without being matched, which limits the time that a pattern can take. */
-const MAX_ROW_CHARS = 1_000;
+/** Commands that reorder or reformat rows without removing any. */
+const NEUTRAL = /^(?:sort|cat|more|less|most|tee|column|nl|tac|uniq|(?:un)?expand|dos2unix|fold)$/;
 
 /**
- * Converts a `grep`, `egrep`, `fgrep` or `findstr` command to a filter. Returns `null` for
- * unsupported options and for patterns that could be slow.
+ * Converts the commands after a pipe to filters. Commands that remove no rows are skipped.
+ * `headerLines` is the number of lines that the listing tool prints before the first row.
  */
-function parseGrep(words: readonly string[], isFindstr: boolean): RowFilter {
-  const isOption = (word: string): boolean => (isFindstr ? /^\// : /^-./).test(word);
-  const options = words.filter((word) => isOption(word) && !/^--colou?r/.test(word));
-  const known = isFindstr ? /^\/[inv]$/i : /^-[EFPaeinvw]+$/;
-  if (!options.every((word) => known.test(word))) return null;
-  const flags = options.join('').toLowerCase();
-  // Several patterns are alternatives, both in `grep -e 2181 -e 2888` and in `findstr "2181 2888"`.
-  const patterns = words
-    .filter((word) => !isOption(word))
-    .flatMap((word) => (isFindstr ? word.trim().split(/\s+/) : [word]));
-  const source = patterns.join('|').replaceAll('\\|', '|');
-  if (source === '' || !isSafePattern(source)) return null;
-  try {
-    const whole = flags.includes('w') ? `(?<!\\w)(?:${source})(?!\\w)` : source;
-    const regex = new RegExp(whole, flags.includes('i') ? 'i' : '');
-    return (row) => row.length > MAX_ROW_CHARS || regex.test(row) !== flags.includes('v');
-  } catch {
-    return null;
-  }
+export function parseFilters(
+  commands: readonly (readonly string[])[],
+  headerLines: number,
+): readonly RowFilter[] {
+  return commands.flatMap((command) => {
+    const [path = '', ...args] = command[0] === 'sudo' ? command.slice(1) : command;
+    const name = path.toLowerCase().replace(/^.*[\\/]|\.exe$/g, '');
+    return keepsAllRows(name, args, headerLines) ? [] : [parseFilter(name, args)];
+  });
 }
 
-/**
- * Rejects patterns that could backtrack catastrophically, because pasted text is untrusted. It also
- * rejects syntax that has different meanings in grep and JavaScript.
- */
-function isSafePattern(source: string): boolean {
-  const repetitions = source.match(/[*+{]/g)?.length ?? 0;
-  return (
-    source.length <= MAX_PATTERN_CHARS &&
-    repetitions <= 1 &&
-    !/\)[*+?{]|\[:|\\[1-9<>]|\(\?/.test(source)
+function keepsAllRows(name: string, args: readonly string[], headerLines: number): boolean {
+  if (name.endsWith('awk')) return /^\s*\{\s*print\b[^{}]*\}\s*$/.test(args.at(-1) ?? '');
+  if (name !== 'tail') return NEUTRAL.test(name);
+  const firstLine = /^(?:-n ?)?\+(\d)$/.exec(args.join(' '))?.[1];
+  return firstLine !== undefined && Number(firstLine) <= headerLines + 1;
+}
+
+function parseFilter(name: string, args: readonly string[]): RowFilter {
+  if (/^(?:[zef]?grep|rg|ag)$/.test(name)) return parseGrep(name, args);
+  if (/^[gmn]?awk$/.test(name)) return parseAwk(args.at(-1) ?? '');
+  if (name === 'findstr' || name === 'find') return parseWindowsFind(name, args);
+  if (name === 'select-string' || name === 'sls') return parseSelectString(args);
+  return name === 'sed' ? parseSed(args) : null;
+}
+
+function createTextFilter(
+  patterns: readonly string[],
+  options: PatternOptions & { readonly invert?: boolean },
+): RowFilter {
+  const matches = compilePatterns(patterns, options);
+  return matches && (({ text }) => matches(text) !== (options.invert ?? false));
+}
+
+const LONG_GREP_OPTIONS: ReadonlyMap<string, string> = new Map([
+  ['--regexp', '-e'],
+  ['--extended-regexp', '-E'],
+  ['--perl-regexp', '-P'],
+  ['--fixed-strings', '-F'],
+  ['--ignore-case', '-i'],
+  ['--invert-match', '-v'],
+  ['--word-regexp', '-w'],
+  ['--line-number', '-n'],
+  ['--text', '-a'],
+]);
+
+/** These options only affect colours, buffering and context lines, so they remove no match. */
+const GREP_OUTPUT_OPTION = /^--(?:$|colou?r|line-buffered|no-|(?:after-|before-)?context=)/;
+
+function parseGrep(name: string, allArgs: readonly string[]): RowFilter {
+  const args = allArgs
+    .filter((arg, i) => !GREP_OUTPUT_OPTION.test(arg) && !/^-\w*[ABC]$/.test(allArgs[i - 1] ?? ''))
+    .map((arg) => LONG_GREP_OPTIONS.get(arg) ?? arg.replace(/^--regexp=/, ''));
+  const options = args.filter((arg) => arg.startsWith('-'));
+  // Other options, such as -m and -o, print only some of the matching rows or parts of them.
+  if (!options.every((option) => /^-[ABCEFGHIPaehinsvw\d]+$/.test(option))) return null;
+  const flags = options.join('');
+  const isBasic = /^z?grep$/.test(name) && !/[EP]/.test(flags);
+  const regexSyntax = isBasic ? 'basic' : 'extended';
+  return createTextFilter(
+    args.filter((arg) => !arg.startsWith('-')),
+    {
+      syntax: name === 'fgrep' || flags.includes('F') ? 'literal' : regexSyntax,
+      ignoreCase: flags.includes('i'),
+      wholeWord: flags.includes('w'),
+      invert: flags.includes('v'),
+    },
   );
 }
 
-const SAMPLE_ADDRESS = '198.51.100.7';
-const SAMPLE_CLIENT = '203.0.113.9:40001';
-
-/** Templates for sample rows in each tool's format, against which filters are tested. */
-const SAMPLE_ROWS: Readonly<
-  Record<ListingTool, (ends: string, listens: boolean, program: string) => string>
-> = {
-  netstat: (ends, listens, program) => `tcp 0 0 ${ends} ${formatState(listens)} 1/${program}`,
-  'bsd-netstat': (ends, listens) =>
-    `tcp4 0 0 ${ends.replace(/:(?=\d+\b)/g, '.')} ${formatState(listens)}`,
-  'windows-netstat': (ends, listens) =>
-    `  TCP ${ends} ${formatState(listens)}${listens ? 'ING' : ''} 1`,
-  ss: (ends, listens, program) =>
-    `${listens ? 'LISTEN' : 'ESTAB'} 0 50 ${ends} users:(("${program}",pid=1,fd=2))`,
-  lsof: (ends, listens, program) =>
-    `${program} 1 root 23u IPv4 23787 0t0 TCP ${ends.replace(' ', '->')} (${formatState(listens)})`,
-  columns: (ends, listens) => `${ends} ${formatState(listens)}`,
-  proc: () => '',
-};
-
-function formatState(listens: boolean): string {
-  return listens ? 'LISTEN' : 'ESTABLISHED';
+/** Parses `/PATTERN/`, `$N ~ /PATTERN/` and `$N == "TEXT"`, each with an optional action. */
+function parseAwk(program: string): RowFilter {
+  const condition = program.replace(/\{[^{}]*\}\s*$/, '').trim();
+  const match = /^(?:\$(\d)\s*(~|==)\s*)?(?:\/([^/]+)\/|"([^"]*)")$/.exec(condition);
+  if (match === null) return null;
+  const [, column = '0', operator, regex, quoted = ''] = match;
+  const matches =
+    operator === '=='
+      ? (field: string) => field === quoted
+      : compilePatterns([regex ?? quoted], { syntax: 'extended' });
+  if (matches === null) return null;
+  return ({ text }) => matches([text, ...text.trim().split(/\s+/)][Number(column)] ?? '');
 }
 
-/**
- * Returns whether the filters pass every listener (or every connection) on a port, for at least one
- * of the programs.
- */
-export function passesAllRows(
-  filters: readonly RowFilter[],
-  tool: ListingTool,
-  target: {
-    readonly port: number;
-    readonly listens: boolean;
-    readonly programs: readonly string[];
-  },
-): boolean {
-  if (filters.length === 0) return true;
-  // /proc/net/tcp prints ports in hexadecimal, and filters on that format are not supported.
-  if (tool === 'proc') return false;
-  const ends = target.listens
-    ? ['0.0.0.0', '::', SAMPLE_ADDRESS].map((address) => `${address}:${target.port} 0.0.0.0:*`)
-    : [
-        `${SAMPLE_ADDRESS}:${target.port} ${SAMPLE_CLIENT}`,
-        `${SAMPLE_ADDRESS}:40001 203.0.113.9:${target.port}`,
-      ];
-  return target.programs.some((program) =>
-    ends
-      .map((one) => SAMPLE_ROWS[tool](one, target.listens, program))
-      // A dual-stack server's rows start with tcp6.
-      .flatMap((row) => [row, row.replace(/^tcp /, 'tcp6 ')])
-      .every((row) => filters.every((filter) => filter?.(row) === true)),
+/** Parses `sed -n '/PATTERN/p'`. */
+function parseSed(args: readonly string[]): RowFilter {
+  const pattern = /^\/([^/]+)\/p$/.exec(args.at(-1) ?? '')?.[1];
+  if (pattern === undefined || !args.includes('-n')) return null;
+  const isExtended = args.includes('-E') || args.includes('-r');
+  return createTextFilter([pattern], { syntax: isExtended ? 'extended' : 'basic' });
+}
+
+/** `findstr "2181 2888"` matches either number. `find` and `findstr /c:` match the whole string. */
+function parseWindowsFind(name: 'find' | 'findstr', args: readonly string[]): RowFilter {
+  const phrases = args.filter((arg) => /^\/c:/i.test(arg)).map((arg) => arg.slice(3));
+  const operands = args.filter((arg) => !arg.startsWith('/'));
+  const options = args.filter((arg) => /^\/(?!c:)/i.test(arg)).map((arg) => arg.toLowerCase());
+  if (!options.every((option) => /^\/[ilnrv]$/.test(option))) return null;
+  const isPhrase = name === 'find' || phrases.length > 0;
+  return createTextFilter(
+    isPhrase ? [...phrases, ...operands] : operands.flatMap((arg) => arg.trim().split(/\s+/)),
+    {
+      syntax: isPhrase && !options.includes('/r') ? 'literal' : 'basic',
+      ignoreCase: options.includes('/i'),
+      invert: options.includes('/v'),
+    },
+  );
+}
+
+/** Parses PowerShell's `Select-String`, which takes a comma-separated list of patterns. */
+function parseSelectString(args: readonly string[]): RowFilter {
+  const options = args.map((arg) => arg.toLowerCase());
+  const patterns = args.filter((arg) => !arg.startsWith('-')).flatMap((arg) => arg.split(','));
+  return createTextFilter(
+    patterns.filter((pattern) => pattern !== ''),
+    {
+      syntax: options.includes('-simplematch') ? 'literal' : 'extended',
+      ignoreCase: !options.includes('-casesensitive'),
+      invert: options.includes('-notmatch'),
+    },
   );
 }

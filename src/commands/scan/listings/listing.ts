@@ -37,6 +37,9 @@ const NO_HEADER: RowLayout = { datagrams: false, stateless: false, edge: null };
 /** Parsing stops after this many sections, which is more than any real listing has. */
 const MAX_SECTIONS = 1000;
 
+/** A longer line holds many rows, and testing it once per row would take quadratic time. */
+const MAX_FILTERED_LINE_CHARS = 1_000;
+
 /**
  * Finds the TCP sockets in pasted text. The text may mix rows of `netstat`, `ss`, `lsof` and
  * `/proc/net/tcp` with prompts, headers, log prefixes and other lines. Parsing takes linear time,
@@ -179,7 +182,10 @@ function addRow(section: ListingSection, { tool, row, slot }: MatchedRow, line: 
   if (truncated)
     for (const end of [socket.local, socket.remote]) section.truncatedPorts.add(end.port);
   // A numeric port filter cannot be tested against a row that has service names.
-  const isFiltered = section.command?.filters.some((filter) => filter?.(line) === false);
-  if (isFiltered === true && !named) section.contradicted = true;
+  if (!named && line.length <= MAX_FILTERED_LINE_CHARS) {
+    const input = { text: line, local: socket.local, remote: socket.remote };
+    section.contradicted ||=
+      section.command?.filters.some((filter) => filter?.(input) === false) ?? false;
+  }
   section.sockets.push(socket);
 }

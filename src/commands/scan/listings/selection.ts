@@ -1,5 +1,5 @@
-import type { SocketSelection } from './command.ts';
-import { passesAllRows } from './filters.ts';
+import type { SocketSelection } from './filters.ts';
+import { createSampleRows } from './sample-rows.ts';
 import { hasRows, type ListingSection } from './section.ts';
 
 /**
@@ -42,12 +42,17 @@ export function coversPort(
   listens: boolean,
 ): boolean {
   if (!(listens ? selection.listeners : selection.connections)) return false;
+  if (selection.filters.length === 0) return true;
   const programs = new Set(
     sockets.flatMap(({ owner }) => (owner.kind === 'process' ? [owner.program] : [])),
   );
   const [tool = command?.tool ?? 'netstat'] = tools;
   const tried = ['-', ...programs].slice(0, MAX_PROGRAMS);
-  return passesAllRows(selection.filters, tool, { port, listens, programs: tried });
+  return tried.some((program) =>
+    createSampleRows(tool, { port, listens, program }).every((row) =>
+      selection.filters.every((filter) => filter?.(row) === true),
+    ),
+  );
 }
 
 /**

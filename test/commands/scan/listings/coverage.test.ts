@@ -134,12 +134,12 @@ const LISTINGS: readonly (readonly [
   [
     'awk by a pattern',
     ["$ netstat -an | awk '/2181/ {print $4,$5,$6}'", '0.0.0.0:2181 0.0.0.0:* LISTEN'],
-    stated('-', '-', 'filter-unknown'),
+    stated(CLIENTS, CLIENTS, 'filtered'),
   ],
   [
     'awk by a column',
     ["$ netstat -an | awk '$4 ~ /:2181$/'", CLIENT],
-    stated('-', '-', 'filter-unknown'),
+    stated(CLIENTS, '-', 'filtered'),
   ],
   [
     'findstr with alternatives',
@@ -152,7 +152,7 @@ const LISTINGS: readonly (readonly [
       "PS C:\\> netstat -an | Select-String '2181|2888'",
       '  TCP    0.0.0.0:2181  0.0.0.0:0  LISTENING',
     ],
-    stated('-', '-', 'filter-unknown'),
+    stated('2181 2281 2888', '2181 2281 2888', 'filtered'),
   ],
   [
     'ss -tan',
@@ -179,11 +179,27 @@ const LISTINGS: readonly (readonly [
   [
     'ss of one source port',
     ['# ss -tan sport = :2181', 'LISTEN 0 50 *:2181 *:*'],
-    stated('-', '-', 'filter-unknown'),
+    stated(CLIENTS, '-', 'filtered'),
   ],
   [
     'ss of one port at either end',
     ["# ss -tan '( sport = :2888 or dport = :2888 )'", 'LISTEN 0 50 *:2888 *:*'],
+    stated('2888', '2888', 'filtered'),
+  ],
+  [
+    'ss with a service name',
+    ["# ss -tan 'sport = :eforward or dport = :eforward'", 'LISTEN 0 50 *:2181 *:*'],
+    stated(CLIENTS, CLIENTS, 'filtered'),
+  ],
+  [
+    'ss with a negation',
+    ['# ss -tan not \\( sport = :22 \\)', 'LISTEN 0 50 *:2181 *:*'],
+    stated(EACH, EACH),
+  ],
+  ['ss state all', ['# ss -tan state all', 'LISTEN 0 50 *:2181 *:*'], stated(ALL, ALL)],
+  [
+    'ss that hides connection attempts',
+    ['# ss -tan exclude syn-sent', 'LISTEN 0 50 *:2181 *:*'],
     stated('-', '-', 'filter-unknown'),
   ],
   [
@@ -198,7 +214,7 @@ const LISTINGS: readonly (readonly [
   [
     'ss of one peer',
     ['# ss -tan dst 10.0.0.3', 'ESTAB 0 0 10.0.0.1:4 10.0.0.3:2888'],
-    stated('-', '-', 'filter-unknown'),
+    stated('-', '-', 'filtered'),
   ],
   [
     'netstat without the rows of tcp6, among which the server may be',
@@ -213,7 +229,7 @@ const LISTINGS: readonly (readonly [
   [
     'ss without the states of links that are gone',
     ['# ss -tan exclude time-wait', 'LISTEN 0 50 *:2181 *:*', 'ESTAB 0 0 10.0.0.1:4 10.0.0.3:2888'],
-    stated('-', '-', 'filter-unknown'),
+    stated(ALL, ALL),
   ],
   [
     'ss of a condition that is not understood',
@@ -248,8 +264,8 @@ const LISTINGS: readonly (readonly [
   ],
   [
     'lsof of a range of ports',
-    ['$ lsof -nP -iTCP:2181-3888', 'java 7 zk 5u IPv6 1 0t0 TCP *:2181 (LISTEN)'],
-    stated('-', '-', 'filter-unknown'),
+    ['$ lsof -nP -iTCP:2181,2888-3888', 'java 7 zk 5u IPv6 1 0t0 TCP *:2181 (LISTEN)'],
+    stated(EACH, EACH),
   ],
   [
     'lsof of listeners',

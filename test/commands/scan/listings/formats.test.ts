@@ -77,7 +77,7 @@ const REFUSED: Readonly<Record<string, string>> = {
   fuser: '2181/tcp:            2017',
   'a table of /proc/net/udp':
     '  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode ref pointer drops\n 1: 00000000:14E9 00000000:0000 07 00000000:00000000 00:00000000 00000000 0 0 3 2 0 0',
-  'a listing of UDP sockets alone': 'udp        0      0 0.0.0.0:68              0.0.0.0:*',
+  'a listing of only UDP sockets': 'udp        0      0 0.0.0.0:68              0.0.0.0:*',
   'a list of port numbers': '22\n25\n2181\n',
 };
 

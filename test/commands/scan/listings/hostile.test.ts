@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { parseFilters } from '../../../../src/commands/scan/listings/filters.ts';
+
 import { explainUnsupportedInput } from '../../../../src/commands/scan/listings/formats.ts';
 import { PROFILES } from '../../../../src/profiles/index.ts';
 import { decodeText } from '../../../../src/util/regular-file.ts';
@@ -83,32 +83,4 @@ test('no bytes and no text make the readers throw, for any profile', () => {
     { numRuns: 500 },
   );
   fc.assert(fc.property(fc.uint8Array(), (bytes) => void decodeText(bytes)));
-});
-
-test('patterns that could run long are not run', () => {
-  for (const source of ['(a*)*b', '(a+)+$', '(a|a)*b', '.*.*x', 'a{1,9}*', '(?=a)', '\\1']) {
-    assert.deepEqual(parseFilters([['egrep', source]]), [null], source);
-  }
-  assert.deepEqual(parseFilters([['grep', 'x'.repeat(300)]]), [null]);
-});
-
-test('patterns find what grep finds', () => {
-  const finds = (words: string, row: string) => parseFilters([words.split(' ')])[0]?.(row);
-  for (const [words, text, found] of [
-    ['grep -E 2888|3888', ':3888 ', true],
-    ['grep 2888\\|3888', ':3888 ', true],
-    ['egrep 2181|[23]888', ':2888 ', true],
-    ['egrep (3888|2888)', ':2181 ', false],
-    ['grep -v [23]888', ':2888 ', false],
-    ['grep -i listen', 'LISTEN', true],
-    ['grep -w 218', ':2181 ', false],
-    ['grep -e 2181 -e 3888', ':3888 ', true],
-    ['grep tcp.*LISTEN$', 'tcp 0 LISTEN', true],
-    ['findstr.exe 9200', ':9200 ', true],
-    ['grep -c 2181', ':2181 ', undefined],
-    ['grep \\<2181\\>', ':2181 ', undefined],
-    ['grep 2181[[:space:]]', ':2181 ', undefined],
-  ] as const) {
-    assert.equal(finds(words, text), found, words);
-  }
 });

@@ -1,0 +1,60 @@
+import { parsePort } from './endpoint.ts';
+import type { RowFilter, SocketSelection } from './filters.ts';
+
+/** Matches `-i` and its address, as in `-iTCP`, `-nPiTCP` and `-i TCP`. */
+const INTERNET_OPTION = /(?<=^| )-([A-Za-z]*?)i(?: (?!-))?(\S*)/g;
+
+/**
+ * Parses the port, state and process selections of `lsof`. Without `-a`, `lsof` combines selections
+ * with OR. It lists other users' sockets only if it runs as root.
+ */
+export function parseLsofArguments(args: readonly string[], isRoot: boolean): SocketSelection {
+  const line = args.join(' ');
+  const addresses = [...line.matchAll(INTERNET_OPTION)].map(([, , address = '']) => address);
+  const options = line.replace(INTERNET_OPTION, '-$1');
+  const states =
+    /(?<=^| )-[A-Za-z]*?s ?TCP:(\S+)/i.exec(options)?.[1]?.toUpperCase().split(',') ?? [];
+  const usesAnd = /(?<=^| )-[A-Za-z]*a/.test(options);
+  const selectsProcesses = /(?<=^| )-[^\ss]*[pcu]/.test(options);
+  const isSomeProcesses = !isRoot || (selectsProcesses && (usesAnd || addresses.length === 0));
+  const family = addresses.some((address) => /^[46]/.test(address)) ? 'one-family' : null;
+  const selectsAllPorts =
+    addresses.length === 0 || addresses.some((address) => /^[46]?(?:tcp)?$/i.test(address));
+  return {
+    listeners: selectsState(states, 'LISTEN'),
+    connections: selectsState(states, 'ESTABLISHED'),
+    part: isSomeProcesses ? 'some-processes' : family,
+    filters: selectsAllPorts ? [] : [combineWithOr(addresses.map(parseInternetAddress))],
+  };
+}
+
+/** `-s` lists either the states to include or, each with a leading `^`, the states to exclude. */
+function selectsState(states: readonly string[], state: string): boolean {
+  const isExclusion = states.every((name) => name.startsWith('^'));
+  return isExclusion ? !states.includes(`^${state}`) : states.includes(state);
+}
+
+function combineWithOr(filters: readonly RowFilter[]): RowFilter {
+  return filters.includes(null) ? null : (row) => filters.some((filter) => filter?.(row));
+}
+
+/** Parses `[46][TCP][@HOST][:PORTS]`, which selects a socket if either of its endpoints matches. */
+function parseInternetAddress(text: string): RowFilter {
+  const match = /^[46]?(tcp|udp)?(?:@([\d.]+))?(?::([\w,-]+))?$/i.exec(text);
+  if (match === null) return null;
+  const [, protocol = 'tcp', host, ports = '0-65535'] = match;
+  if (protocol.toLowerCase() === 'udp') return () => false;
+  return combineWithOr(ports.split(',').map((range) => parsePortRange(range, host)));
+}
+
+function parsePortRange(range: string, host: string | undefined): RowFilter {
+  const [first, last = first] = (/^\d+-\d+$/.test(range) ? range.split('-') : [range]).map(
+    parsePort,
+  );
+  if (typeof first !== 'number' || typeof last !== 'number') return null;
+  return ({ local, remote }) =>
+    [local, remote].some(
+      ({ address, port }) =>
+        (host === undefined || address === host) && first <= port && port <= last,
+    );
+}
