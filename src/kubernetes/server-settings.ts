@@ -6,7 +6,17 @@ import type { ConfigMapObject, ContainerObject } from './objects.ts';
 /** Normalizes the name of a setting. Java programs prefix it with `-D` or `-E`. */
 function createSetting(name: string, value: string): Setting {
   const bare = name.replace(/^-[A-Z](?=[a-z])|^-+/, '');
-  return { name, key: bare.replace(/[_-]/g, '.').toLowerCase(), value };
+  return { name, key: bare.replace(/[_-]/g, '.').toLowerCase(), value: unescapeProperties(value) };
+}
+
+/** Joins continued lines and resolves the escapes that `java.util.Properties` writes, such as `host\:2888`. */
+function unescapeProperties(text: string): string {
+  return text
+    .replace(/\\\r?\n[ \t]*/g, '')
+    .replace(/\\u([\da-f]{4})/gi, (_, code: string) =>
+      String.fromCharCode(Number.parseInt(code, 16)),
+    )
+    .replace(/\\{1,2}([:=;,])/g, '$1');
 }
 
 /** The fields of a container that configure its server. */
@@ -24,10 +34,44 @@ export function readServerSettings(
 ): readonly [Setting[], Setting[]] {
   const getConfigMapData = (name: string | null | undefined) =>
     configMaps.find((one) => one.metadata.name === name)?.data;
-  return [
-    servers.flatMap((one) => readContainerSettings(one, getConfigMapData)),
-    files.flatMap(parseConfigMap),
-  ];
+  const fromContainers = servers.flatMap((one) => readContainerSettings(one, getConfigMapData));
+  const fromFiles = files.flatMap(parseConfigMap);
+  const expand = createVariableExpander([...fromContainers, ...fromFiles]);
+  return [fromContainers.map(expand), fromFiles.map(expand)];
+}
+
+/** Matches `$NAME`, `$(NAME)`, `${NAME}` and `${NAME:-default}`. */
+const VARIABLE_REFERENCE = /\$(?:(\w+)|\((\w+)\)|\{(\w+)(?::?[-=]([^{}$]*))?\})/g;
+/** These two limits keep variables that refer to each other from expanding without bound. */
+const MAX_EXPANSION_DEPTH = 3;
+const MAX_EXPANDED_LENGTH = 16_384;
+
+/**
+ * Returns a function that expands the variables in a setting, as a start script or `envsubst` would.
+ * A variable that is assigned different values stays unexpanded, because its value is only known at run time.
+ */
+function createVariableExpander(settings: readonly Setting[]): (setting: Setting) => Setting {
+  const variables = new Map<string, string | null>();
+  for (const { name, value } of settings) {
+    variables.set(name, variables.has(name) && variables.get(name) !== value ? null : value);
+  }
+  const expandOnce = (text: string): string => {
+    let { length } = text;
+    return text.replace(
+      VARIABLE_REFERENCE,
+      (reference, bare, parenthesized, braced, fallback?: string) => {
+        const name: string = bare ?? parenthesized ?? braced;
+        const value = (variables.has(name) ? variables.get(name) : fallback) ?? reference;
+        length += value.length;
+        return length > MAX_EXPANDED_LENGTH ? reference : value;
+      },
+    );
+  };
+  return (setting) => {
+    let { value } = setting;
+    for (let depth = 0; depth < MAX_EXPANSION_DEPTH; depth += 1) value = expandOnce(value);
+    return { ...setting, value };
+  };
 }
 
 /** The result is cached because several StatefulSets can mount the same ConfigMap. */
@@ -55,7 +99,7 @@ function readContainerSettings(
 
 /** Extracts settings from a container's command and arguments, including inline shell scripts. */
 function parseCommand(args: readonly string[]): Setting[] {
-  const text = args.join('\n');
+  const text = unescapeProperties(args.join('\n'));
   const value = String.raw`("[^"]*"|'[^']*'|[^\s"'\\]+)`;
   const all = [
     ...text.matchAll(new RegExp(String.raw`(?:^|[\s"';])(-{0,2}[A-Za-z][\w.-]*)=${value}`, 'g')),
@@ -94,7 +138,7 @@ function parseConfigFile(whole: string): Setting[] {
   const value = tryParseYaml(text);
   return typeof value === 'object' && value !== null
     ? flatten(value, [])
-    : [...parseLines(text), ...parseCommand([text])];
+    : [...parseLines(unescapeProperties(text)), ...parseCommand([text])];
 }
 
 function tryParseYaml(text: string): unknown {

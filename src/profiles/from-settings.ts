@@ -165,22 +165,15 @@ export interface DeclaredVoter {
 }
 
 export function readDeclaredVoters(profile: string, settings: readonly Setting[]): DeclaredVoters {
-  const { voters, seeds, count } = getDetectionRules(profile);
-  const list = voters ?? seeds;
-  const listed = settings
-    .filter(({ key }) => list?.key.test(key))
-    .flatMap(({ value }) => [...value.matchAll(new RegExp(list?.entry ?? '', 'g'))])
-    .map(({ groups = {} }): DeclaredVoter => {
-      const { host = '', observer, ...ports } = groups;
-      const given = Object.entries(ports).flatMap(([role, port]) =>
-        port === undefined ? [] : [[role, [Number(port)]] as const],
-      );
-      return { host, isObserver: observer !== undefined, ports: new Map(given) };
-    });
+  const { voters, voterHosts, seeds, count } = getDetectionRules(profile);
+  const allVoters = [voters, voterHosts]
+    .map((list) => parseMemberList(list, settings))
+    .find((members) => members.length > 0);
+  const listed = allVoters ?? parseMemberList(seeds, settings);
   const counted = settings.find((entry) => count?.test(entry.key) && /^\d+$/.test(entry.value));
   return {
     listed: [...new Map(listed.map((entry) => [entry.host, entry])).values()],
-    isComplete: voters !== undefined,
+    isComplete: allVoters !== undefined,
     expected: counted === undefined ? null : Number(counted.value),
   };
 }
@@ -201,4 +194,20 @@ export function findNonVoterSetting(profile: string, settings: readonly Setting[
   const value = first.value.replace(/^[\s,[\]]+|[\s,[\]]+$/g, '');
   if (value === '') return `${name} is empty`;
   return /^[\w.,: -]+$/.test(value) ? `${name} is ${value}` : `it has ${name}`;
+}
+
+function parseMemberList(
+  list: DetectionRules['voters'],
+  settings: readonly Setting[],
+): DeclaredVoter[] {
+  return settings
+    .filter(({ key }) => list?.key.test(key))
+    .flatMap(({ value }) => [...value.matchAll(new RegExp(list?.entry ?? '', 'g'))])
+    .map(({ groups = {} }): DeclaredVoter => {
+      const { host = '', observer, ...ports } = groups;
+      const given = Object.entries(ports).flatMap(([role, port]) =>
+        port === undefined ? [] : [[role, [Number(port)]] as const],
+      );
+      return { host, isObserver: observer !== undefined, ports: new Map(given) };
+    });
 }

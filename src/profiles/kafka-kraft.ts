@@ -46,7 +46,11 @@ export const kafkaKraftDetectionRules: DetectionRules = {
       text: /^KAFKA_(?:CFG_)?PROCESS_ROLES=.*controller|^KAFKA_(?:KRAFT_)?CONTROLLER_|process\.roles=\S*controller|\bkafka_run\.sh\b/m,
     },
     { text: /^KAFKA_(?:CFG_)?PROCESS_ROLES=.*controller/m },
-    { image: /^(?:cp-)?kafka$/, ports: [9093], text: /^KAFKA_KRAFT_|^CLUSTER_ID=/m },
+    {
+      image: /^(?:cp-)?kafka$/,
+      ports: [9093],
+      text: /^KAFKA_KRAFT_|^CLUSTER_ID=|controller\.quorum\./m,
+    },
   ],
   distributions: [
     {
@@ -80,5 +84,9 @@ export const kafkaKraftDetectionRules: DetectionRules = {
     internalKey: /inter\.broker\.listener\.name$/,
   },
   voters: { key: /controller\.quorum\.voters$/, entry: `\\d+@${HOST_PATTERN}:(?<controller>\\d+)` },
+  seeds: {
+    key: /controller\.quorum\.bootstrap\.servers$/,
+    entry: String.raw`(?<=^|[\s,])${HOST_PATTERN}:(?<controller>\d+)`,
+  },
   noVote: [{ key: /process\.roles$/, value: /^(?!.*controller).*broker/s }],
 };

@@ -42,6 +42,8 @@ export interface DetectionRules {
   readonly listeners?: ListenersSetting;
   /** A setting that lists all voters. */
   readonly voters?: MembersSetting;
+  /** A setting that lists all voters without their ports. It is used if `voters` matches nothing. */
+  readonly voterHosts?: MembersSetting;
   /** One that names some: the other pods of their sets vote too. */
   readonly seeds?: MembersSetting;
   /** A setting that only counts the voters. */

@@ -69,6 +69,11 @@ export const zookeeperDetectionRules: DetectionRules = {
     key: /(?:^|\.)servers$|^server\.\d+$/,
     entry: `${HOST_PATTERN}:(?<quorum>\\d+):(?<election>\\d+)(?::(?:participant|(?<observer>observer))?)?(?:;(?:[\\w.]*:)?(?<client>\\d+)(?![\\w.:]))?`,
   },
+  // Pulsar's image, for example, generates the server.N lines from such a list.
+  voterHosts: {
+    key: /^(?:zookeeper|zoo|zk)\.(?:servers|hosts|ensemble)$/,
+    entry: String.raw`(?<=^|[\s,;])(?!\d+$)${HOST_PATTERN}(?::\d+)?(?=$|[\s,;])`,
+  },
   count: /^servers$/,
   noVote: [{ key: /^peertype$/, value: /^observer$/i }],
 };
