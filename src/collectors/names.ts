@@ -1,86 +1,108 @@
 import { Resolver, lookup as systemLookup } from 'node:dns/promises';
+import { toCanonicalAddress } from '../config/hosts.ts';
 import { getErrorMessage } from '../model/format.ts';
 import {
   type DnsAnswer,
   type DnsAnswers,
+  formatPodFqdn,
   isOwnName,
   type PodIdentity,
   toAbsoluteName,
   toSiblingPodName,
 } from '../model/names.ts';
 import type { Address } from '../model/socket.ts';
+import { MAX_CONFIG_BYTES, readRegularFile } from '../util/regular-file.ts';
 
-/** Between lookups while all is well, and while the member waits for its quorum. */
-const CALM_MS = 30_000;
-const WAITING_MS = 3_000;
-/** The least time between lookups that unknown addresses ask for. */
-const URGENT_MS = 1_000;
+const IDLE_INTERVAL_MS = 30_000;
+const WAITING_INTERVAL_MS = 3_000;
+const URGENT_INTERVAL_MS = 1_000;
 
 export type Lookup = (name: string) => Promise<readonly Address[]>;
 
 export interface DnsPollerDependencies {
-  /** Resolves one name to its addresses; fails with code ENOTFOUND where it has none. */
+  /** Resolves a name to its addresses. It rejects with the code ENOTFOUND if the name has none. */
   readonly lookup: Lookup;
-  /** Whether DNS itself says that there is no such name; asked of names without an address, while waiting. */
+  /** Returns true if DNS proves that the named pod does not exist. */
   readonly isPodMissing: (name: string) => Promise<boolean>;
-  /** Milliseconds of a clock that never steps back. */
+  /** Returns the monotonic time in milliseconds. */
   readonly clock: () => number;
-  /** Is told of lookups that failed for another reason than the name being unpublished. */
+  /** Receives every lookup error other than ENOTFOUND. */
   readonly onFailure: (name: string, reason: string) => void;
 }
 
 export type DnsPoller = ReturnType<typeof createDnsPoller>;
 
-export function createDnsPoller({
-  lookup,
-  isPodMissing: isDenied,
-  clock,
-  onFailure,
-}: DnsPollerDependencies) {
-  let answers: ReadonlyMap<string, DnsAnswer> = new Map();
-  let roundMs = Number.NEGATIVE_INFINITY;
-  let underWay = false;
+export function createDnsPoller({ lookup, isPodMissing, clock, onFailure }: DnsPollerDependencies) {
+  const received = new Map<string, DnsAnswer>();
+  const pending = new Set<string>();
+  /** An immutable copy of `received` for callers, or `null` if the copy is outdated. */
+  let answers: DnsAnswers | null = null;
+  let polledAtMs = Number.NEGATIVE_INFINITY;
 
-  async function askOne(name: string, waiting: boolean): Promise<DnsAnswer> {
-    const before = answers.get(name);
-    const askedMs = clock();
+  async function resolveName(name: string, waiting: boolean): Promise<DnsAnswer> {
+    const previous = received.get(name);
+    // A pod without an address is checked first, because `getaddrinfo` waits for both address
+    // families and may take longer than an NXDOMAIN stays valid.
+    const checkFirst = waiting && previous !== undefined && previous.kind !== 'published';
+    if (checkFirst && (await isPodMissing(name))) return markUnpublished(previous, clock(), true);
+    const atMs = clock();
     try {
-      return { kind: 'published', addresses: await lookup(name), atMs: askedMs };
+      return { kind: 'published', addresses: await lookup(name), atMs };
     } catch (error) {
-      const kept = { addresses: before?.addresses ?? [], atMs: askedMs };
+      const isMissing = waiting && !checkFirst && (await isPodMissing(name));
+      if (isMissing || isNotFound(error)) return markUnpublished(previous, clock(), isMissing);
       const reason = getErrorMessage(error);
-      if (isNotFound(error)) {
-        const earlier = before?.kind === 'unpublished' ? before : null;
-        const denied = waiting && (await isDenied(name));
-        return {
-          kind: 'unpublished',
-          ...kept,
-          sinceMs: earlier?.sinceMs ?? askedMs,
-          deniedSinceMs: denied ? (earlier?.deniedSinceMs ?? askedMs) : null,
-        };
-      }
       onFailure(name, reason);
-      return { kind: 'failed', ...kept, reason };
+      return { kind: 'failed', addresses: previous?.addresses ?? [], atMs, reason };
     }
   }
 
+  async function refreshName(name: string, waiting: boolean): Promise<void> {
+    if (pending.has(name)) return;
+    pending.add(name);
+    const answer = await resolveName(name, waiting);
+    received.set(name, answer);
+    answers = null;
+    pending.delete(name);
+  }
+
   return {
-    answers: (): DnsAnswers => answers,
+    answers(): DnsAnswers {
+      answers ??= new Map(received);
+      return answers;
+    },
     /**
-     * Looks names up again if it is time, `waiting` telling that the member is not ready and `urgent` that
-     * an address appeared which no name has. One round at a time; never rejects.
+     * Resolves the names again if their interval has passed, and never rejects. `waiting` means that
+     * the member lacks a quorum or a voter, and `urgent` that an unknown address has connected.
+     * Each name is refreshed independently, so that a slow lookup does not delay the others.
      */
     async poll(names: readonly string[], waiting: boolean, urgent: boolean): Promise<void> {
-      const pauseMs = urgent ? URGENT_MS : waiting ? WAITING_MS : CALM_MS;
-      if (underWay || names.length === 0 || clock() - roundMs < pauseMs) return;
-      underWay = true;
-      roundMs = clock();
-      const round = await Promise.all(
-        names.map(async (name) => [name, await askOne(name, waiting)] as const),
-      );
-      answers = new Map(round);
-      underWay = false;
+      const intervalMs = urgent
+        ? URGENT_INTERVAL_MS
+        : waiting
+          ? WAITING_INTERVAL_MS
+          : IDLE_INTERVAL_MS;
+      if (names.length === 0 || clock() - polledAtMs < intervalMs) return;
+      polledAtMs = clock();
+      const wanted = new Set(names);
+      for (const name of received.keys()) if (!wanted.has(name)) received.delete(name);
+      await Promise.all(names.map((name) => refreshName(name, waiting)));
     },
+  };
+}
+
+function markUnpublished(
+  previous: DnsAnswer | undefined,
+  atMs: number,
+  isMissing: boolean,
+): DnsAnswer {
+  const earlier = previous?.kind === 'unpublished' ? previous : null;
+  return {
+    kind: 'unpublished',
+    addresses: previous?.addresses ?? [],
+    atMs,
+    sinceMs: earlier?.sinceMs ?? atMs,
+    deniedSinceMs: isMissing ? (earlier?.deniedSinceMs ?? atMs) : null,
   };
 }
 
@@ -88,56 +110,86 @@ function isNotFound(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'ENOTFOUND';
 }
 
-/** `getaddrinfo` for both families, as the server itself resolves its peers. */
+/** Calls `getaddrinfo` for both address families, as the server does for its peers. */
 export async function lookupName(name: string): Promise<readonly Address[]> {
   const found = await systemLookup(name, { all: true, verbatim: true });
   return [...new Set(found.map(({ address }) => address))];
 }
 
-/** How long one DNS server has to answer: an answer that comes later is asked for again. */
-const DENIAL_TIMEOUT_MS = 2_000;
+/** Returns a name's addresses from the hosts file, to which the kubelet writes `hostAliases`. */
+export async function lookupHostAlias(
+  name: string,
+  path = '/etc/hosts',
+): Promise<readonly Address[]> {
+  const text = await readRegularFile(path, MAX_CONFIG_BYTES).catch(() => '');
+  return text.split('\n').flatMap((line) => {
+    const [first = '', ...names] = line.replace(/#.*/, '').trim().toLowerCase().split(/\s+/);
+    return names.includes(name.toLowerCase()) ? (toCanonicalAddress(first) ?? []) : [];
+  });
+}
 
-/** What answers for one family, or fails with the code of DNS. */
+const DNS_QUERY_TIMEOUT_MS = 2_000;
+
 interface FamilyResolver {
-  resolve4(name: string): Promise<unknown>;
-  resolve6(name: string): Promise<unknown>;
+  resolve4(name: string): Promise<readonly string[]>;
+  resolve6(name: string): Promise<readonly string[]>;
 }
 
 /**
- * Tells of pods of this one's StatefulSet whether DNS says that they have no name, so that they do not exist. Only
- * NXDOMAIN for both families does: the system's resolver also says ENOTFOUND for a server that failed.
+ * Creates the check for whether a pod of this StatefulSet does not exist. The check queries DNS
+ * directly, because `getaddrinfo` also reports ENOTFOUND for some server failures.
+ *
+ * An NXDOMAIN counts only in an address family in which this pod's own name resolves. Many IPv4
+ * clusters give the same response to every AAAA query, whether or not the name exists.
  */
 export function createMissingPodCheck(
   identity: PodIdentity,
-  resolver = (): FamilyResolver => new Resolver({ timeout: DENIAL_TIMEOUT_MS, tries: 1 }),
+  createResolver = (): FamilyResolver => new Resolver({ timeout: DNS_QUERY_TIMEOUT_MS, tries: 1 }),
+  lookupAlias: Lookup = lookupHostAlias,
 ): (name: string) => Promise<boolean> {
   return async (name) => {
-    const absolute = toSiblingPodName(name, identity);
-    if (absolute === null) return false;
-    // A new one has no answers of its own left from the look before.
-    const asked = resolver();
-    const answers = await Promise.allSettled([asked.resolve4(absolute), asked.resolve6(absolute)]);
-    return answers.every((answer) => answer.status === 'rejected' && isNotFound(answer.reason));
+    const sibling = toSiblingPodName(name, identity);
+    if (sibling === null || (await lookupAlias(name)).length > 0) return false;
+    // A new resolver has an empty cache.
+    const resolver = createResolver();
+    const [own, other] = await Promise.all([
+      queryBothFamilies(resolver, `${formatPodFqdn(identity)}.`),
+      queryBothFamilies(resolver, sibling),
+    ]);
+    if (!own.includes('found') || other.includes('found')) return false;
+    return other.every((result, family) => result === 'nxdomain' || own[family] !== 'found');
   };
 }
 
+type QueryResult = 'found' | 'nxdomain' | 'inconclusive';
+
+async function queryBothFamilies(resolver: FamilyResolver, name: string): Promise<QueryResult[]> {
+  const results = await Promise.allSettled([resolver.resolve4(name), resolver.resolve6(name)]);
+  return results.map((result) => {
+    if (result.status === 'fulfilled') return result.value.length > 0 ? 'found' : 'inconclusive';
+    return isNotFound(result.reason) ? 'nxdomain' : 'inconclusive';
+  });
+}
+
 /**
- * Looks names of the cluster's services up as absolute ones. The pod's own full name stands in the pod's
- * /etc/hosts, where it would look published even if DNS hides it, and of a relative name that it hides
- * the cluster's DNS asks the world outside, which may not answer. What the absolute name does not give
- * may still be known otherwise, as by `hostAliases`; only of itself a pod takes no other word.
+ * Creates a lookup that resolves names inside the cluster as absolute names, so that no query depends
+ * on the upstream resolver. The hosts file is the fallback for peers. It is not used for the pod's
+ * own name, because it contains that name even if DNS does not publish it.
  */
-export function createClusterLookup(identity: PodIdentity, lookup: Lookup = lookupName): Lookup {
+export function createClusterLookup(
+  identity: PodIdentity,
+  lookup: Lookup = lookupName,
+  lookupAlias: Lookup = lookupHostAlias,
+): Lookup {
   return async (name) => {
     const absolute = toAbsoluteName(name, identity);
     if (absolute === null) return lookup(name);
     try {
       return await lookup(absolute);
     } catch (error) {
-      if (!isNotFound(error) || isOwnName(name, identity)) throw error;
-      return await lookup(name).catch(() => {
-        throw error;
-      });
+      const addresses = isOwnName(name, identity) ? [] : await lookupAlias(name);
+      if (addresses.length === 0) throw error;
+      return addresses;
     }
   };
 }

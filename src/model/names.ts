@@ -1,21 +1,22 @@
 import type { Address } from './socket.ts';
 
-/** What the resolver last said of a member's name. Times are of the agent's steady clock. */
+/** The latest DNS result for a member's name. Times are from the agent's monotonic clock. */
 export type DnsAnswer =
   | { readonly kind: 'published'; readonly addresses: readonly Address[]; readonly atMs: number }
-  /** ENOTFOUND: the name has no address. The addresses it had before are kept. */
+  /** The name has no address (ENOTFOUND). `addresses` holds the last known addresses. */
   | {
       readonly kind: 'unpublished';
       readonly addresses: readonly Address[];
       readonly atMs: number;
       readonly sinceMs: number;
       /**
-       * Since when DNS itself has said that there is no such name, of either family; `null` where it said anything
-       * else, or was not asked. It is asked of the pods of this one's StatefulSet, while this member waits.
+       * The start of the current series of NXDOMAIN responses, or `null` if there is none. The
+       * probe checks for NXDOMAIN only for pods of its own StatefulSet, and only while it waits for
+       * a quorum or a voter.
        */
       readonly deniedSinceMs: number | null;
     }
-  /** Any other failure: says nothing of the name. */
+  /** The lookup failed for another reason, so the name may or may not exist. */
   | {
       readonly kind: 'failed';
       readonly addresses: readonly Address[];
@@ -27,9 +28,9 @@ export type DnsAnswer =
 export type DnsAnswers = ReadonlyMap<string, DnsAnswer>;
 
 /**
- * Who the kubelet says this pod is, in the line that it writes into the pod's /etc/hosts. A StatefulSet
- * gives its `serviceName` to its pods as their subdomain, so the line names the service under which DNS
- * publishes them, whether or not a Service of that name exists.
+ * The pod's DNS identity, from the line that the kubelet writes to /etc/hosts. A StatefulSet uses
+ * its `serviceName` as the subdomain of its pods, so the line contains that name even if no such
+ * Service exists.
  */
 export type PodIdentity =
   | {
@@ -40,12 +41,12 @@ export type PodIdentity =
       /** The cluster's domain, such as `cluster.local`. */
       readonly domain: string;
     }
-  /** Pods on the host's network and pods without a subdomain have no such line; other places neither. */
+  /** The line is absent outside Kubernetes, with `hostNetwork`, and in pods without a subdomain. */
   | { readonly kind: 'unknown' };
 
 export const UNKNOWN_POD: PodIdentity = { kind: 'unknown' };
 
-/** The name that the cluster's DNS has for the pod's service, such as `zk.default.svc.cluster.local`. */
+/** Returns the FQDN of the pod's Service, such as `zk.default.svc.cluster.local`. */
 function formatServiceName({
   service,
   namespace,
@@ -54,20 +55,20 @@ function formatServiceName({
   return `${service}.${namespace}.svc.${domain}`;
 }
 
-/** The pod's full name, such as `zk-0.zk.default.svc.cluster.local`; `null` where it is not known. */
+/** Returns the pod's FQDN, such as `zk-0.zk.default.svc.cluster.local`, or `null` if it is unknown. */
 export function formatPodFqdn(identity: PodIdentity): string | null {
   return identity.kind === 'unknown' ? null : `${identity.pod}.${formatServiceName(identity)}`;
 }
 
-/** Whether a service, alone or with its namespace and domain, is the one that publishes this pod. */
+/** Returns true if a short or qualified Service name refers to the Service that publishes this pod. */
 export function isOwnService(service: string, identity: PodIdentity): boolean {
   return identity.kind === 'known' && startsWithLabels(formatServiceName(identity), service);
 }
 
 /**
- * A name of the pod's own service, or of any service that is written with `svc`, as the absolute name
- * that the cluster's DNS answers by itself, with the root's dot; `null` for every other name. Relative
- * names are also asked of the DNS outside of the cluster, which may not answer where nobody is there.
+ * Converts a name inside the cluster to an absolute name with a trailing dot, and returns `null` for
+ * other names. Cluster DNS resolves an absolute name by itself. It forwards a relative name that it
+ * does not know to the upstream resolver, which may never respond.
  */
 export function toAbsoluteName(name: string, identity: PodIdentity): string | null {
   if (identity.kind === 'unknown' || name.endsWith('.')) return null;
@@ -78,21 +79,21 @@ export function toAbsoluteName(name: string, identity: PodIdentity): string | nu
   return rest.length > 1 && rest.at(-1) === 'svc' ? `${name}.${identity.domain}.` : null;
 }
 
-/** The absolute name of another pod of this one's StatefulSet; `null` for every other name. */
+/** Returns the absolute name if `name` is another pod of this StatefulSet, and `null` otherwise. */
 export function toSiblingPodName(name: string, identity: PodIdentity): string | null {
-  const absolute = toAbsoluteName(name, identity);
+  const absolute = name.endsWith('.') ? name.toLowerCase() : toAbsoluteName(name, identity);
   if (absolute === null || isOwnName(name, identity)) return null;
   const own = stripOrdinal(`${formatPodFqdn(identity)}.`);
   return own !== null && own === stripOrdinal(absolute) ? absolute : null;
 }
 
-/** A pod's full name without the ordinal that its StatefulSet gave it; `null` for other pods. */
+/** Removes the StatefulSet ordinal from a pod's FQDN. Returns `null` if the name has no ordinal. */
 function stripOrdinal(fullName: string): string | null {
   const [, set, service] = /^([^.]+)-\d+\.(.+)$/.exec(fullName) ?? [];
   return set === undefined ? null : `${set}.${service}`;
 }
 
-/** Whether a name is one of this pod's own, in any spelling that names the pod and its service. */
+/** Returns true if `name` is this pod's name, qualified at least with its Service. */
 export function isOwnName(name: string, identity: PodIdentity): boolean {
   const full = formatPodFqdn(identity);
   if (full === null) return false;
@@ -100,7 +101,7 @@ export function isOwnName(name: string, identity: PodIdentity): boolean {
   return bare.includes('.') && startsWithLabels(full, bare);
 }
 
-/** Whether `whole` begins with the labels of `part`, and says no more than `part` leaves out. */
+/** Returns true if `part` is a prefix of `whole` that ends at a label boundary. */
 function startsWithLabels(whole: string, part: string): boolean {
   const bare = part.replace(/\.$/, '').toLowerCase();
   return bare.length > 0 && (whole === bare || whole.startsWith(`${bare}.`));

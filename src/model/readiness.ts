@@ -1,13 +1,13 @@
 import type { Report } from './report.ts';
 
 /**
- * Whether clients may be sent to this member:
- * `out`: it is in no quorum;
- * `unknown`: what was seen cannot answer that, which counts as not ready;
- * `settling`: it is in a quorum that has not held for the settling time yet;
- * `awaiting-server`: its sockets show a quorum, and the server itself says that it does not serve;
- * `ready`: and what it is ready by.
- * Times are of the agent's steady clock.
+ * Whether clients may be sent to this member. Times are from the agent's monotonic clock.
+ *
+ * - `out`: the member is not in a quorum.
+ * - `unknown`: the evidence is insufficient, which counts as not ready.
+ * - `settling`: the member has been in a quorum for less than the settling time.
+ * - `awaiting-server`: the sockets show a quorum, but the server reports that it is not serving.
+ * - `ready`: the member is ready, and `by` gives the reason.
  */
 export type Readiness =
   | { readonly kind: 'out'; readonly sinceMs: number }
@@ -17,19 +17,19 @@ export type Readiness =
   | { readonly kind: 'ready'; readonly sinceMs: number; readonly by: 'settled' | 'server' }
   | ({ readonly kind: 'ready'; readonly sinceMs: number } & ReadinessOverride);
 
-/** What a member that is ready without a settled quorum waits for. */
+/** A rule that makes a member ready without a quorum, so that its StatefulSet can start. */
 export type ReadinessOverride =
   | { readonly by: 'bootstrap' }
-  /** `pod` does not exist, and is only created while this one is ready. */
+  /** `pod` does not exist, and the controller creates it only while this pod is ready. */
   | { readonly by: 'missing-pod'; readonly pod: string };
 
-/** What makes a member ready without a settled quorum; `null` where that is not so. */
+/** Returns the rule that makes the member ready without a quorum, or `null` if none applies. */
 export function getReadinessOverride(readiness: Readiness): ReadinessOverride | null {
   if (readiness.kind !== 'ready') return null;
   return readiness.by === 'bootstrap' || readiness.by === 'missing-pod' ? readiness : null;
 }
 
-/** Readiness as a report holds it; times are ISO 8601. */
+/** The readiness field of a report, with times in ISO 8601. */
 export type ReadinessReport = Report['readiness'];
 type ReadyBy = NonNullable<ReadinessReport['by']>;
 
@@ -37,7 +37,7 @@ const READY_REASONS: Readonly<Record<Exclude<ReadyBy, 'missing-pod'>, string>> =
   settled: 'in a quorum that has held for the settling time',
   server: 'in a quorum, and the server says that it serves',
   bootstrap:
-    'ready without a quorum (bootstrap): waiting for peers that are not published yet would never end',
+    'ready without a quorum (bootstrap): DNS publishes only ready pods, so the peers could not find this member otherwise',
 };
 
 export function describeMissingPod(pod: string): string {
@@ -45,8 +45,8 @@ export function describeMissingPod(pod: string): string {
 }
 
 /**
- * Why a member is ready or not, in one line, at the wall-clock time `nowMs`: the seconds that are left
- * or have passed are those of now, and not of the report.
+ * Explains the member's readiness in one line. Durations are relative to the wall-clock time `nowMs`
+ * rather than to the time of the report.
  */
 export function describeReadiness(
   { state, by, since, until, reason }: ReadinessReport,

@@ -3,6 +3,7 @@ import type { Counters } from '../model/report.ts';
 import type { SocketTable } from '../model/socket.ts';
 import type { HeartbeatsByPeer, PeerSilence } from './heartbeat.ts';
 import type { AddressHistory } from './members.ts';
+import type { MissingPodState } from './missing-pod.ts';
 import type { RuleInput } from './peers.ts';
 import type { ConfiguredPeer, QuorumStatus } from './quorum-status.ts';
 import type { LastStableLinks, TrafficByPeer } from './traffic.ts';
@@ -43,4 +44,5 @@ export type Bootstrap =
 export interface Evaluation extends ReadinessInput {
   readonly readiness: Readiness;
   readonly bootstrap: Bootstrap;
+  readonly missingPods: MissingPodState;
 }

@@ -1,22 +1,28 @@
-import { type DnsAnswer, isOwnName, type PodIdentity } from '../model/names.ts';
+import { isOwnName, type PodIdentity } from '../model/names.ts';
 import { isPeerPort } from '../model/profile.ts';
 import { getReadinessOverride, type Readiness } from '../model/readiness.ts';
-import { noteHeld } from './conditions.ts';
+import { getConditionAge } from './conditions.ts';
 import type { Bootstrap, ReadinessInput } from './evaluation.ts';
 import { doesLeaderServeClients, listRequiredPorts, type Member } from './members.ts';
 import { isListening } from './membership.ts';
+import {
+  findAwaitedPod,
+  type MissingPodInput,
+  type MissingPodState,
+  updateMissingPodState,
+} from './missing-pod.ts';
 import { evaluateReachability, getFreshServerResponse } from './reachability.ts';
 
-/** What readiness is remembered by. */
+/** The state that readiness carries from one scan to the next. */
 export interface ReadinessState {
-  /** What the last scan made of the member's readiness. */
   readonly readiness: Readiness;
   readonly bootstrap: Bootstrap;
+  readonly missingPods: MissingPodState;
   /** True once this member was seen in a quorum. */
   readonly everInQuorum: boolean;
 }
 
-/** A readiness before it is known since when it holds. */
+/** A readiness value without its start time. */
 type ReadinessResult = Readiness extends infer Kind
   ? Kind extends Readiness
     ? Omit<Kind, 'sinceMs'>
@@ -24,77 +30,66 @@ type ReadinessResult = Readiness extends infer Kind
   : never;
 
 /**
- * Whether clients may be sent to this member: by its quorum, and where that says no, for what can only come while it is
- * ready.
+ * Decides whether clients may be sent to this member. The quorum decides first. The bootstrap and
+ * missing-pod rules apply last, so that nothing can deadlock the start of a StatefulSet.
  */
 export function evaluateReadiness(
-  situation: ReadinessInput,
+  input: ReadinessInput,
   before: ReadinessState,
-): Pick<ReadinessState, 'readiness' | 'bootstrap'> {
-  const { settings, sockets, members, observation } = situation;
+): Omit<ReadinessState, 'everInQuorum'> {
+  const { settings, sockets, members, observation } = input;
   const { nowMs } = observation;
   const required = listRequiredPorts(settings.profile, members);
   const portsListen = required.every(({ role }) => isListening(sockets, role));
-  const fromQuorum = evaluateQuorumReadiness(situation, before.readiness);
-  const bootstrap = updateBootstrap(situation, before, fromQuorum.kind === 'ready', portsListen);
-  const result =
-    fromQuorum.kind === 'ready'
-      ? fromQuorum
-      : applyStartupRules(situation, fromQuorum, bootstrap, portsListen);
+  const fromQuorum = evaluateQuorumReadiness(input, before.readiness);
+  const bootstrap = updateBootstrap(input, before, fromQuorum.kind === 'ready', portsListen);
+  const pods = toMissingPodInput(input, before.everInQuorum);
+  const missingPods = updateMissingPodState(before.missingPods, pods, fromQuorum.kind === 'ready');
+  const pod = canAwaitPod(input, fromQuorum) ? findAwaitedPod(pods, missingPods) : null;
+  let result = fromQuorum;
+  if (bootstrap.kind === 'given' && portsListen) result = { kind: 'ready', by: 'bootstrap' };
+  else if (pod !== null) result = { kind: 'ready', by: 'missing-pod', pod };
   const isSame = result.kind === before.readiness.kind;
   const sinceMs = isSame ? before.readiness.sinceMs : nowMs;
-  return { readiness: { ...result, sinceMs }, bootstrap };
+  return { readiness: { ...result, sinceMs }, bootstrap, missingPods };
 }
 
 /**
- * Ready once the quorum has held for the settling time, or the server says that it serves; not while it
- * says that it does not. Kept as long as the quorum holds, and lost at once with it.
+ * A member becomes ready when its server reports that it is serving, or when it has been in a
+ * quorum for the settling time. It becomes unready as soon as it loses the quorum or its server
+ * stops serving.
  */
-function evaluateQuorumReadiness(situation: ReadinessInput, before: Readiness): ReadinessResult {
-  const { quorumStatus, history, observation, settings } = situation;
+function evaluateQuorumReadiness(input: ReadinessInput, before: Readiness): ReadinessResult {
+  const { quorumStatus, history, observation, settings } = input;
   const { nowMs } = observation;
   if (quorumStatus.inQuorum.kind === 'unknown') return { kind: 'unknown' };
   if (quorumStatus.inQuorum.kind === 'out') return { kind: 'out' };
-  // Joining anew begins it again.
-  const joined = noteHeld(history, `in quorum as ${quorumStatus.basis}`);
+  // The settling time restarts whenever the member joins in a different role.
+  const joined = getConditionAge(history, `in-quorum ${quorumStatus.basis}`);
   if (quorumStatus.serving === 'not-seen') return { kind: 'unknown' };
   const fresh = getFreshServerResponse(observation);
-  // A leader that does not serve clients says so for as long as it leads.
+  // A leader that is configured not to serve clients always reports that it is not serving.
   const mayBeMute = quorumStatus.role === 'leader' && !doesLeaderServeClients(settings);
   if (fresh?.answer.kind === 'not-serving' && !mayBeMute) return { kind: 'awaiting-server' };
-  if (before.kind === 'ready' && getReadinessOverride(before) === null && joined.readings > 1)
+  if (before.kind === 'ready' && getReadinessOverride(before) === null && joined.scans > 1)
     return before;
-  // An answer from before the member joined speaks of another time.
+  // A response from before the member joined may describe an earlier quorum.
   const serves = fresh?.answer.kind === 'serving' && fresh.atMs >= joined.sinceMs;
   if (serves) return { kind: 'ready', by: 'server' };
   const untilMs = joined.sinceMs + settings.settleMs;
   return nowMs >= untilMs ? { kind: 'ready', by: 'settled' } : { kind: 'settling', untilMs };
 }
 
-/** Ready all the same, for the sake of peers that can only be found, or created, while this member is. */
-function applyStartupRules(
-  situation: ReadinessInput,
-  fromQuorum: ReadinessResult,
-  { kind }: Bootstrap,
-  portsListen: boolean,
-): ReadinessResult {
-  if (kind === 'given' && portsListen) return { kind: 'ready', by: 'bootstrap' };
-  // With the bootstrap rule a name without an address may be that of a pod which is only not ready.
-  if (situation.settings.bootstrap || fromQuorum.kind === 'unknown') return fromQuorum;
-  const pod = findAwaitedPod(situation);
-  return pod === null ? fromQuorum : { kind: 'ready', by: 'missing-pod', pod };
-}
-
 /** How long this member's own name must have stayed unpublished before waiting counts as a deadlock. */
 const UNPUBLISHED_MS = 30_000;
-/** How long readiness is given without a quorum at the most. */
+/** The maximum time for which the bootstrap rule keeps a member ready. */
 const MAX_BOOTSTRAP_MS = 600_000;
 
 /**
- * The bootstrap rule: where peers are found by names that are published for ready pods only, a member
- * that has never seen a quorum must be called ready for the others to find it. Being ready publishes the
- * name, so what began the rule must not end it: once given, readiness stays until the quorum carries it,
- * or for ten minutes.
+ * Advances the bootstrap rule. If DNS publishes only ready pods, a member that has never had a
+ * quorum must become ready so that its peers can find it. Readiness publishes the name, which
+ * removes the condition that started the rule. The rule therefore stays active until the member is
+ * ready because of its quorum, or until it times out.
  */
 function updateBootstrap(
   { settings, members, quorumStatus, observation: { nowMs } }: ReadinessInput,
@@ -116,9 +111,9 @@ function updateBootstrap(
 }
 
 /**
- * This member, where its own name is not published. A name that is not the pod's own, as from a wrong
- * `--service`, is never published and says nothing; where the pod cannot know its own, the configured
- * name is all there is.
+ * Returns this member if DNS does not publish its name. A configured name that is known not to be
+ * the pod's, for example because `--service` is wrong, is ignored because DNS would never publish
+ * it.
  */
 export function findUnpublishedSelf(
   members: readonly Member[],
@@ -129,77 +124,34 @@ export function findUnpublishedSelf(
   return identity.kind === 'unknown' || isOwnName(self.name, identity) ? self : null;
 }
 
-/** Another member of the ensemble, as its pod stands. */
-export interface OtherMember {
-  readonly name: string;
-  readonly hasVote: boolean;
-  /**
-   * Since when its pod, one of this member's own StatefulSet, is known not to exist, on a steady clock;
-   * `null` where it may be there.
-   */
-  readonly goneSinceMs: number | null;
-}
-
-/** How long any pod that has gone is waited for, although the others could do without this member. */
-const AWAITED_MS = 120_000;
-
-/**
- * The pod for which a member that is in no quorum counts as ready all the same; `null` where there is none. An
- * OrderedReady StatefulSet creates a missing pod only while all lower ones are ready, and takes none for an update
- * while one is missing: readiness lets it create, and cannot let it take. So this member is ready
- *
- * - while a pod of its own set does not exist, and the others that do are no majority without it;
- * - for two minutes after any pod of the set has gone, so that it comes back although this member is cut off.
- *
- * `majority` is that of all voters; `null` where it is not known.
- */
-export function selectAwaitedPod(
-  others: readonly OtherMember[],
-  majority: number | null,
-  nowMs: number,
-): string | null {
-  const there = others.filter(({ hasVote, goneSinceMs }) => hasVote && goneSinceMs === null);
-  const isNeeded = majority !== null && there.length < majority;
-  const awaited = others.find(
-    ({ goneSinceMs }) => goneSinceMs !== null && (isNeeded || nowMs - goneSinceMs < AWAITED_MS),
+/** Returns true if the preconditions of the missing-pod rule hold. */
+function canAwaitPod(
+  { settings, sockets, members, quorumStatus }: ReadinessInput,
+  { kind }: ReadinessResult,
+): boolean {
+  // With the bootstrap rule, an unpublished name may belong to a pod that exists but is not ready.
+  if (settings.bootstrap || kind === 'ready' || kind === 'unknown') return false;
+  const peerPorts = listRequiredPorts(settings.profile, members).filter(isPeerPort);
+  return (
+    quorumStatus.role !== 'absent' &&
+    peerPorts.every(({ role }) => isListening(sockets, role)) &&
+    members.some(({ self, answer }) => self && answer?.kind === 'published')
   );
-  return awaited?.name ?? null;
 }
 
-/**
- * Two looks that are so far apart count as two: a name may be denied for a moment while its pod starts. A cache of the cluster
- * may keep a denial for up to 30 s: until then the controller waits for the new pod, and for `minReadySeconds`.
- */
-const DENIED_MS = 2_000;
-/** What DNS said longer ago says nothing of now. */
-const DENIAL_LASTS_MS = 10_000;
-
-/** Since when a pod is known not to exist by what DNS said of its name; `null` where it may be there. */
-export function getMissingSinceMs(answer: DnsAnswer | null, nowMs: number): number | null {
-  if (answer?.kind !== 'unpublished' || answer.deniedSinceMs === null) return null;
-  const { atMs, deniedSinceMs } = answer;
-  const isTwice = atMs - deniedSinceMs >= DENIED_MS;
-  return isTwice && nowMs - atMs <= DENIAL_LASTS_MS ? deniedSinceMs : null;
-}
-
-/**
- * The pod that a member waits for which is in no settled quorum, where the ports listen on which the others look for it. A pod
- * has gone where DNS denied its name in two looks, while it knows this pod's own; whoever answers is there.
- */
-function findAwaitedPod(situation: ReadinessInput): string | null {
-  const { settings, sockets, members, quorumStatus, observation, majority } = situation;
-  const { nowMs } = observation;
-  const dialled = listRequiredPorts(settings.profile, members).filter(isPeerPort);
-  if (quorumStatus.role === 'absent' || !dialled.every(({ role }) => isListening(sockets, role))) {
-    return null;
-  }
-  const isPublished = members.some(({ self, answer }) => self && answer?.kind === 'published');
-  const others = members
+function toMissingPodInput(input: ReadinessInput, everInQuorum: boolean): MissingPodInput {
+  const { members, observation, majority } = input;
+  const siblings = members
     .filter(({ self }) => !self)
-    .map((member): OtherMember => {
-      const mayBeGone = isPublished && evaluateReachability(situation, member) !== 'answered';
-      const goneSinceMs = mayBeGone ? getMissingSinceMs(member.answer, nowMs) : null;
-      return { name: member.name, hasVote: !member.observer, goneSinceMs };
+    .map((member) => {
+      const response = observation.asked.peers?.answer.answers.get(member.name);
+      return {
+        name: member.name,
+        isVoter: !member.observer,
+        dns: member.answer,
+        isReachable: evaluateReachability(input, member) === 'answered',
+        inQuorum: response?.kind === 'answered' ? response.report.inQuorum : null,
+      };
     });
-  return selectAwaitedPod(others, majority, nowMs);
+  return { siblings, majority, everInQuorum, nowMs: observation.nowMs };
 }

@@ -9,6 +9,7 @@ import type { CounterSample, Evaluation, PeerRecords } from './evaluation.ts';
 import { isKeyOfPresentSocket, isUsable, listSocketConditions } from './links.ts';
 import { listMemberAddresses, type Member, resolveMembers } from './members.ts';
 import { countUnmatchedVotes } from './membership.ts';
+import { INITIAL_MISSING_POD_STATE } from './missing-pod.ts';
 import type { QueueStates } from './queues.ts';
 import type { ReadinessState } from './readiness.ts';
 
@@ -41,6 +42,7 @@ export const INITIAL_STATE: EvaluatorState = {
   counterSamples: [],
   everInQuorum: false,
   bootstrap: { kind: 'waiting' },
+  missingPods: INITIAL_MISSING_POD_STATE,
   everLinked: false,
   hadUnmatchedVotes: false,
   addressHistory: new Map(),
@@ -68,6 +70,7 @@ export function buildNextState(
     addressHistory: evaluation.addressHistory,
     readiness,
     bootstrap: evaluation.bootstrap,
+    missingPods: evaluation.missingPods,
     conditions: updateConditions(history, [
       ...listActiveConditions(evaluation),
       ...findingConditions,
@@ -108,6 +111,7 @@ export function mergeUnconfirmedState(
     ...after,
     readiness,
     bootstrap,
+    missingPods: before.missingPods,
     conditions: merge(before.conditions, after.conditions),
     queues: merge(before.queues, after.queues),
     heartbeats: new Map([...before.heartbeats, ...after.heartbeats]),

@@ -6,12 +6,12 @@ import { clusterCase, formatSeconds } from './case.ts';
 import { type Ensemble, fetchReport, getPod, isReady, waitUntilHealthy } from './ensemble.ts';
 import { startFaultInjector } from './fault-injector.ts';
 import { type Api, runKubectl, startApi } from './kubernetes.ts';
-import { startNameServer } from './name-server.ts';
+import { CACHE_NXDOMAIN, FORWARD_TO_SILENT_UPSTREAM, startNameServer } from './name-server.ts';
 import { dropNamespace, makeNamespace } from './namespace.ts';
 import { apply, type Overlay, renderExample } from './overlay.ts';
 
 const PODS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
-/** Three pods, each of which waits thirty seconds for its name and is then watched for twenty. */
+/** Each of three pods waits 30 s for its name and another 20 s for `minReadySeconds`. */
 const ONE_BY_ONE_MS = 300_000;
 const TIMEOUT_MS = 120_000;
 
@@ -21,7 +21,10 @@ before(async () => {
   api = await startApi();
 });
 
-/** The example one pod after the other, by a headless service that hides unready pods; with the rule for that. */
+/**
+ * Configures the example with a headless Service that hides unready pods, and with the bootstrap
+ * rule.
+ */
 function buildOrderedOverlay(namespace: string): Overlay {
   const full = `.zookeeper-headless.${namespace}.svc.cluster.local:`;
   return {
@@ -32,9 +35,12 @@ function buildOrderedOverlay(namespace: string): Overlay {
   };
 }
 
-/** Fields of a pod that asks a name server of its own. */
+/**
+ * Returns pod fields that select a DNS server. The last search domain stands for one inherited from
+ * the node.
+ */
 function buildDnsConfig(nameserver: string, namespace: string): object {
-  const searches = ['svc.cluster.local', 'cluster.local'];
+  const searches = ['svc.cluster.local', 'cluster.local', 'node.test'];
   return {
     dnsPolicy: 'None',
     dnsConfig: {
@@ -45,13 +51,45 @@ function buildDnsConfig(nameserver: string, namespace: string): object {
   };
 }
 
+const DNS_QUIRKS = {
+  'returns an empty response to every AAAA query': 'template IN AAAA .',
+  'rewrites AAAA queries to A': 'rewrite stop type AAAA A',
+  'has an upstream resolver that never responds': FORWARD_TO_SILENT_UPSTREAM,
+};
+
+for (const [index, [quirk, plugins]] of Object.entries(DNS_QUIRKS).entries()) {
+  clusterCase('whole', `a gated StatefulSet gets past pod 0 if CoreDNS ${quirk}`, async () => {
+    const namespace = await makeNamespace(`dns-quirk-${index}`);
+    const { address } = await startNameServer(namespace, plugins);
+    const from = performance.now();
+    const overlay = {
+      pod: buildDnsConfig(address, namespace),
+      probe: { QUORUM_PROBE_REPLICAS: '5' },
+    };
+    await apply(namespace, await renderExample(overlay));
+    try {
+      await eventually({
+        what: 'the controller has created zookeeper-1',
+        withinMs: TIMEOUT_MS,
+        ask: async () => {
+          const { status } = await api.get(`/api/v1/namespaces/${namespace}/pods/zookeeper-1`);
+          return status === 200 ? true : null;
+        },
+      });
+    } finally {
+      await dropNamespace(namespace);
+    }
+    return `zookeeper-1 was created after ${formatSeconds((performance.now() - from) / 1000)}`;
+  });
+}
+
 clusterCase(
   'whole',
-  'a gated ensemble whose DNS keeps denials for 30 s, then answers SERVFAIL, then nothing',
+  'the gate stays closed while DNS caches NXDOMAIN, returns SERVFAIL or does not respond',
   async () => {
     const namespace = await makeNamespace('failing-dns');
-    const nameServer = await startNameServer(await makeNamespace('moody'), 30);
-    const breaker = await startFaultInjector();
+    const nameServer = await startNameServer(await makeNamespace('unreliable-dns'), CACHE_NXDOMAIN);
+    const faults = await startFaultInjector();
     const ensemble: Ensemble = { namespace, api, pods: PODS };
     const from = performance.now();
     await apply(
@@ -63,33 +101,33 @@ clusterCase(
     const uids = async () =>
       Promise.all(PODS.map(async (pod) => (await getPod(namespace, pod)).metadata.uid));
     const before = await uids();
-    const heal = await breaker.isolate(namespace, 'zookeeper-0', 'exceptDns');
-    await nameServer.answers('servfail');
+    const heal = await faults.isolate(namespace, 'zookeeper-0', 'exceptDns');
+    await nameServer.setMode('servfail');
     await eventually({
       what: 'zookeeper-0 is not ready',
       withinMs: TIMEOUT_MS,
       ask: async () => (isReady(await getPod(namespace, 'zookeeper-0')) ? null : true),
     });
     await runKubectl(namespace, ['rollout', 'restart', 'statefulset/zookeeper']);
-    for (const mood of ['servfail', 'silence'] as const) {
-      await nameServer.answers(mood);
-      // Long enough for a readiness that is wrong to be given, and for the controller to act on it.
+    for (const mode of ['servfail', 'silence'] as const) {
+      await nameServer.setMode(mode);
+      // This period is long enough for the controller to act if the pod wrongly became ready.
       await sleep(20_000);
-      assert.equal(isReady(await getPod(namespace, 'zookeeper-0')), false, mood);
-      assert.deepEqual(await uids(), before, mood);
+      assert.equal(isReady(await getPod(namespace, 'zookeeper-0')), false, mode);
+      assert.deepEqual(await uids(), before, mode);
     }
-    await nameServer.answers('truth');
+    await nameServer.setMode('normal');
     await heal();
     await runKubectl(namespace, ['rollout', 'status', 'statefulset/zookeeper', '--timeout=300s']);
     await waitUntilHealthy(ensemble, TIMEOUT_MS);
     await dropNamespace(namespace);
-    return `healthy after ${started}; no member was taken while one was cut off, and the roll-out went on after the repair`;
+    return `healthy after ${started}; no pod was deleted during the partition, and the rollout continued after the repair`;
   },
 );
 
 clusterCase(
   'whole',
-  'OrderedReady with names that are not published forms by the bootstrap rule',
+  'the bootstrap rule starts an OrderedReady set whose Service hides unready pods',
   async () => {
     const namespace = await makeNamespace('ordered');
     const ensemble: Ensemble = { namespace, api, pods: PODS };

@@ -10,7 +10,7 @@ import { clusterCase } from './case.ts';
 import { createCrds, dryRun } from './dry-run.ts';
 import { makeNamespace } from './namespace.ts';
 
-/** Files of objects that the operators of Prometheus and Istio know, and that need no rendering. */
+/** Manifests with Prometheus Operator and Istio resources that need no rendering. */
 const CUSTOM = [
   'prometheus/podmonitor.yaml',
   'prometheus/prometheusrule.yaml',
@@ -26,7 +26,7 @@ before(async () => {
 
 clusterCase(
   'whole',
-  'the API server takes every overlay and example, strictly and without a warning',
+  'the API server accepts every overlay and example under strict validation',
   async () => {
     const overlays = OVERLAYS.map(({ title, render }) => ({ title, manifests: render() }));
     const files = CUSTOM.map((file) => ({
@@ -35,27 +35,31 @@ clusterCase(
     }));
     const complaints: string[] = [];
     for (const { title, manifests } of [...overlays, ...files]) {
-      const said = await dryRun(namespace, manifests);
-      if (said !== '') complaints.push(`${title}: ${said}`);
+      const output = await dryRun(namespace, manifests);
+      if (output !== '') complaints.push(`${title}: ${output}`);
     }
     if (complaints.length > 0) throw new Error(complaints.join('\n'));
     return `${overlays.length + files.length} sets of objects: no refusal, no warning`;
   },
 );
 
-/** The chart's values that decide what it holds. */
+/** Chart values that enable different sets of objects. */
 const CHARTED: readonly (readonly string[])[] = [
   [],
   ['scrape.keepList=true', 'networkPolicy.enabled=true', 'rules.labels.release=prometheus'],
   ['scrape.kind=ConfigMap', 'rules.kind=ConfigMap'],
 ];
 
-clusterCase('whole', 'the API server takes what the chart brings, as strictly', async () => {
-  const chart = join(deployFolder, 'chart');
-  for (const settings of CHARTED) {
-    const set = settings.flatMap((setting) => ['--set', setting]);
-    const text = run(toolPath('helm'), ['template', 'quorum-probe', chart, ...set]);
-    assert.equal(await dryRun(namespace, parseManifestText(text)), '', settings.join(' '));
-  }
-  return `${CHARTED.length} sets of values: no refusal, no warning`;
-});
+clusterCase(
+  'whole',
+  'the API server accepts the rendered chart under strict validation',
+  async () => {
+    const chart = join(deployFolder, 'chart');
+    for (const settings of CHARTED) {
+      const set = settings.flatMap((setting) => ['--set', setting]);
+      const text = run(toolPath('helm'), ['template', 'quorum-probe', chart, ...set]);
+      assert.equal(await dryRun(namespace, parseManifestText(text)), '', settings.join(' '));
+    }
+    return `${CHARTED.length} sets of values: no refusal, no warning`;
+  },
+);

@@ -27,14 +27,14 @@ export interface FaultInjector {
  * file.
  */
 export async function startFaultInjector(): Promise<FaultInjector> {
-  const namespace = await makeNamespace('breaker', 'privileged');
+  const namespace = await makeNamespace('faults', 'privileged');
   await runKubectl(namespace, ['apply', '--filename=-'], JSON.stringify(MANIFEST));
-  await runKubectl(namespace, ['rollout', 'status', 'daemonset/breaker', '--timeout=60s']);
+  await runKubectl(namespace, ['rollout', 'status', 'daemonset/faults', '--timeout=60s']);
   const pods: { items: readonly { metadata: { name: string }; spec: { nodeName: string } }[] } =
     JSON.parse(await runKubectl(namespace, ['get', 'pods', '--output=json']));
   const onNode = async (node: string | undefined, script: string): Promise<void> => {
-    const breaker = pods.items.find(({ spec }) => spec.nodeName === node)?.metadata.name ?? '';
-    await runKubectl(namespace, ['exec', breaker, '--', 'bash', '-ec', script]);
+    const faults = pods.items.find(({ spec }) => spec.nodeName === node)?.metadata.name ?? '';
+    await runKubectl(namespace, ['exec', faults, '--', 'bash', '-ec', script]);
   };
   const open = new Set<() => Promise<void>>();
   registerCleanup(() => Promise.all([...open].map((heal) => heal())));
@@ -86,7 +86,7 @@ function buildIptablesCommand(how: string, rule: string): string {
   return `${NODE} iptables --wait ${how} FORWARD ${rule} --jump DROP`;
 }
 
-/** A container's first process is number 1 in its own namespace, the last of its numbers. */
+/** Finds the container's PID 1 by the last number of its `NSpid` line. */
 function buildSignalScript(containerId: string, signal: string): string {
   if (containerId === '') throw new Error('no such container runs');
   return `for group in $(grep -ls ${containerId} /proc/[0-9]*/cgroup); do
@@ -99,11 +99,11 @@ done
 exit 1`;
 }
 
-const LABELS = { app: 'breaker' };
+const LABELS = { app: 'faults' };
 const MANIFEST = {
   apiVersion: 'apps/v1',
   kind: 'DaemonSet',
-  metadata: { name: 'breaker' },
+  metadata: { name: 'faults' },
   spec: {
     selector: { matchLabels: LABELS },
     template: {
@@ -115,7 +115,7 @@ const MANIFEST = {
         tolerations: [{ operator: 'Exists' }],
         containers: [
           {
-            name: 'breaker',
+            name: 'faults',
             image: IMAGES.zookeeper,
             command: ['sleep', 'infinity'],
             securityContext: { privileged: true, runAsUser: 0 },

@@ -13,17 +13,17 @@ import { startTimeline, type Timeline } from './timeline.ts';
 const PODS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
 const TIMEOUT_MS = 240_000;
 const DETECTION_TIMEOUT_MS = 60_000;
-/** As long as the controller would have needed several times over to take a second member. */
+/** This period is several times longer than the controller would need to delete a second pod. */
 const OBSERVATION_MS = 15_000;
 
 let ensemble: Ensemble;
-let breaker: FaultInjector;
+let faults: FaultInjector;
 let timeline: Timeline;
 
 before(async () => {
   const api = await startApi();
   ensemble = { namespace: await makeNamespace('gate'), api, pods: PODS };
-  breaker = await startFaultInjector();
+  faults = await startFaultInjector();
   timeline = startTimeline(ensemble);
 });
 
@@ -44,16 +44,20 @@ clusterCase('quick', 'the gated example starts one member after the other', asyn
   return `healthy after ${formatSeconds(timeline.now() - from)}`;
 });
 
-clusterCase('quick', 'a roll-out just after the last pod became ready', async () => {
-  const { gap, away } = await measure(rollOut);
-  assert.equal(away, 1, 'servers that were away at once');
-  return `one member away at a time, ${gap}`;
-});
+clusterCase(
+  'quick',
+  'a rolling update right after the first start replaces one pod at a time',
+  async () => {
+    const { gap, away } = await measure(rollOut);
+    assert.equal(away, 1, 'servers that were away at once');
+    return `one member away at a time, ${gap}`;
+  },
+);
 
-clusterCase('quick', 'a roll-out while a member is cut off takes no second one', async () => {
+clusterCase('quick', 'a rolling update waits while a member is partitioned', async () => {
   const { namespace } = ensemble;
   const { gap, away } = await measure(async () => {
-    const heal = await breaker.isolate(namespace, 'zookeeper-0', 'exceptDns');
+    const heal = await faults.isolate(namespace, 'zookeeper-0', 'exceptDns');
     await timeline.waitFor(timeline.now(), 'zookeeper-0', 'kubelet', false, DETECTION_TIMEOUT_MS);
     const uids = (await listPods()).map(({ metadata }) => metadata.uid);
     await runKubectl(namespace, ['rollout', 'restart', 'statefulset/zookeeper']);
@@ -69,7 +73,7 @@ clusterCase('quick', 'a roll-out while a member is cut off takes no second one',
   return `it waited until the repair, ${gap}`;
 });
 
-clusterCase('whole', 'a roll-out after a minute of health', async () => {
+clusterCase('whole', 'a rollout after a minute of health', async () => {
   await eventually({
     what: 'all pods have been ready for a minute',
     withinMs: TIMEOUT_MS,
@@ -85,7 +89,7 @@ clusterCase('whole', 'a roll-out after a minute of health', async () => {
   return `one member away at a time, ${gap}`;
 });
 
-clusterCase('whole', 'five roll-outs in a row', async () => {
+clusterCase('whole', 'five rollouts in a row', async () => {
   const { gap, away } = await measure(async () => {
     for (let count = 0; count < 5; count += 1) await rollOut();
   });
@@ -93,26 +97,33 @@ clusterCase('whole', 'five roll-outs in a row', async () => {
   return `one member away at a time, ${gap}`;
 });
 
-clusterCase('whole', 'a roll-out that is begun anew before it has ended', async () => {
-  const { gap, away } = await measure(async () => {
-    const { namespace } = ensemble;
-    const [, , last] = await listPods();
-    await runKubectl(namespace, ['rollout', 'restart', 'statefulset/zookeeper']);
-    await eventually({
-      what: 'zookeeper-2 has been replaced',
-      withinMs: DETECTION_TIMEOUT_MS,
-      ask: async () => {
-        const pod = await getPod(namespace, 'zookeeper-2');
-        return pod.metadata.uid !== last?.metadata.uid && isReady(pod) ? true : null;
-      },
+clusterCase(
+  'whole',
+  'a rolling update that is restarted halfway replaces one pod at a time',
+  async () => {
+    const { gap, away } = await measure(async () => {
+      const { namespace } = ensemble;
+      const [, , last] = await listPods();
+      await runKubectl(namespace, ['rollout', 'restart', 'statefulset/zookeeper']);
+      await eventually({
+        what: 'zookeeper-2 has been replaced',
+        withinMs: DETECTION_TIMEOUT_MS,
+        ask: async () => {
+          const pod = await getPod(namespace, 'zookeeper-2');
+          return pod.metadata.uid !== last?.metadata.uid && isReady(pod) ? true : null;
+        },
+      });
+      await rollOut();
     });
-    await rollOut();
-  });
-  assert.equal(away, 1, 'servers that were away at once');
-  return `one member away at a time, ${gap}`;
-});
+    assert.equal(away, 1, 'servers that were away at once');
+    return `one member away at a time, ${gap}`;
+  },
+);
 
-/** Breaks zookeeper-0, deletes zookeeper-2, and waits until two of three serve, with nobody's help. */
+/**
+ * Injects a fault into zookeeper-0, deletes zookeeper-2, and waits until the quorum returns without
+ * intervention.
+ */
 async function recoverWithoutFirstPod(
   injectFault: () => Promise<() => Promise<void>>,
 ): Promise<string> {
@@ -129,24 +140,25 @@ async function recoverWithoutFirstPod(
     assert.ok(isReady(await getPod(namespace, 'zookeeper-1')));
   } finally {
     await repair();
-    // ZooKeeper writes to the address that zookeeper-2 had before, until the kernel gives up after a quarter of an hour.
+    // ZooKeeper keeps sending to the old address of zookeeper-2 until TCP times out after 15
+    // minutes.
     await remove('zookeeper-0');
   }
   return `zookeeper-2 and the quorum were back after ${formatSeconds(back)}`;
 }
 
-clusterCase('whole', 'zookeeper-0 is cut off from all but DNS, then zookeeper-2 deleted', () =>
-  recoverWithoutFirstPod(() => breaker.isolate(ensemble.namespace, 'zookeeper-0', 'exceptDns')),
+clusterCase('whole', 'a deleted pod is recreated while zookeeper-0 is partitioned', () =>
+  recoverWithoutFirstPod(() => faults.isolate(ensemble.namespace, 'zookeeper-0', 'exceptDns')),
 );
 
-clusterCase('whole', 'the server of zookeeper-0 hangs, then zookeeper-2 is deleted', () =>
+clusterCase('whole', 'a deleted pod is recreated while zookeeper-0 hangs', () =>
   recoverWithoutFirstPod(async () => {
-    await breaker.signal(ensemble.namespace, 'zookeeper-0', 'zookeeper', 'STOP');
-    return () => breaker.signal(ensemble.namespace, 'zookeeper-0', 'zookeeper', 'CONT');
+    await faults.signal(ensemble.namespace, 'zookeeper-0', 'zookeeper', 'STOP');
+    return () => faults.signal(ensemble.namespace, 'zookeeper-0', 'zookeeper', 'CONT');
   }),
 );
 
-clusterCase('whole', 'a template with which no server starts, corrected', async () => {
+clusterCase('whole', 'a rolling update recovers after a broken template is reverted', async () => {
   const { namespace } = ensemble;
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const { gap, away } = await measure(async () => {
@@ -156,7 +168,7 @@ clusterCase('whole', 'a template with which no server starts, corrected', async 
     const patch = JSON.stringify({ spec: { template } });
     await runKubectl(namespace, ['patch', 'statefulset', 'zookeeper', `--patch=${patch}`]);
     await eventually({
-      what: 'the server of zookeeper-2 ends again and again',
+      what: 'the server of zookeeper-2 is in a crash loop',
       withinMs: DETECTION_TIMEOUT_MS,
       ask: async () => {
         const { metadata, status } = await getPod(namespace, 'zookeeper-2');
@@ -169,16 +181,16 @@ clusterCase('whole', 'a template with which no server starts, corrected', async 
     await runKubectl(namespace, ['rollout', 'status', 'statefulset/zookeeper', '--timeout=300s']);
   });
   assert.equal(away, 1, 'servers that were away at once');
-  return `the roll-out went on, ${gap}`;
+  return `the rollout continued, ${gap}`;
 });
 
 clusterCase('whole', 'all pods are deleted', async () => {
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
-  return `healthy again without a hand, ${(await measure(() => remove(...PODS))).gap}`;
+  return `healthy again without intervention, ${(await measure(() => remove(...PODS))).gap}`;
 });
 
 clusterCase('whole', 'two of three pods are deleted at once', async () => {
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const two = () => remove('zookeeper-0', 'zookeeper-1');
-  return `healthy again without a hand, ${(await measure(two)).gap}`;
+  return `healthy again without intervention, ${(await measure(two)).gap}`;
 });

@@ -17,13 +17,13 @@ const TIMEOUT_MS = 150_000;
 const AT_ONCE_S = 30;
 
 let ensemble: Ensemble;
-let breaker: FaultInjector;
+let faults: FaultInjector;
 let timeline: Timeline;
 
 before(async () => {
   const api = await startApi();
   ensemble = { namespace: await makeNamespace('hold'), api, pods: PODS };
-  breaker = await startFaultInjector();
+  faults = await startFaultInjector();
   timeline = startTimeline(ensemble);
   const native = ['native-sidecar', 'native-sidecar-gate', 'hold'];
   const components = native.map((name) => `components/${name}`);
@@ -31,28 +31,22 @@ before(async () => {
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
 });
 
-clusterCase(
-  'quick',
-  'a pod that is deleted while another member is cut off waits for that one',
-  () => assertStopWaitsForRepair({ ensemble, breaker, timeline }),
+clusterCase('quick', 'a deleted pod waits to stop until a partitioned member is back', () =>
+  assertStopWaitsForRepair({ ensemble, faults, timeline }),
 );
 
-clusterCase(
-  'whole',
-  'of two members that are deleted at once, one waits for the other',
-  async () => {
-    const { namespace } = ensemble;
-    await waitUntilHealthy(ensemble, TIMEOUT_MS);
-    const stopWriter = await startWriter(namespace);
-    const from = timeline.now();
-    await runKubectl(namespace, ['delete', 'pod', 'zookeeper-1', 'zookeeper-2']);
-    const took = timeline.now() - from;
-    await waitUntilHealthy(ensemble, TIMEOUT_MS);
-    const { longestGapMs } = await stopWriter();
-    assert.ok(longestGapMs < ELECTION_MS, `no write for ${longestGapMs} ms`);
-    return `both were gone after ${formatSeconds(took)}; longest gap ${formatSeconds(longestGapMs / 1000)}`;
-  },
-);
+clusterCase('whole', 'if two pods are deleted at once, one waits for the other', async () => {
+  const { namespace } = ensemble;
+  await waitUntilHealthy(ensemble, TIMEOUT_MS);
+  const stopWriter = await startWriter(namespace);
+  const from = timeline.now();
+  await runKubectl(namespace, ['delete', 'pod', 'zookeeper-1', 'zookeeper-2']);
+  const took = timeline.now() - from;
+  await waitUntilHealthy(ensemble, TIMEOUT_MS);
+  const { longestGapMs } = await stopWriter();
+  assert.ok(longestGapMs < ELECTION_MS, `no write for ${longestGapMs} ms`);
+  return `both were gone after ${formatSeconds(took)}; longest gap ${formatSeconds(longestGapMs / 1000)}`;
+});
 
 clusterCase('whole', 'an eviction of one of three healthy members is not held', async () => {
   const { namespace, api } = ensemble;
@@ -73,7 +67,7 @@ clusterCase('whole', 'an eviction of one of three healthy members is not held', 
   return `gone after ${formatSeconds(took)}`;
 });
 
-clusterCase('whole', 'where all members are to go, nobody is held', async () => {
+clusterCase('whole', 'no pod is held if the whole StatefulSet is deleted', async () => {
   const { namespace } = ensemble;
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const from = timeline.now();

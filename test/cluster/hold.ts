@@ -14,7 +14,7 @@ export const ELECTION_MS = 15_000;
 
 interface HoldFixture {
   readonly ensemble: Ensemble;
-  readonly breaker: FaultInjector;
+  readonly faults: FaultInjector;
   readonly timeline: Timeline;
   /** Labels of the writing client's pod. */
   readonly client?: Readonly<Record<string, string>>;
@@ -24,11 +24,11 @@ interface HoldFixture {
  * Deletes a pod while another member is partitioned, and checks that the stop waits for the repair.
  */
 export async function assertStopWaitsForRepair(fixture: HoldFixture): Promise<string> {
-  const { ensemble, breaker, timeline, client } = fixture;
+  const { ensemble, faults, timeline, client } = fixture;
   const { namespace } = ensemble;
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const stopWriter = await startWriter(namespace, client);
-  const heal = await breaker.isolate(namespace, 'zookeeper-0');
+  const heal = await faults.isolate(namespace, 'zookeeper-0');
   const isolatedAt = timeline.now();
   await timeline.waitFor(isolatedAt, 'zookeeper-0', 'kubelet', false, DETECTION_TIMEOUT_MS);
   const { uid } = (await getPod(namespace, 'zookeeper-2')).metadata;

@@ -15,14 +15,14 @@ const MESH = { 'sidecar.istio.io/inject': 'true' };
 const EXAMPLE = join(import.meta.dirname, '../../deploy/examples/zookeeper-istio');
 
 let ensemble: Ensemble;
-let breaker: FaultInjector;
+let faults: FaultInjector;
 let timeline: Timeline;
 
 before(async () => {
   const api = await startApi();
   const namespace = await makeNamespace('mesh-hold', 'privileged');
   ensemble = { namespace, api, pods: PODS };
-  breaker = await startFaultInjector();
+  faults = await startFaultInjector();
   timeline = startTimeline(ensemble);
   for (const file of ['peerauthentication.yaml', 'quick-elections.yaml']) {
     await runKubectl(namespace, ['apply', `--filename=${join(EXAMPLE, file)}`]);
@@ -43,6 +43,6 @@ before(async () => {
 
 clusterCase(
   'whole',
-  'in the mesh: a pod that is deleted while another member is cut off waits for that one',
-  () => assertStopWaitsForRepair({ ensemble, breaker, timeline, client: MESH }),
+  'in the mesh, a deleted pod waits to stop until a partitioned member is back',
+  () => assertStopWaitsForRepair({ ensemble, faults, timeline, client: MESH }),
 );

@@ -1,24 +1,24 @@
 import { eventually } from '../support/eventually.ts';
 import { runKubectl } from './kubernetes.ts';
 
-/** A mistake in a mesh's configuration, which a running ensemble does not feel at once. */
+/** A mesh misconfiguration that does not affect a running ensemble immediately. */
 export interface Mistake {
   readonly title: string;
   /** The finding that names it once the quorum is gone. */
   readonly code: string;
-  /** What ends the quorum: the proxies, which close the connections of a changed listener, or the next election. */
+  /** The quorum ends either when the proxies drain a changed listener or at the next election. */
   readonly endedBy: 'proxies' | 'election';
   readonly make: (namespace: string) => Promise<unknown>;
-  /** What the finding must tell to do. */
+  /** The text that the finding's remedy must match. */
   readonly remedy: RegExp;
-  /** Does just that. */
+  /** Applies the remedy. */
   readonly follow: (namespace: string) => Promise<unknown>;
 }
 
 const LABELS = { 'app.kubernetes.io/name': 'zookeeper' };
 const PORTS = [2181, 2888, 3888];
 
-/** In this order: what a remedy leaves behind does not hide the next mistake. */
+/** The order ensures that one remedy does not mask the next misconfiguration. */
 export const MISTAKES: readonly Mistake[] = [
   {
     title: 'one member without a sidecar, under STRICT',
@@ -96,7 +96,10 @@ function namePorts(namespace: string, protocol: string): Promise<string> {
   return patch(namespace, 'service/zookeeper-headless', names);
 }
 
-/** As a pod is that was made before its namespace had the injection: the template is right, and the pod is not. */
+/**
+ * Reproduces a pod that was created before sidecar injection was enabled: the template is correct,
+ * but the pod has no proxy.
+ */
 async function makeBare(namespace: string): Promise<void> {
   const template = (inject: string, partition: number): Promise<string> =>
     patch(namespace, 'statefulset/zookeeper', [

@@ -17,24 +17,24 @@ import { startWriter, type Written } from './writer.ts';
 const PODS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
 const TIMEOUT_MS = 300_000;
 const DETECTION_TIMEOUT_MS = 60_000;
-/** A risk must be named while there is time to end it. */
+/** A risk must be reported early enough to fix it before the outage. */
 const WARNED_MS = 30_000;
 /** The proxies close old connections after 45 s, and the servers notice. */
 const ENDED_MS = 180_000;
-/** In which false alarms came after a repair. */
+/** The period after a repair in which the test checks for false alarms. */
 const REPAIRED_S = 20;
-/** Istio's drain time, and some seconds for the news to reach the proxies. */
+/** Istio's drain time, plus a few seconds for the configuration to reach the proxies. */
 const DRAINED_S = 55;
 
 let ensemble: Ensemble;
-let breaker: FaultInjector;
+let faults: FaultInjector;
 let timeline: Timeline;
 
 before(async () => {
   const api = await startApi();
   // The mesh's init container redirects the pod's connections, which `restricted` does not allow.
   ensemble = { namespace: await makeNamespace('mesh', 'privileged'), api, pods: PODS };
-  breaker = await startFaultInjector();
+  faults = await startFaultInjector();
   timeline = startTimeline(ensemble);
 });
 
@@ -53,7 +53,7 @@ clusterCase('whole', 'the Istio example becomes healthy under STRICT', async () 
 clusterCase('whole', 'a leader whose server is killed, in the mesh', async () => {
   const { leader } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const stopWriter = await startMember();
-  await breaker.kill(ensemble.namespace, leader, 'zookeeper');
+  await faults.kill(ensemble.namespace, leader, 'zookeeper');
   await timeline.waitFor(timeline.now(), leader, 'endpoints', false, DETECTION_TIMEOUT_MS);
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const { longestGapMs } = await stopWriter();
@@ -61,7 +61,7 @@ clusterCase('whole', 'a leader whose server is killed, in the mesh', async () =>
   return `longest gap ${formatSeconds(longestGapMs / 1000)}`;
 });
 
-clusterCase('whole', 'a roll-out in the mesh', async () => {
+clusterCase('whole', 'a rollout in the mesh', async () => {
   const { namespace } = ensemble;
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const stopWriter = await startMember();
@@ -78,14 +78,14 @@ clusterCase('whole', 'a roll-out in the mesh', async () => {
   return `one member away at a time, longest gap ${formatSeconds(longestGapMs / 1000)}`;
 });
 
-clusterCase('whole', 'a follower that is cut off in the mesh', async () => {
+clusterCase('whole', 'a follower that is partitioned in the mesh', async () => {
   const { followers } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const [victim = ''] = followers;
   const from = timeline.now();
-  const heal = await breaker.isolate(ensemble.namespace, victim);
+  const heal = await faults.isolate(ensemble.namespace, victim);
   const out = await timeline.waitFor(from, victim, 'endpoints', false, DETECTION_TIMEOUT_MS);
   await heal();
-  const waitForDiagnosis = new Set<string>();
+  const codes = new Set<string>();
   const healed = timeline.now();
   await eventually({
     what: 'the ensemble has been whole for a while',
@@ -93,15 +93,15 @@ clusterCase('whole', 'a follower that is cut off in the mesh', async () => {
     async ask() {
       const reports = await Promise.all(PODS.map((pod) => fetchReport(ensemble, pod)));
       for (const { findings } of reports)
-        for (const { code } of findings) waitForDiagnosis.add(code);
+        for (const { code } of findings) codes.add(code);
       const isWhole = reports.every(({ verdict }) => verdict === 'healthy');
       return isWhole && timeline.now() - healed > REPAIRED_S ? true : null;
     },
   });
-  // What the kernels still send again after a cut looks like a path that loses large packets.
+  // Retransmissions after a partition can look like an MTU black hole.
   assert.ok(
-    !waitForDiagnosis.has('mtu-black-hole') && !waitForDiagnosis.has('quorum-at-risk'),
-    [...waitForDiagnosis].join(', '),
+    !codes.has('mtu-black-hole') && !codes.has('quorum-at-risk'),
+    [...codes].join(', '),
   );
   return `out of the client service after ${formatSeconds(out)}, and back`;
 });
@@ -146,14 +146,14 @@ for (const mistake of MISTAKES) {
 
 clusterCase(
   'whole',
-  'in the mesh: elections that take long, and the filter that ends it',
+  'in the mesh, the suggested EnvoyFilter clears the slow-election finding',
   async () => {
     const { namespace } = ensemble;
     const { leader } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
     await runKubectl(namespace, ['delete', 'envoyfilter', 'zookeeper']);
     const from = timeline.now();
     const remedy = await waitForFinding(leader, 'slow-elections', /kubectl apply this/, WARNED_MS);
-    const waitForDiagnosis = formatSeconds(timeline.now() - from);
+    const elapsed = formatSeconds(timeline.now() - from);
     await apply(namespace, remedy.slice(remedy.indexOf('{')));
     await eventually({
       what: 'the finding has gone',
@@ -164,7 +164,7 @@ clusterCase(
       },
     });
     await waitUntilHealthy(ensemble, TIMEOUT_MS);
-    return `named after ${waitForDiagnosis}; gone with the filter that the finding prints`;
+    return `named after ${elapsed}; gone with the filter that the finding prints`;
   },
 );
 
@@ -189,7 +189,10 @@ clusterCase('whole', 'from STRICT to PERMISSIVE', async () => {
   return `longest gap ${formatSeconds(longestGapMs / 1000)}`;
 });
 
-/** Named while the quorum stands, by `diagnose` and by a probe; named again when it has ended; ended by the remedy. */
+/**
+ * Asserts that `diagnose` and a probe report the risk before the outage, that the cause is reported
+ * during the outage, and that the remedy ends it.
+ */
 async function assertMistakeIsReported({
   code,
   endedBy,
@@ -206,7 +209,7 @@ async function assertMistakeIsReported({
     waitForDiagnosis('quorum-at-risk', remedy, WARNED_MS).then(after),
     waitForFinding(leader, 'quorum-at-risk', remedy, WARNED_MS).then(after),
   ]);
-  if (endedBy === 'election') await breaker.kill(namespace, leader, 'zookeeper');
+  if (endedBy === 'election') await faults.kill(namespace, leader, 'zookeeper');
   await waitForDiagnosis(code, remedy, ENDED_MS);
   const ended = after();
   await follow(namespace);
@@ -231,7 +234,7 @@ async function waitForDiagnosis(code: string, remedy: RegExp, withinMs: number):
   });
 }
 
-/** A finding of a pod's probe, once it is there with such a remedy. */
+/** Waits until a pod's probe reports the finding with a matching remedy. */
 function waitForFinding(
   pod: string,
   code: string,

@@ -1,22 +1,22 @@
 import { registerCleanup } from './cleanup.ts';
 import { kubectl, runKubectl } from './kubernetes.ts';
 
-/** What the name server answers: what is so, SERVFAIL, or nothing at all. */
-type Mood = 'truth' | 'servfail' | 'silence';
+/** The DNS server responds normally, with SERVFAIL, or not at all. */
+type Mode = 'normal' | 'servfail' | 'silence';
 
 export interface NameServer {
   readonly address: string;
-  answers(mode: Mood): Promise<unknown>;
+  setMode(mode: Mode): Promise<unknown>;
 }
 
-/**
- * Starts a CoreDNS without any server beyond the cluster in a namespace; `denialSeconds` is how long it keeps that
- * there is no such name.
- */
-export async function startNameServer(namespace: string, denialSeconds = 0): Promise<NameServer> {
+export const CACHE_NXDOMAIN = 'cache 30 {\n success 1000 1 0\n denial 1000 30 30\n}';
+export const FORWARD_TO_SILENT_UPSTREAM = 'forward . 127.0.0.1:1054';
+
+/** Starts a CoreDNS that serves only the cluster's zone. `plugins` adds directives to its Corefile. */
+export async function startNameServer(namespace: string, plugins = ''): Promise<NameServer> {
   const path = ['--output=jsonpath={.spec.template.spec.containers[0].image}'];
   const image = await runKubectl('kube-system', ['get', 'deployment', 'coredns', ...path]);
-  const corefiles = { truth: truthful(denialSeconds), servfail: FAILING };
+  const corefiles = { normal: buildCorefile(plugins), servfail: FAILING };
   const items = [
     ...buildSharedObjects(namespace),
     ...Object.entries(corefiles).flatMap(([mode, text]) => buildServerObjects(mode, text, image)),
@@ -31,32 +31,30 @@ export async function startNameServer(namespace: string, denialSeconds = 0): Pro
   const service = ['get', 'service', 'name-server', '--output=jsonpath={.spec.clusterIP}'];
   return {
     address: await runKubectl(namespace, service),
-    answers: (mode) => {
-      const patch = JSON.stringify({ spec: { selector: { mood: mode } } });
+    setMode: (mode) => {
+      const patch = JSON.stringify({ spec: { selector: { mode } } });
       return runKubectl(namespace, ['patch', 'service', 'name-server', `--patch=${patch}`]);
     },
   };
 }
 
-const truthful = (denialSeconds: number): string => `.:1053 {
+const buildCorefile = (plugins: string): string => `.:1053 {
     errors
     ready :8181
     kubernetes cluster.local in-addr.arpa ip6.arpa {
         fallthrough in-addr.arpa ip6.arpa
         ttl 5
-    }${
-      denialSeconds === 0
-        ? ''
-        : `
-    cache 30 {
-        disable success
-        denial 1000 ${denialSeconds} ${denialSeconds}
-    }`
+    }
+    ${plugins}
+}
+.:1054 {
+    erratic {
+        drop 1
     }
 }
 `;
 
-/** Nobody listens where it would ask. */
+/** This server returns SERVFAIL, because its upstream port is closed. */
 const FAILING = `.:1053 {
     ready :8181
     forward . 127.0.0.1:1
@@ -94,7 +92,7 @@ function buildSharedObjects(namespace: string): readonly object[] {
       kind: 'Service',
       metadata,
       spec: {
-        selector: { mood: 'truth' },
+        selector: { mode: 'normal' },
         ports: ['UDP', 'TCP'].map((protocol) => ({
           name: `dns-${protocol.toLowerCase()}`,
           port: 53,
@@ -108,7 +106,7 @@ function buildSharedObjects(namespace: string): readonly object[] {
 
 function buildServerObjects(mode: string, Corefile: string, image: string): readonly object[] {
   const metadata = { name: mode };
-  const labels = { mood: mode };
+  const labels = { mode };
   return [
     { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { Corefile } },
     {
@@ -137,7 +135,7 @@ function buildPodSpec(image: string, configuration: string): object {
         image,
         args: ['-conf', '/etc/coredns/Corefile'],
         readinessProbe: { httpGet: { path: '/ready', port: 8181 }, periodSeconds: 1 },
-        // The program's file asks for this one, and is not started without.
+        // The official binary has this file capability and does not start without it.
         securityContext: {
           allowPrivilegeEscalation: false,
           capabilities: { drop: ['ALL'], add: ['NET_BIND_SERVICE'] },

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '../support/eventually.ts';
 import { clusterCase, formatSeconds } from './case.ts';
 import {
   type Ensemble,
+  fetchReport,
   getPod,
   isReady,
   listContainerStatuses,
@@ -27,7 +27,7 @@ before(async () => {
   const namespace = await makeNamespace('operations');
   ensemble = { namespace, api, pods: PODS };
   timeline = startTimeline(ensemble);
-  // A label of its own, so that a drain evicts no other pod of the cluster.
+  // The label is unique, so that the drain evicts no other pod in the cluster.
   const label = {
     op: 'add',
     path: `/spec/template/metadata/labels/${TEST_LABEL}`,
@@ -61,7 +61,8 @@ clusterCase(
   'a drain of two followers evicts one, and the budget holds the other',
   async () => {
     const { namespace } = ensemble;
-    // Without the leader: while the others elect they are unready, and the example's budget lets unready pods go.
+    // The leader is left out, because followers are unready during an election and the
+    // PodDisruptionBudget allows evicting unready pods.
     const { followers } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
     const node = (await getPod(namespace, 'zookeeper-0')).spec.nodeName ?? '';
     const from = timeline.now();
@@ -69,7 +70,7 @@ clusterCase(
     const selector = `--pod-selector=${TEST_LABEL}=${namespace},${named}`;
     const drain = ['drain', node, selector, '--delete-emptydir-data'];
     try {
-      // Where there is one node, the evicted pod has nowhere to go, and the drain cannot end.
+      // On a single node the evicted pod cannot be rescheduled, so the drain times out.
       await kubectl([...drain, '--timeout=15s']).catch(() => '');
     } finally {
       await kubectl(['uncordon', node]);
@@ -88,27 +89,18 @@ clusterCase(
     await waitUntilHealthy(ensemble, TIMEOUT_MS);
     const from = timeline.now();
     await runKubectl(namespace, ['scale', 'statefulset/zookeeper', '--replicas=5']);
-    const refusal = await eventually({
-      what: 'the probe of zookeeper-3 refuses its configuration, which names three members',
+    await eventually({
+      what: 'the probe of zookeeper-3 reports not-a-member',
       withinMs: TIMEOUT_MS,
       ask: async () => {
-        const statuses = listContainerStatuses(await getPod(namespace, 'zookeeper-3'));
-        const probe = statuses.find(({ name }) => name === 'quorum-probe');
-        if (probe?.lastState?.terminated?.exitCode !== 2) return null;
-        return await runKubectl(namespace, [
-          'logs',
-          'zookeeper-3',
-          '--container=quorum-probe',
-          '--previous',
-        ]);
+        const { findings } = await fetchReport(ensemble, 'zookeeper-3');
+        return findings.find(({ code }) => code === 'not-a-member') ?? null;
       },
     });
-    assert.match(refusal, /"zookeeper-3" is not among zookeeper-0 to zookeeper-2/);
-    // Long enough for a readiness that is wrong to be given.
-    await sleep(10_000);
-    for (const pod of ['zookeeper-3', 'zookeeper-4']) {
-      assert.ok(!isReady(await getPod(namespace, pod)), pod);
-    }
+    const added = await getPod(namespace, 'zookeeper-3');
+    const probe = listContainerStatuses(added).find(({ name }) => name === 'quorum-probe');
+    assert.equal(probe?.restartCount, 0);
+    assert.equal(isReady(added), false);
     await waitUntilHealthy(ensemble, TIMEOUT_MS);
     await runKubectl(namespace, ['scale', 'statefulset/zookeeper', '--replicas=3']);
     await eventually({
@@ -120,6 +112,6 @@ clusterCase(
           : true,
     });
     assert.equal(countMaxUnready(timeline, from, PODS, 'endpoints'), 0);
-    return 'the probe of each added pod ends with 2 and says why; the three stay ready';
+    return 'the added pod reports not-a-member, and the three members stay ready';
   },
 );

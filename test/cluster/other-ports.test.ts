@@ -33,9 +33,9 @@ async function ready(many: number, withinMs: number): Promise<string> {
 
 clusterCase(
   'whole',
-  'inject --gate and diagnose know a ZooKeeper on other ports, healthy and without its quorum',
+  'inject --gate and diagnose handle a ZooKeeper with custom ports',
   async () => {
-    const breaker = await startFaultInjector();
+    const faults = await startFaultInjector();
     const text = (await renderExample({ components: [] }))
       .replaceAll('2181', '12181')
       .replaceAll('2888', '12888')
@@ -44,12 +44,12 @@ clusterCase(
     const began = await ready(3, START_MS);
     await waitForFirstLine(namespace, { line: HEALTHY, code: 0 });
     const heal = [
-      await breaker.isolate(namespace, 'zookeeper-1'),
-      await breaker.isolate(namespace, 'zookeeper-2'),
+      await faults.isolate(namespace, 'zookeeper-1'),
+      await faults.isolate(namespace, 'zookeeper-2'),
     ];
     const lost = await ready(0, 60_000);
-    const said = await waitForFirstLine(namespace, { line: /^NOT HEALTHY/, code: 1 });
+    const output = await waitForFirstLine(namespace, { line: /^NOT HEALTHY/, code: 1 });
     for (const one of heal) await one();
-    return `ready after ${began}; nobody ready ${lost} after two were cut off, and ${said}; all back after ${await ready(3, START_MS)}`;
+    return `ready after ${began}; no pod ready ${lost} after two were partitioned, and ${output}; all back after ${await ready(3, START_MS)}`;
   },
 );

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 
-/** One relabelling, in the words of the operator's resources or of Prometheus' own configuration. */
+/** One relabeling rule, with either the operator's or Prometheus' field names. */
 const relabelling = z.record(z.string(), z.unknown());
 
 const podMonitor = z.looseObject({
@@ -15,10 +15,9 @@ const podMonitor = z.looseObject({
 });
 
 /**
- * The scrape configurations that the Prometheus operator makes of a PodMonitor: what it selects by, the labels that it
- * gives every target, and then the monitor's own relabellings, word for word (prometheus-operator,
- * pkg/prometheus/promcfg.go, generatePodMonitorConfig).
- * @throws where the monitor has a field that this does not know.
+ * Converts a PodMonitor to scrape configurations as the Prometheus Operator does in
+ * generatePodMonitorConfig (pkg/prometheus/promcfg.go). Throws if the PodMonitor has an unsupported
+ * field.
  */
 export function toScrapeConfigs(monitor: unknown): object[] {
   const { metadata, spec } = podMonitor.parse(monitor);
@@ -49,12 +48,12 @@ export function toScrapeConfigs(monitor: unknown): object[] {
 
 const POD = '__meta_kubernetes_pod';
 
-/** A label's name as Prometheus writes it in its own. */
+/** Converts a Kubernetes label name to a valid Prometheus label name. */
 function sanitizeLabel(label: string): string {
   return label.replace(/[^a-zA-Z0-9_]/g, '_');
 }
 
-/** `sourceLabels` is `source_labels` there, and so on. */
+/** Converts keys such as `sourceLabels` to `source_labels`. */
 function toSnakeCaseKeys(one: Readonly<Record<string, unknown>>): object {
   const snake = (key: string) => key.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
   return Object.fromEntries(Object.entries(one).map(([key, value]) => [snake(key), value]));

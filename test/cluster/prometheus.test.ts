@@ -16,18 +16,18 @@ import { startPrometheus } from './prometheus.ts';
 
 const PODS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
 const TIMEOUT_MS = 120_000;
-/** The job of the shipped scrape configuration, beside which the PodMonitor's own has another name. */
+/** The job name of the shipped scrape configuration, which differs from the PodMonitor's. */
 const SHIPPED = 'shipped-scrape-config';
 
 let ensemble: Ensemble;
-let breaker: FaultInjector;
+let faults: FaultInjector;
 let prometheus: Prometheus;
 
 before(async () => {
   const api = await startApi();
   const namespace = await makeNamespace('scraped');
   ensemble = { namespace, api, pods: PODS };
-  breaker = await startFaultInjector();
+  faults = await startFaultInjector();
   await apply(namespace, await renderExample());
   prometheus = await startPrometheus({
     api,
@@ -81,12 +81,12 @@ clusterCase(
   },
 );
 
-clusterCase('whole', 'the shipped rules notice a member that is cut off', async () => {
+clusterCase('whole', 'the shipped rules notice a member that is partitioned', async () => {
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const victim = 'zookeeper-0';
-  const heal = await breaker.isolate(ensemble.namespace, victim);
+  const heal = await faults.isolate(ensemble.namespace, victim);
   const from = performance.now();
-  // The others say so: the probe that is cut off cannot be scraped either.
+  // The alert depends on the other members, because Prometheus cannot scrape the partitioned probe.
   const alert = `ALERTS{alertname="QuorumMembersMissing",namespace="${ensemble.namespace}"}`;
   const found = await prometheus.until(alert, TIMEOUT_MS, (alerts) => alerts.length > 0);
   const took = (performance.now() - from) / 1000;
@@ -95,7 +95,7 @@ clusterCase('whole', 'the shipped rules notice a member that is cut off', async 
     found.map(({ labels }) => labels['ensemble']),
     ['zookeeper'],
   );
-  return `QuorumMembersMissing is pending ${formatSeconds(took)} after ${victim} was cut off`;
+  return `QuorumMembersMissing is pending ${formatSeconds(took)} after ${victim} was partitioned`;
 });
 
 function byPod(a: { pod: string | undefined }, b: { pod: string | undefined }): number {

@@ -8,7 +8,10 @@ interface PrometheusOptions {
   readonly namespace: string;
   readonly rules: string;
   readonly scrapeConfigs: readonly object[];
-  /** ConfigMaps that may come later, whose `*.scrape.yaml` and `*.rules.yaml` it then loads too. */
+  /**
+   * Optional ConfigMaps whose `*.scrape.yaml` and `*.rules.yaml` files Prometheus loads once they
+   * exist.
+   */
   readonly later?: readonly string[];
 }
 

@@ -1,6 +1,6 @@
 /**
- * What the kubelet reports of the probe's memory and processor time after ten minutes: `npm run test:cluster --
- * resources`. It runs only where it is named.
+ * Measures the probe's memory and CPU usage through the kubelet for ten minutes. This file runs
+ * only on request: `npm run test:cluster -- resources`.
  */
 import { before } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -19,7 +19,7 @@ const VARIANTS = [
 const WATCHED_MS = 10 * 60_000;
 const SCRAPE_MS = 15_000;
 const START_MS = 300_000;
-/** What every container's memory limit is. */
+/** The memory limit of the probe's container. */
 const LIMIT_MIB = 128;
 
 let api: Api;
@@ -37,7 +37,7 @@ before(async () => {
   }
 });
 
-/** One container as /stats/summary has it. */
+/** A container's entry in /stats/summary. */
 interface Container {
   readonly name: string;
   readonly memory: {
@@ -86,7 +86,7 @@ clusterCase('whole', 'the probe stays far below its limit for ten minutes of scr
   return lines.join('; ');
 });
 
-/** The second half of the samples: what a start costs is over. */
+/** Returns the second half of the samples, which excludes the startup cost. */
 function halves<T>(all: readonly T[]): readonly T[] {
   return all.slice(Math.floor(all.length / 2));
 }

@@ -73,7 +73,7 @@ clusterCase('whole', 'inject --gate on a running set that had no gate', async ()
   return `one member away at a time, ${gap}`;
 });
 
-clusterCase('whole', 'five members: first start, and a roll-out', async () => {
+clusterCase('whole', 'five members: first start, and a rollout', async () => {
   const { ensemble, timeline } = await makeEnsemble('five', podsOf('zookeeper', 5));
   const { namespace, pods } = ensemble;
   const more = pods.slice(3).map((pod) => `${pod}.zookeeper-headless`);
@@ -97,7 +97,7 @@ clusterCase('whole', 'five members: first start, and a roll-out', async () => {
   return `healthy after ${started}; one member away at a time, ${gap}`;
 });
 
-clusterCase('whole', 'one ensemble in two sets: first start, and a roll-out of each', async () => {
+clusterCase('whole', 'one ensemble in two sets: first start, and a rollout of each', async () => {
   const sets = { zookeeper: podsOf('zookeeper', 3), other: podsOf('other', 2) };
   const { ensemble, timeline } = await makeEnsemble('two-sets', Object.values(sets).flat());
   const { namespace } = ensemble;
@@ -122,7 +122,10 @@ clusterCase('whole', 'one ensemble in two sets: first start, and a roll-out of e
   return `healthy after ${started}; one member away at a time, ${gap}`;
 });
 
-/** Tells the probe its members one by one: neither a service nor a number of pods gives them. */
+/**
+ * Lists the members explicitly, because they cannot be derived from one Service and a replica
+ * count.
+ */
 function listMembers(spec: SetSpec, members: readonly string[]): void {
   const probe = spec.template.spec.containers.find(({ name }) => name === 'quorum-probe');
   assert.ok(probe);
@@ -132,7 +135,7 @@ function listMembers(spec: SetSpec, members: readonly string[]): void {
   ];
 }
 
-/** The set and its headless service once more, as `other`, whose servers count on from the first set's three. */
+/** Copies the StatefulSet and its headless Service as `other`, with server IDs that start at 4. */
 function secondSet(objects: readonly Manifest[], replicas: number): Manifest[] {
   return objects
     .filter(({ kind, metadata }) => kind === 'StatefulSet' || /-headless$/.test(metadata.name))

@@ -30,30 +30,33 @@ for (const release of RELEASES) {
     clusterCase(
       'quick',
       `the controller of ${release} with a gated set of ${size}, simulated`,
-      () => withController(release, (controller) => survives(readShippedGate(), size, controller)),
+      () =>
+        withController(release, (controller) =>
+          assertGateIsSafe(readShippedGate(), size, controller),
+        ),
     );
   }
 }
 
-/** No deletion takes a quorum that the others could see; a quorum that is possible comes back by itself. */
-async function survives(gate: Gate, size: number, controller: Controller): Promise<string> {
-  const played = await Promise.all(
+/** Asserts that no deletion causes an avoidable quorum loss and that the quorum always returns. */
+async function assertGateIsSafe(gate: Gate, size: number, controller: Controller): Promise<string> {
+  const results = await Promise.all(
     SCENARIOS.map(async ({ name, ...scenario }) => {
       const setting = { gate, size, runs: RUNS };
       return { name, ...(await simulateSeeds({ name, ...scenario }, setting, controller)) };
     }),
   );
-  const wrong = played
+  const wrong = results
     .filter(({ avoidableLosses: taken, deadlocked: dead }) => taken + dead > 0)
     .map((outcomes) => `${outcomes.name}: ${formatOutcomes(outcomes)}`);
-  const unseen = played.reduce((sum, { undetectableLosses: takenUnseen }) => sum + takenUnseen, 0);
+  const unseen = results.reduce((sum, { undetectableLosses: takenUnseen }) => sum + takenUnseen, 0);
   assert.deepEqual(wrong, []);
-  return `no quorum taken or lost in ${RUNS * SCENARIOS.length} runs; in ${unseen} a member went before anybody could see that another was lost`;
+  return `no avoidable quorum loss in ${RUNS * SCENARIOS.length} runs; in ${unseen} a pod was deleted before a fault could be detected`;
 }
 
-clusterCase('quick', 'the simulation sees what a Parallel set loses on 1.37', () =>
+clusterCase('quick', 'the simulation detects that a Parallel set loses its quorum on 1.37', () =>
   withController('1.37', async (controller) => {
-    const scenario = SCENARIOS.find(({ name }) => name === 'three roll-outs');
+    const scenario = SCENARIOS.find(({ name }) => name === 'three rollouts');
     assert.ok(scenario !== undefined);
     const outcomes = await simulateSeeds(
       scenario,
@@ -61,6 +64,6 @@ clusterCase('quick', 'the simulation sees what a Parallel set loses on 1.37', ()
       controller,
     );
     assert.ok(outcomes.avoidableLosses > 0, formatOutcomes(outcomes));
-    return `${outcomes.avoidableLosses} of ${RUNS} quorums taken`;
+    return `${outcomes.avoidableLosses} of ${RUNS} runs lost the quorum`;
   }),
 );

@@ -15,11 +15,11 @@ import { countMaxUnready, startTimeline } from './timeline.ts';
 const TIMEOUT_MS = 120_000;
 
 let api: Api;
-let breaker: FaultInjector;
+let faults: FaultInjector;
 
 before(async () => {
   api = await startApi();
-  breaker = await startFaultInjector();
+  faults = await startFaultInjector();
 });
 
 clusterCase('whole', 'the etcd example on a StatefulSet of etcd', () =>
@@ -29,7 +29,7 @@ clusterCase('whole', 'the Redis Cluster example on a StatefulSet of Redis', () =
   testSystem(defineRedisCluster(IMAGES.redis)),
 );
 
-clusterCase('whole', 'a gated etcd: first start, and a roll-out', async () => {
+clusterCase('whole', 'a gated etcd: first start, and a rollout', async () => {
   const { name, component, objects } = defineEtcd(IMAGES.etcd);
   const namespace = await makeNamespace('gated-etcd');
   const pods = [0, 1, 2].map((ordinal) => `${name}-${ordinal}`);
@@ -49,7 +49,9 @@ clusterCase('whole', 'a gated etcd: first start, and a roll-out', async () => {
   return `one member away at a time, for ${formatSeconds(timeline.now() - started)}`;
 });
 
-/** Starts a system with its example; all is well; a member is cut off, which its probe says; all is well again. */
+/**
+ * Starts a system from its example, and checks that the probe reports a partition and the recovery.
+ */
 async function testSystem(system: System): Promise<string> {
   const { name, component, objects, form } = system;
   const namespace = await makeNamespace(name);
@@ -68,7 +70,7 @@ async function testSystem(system: System): Promise<string> {
 
   const [victim = ''] = pods;
   const cut = performance.now();
-  const heal = await breaker.isolate(namespace, victim);
+  const heal = await faults.isolate(namespace, victim);
   const report = await eventually({
     what: `${victim} is out of its quorum`,
     withinMs: TIMEOUT_MS,
@@ -83,7 +85,7 @@ async function testSystem(system: System): Promise<string> {
   await dropNamespace(namespace);
   assert.equal(report.verdict, 'broken');
   const codes = report.findings.map(({ code }) => code).join(', ');
-  return `healthy after ${formatSeconds(started)}; a member that is cut off is out after ${formatSeconds(noticed)}: ${codes}`;
+  return `healthy after ${formatSeconds(started)}; a member that is partitioned is out after ${formatSeconds(noticed)}: ${codes}`;
 
   async function isRunning(pod: string): Promise<boolean> {
     return isReady(await getPod(namespace, pod));

@@ -7,7 +7,7 @@ import { apply, renderExample } from './overlay.ts';
 
 const PODS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
 const TIMEOUT_MS = 120_000;
-/** Shorter than the grace period after which the kubelet would kill: the probe ends when it is asked to. */
+/** This limit is shorter than the grace period, which proves that the probe exits on SIGTERM. */
 const GONE_WITHIN_S = 20;
 
 const NATIVE = 'components/native-sidecar';

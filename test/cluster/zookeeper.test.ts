@@ -19,13 +19,13 @@ const TIMEOUT_MS = 120_000;
 const DETECTION_TIMEOUT_MS = 30_000;
 
 let ensemble: Ensemble;
-let breaker: FaultInjector;
+let faults: FaultInjector;
 let timeline: Timeline;
 
 before(async () => {
   const api = await startApi();
   ensemble = { namespace: await makeNamespace('zookeeper'), api, pods: PODS };
-  breaker = await startFaultInjector();
+  faults = await startFaultInjector();
   timeline = startTimeline(ensemble);
 });
 
@@ -50,33 +50,33 @@ clusterCase(
   async () => {
     const { leader } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
     const from = timeline.now();
-    await breaker.kill(ensemble.namespace, leader, 'zookeeper');
+    await faults.kill(ensemble.namespace, leader, 'zookeeper');
     await timeline.waitFor(from, leader, 'endpoints', false, DETECTION_TIMEOUT_MS);
     await waitUntilHealthy(ensemble, TIMEOUT_MS);
     return describeDelays(from, leader);
   },
 );
 
-clusterCase('quick', 'a follower that is cut off leaves the client service', async () => {
+clusterCase('quick', 'a follower that is partitioned leaves the client service', async () => {
   const { followers } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
   return await isolateMember(followers[0] ?? '');
 });
 
-clusterCase('whole', 'a leader that is cut off leaves the client service', async () => {
+clusterCase('whole', 'a leader that is partitioned leaves the client service', async () => {
   const { leader } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
   return await isolateMember(leader);
 });
 
 clusterCase(
   'whole',
-  'a probe that is killed takes its pod out until it runs again, and nothing else',
+  'a killed probe makes its pod unready until it restarts, and does not restart the server',
   async () => {
     const { followers } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
     const victim = followers[0] ?? '';
     const restarts = () => countRestarts(victim, 'zookeeper');
     const earlier = await restarts();
     const from = timeline.now();
-    await breaker.kill(ensemble.namespace, victim, 'quorum-probe');
+    await faults.kill(ensemble.namespace, victim, 'quorum-probe');
     await timeline.waitFor(from, victim, 'endpoints', false, DETECTION_TIMEOUT_MS);
     await timeline.waitFor(from, victim, 'endpoints', true, DETECTION_TIMEOUT_MS);
     await waitUntilHealthy(ensemble, TIMEOUT_MS);
@@ -97,7 +97,7 @@ clusterCase('whole', 'a member whose pod is deleted is back in the quorum', asyn
 });
 
 async function isolateMember(victim: string): Promise<string> {
-  const heal = await breaker.isolate(ensemble.namespace, victim);
+  const heal = await faults.isolate(ensemble.namespace, victim);
   const from = timeline.now();
   const until = (witness: 'probe' | 'kubelet' | 'endpoints') =>
     timeline.waitFor(from, victim, witness, false, DETECTION_TIMEOUT_MS);

@@ -1,25 +1,29 @@
 import assert from 'node:assert/strict';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import {
   createClusterLookup,
   createDnsPoller,
   createMissingPodCheck,
   type DnsPoller,
+  lookupHostAlias,
 } from '../../src/collectors/names.ts';
 import type { PodIdentity } from '../../src/model/names.ts';
 import type { Address } from '../../src/model/socket.ts';
 
-interface Asked {
+interface FakeDns {
   readonly names: DnsPoller;
   readonly lookups: readonly string[];
   readonly failures: readonly string[];
   answers(name: string, answer: readonly Address[] | Error): void;
-  /** Whether DNS says of every name without an address that there is none. */
-  denies(all: boolean): void;
-  passes(ms: number): void;
+  /** Sets whether DNS responds with NXDOMAIN. */
+  setNxdomain(all: boolean): void;
+  advanceClock(ms: number): void;
 }
 
-function dns(): Asked {
+function createFakeDns(): FakeDns {
   const zone = new Map<string, readonly Address[] | Error>();
   const lookups: string[] = [];
   const failures: string[] = [];
@@ -40,10 +44,10 @@ function dns(): Asked {
     lookups,
     failures,
     answers: (name, answer) => void zone.set(name, answer),
-    denies(all) {
+    setNxdomain(all) {
       denied = all;
     },
-    passes(ms) {
+    advanceClock(ms) {
       nowMs += ms;
     },
   };
@@ -53,11 +57,11 @@ function notFound(): Error {
   return Object.assign(new Error('getaddrinfo ENOTFOUND'), { code: 'ENOTFOUND' });
 }
 
-test('a name has its addresses, or none since when', async () => {
-  const { names, answers, passes } = dns();
+test('the poller records addresses, and since when a name has had none', async () => {
+  const { names, answers, advanceClock } = createFakeDns();
   answers('zk-0', ['10.0.0.1', 'fd00::1']);
   await names.poll(['zk-0', 'zk-1'], true, false);
-  passes(3_000);
+  advanceClock(3_000);
   await names.poll(['zk-0', 'zk-1'], true, false);
   assert.deepEqual(names.answers().get('zk-0'), {
     kind: 'published',
@@ -74,11 +78,11 @@ test('a name has its addresses, or none since when', async () => {
 });
 
 test('a name that lost its address keeps the last one, and is unpublished from then on', async () => {
-  const { names, answers, passes } = dns();
+  const { names, answers, advanceClock } = createFakeDns();
   answers('zk-0', ['10.0.0.1']);
   await names.poll(['zk-0'], true, false);
   answers('zk-0', notFound());
-  passes(5_000);
+  advanceClock(5_000);
   await names.poll(['zk-0'], true, false);
   assert.deepEqual(names.answers().get('zk-0'), {
     kind: 'unpublished',
@@ -89,65 +93,65 @@ test('a name that lost its address keeps the last one, and is unpublished from t
   });
 });
 
-test('a name is denied since DNS itself said so without a break, and only while the member waits', async () => {
-  const { names, denies, passes } = dns();
+test('consecutive NXDOMAIN responses are tracked only while the member waits', async () => {
+  const { names, setNxdomain, advanceClock } = createFakeDns();
   const deniedSince = async (waiting = true): Promise<number | null | undefined> => {
     await names.poll(['zk-1'], waiting, true);
     const answer = names.answers().get('zk-1');
-    passes(3_000);
+    advanceClock(3_000);
     return answer?.kind === 'unpublished' ? answer.deniedSinceMs : undefined;
   };
   assert.equal(await deniedSince(), null);
-  denies(true);
+  setNxdomain(true);
   assert.equal(await deniedSince(), 3_000);
   assert.equal(await deniedSince(), 3_000);
-  denies(false);
+  setNxdomain(false);
   assert.equal(await deniedSince(), null);
-  denies(true);
+  setNxdomain(true);
   assert.equal(await deniedSince(), 12_000);
   assert.equal(await deniedSince(false), null);
 });
 
-test('any other failure says nothing of the name, ends no count by itself, and is told', async () => {
-  const { names, answers, passes, failures } = dns();
+test('other lookup errors are reported and leave the name unknown', async () => {
+  const { names, answers, advanceClock, failures } = createFakeDns();
   await names.poll(['zk-0'], true, false);
   answers('zk-0', Object.assign(new Error('try again'), { code: 'EAI_AGAIN' }));
-  passes(3_000);
+  advanceClock(3_000);
   await names.poll(['zk-0'], true, false);
   assert.equal(names.answers().get('zk-0')?.kind, 'failed');
   assert.deepEqual(failures, ['zk-0: try again']);
 });
 
 test('names are looked up every 30 s while all is well, every 3 s while waiting, at most once a second', async () => {
-  const { names, lookups, passes } = dns();
+  const { names, lookups, advanceClock } = createFakeDns();
   const ask = async (waiting: boolean, urgent: boolean): Promise<number> => {
     const before = lookups.length;
     await names.poll(['zk-0'], waiting, urgent);
     return lookups.length - before;
   };
   assert.equal(await ask(false, false), 1);
-  passes(999);
+  advanceClock(999);
   assert.equal(await ask(true, true), 0);
-  passes(1);
+  advanceClock(1);
   assert.equal(await ask(false, true), 1);
-  passes(2_999);
+  advanceClock(2_999);
   assert.equal(await ask(true, false), 0);
-  passes(1);
+  advanceClock(1);
   assert.equal(await ask(true, false), 1);
-  passes(29_999);
+  advanceClock(29_999);
   assert.equal(await ask(false, false), 0);
-  passes(1);
+  advanceClock(1);
   assert.equal(await ask(false, false), 1);
 });
 
-test('one round runs at a time, and no names ask for none', async () => {
-  const { names, lookups, passes } = dns();
+test('a name has at most one lookup in progress', async () => {
+  const { names, lookups, advanceClock } = createFakeDns();
   const first = names.poll(['zk-0'], true, false);
-  passes(60_000);
+  advanceClock(60_000);
   await names.poll(['zk-0'], true, true);
   await first;
   assert.equal(lookups.length, 1);
-  passes(60_000);
+  advanceClock(60_000);
   await names.poll([], true, true);
   assert.equal(lookups.length, 1);
 });
@@ -161,16 +165,20 @@ const IDENTITY: PodIdentity = {
 };
 const OWN = 'zk-0.zk.data.svc.cluster.local';
 
-/** A cluster's DNS without an upstream: it knows its own zone, and of every other name nothing. */
-function airGapped(published: ReadonlyMap<string, readonly Address[]>) {
-  const asked: string[] = [];
-  const lookup = createClusterLookup(IDENTITY, (name) => {
-    asked.push(name);
-    const found = published.get(name);
-    if (found !== undefined) return Promise.resolve(found);
-    return Promise.reject(name.endsWith('.cluster.local.') ? notFound() : tryAgain());
-  });
-  return { lookup, asked };
+/** Simulates cluster DNS without an upstream resolver: queries outside its zone time out. */
+function createAirGappedLookup(published: ReadonlyMap<string, readonly Address[]>) {
+  const queries: string[] = [];
+  const lookup = createClusterLookup(
+    IDENTITY,
+    (name) => {
+      queries.push(name);
+      const found = published.get(name);
+      if (found !== undefined) return Promise.resolve(found);
+      return Promise.reject(name.endsWith('.cluster.local.') ? notFound() : tryAgain());
+    },
+    (name) => Promise.resolve(published.get(name) ?? []),
+  );
+  return { lookup, queries };
 }
 
 function tryAgain(): Error {
@@ -178,96 +186,146 @@ function tryAgain(): Error {
 }
 
 for (const name of ['zk-0.zk', 'zk-0.zk.data', 'zk-0.zk.data.svc', OWN, 'ZK-0.zk']) {
-  test(`a cluster without an upstream says of ${name} that it is not published`, async () => {
-    const { lookup, asked } = airGapped(new Map());
+  test(`${name} is unpublished in a cluster without an upstream resolver`, async () => {
+    const { lookup, queries } = createAirGappedLookup(new Map());
     await assert.rejects(lookup(name), { code: 'ENOTFOUND' });
-    assert.deepEqual(asked, [`${OWN}.`]);
+    assert.deepEqual(queries, [`${OWN}.`]);
   });
 }
 
-test("a peer's name is absolute as well, and what DNS does not know may still be in the hosts file", async () => {
+test('a peer falls back to the hosts file, and never to a relative DNS query', async () => {
   const published = new Map([
     ['zk-1.zk.data.svc.cluster.local.', ['10.0.0.2']],
     ['zk-2.zk', ['10.0.0.3']],
   ]);
-  const { lookup, asked } = airGapped(published);
+  const { lookup, queries } = createAirGappedLookup(published);
   assert.deepEqual(await lookup('zk-1.zk'), ['10.0.0.2']);
   assert.deepEqual(await lookup('zk-2.zk'), ['10.0.0.3']);
-  assert.deepEqual(asked, [
+  assert.deepEqual(queries, [
     ...[...published.keys()].slice(0, 1),
     'zk-2.zk.data.svc.cluster.local.',
-    'zk-2.zk',
   ]);
   await assert.rejects(lookup('zk-3.zk'), { code: 'ENOTFOUND' });
 });
 
-test('a DNS that does not answer leaves the own name not known, whoever is asked', async () => {
+test('a DNS timeout is not reported as an unpublished name', async () => {
   const lookup = createClusterLookup(IDENTITY, () => Promise.reject(tryAgain()));
   await assert.rejects(lookup('zk-0.zk'), { code: 'EAI_AGAIN' });
   await assert.rejects(lookup('zk-1.zk'), { code: 'EAI_AGAIN' });
 });
 
-test('names outside of the cluster, and all where the pod is not known, are asked as they are', async () => {
-  const asked: string[] = [];
+test('a name is resolved unchanged if it is external or the pod identity is unknown', async () => {
+  const queries: string[] = [];
   const lookup = (name: string) => {
-    asked.push(name);
+    queries.push(name);
     return Promise.resolve(['10.0.0.1']);
   };
   const names = ['zk1.example.org', 'zk-0.other', 'localhost', 'zk-0.zk.data.svc.cluster.local.'];
   for (const name of names) await createClusterLookup(IDENTITY, lookup)(name);
   await createClusterLookup({ kind: 'unknown' }, lookup)('zk-0.zk');
-  assert.deepEqual(asked, [...names, 'zk-0.zk']);
+  assert.deepEqual(queries, [...names, 'zk-0.zk']);
 });
 
-test("another service's name is absolute where it is written as one of the cluster's", async () => {
-  const asked: string[] = [];
+test('the name of another Service is made absolute if it contains svc', async () => {
+  const queries: string[] = [];
   const lookup = createClusterLookup(IDENTITY, (name) => {
-    asked.push(name);
+    queries.push(name);
     return Promise.resolve([]);
   });
   await lookup('zk-0.other.data.svc');
   await lookup('zk-0.other.data.svc.cluster.local');
-  assert.deepEqual(asked, Array(2).fill('zk-0.other.data.svc.cluster.local.'));
+  assert.deepEqual(queries, Array(2).fill('zk-0.other.data.svc.cluster.local.'));
 });
 
-/** What a DNS server answers for each family: addresses, or an error's code. */
-type Families = readonly [readonly string[] | string, readonly string[] | string];
+test('a lookup that never finishes does not delay the other names', async () => {
+  let nowMs = 0;
+  const poller = createDnsPoller({
+    lookup: (name) => (name === 'slow' ? new Promise(() => undefined) : Promise.reject(notFound())),
+    isPodMissing: () => Promise.resolve(true),
+    clock: () => nowMs,
+    onFailure: assert.fail,
+  });
+  void poller.poll(['slow'], true, false);
+  nowMs = 3_000;
+  await poller.poll(['slow', 'zk-1'], true, false);
+  assert.equal(poller.answers().get('zk-1')?.atMs, 3_000);
+});
 
-function resolverOf(answers: Families, asked: string[]) {
-  const answer = (given: readonly string[] | string) => (name: string) => {
-    asked.push(name);
-    return typeof given === 'string'
-      ? Promise.reject(Object.assign(new Error(given), { code: given }))
-      : Promise.resolve([...given]);
+test('host aliases are read from the hosts file', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'quorum-probe-hosts-'));
+  t.after(() => rm(folder, { recursive: true }));
+  const path = join(folder, 'hosts');
+  assert.deepEqual(await lookupHostAlias('zk-1.zk', path), []);
+  await writeFile(
+    path,
+    '10.0.0.2\tother ZK-1.zk\r\n10.0.0.9 x # zk-1.zk\nfd00:0::2 zk-1.zk\nbad zk-1.zk',
+  );
+  assert.deepEqual(await lookupHostAlias('zk-1.zk', path), ['10.0.0.2', 'fd00::2']);
+});
+
+/** The responses to an A query and an AAAA query: `found` or an error code. */
+type Responses = readonly [string, string];
+
+function createCheck(own: Responses, sibling: Responses, aliases: readonly Address[] = []) {
+  const respond = (family: 0 | 1) => (name: string) => {
+    const code = (name === `${OWN}.` ? own : sibling)[family];
+    return code === 'found'
+      ? Promise.resolve(['address'])
+      : Promise.reject(Object.assign(new Error(code), { code }));
   };
-  return () => ({ resolve4: answer(answers[0]), resolve6: answer(answers[1]) });
+  const resolver = { resolve4: respond(0), resolve6: respond(1) };
+  return createMissingPodCheck(
+    IDENTITY,
+    () => resolver,
+    () => Promise.resolve(aliases),
+  );
 }
 
-const DENIALS: readonly (readonly [string, Families, boolean])[] = [
-  ['no such name, of both families', ['ENOTFOUND', 'ENOTFOUND'], true],
-  ['an address of one family', [['10.0.0.2'], 'ENODATA'], false],
-  ['no such name for one family, and no data for the other', ['ENOTFOUND', 'ENODATA'], false],
-  ['a name without data', ['ENODATA', 'ENODATA'], false],
-  ['a failure of the server', ['ESERVFAIL', 'ESERVFAIL'], false],
-  ['no such name, and then no answer', ['ENOTFOUND', 'ETIMEOUT'], false],
+const IPV4: Responses = ['found', 'ENODATA'];
+const NXDOMAIN: Responses = ['ENOTFOUND', 'ENOTFOUND'];
+const CHECKS: readonly (readonly [string, Responses, Responses, boolean])[] = [
+  ['both families return NXDOMAIN', IPV4, NXDOMAIN, true],
+  ['A returns NXDOMAIN and AAAA is suppressed', IPV4, ['ENOTFOUND', 'ENODATA'], true],
+  [
+    'A returns NXDOMAIN and AAAA is dropped',
+    ['found', 'ETIMEOUT'],
+    ['ENOTFOUND', 'ETIMEOUT'],
+    true,
+  ],
+  [
+    'AAAA returns NXDOMAIN in an IPv6 cluster',
+    ['ENODATA', 'found'],
+    ['ENODATA', 'ENOTFOUND'],
+    true,
+  ],
+  [
+    'A fails and every AAAA query returns NXDOMAIN',
+    ['found', 'ENOTFOUND'],
+    ['ESERVFAIL', 'ENOTFOUND'],
+    false,
+  ],
+  [
+    'one family times out in a dual-stack cluster',
+    ['found', 'found'],
+    ['ENOTFOUND', 'ETIMEOUT'],
+    false,
+  ],
+  ['it has an address in the other family', IPV4, ['ENOTFOUND', 'found'], false],
+  ['its name has no records', IPV4, ['ENODATA', 'ENODATA'], false],
+  ["this pod's own name returns NXDOMAIN too", NXDOMAIN, NXDOMAIN, false],
 ];
 
-for (const [what, answers, denied] of DENIALS) {
-  test(`${what} ${denied ? 'denies the name' : 'does not deny the name'}`, async () => {
-    const asked: string[] = [];
-    assert.equal(
-      await createMissingPodCheck(IDENTITY, resolverOf(answers, asked))('zk-1.zk'),
-      denied,
-    );
-    assert.deepEqual(asked, Array(2).fill('zk-1.zk.data.svc.cluster.local.'));
+for (const [condition, own, sibling, isMissing] of CHECKS) {
+  test(`a pod ${isMissing ? 'is missing' : 'may exist'} if ${condition}`, async () => {
+    assert.equal(await createCheck(own, sibling)('zk-1.zk'), isMissing);
   });
 }
 
-test('only pods of the own StatefulSet are asked after', async () => {
-  const asked: string[] = [];
-  const isDenied = createMissingPodCheck(IDENTITY, resolverOf(['ENOTFOUND', 'ENOTFOUND'], asked));
+test('only pods of the same StatefulSet without a host alias can be missing', async () => {
+  const isMissing = createCheck(IPV4, NXDOMAIN);
   const others = ['zk-0.zk', 'other-1.zk', 'zk-1.other.data.svc', 'zk1.example.org', 'zk.zk'];
-  for (const name of others) assert.equal(await isDenied(name), false, name);
-  assert.deepEqual(asked, []);
-  assert.equal(await isDenied('ZK-12.zk.data'), true);
+  for (const name of others) assert.equal(await isMissing(name), false, name);
+  assert.equal(await isMissing('ZK-12.zk.data'), true);
+  assert.equal(await isMissing('zk-1.zk.data.svc.cluster.local.'), true);
+  assert.equal(await createCheck(IPV4, NXDOMAIN, ['10.0.0.2'])('zk-1.zk'), false);
 });

@@ -210,9 +210,10 @@ function needsConnectFailures({ report: { inQuorum, mesh }, unattributed }: Scan
   return unattributed || (inQuorum === false && mesh.kind !== 'none');
 }
 
-/** Whether names are looked up often: who is ready without a settled quorum waits for its peers all the same. */
-function isWaiting({ report: { ready, inQuorum, bootstrap } }: ScanFeedback): boolean {
-  return !ready || bootstrap || inQuorum !== true;
+/** Returns true if the member lacks a quorum or a voter, in which case DNS is polled more often. */
+function isWaiting({ report: { ready, inQuorum, bootstrap, ensemble } }: ScanFeedback): boolean {
+  const lacksVoter = ensemble.inQuorum !== null && ensemble.inQuorum < (ensemble.size ?? 0);
+  return !ready || bootstrap || inQuorum !== true || lacksVoter;
 }
 
 /** The members as configured, or as their file has them now. */

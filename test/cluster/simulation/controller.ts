@@ -4,7 +4,9 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { cacheFolder } from '../cache.ts';
 
-/** As much of a pod as the simulation reads or changes; what else the controller wrote goes back to it as it is. */
+/**
+ * The pod fields that the simulation uses. All other fields go back to the controller unchanged.
+ */
 export interface Pod {
   readonly metadata: {
     readonly name: string;
@@ -24,7 +26,10 @@ export interface Pod {
 
 export interface StatefulSet {
   readonly metadata: { readonly name: string; readonly generation: number };
-  readonly spec: { readonly template: { readonly metadata: object; readonly spec: object } };
+  readonly spec: {
+    readonly replicas: number;
+    readonly template: { readonly metadata: object; readonly spec: object };
+  };
   readonly status: { readonly updateRevision?: string };
 }
 
@@ -34,7 +39,7 @@ interface ReconcileRequest {
   readonly pods: readonly Pod[];
 }
 
-/** What the controller does: the pods that it makes, the names of those that it deletes. */
+/** The pods that the controller creates and the names of the pods that it deletes. */
 interface ReconcileResult {
   readonly status: StatefulSet['status'];
   readonly created: readonly Pod[] | null;
@@ -45,7 +50,7 @@ interface ReconcileResult {
 export const RELEASES = ['1.37', '1.34'] as const;
 export type Release = (typeof RELEASES)[number];
 
-/** The StatefulSet controller of a release of Kubernetes, as `node/build/controller` has it. */
+/** The real StatefulSet controller, wrapped by the program in `node/build/controller`. */
 export interface Controller {
   reconcile(request: ReconcileRequest): Promise<ReconcileResult>;
   stop(): Promise<void>;

@@ -1,12 +1,12 @@
 import { canVote, countMajority, type Member } from './member.ts';
 
-/** What an election takes, and joining a quorum that stands. */
+/** The ranges for the duration of an election and of a follower's connection to the new leader. */
 const ELECTION_MS = [500, 4000] as const;
 const FOLLOWING_MS = [0, 1000] as const;
 
-/** The members' servers: they elect a leader where a majority can, and follow it. */
+/** Simulated servers, which elect a leader whenever a majority can vote. */
 export interface Ensemble {
-  /** Brings the members to this time, and tells whether there is a quorum. */
+  /** Advances the servers to the given time and returns true if they have a quorum. */
   advance(nowMs: number): boolean;
 }
 

@@ -4,10 +4,7 @@ import { parse } from 'yaml';
 import * as z from 'zod';
 import type { Gate } from './world.ts';
 
-/**
- * How long after a cut the probes on both sides of it call it one: by the silence of the connection alone, and with
- * a second sign, the silence of the other's probe.
- */
+/** The time to detect a network partition, without and with `--ask peers`. */
 const DETECTION_MS = { alone: 9000, peersAsked: 3500 };
 
 const probe = z.looseObject({
@@ -22,7 +19,7 @@ const component = z.looseObject({
   }),
 });
 
-/** The gate with the figures that its component in `deploy/` has. */
+/** Reads the gate's settings from its component in `deploy/`. */
 export function readShippedGate(): Gate {
   const file = join(import.meta.dirname, '../../../deploy/components/gate/gate.yaml');
   const { spec } = component.parse(parse(readFileSync(file, 'utf8')));
@@ -37,17 +34,20 @@ export function readShippedGate(): Gate {
   };
 }
 
-/** As the gate was up to 0.1.0. */
+/** The gate of the first release, which made the StatefulSet Parallel. */
 export const PARALLEL: Gate = {
-  ...{ podManagementPolicy: 'Parallel', minReadySeconds: 20 },
-  ...{ periodSeconds: 3, failureThreshold: 2, detectionMs: DETECTION_MS.alone },
+  podManagementPolicy: 'Parallel',
+  minReadySeconds: 20,
+  periodSeconds: 3,
+  failureThreshold: 2,
+  detectionMs: DETECTION_MS.alone,
 };
 const ordered: Gate = { ...PARALLEL, podManagementPolicy: 'OrderedReady' };
 
-/** Designs to choose from, by their names in the table. */
+/** The designs that the table compares. */
 export const GATES: Readonly<Record<string, Gate>> = {
-  'up to 0.1.0': PARALLEL,
-  'the same, OrderedReady': ordered,
-  '… with peers asked': { ...ordered, detectionMs: DETECTION_MS.peersAsked },
+  Parallel: PARALLEL,
+  OrderedReady: ordered,
+  'OrderedReady, --ask peers': { ...ordered, detectionMs: DETECTION_MS.peersAsked },
   'the gate': readShippedGate(),
 };

@@ -1,29 +1,36 @@
 import type { Pod } from './controller.ts';
 
-/** A member's place in the set: its pod, while there is one, the server in it, and what is wrong with them. */
+/** One ordinal of the StatefulSet, with its pod, its server and its current fault. */
 export interface Member {
   readonly ordinal: number;
   pod: Pod | null;
   /** When the pod has its address, and when its server listens. */
   addressAtMs: number;
   serverAtMs: number;
-  /** When a pod that is deleted has gone. */
+  /** The time at which a terminating pod disappears. */
   goneAtMs: number;
-  /** Cut off from the other members, or its server hangs; `null` while neither. */
-  fault: { readonly kind: 'cut' | 'hung'; readonly sinceMs: number } | null;
+  fault: { readonly kind: 'partitioned' | 'hung'; readonly sinceMs: number } | null;
   /** Whether the pod's template keeps its server from joining. */
   misconfigured: boolean;
-  /** When the server is in the quorum, if the quorum lasts until then. */
+  /** The time at which the server will have joined, if the quorum lasts. */
   joinsAtMs: number;
   inQuorum: boolean;
-  /** Since when `inQuorum` is what it is. */
+  /** The time of the last change of `inQuorum`. */
   changedAtMs: number;
 }
 
 export function createMember(ordinal: number): Member {
   return {
-    ...{ ordinal, pod: null, addressAtMs: 0, serverAtMs: 0, goneAtMs: 0 },
-    ...{ fault: null, misconfigured: false, joinsAtMs: 0, inQuorum: false, changedAtMs: 0 },
+    ordinal,
+    pod: null,
+    addressAtMs: 0,
+    serverAtMs: 0,
+    goneAtMs: 0,
+    fault: null,
+    misconfigured: false,
+    joinsAtMs: 0,
+    inQuorum: false,
+    changedAtMs: 0,
   };
 }
 
@@ -31,7 +38,7 @@ export function isDeleted({ pod }: Member): boolean {
   return pod?.metadata.deletionTimestamp !== undefined;
 }
 
-/** Whether a majority could use its server now. */
+/** Returns true if the server is running and able to take part in a quorum. */
 export function canVote(member: Member, nowMs: number): boolean {
   const { pod, serverAtMs, fault, misconfigured } = member;
   const runs = pod !== null && !isDeleted(member) && nowMs >= serverAtMs;

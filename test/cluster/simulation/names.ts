@@ -1,18 +1,17 @@
 import type { DnsAnswer } from '../../../src/model/names.ts';
 import type { Member } from './member.ts';
 
-/** The cluster's DNS: it knows the pods of the headless service a second late, and keeps its answers for a while. */
+/** Simulated cluster DNS, which publishes a pod after one second and caches its responses. */
 export interface NameServer {
-  /** `failing`: it answers SERVFAIL, or nobody does. */
+  /** While this is true, every query that is not cached fails. */
   failing: boolean;
-  /** What it says of a member's name. */
   resolve(member: Member, nowMs: number): 'published' | 'unpublished' | 'failed';
 }
 
 const LATE_MS = 1000;
 const TTL_MS = 5000;
 
-/** `deniedMs`: how long it keeps that there is no such name. */
+/** `negativeTtlMs` is how long the server caches NXDOMAIN. */
 export function createNameServer(negativeTtlMs: number): NameServer {
   const kept = new Map<Member, { answer: 'published' | 'unpublished'; untilMs: number }>();
   return {
@@ -29,7 +28,7 @@ export function createNameServer(negativeTtlMs: number): NameServer {
   };
 }
 
-/** The next answer for a name, as the probe's own watch of names keeps it. */
+/** Updates a name's state in the same way as the probe's DNS poller. */
 export function updateAnswer(
   before: DnsAnswer | undefined,
   response: ReturnType<NameServer['resolve']>,

@@ -2,20 +2,20 @@ import type { Controller } from './controller.ts';
 import type { Scenario } from './scenarios.ts';
 import { type Gate, type Outcome, simulate } from './world.ts';
 
-/** What many runs of one scenario showed. */
+/** The totals of many runs of one scenario. */
 export interface Outcomes {
   readonly runs: number;
-  /** In how many runs a deletion took the quorum although the others could see it, or could not yet. */
+  /** The numbers of runs with each kind of quorum loss; see `Outcome`. */
   readonly avoidableLosses: number;
   readonly undetectableLosses: number;
-  /** In how many runs a quorum that was possible did not come back. */
+  /** The number of runs that ended without a quorum. */
   readonly deadlocked: number;
   readonly longestGapMs: number;
-  /** Of a run that took the quorum or left none, to play it again. */
+  /** The seed of a failed run, for reproducing it. */
   readonly badSeed: number | null;
 }
 
-/** Plays a scenario once with each seed from 1 to `runs`. */
+/** Runs a scenario once with each seed from 1 to `runs`. */
 export async function simulateSeeds(
   scenario: Scenario,
   setting: { readonly gate: Gate; readonly size: number; readonly runs: number },
@@ -23,22 +23,24 @@ export async function simulateSeeds(
 ): Promise<Outcomes> {
   const { gate, size, runs } = setting;
   const seeds = Array.from({ length: runs }, (_, index) => index + 1);
-  const played = await Promise.all(
+  const results = await Promise.all(
     seeds.map((seed) => simulate({ seed, size, gate, events: scenario.events }, controller)),
   );
-  const count = (test: (outcome: Outcome) => boolean): number => played.filter(test).length;
-  const bad = played.findIndex(({ avoidableLosses: taken, deadlocked: dead }) => taken > 0 || dead);
+  const count = (test: (outcome: Outcome) => boolean): number => results.filter(test).length;
+  const bad = results.findIndex(
+    ({ avoidableLosses: taken, deadlocked: dead }) => taken > 0 || dead,
+  );
   return {
     runs,
     avoidableLosses: count(({ avoidableLosses: taken }) => taken > 0),
     undetectableLosses: count(({ undetectableLosses: takenUnseen }) => takenUnseen > 0),
     deadlocked: count(({ deadlocked: dead }) => dead),
-    longestGapMs: Math.max(...played.map(({ longestGapMs }) => longestGapMs)),
+    longestGapMs: Math.max(...results.map(({ longestGapMs }) => longestGapMs)),
     badSeed: seeds[bad] ?? null,
   };
 }
 
-/** As a cell of a table: what went wrong, and the longest time without a quorum. */
+/** Formats the failures and the longest time without a quorum as a table cell. */
 export function formatOutcomes({
   avoidableLosses: taken,
   undetectableLosses: takenUnseen,
@@ -47,9 +49,9 @@ export function formatOutcomes({
   badSeed,
 }: Outcomes): string {
   const wrong = [
-    ...(taken > 0 ? [`${taken} taken`] : []),
-    ...(takenUnseen > 0 ? [`${takenUnseen} unseen`] : []),
-    ...(dead > 0 ? [`${dead} dead`] : []),
+    ...(taken > 0 ? [`${taken} avoidable`] : []),
+    ...(takenUnseen > 0 ? [`${takenUnseen} undetectable`] : []),
+    ...(dead > 0 ? [`${dead} deadlocked`] : []),
   ];
   const seed = badSeed === null ? '' : ` (seed ${badSeed})`;
   return `${wrong.join(', ') || '0'}${seed} · ${Math.round(longestGapMs / 1000)} s`;

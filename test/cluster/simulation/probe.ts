@@ -1,55 +1,78 @@
 import type { DnsAnswer } from '../../../src/model/names.ts';
-import { getMissingSinceMs, selectAwaitedPod } from '../../../src/quorum/readiness.ts';
+import {
+  findAwaitedPod,
+  INITIAL_MISSING_POD_STATE,
+  updateMissingPodState,
+} from '../../../src/quorum/missing-pod.ts';
 import { countMajority, getPodName, isDeleted, type Member } from './member.ts';
 import { type NameServer, updateAnswer } from './names.ts';
 
-/** The probe beside one member: what it sees, and what it answers the kubelet. */
+/** A simulated probe. It sees its member's quorum with a delay and runs the real missing-pod rule. */
 export interface Probe {
   isReady(nowMs: number): boolean;
 }
 
-/** How long after the event a probe sees that its member has joined, and that a connection was closed. */
-const JOINED_MS = 1000;
-const CLOSED_MS = 500;
-const DNS_INTERVAL_MS = 3000;
+const JOIN_DELAY_MS = 1000;
+const CLOSE_DELAY_MS = 500;
+const WAITING_DNS_INTERVAL_MS = 3000;
+const IDLE_DNS_INTERVAL_MS = 30_000;
 
-/** `noticesMs`: how long after a cut the probes on both sides see it. */
+/** `detectionMs` is the time that the probe needs to detect a network partition. */
 export function createProbe(
   self: Member,
   members: readonly Member[],
   dns: NameServer,
   detectionMs: number,
 ): Probe {
-  const names = new Map<string, DnsAnswer>();
-  let seen = false;
+  const answers = new Map<Member, DnsAnswer>();
+  const majority = countMajority(members);
+  let inQuorum = false;
+  let everInQuorum = false;
+  let state = INITIAL_MISSING_POD_STATE;
   let polledAtMs = Number.NEGATIVE_INFINITY;
-  const pollDns = (nowMs: number): void => {
-    if (nowMs - polledAtMs < DNS_INTERVAL_MS) return;
+
+  function pollDns(nowMs: number): void {
+    const isIdle = inQuorum && members.every((member) => member.inQuorum);
+    if (nowMs - polledAtMs < (isIdle ? IDLE_DNS_INTERVAL_MS : WAITING_DNS_INTERVAL_MS)) return;
     polledAtMs = nowMs;
     for (const member of members) {
-      const name = getPodName(member);
-      names.set(name, updateAnswer(names.get(name), dns.resolve(member, nowMs), nowMs));
+      answers.set(member, updateAnswer(answers.get(member), dns.resolve(member, nowMs), nowMs));
     }
-  };
+  }
+
+  function observeSibling(member: Member, nowMs: number) {
+    const answer = answers.get(member) ?? null;
+    const isRunning = member.pod !== null && !isDeleted(member) && nowMs >= member.serverAtMs;
+    const isPartitioned =
+      self.fault?.kind === 'partitioned' || member.fault?.kind === 'partitioned';
+    const isReachable = isRunning && !isPartitioned && answer?.kind === 'published';
+    return {
+      name: getPodName(member),
+      isVoter: true,
+      dns: answer,
+      isReachable,
+      inQuorum: isReachable ? member.inQuorum : null,
+    };
+  }
+
   return {
     isReady(nowMs) {
       if (self.pod === null || isDeleted(self) || nowMs < self.serverAtMs) return false;
-      const lateMs = self.inQuorum ? JOINED_MS : self.fault === null ? CLOSED_MS : detectionMs;
-      if (nowMs - self.changedAtMs >= lateMs) seen = self.inQuorum;
-      if (seen) return true;
+      const delayMs = self.inQuorum
+        ? JOIN_DELAY_MS
+        : self.fault === null
+          ? CLOSE_DELAY_MS
+          : detectionMs;
+      if (nowMs - self.changedAtMs >= delayMs) inQuorum = self.inQuorum;
+      everInQuorum ||= inQuorum;
       pollDns(nowMs);
-      if (names.get(getPodName(self))?.kind !== 'published') return false;
-      const others = members
+      const siblings = members
         .filter((member) => member !== self)
-        .map((member) => {
-          const name = getPodName(member);
-          return {
-            name,
-            hasVote: true,
-            goneSinceMs: getMissingSinceMs(names.get(name) ?? null, nowMs),
-          };
-        });
-      return selectAwaitedPod(others, countMajority(members), nowMs) !== null;
+        .map((member) => observeSibling(member, nowMs));
+      const input = { siblings, majority, everInQuorum, nowMs };
+      state = updateMissingPodState(state, input, inQuorum);
+      if (inQuorum) return true;
+      return answers.get(self)?.kind === 'published' && findAwaitedPod(input, state) !== null;
     },
   };
 }

@@ -1,10 +1,10 @@
-import { isDeleted, type Member } from './member.ts';
+import { countMajority, isDeleted, type Member } from './member.ts';
 import type { Event, World } from './world.ts';
 
-/** When the first event comes: every set is healthy by then. */
+/** The time of the first event. Every StatefulSet has started by then. */
 const START_MS = 150_000;
 
-/** What happens to a set. Where a fault stays, the others are a majority. */
+/** A sequence of events. If a fault is permanent, the remaining members are a majority. */
 export interface Scenario {
   readonly name: string;
   readonly events: (world: World) => readonly Event[];
@@ -26,13 +26,13 @@ function pickOtherMember(world: World, other: Member): Member {
 
 const restart = (world: World): void => world.restart();
 
-/** A fault of one member at a time, and its repair after `mendedMs`, if ever. */
+/** Schedules a partition or a hang of a random member, and optionally its repair. */
 function scheduleFault(world: World, atMs: number, repairedMs = Number.POSITIVE_INFINITY) {
   const member = pickMember(world);
-  const isCut = world.random() < 0.7;
+  const isPartition = world.random() < 0.7;
   const events: Event[] = [
-    { atMs, happens: (now) => (isCut ? now.isolate(member) : now.hang(member)) },
-    { atMs: repairedMs, happens: (now) => now.repair(member) },
+    { atMs, apply: (now) => (isPartition ? now.isolate(member) : now.hang(member)) },
+    { atMs: repairedMs, apply: (now) => now.repair(member) },
   ];
   return { member, events };
 }
@@ -40,36 +40,36 @@ function scheduleFault(world: World, atMs: number, repairedMs = Number.POSITIVE_
 export const SCENARIOS: readonly Scenario[] = [
   { name: 'first start', events: () => [] },
   {
-    name: 'three roll-outs',
+    name: 'three rollouts',
     events(world) {
       const second = START_MS + 5000 + pickDelay(world, 200_000);
       const third = second + 5000 + pickDelay(world, 200_000);
-      return [START_MS, second, third].map((atMs) => ({ atMs, happens: restart }));
+      return [START_MS, second, third].map((atMs) => ({ atMs, apply: restart }));
     },
   },
   {
-    name: 'a member is lost, then a roll-out; mended later',
+    name: 'a member is lost, then a rollout; repaired later',
     events(world) {
       const atMs = START_MS + pickDelay(world, 20_000);
       const { events } = scheduleFault(world, atMs, atMs + 240_000);
-      return [...events, { atMs: atMs + pickDelay(world, 40_000), happens: restart }];
+      return [...events, { atMs: atMs + pickDelay(world, 40_000), apply: restart }];
     },
   },
   {
-    name: 'a member is lost during a roll-out; mended later',
+    name: 'a member is lost during a rollout; repaired later',
     events(world) {
       const atMs = START_MS + pickDelay(world, 90_000);
       const { events } = scheduleFault(world, atMs, atMs + 300_000);
-      return [...events, { atMs: START_MS, happens: restart }];
+      return [...events, { atMs: START_MS, apply: restart }];
     },
   },
   {
-    name: 'a member is lost for good, another pod deleted',
+    name: 'a member is lost permanently, another pod deleted',
     events(world) {
       const { member, events } = scheduleFault(world, START_MS);
       const victim = pickOtherMember(world, member);
       const atMs = START_MS + pickDelay(world, 60_000);
-      return [...events, { atMs, happens: (now) => now.remove(victim) }];
+      return [...events, { atMs, apply: (now) => now.remove(victim) }];
     },
   },
   {
@@ -78,15 +78,15 @@ export const SCENARIOS: readonly Scenario[] = [
       const first = pickMember(world);
       const second = pickOtherMember(world, first);
       return [
-        { atMs: START_MS, happens: (now) => now.remove(first) },
-        { atMs: START_MS + pickDelay(world, 3000), happens: (now) => now.remove(second) },
+        { atMs: START_MS, apply: (now) => now.remove(first) },
+        { atMs: START_MS + pickDelay(world, 3000), apply: (now) => now.remove(second) },
       ];
     },
   },
   {
     name: 'all pods deleted',
     events: ({ members }) =>
-      members.map((member) => ({ atMs: START_MS, happens: (now) => now.remove(member) })),
+      members.map((member) => ({ atMs: START_MS, apply: (now) => now.remove(member) })),
   },
   {
     name: 'a template that cannot join, corrected, unready pods deleted',
@@ -94,11 +94,11 @@ export const SCENARIOS: readonly Scenario[] = [
       const correctedMs = START_MS + 100_000 + pickDelay(world, 100_000);
       const deletions = Array.from({ length: 5 }, (_, index) => ({
         atMs: 400_000 + index * 60_000,
-        happens: removeUnready,
+        apply: removeUnready,
       }));
       return [
-        { atMs: START_MS, happens: (now) => now.restart(true) },
-        { atMs: correctedMs, happens: restart },
+        { atMs: START_MS, apply: (now) => now.restart(true) },
+        { atMs: correctedMs, apply: restart },
         ...deletions,
       ];
     },
@@ -109,14 +109,31 @@ export const SCENARIOS: readonly Scenario[] = [
       const drains: Event[] = [];
       for (let atMs = START_MS; atMs < 600_000; atMs += 3000 + pickDelay(world, 10_000)) {
         const member = pickMember(world);
-        drains.push({ atMs, happens: (now) => now.evict(member) });
+        drains.push({ atMs, apply: (now) => now.evict(member) });
       }
       const atMs = START_MS + pickDelay(world, 200_000);
       return [...drains, ...scheduleFault(world, atMs, atMs + 100_000).events];
     },
   },
   {
-    name: 'a roll-out while DNS fails now and then',
+    name: 'a scale-down, a partition and a rollout; scaled up and repaired later',
+    events(world) {
+      const { members, random } = world;
+      const replicas = random() < 0.5 ? countMajority(members) : members.length - 1;
+      const member = pickMember({ ...world, members: members.slice(0, replicas) });
+      // The probes recognize a scale-down 30 s after the last election that it causes.
+      const faultMs = START_MS + 120_000 + pickDelay(world, 60_000);
+      return [
+        { atMs: START_MS, apply: () => world.scale(replicas) },
+        { atMs: faultMs, apply: () => world.isolate(member) },
+        { atMs: faultMs + 10_000 + pickDelay(world, 60_000), apply: restart },
+        { atMs: 600_000, apply: () => world.scale(members.length) },
+        { atMs: 610_000, apply: () => world.repair(member) },
+      ];
+    },
+  },
+  {
+    name: 'a rollout while DNS fails intermittently',
     events(world) {
       const failures: Event[] = [];
       for (let atMs = START_MS; atMs < 500_000; atMs += 60_000 + pickDelay(world, 60_000)) {
@@ -124,24 +141,24 @@ export const SCENARIOS: readonly Scenario[] = [
         failures.push(
           {
             atMs,
-            happens: ({ dns }) => {
+            apply: ({ dns }) => {
               dns.failing = true;
             },
           },
           {
             atMs: repairedMs,
-            happens: ({ dns }) => {
+            apply: ({ dns }) => {
               dns.failing = false;
             },
           },
         );
       }
-      return [{ atMs: START_MS, happens: restart }, ...failures];
+      return [{ atMs: START_MS, apply: restart }, ...failures];
     },
   },
 ];
 
-/** Somebody deletes the pods that are in no quorum, one by one. */
+/** Deletes the highest pod that is not in the quorum, as an operator would. */
 function removeUnready(world: World): void {
   const unready = world.members.findLast(
     (member) => member.pod !== null && !isDeleted(member) && !member.inQuorum,

@@ -1,6 +1,6 @@
 /**
- * Plays every scenario against designs of the gate and prints what went wrong, as a table. `--scenario` and `--gate`
- * choose by a part of the name; `--show` prints the run of one seed, event by event.
+ * Runs every scenario against each gate design and prints a table. `--scenario` and `--gate` filter
+ * by a part of the name. `--show=SEED` prints the events of one run.
  */
 import { parseArgs } from 'node:util';
 import { type Release, startController } from './controller.ts';
@@ -40,7 +40,7 @@ if (options.show !== undefined && scenario !== undefined && gate !== undefined) 
     `| ${size} members, ${release}, ${runs} runs | ${gates.map(([name]) => name).join(' | ')} |`,
   );
   console.log(`| --- |${' --- |'.repeat(gates.length)}`);
-  // All at once: a question to the controller takes longer to arrive than to answer.
+  // The runs are concurrent, because the round trip to the controller dominates their duration.
   const rows = await Promise.all(
     scenarios.map(async (each) => {
       const cells = gates.map(async ([, gate]) =>

@@ -18,15 +18,17 @@ export interface Gate {
   readonly minReadySeconds: number;
   readonly periodSeconds: number;
   readonly failureThreshold: number;
-  /** How long after a cut the probes on both sides of it see it. */
+  /** The time that the probes need to detect a network partition. */
   readonly detectionMs: number;
 }
 
-/** What a run showed. */
+/** The result of one simulation run. */
 export interface Outcome {
-  /** Quorums that a deletion took although the others could see that the member was needed. */
+  /** Deletions that lost the quorum although the probes could know that the member was needed. */
   readonly avoidableLosses: number;
-  /** The same where a member was lost so shortly before that nobody could have seen it. */
+  /**
+   * Deletions that lost the quorum because another member had failed too recently to be detected.
+   */
   readonly undetectableLosses: number;
   /** Whether there was no quorum at the end. */
   readonly deadlocked: boolean;
@@ -34,15 +36,17 @@ export interface Outcome {
   readonly log: readonly string[];
 }
 
-/** What happens to a set, beside what the controller does. */
+/** The operations and faults that a scenario can apply. */
 export interface World {
   readonly members: readonly Member[];
   readonly dns: NameServer;
   readonly random: () => number;
-  /** Begins a roll-out, to a template with which no server joins where `misconfigured`. */
+  /** Starts a rollout. If `misconfigured` is true, servers with the new template cannot join. */
   restart(misconfigured?: boolean): void;
+  /** Changes `replicas` as `kubectl scale` does. The servers keep their voter list. */
+  scale(replicas: number): void;
   remove(member: Member): void;
-  /** Removes a member's pod as a drain does: a PodDisruptionBudget of one lets it while all are ready. */
+  /** Evicts a pod under a PodDisruptionBudget with `maxUnavailable: 1`. */
   evict(member: Member): void;
   isolate(member: Member): void;
   hang(member: Member): void;
@@ -51,12 +55,12 @@ export interface World {
 
 export interface Event {
   readonly atMs: number;
-  readonly happens: (world: World) => void;
+  readonly apply: (world: World) => void;
 }
 
 const STEP_MS = 250;
 const END_MS = 1_000_000;
-/** Any time will do: the controller only compares. */
+/** The start time is arbitrary, because the controller only compares times. */
 const EPOCH_MS = Date.UTC(2026, 0, 1);
 
 const at = (nowMs: number): string => new Date(EPOCH_MS + nowMs).toISOString();
@@ -68,7 +72,7 @@ export interface Simulation {
   readonly events: (world: World) => readonly Event[];
 }
 
-/** Plays a thousand seconds of a set's life. What one seed gives is the same each time. */
+/** Simulates 1,000 seconds. The same seed always gives the same result. */
 export async function simulate(
   { seed, size, gate, events }: Simulation,
   controller: Controller,
@@ -116,7 +120,7 @@ export async function simulate(
     change(member, { ...pod, metadata: { ...pod.metadata, deletionTimestamp: at(nowMs) } });
     member.goneAtMs = nowMs + between(seconds);
   };
-  /** The controller, or a drain, takes a pod away: was it one that the quorum needed? */
+  /** Deletes a pod for the controller or a drain, and records whether the quorum needed it. */
   const disrupt = (member: Member): void => {
     const able = members.filter((each) => canVote(each, nowMs));
     const left = able.filter((each) => each !== member).length;
@@ -125,18 +129,28 @@ export async function simulate(
     const unseen = members.filter(
       ({ fault }) => fault !== null && nowMs - fault.sinceMs <= seesMs,
     ).length;
-    const losesQuorum = able.length >= majority && left < majority;
+    // Deleting a working member during an outage counts as a loss, because it prolongs the outage.
+    const isFaulty = members.some(({ fault }) => fault !== null);
+    const losesQuorum =
+      left < majority && (able.length >= majority || (isFaulty && able.includes(member)));
     if (losesQuorum && left + unseen >= majority) undetectableLosses += 1;
     else if (losesQuorum) avoidableLosses += 1;
-    record(`${getPodName(member)} is deleted${losesQuorum ? ', WHICH TAKES THE QUORUM' : ''}`);
+    record(`${getPodName(member)} is deleted${losesQuorum ? ', WHICH LOSES THE QUORUM' : ''}`);
     terminate(member, [1000, 12_000]);
   };
   const world: World = {
-    ...{ members, dns, random },
+    members,
+    dns,
+    random,
     restart(misconfigured = false) {
-      record(`roll-out${misconfigured ? ' to a template that cannot join' : ''}`);
+      record(`rollout${misconfigured ? ' to a template that cannot join' : ''}`);
       const annotations = { restartedAt: at(nowMs), misconfigured: String(misconfigured) };
       set = withAnnotations(set, annotations);
+      changed = true;
+    },
+    scale(replicas) {
+      record(`scaled to ${replicas}`);
+      set = { ...set, spec: { ...set.spec, replicas } };
       changed = true;
     },
     remove(member) {
@@ -147,15 +161,15 @@ export async function simulate(
       if (members.every((each) => !isDeleted(each) && isReady(each.pod))) disrupt(member);
     },
     isolate(member) {
-      record(`${getPodName(member)} is cut off`);
-      member.fault = { kind: 'cut', sinceMs: nowMs };
+      record(`${getPodName(member)} is partitioned`);
+      member.fault = { kind: 'partitioned', sinceMs: nowMs };
     },
     hang(member) {
       record(`the server of ${getPodName(member)} hangs`);
       member.fault = { kind: 'hung', sinceMs: nowMs };
     },
     repair(member) {
-      record(`${getPodName(member)} is mended`);
+      record(`${getPodName(member)} is repaired`);
       member.fault = null;
     },
   };
@@ -163,7 +177,7 @@ export async function simulate(
   const ahead = [...events(world)].sort((a, b) => a.atMs - b.atMs);
   const beginsMs = ahead[0]?.atMs ?? 0;
   for (; nowMs < END_MS; nowMs += STEP_MS) {
-    while (ahead[0] !== undefined && ahead[0].atMs <= nowMs) ahead.shift()?.happens(world);
+    while (ahead[0] !== undefined && ahead[0].atMs <= nowMs) ahead.shift()?.apply(world);
     if (ensemble.advance(nowMs)) lastQuorumMs = nowMs;
     else if (nowMs >= beginsMs) longestGapMs = Math.max(longestGapMs, nowMs - lastQuorumMs);
     for (const [member, kubelet] of kubelets) syncPod(member, kubelet);
@@ -172,7 +186,7 @@ export async function simulate(
   const deadlocked = nowMs - lastQuorumMs > 30_000;
   return { avoidableLosses, undetectableLosses, deadlocked, longestGapMs, log };
 
-  /** What the kubelet does for a pod: it starts it, asks its probe, and ends it. */
+  /** Simulates the kubelet, which starts the pod, runs its readiness probe and stops it. */
   function syncPod(member: Member, kubelet: Kubelet): void {
     const { pod } = member;
     if (pod === null) return;
@@ -224,7 +238,10 @@ function createStatefulSet(namespace: string, replicas: number, gate: Gate): Sta
   const { podManagementPolicy, minReadySeconds } = gate;
   const metadata = { name: 'zookeeper', namespace, uid: namespace, generation: 1 };
   const spec = {
-    ...{ replicas, podManagementPolicy, minReadySeconds, serviceName: 'zookeeper' },
+    replicas,
+    podManagementPolicy,
+    minReadySeconds,
+    serviceName: 'zookeeper',
     selector: { matchLabels: labels },
     revisionHistoryLimit: 10,
     updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: 0 } },

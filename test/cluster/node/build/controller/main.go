@@ -1,6 +1,6 @@
-// Answers what the StatefulSet controller of a release of Kubernetes does. Each line on standard input is a
-// question: a set, its pods, and the time. The line that comes back has the pods that the controller makes and
-// deletes, and the set's new status. The controller is that release's own code, called as its tests call it.
+// This program runs the real StatefulSet controller without an API server. Each input line is a JSON request
+// with a StatefulSet, its pods and the time. Each output line lists the pods that the controller creates and
+// deletes, and the new status.
 package main
 
 import (
@@ -24,36 +24,36 @@ import (
 	"k8s.io/kubernetes/pkg/controller/statefulset"
 )
 
-type question struct {
+type request struct {
 	Now  time.Time         `json:"now"`
 	Set  *apps.StatefulSet `json:"set"`
 	Pods []*core.Pod       `json:"pods"`
 }
 
-type answer struct {
+type response struct {
 	Status  apps.StatefulSetStatus `json:"status"`
 	Created []*core.Pod            `json:"created"`
 	Deleted []string               `json:"deleted"`
 }
 
-// cluster stands in for the API server: it notes what the controller asks for.
+// cluster stands in for the API server: it records the controller's requests.
 type cluster struct {
-	lock   sync.Mutex // a Parallel set's pods are made at the same time
-	pods   []*core.Pod
-	answer answer
+	lock     sync.Mutex // a Parallel set's pods are made at the same time
+	pods     []*core.Pod
+	response response
 }
 
 func (c *cluster) create(pod *core.Pod) error {
 	c.lock.Lock()
 	defer c.lock.Unlock()
-	c.answer.Created = append(c.answer.Created, pod)
+	c.response.Created = append(c.response.Created, pod)
 	return nil
 }
 
 func (c *cluster) DeletePod(pod *core.Pod) error {
 	c.lock.Lock()
 	defer c.lock.Unlock()
-	c.answer.Deleted = append(c.answer.Deleted, pod.Name)
+	c.response.Deleted = append(c.response.Deleted, pod.Name)
 	return nil
 }
 
@@ -71,11 +71,11 @@ func (c *cluster) GetClaim(_, name string) (*core.PersistentVolumeClaim, error) 
 }
 
 func (c *cluster) UpdateStatefulSetStatus(_ context.Context, _ *apps.StatefulSet, status *apps.StatefulSetStatus) error {
-	c.answer.Status = *status.DeepCopy()
+	c.response.Status = *status.DeepCopy()
 	return nil
 }
 
-// revisions keeps the sets' templates, which nobody else changes.
+// revisions stores the ControllerRevisions in memory.
 type revisions struct{ cache.SharedIndexInformer }
 
 func (r revisions) Informer() cache.SharedIndexInformer { return r.SharedIndexInformer }
@@ -89,19 +89,19 @@ func main() {
 	kept := revisions{cache.NewSharedIndexInformer(&cache.ListWatch{}, &apps.ControllerRevision{}, 0, byNamespace)}
 	control := statefulset.NewDefaultStatefulSetControl(
 		statefulset.NewStatefulPodControlFromManager(world, &record.FakeRecorder{}), world, history.NewFakeHistory(kept))
-	questions, answers := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
+	requests, responses := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
 	for {
-		var asked question
-		if err := questions.Decode(&asked); errors.Is(err, io.EOF) {
+		var input request
+		if err := requests.Decode(&input); errors.Is(err, io.EOF) {
 			return
 		} else if err != nil {
 			log.Fatal(err)
 		}
-		world.pods, world.answer = asked.Pods, answer{Status: asked.Set.Status}
-		if err := update(control, asked); err != nil {
+		world.pods, world.response = input.Pods, response{Status: input.Set.Status}
+		if err := update(control, input); err != nil {
 			log.Fatal(err)
 		}
-		if err := answers.Encode(world.answer); err != nil {
+		if err := responses.Encode(world.response); err != nil {
 			log.Fatal(err)
 		}
 	}

@@ -12,15 +12,15 @@ import (
 )
 
 // This release's controller reads the machine's clock, so the pods' times are moved to it.
-func update(control statefulset.StatefulSetControlInterface, asked question) error {
-	ahead := time.Since(asked.Now)
-	for _, pod := range asked.Pods {
+func update(control statefulset.StatefulSetControlInterface, input request) error {
+	ahead := time.Since(input.Now)
+	for _, pod := range input.Pods {
 		for i := range pod.Status.Conditions {
 			condition := &pod.Status.Conditions[i]
 			condition.LastTransitionTime = meta.NewTime(condition.LastTransitionTime.Add(ahead))
 		}
 	}
-	_, err := control.UpdateStatefulSet(context.Background(), asked.Set, asked.Pods)
+	_, err := control.UpdateStatefulSet(context.Background(), input.Set, input.Pods)
 	return err
 }
 

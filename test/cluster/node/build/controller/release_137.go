@@ -10,8 +10,8 @@ import (
 	"k8s.io/kubernetes/pkg/controller/statefulset"
 )
 
-func update(control statefulset.StatefulSetControlInterface, asked question) error {
-	_, err := control.UpdateStatefulSet(context.Background(), asked.Set, asked.Pods, asked.Now)
+func update(control statefulset.StatefulSetControlInterface, input request) error {
+	_, err := control.UpdateStatefulSet(context.Background(), input.Set, input.Pods, input.Now)
 	return err
 }
 

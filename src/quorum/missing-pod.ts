@@ -1,0 +1,103 @@
+/**
+ * The missing-pod rule. An OrderedReady StatefulSet creates a missing pod only while all pods with
+ * lower ordinals are ready, so a member without a quorum must sometimes be ready to get its peers
+ * back. That is safe while the controller waits for the pod, because it updates no pod meanwhile.
+ *
+ * The controller does not wait for a pod that a scale-down removed, and DNS responds with NXDOMAIN
+ * in both cases. The rule therefore ignores a pod that stayed missing while this member was ready.
+ */
+import type { DnsAnswer } from '../model/names.ts';
+
+export interface SiblingPod {
+  readonly name: string;
+  readonly isVoter: boolean;
+  readonly dns: DnsAnswer | null;
+  /** A pod that responds on any port exists, regardless of DNS. */
+  readonly isReachable: boolean;
+  /** The value that the pod's probe reports, or `null` if there is no report. */
+  readonly inQuorum: boolean | null;
+}
+
+export interface MissingPodInput {
+  readonly siblings: readonly SiblingPod[];
+  /** The number of votes that a quorum needs, or `null` if it is unknown. */
+  readonly majority: number | null;
+  readonly everInQuorum: boolean;
+  readonly nowMs: number;
+}
+
+export interface MissingPodState {
+  /** The time since which the member has been ready because of its quorum, without interruption. */
+  readonly readySinceMs: number | null;
+  /** The missing pods that are not waiting for this member's readiness. */
+  readonly ignoredPods: readonly string[];
+}
+
+export const INITIAL_MISSING_POD_STATE: MissingPodState = { readySinceMs: null, ignoredPods: [] };
+
+/** The gate's `minReadySeconds` plus a margin. After this time a ready pod no longer blocks the controller. */
+const AVAILABLE_AFTER_MS = 30_000;
+/** A single NXDOMAIN is not enough, because DNS publishes a new pod with a short delay. */
+const MIN_NXDOMAIN_DURATION_MS = 2_000;
+const MAX_NXDOMAIN_AGE_MS = 10_000;
+/** How long the rule applies if the other members can form a quorum without this one. */
+const SPARE_MEMBER_TIMEOUT_MS = 120_000;
+/** How long the rule applies to a member that has lost its quorum although a majority of the pods exists. */
+const NEEDED_MEMBER_TIMEOUT_MS = 300_000;
+
+/** Records which pods are missing although this member does not block their creation. */
+export function updateMissingPodState(
+  previous: MissingPodState,
+  { siblings, nowMs }: MissingPodInput,
+  isReadyInQuorum: boolean,
+): MissingPodState {
+  const readySinceMs = isReadyInQuorum ? (previous.readySinceMs ?? nowMs) : null;
+  const isAvailable = readySinceMs !== null && nowMs - readySinceMs >= AVAILABLE_AFTER_MS;
+  const alreadyIgnored = new Set(previous.ignoredPods);
+  const ignoredPods = siblings
+    .filter(({ name, dns, isReachable }) => {
+      if (isReachable || dns?.kind === 'published') return false;
+      return alreadyIgnored.has(name) || (isAvailable && dns?.kind === 'unpublished');
+    })
+    .map(({ name }) => name);
+  return { readySinceMs, ignoredPods };
+}
+
+/** Returns the missing pod for which a member without a quorum counts as ready, or `null`. */
+export function findAwaitedPod(input: MissingPodInput, state: MissingPodState): string | null {
+  const { siblings, majority, nowMs } = input;
+  const missing = siblings.flatMap((pod) => {
+    const sinceMs = getMissingSinceMs(pod, nowMs);
+    return sinceMs === null ? [] : [{ ...pod, sinceMs }];
+  });
+  const otherVoters = countVoters(siblings) - countVoters(missing);
+  // If the existing pods cannot form a quorum, readiness cannot cost one.
+  if (majority !== null && otherVoters + 1 < majority) return missing[0]?.name ?? null;
+  const timeoutMs = chooseTimeoutMs(input, majority !== null && otherVoters < majority);
+  const ignored = new Set(state.ignoredPods);
+  const awaited = missing.find(
+    ({ name, sinceMs }) => !ignored.has(name) && nowMs - sinceMs < timeoutMs,
+  );
+  return awaited?.name ?? null;
+}
+
+function chooseTimeoutMs({ siblings, everInQuorum }: MissingPodInput, isNeeded: boolean): number {
+  if (everInQuorum) return isNeeded ? NEEDED_MEMBER_TIMEOUT_MS : SPARE_MEMBER_TIMEOUT_MS;
+  if (isNeeded) return Number.POSITIVE_INFINITY;
+  const responses = siblings.flatMap(({ inQuorum }) => inQuorum ?? []);
+  if (responses.length === 0) return SPARE_MEMBER_TIMEOUT_MS;
+  // A new pod must join a quorum that exists. If there is none, this is a first start, which has no
+  // timeout because some systems form their first quorum only after all members have started.
+  return responses.includes(true) ? 0 : Number.POSITIVE_INFINITY;
+}
+
+function countVoters(pods: readonly SiblingPod[]): number {
+  return pods.filter(({ isVoter }) => isVoter).length;
+}
+
+/** Returns the time since which a pod is known not to exist, or `null` if it may exist. */
+function getMissingSinceMs({ dns, isReachable }: SiblingPod, nowMs: number): number | null {
+  if (isReachable || dns?.kind !== 'unpublished' || dns.deniedSinceMs === null) return null;
+  const isConfirmed = dns.atMs - dns.deniedSinceMs >= MIN_NXDOMAIN_DURATION_MS;
+  return isConfirmed && nowMs - dns.atMs <= MAX_NXDOMAIN_AGE_MS ? dns.deniedSinceMs : null;
+}
