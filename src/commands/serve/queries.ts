@@ -45,7 +45,7 @@ export async function loadPeerQuery(
   onError: ReloadErrorHandler,
 ): Promise<typeof Peers.queryPeers | null> {
   if (!ask.includes('peers')) return null;
-  const { queryPeers } = await import('../../collectors/peers.ts');
+  const queryPeers = (await import('../../collectors/peer-pool.ts')).createPeerPool();
   const getClient = await openClientConfig(peerClientConfig, onError);
   return async (targets, limits) => queryPeers(targets, limits, await getClient());
 }
