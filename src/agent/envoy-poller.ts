@@ -8,18 +8,21 @@ import type {
 } from '../model/evidence.ts';
 import type { Address } from '../model/socket.ts';
 
-/** How often the proxy is asked for all: 45 s after some changes of its configuration it ends the quorum. */
+/**
+ * Envoy drains connections 45 s after some configuration changes, so the probe must notice a change
+ * sooner.
+ */
 const CONFIG_INTERVAL_MS = 15_000;
 /**
- * How often for failed connects, while it matters: the proxy forgets them about 5 s after. An answer
- * of this many bytes was filtered, and costs the proxy nothing.
+ * Envoy forgets failed connection attempts after about 5 s. The small size limit detects a proxy
+ * that ignores the filter, for which frequent requests would be expensive.
  */
 const FAILURE_POLL = { everyMs: 3_000, timeoutMs: 1_000, maxBytes: 65_536 };
-/** How long an answer that was too long is not asked for again: a mesh shrinks slowly. */
+/** An oversized response is retried rarely, because its size depends on the size of the mesh. */
 const OVERSIZE_BACKOFF_MS = 1_800_000;
 const PARTS: readonly EnvoyPart[] = ['listeners', 'clusters', 'peers'];
 
-/** The two questions to a proxy's admin. */
+/** The two kinds of request to Envoy's admin interface. */
 export interface EnvoyQueries {
   readonly all: typeof queryEnvoy;
   readonly failures: typeof queryConnectFailures;
@@ -30,39 +33,51 @@ type EnvoyStatus = Extract<EnvoyResponse, { kind: 'answered' }>;
 export interface EnvoyPollerDependencies {
   readonly clock: () => number;
   readonly queries: EnvoyQueries;
-  /** The ports that the proxy may deliver to. */
+  /** All ports of the server. */
   readonly watchedPorts: readonly number[];
-  /** Those among them between members. */
+  /** The ports that members use to connect to each other. */
   readonly peerPorts: readonly number[];
-  /** Where the proxy's admin is; both families' loopback where no host is given. */
+  /** The admin interface's address. Without a host, both loopback addresses are tried. */
   readonly envoyAdmin: { readonly host: string | null; readonly port: number };
-  /** Whether failed connects may explain what is seen now: they are asked for often then. */
+  /**
+   * Whether failed connection attempts could explain the current state. If so, they are polled more
+   * often.
+   */
   readonly needsConnectFailures: () => boolean;
   readonly onResponse: (asked: TimedResponse<EnvoyResponse>) => void;
-  /** Is told how many more connects to an address have failed; 0 of one that the proxy shows. */
+  /**
+   * Receives the increase in failed attempts for each address that the proxy reports. The increase
+   * can be 0.
+   */
   readonly onFailedConnects: (address: Address, increase: number) => void;
 }
 
-/** As long as an answer that the proxy gave once may explain what is seen now. */
+/** How long failed connection attempts remain relevant after the proxy last reported them. */
 const RETENTION_MS = 600_000;
-/** As many as one answer holds. */
+/** The same limit applies to a single response. */
 const MAX_FAILURE_RECORDS = 256;
 
-/** Of one peer and port the most failed connects that the proxy showed, those it showed last, and when. */
+/** The highest and the latest count of failed connection attempts to one address and port. */
 interface FailureRecord {
   readonly peak: ConnectFailures;
   readonly last: number;
   readonly atMs: number;
 }
 
-/** Asks the proxy once, for all or for failed connects alone, as is due; resolves to how soon to come again. */
+/**
+ * Returns a function that sends whichever request is due and resolves to the delay before its next
+ * call.
+ */
 export function createEnvoyPoller(dependencies: EnvoyPollerDependencies): () => Promise<number> {
   const { clock, queries, watchedPorts, peerPorts, envoyAdmin } = dependencies;
   const target = { watchedPorts, peerPorts, ...envoyAdmin };
   let last: TimedResponse<EnvoyResponse> | null = null;
   let allDueMs = clock();
   let failures: ReadonlyMap<string, FailureRecord> = new Map();
-  /** When to ask again for what was too long. */
+  /**
+   * When each oversized request may be retried. `often` stands for the frequent poll of failed
+   * attempts.
+   */
   const retryAtMs = new Map<EnvoyPart | 'often', number>();
   const isTooLong = (part: EnvoyPart | 'often'): boolean => clock() < (retryAtMs.get(part) ?? 0);
 
@@ -76,7 +91,7 @@ export function createEnvoyPoller(dependencies: EnvoyPollerDependencies): () => 
     const answer = await queries.all({ ...target, ...PROXY_LIMITS, skip });
     const nowMs = clock();
     allDueMs = nowMs + CONFIG_INTERVAL_MS;
-    // Another proxy, or one that starts, may have less to say.
+    // A restarted proxy may have a smaller configuration.
     if (answer.kind === 'failed') retryAtMs.clear();
     else for (const part of answer.tooLong) retryAtMs.set(part, nowMs + OVERSIZE_BACKOFF_MS);
     publish(answer, nowMs);
@@ -91,14 +106,15 @@ export function createEnvoyPoller(dependencies: EnvoyPollerDependencies): () => 
   }
 
   /**
-   * Adds an answer: the proxy forgets a headless service's peers within seconds, so that the highest
-   * number stands until nothing was shown of the peer for ten minutes. The oldest go first.
+   * Envoy forgets the peers of a headless Service within seconds, so this function keeps the
+   * highest count of each peer for `RETENTION_MS`. If there are too many records, the oldest are
+   * dropped.
    */
   function mergeFailureHistory(answer: EnvoyStatus): EnvoyStatus {
     const { connectFailures: reported } = answer;
     const nowMs = clock();
     const known = new Map([...failures].filter(([, { atMs }]) => nowMs - atMs < RETENTION_MS));
-    // A peer that is not shown is forgotten there, and counted anew when it is shown again.
+    // If Envoy no longer reports a peer, it will count that peer's failures from zero again.
     const next = new Map(
       [...known].map(([key, record]) => [
         key,

@@ -1,14 +1,14 @@
 const INITIAL_BYTES = 4096;
 
 /**
- * Bytes gathered from a stranger: never more than `maxBytes`, however they are cut into pieces. They are in one buffer
- * that doubles: a list of the pieces would cost a sender of single bytes nothing, and this process a hundred for each.
+ * Collects at most `maxBytes` of untrusted input. It uses one growing buffer, because a list of
+ * chunks would cost about a hundred bytes for each byte that arrives separately.
  */
 export function createBoundedBuffer(maxBytes: number) {
   let buffer = Buffer.allocUnsafe(Math.min(INITIAL_BYTES, maxBytes));
   let used = 0;
   return {
-    /** False, and nothing kept, once the limit would be passed. */
+    /** Returns false and discards all input if the chunk would exceed the limit. */
     add(chunk: Uint8Array): boolean {
       const needed = used + chunk.length;
       if (needed > maxBytes) {
@@ -29,19 +29,19 @@ export function createBoundedBuffer(maxBytes: number) {
     view: (): Buffer => buffer.subarray(0, used),
     size: () => used,
     text: () => buffer.toString('utf8', 0, used),
-    /** A copy of what is held. */
+    /** Returns a copy of the collected bytes. */
     bytes: (): Buffer => Buffer.from(buffer.subarray(0, used)),
   };
 }
 
 type BoundedJson =
   | { readonly kind: 'json'; readonly value: unknown }
-  /** `tooLarge`: it may well be JSON, but holds more than is read. */
+  /** If `tooLarge` is true, the text may be valid JSON but has too many values. */
   | { readonly kind: 'refused'; readonly reason: string; readonly tooLarge: boolean };
 
 /**
- * Parses a stranger's JSON of at most `maxValues`, all of them together. A quarter of a megabyte of `{},` costs several
- * megabytes once parsed, so the text is counted first.
+ * Parses untrusted JSON with at most `maxValues` values in total. The values are counted first,
+ * because 256 KiB of `{},` take several megabytes once parsed.
  */
 export function parseBoundedJson(text: string, maxValues: number): BoundedJson {
   if (countValues(text) > maxValues) {
@@ -62,8 +62,8 @@ const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 
 /**
- * Every value but the first follows a comma, an opening bracket or a key after an opening brace, none of
- * them within a string. Up to its first fault a text is read as `JSON.parse` reads it.
+ * Returns an upper bound for the number of values. Every value except the first follows a comma, an
+ * opening bracket or an opening brace outside a string.
  */
 function countValues(text: string): number {
   let values = 1;
@@ -75,7 +75,7 @@ function countValues(text: string): number {
   return values;
 }
 
-/** Where the string that opens at `start` closes, or the text ends. */
+/** Returns the index of the closing quote, or the length of the text if there is none. */
 function findStringEnd(text: string, start: number): number {
   for (let index = start + 1; index < text.length; index += 1) {
     const code = text.charCodeAt(index);
@@ -85,8 +85,8 @@ function findStringEnd(text: string, start: number): number {
   return text.length;
 }
 
-/** How long the server's answer may take, and how long it may be. */
+/** The timeout and the size limit for one request to the local server. */
 export const SERVER_LIMITS = { timeoutMs: 2_000, maxBytes: 262_144 };
 
-/** How long all answers of the proxy's admin may take together, and how long each may be. */
+/** The total timeout for all requests to the mesh proxy, and the size limit for each response. */
 export const PROXY_LIMITS = { timeoutMs: 4_000, maxBytes: 1_048_576 };

@@ -3,23 +3,23 @@ import { getErrorMessage } from '../model/format.ts';
 import type { Certificate } from '../model/report.ts';
 import { MAX_CONFIG_BYTES, readRegularFile } from '../util/regular-file.ts';
 
-/** A Secret that is renewed shows in its pods after a minute or two. */
+/** The kubelet takes a minute or two to update a mounted Secret. */
 const RELOAD_INTERVAL_MS = 60_000;
 
 const PEM = /-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----/g;
-/** A subject is whatever its maker wrote: this much of it is shown. */
+/** The subject is untrusted text, so it is truncated. */
 const MAX_SUBJECT_LENGTH = 200;
 
 export interface CertificateDependencies {
-  /** Milliseconds of a clock that never steps back. */
+  /** A monotonic clock in milliseconds. */
   readonly clock: () => number;
-  /** Is told each time that the file cannot be read or understood. */
+  /** Called whenever the file is unreadable or invalid. */
   readonly onError: (reason: string) => void;
 }
 
 /**
- * The certificate in a PEM file that expires first, of the server's own and those it was signed by. Rejects with one
- * line that names the file where there is none, and where the file holds a private key, which is nothing to be given away.
+ * Returns the certificate of a PEM chain that expires first. Rejects if the file has no
+ * certificate, or if it contains a private key, to which the probe should not have access.
  */
 export async function readCertificate(path: string): Promise<Certificate> {
   const text = await readRegularFile(path, MAX_CONFIG_BYTES).catch((error: unknown) => {
@@ -57,21 +57,25 @@ function parseCertificate(pem: string, path: string): Certificate {
   }
 }
 
-/** Follows a file. Rejects at the start where it cannot be read or understood. */
+/**
+ * Reloads a certificate file periodically. Rejects if the file is unreadable or invalid at the
+ * start.
+ */
 export async function watchCertificate(path: string, { clock, onError }: CertificateDependencies) {
   let current: Certificate | null = await readCertificate(path);
   let readMs = clock();
   return {
-    /** The one that expires first; `null` while none is known. */
+    /** Returns the certificate that expires first, or null while the file is unreadable. */
     certificate: () => current,
-    /** Reads the file again if it is time. Never rejects. */
+    /** Reloads the file if the interval has passed. Never rejects. */
     async poll(): Promise<void> {
       if (clock() - readMs < RELOAD_INTERVAL_MS) return;
       readMs = clock();
       try {
         current = await readCertificate(path);
       } catch (error) {
-        // The one before may have been renewed since: what it says is no longer known.
+        // The previous certificate may have been renewed, so its expiry time must not be reported
+        // any more.
         current = null;
         onError(getErrorMessage(error));
       }

@@ -3,22 +3,22 @@ import { getErrorMessage } from '../model/format.ts';
 import type { Pem } from '../model/web-config.ts';
 import { readRegularFile } from '../util/regular-file.ts';
 
-/** Reads the text of a regular file of at most `mostBytes`. Rejects with one line that names it. */
+/** Reads a regular file up to a size limit. Rejects with a message that names the file. */
 export type ReadText = typeof readRegularFile;
 
 /**
- * Follows a settings file and the files that it names: all that `read` reads with the function it is given. Rejects
- * at the start where one cannot be read or understood.
+ * Loads a value with `read`, and reloads it when any file changes that `read` has opened through
+ * its argument. Rejects if the first load fails.
  */
 export async function watchFiles<Value>(
   read: (text: ReadText) => Promise<Value>,
   on: {
     readonly change: (value: Value) => void;
-    /** Is told why a change is not followed, once for each state of the files. */
+    /** Called once for each change that could not be loaded. */
     readonly error: (reason: string) => void;
   },
 ) {
-  /** The state of each file as it was read. */
+  /** The version of each file at the last load. */
   let loaded: ReadonlyMap<string, Promise<FileVersion>> = new Map();
   let value = await reload();
 
@@ -26,7 +26,7 @@ export async function watchFiles<Value>(
     const versions = new Map<string, Promise<FileVersion>>();
     loaded = versions;
     return read(async (path, maxBytes) => {
-      // Before the text, so that a change between the two is seen.
+      // The version is read before the text, so that the next poll notices a change in between.
       const version = versions.get(path) ?? readFileVersion(path);
       versions.set(path, version);
       await version;
@@ -53,12 +53,15 @@ export async function watchFiles<Value>(
 
   return {
     value: () => value,
-    /** Reads again what changed; the last good one stays in force where it cannot be understood. Never rejects. */
+    /**
+     * Reloads the value if a file has changed. If that fails, the previous value stays. Never
+     * rejects.
+     */
     poll: skipWhileRunning(poll),
   };
 }
 
-/** Does a round each time that it is called, unless the one before is still under way. */
+/** Wraps `poll` so that a call does nothing while the previous call is still running. */
 export function skipWhileRunning(poll: () => Promise<void>): () => Promise<void> {
   let isRunning = false;
   return async () => {
@@ -70,9 +73,9 @@ export function skipWhileRunning(poll: () => Promise<void>): () => Promise<void>
 }
 
 interface FileVersion {
-  /** Changes whenever the file does; links, such as those of a mounted Secret, are followed. */
+  /** Changes whenever the file changes. Symbolic links, as in a mounted Secret, are followed. */
   readonly text: string;
-  /** Another one where another file took its place, as in a mounted ConfigMap; `null` where there is none. */
+  /** Changes if the file is replaced rather than rewritten. Null if the file is missing. */
   readonly inode: number | null;
 }
 
@@ -85,10 +88,10 @@ export async function readFileVersion(path: string): Promise<FileVersion> {
   }
 }
 
-/** A chain of certificates, or a key, is a few kilobytes. */
+/** A certificate chain or a key takes only a few kilobytes. */
 const MAX_SECRET_BYTES = 256 * 1024;
 
-/** The text of a certificate, a key or a password. Rejects with one line that names the file. */
+/** Returns an inline certificate, key or password, or reads it from its file. */
 export function readSecretText(pem: Pem, read: ReadText): Promise<string> {
   return pem.kind === 'inline' ? Promise.resolve(pem.text) : read(pem.path, MAX_SECRET_BYTES);
 }

@@ -7,7 +7,7 @@ import type { InterfaceReport, NodeLoad } from '../model/report.ts';
 import type { Address } from '../model/socket.ts';
 import { readInterfaceCounters } from '../sockets/proc.ts';
 
-/** What an interface is beside its counters, which change all the time. */
+/** A network interface without its traffic counters. */
 type InterfaceInfo = Pick<InterfaceReport, 'name' | 'addresses' | 'mtu' | 'state'>;
 
 const NONE = { bytes: 0, errors: 0, drops: 0 };
@@ -18,7 +18,7 @@ export function watchInterfaces(
   list: typeof networkInterfaces = networkInterfaces,
   sysRoot = '/sys',
 ) {
-  /** Kept, as they hardly ever change and listing them takes longer than a look does. */
+  /** The list is cached because it rarely changes and costs more than a socket scan. */
   let listed: InterfaceInfo[] | null = null;
 
   function refresh(): InterfaceInfo[] {
@@ -29,7 +29,10 @@ export function watchInterfaces(
     return listed;
   }
 
-  /** Node asks for them by netlink, which may be denied: then the table's own addresses have to do. */
+  /**
+   * Node.js lists interfaces over netlink. If netlink is denied, the caller falls back to the
+   * socket table's addresses.
+   */
   function listOrEmpty(): InterfaceInfo[] {
     try {
       return listed ?? refresh();
@@ -39,14 +42,14 @@ export function watchInterfaces(
   }
 
   return {
-    /** Lists them anew; throws where they cannot be listed. */
+    /** Lists the interfaces again. Throws if they cannot be listed. */
     refresh,
-    /** The pod's addresses as they were last listed, loopback left out; `null` where it has none, or they cannot be listed. */
+    /** Returns the pod's addresses without loopback, or null if none are known. */
     addresses(): readonly Address[] | null {
       const addresses = listOrEmpty().flatMap((entry) => entry.addresses);
       return addresses.length === 0 ? null : addresses;
     },
-    /** Interfaces that hold a pod address, with their counters of this moment. */
+    /** Returns the interfaces that have a pod address, with their current counters. */
     interfaces(): InterfaceReport[] {
       const counters = readInterfaceCounters(procRoot);
       return listOrEmpty().map((entry) => ({
@@ -57,7 +60,10 @@ export function watchInterfaces(
   };
 }
 
-/** MTU and state as sysfs has them (Documentation/ABI/testing/sysfs-class-net); not known where it is not mounted. */
+/**
+ * Reads the MTU and the state from sysfs, if it is mounted
+ * (Documentation/ABI/testing/sysfs-class-net).
+ */
 function readDeviceInfo(sysRoot: string, name: string): Pick<InterfaceInfo, 'mtu' | 'state'> {
   const read = (file: string): string => {
     try {
@@ -74,11 +80,11 @@ function readDeviceInfo(sysRoot: string, name: string): Pick<InterfaceInfo, 'mtu
 }
 
 /**
- * Load and memory of the machine that the pod runs on; a container sees the machine's, not its own. The package's
- * `mem` reads one file. Its load comes from a shell, which the image does not have, so that figure is Node's.
+ * Reads the load and memory of the Kubernetes node. The load comes from Node.js because
+ * systeminformation would start a shell for it, and the image has none.
  */
 export async function readNodeLoad(): Promise<NodeLoad> {
-  // The package's own module for memory: the whole of it would stay in memory, 1.6 MiB for one answer.
+  // Loading only the memory module saves 1.6 MiB.
   const { mem }: Pick<typeof SystemInformation, 'mem'> = createRequire(import.meta.url)(
     'systeminformation/lib/memory.js',
   );

@@ -1,6 +1,6 @@
 /**
- * The field of a protobuf message printed as JSON, in either of its spellings: Envoy prints
- * `socket_address`, `istioctl` prints `socketAddress`. `undefined` where there is none.
+ * Returns the value at a path in parsed JSON, or undefined. Each key also matches its camel-case
+ * form, because Envoy prints `socket_address` while `istioctl` prints `socketAddress`.
  */
 export function getField(value: unknown, ...path: readonly string[]): unknown {
   return path.reduce<unknown>(
@@ -27,8 +27,8 @@ export function getList(value: unknown, ...path: readonly string[]): readonly un
 }
 
 /**
- * The only list of a message; `null` where the value is not such a message. Protobuf's JSON leaves out
- * a list without entries, so that an answer of which nothing was left by a filter is `{}`.
+ * Returns the list of a protobuf message that has only this one field, or null for any other value.
+ * Protobuf's JSON omits an empty list, so `{}` counts as an empty list.
  */
 export function getRootList(value: unknown, name: string): readonly unknown[] | null {
   const found = getField(value, name);

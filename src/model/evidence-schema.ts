@@ -10,7 +10,7 @@ import {
   VERDICTS,
 } from './vocabulary.ts';
 
-/** What a stranger may have written is made fit for a terminal as it is read. */
+/** Untrusted text. Parsing replaces control characters, so the result is safe to print. */
 export const printableText = z
   .string()
   .max(8_192)
@@ -20,11 +20,11 @@ export const addressSchema = z.string().regex(/^[0-9a-fA-F:.]{2,45}$/);
 export const countSchema = z.int().nonnegative();
 const port = z.int().min(0).max(65_535);
 
-/** What a server reports on itself in answer to `srvr`. */
+/** The statistics in a serving server's response to `srvr`. */
 const servingResponseSchema = z.strictObject({
   kind: z.literal('serving'),
   mode: z.enum(SERVER_MODES),
-  /** Release only, such as `3.8.4`: without the commit, fit for a label. */
+  /** The version without the commit hash, such as `3.8.4`. It is safe to use as a label. */
   version: printableText,
   /** Last transaction processed, `0x` and up to 16 hexadecimal digits. */
   zxid: printableText,
@@ -55,24 +55,28 @@ export const srvrResponseSchema = z.discriminatedUnion('kind', [
   }),
 ]);
 
-/** How the mesh's proxy hands a port's inbound connections to the application. */
+/** Where the mesh proxy forwards a port's inbound connections. */
 const delivery = z.union([
-  /** To 127.0.0.1 or ::1, where a listener on the pod's address alone is not found. */
+  /** The proxy connects to 127.0.0.1 or ::1, so it misses a listener on the pod's address. */
   z.strictObject({ kind: z.literal('loopback'), address: addressSchema, port }),
-  /** To a fixed address of the pod. */
+  /** The proxy connects to a fixed address of the pod. */
   z.strictObject({ kind: z.literal('fixed-address'), address: addressSchema, port }),
-  /** To the address that was dialled; from 127.0.0.6 or ::6 where the proxy sets its source. */
+  /**
+   * The proxy connects to the original destination. `source` is 127.0.0.6 or ::6 if the proxy sets
+   * it.
+   */
   z.strictObject({ kind: z.literal('original-destination'), source: addressSchema.nullable() }),
   z.strictObject({
     kind: z.enum([
-      /** To a unix socket of the pod. */
+      /** The proxy connects to a Unix socket. */
       'unix',
       /**
-       * No Service names the port: the catch-all cluster delivers to the address that was dialled. Before Istio 1.31
-       * so it is after a restart of istiod, too (https://github.com/istio/istio/issues/58125).
+       * No Service declares the port, so the catch-all cluster forwards to the original
+       * destination. Before Istio 1.31 this also happens after istiod restarts
+       * (https://github.com/istio/istio/issues/58125).
        */
       'catch-all',
-      /** The redirection leaves the port out: peers reach the application without the proxy. */
+      /** The port is excluded from redirection, so peers reach the server without the proxy. */
       'not-captured',
       'unknown',
     ]),
@@ -85,66 +89,89 @@ const resource = z.strictObject({ namespace: printableText, name: printableText 
 const envoyPort = z.strictObject({
   delivery,
   mtls: z.enum(MTLS_MODES),
-  /** Which settings may have led to a loopback delivery; empty where there is none. */
+  /** The settings that may have caused delivery to loopback. Empty for any other delivery. */
   causes: z.array(z.enum(LOOPBACK_CAUSES)).max(8),
-  /** The Sidecar whose ingress gave the port its listener; `null` where there is none, or it is not named. */
+  /** The Sidecar resource whose ingress defines the port's listener, or null if none is known. */
   sidecar: resource.nullable(),
-  // Folders that earlier releases saved have none of the following.
-  /** As what the proxy reads what comes in. */
+  // The following fields have defaults because folders saved by earlier releases lack them.
+  /** The protocol that the proxy expects on inbound connections. */
   protocol: z.enum(['tcp', 'http', 'unknown']).default('unknown'),
-  /** Whether the proxy tries again while the server does not listen yet; `null` where that is not known. */
+  /**
+   * Whether the proxy retries a connection while the server is not listening yet. Null if unknown.
+   */
   triesAgain: z.boolean().nullable().default(null),
-  /** What leaves the pod for the same port of the other members, and the DestinationRule that has a say in it. */
+  /**
+   * How the proxy sends traffic to the same port of other members, and the DestinationRule that
+   * applies.
+   */
   sending: z
     .strictObject({
-      /** `past`: the redirection leaves the port out, and the server's own bytes go out. */
+      /**
+       * `past` means that the port is excluded from redirection, so the traffic bypasses the proxy.
+       */
       kind: z.enum(['tls', 'plain', 'past', 'unknown']),
       rule: resource.nullable(),
     })
     .default({ kind: 'unknown', rule: null }),
 });
 
-/** What the mesh's proxy says of itself; a part that could not be had is `unknown` or `null`. */
+/**
+ * The mesh proxy's configuration and statistics. A part that could not be read is `unknown` or
+ * null.
+ */
 export const envoyResponseSchema = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('answered'),
     version: printableText.nullable(),
     istioVersion: printableText.nullable(),
     /**
-     * Whether the proxy names the pod's annotations, which leave ports out of the redirection. Istiod
-     * itself does not read them: without them its word on a port may be of no effect.
+     * Whether the proxy reports the pod's annotations, which can exclude ports from redirection.
+     * Istiod ignores these annotations, so without them the probe cannot be sure that a port's
+     * configuration applies.
      */
     redirection: z.enum(['told', 'not-told']),
-    /** By watched port. */
+    /** The configuration of each watched port. */
     ports: z
       .array(z.tuple([port, envoyPort]))
       .max(64)
       .transform((ports) => new Map(ports)),
-    /** Connections to one peer that the proxy tried and failed to open: as many as it last showed, or showed at most. */
+    /**
+     * The number of the proxy's failed connection attempts to each peer. The sidecar keeps the
+     * recent peak.
+     */
     connectFailures: z
       .array(z.strictObject({ address: addressSchema, port, failures: countSchema }))
       .max(512)
       .nullable(),
-    /** Parts that could not be had, and why. */
+    /** The parts that could not be read, each with the reason. */
     missing: printableLines,
-    /** Parts among them whose answer was too long to be read: it will be so the next time. */
+    /**
+     * The missing parts whose responses exceeded the size limit, so that an early retry is
+     * pointless.
+     */
     tooLong: z.array(z.enum(['listeners', 'clusters', 'peers'])).max(3),
   }),
   z.strictObject({ kind: z.literal('failed'), reason: printableText }),
 ]);
 
-/** The entries of a list that were understood; only where they are all does a missing one say anything. */
+/**
+ * The entries of a list that could be parsed. An absent entry is meaningful only if `isWhole` is
+ * true.
+ */
 const definePartialList = <Entry extends z.ZodType>(entry: Entry) =>
   z.strictObject({ entries: z.array(entry).max(512), isWhole: z.boolean() });
 
 /**
- * What is taken from the report of another member's probe; whatever else it holds is left out. The probe
- * may be of another release: what is not understood is `null`, `unknown` or missing from a list.
+ * The fields that a probe uses from another member's report. The other probe may be a different
+ * release, so an unrecognized value becomes null or `unknown`, or is dropped from its list.
  */
 export const memberReportSchema = z.strictObject({
-  /** `other`: of another `schemaVersion`. What it says is shown, and no finding rests on it. */
+  /**
+   * `other` means a different `schemaVersion`. Such a report is displayed but never causes a
+   * finding.
+   */
   schema: z.enum(['same', 'other']),
-  /** Tells one report of a peer from another. */
+  /** The report's timestamp, which distinguishes consecutive reports of one peer. */
   at: printableText.nullable(),
   member: z.strictObject({
     name: printableText.nullable(),
@@ -154,14 +181,17 @@ export const memberReportSchema = z.strictObject({
   inQuorum: z.boolean().nullable(),
   ready: z.boolean().nullable(),
   verdict: z.enum(VERDICTS),
-  /** How far a stop of its server is that its container's hook has asked for; `null` for none, and not known. */
+  /**
+   * The state of a shutdown that the server's preStop hook has requested. Null if there is none or
+   * it is unknown.
+   */
   stopping: z.enum(STOP_STATES).nullable(),
   quorum: z.strictObject({ size: countSchema.nullable(), votes: countSchema.nullable() }),
   mesh: z.enum(MESH_KINDS).nullable().default(null),
   links: definePartialList(
     z.strictObject({
       role: printableText,
-      /** `null` where it is hidden. */
+      /** Null if a mesh proxy hides the peer's address. */
       peer: printableText.nullable(),
       state: z.enum([...LINK_STATES, 'unknown']),
     }),
@@ -170,7 +200,7 @@ export const memberReportSchema = z.strictObject({
     z.strictObject({
       name: printableText,
       addresses: z.array(printableText).max(64),
-      /** `null` where the report does not say it, as one of an earlier release. */
+      /** Null in reports of earlier releases. */
       reach: z.enum(REACHES).nullable().default(null),
     }),
   ),

@@ -8,36 +8,36 @@ import type { ServerEvidence } from './server-status.ts';
 import type { Address } from './socket.ts';
 import type { Immutable } from './vocabulary.ts';
 
-// The schema describes each field: what is saved of these answers is read by it.
+// The fields are documented in evidence-schema.ts, which also validates saved responses.
 
-/** What a server answers to `srvr`. */
+/** The result of a `srvr` request. */
 export type SrvrResponse = Immutable<z.infer<typeof srvrResponseSchema>>;
-/** A complete answer. */
+/** A `srvr` response that was received completely and recognized. */
 export type ParsedSrvrResponse = Exclude<SrvrResponse, { kind: 'failed' }>;
 export type ServingResponse = Extract<SrvrResponse, { kind: 'serving' }>;
 export type ServerMode = ServingResponse['mode'];
 export type SrvrFailure = Extract<SrvrResponse, { kind: 'failed' }>['reason'];
 
-/** What is taken from the report of another member's probe. */
+/** The fields that a probe uses from another member's report. */
 export type MemberReport = Immutable<z.infer<typeof memberReportSchema>>;
 export type MemberPeer = MemberReport['peers']['entries'][number];
 
-/** The entries of a list that were understood. */
+/** The entries of a list that could be parsed. */
 export interface PartialList<Entry> {
   readonly entries: readonly Entry[];
-  /** Whether these are all: only then does a missing entry say anything. */
+  /** Whether every entry could be parsed. Otherwise an absent entry proves nothing. */
   readonly isWhole: boolean;
 }
 
-/** How asking another member's probe ended. */
+/** The result of a request to another member's probe. */
 export type PeerResponse =
   | { readonly kind: 'answered'; readonly rttMs: number; readonly report: MemberReport }
-  /** A report of which nothing is understood: the network is proven, and nothing else. */
+  /** The peer sent a report that could not be parsed. This proves only that the network works. */
   | { readonly kind: 'not-understood'; readonly rttMs: number; readonly reason: string }
-  /** Not one byte came in time: the only answer that may speak for a cut network. */
+  /** Nothing arrived before the timeout. Only this result can indicate a network partition. */
   | { readonly kind: 'timeout'; readonly reason: string }
   | { readonly kind: 'refused' | 'reset' | 'http-error' | 'invalid'; readonly reason: string }
-  /** The question never left, or this process stood still while it waited. */
+  /** The request was never sent, or this process was suspended while it waited. */
   | { readonly kind: 'not-asked'; readonly reason: string };
 
 export const PEER_RESPONSE_KINDS = [
@@ -51,14 +51,14 @@ export const PEER_RESPONSE_KINDS = [
   'not-asked',
 ] as const satisfies readonly PeerResponse['kind'][];
 
-/** What the mesh's proxy says of itself. */
+/** The mesh proxy's configuration and statistics. */
 export type EnvoyResponse = Immutable<z.infer<typeof envoyResponseSchema>>;
 type EnvoyStatus = Extract<EnvoyResponse, { kind: 'answered' }>;
 export type EnvoyPort = EnvoyStatus['ports'] extends ReadonlyMap<number, infer Port> ? Port : never;
-/** The questions to the proxy's admin after the first, which may each stay without an answer. */
+/** The admin requests that follow `/server_info`. Each can fail independently. */
 export type EnvoyPart = EnvoyStatus['tooLong'][number];
 export type ConnectFailures = NonNullable<EnvoyStatus['connectFailures']>[number];
-/** How the mesh's proxy hands a port's inbound connections to the application. */
+/** Where the mesh proxy forwards a port's inbound connections. */
 export type InboundDelivery = EnvoyPort['delivery'];
 export type InboundProtocol = EnvoyPort['protocol'];
 export type OutboundTransport = EnvoyPort['sending'];
@@ -67,40 +67,50 @@ export type LoopbackCause = EnvoyPort['causes'][number];
 /** A resource of the mesh, such as a Sidecar. */
 export type ResourceName = NonNullable<EnvoyPort['sidecar']>;
 
-/** One source's newest answer. Times are of the agent's steady clock. */
+/** A source's latest response, with its arrival time on the monotonic clock. */
 export interface TimedResponse<Answer> {
   readonly answer: Answer;
   readonly atMs: number;
 }
 
-/** What asking one configured peer has shown so far. */
+/** The recent results of requests to one peer. */
 export interface PeerQueryHistory {
   readonly lastAnswerMs: number | null;
-  /** Time-outs in a row up to now, and when the first of them was asked. */
+  /**
+   * The number of consecutive timeouts. `silentSinceMs` is when the first of those requests was
+   * sent.
+   */
   readonly timeouts: number;
   readonly silentSinceMs: number | null;
 }
 
-/** How young the newest report of a peer is. Times are of the agent's steady clock. */
+/** Bounds the age of a peer's latest report. Times come from this probe's monotonic clock. */
 export interface PeerReportTiming {
-  /** The report's own time, which tells it from the one before; `null` where it gives none. */
+  /**
+   * The report's own timestamp, which distinguishes it from the previous report. Null if it has
+   * none.
+   */
   readonly at: string | null;
-  /** When the round of questions began in which it was last given. */
+  /** The start of the latest poll that returned this report. */
   readonly askedMs: number;
-  /** It was made after this; minus infinity for the first report of a peer. */
+  /** The peer created the report after this time. Negative infinity for a peer's first report. */
   readonly madeAfterMs: number;
-  /** When the first report of an unbroken row in which the peer leads was received; `null` where it does not lead. */
+  /**
+   * Since when all reports of the peer have shown it as the leader. Null if it is not the leader.
+   */
   readonly leadsSinceMs: number | null;
 }
 
-/** The peers' probes: newest answers by member name, and what came before of each voting peer. */
+/**
+ * The latest responses of the peers' probes and the history of each voting peer, by member name.
+ */
 export interface PeerQueryResults {
   readonly answers: ReadonlyMap<string, PeerResponse>;
   readonly history: ReadonlyMap<string, PeerQueryHistory>;
   readonly sights: ReadonlyMap<string, PeerReportTiming>;
 }
 
-/** Evidence beyond the socket table; a source that was not asked, or not yet, is `null`. */
+/** The results of the queries that `--ask` enables. A source is null until its first query ends. */
 export interface QueryResults {
   /** The local server's status, from `--ask server` or `--ask srvr`. */
   readonly server: ServerEvidence | null;
@@ -116,7 +126,7 @@ export const NO_QUERY_RESULTS: QueryResults = {
   peers: null,
 };
 
-/** A member whose probe is to be asked. */
+/** Another member whose probe can be queried. */
 export interface QueryableMember {
   readonly name: string;
   readonly addresses: readonly Address[];

@@ -3,8 +3,11 @@ import { statusQuerySchema } from './status-query-schema.ts';
 
 const sentence = z.string('write a text').trim().min(1, 'is empty; write a text');
 const identifier = z
-  .string('write a word')
-  .regex(/^[a-z][a-z0-9-]{0,30}$/, 'write small letters, digits and dashes, a letter first');
+  .string('write a name')
+  .regex(
+    /^[a-z][a-z0-9-]{0,30}$/,
+    'write lowercase letters, digits and dashes, starting with a letter',
+  );
 const flag = z.boolean('write true or false');
 const linkCount = z
   .int('write a whole number of links')
@@ -21,13 +24,17 @@ const defineEnum = <const T extends readonly string[]>(values: T) =>
 const perPair = z
   .strictObject(
     {
-      least: linkCount.describe('With fewer the two are not linked.'),
-      usual: linkCount.describe("As many as there are with the system's defaults."),
+      least: linkCount.describe(
+        'The minimum number of connections for two members to count as connected.',
+      ),
+      usual: linkCount.describe("The number of connections with the system's default settings."),
     },
     'write least: 1 and usual: 1 under it',
   )
   .refine(({ least, usual }) => usual >= least, 'usual is below least; raise usual or lower least')
-  .describe('ESTABLISHED links of one healthy pair, of each direction with bothWays.');
+  .describe(
+    'The ESTABLISHED connections between two healthy members, per direction if bothWays is true.',
+  );
 
 const links = z
   .discriminatedUnion(
@@ -41,7 +48,7 @@ const links = z
     'write a kind: one of clients, hub, pairwise, short-lived',
   )
   .describe(
-    'How healthy links look. clients: any number from anywhere; hub: between each member and the leader; pairwise: between each two members, whichever end dialled, or with bothWays each end dials the other; short-lived: opened for one exchange and never waited for. hub and pairwise have perPair: the least and the usual number of ESTABLISHED links of one pair, of each direction with bothWays.',
+    'The connections of a healthy cluster. clients: any number from any address. hub: each member is connected to the leader. pairwise: every two members are connected, and with bothWays each dials the other. short-lived: a connection lasts for one exchange and is never required. hub and pairwise also need perPair.',
   );
 
 const portNumber = z
@@ -52,13 +59,13 @@ const portNumber = z
 const heartbeat = z.strictObject(
   {
     from: defineEnum(['every-peer', 'some-peer']).describe(
-      'Which peers send it: every-peer that this member is linked with, or some-peer of them, such as the leader.',
+      'Which connected peers send heartbeats: every-peer, or some-peer, such as only the leader.',
     ),
     everyMs: milliseconds.describe(
-      'The most milliseconds between two messages of a healthy peer that has nothing else to send.',
+      'The longest interval between two messages from an idle, healthy peer, in milliseconds.',
     ),
     bearsMs: milliseconds.describe(
-      "After how many milliseconds of a peer's silence the system itself gives the peer up.",
+      'The timeout after which the system considers a silent peer dead, in milliseconds.',
     ),
   },
   'write from: every-peer, everyMs: 1000 and bearsMs: 10000 under it, or null',
@@ -66,33 +73,36 @@ const heartbeat = z.strictObject(
 
 const port = z.strictObject(
   {
-    role: identifier.describe("The system's own name for it, used as metric label and check name."),
+    role: identifier.describe(
+      "The system's name for the port, used as a metric label and a check name.",
+    ),
     ports: z
       .array(portNumber, 'write a list of port numbers, such as [2181]')
       .min(1, 'is empty; write the port numbers')
-      .describe('Any of these is enough.'),
-    // Followers dial a leader's port before it is open, which the proxies of a mesh turn into a new election.
+      .describe('The port numbers. A listener on any one of them is enough.'),
+    // With `leader`, followers can dial the port before it opens, which causes another election
+    // behind a mesh proxy.
     listens: defineEnum(['every-member', 'voters', 'leader', 'optional']).describe(
-      'Who listens there.',
+      'Which members listen on the port.',
     ),
     links,
     defaultBind: defineEnum(['wildcard', 'pod', 'loopback']).describe(
-      'Where it listens by default.',
+      'The address that the server binds by default.',
     ),
-    title: sentence.describe('Its name for operators.'),
-    mayBeIdleCut: flag.describe('Whether a healthy link may be closed because it is idle.'),
+    title: sentence.describe('The name of the port in messages.'),
+    mayBeIdleCut: flag.describe('Whether an idle connection can be closed without harm.'),
     heartbeat: heartbeat
       .nullable()
       .default(null)
-      .describe('On the port that carries the quorum; null if silence means nothing there.'),
+      .describe('The heartbeats on the quorum port, or null if silence on this port is normal.'),
     alsoUsedBy: sentence
       .optional()
       .describe(
-        'Who uses a port between members besides those that vote, such as client agents. Then a connection that came in counts only from the address of a member, or from one that this server dials too.',
+        "Who else connects to this peer port, such as client agents. If it is set, an inbound connection counts only if it comes from a member's address, or from an address that this server also dials.",
       ),
     closedWhile: sentence
       .optional()
-      .describe('In which state a running server keeps the port closed, in a sentence.'),
+      .describe('A sentence that says when a running server keeps the port closed.'),
   },
   'write a mapping with role, ports, listens and so on',
 );
@@ -102,13 +112,14 @@ const rule = z
     'kind',
     [
       z.strictObject({ kind: z.literal('hub'), port: identifier, election: identifier }),
-      // Where followers dial, more links come in to the leader than go out; where the leader dials, the reverse.
+      // The leader has mostly inbound connections if the followers dial, and mostly outbound ones
+      // otherwise.
       z.strictObject({
         kind: z.literal('star'),
         port: identifier,
         dials: defineEnum(['followers', 'leader']).default('followers'),
       }),
-      // `moving`: as many vote as are no observers, but which of the members changes with each failover.
+      // With `moving`, the number of voters is constant, but a failover changes which members vote.
       z.strictObject({
         kind: z.literal('pairwise'),
         port: identifier,
@@ -120,26 +131,26 @@ const rule = z
     'write a kind: one of hub, star, pairwise, gossip, none',
   )
   .describe(
-    'What makes a majority. hub: links with the leader, who alone listens on port; star: the same where every voter listens, and dials says whether the followers (the default) or the leader open these links; pairwise: links with a majority of the voters; gossip: no majority, one peer must answer; none: the listeners are all there is to see.',
+    'The quorum rule. hub: members connect to the leader, and only the leader listens on port. star: members are connected to the leader, every voter listens, and dials says who opens the connections. pairwise: a member needs connections to a majority of the voters. gossip: there is no majority, and one responding peer is enough. none: only the listeners are checked.',
   );
 
 const advice = z
   .strictObject(
     {
-      listenEverywhere: sentence.describe('The setting that makes it listen on all addresses.'),
-      memberList: sentence.describe('Where the server reads who the other members are.'),
-      keepalive: sentence
-        .nullable()
-        .describe('How to switch keepalive on for links that carry nothing for long.'),
-      memberListChanges: optional.describe(
-        'What to do so that the probes follow a member list that changes at run time.',
+      listenEverywhere: sentence.describe(
+        'The setting that makes the server listen on all addresses.',
       ),
-      resolvesNames: optional.describe("When a server looks a member's name up again."),
+      memberList: sentence.describe("Where the server's member list is configured."),
+      keepalive: sentence.nullable().describe('How to enable TCP keepalive on idle connections.'),
+      memberListChanges: optional.describe(
+        'How to make the probes follow a member list that changes at run time.',
+      ),
+      resolvesNames: optional.describe("When the server resolves a member's DNS name again."),
       staleAddress: optional.describe(
-        'How to make a server drop an address that its peer no longer has, in a sentence.',
+        "A sentence that says how to make the server forget a peer's old address.",
       ),
       givesUp: optional.describe(
-        'When a server without a majority gives up; begins with after or when.',
+        'When a server without a majority stops serving. The phrase starts with after or when.',
       ),
       withoutQuorum: sentence
         .default('Writes and consistent reads fail.')
@@ -147,14 +158,14 @@ const advice = z
     },
     'write listenEverywhere, memberList and keepalive under it',
   )
-  .describe("The system's own settings, as findings name them.");
+  .describe('System-specific phrases that findings insert into their causes and remedies.');
 
-/** A clustered system, as data for the one engine and as a file holds it. */
+/** The schema of built-in profiles and of profile files. */
 export const profileSchema = z
   .strictObject(
     {
-      name: identifier.describe('Its name in reports.'),
-      title: sentence.describe('Its name for people.'),
+      name: identifier.describe('The name of the profile in reports and labels.'),
+      title: sentence.describe('The display name of the system.'),
       ports: z.array(port, 'write a list of ports').min(1, 'is empty; write at least one port'),
       quorum: rule,
       advice,
@@ -162,7 +173,7 @@ export const profileSchema = z
         .nullable()
         .default(null)
         .describe(
-          'The command by which a server reports its own state on its client port, for --ask; null if it has none.',
+          'Set this to srvr if the server supports --ask srvr on its client port. New profiles should use status instead.',
         ),
       status: statusQuerySchema
         .optional()
@@ -170,7 +181,7 @@ export const profileSchema = z
           'How --ask server queries the status of the local server. Without it, the probe checks connectivity only.',
         ),
       ready: sentence.describe('What readiness means, in one sentence.'),
-      checkedAgainst: optional.describe('Against which servers the profile was checked.'),
+      checkedAgainst: optional.describe('The real servers with which the profile was tested.'),
     },
     'write a mapping with name, title, ports, quorum, advice and ready',
   )
@@ -178,6 +189,6 @@ export const profileSchema = z
 
 /** The profile's JSON Schema, draft 2020-12, for editors and programs that write profiles. */
 export function buildProfileJsonSchema(): unknown {
-  // Of what a file may hold: fields with a default may be left out.
+  // The input schema describes a file, in which fields with a default are optional.
   return z.toJSONSchema(profileSchema, { io: 'input' });
 }

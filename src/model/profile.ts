@@ -1,69 +1,76 @@
 import type * as z from 'zod';
-// Its type alone: the agent never reads a profile's file, and the schema builder would take 3 MiB of its heap.
+// This import is type-only because loading zod would add 3 MiB to the sidecar's heap.
 import type { profileSchema } from './profile-schema.ts';
 import type { Immutable } from './vocabulary.ts';
 
-/** A clustered system, as data for the one engine; the schema describes each field. */
+/** Describes a clustered system. The fields are documented in profile-schema.ts. */
 export type Profile = Immutable<z.infer<typeof profileSchema>>;
 export type PortSpec = Profile['ports'][number];
-/** How many links a healthy pair has. */
+/** The number of connections between two healthy members. */
 type PairLinks = Extract<PortSpec['links'], { kind: 'hub' }>['perPair'];
 export type StatusQuery = NonNullable<Profile['status']>;
 export type HttpStatusQuery = Extract<StatusQuery, { protocol: 'http' }>;
 export type QuorumRule = Profile['quorum'];
-/** The system's own settings, as findings name them; each a clause that fits into a sentence. */
+/** System-specific phrases that findings insert into their causes and remedies. */
 export type Advice = Profile['advice'];
-/** How members that have nothing else to say keep speaking to each other, by the system's own defaults. */
+/** The system's default heartbeat interval and timeout between idle members. */
 export type Heartbeat = NonNullable<PortSpec['heartbeat']>;
 
-/** Whether a port's links are between members. */
+/** Whether members use this port to connect to each other. */
 export function isPeerPort({ links }: PortSpec): boolean {
   return links.kind !== 'clients';
 }
 
-/** Whether each end of a pair dials the other, so that the link that goes out shows the peer by its address. */
+/**
+ * Whether both members of a pair dial each other, so that an outbound connection identifies every
+ * peer.
+ */
 export function dialsBothWays({ links }: PortSpec): boolean {
   return links.kind === 'pairwise' && links.bothWays;
 }
 
-/** `null` where links do not come in pairs of members: those of clients and short-lived ones. */
+/** Returns null for client ports and for ports with short-lived connections. */
 export function getLinksPerPair({ links }: PortSpec): PairLinks | null {
   return 'perPair' in links ? links.perPair : null;
 }
 
-/** Whether a majority of its members makes a quorum; without one, each half of a divided system serves on. */
+/**
+ * Whether the system needs a majority. If it does not, both sides of a network partition keep
+ * serving.
+ */
 export function needsMajority({ kind }: { readonly kind: QuorumRule['kind'] }): boolean {
   return kind !== 'gossip' && kind !== 'none';
 }
 
-/** The port whose links make the quorum; `null` in a system without one. */
+/** Returns the port whose connections form the quorum, or null if the system has no quorum. */
 export function getQuorumPort(profile: Profile): PortSpec | null {
   const { quorum } = profile;
   return quorum.kind === 'none' ? null : getPortSpec(profile, quorum.port);
 }
 
-/** The port on which the members choose a leader, where they do: the same one in most systems. */
+/** Returns the port for leader elections. In most systems it is the quorum port. */
 export function getElectionPort(profile: Profile): PortSpec | null {
   const { quorum } = profile;
   return quorum.kind === 'hub' ? getPortSpec(profile, quorum.election) : getQuorumPort(profile);
 }
 
-/** The numbers of the ports between members. */
 export function listPeerPorts({ ports }: Profile): number[] {
   return ports.filter(isPeerPort).flatMap((spec) => spec.ports);
 }
 
-/** The first number of the clients' port; `null` where the system has none. */
+/** Returns the first client port, or null if the system has none. */
 export function getClientPort({ ports }: Profile): number | null {
   return ports.find((spec) => !isPeerPort(spec))?.ports[0] ?? null;
 }
 
-/** Whether the profile was checked against real servers; one that was not is no base for a readiness gate. */
+/**
+ * Whether the profile was tested against real servers. Only a tested profile may gate readiness.
+ */
 export function isTestedProfile({ checkedAgainst }: Profile): boolean {
   return checkedAgainst !== null;
 }
 
-/** The profile's port of a role. */
+/** Returns the port with the given role. Throws if the profile has no such role. */
 export function getPortSpec(profile: Profile, role: string): PortSpec {
   const spec = profile.ports.find((candidate) => candidate.role === role);
   if (spec === undefined) throw new Error(`the profile ${profile.name} has no port ${role}`);

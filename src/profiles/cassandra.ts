@@ -2,15 +2,13 @@ import type { Profile } from '../model/profile.ts';
 import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
- * Cassandra: for each peer three outbound connections, for urgent, small and large messages. The node
- * opens all of them when it starts (`StartupClusterConnectivityChecker` in
- * `src/java/org/apache/cassandra/net`), and an hourly monitor closes those that carried nothing
- * (`OutboundConnections`): gossip keeps the urgent one, and messages of more than 64 KiB are few.
- * Messages go one way, so the peer dials its own. The native transport starts once the node has joined.
- * Each second a node gossips with one of the others at random (`Gossiper`), who
- * answers; the failure detector convicts after 18 s or so of silence where gossip came
- * each second (`phi_convict_threshold` 8, `FailureDetector`). `listen_address` and `rpc_address` are localhost in the shipped `conf/cassandra.yaml`. Consistency is
- * by replica set, so that nodes have no majority.
+ * A Cassandra node opens three one-way connections to each peer at start-up, for urgent, small and
+ * large messages (`StartupClusterConnectivityChecker`). An hourly monitor closes unused ones,
+ * usually the one for large messages (`OutboundConnections`). The native transport starts after the
+ * node has joined. Each second, a node gossips with a random peer (`Gossiper`), and the failure
+ * detector marks a peer as down after about 18 s of silence (`phi_convict_threshold` 8). The
+ * shipped cassandra.yaml binds localhost. The nodes have no common majority, because consistency is
+ * per replica set.
  */
 export const cassandra: Profile = {
   name: 'cassandra',
@@ -34,7 +32,7 @@ export const cassandra: Profile = {
   },
   ownWord: null,
   ready:
-    'the storage and native transport ports are open, and where the node is linked with others or tries to be, at least one answers',
+    'the storage and native transport ports are open, and at least one peer responds if the node has any',
   checkedAgainst: 'real servers, 5.0.6 from Maven Central',
 };
 

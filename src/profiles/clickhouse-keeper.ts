@@ -2,11 +2,11 @@ import type { Profile } from '../model/profile.ts';
 import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
- * ClickHouse Keeper: NuRaft over the raft port (`raft_configuration` in `programs/keeper/keeper_config.xml` of
- * ClickHouse). The leader sends each follower a heartbeat every 500 ms over a connection that it opened itself and
- * keeps, and a candidate dials all to ask for votes (`src/asio_service.cxx`, `src/handle_vote.cxx` in eBay/NuRaft);
- * a name is resolved at each new connection. An election begins after 1 to 2 s without a heartbeat
- * (`election_timeout_lower_bound_ms` and `_upper_bound_ms` in `src/Coordination/CoordinationSettings`).
+ * ClickHouse Keeper uses NuRaft (`raft_configuration` in `programs/keeper/keeper_config.xml`). The
+ * leader dials each follower and sends a heartbeat every 500 ms. A candidate dials all servers to
+ * request votes, and every new connection resolves the name again (`asio_service.cxx` and
+ * `handle_vote.cxx` in eBay/NuRaft). An election starts after 1 to 2 s without a heartbeat
+ * (`CoordinationSettings`).
  */
 export const clickhouseKeeper: Profile = {
   name: 'clickhouse-keeper',
@@ -25,7 +25,7 @@ export const clickhouseKeeper: Profile = {
     ...NO_ADVICE,
     resolvesNames: 'at each new connection',
     staleAddress:
-      'With pod names instead of addresses as hostname in raft_configuration, each connection resolves them again.',
+      'Use pod names instead of IP addresses as the hostname in raft_configuration, because Keeper resolves a name for each connection.',
     givesUp: 'after an election timeout without a heartbeat (1 to 2 s)',
     withoutQuorum:
       'Keeper has no leader: it serves no client, and replicated tables of ClickHouse turn read-only.',
@@ -33,7 +33,7 @@ export const clickhouseKeeper: Profile = {
   ownWord: null,
   status: { protocol: 'clickhouse-keeper', port: 'client' },
   ready:
-    'the server leads with a majority of the servers linked, or holds a working link with the leader over the raft port',
+    'the server is the leader and is connected to a majority, or has a working connection to the leader',
   checkedAgainst: null,
 };
 

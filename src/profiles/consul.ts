@@ -2,10 +2,10 @@ import type { Profile } from '../model/profile.ts';
 import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
- * Consul's servers: hashicorp/raft over the server port. The leader dials each follower, for heartbeats and
- * for a pipeline of entries, and a candidate dials all to ask for votes (`replication.go`, `raft.go`);
- * followers forward clients' requests to the leader over the same port (`agent/consul/rpc.go`), and clients'
- * agents dial it too. A leader that reaches no majority for `LeaderLeaseTimeout` steps down.
+ * Consul servers run hashicorp/raft on the server port. The leader dials each follower for
+ * heartbeats and replication, and a candidate dials all servers to request votes (`replication.go`,
+ * `raft.go`). Followers and client agents send RPCs to the same port (`agent/consul/rpc.go`). A
+ * leader steps down if it cannot reach a majority for `LeaderLeaseTimeout`.
  */
 export const consul: Profile = {
   name: 'consul',
@@ -24,7 +24,7 @@ export const consul: Profile = {
     memberList: 'retry_join, later consul operator raft list-peers',
     ...NO_ADVICE,
     staleAddress:
-      'consul operator raft list-peers shows the addresses that raft has; a server that joins again under its node id is entered with the new one.',
+      'Run consul operator raft list-peers to see the stored addresses. Consul updates an address when the server rejoins with the same node ID.',
     givesUp: 'after an election timeout without a heartbeat (1 to 2 s, times raft_multiplier)',
     withoutQuorum:
       'Consul has no leader: it refuses writes and consistent reads; stale reads and DNS keep working.',
@@ -50,7 +50,7 @@ export const consul: Profile = {
     members: { list: 'raft.json.Servers', address: 'Address', nonVoterWhen: { Voter: 'false' } },
   },
   ready:
-    'the server leads with a majority of the servers linked, or holds a working link with the leader over the server port',
+    'the server is the leader and is connected to a majority, or has a working connection to the leader',
   checkedAgainst: null,
 };
 
@@ -61,12 +61,12 @@ export const consulDetectionRules: DetectionRules = {
       image: /^consul(?:-enterprise)?$/,
       text: /^-?-server(?:=true)?$|\bconsul agent\b[\s\S]*\s-server\b|^server=true$|^CONSUL_AGENT_MODE=server$|^CONSUL_BOOTSTRAP_EXPECT=|\bbootstrap_expect\b/m,
     },
-    // Agents without a vote do not open it.
+    // Client agents do not open port 8300.
     { image: /^consul(?:-enterprise)?$/, ports: [8300] },
   ],
   ports: {
     client: { name: /^https?$/, key: /^(?:ports\.https?|(?:consul\.)?https?\.port(?:\.number)?)$/ },
-    // Bitnami's image calls it RPC, which is another port elsewhere.
+    // Bitnami's image calls the server port the RPC port.
     server: {
       name: /^server(?:-rpc)?$/,
       key: /^(?:ports\.server|server\.port|consul\.rpc\.port\.number)$/,

@@ -4,8 +4,8 @@ import { DETECTION_RULES, overridePorts, type PortOverride, PROFILES } from './i
 import type { ContainerMatcher } from './system.ts';
 
 /**
- * Containers that a mesh adds to a pod, by their names, and the port of the proxy's admin where its answers are
- * understood.
+ * Maps the container names of mesh proxies to their admin ports. The port is null if the probe
+ * cannot query that proxy.
  */
 export const MESH_CONTAINERS: ReadonlyMap<string, number | null> = new Map([
   ['istio-proxy', 15_000],
@@ -15,24 +15,23 @@ export const MESH_CONTAINERS: ReadonlyMap<string, number | null> = new Map([
   ['envoy-sidecar', null],
 ]);
 
-/** What of a container shows which system it runs. */
+/** The parts of a container that identify the system it runs. */
 export interface ContainerSummary {
   readonly name: string;
   readonly image: string;
-  /** Command, arguments, and environment as `NAME=value`, one a line. */
+  /** The command, the arguments and the environment as `NAME=value`, one per line. */
   readonly text: string;
   readonly ports: readonly number[];
 }
 
-/** Which system something shows. */
 export type ContainerDetection =
-  /** `by` says what shows it. */
+  /** `by` describes the evidence. */
   | { readonly kind: 'known'; readonly profile: string; readonly by: string }
   | { readonly kind: 'unknown' }
-  /** Several are possible; somebody must say which one is meant. */
+  /** Several systems match, so the user must choose one. */
   | { readonly kind: 'several'; readonly profiles: readonly string[] };
 
-/** The system of a pod: by what its images and commands say, and only where they say nothing by its ports. */
+/** Detects a pod's system from its images and commands, and falls back to its container ports. */
 export function detectFromContainers(containers: readonly ContainerSummary[]): ContainerDetection {
   const found = containers.flatMap((container) =>
     [...DETECTION_RULES].flatMap(([profile, { containers: matchers }]) =>
@@ -50,7 +49,7 @@ export function detectFromContainers(containers: readonly ContainerSummary[]): C
   return { kind: 'known', profile: first.profile, by: describeMatch(first.mark, first.container) };
 }
 
-/** Whether a container shows the system of a profile. */
+/** Whether a container runs the system of the given profile. */
 export function runsSystem(profile: string, container: ContainerSummary): boolean {
   return (
     DETECTION_RULES.get(profile)?.containers.some((mark) => matchesContainer(mark, container)) ===
@@ -75,49 +74,49 @@ function describeMatch(mark: ContainerMatcher, { name, image }: ContainerSummary
   return `ports ${mark.ports?.join(' and ')} of container ${name}`;
 }
 
-/** The last part of an image's name: `name` of `registry.example.com/path/bitnami-name:1.2@sha256:…`. */
+/** Extracts `name` from `registry.example.com/path/bitnami-name:1.2@sha256:…`. */
 function parseImageName(image: string): string {
   const last = image.split('@')[0]?.split('/').at(-1) ?? '';
   return last.replace(/^bitnami-|:.*$/g, '');
 }
 
-/** What of a listening socket shows the system. */
+/** The parts of a listening socket that identify the system. */
 export type Listener = Pick<Socket, 'local' | 'owner'>;
 
-/** Which system the listeners of a host, or of several members of one ensemble, show. */
+/** The result of detecting a system from the listening ports of one or more members. */
 export type ListenerDetection =
-  /** `by` says which ports show it. */
+  /** `by` describes the ports that matched. */
   | {
       readonly kind: 'known';
       readonly name: string;
       readonly by: string;
-      /** Those of a distribution, where it is one with ports of its own. */
+      /** The ports of a detected distribution, if they differ from the profile's. */
       readonly ports?: PortOverride;
     }
-  /** More than one, or one that other programs could be: `why` is a clause that names the ports. */
+  /** Several systems match, or the ports could belong to another program. `why` names the ports. */
   | { readonly kind: 'unclear'; readonly profiles: readonly string[]; readonly why: string }
   /** Nothing listens on a port of a known system. */
   | { readonly kind: 'nothing' };
 
-/** The most listeners that are kept to recognise a system by: far more than a pod has. */
+/** Detection considers at most this many listeners, which is far more than a pod has. */
 export const MAX_LISTENERS = 4_096;
 
-/** Ports on which a listener may show a system, by default. */
+/** All default ports that can identify a system. */
 export const DETECTION_PORTS: readonly number[] = [
   ...[...PROFILES.values()].flatMap(({ ports }) => ports.flatMap((spec) => spec.ports)),
   ...[...DETECTION_RULES.values()].flatMap(({ listening, distributions = [] }) => [
     ...listening.flat(),
-    ...distributions.flatMap(({ ports, detectedBy: shownBy }) =>
-      [...Object.values(ports), ...shownBy].flat(),
+    ...distributions.flatMap(({ ports, detectedBy }) =>
+      [...Object.values(ports), ...detectedBy].flat(),
     ),
   ]),
 ].filter((port) => typeof port === 'number');
 
-/** Ports that show a system where one owner listens on one of each list. */
+/** Matches if one owner listens on at least one port of each list. */
 interface PortSignature {
   readonly name: string;
   readonly ports: readonly (readonly number[])[];
-  /** Where it is a distribution, its ports by role. */
+  /** The distribution's ports by role, or null for the system's defaults. */
   readonly own: PortOverride | null;
 }
 
@@ -132,7 +131,7 @@ function listSignatures(profile: Profile, hasDefaultPorts: boolean): PortSignatu
     );
   return [
     ...resolvePorts(listening).map((ports) => ({ name, ports, own: null })),
-    // With other ports than the usual ones no distribution is meant.
+    // Distributions do not apply if the user has overridden ports.
     ...(hasDefaultPorts ? distributions : []).flatMap((entry) => {
       const own = new Map(Object.entries(entry.ports));
       return resolvePorts(entry.detectedBy).map((ports) => ({ name, ports, own }));
@@ -141,8 +140,8 @@ function listSignatures(profile: Profile, hasDefaultPorts: boolean): PortSignatu
 }
 
 /**
- * The system that the listeners show. `hosts` has those of each member apart, and members of different systems are
- * `unclear`; `override`, other ports by role, leaves only the profiles that have its roles.
+ * Detects the system from each member's listeners. The result is `unclear` if the members run
+ * different systems. Only profiles that have all roles of `override` are considered.
  */
 export function detectFromListeners(
   hosts: readonly (readonly Listener[])[],
@@ -188,7 +187,10 @@ interface SignatureMatch extends Pick<PortSignature, 'name' | 'own'> {
   readonly ports: readonly number[];
 }
 
-/** The signs that some owner's ports fulfil; those of no known owner may be anybody's. */
+/**
+ * Returns the signatures that one owner's ports satisfy. A port with an unknown owner counts for
+ * every owner.
+ */
 function matchSignatures(
   listeners: readonly Listener[],
   signatures: readonly PortSignature[],
@@ -208,13 +210,13 @@ function matchSignatures(
   });
 }
 
-/** Processes are told apart by program: a server may be several that work together. */
+/** Processes are grouped by program name, because one server can consist of several processes. */
 function getOwnerKey(owner: Listener['owner']): string {
   if (owner.kind === 'unknown') return owner.kind;
   return owner.kind === 'uid' ? `uid ${owner.uid}` : `process ${owner.program}`;
 }
 
-/** Without those that have only some of another one's ports. */
+/** Drops each match whose ports are a proper subset of another match's ports. */
 function keepMostSpecific(all: readonly SignatureMatch[]): SignatureMatch[] {
   return all.filter(
     ({ ports }) =>

@@ -2,16 +2,14 @@ import type { Profile } from '../model/profile.ts';
 import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
- * Elasticsearch: each node opens 13 connections to every other: 2 for recovery, 3 for bulk, 6 regular,
- * 1 for cluster state, 1 for pings; none for recovery where it holds no data itself, none for cluster
- * state where it is not master-eligible itself. Settings leave at least one of each other kind, and the
- * close of one closes all, so that a lone connection is only a look at who is there
- * (`server/src/main/java/org/elasticsearch`: `transport/TransportSettings`, `transport/ConnectionProfile`,
- * `transport/TcpTransport`, `discovery/HandshakingTransportAddressConnector`).
- * Each second the elected master and every other node exchange a check on one ping connection of each
- * direction; the other nodes send each other nothing. TCP keepalive is on, after 300 s at most.
- * A node is given up after three checks of 10 s (`FollowersChecker` and `LeaderChecker` in
- * `cluster/coordination`). `network.host` is `_local_` by default. Only master-eligible nodes vote: the others are observers.
+ * An Elasticsearch node opens 13 connections to every other node: 2 for recovery, 3 for bulk
+ * requests, 6 for regular requests, 1 for the cluster state and 1 for pings. Depending on its roles
+ * and settings it opens fewer, but at least 3, and it closes them together (`TransportSettings`,
+ * `ConnectionProfile`, `TcpTransport`). A single connection is therefore only a discovery handshake
+ * (`HandshakingTransportAddressConnector`). The elected master and each node check each other every
+ * second and give up after three timeouts of 10 s (`FollowersChecker`, `LeaderChecker`). Other
+ * pairs exchange only TCP keepalives, at least every 300 s. `network.host` defaults to loopback.
+ * Only master-eligible nodes vote.
  */
 export const elasticsearch: Profile = {
   name: 'elasticsearch',
@@ -29,8 +27,7 @@ export const elasticsearch: Profile = {
     listenEverywhere: 'network.host: 0.0.0.0 or _site_ in elasticsearch.yml',
     memberList: 'discovery.seed_hosts and cluster.initial_master_nodes in elasticsearch.yml',
     ...NO_ADVICE,
-    staleAddress:
-      'Java keeps an address for es.networkaddress.cache.ttl (60 s unless set) and hands it out until then.',
+    staleAddress: 'Java caches the old address for es.networkaddress.cache.ttl (60 s by default).',
     givesUp: 'after three failed checks of 10 s each (cluster.fault_detection)',
     withoutQuorum: 'Elasticsearch has no elected master: it refuses writes and changes to indices.',
   },
@@ -64,7 +61,7 @@ export const elasticsearch: Profile = {
     leader: 'master.json.0.ip',
   },
   ready:
-    'the node is linked both ways with a majority of the master-eligible nodes, and its HTTP port is open',
+    'the node is connected in both directions to a majority of the master-eligible nodes, and its HTTP port is open',
   checkedAgainst: 'real servers, 8.19.21 from Maven Central',
 };
 

@@ -2,11 +2,10 @@ import type { Profile } from '../model/profile.ts';
 import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
- * etcd: each member dials every other for two streams, on which the other sends (`startPeer` and
- * `streamReader` in `server/etcdserver/api/rafthttp`), and a stream carries a heartbeat at least every
- * third of 5 s. Further links, for the pipeline and probes, come and go. `--listen-peer-urls` and
- * `--listen-client-urls` are on localhost by default (`server/embed/config.go`). A stream on which nothing
- * comes for 5 s is given up (`ConnReadTimeout` in `rafthttp/peer.go`).
+ * An etcd member dials every other member for two streams, on which it receives messages
+ * (`startPeer` and `streamReader` in `rafthttp`). A stream times out after 5 s (`ConnReadTimeout`),
+ * and heartbeats arrive three times as often. Pipeline and probe connections are temporary. The
+ * peer and client URLs default to localhost (`server/embed/config.go`).
  */
 export const etcd: Profile = {
   name: 'etcd',
@@ -24,8 +23,8 @@ export const etcd: Profile = {
     memberList: '--initial-cluster, later etcdctl member list',
     ...NO_ADVICE,
     staleAddress:
-      'Where a peer URL is an address, etcdctl member update ID --peer-urls=https://NAME:2380 puts the name in its place.',
-    givesUp: 'after its election timeout (--election-timeout, 1 s unless set)',
+      'If a peer URL contains an IP address, replace it with a DNS name: etcdctl member update ID --peer-urls=https://NAME:2380.',
+    givesUp: 'after its election timeout (--election-timeout, 1 s by default)',
     withoutQuorum: 'etcd refuses writes and linearizable reads.',
   },
   ownWord: null,
@@ -67,7 +66,7 @@ export const etcd: Profile = {
     },
   },
   ready:
-    'the member is linked both ways with a majority of the voters over the peer port, and its client port is open',
+    'the member is connected in both directions to a majority of the voters, and its client port is open',
   checkedAgainst: "real servers, Debian's 3.4 and 3.7.3 from its Go module",
 };
 

@@ -3,12 +3,13 @@ import { DETECTION_RULES, type PortOverride } from './index.ts';
 import type { DetectionRules } from './system.ts';
 
 /**
- * One setting of a server, from a variable, an argument or a configuration file. All of them spell a key alike here, in
- * lower case with dots: `ETCD_LISTEN_PEER_URLS`, `--listen-peer-urls` and `listen-peer-urls:` all end in `listen.peer.urls`.
+ * A server setting from an environment variable, an argument or a configuration file. The key is
+ * normalized to lower case with dots, so `ETCD_LISTEN_PEER_URLS` and `--listen-peer-urls` both end
+ * in `listen.peer.urls`.
  */
 export interface Setting {
   readonly key: string;
-  /** The key as it is written. */
+  /** The key in its original spelling. */
   readonly name: string;
   readonly value: string;
 }
@@ -24,19 +25,20 @@ export interface DeclaredPort {
 }
 
 export interface DetectedPorts {
-  /** By role, where they differ from the profile's. */
+  /** The ports that differ from the profile's, by role. */
   readonly ports: PortOverride;
-  /** Whether anything said what the ports are. */
+  /** Whether any setting or container port identified a port of the server. */
   readonly isDeclared: boolean;
-  /** Declared ports that must be the server's own, but nothing says which is which. */
+  /** Container ports that appear to belong to the server but whose roles are unknown. */
   readonly unclear: readonly number[];
-  /** Settings of ports whose values something fills in later, by role. */
+  /** Port settings whose values contain a variable that is expanded only at run time. */
   readonly unresolved: readonly (readonly [role: string, name: string])[];
 }
 
 /**
- * What settings and declared ports say of a profile's ports; settings first, since the server goes by them. Of the
- * groups of settings an earlier one counts before a later one.
+ * Derives the server's ports from its settings and container ports. Settings take precedence
+ * because the server obeys them, and an earlier group of settings takes precedence over a later
+ * one.
  */
 export function readDeclaredPorts(
   profile: Profile,
@@ -47,7 +49,7 @@ export function readDeclaredPorts(
   const settings = groups.flat();
   const { listed } = readDeclaredVoters(profile.name, settings);
   const found = new Map<string, readonly number[]>();
-  /** What is said first counts, and a port has one role. */
+  /** The first assignment wins, and a port can have only one role. */
   const assign = (role: string, ports: readonly number[]): void => {
     const taken = [...found.values()].flat();
     const free = [...new Set(ports)].filter(
@@ -63,7 +65,7 @@ export function readDeclaredPorts(
     assign(role, findListenerPorts(role, rules, settings));
   }
   for (const { role, name } of roles) {
-    // Meshes tell the protocol by the beginning of the name.
+    // Service meshes use a prefix of the port name to select the protocol.
     const named = declared.filter((entry) => name?.test(entry.name.replace(/^tcp-/, '')));
     assign(role, listPortNumbers(named));
   }
@@ -104,15 +106,14 @@ function listPortNumbers(ports: readonly DeclaredPort[]): number[] {
   return ports.map(({ port }) => port);
 }
 
-/** What has a variable in it that something fills in later. */
 const VARIABLE_REFERENCE = /\$[({\w]/;
 
-/** Names of ports that servers have beside those of their profile. */
+/** The names of auxiliary ports that no profile describes. */
 const OTHER_PORTS = /metric|prom|jmx|admin|monitor|health|debug|http|agent|exporter|stats/;
 
 /**
- * The ports on which others can reach a server, in `2181`, `0.0.0.0:2181`, `[::]:8200` or `http://a:2380,http://b:2381`; the
- * first of `9200-9300`.
+ * Extracts the non-loopback ports from values such as `2181`, `[::]:8200` or
+ * `http://a:2380,http://b:2381`. A range such as `9200-9300` yields its first port.
  */
 function parsePortSettings(settings: readonly Setting[], key: RegExp | undefined): number[] {
   return settings
@@ -150,11 +151,11 @@ function findListenerPorts(
 }
 
 export interface DeclaredVoters {
-  /** Each once. */
+  /** The listed members, without duplicates. */
   readonly listed: readonly DeclaredVoter[];
   /** Whether the list names all voters. */
   readonly isComplete: boolean;
-  /** How many the settings expect; `null` where none says it. */
+  /** The number of voters that the settings expect, or null if no setting states it. */
   readonly expected: number | null;
 }
 
@@ -178,7 +179,10 @@ export function readDeclaredVoters(profile: string, settings: readonly Setting[]
   };
 }
 
-/** The setting by which a server has no vote, as `KAFKA_PROCESS_ROLES is broker`; `null` where none says so. */
+/**
+ * Describes the setting that makes a server a non-voter, such as `KAFKA_PROCESS_ROLES is broker`.
+ * Returns null if there is none.
+ */
 export function findNonVoterSetting(profile: string, settings: readonly Setting[]): string | null {
   const found = (getDetectionRules(profile).noVote ?? []).flatMap(({ key, value, unless }) =>
     unless !== undefined && settings.some((entry) => unless.test(entry.key))

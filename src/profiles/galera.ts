@@ -2,11 +2,11 @@ import type { Profile } from '../model/profile.ts';
 import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
- * Galera Cluster for MariaDB and MySQL: every two nodes share one connection of the group port
- * (`gcomm/src/gmcast.cpp`), on which each sends at least once a second (`evs.keepalive_period`). State
- * transfers use ports of their own, for as long as they run. A node that is not heard for
- * `evs.suspect_timeout` is put out of the group, and those who are fewer than half of the last primary
- * component by weight (`pc.weight`) become non-primary. A node that leaves in order is no longer counted.
+ * Every two Galera nodes share one connection on the group port (`gcomm/src/gmcast.cpp`), on which
+ * each sends at least once a second (`evs.keepalive_period`). State transfers temporarily use other
+ * ports. The group evicts a node that is silent for `evs.suspect_timeout`. Nodes become non-primary
+ * unless they hold a majority of the last primary component's weight (`pc.weight`). A node that
+ * shuts down gracefully no longer counts.
  */
 export const galera: Profile = {
   name: 'galera',
@@ -27,13 +27,13 @@ export const galera: Profile = {
     listenEverywhere: 'gmcast.listen_addr=tcp://0.0.0.0:4567 in wsrep_provider_options',
     memberList: 'wsrep_cluster_address',
     ...NO_ADVICE,
-    givesUp: 'after evs.suspect_timeout (5 s unless set)',
+    givesUp: 'after evs.suspect_timeout (5 s by default)',
     withoutQuorum:
       'Every Galera node becomes non-primary and refuses queries with "WSREP has not yet prepared node for application use".',
   },
   ownWord: null,
   ready:
-    'the node is linked with a majority of the nodes over the group communication port, and its SQL port is open',
+    'the node is connected to a majority of the nodes on the group communication port, and its SQL port is open',
   checkedAgainst: "real servers, Debian's 26.4 with MariaDB 10.11",
 };
 

@@ -2,11 +2,11 @@ import type { Profile } from '../model/profile.ts';
 import { type DetectionRules, definePort, NO_ADVICE } from './system.ts';
 
 /**
- * Hazelcast: each member sends every other a heartbeat each 5 s (`hazelcast.heartbeat.interval.seconds`) and removes
- * one that it has not heard of for 60 s (`hazelcast.max.no.heartbeat.seconds`, `ClusterHeartbeatManager` in
- * `internal/cluster/impl`). Members that start at the same moment dial each other; one that joins later dials the others, and
- * its one link with each serves both ways. Clients use the same port. There is no majority: halves of a
- * divided cluster go on apart and are merged later, unless split-brain protection is set for a data structure.
+ * Hazelcast members send each other a heartbeat every 5 s and remove a member after 60 s of silence
+ * (`ClusterHeartbeatManager`). A joining member dials the others, and each connection carries both
+ * directions. Members that start simultaneously dial each other. Clients use the same port. Both
+ * sides of a network partition keep serving and merge later, unless a data structure has
+ * split-brain protection.
  */
 export const hazelcast: Profile = {
   name: 'hazelcast',
@@ -28,8 +28,7 @@ export const hazelcast: Profile = {
       'The Hazelcast members do not reach one another: each serves what it holds, and data may diverge.',
   },
   ownWord: null,
-  ready:
-    'the member port is open, and where the member is linked with others or tries to be, at least one answers',
+  ready: 'the member port is open, and at least one peer responds if the member has any',
   checkedAgainst: 'real servers, 5.7.0 from Maven Central',
 };
 

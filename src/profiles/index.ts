@@ -17,7 +17,6 @@ import type { DetectionRules } from './system.ts';
 import { vault, vaultDetectionRules } from './vault.ts';
 import { zookeeper, zookeeperDetectionRules } from './zookeeper.ts';
 
-/** The profile unless another is chosen. */
 export const DEFAULT_PROFILE = zookeeper.name;
 
 const SYSTEMS: readonly (readonly [Profile, DetectionRules])[] = [
@@ -44,7 +43,7 @@ export const PROFILES: ReadonlyMap<string, Profile> = new Map(
   SYSTEMS.map(([profile]) => [profile.name, profile]),
 );
 
-/** What shows each system, by the name of its profile. */
+/** The detection rules by profile name. */
 export const DETECTION_RULES: ReadonlyMap<string, DetectionRules> = new Map(
   SYSTEMS.map(([{ name }, rules]) => [name, rules]),
 );
@@ -52,13 +51,13 @@ export const DETECTION_RULES: ReadonlyMap<string, DetectionRules> = new Map(
 /** Port numbers by role. */
 export type PortOverride = ReadonlyMap<string, readonly number[]>;
 
-/** In the spelling that `--ports` takes; `null` where there are none. */
+/** Formats ports as a value for `--ports`. Returns null if there are none. */
 export function formatPorts(ports: PortOverride): string | null {
   const text = [...ports].map(([role, numbers]) => `${role}=${numbers.join('+')}`).join(',');
   return text === '' ? null : text;
 }
 
-/** The profile with other port numbers for some of its roles; roles it does not have are left out. */
+/** Replaces the port numbers of the given roles. Roles that the profile lacks are ignored. */
 export function overridePorts(profile: Profile, override: PortOverride): Profile {
   return {
     ...profile,

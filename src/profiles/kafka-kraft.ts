@@ -2,13 +2,12 @@ import type { Profile } from '../model/profile.ts';
 import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
- * Kafka in KRaft mode: every controller listens, the others and the brokers fetch from the active one
- * (`KafkaRaftClient` in `raft/src/main/java/org/apache/kafka/raft`), and the active one dials them only
- * for BeginQuorumEpoch: from 3.9 to 4.1 each voter once a second (KAFKA-16536), else only
- * who does not fetch.
- * A follower gives its leader up after `controller.quorum.fetch.timeout.ms`, 2 s.
- * A fetch is answered after 500 ms at the latest (`MAX_FETCH_WAIT_MS` there), and the next one follows.
- * Brokers that are no controllers have no vote: they are observers. Port 9093 is a convention only.
+ * In KRaft mode every controller listens, and followers and brokers fetch from the active
+ * controller (`KafkaRaftClient`). The active controller dials a voter only to send
+ * BeginQuorumEpoch. Kafka 3.9 to 4.1 does that every second (KAFKA-16536), and other versions only
+ * if the voter is not fetching. A fetch returns within 500 ms (`MAX_FETCH_WAIT_MS`), and a follower
+ * abandons its leader after 2 s (`controller.quorum.fetch.timeout.ms`). Pure brokers do not vote.
+ * Port 9093 is only a convention.
  */
 export const kafkaKraft: Profile = {
   name: 'kafka-kraft',
@@ -19,7 +18,7 @@ export const kafkaKraft: Profile = {
       listens: 'voters',
       links: { kind: 'hub', perPair: { least: 1, usual: 1 } },
       heartbeat: { from: 'some-peer', everyMs: 500, bearsMs: 2_000 },
-      alsoUsedBy: 'brokers, and clients where it is a listener with TLS',
+      alsoUsedBy: 'brokers, and clients if it is a TLS listener',
     }),
   ],
   quorum: { kind: 'star', port: 'controller', dials: 'followers' },
@@ -27,18 +26,19 @@ export const kafkaKraft: Profile = {
     listenEverywhere: 'listeners=PLAINTEXT://:9092,CONTROLLER://:9093 without a host',
     memberList: 'controller.quorum.voters or controller.quorum.bootstrap.servers',
     ...NO_ADVICE,
-    givesUp: 'after controller.quorum.fetch.timeout.ms (2 s unless set)',
+    givesUp: 'after controller.quorum.fetch.timeout.ms (2 s by default)',
     withoutQuorum:
       'Kafka elects no partition leaders and accepts no new topics or brokers; existing leaders keep serving.',
   },
   ownWord: null,
   ready:
-    'the controller is active with a majority of controllers linked, or the controller or broker holds a working link to the active one',
+    'the node is the active controller and is connected to a majority of the controllers, or has a working connection to the active controller',
   checkedAgainst: 'real servers, 4.4.0 from Maven Central',
 };
 
 export const kafkaKraftDetectionRules: DetectionRules = {
-  // 9093 is also where Alertmanager listens, and where brokers of Kafka with ZooKeeper often take TLS.
+  // Port 9093 proves nothing, because Alertmanager and the TLS listeners of older brokers use it
+  // too.
   listening: [],
   containers: [
     {
@@ -56,7 +56,8 @@ export const kafkaKraftDetectionRules: DetectionRules = {
     {
       name: 'Strimzi',
       ports: { client: [9092, 9093, 9094], controller: [9090] },
-      // 9091 between brokers, 8443 for its agent; 9090 alone is where Prometheus listens.
+      // Prometheus also uses 9090, so Strimzi's replication port (9091) or agent port (8443) must
+      // be open too.
       detectedBy: [
         [9090, 9091],
         [9090, 8443],
@@ -68,7 +69,7 @@ export const kafkaKraftDetectionRules: DetectionRules = {
       detectedBy: [[9074]],
     },
     {
-      name: "Confluent's images, as its examples set them",
+      name: "Confluent's example configurations",
       ports: { client: [9092, 29092], controller: [29093] },
       detectedBy: [[29093]],
     },

@@ -2,12 +2,11 @@ import type { Profile } from '../model/profile.ts';
 import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
- * NATS with JetStream: every two servers share a pool of three route connections and one more for the
- * system account, all dialled by one end (`DEFAULT_ROUTE_POOL_SIZE` in `server/const.go`, `addRoute` in
- * `server/route.go`). The leader of the meta group sends a heartbeat each second on one of them
- * (`hbInterval` in `server/raft.go`), and a follower that hears none elects after 4 to 9 s; the health of one that
- * was cut off turned bad after 11.7 s. A route's
- * host name is resolved at each attempt to connect (`getRandomIP` in `server/server.go`).
+ * Every two NATS servers share four route connections, all dialed by one side: a pool of three and
+ * one for the system account (`DEFAULT_ROUTE_POOL_SIZE`, `addRoute`). The JetStream meta leader
+ * sends a heartbeat every second (`hbInterval` in `server/raft.go`), and a follower starts an
+ * election after 4 to 9 s of silence. In the lab, an isolated server reported itself unhealthy
+ * after 11.7 s. Every connection attempt resolves the route's name again (`getRandomIP`).
  */
 export const nats: Profile = {
   name: 'nats',
@@ -45,7 +44,7 @@ export const nats: Profile = {
     ],
   },
   ready:
-    'the server is linked with a majority of the servers over the route port, and its client port is open',
+    'the server is connected to a majority of the servers on the route port, and its client port is open',
   checkedAgainst: 'real servers, 2.15.1 from PyPI',
 };
 

@@ -2,13 +2,11 @@ import type { Profile } from '../model/profile.ts';
 import { type DetectionRules, definePort, NO_ADVICE } from './system.ts';
 
 /**
- * NiFi: a node opens a new connection for each message to the cluster coordinator, a heartbeat every 5 s
- * (`AbstractNodeProtocolSender` in `nifi-framework-cluster-protocol`), which the coordinator closes after
- * its answer (`SocketListener`), so that healthy members hold no link. Before each heartbeat it asks
- * ZooKeeper, a system of its own, who coordinates (`ClusterProtocolHeartbeater`). Whether it or the
- * coordinator is cut off, an unanswered connection does not tell. Load balancing connects on demand and
- * lets go after 30 s. `nifi.properties` ships with an empty `nifi.cluster.node.protocol.port` and the web
- * server on 127.0.0.1.
+ * Healthy NiFi nodes have no permanent connections. Every 5 s, a node looks up the cluster
+ * coordinator in ZooKeeper (`ClusterProtocolHeartbeater`) and opens a new connection for one
+ * heartbeat (`AbstractNodeProtocolSender`). An unanswered attempt does not show whether the node or
+ * the coordinator is isolated. Load balancing connects on demand and disconnects after 30 s. The
+ * shipped nifi.properties sets no cluster protocol port and binds the web server to 127.0.0.1.
  */
 export const nifi: Profile = {
   name: 'nifi',
@@ -46,7 +44,7 @@ export const nifi: Profile = {
       },
     ],
   },
-  ready: 'the web and cluster protocol ports are open; its connections are too short to show more',
+  ready: 'the web and cluster protocol ports are open',
   checkedAgainst:
     "NiFi's own framework, 1.28.1 from Maven Central; a stand-in for its web application",
 };

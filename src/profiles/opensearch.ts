@@ -3,9 +3,8 @@ import { elasticsearch, elasticsearchDetectionRules } from './elasticsearch.ts';
 import type { DetectionRules } from './system.ts';
 
 /**
- * OpenSearch kept the transport and the coordination of Elasticsearch 7.10: connection kinds and their
- * numbers in `server/src/main/java/org/opensearch/transport/ConnectionProfile.java`, the settings
- * `transport.connections_per_node.*` in `TransportSettings.java`. A node that may lead is a cluster manager.
+ * OpenSearch has the transport and coordination of Elasticsearch 7.10 (`ConnectionProfile`,
+ * `TransportSettings`). It calls the master the cluster manager.
  */
 export const opensearch: Profile = {
   ...elasticsearch,
@@ -20,13 +19,13 @@ export const opensearch: Profile = {
       'OpenSearch has no elected cluster manager: it refuses writes and changes to indices.',
   },
   ready:
-    'the node is linked both ways with a majority of the nodes that may be cluster manager, and its HTTP port is open',
+    'the node is connected in both directions to a majority of the cluster-manager-eligible nodes, and its HTTP port is open',
   checkedAgainst: 'real servers, 2.19.6 from Maven Central',
 };
 
 export const opensearchDetectionRules: DetectionRules = {
   ...elasticsearchDetectionRules,
-  // 9600: its Performance Analyzer (`webservice-listener-port`), which Elasticsearch does not have.
+  // Port 9600 belongs to the Performance Analyzer, which Elasticsearch does not have.
   listening: [
     ['http', 'transport'],
     ['http', 'transport', 9600],

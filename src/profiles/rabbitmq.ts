@@ -2,11 +2,11 @@ import type { Profile } from '../model/profile.ts';
 import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
- * RabbitMQ: each pair of nodes holds one connection of the Erlang distribution, whichever dialled, on
- * the AMQP port plus 20000, with ticks every quarter of `net_ticktime` (60 s)
- * (https://www.rabbitmq.com/docs/networking, https://www.rabbitmq.com/docs/nettick). epmd is asked for
- * a node's port and left again. Quorum queues and the metadata store, Khepri, need a majority of the nodes, as
- * `pause_minority` did, which 4.3 has no more (`release-notes/4.3.0.md`).
+ * Every two RabbitMQ nodes share one Erlang distribution connection, on the AMQP port plus 20000.
+ * Each sends a tick every quarter of `net_ticktime`, which defaults to 60 s
+ * (https://www.rabbitmq.com/docs/networking, https://www.rabbitmq.com/docs/nettick). Connections to
+ * epmd last for one lookup. Quorum queues and the Khepri metadata store need a majority of the
+ * nodes. So did `pause_minority`, which 4.3 removed.
  */
 export const rabbitmq: Profile = {
   name: 'rabbitmq',
@@ -27,13 +27,13 @@ export const rabbitmq: Profile = {
     listenEverywhere: 'no inet_dist_use_interface in the kernel settings, and no ERL_EPMD_ADDRESS',
     memberList: 'cluster_formation in rabbitmq.conf, or rabbitmqctl join_cluster',
     ...NO_ADVICE,
-    givesUp: 'after net_ticktime (60 s unless set)',
+    givesUp: 'after net_ticktime (60 s by default)',
     withoutQuorum:
       'Quorum queues stop, and nothing can be declared; before 4.3 every node pauses with pause_minority.',
   },
   ownWord: null,
   ready:
-    'the node is linked with a majority of the nodes over the Erlang distribution, and its AMQP port is open',
+    'the node is connected to a majority of the nodes on the inter-node port, and its AMQP port is open',
   checkedAgainst: "real servers, Debian's 3.10, `net_ticktime` 8",
 };
 

@@ -2,11 +2,11 @@ import type { Profile } from '../model/profile.ts';
 import { type DetectionRules, definePort, NO_ADVICE } from './system.ts';
 
 /**
- * Redis Cluster: every node keeps one bus link to each other node (`clusterCron` in `src/cluster.c`,
- * `src/cluster_legacy.c` since 7.2), on the client port plus 10000, and pings over it each second.
- * `clusterUpdateState` there calls the cluster down where fewer than half the masters plus one are
- * reachable. A node that was not heard of for half of `cluster-node-timeout` (15 s) is pinged whatever
- * else is pinged each second, which is one node at random. A failover makes a replica a master. The shipped `redis.conf` binds `127.0.0.1 -::1`.
+ * A Redis Cluster node dials every other node on the bus port, which is the client port plus 10000.
+ * It pings one random node each second, and any node that has been silent for half of
+ * `cluster-node-timeout`, which defaults to 15 s (`clusterCron`). The cluster is down unless a
+ * majority of the masters is reachable (`clusterUpdateState`). A failover moves a vote to a
+ * replica. The shipped redis.conf binds loopback.
  */
 export const redisCluster: Profile = {
   name: 'redis-cluster',
@@ -24,14 +24,14 @@ export const redisCluster: Profile = {
     memberList: 'CLUSTER NODES, kept in nodes.conf; CLUSTER MEET joins them',
     ...NO_ADVICE,
     staleAddress:
-      'redis-cli CLUSTER MEET ADDRESS PORT, with the new address, tells this server where the node is now.',
-    givesUp: 'after cluster-node-timeout (15 s unless set)',
+      "Run redis-cli CLUSTER MEET ADDRESS PORT on this server with the node's new address.",
+    givesUp: 'after cluster-node-timeout (15 s by default)',
     withoutQuorum: 'Redis Cluster answers CLUSTERDOWN to every query.',
   },
   ownWord: null,
   status: { protocol: 'redis-cluster', port: 'client' },
   ready:
-    'the node is linked both ways with a majority of the masters over the bus, and its client port is open',
+    'the node is connected in both directions to a majority of the masters, and its client port is open',
   checkedAgainst:
     "real servers, Debian's 7.0, three masters, and with replicas; Valkey 9.1.2 from PyPI, three masters",
 };

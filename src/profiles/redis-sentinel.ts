@@ -2,10 +2,10 @@ import type { Profile } from '../model/profile.ts';
 import { type DetectionRules, definePort, NO_ADVICE } from './system.ts';
 
 /**
- * Redis Sentinel: each sentinel keeps one command link to every other (`sentinelReconnectInstance` in
- * `src/sentinel.c`; the second, for subscriptions, goes to Redis servers only) and pings over it each
- * second (`SENTINEL_PING_PERIOD`); down is who does not answer for `down-after-milliseconds`, 30 s unless set.
- * A failover needs the votes of a majority of all sentinels. `sentinel.conf` binds no address.
+ * A sentinel keeps one command connection to every other sentinel and pings it each second
+ * (`sentinelReconnectInstance`, `SENTINEL_PING_PERIOD`). It marks a peer as down after
+ * `down-after-milliseconds`, which defaults to 30 s. A failover needs the votes of a majority of
+ * all sentinels. The shipped sentinel.conf listens on all addresses.
  */
 export const redisSentinel: Profile = {
   name: 'redis-sentinel',
@@ -25,12 +25,12 @@ export const redisSentinel: Profile = {
       'sentinel monitor in sentinel.conf; sentinels learn of each other through the master',
     ...NO_ADVICE,
     staleAddress:
-      'SENTINEL RESET MASTER-NAME, on one sentinel after another, forgets old addresses; sentinel resolve-hostnames and announce-hostnames yes use names from then on.',
+      'Run SENTINEL RESET MASTER-NAME on one sentinel at a time to remove old addresses. Set resolve-hostnames and announce-hostnames to yes to use DNS names instead.',
     withoutQuorum: 'No sentinel can start a failover; the Redis servers keep running.',
   },
   ownWord: null,
   status: { protocol: 'redis-sentinel', port: 'sentinel' },
-  ready: 'the sentinel is linked both ways with a majority of all sentinels',
+  ready: 'the sentinel is connected in both directions to a majority of all sentinels',
   checkedAgainst: "real servers, Debian's 7.0; Valkey 9.1.2 from PyPI",
 };
 

@@ -1,6 +1,6 @@
 import type { Advice, PortSpec } from '../model/profile.ts';
 
-/** What a profile does not know of a system, or what it need not say. */
+/** Defaults for the optional phrases in a profile's advice. */
 export const NO_ADVICE = {
   keepalive: null,
   memberListChanges: null,
@@ -10,8 +10,8 @@ export const NO_ADVICE = {
 } satisfies Partial<Advice>;
 
 /**
- * A port of which only that is written in which it differs from most: every member listens on it, for clients. Links between
- * members last, and others may be cut for being idle.
+ * Defines a port. By default it is a client port on which every member listens. Idle connections
+ * may be closed unless they are permanent connections between members.
  */
 export function definePort(
   role: string,
@@ -26,36 +26,37 @@ export function definePort(
 }
 
 /**
- * By what a system is recognised where it runs, and how manifests and configuration files say what its profile can only
- * assume. Keys are tried on settings as `Setting` of `from-settings.ts` spells them.
+ * The rules that detect a system and read its ports and voters from manifests and configuration
+ * files. Key patterns match the normalized `Setting.key` of from-settings.ts.
  */
 export interface DetectionRules {
   /**
-   * Ports, by role or number, that show it where all of them listen and one owner has them; each list is enough by itself.
-   * A system without any shares its ports with other programs.
+   * Sets of ports, by role or number. The system is detected if one owner listens on all ports of
+   * any set. Empty if other programs commonly use the same ports.
    */
   readonly listening: readonly (readonly (string | number)[])[];
   readonly containers: readonly ContainerMatcher[];
   readonly distributions?: readonly Distribution[];
-  /** By role. */
+  /** How to find the port of each role. */
   readonly ports: Readonly<Record<string, PortMatcher>>;
   readonly listeners?: ListenersSetting;
   /** A setting that lists all voters. */
   readonly voters?: MembersSetting;
   /** A setting that lists all voters without their ports. It is used if `voters` matches nothing. */
   readonly voterHosts?: MembersSetting;
-  /** One that names some: the other pods of their sets vote too. */
+  /** A setting that lists only some voters. The other pods of their StatefulSets vote too. */
   readonly seeds?: MembersSetting;
-  /** A setting that only counts the voters. */
+  /** A setting that holds the number of voters. */
   readonly count?: RegExp;
-  /** What shows that a server has no vote. */
+  /** Settings that make a server a non-voter. */
   readonly noVote?: readonly NonVoterSetting[];
 }
 
 /**
- * By what a container of a manifest is known to run a system: every part that is given must fit. `image` is tried on the last
- * part of the image's name, without tag and `bitnami-`; `text` on the command, the arguments and the environment as
- * `NAME=value`, one a line; `ports` must all be declared.
+ * Matches a container if all of the given fields match. `image` is tested against the last path
+ * segment of the image, without the tag and a `bitnami-` prefix. `text` is tested against the
+ * command, the arguments and the environment as `NAME=value` lines. The container must declare all
+ * `ports`.
  */
 export interface ContainerMatcher {
   readonly image?: RegExp;
@@ -64,13 +65,13 @@ export interface ContainerMatcher {
 }
 
 /**
- * What gives a system other ports than its own, by the sources of operators and charts. Container ports and settings say it
- * more exactly where a manifest can be seen; where only listeners can, these do.
+ * An operator or chart that runs the system on other ports than its defaults. It is used if only
+ * the listeners are known, because a manifest's ports and settings are more exact.
  */
 export interface Distribution {
   readonly name: string;
   readonly ports: Readonly<Record<string, readonly number[]>>;
-  /** As `listening`. */
+  /** The sets of listening ports that identify the distribution. */
   readonly detectedBy: DetectionRules['listening'];
 }
 
@@ -78,32 +79,41 @@ interface PortMatcher {
   /** Names of container ports. */
   readonly name: RegExp;
   readonly key?: RegExp;
-  /** Where nothing says otherwise, it is so much above the first port of another role, or of a setting. */
+  /** By default, the port is at this offset from the first port of another role or of a setting. */
   readonly offset?: readonly [of: string | RegExp, by: number];
 }
 
-/** One setting that lists all listeners, as `NAME://HOST:PORT`, while others say which of them are for what. */
+/**
+ * A setting that lists all listeners as `NAME://HOST:PORT`. Other settings assign roles to the
+ * names.
+ */
 interface ListenersSetting {
   readonly key: RegExp;
-  /** The role whose listeners a setting names, and their usual name. */
+  /** The role whose listener names come from the setting `key`. */
   readonly named: { readonly role: string; readonly key: RegExp; readonly defaultName: string };
-  /** The role of the others, without that by which the servers reach each other where it has one of its own. */
+  /**
+   * The role of the remaining listeners. The listener that `internalKey` names is excluded unless
+   * it is the only one.
+   */
   readonly defaultRole: string;
   readonly internalKey: RegExp;
 }
 
 interface MembersSetting {
   readonly key: RegExp;
-  /** A pattern of one entry: the group `host`, groups of ports by role, and `observer` for one without a vote. */
+  /**
+   * The pattern of one entry. Its named groups are `host`, `observer` for a non-voter, and one for
+   * each port role.
+   */
   readonly entry: string;
 }
 
 interface NonVoterSetting {
   readonly key: RegExp;
   readonly value: RegExp;
-  /** A setting that gives a vote all the same. */
+  /** The rule does not apply if this setting is present. */
   readonly unless?: RegExp;
 }
 
-/** The name of a host in `MembersSetting.entry`. */
+/** Captures the host name in `MembersSetting.entry`. */
 export const HOST_PATTERN = String.raw`(?<host>[A-Za-z0-9_][\w.-]*)`;

@@ -2,9 +2,9 @@ import type { Profile } from '../model/profile.ts';
 import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
- * Vault and OpenBao with integrated storage: hashicorp/raft over the cluster port
- * (`physical/raft/streamlayer.go`), where the leader dials the others. Requests that a standby forwards to
- * the active node use the same port. A sealed server takes no part and does not listen there.
+ * With integrated storage, Vault and OpenBao run hashicorp/raft on the cluster port, and the leader
+ * dials the other servers (`physical/raft/streamlayer.go`). A standby forwards requests to the
+ * active node on the same port. A sealed server does not listen on it.
  */
 export const vault: Profile = {
   name: 'vault',
@@ -14,8 +14,9 @@ export const vault: Profile = {
     definePort('cluster', [8201], 'cluster port', 'loopback', {
       listens: 'voters',
       links: { kind: 'hub', perPair: { least: 1, usual: 2 } },
-      alsoUsedBy: 'clusters that replicate from it',
-      closedWhile: 'A sealed server keeps it closed: see vault status, and unseal it.',
+      alsoUsedBy: 'replication secondaries',
+      closedWhile:
+        'A sealed server keeps this port closed. Check vault status, and unseal the server.',
     }),
   ],
   quorum: { kind: 'star', port: 'cluster', dials: 'leader' },
@@ -24,7 +25,7 @@ export const vault: Profile = {
     memberList: 'retry_join in the storage "raft" block, later vault operator raft list-peers',
     ...NO_ADVICE,
     staleAddress:
-      'vault operator raft list-peers shows the addresses that raft has; cluster_addr with the name of the pod follows it.',
+      "Run vault operator raft list-peers to see the stored addresses. Use the pod's DNS name in cluster_addr, so that the entry survives an address change.",
     givesUp:
       'after an election timeout without a heartbeat (some seconds, times performance_multiplier)',
     withoutQuorum: 'Vault has no active node: every request that needs storage fails.',
@@ -90,7 +91,7 @@ export const vault: Profile = {
     },
   },
   ready:
-    'the server leads with a majority of the servers linked, or holds a working link with the leader over the cluster port',
+    'the server is the leader and is connected to a majority, or has a working connection to the leader',
   checkedAgainst: null,
 };
 

@@ -2,12 +2,12 @@ import type { Profile } from '../model/profile.ts';
 import { type DetectionRules, definePort, HOST_PATTERN } from './system.ts';
 
 /**
- * ZooKeeper: `QuorumPeer` opens the client and election ports in every state, `Leader` alone binds the
- * quorum port, learners dial it, and `QuorumCnxManager` redials election links only for the next election
- * and sets keepalive on them only with `zookeeper.tcpKeepAlive`. The leader pings each learner every half
- * tick and is answered (`Leader.lead`, `Learner.ping`), and either gives the other up after `syncLimit`
- * ticks. A tick of 2000 ms and a limit of 5 are those of `zoo_sample.cfg` and of Bitnami's image; the official image
- * has a limit of 2, which a members file tells.
+ * ZooKeeper opens the client and election ports in every state (`QuorumPeer`). Only the leader
+ * binds the quorum port, and the learners dial it. Election connections are reopened only for the
+ * next election, and they use keepalive only with `zookeeper.tcpKeepAlive` (`QuorumCnxManager`).
+ * The leader pings each learner every half tick, and either side disconnects after `syncLimit`
+ * silent ticks (`Leader.lead`, `Learner.ping`). This profile assumes a 2000 ms tick and a limit of
+ * 5, as in `zoo_sample.cfg` and Bitnami's image. A members file overrides both.
  */
 export const zookeeper: Profile = {
   name: 'zookeeper',
@@ -29,17 +29,17 @@ export const zookeeper: Profile = {
     listenEverywhere: 'quorumListenOnAllIPs=true in zoo.cfg',
     memberList: 'the server.N= lines of zoo.cfg',
     keepalive: 'start the servers with -Dzookeeper.tcpKeepAlive=true',
-    memberListChanges: 'let --members-file follow zoo.cfg.dynamic where reconfiguration is in use',
+    memberListChanges:
+      'use --ask server, or set --members-file to zoo.cfg, if the ensemble uses dynamic reconfiguration',
     resolvesNames: 'it resolves names again when it redials',
-    staleAddress:
-      'Java keeps an address for networkaddress.cache.ttl (30 s unless set) and hands it out until then.',
+    staleAddress: 'Java caches the old address for networkaddress.cache.ttl (30 s by default).',
     givesUp: 'after syncLimit ticks',
     withoutQuorum: 'ZooKeeper serves no clients until a majority is back.',
   },
   ownWord: 'srvr',
   status: { protocol: 'zookeeper', port: 'client' },
   ready:
-    'the member leads with a majority of voters linked, or holds a working link to the leader, and its client port is open',
+    'the member is the leader and is connected to a majority of the voters, or has a working connection to the leader, and its client port is open',
   checkedAgainst: "real servers, Debian's 3.8 and 3.9.5 from Maven Central",
 };
 

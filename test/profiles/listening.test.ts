@@ -130,13 +130,12 @@ test('whatever listens, what is known has a sign whose ports are open, and an or
       const { ports = [] } = PROFILES.get(found.name) ?? {};
       const { listening = [], distributions = [] } = DETECTION_RULES.get(found.name) ?? {};
       assert.ok(
-        [...listening, ...distributions.flatMap(({ detectedBy: shownBy }) => shownBy)].some(
-          (sign) =>
-            sign.every((one) =>
-              typeof one === 'number'
-                ? open.has(one)
-                : ports.find((spec) => spec.role === one)?.ports.some((port) => open.has(port)),
-            ),
+        [...listening, ...distributions.flatMap(({ detectedBy }) => detectedBy)].some((sign) =>
+          sign.every((one) =>
+            typeof one === 'number'
+              ? open.has(one)
+              : ports.find((spec) => spec.role === one)?.ports.some((port) => open.has(port)),
+          ),
         ),
       );
     }),
@@ -147,8 +146,8 @@ test('a distribution is known by its own ports, and brings them along', () => {
   const listening = (...ports: number[]) =>
     detectFromListeners([ports.map((port) => ({ local: { address: '*', port }, owner: SERVER }))]);
   for (const [profile, { distributions = [] }] of DETECTION_RULES) {
-    for (const { ports, detectedBy: shownBy } of distributions) {
-      for (const shown of shownBy) {
+    for (const { ports, detectedBy } of distributions) {
+      for (const shown of detectedBy) {
         const found = listening(...shown.map(Number), 22);
         assert.ok(found.kind === 'known');
         assert.deepEqual([found.name, found.ports], [profile, new Map(Object.entries(ports))]);

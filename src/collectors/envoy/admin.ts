@@ -8,8 +8,8 @@ import { readInboundListeners } from './listeners.ts';
 import { describeEnvoyPort } from './ports.ts';
 
 /**
- * `admin` in Istio's `envoy_bootstrap.json`: loopback only, no authentication; on `::1` in pods that
- * have IPv6 alone.
+ * Istio binds the admin interface to loopback without authentication, and to `::1` in IPv6-only
+ * pods (`envoy_bootstrap.json`).
  */
 const LOOPBACK_HOSTS = ['127.0.0.1', '::1'] as const;
 export const ENVOY_ADMIN_PORT = 15_000;
@@ -18,31 +18,36 @@ type GetLimits = Pick<BoundedGet, 'timeoutMs' | 'maxBytes'>;
 
 export interface EnvoyQuery {
   readonly watchedPorts: readonly number[];
-  /** Those among them between members, whose failed connects are asked for; all if left out. */
+  /**
+   * The ports for which failed connection attempts are requested. Defaults to all watched ports.
+   */
   readonly peerPorts?: readonly number[];
-  /** For all requests together: each but the last may use half of what is left. */
+  /**
+   * The timeout for all requests together. Each request except the last may use half of the
+   * remaining time.
+   */
   readonly timeoutMs: number;
-  /** Of one answer; what is longer is missing. */
+  /** The size limit for one response. A larger response is reported as missing. */
   readonly maxBytes: number;
-  /** A loopback address of the admin; both families' if left out or `null`. */
+  /** The admin interface's loopback address. By default both address families are tried. */
   readonly host?: string | null;
-  /** The admin's port; `ENVOY_ADMIN_PORT` if left out. */
+  /** Defaults to `ENVOY_ADMIN_PORT`. */
   readonly port?: number;
-  /** Another way to the admin than over the network; it is asked once for each path. */
+  /** Replaces the HTTP client. It is called once for each path. */
   readonly get?: (path: string, limits: GetLimits) => Promise<GetResult>;
-  /** Parts that are not to be asked this time, since their answer is too long. */
+  /** The parts to skip because their last response was too large. */
   readonly skip?: readonly EnvoyPart[];
 }
 
 /**
- * Asks the pod's own mesh proxy, with GET alone: that changes nothing in Envoy. One question at a
- * time, the cheapest first; a part that fails is missing, and an admin that does not say what it is
- * has failed.
+ * Queries the pod's mesh proxy with sequential, read-only GET requests. The query fails if
+ * `/server_info` fails. Any later request that fails is only listed as missing.
  */
 export async function queryEnvoy(query: EnvoyQuery): Promise<EnvoyResponse> {
   const endMs = performance.now() + query.timeoutMs;
   const leftMs = (): number => endMs - performance.now();
-  // Without it nothing else is asked: which ports are redirected at all is told here.
+  // The other responses cannot be interpreted without this one, which says which ports are
+  // redirected.
   const first = await getFromLoopback(query, SERVER_INFO_PATH, () => leftMs() / 2);
   if (first.kind !== 'json')
     return { kind: 'failed', reason: `${SERVER_INFO_PATH}: ${first.reason}` };
@@ -56,7 +61,7 @@ export async function queryEnvoy(query: EnvoyQuery): Promise<EnvoyResponse> {
     const path = paths[part];
     const json: Json =
       query.skip?.includes(part) === true
-        ? { kind: 'refused', reason: 'not asked for now: its last answer was too long' }
+        ? { kind: 'refused', reason: 'skipped because its last response was too long' }
         : await getJson(query, first.host, path, part === 'peers' ? leftMs() : leftMs() / 2);
     if (json.kind === 'json') return json.value;
     missing.push(`${path.split('&')[0]}: ${json.reason}`);
@@ -84,11 +89,11 @@ export async function queryEnvoy(query: EnvoyQuery): Promise<EnvoyResponse> {
 
 export type ConnectFailuresResponse =
   | { readonly kind: 'shown'; readonly failures: readonly ConnectFailures[] }
-  /** Longer than `maxBytes`: the proxy does not know the filter. */
+  /** The response exceeded `maxBytes`, which means that the proxy ignores the filter. */
   | { readonly kind: 'too-long' }
   | { readonly kind: 'missing' };
 
-/** Asks for the failed connects alone, which the proxy forgets within seconds. */
+/** Requests only the failed connection attempts, which the proxy forgets within seconds. */
 export async function queryConnectFailures(query: EnvoyQuery): Promise<ConnectFailuresResponse> {
   const peerPorts = query.peerPorts ?? query.watchedPorts;
   const json = await getFromLoopback(query, buildClustersPath(peerPorts), () => query.timeoutMs);
@@ -97,7 +102,9 @@ export async function queryConnectFailures(query: EnvoyQuery): Promise<ConnectFa
   return failures === null ? { kind: 'missing' } : { kind: 'shown', failures };
 }
 
-/** Asks at one loopback address after the other until somebody listens; each has the time that `timeoutMs` gives it then. */
+/**
+ * Tries each loopback address until one has a listener. `timeoutMs` is evaluated for each attempt.
+ */
 async function getFromLoopback(query: EnvoyQuery, path: string, timeoutMs: () => number) {
   const reasons = new Set<string>();
   let kind: RequestFailure['kind'] = 'nobody';
@@ -121,7 +128,7 @@ interface RequestFailure {
   readonly reason: string;
 }
 
-/** Timers are a millisecond early at times: what that leaves is no time for an answer. */
+/** A timer can fire a millisecond early, and the remainder is too short for another request. */
 const MIN_TIMEOUT_MS = 5;
 
 async function getJson(
@@ -153,18 +160,22 @@ async function getJson(
 const SERVER_INFO_PATH = '/server_info';
 
 const CLUSTER_FIELDS = [
-  ...['type', 'load_assignment', 'upstream_bind_config', 'name'],
-  ...['transport_socket', 'metadata'],
+  'type',
+  'load_assignment',
+  'upstream_bind_config',
+  'name',
+  'transport_socket',
+  'metadata',
 ];
-/** What a listener that other pods reach may be bound to beside the pod's own addresses. */
+/** Other pods can also reach a listener that is bound to a wildcard address. */
 const WILDCARD_ADDRESSES = ['0.0.0.0', '::'];
 
 /**
- * The questions, each narrowed so that its answer is as short in a mesh of thousands of services as
- * in a small one. `name_regex` is RE2's and must match the whole name, so that a bare `|` would be an
- * alternation; Envoys that do not know it ignore it. A listener takes no mask: Envoy applies one to the
- * outermost `Any` alone (`config_dump_handler.cc`). `filter` is matched anywhere in a cluster's name
- * since Envoy 1.38; older ones ignore it, and answer with every cluster.
+ * Builds request paths with filters, so that the response size does not depend on the size of the
+ * mesh. `name_regex` is an RE2 expression that must match the whole name. The listener request has
+ * no field mask because Envoy applies a mask only to the outermost `Any`
+ * (`config_dump_handler.cc`). Envoy ignores parameters that it does not know, such as `filter`
+ * before 1.38.
  */
 export function buildEnvoyPaths(
   watchedPorts: readonly number[],
@@ -177,7 +188,7 @@ export function buildEnvoyPaths(
       ? '.*'
       : joinAlternatives([...podAddresses, ...WILDCARD_ADDRESSES].map(escapeAddress));
   const listener = `virtualInbound|${bound}_${joinAlternatives(watchedPorts)}`;
-  // Of the services' clusters those of the pod's own namespace, where the members' service is.
+  // Only Services in the pod's own namespace matter, because the members' Service is there.
   const outbound =
     namespace === null
       ? ''
@@ -189,7 +200,10 @@ export function buildEnvoyPaths(
   };
 }
 
-/** Of the services' clusters of these ports, and of the one for whatever no Service names. */
+/**
+ * Selects the outbound clusters of the peer ports, and the cluster for ports that no Service
+ * declares.
+ */
 function buildClustersPath(peerPorts: readonly number[]): string {
   const clusters = `^(outbound[|]${joinAlternatives(peerPorts)}[|]|PassthroughCluster$)`;
   return `/clusters?format=json&filter=${encodeURIComponent(clusters)}`;

@@ -4,12 +4,12 @@ import { parseAddress } from '../../sockets/printed-address.ts';
 import { getCount, getField, getList, getRootList, getString } from '../json-fields.ts';
 import { findSourceResource } from './listeners.ts';
 
-/** How the proxy delivers each port that an `inbound|PORT||` cluster names. */
+/** The destination of each `inbound|PORT||` cluster, by port. */
 export type InboundClusters = ReadonlyMap<number, InboundDelivery>;
 
 /**
- * Reads `/config_dump?resource=dynamic_active_clusters`, or a whole `/config_dump`; `null` where the
- * JSON is neither. Shapes after Istio's `cluster_builder.go`, `buildInboundCluster`.
+ * Parses a full `/config_dump` or its `dynamic_active_clusters`. Returns null for any other JSON.
+ * Istio generates these clusters in `buildInboundCluster` (`cluster_builder.go`).
  */
 export function readInboundClusters(dump: unknown): InboundClusters | null {
   const clusters = listClusters(dump);
@@ -22,7 +22,7 @@ export function readInboundClusters(dump: unknown): InboundClusters | null {
   return deliveries;
 }
 
-/** Istio before 1.8 filled the two last parts of the name. */
+/** Before Istio 1.8, the last two parts of the name were not empty. */
 function parseInboundPort(name: string | null): number | null {
   const match = /^inbound\|(\d{1,5})\|[^|]*\|[^|]*$/.exec(name ?? '');
   return match === null ? null : Number(match[1]);
@@ -45,7 +45,7 @@ function readDelivery(cluster: unknown): InboundDelivery {
   return { kind: loopback ? 'loopback' : 'fixed-address', ...target };
 }
 
-/** Of a dump of these alone, or of a whole one. */
+/** Accepts both a full configuration dump and a dump of the clusters alone. */
 function listClusters(dump: unknown): readonly unknown[] | null {
   return (
     getRootList(dump, 'configs')
@@ -54,13 +54,13 @@ function listClusters(dump: unknown): readonly unknown[] | null {
   );
 }
 
-/** What the proxy sends to each port of the other members, by port. */
+/** How the proxy sends traffic to the other members, by port. */
 export type OutboundTransports = ReadonlyMap<number, OutboundTransport>;
 
 /**
- * Reads the clusters of headless services (ORIGINAL_DST, `outbound|PORT||HOST`) out of the same dump as
- * the inbound ones. Other ensembles have clusters of the same ports: the members' own service is the one that the inbound
- * cluster names (`metadata.filter_metadata.istio.services`), or any where it names none. `null` where the JSON is no dump.
+ * Parses the outbound clusters of headless Services, which have the type ORIGINAL_DST. Other
+ * ensembles can use the same ports, so only the Services in the inbound cluster's metadata count,
+ * if it lists any. Returns null if the JSON is not a configuration dump.
  */
 export function readOutboundTransports(dump: unknown): OutboundTransports | null {
   const clusters = listClusters(dump);
@@ -80,7 +80,7 @@ export function readOutboundTransports(dump: unknown): OutboundTransports | null
     if (own !== undefined && own.size > 0 && !own.has(host)) continue;
     const kind = getField(cluster, 'transport_socket') === undefined ? 'plain' : 'tls';
     const before = sending.get(port);
-    // Two services that disagree: which of them a connection takes is not known.
+    // If two Services disagree, the probe cannot know which one a connection uses.
     sending.set(
       port,
       before !== undefined && before.kind !== kind
@@ -96,14 +96,13 @@ function readServiceHosts(cluster: unknown): ReadonlySet<string> {
   return new Set(services.flatMap((service) => getString(service, 'host') ?? []));
 }
 
-/** Entries kept of the failures: one per peer and port, and then some. */
+/** The maximum number of address and port pairs to keep. */
 const MAX_FAILURES = 256;
 
 /**
- * Failed connects per host from `/clusters?format=json`, of outbound clusters and hosts of `ports`;
- * `null` where the JSON is something else. A headless service's hosts are the peers that were dialled
- * (an ORIGINAL_DST cluster), and are forgotten about 5 s after their last use; those of a port that
- * no Service names are in `PassthroughCluster`.
+ * Parses the failed outbound connection attempts on `ports` from `/clusters?format=json`. Returns
+ * null for any other JSON. Envoy lists a peer of a headless Service for about 5 s after it was last
+ * dialed. Ports that no Service declares appear in `PassthroughCluster`.
  */
 export function readConnectFailures(
   clusters: unknown,
@@ -121,7 +120,7 @@ export function readConnectFailures(
         (candidate) => getString(candidate, 'name') === 'cx_connect_fail',
       );
       const key = `${peer.address} ${peer.port}`;
-      // Zero, as any default, may be left out.
+      // Protobuf's JSON omits a zero value.
       const failed = (getCount(stat, 'value') ?? 0) + (failures.get(key)?.failures ?? 0);
       if (failures.has(key) || failures.size < MAX_FAILURES) {
         failures.set(key, { ...peer, failures: failed });
@@ -135,7 +134,9 @@ function isOutbound(cluster: string | null): boolean {
   return cluster !== null && !/^inbound/i.test(cluster);
 }
 
-/** An `envoy.config.core.v3.Address` of a TCP endpoint; `null` where it is something else. */
+/**
+ * Parses an `envoy.config.core.v3.Address`. Returns null unless it is an IP address with a port.
+ */
 function readSocketAddress(
   address: unknown,
 ): { readonly address: Address; readonly port: number } | null {

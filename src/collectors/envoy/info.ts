@@ -2,24 +2,24 @@ import type { Address } from '../../model/socket.ts';
 import { parseAddress } from '../../sockets/printed-address.ts';
 import { getField, getString } from '../json-fields.ts';
 
-/** What `/server_info` says, as far as the reading of the other answers rests on it. */
+/** The parts of `/server_info` that are needed to interpret the other responses. */
 export interface EnvoyInfo {
   readonly version: string | null;
   readonly istioVersion: string | null;
-  /** The minor of Istio 1 of the proxy; `null` where it is not given. */
+  /** The proxy's Istio minor version, such as 20 for 1.20.3. Null if unknown. */
   readonly proxyMinor: number | null;
   readonly redirection: Redirection;
   readonly isRedirectionKnown: boolean;
   readonly excludedOutbound: ReadonlySet<number>;
-  /** `null` where it is not given, or is none of Kubernetes. */
+  /** The pod's Kubernetes namespace, or null if unknown. */
   readonly namespace: string | null;
-  /** The pod's own, as listeners of its own ports are named after them; empty where none is given. */
+  /** The pod's addresses, which appear in the names of its listeners. Empty if unknown. */
   readonly podAddresses: readonly Address[];
-  /** The name of the secret that holds the proxy's certificate of the mesh. */
+  /** The name of the SDS secret that holds the proxy's mesh certificate. */
   readonly meshCertificate: string;
 }
 
-/** Reads `/server_info`; `null` where it is not an Envoy's. */
+/** Parses `/server_info`. Returns null if the response does not come from Envoy. */
 export function readServerInfo(info: unknown): EnvoyInfo | null {
   const metadata = getField(info, 'node', 'metadata');
   const version = parseVersion(getString(info, 'version')?.split('/')[1] ?? null);
@@ -39,17 +39,20 @@ export function readServerInfo(info: unknown): EnvoyInfo | null {
   };
 }
 
-/** A release number alone, such as `1.20.3`, fit for a label. */
+/** Extracts a version such as `1.20.3`, which is safe to use as a label. */
 function parseVersion(text: string | null): string | null {
   return (
     /^\d{1,4}\.\d{1,4}(?:\.\d{1,4})?(?:-(?:alpha|beta|rc)[\d.]{0,8})?/.exec(text ?? '')?.[0] ?? null
   );
 }
 
-/** More addresses than a pod has of both families. */
+/** Even a dual-stack pod has fewer addresses than this. */
 const MAX_ADDRESSES = 8;
 
-/** The node's id is `sidecar~ADDRESS~POD.NAMESPACE~DOMAIN`; `INSTANCE_IPS` has the other family's too. */
+/**
+ * The node ID is `sidecar~ADDRESS~POD.NAMESPACE~DOMAIN`. `INSTANCE_IPS` adds the other address
+ * family.
+ */
 function readPodAddresses(info: unknown): readonly Address[] {
   const [, first = ''] = getString(info, 'node', 'id')?.split('~') ?? [];
   const more = getString(info, 'node', 'metadata', 'INSTANCE_IPS')?.split(',') ?? [];
@@ -60,13 +63,16 @@ function readPodAddresses(info: unknown): readonly Address[] {
   return [...new Set(addresses)];
 }
 
-/** `DOMAIN` of the node's id is `NAMESPACE.svc.cluster.local`. */
+/** The last part of the node ID is `NAMESPACE.svc.cluster.local`. */
 function readNamespace(info: unknown): string | null {
   const domain = getString(info, 'node', 'id')?.split('~')[3] ?? '';
   return /^([a-z\d-]{1,63})\.svc\./.exec(domain)?.[1] ?? null;
 }
 
-/** The agent's own is `default`, unless it takes the mesh's certificate from files (Istio's `SdsCertificateConfig`). */
+/**
+ * The secret is named `default` unless the certificate comes from files (Istio's
+ * `SdsCertificateConfig`).
+ */
 function readMeshCertificateName(metadata: unknown): string {
   const chain = getString(metadata, 'TLS_SERVER_CERT_CHAIN') ?? '';
   const key = getString(metadata, 'TLS_SERVER_KEY') ?? '';
@@ -74,13 +80,15 @@ function readMeshCertificateName(metadata: unknown): string {
 }
 
 /**
- * Which inbound ports the pod's redirection rules hand to the proxy. Istiod makes the same listeners
- * and clusters whatever these rules leave out: only the pod's annotations say it.
+ * The inbound ports that iptables redirects to the proxy. Only the pod's annotations show this,
+ * because istiod also generates listeners and clusters for excluded ports.
  */
 type Redirection =
   | { readonly kind: 'all-but'; readonly ports: ReadonlySet<number> }
   | { readonly kind: 'only'; readonly ports: ReadonlySet<number> }
-  /** `interceptionMode: NONE`: only listeners that are bound to their port themselves take anything. */
+  /**
+   * With `interceptionMode: NONE`, the proxy receives traffic only on ports that it binds itself.
+   */
   | { readonly kind: 'none' }
   | { readonly kind: 'unknown' };
 
@@ -90,8 +98,8 @@ const EXCLUDE = 'traffic.sidecar.istio.io/excludeInboundPorts';
 const EXCLUDE_OUTBOUND = 'traffic.sidecar.istio.io/excludeOutboundPorts';
 
 /**
- * Reads `node.metadata` of `/server_info`. Istio's defaults are REDIRECT and every port; exclusions
- * apply to `*` alone (`handleInboundPortsInclude` in Istio's `tools/istio-iptables`).
+ * Parses `node.metadata`. By default Istio redirects every port. Exclusions apply only if the
+ * included ports are `*` (`handleInboundPortsInclude` in Istio's `tools/istio-iptables`).
  */
 function readRedirection(metadata: unknown): Redirection {
   const annotations = getField(metadata, 'ANNOTATIONS');
@@ -105,13 +113,13 @@ function readRedirection(metadata: unknown): Redirection {
   return exclude === 'all' ? { kind: 'unknown' } : { kind: 'all-but', ports: exclude };
 }
 
-/** Ports of others that the pod's own connections reach without the proxy. */
+/** Returns the destination ports for which outbound connections bypass the proxy. */
 function readExcludedOutboundPorts(metadata: unknown): ReadonlySet<number> {
   const ports = parsePortList(getField(metadata, 'ANNOTATIONS', EXCLUDE_OUTBOUND) ?? '');
   return ports === null || ports === 'all' ? new Set() : ports;
 }
 
-/** Whether the rules hand connections to `port` to the proxy; `null` where that is not known. */
+/** Whether inbound connections to `port` are redirected to the proxy. Null if unknown. */
 export function isRedirected(redirection: Redirection, port: number): boolean | null {
   switch (redirection.kind) {
     case 'all-but':
@@ -125,22 +133,21 @@ export function isRedirected(redirection: Redirection, port: number): boolean | 
   }
 }
 
-/** Since 1.12 the pod's annotations are in the metadata that Envoy shows. */
+/** Envoy's metadata includes the pod's annotations since Istio 1.12. */
 const ANNOTATIONS_SINCE = 12;
 
-/** Whether an answer without an annotation says that there is none. */
+/** Whether an annotation that is missing from the metadata is also missing from the pod. */
 function isRedirectionKnown(metadata: unknown, proxyMinor: number | null): boolean {
   const annotated = getField(metadata, 'ANNOTATIONS') !== undefined;
   return annotated || (proxyMinor !== null && proxyMinor >= ANNOTATIONS_SINCE);
 }
 
-/** The minor of Istio 1 that the proxy is of; `null` where it does not say. */
 function readMinorVersion(metadata: unknown): number | null {
   const match = /^1\.(\d{1,3})(?:\D|$)/.exec(getString(metadata, 'ISTIO_VERSION') ?? '');
   return match === null ? null : Number(match[1]);
 }
 
-/** `*` is all; `null` where the text is no list of ports. */
+/** Parses a comma-separated list of ports, or `*`. Returns null if the list is invalid. */
 function parsePortList(value: unknown): ReadonlySet<number> | 'all' | null {
   if (typeof value !== 'string') return null;
   const entries = value.split(',').map((entry) => entry.trim());

@@ -1,19 +1,24 @@
 import type { InboundProtocol, MtlsMode, ResourceName } from '../../model/evidence.ts';
 import { getCount, getField, getList, getRootList, getString } from '../json-fields.ts';
 
-/** Filter chains of one listener, the default one among them. */
+/** The filter chains of one listener, including the default chain. */
 export type FilterChains = readonly unknown[];
 
 export interface InboundListeners {
-  /** Of the listener that takes what the rules redirect; `null` where there is none. */
+  /**
+   * The chains of the listener that receives redirected traffic, or null if there is no such
+   * listener.
+   */
   readonly virtualInbound: FilterChains | null;
-  /** Of listeners that are bound to a port themselves (`captureMode` or `interceptionMode` NONE). */
+  /**
+   * The chains of listeners that bind their own port (`captureMode` or `interceptionMode` NONE).
+   */
   readonly byPort: ReadonlyMap<number, FilterChains>;
 }
 
 /**
- * Reads `/config_dump?resource=dynamic_listeners`, or a whole `/config_dump`; `null` where the JSON is
- * neither. Listeners of outbound traffic are left out.
+ * Parses the inbound listeners of a full `/config_dump` or its `dynamic_listeners`. Returns null
+ * for any other JSON.
  */
 export function readInboundListeners(dump: unknown): InboundListeners | null {
   const configs = getRootList(dump, 'configs');
@@ -41,9 +46,9 @@ function listChains(listener: unknown): FilterChains {
 }
 
 /**
- * A listener that other pods reach at its port. Without interception some of both directions are bound to
- * loopback (istio#40854), where no peer comes in. Where the direction is missing, an outbound listener shows
- * itself by its clusters or by not being bound.
+ * Whether other pods can connect to this listener directly. Without interception, some listeners
+ * bind loopback (istio#40854), which no peer can reach. If a listener has no direction, its
+ * clusters show whether it is inbound.
  */
 function isBoundInbound(listener: unknown): boolean {
   const host = getString(listener, 'address', 'socket_address', 'address') ?? '';
@@ -60,15 +65,15 @@ function isLoopback(host: string): boolean {
   return host === '::1' || host.startsWith('127.');
 }
 
-/** The proxy's own port, whose chain only refuses connections made to it directly. */
+/** The proxy's inbound capture port. Its filter chain only rejects direct connections. */
 const CAPTURE_PORT = 15_006;
 
-/** What the chains of a listener say of connections to `port`. */
+/** Determines how a listener's filter chains handle connections to `port`. */
 export function readChains(port: number, chains: FilterChains, meshCertificate: string) {
   const own = chains.filter((chain) => readChainPort(chain) === port);
-  // A port without chains of its own falls to those without a port.
+  // If no chain matches the port, Envoy uses the chains that match any port.
   const serving = own.length > 0 ? own : chains.filter((chain) => readChainPort(chain) === null);
-  // Members' connections do not fall to the one that passes on TLS which is not the mesh's.
+  // Connections between members never use the chain that passes non-mesh TLS through.
   const peerChains = own.filter(
     (chain) =>
       getField(chain, 'transport_socket') !== undefined ||
@@ -83,11 +88,10 @@ export function readChains(port: number, chains: FilterChains, meshCertificate: 
 }
 
 /**
- * Which connections the proxy takes: those with the mesh's TLS alone, plain ones too, or plain ones
- * alone. Chains after Istio's `filterchain_options.go`: what ends mutual TLS has a transport socket
- * that requires a client certificate, what passes plain bytes on has none. Where the socket shows
- * another certificate than `meshCertificate`, the TLS is the user's own (a Sidecar's `ingress.tls`),
- * which Istiod sets only where the mesh's is off.
+ * Derives the mTLS mode from the chains that Istio's `filterchain_options.go` generates. An mTLS
+ * chain requires a client certificate, and a plaintext chain has no transport socket. A certificate
+ * other than `meshCertificate` belongs to the user's own TLS (a Sidecar's `ingress.tls`), which
+ * istiod configures only if mTLS is disabled.
  */
 function detectMtlsMode(chains: FilterChains, meshCertificate: string): MtlsMode {
   const kinds = new Set(chains.map((chain) => detectTls(chain, meshCertificate)));
@@ -97,8 +101,8 @@ function detectMtlsMode(chains: FilterChains, meshCertificate: string): MtlsMode
 }
 
 /**
- * As what the proxy reads connections. A Service port that is named `http-…` gets chains of HTTP alone, which
- * answer anything else with an error; where the name says nothing there are chains of both.
+ * A Service port named `http-…` gets only HTTP chains, which reject any other protocol. A port
+ * whose name declares no protocol gets both HTTP and TCP chains.
  */
 function detectProtocol(chains: FilterChains): InboundProtocol {
   if (chains.length === 0) return 'unknown';
@@ -110,8 +114,9 @@ function detectProtocol(chains: FilterChains): InboundProtocol {
 }
 
 /**
- * Whether the proxy tries again while nobody listens on the port yet. Without `backoff_options` all attempts are over
- * within milliseconds. `null` where the port has no chains of its own.
+ * Whether the proxy retries while the server is not listening yet. Retries count only with
+ * `backoff_options`, because they otherwise end within milliseconds. Null if the port has no chains
+ * of its own.
  */
 function hasConnectRetries(chains: FilterChains): boolean | null {
   if (chains.length === 0) return null;
@@ -126,7 +131,8 @@ function hasConnectRetries(chains: FilterChains): boolean | null {
 
 function readChainPort(chain: unknown): number | null {
   const port = getCount(chain, 'filter_chain_match', 'destination_port');
-  // The chain that blocks loops is named so since Istio 1.5; before, its port alone shows it.
+  // The chain that prevents loops has this name since Istio 1.5. Earlier versions identify it only
+  // by its port.
   if (getString(chain, 'name') === 'virtualInbound-blackhole') return CAPTURE_PORT;
   return port;
 }
@@ -146,7 +152,7 @@ function detectTls(chain: unknown, meshCertificate: string): 'none' | 'mutual' |
   return required === true ? 'mutual' : 'unknown';
 }
 
-/** What the chains of a port say of the resource that they were made from. */
+/** The Istio resource from which a port's filter chains were generated. */
 export type ChainOrigin =
   | { readonly kind: 'sidecar'; readonly sidecar: ResourceName }
   /** The port has chains of its own, and none of them names a Sidecar. */
@@ -161,7 +167,7 @@ function findOrigin(chains: FilterChains): ChainOrigin {
   return { kind: chains.length === 0 ? 'unknown' : 'no-sidecar' };
 }
 
-/** Whether any chain names the resource it was made from: Istiod is 1.24 or later then. */
+/** Whether any chain names its source resource, which shows that istiod is 1.24 or later. */
 export function hasSourceMetadata({ virtualInbound, byPort }: InboundListeners): boolean {
   return [...(virtualInbound ?? []), ...[...byPort.values()].flat()].some(
     (chain) => readSourcePath(chain) !== null,
@@ -173,8 +179,8 @@ function readSourcePath(config: unknown): string | null {
 }
 
 /**
- * The resource that Istiod made a chain or a cluster from, if of that kind:
- * `/apis/networking.istio.io/v1/namespaces/NAMESPACE/KIND/NAME`, names as Kubernetes allows them.
+ * Returns the resource of the given kind from which istiod generated a chain or a cluster. The
+ * metadata has the form `/apis/networking.istio.io/v1/namespaces/NAMESPACE/KIND/NAME`.
  */
 export function findSourceResource(
   config: unknown,

@@ -9,10 +9,9 @@ import {
   readChains,
 } from './listeners.ts';
 
-/** The proxy's configuration, as far as it could be had. */
+/** The proxy's configuration. A part is null if it could not be read. */
 interface ProxyConfiguration {
   readonly info: EnvoyInfo;
-  /** `null` where they could not be had. */
   readonly listeners: InboundListeners | null;
   readonly clusters: InboundClusters | null;
   readonly outbound: OutboundTransports | null;
@@ -33,7 +32,7 @@ const NOT_CAPTURED: EnvoyPort = {
   mtls: 'not-captured',
 };
 
-/** What becomes of connections to `port` that come from outside the pod, and of those that leave it for that port. */
+/** Describes how the proxy handles inbound and outbound connections on `port`. */
 export function describeEnvoyPort(configuration: ProxyConfiguration, port: number): EnvoyPort {
   return {
     ...describeInbound(configuration, port),
@@ -60,7 +59,7 @@ function describeInbound(
     if (!redirected) return mayBeBound(configuration, port) ? UNKNOWN_PORT : NOT_CAPTURED;
   }
   const { proxyMinor, meshCertificate } = info;
-  // A listener of the port's own comes before that of all ports.
+  // A listener that binds the port takes precedence over the virtual inbound listener.
   const chains = listeners?.byPort.get(port) ?? listeners?.virtualInbound ?? [];
   const { origin, ...chainSettings } = readChains(port, chains, meshCertificate);
   const configsNamed = listeners !== null && hasSourceMetadata(listeners);
@@ -75,43 +74,46 @@ function describeInbound(
   };
 }
 
-/** Without interception a cluster is that of a listener bound to the port, which may not have been seen. */
+/**
+ * Without interception, an inbound cluster implies a bound listener even if the listeners could not
+ * be read.
+ */
 function mayBeBound({ info, listeners, clusters }: ProxyConfiguration, port: number): boolean {
   return info.redirection.kind === 'none' && listeners === null && clusters?.has(port) !== false;
 }
 
-/** A port without a cluster falls to the catch-all, which keeps the dialled address. */
+/** A port without a cluster uses the catch-all cluster, which keeps the original destination. */
 function findDelivery({ listeners, clusters }: ProxyConfiguration, port: number): InboundDelivery {
   const named = clusters?.get(port);
   if (named !== undefined) return named;
   const isBound = listeners?.byPort.has(port) === true;
   if (clusters === null || isBound) return { kind: 'unknown' };
-  // Without any sign of Istio's configuration nothing is known to catch it.
+  // The catch-all cluster can be assumed only if the configuration comes from Istio.
   const catches = clusters.size > 0 || (listeners !== null && listeners.virtualInbound !== null);
   return { kind: catches ? 'catch-all' : 'unknown' };
 }
 
-/** What is known beside the delivery itself. */
+/** The facts that narrow down why the proxy delivers to loopback. */
 interface CauseHints {
   readonly clusters: InboundClusters;
-  /** The minor of Istio 1 of the proxy; `null` where it is not known. */
+  /** The proxy's Istio minor version, or null if unknown. */
   readonly proxyMinor: number | null;
   readonly origin: ChainOrigin;
-  /** Whether Istiod names the resources that chains were made from. */
+  /** Whether istiod records the source resource of each filter chain. */
   readonly configsNamed: boolean;
 }
 
 /** How many minor releases Istiod may be ahead of its proxies (Istio's support policy). */
 const MAX_VERSION_SKEW = 2;
 
-/** Minors of Istiod in which each setting of the whole mesh has this effect. */
+/** The first and last minor version of istiod in which each mesh-wide cause applies. */
 const AFFECTED_MINOR_VERSIONS: Readonly<
   Record<Exclude<LoopbackCause, 'sidecar-default-endpoint'>, readonly [number, number]>
 > = {
   'istio-before-1.10': [0, 9],
-  // PILOT_ENABLE_INBOUND_PASSTHROUGH went with istio#48718, in 1.21.0.
+  // Istio 1.21.0 removed PILOT_ENABLE_INBOUND_PASSTHROUGH (istio#48718).
   'inbound-passthrough-disabled': [10, 20],
-  // meshConfig.inboundTrafficPolicy came with istio#49035, in 1.22.0.
+  // Istio 1.22.0 added meshConfig.inboundTrafficPolicy (istio#49035).
   'inbound-traffic-policy-localhost': [22, Number.POSITIVE_INFINITY],
 };
 
@@ -119,12 +121,10 @@ const AFFECTED_MINOR_VERSIONS: Readonly<
 const SOURCE_METADATA_SINCE = 24;
 
 /**
- * Which settings may have led to the loopback delivery of `port`; empty where it has another. Istiod
- * decides the delivery, and the proxy tells its own version only: Istiod is of the same or up to two
- * minors later. Where Istiod names the Sidecar that a listener was made from, or does not though it
- * would, the cause is exact. Else a Sidecar's `defaultEndpoint` alone gives another port than the
- * cluster's own, and alone leaves other ports with another delivery (its listeners are not merged with
- * those of Services, by default).
+ * Lists the settings that may make the proxy deliver `port` to loopback. The cause depends on
+ * istiod's version, which can be up to two minor versions ahead of the proxy's. The result is exact
+ * if istiod records source resources. Otherwise two signs point to a Sidecar's `defaultEndpoint`:
+ * the destination port differs, or other ports are not delivered to loopback.
  */
 export function findLoopbackCauses(port: number, hints: CauseHints): readonly LoopbackCause[] {
   const { clusters, proxyMinor, origin, configsNamed } = hints;

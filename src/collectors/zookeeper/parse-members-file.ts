@@ -15,23 +15,27 @@ export type MembersFile =
       readonly ensemble: Extract<Ensemble, { kind: 'members' }>;
       readonly ports: FilePorts;
     }
-  /** One line that names the file's line at fault and says what to do. */
+  /** `problem` is a one-line message that names the invalid line and the fix. */
   | { readonly kind: 'invalid'; readonly problem: string };
 
-/** The ports that the file names; empty or `null` where it names none. */
+/** The ports that the file sets. A field is empty or null if the file does not set it. */
 export interface FilePorts {
   readonly quorum: readonly number[];
   readonly election: readonly number[];
-  /** This member's client port, or those of all where it is not known which is this one. */
+  /**
+   * This member's client port, or the client ports of all members if this member cannot be
+   * identified.
+   */
   readonly client: readonly number[];
   /** `secureClientPort` of a zoo.cfg. */
   readonly secureClient: number | null;
 }
 
 /**
- * The members in the `server.N=` lines of a zoo.cfg or of its dynamic file, in the file's order, with what
- * decides their quorum and on which ports they talk; all other lines are left alone. What the file says
- * and cannot be used is refused, since leaving it out would make another ensemble of it.
+ * Parses the members, the quorum rule and the ports from a zoo.cfg or a dynamic configuration file.
+ * An invalid server line makes the whole file invalid, because skipping it would change the
+ * majority. If the text is a dynamic file, `staticProperties` are the settings of the zoo.cfg that
+ * names it.
  */
 export function parseMembersFile(text: string, podName: string): MembersFile {
   const properties = readProperties(text);
@@ -51,7 +55,7 @@ export function parseMembersFile(text: string, podName: string): MembersFile {
         kind: 'members',
         members: servers.map(({ entry }) => toMember(entry)),
         ...(verifier === null ? {} : { verifier }),
-        // `Leader` compares with "no", and takes every other word for yes.
+        // ZooKeeper's `Leader` treats every value other than "no" as yes.
         ...(leaderServes === null ? {} : { leaderServes: leaderServes !== 'no' }),
         ...(heartbeat === null ? {} : { heartbeat }),
       },
@@ -63,7 +67,10 @@ export function parseMembersFile(text: string, podName: string): MembersFile {
   }
 }
 
-/** What a problem comes from where somebody wrote a comment behind a value, which this format takes for a part of it. */
+/**
+ * Explains an error that a trailing comment caused. Java treats such a comment as part of the
+ * value.
+ */
 function explainTrailingComment(
   properties: readonly Property[],
   { message }: UsageError,
@@ -74,8 +81,8 @@ function explainTrailingComment(
 }
 
 /**
- * The profile's ports by role with those of the file in their place, for a profile that has such roles;
- * roles that were `given` otherwise are left out. Throws a Problem where a port would serve two roles.
+ * Returns the file's ports by role, except for the roles in `given`, which `--ports` has set.
+ * Throws if one port would have two roles.
  */
 export function resolveFilePorts(
   profile: Profile,
@@ -94,7 +101,10 @@ export function resolveFilePorts(
   return override;
 }
 
-/** Why a list of members cannot be followed by who watches the profile's ports; `null` where it can. */
+/**
+ * Returns an error message if a changed file uses a port that the running probe does not watch, and
+ * null otherwise.
+ */
 export function describeUnwatchedPort(
   profile: Profile,
   ports: FilePorts,
@@ -112,7 +122,7 @@ export function describeUnwatchedPort(
   return null;
 }
 
-/** Whether the file's two ports between members are roles of the profile. */
+/** Whether the profile has ZooKeeper's two peer port roles. */
 function hasFileRoles({ ports }: Profile): boolean {
   return ['quorum', 'election'].every((role) => ports.some((spec) => spec.role === role));
 }
@@ -122,7 +132,10 @@ function groupPortsByRole(ports: FilePorts): ReadonlyMap<string, readonly number
   return new Map(Object.entries({ quorum: ports.quorum, election: ports.election, client }));
 }
 
-/** The plain port first, which `srvr` is asked on; a profile's further ports stay unless the file names the secure one. */
+/**
+ * The plaintext port comes first. The profile's other client ports stay unless the file sets
+ * `secureClientPort`.
+ */
 function mergeClientPorts(
   { client, secureClient }: FilePorts,
   known: readonly number[],
@@ -163,7 +176,7 @@ function runWithLineNumber<T>(line: number, read: () => T): T {
   }
 }
 
-/** An oracle outranks groups, and has a word among two voters only. */
+/** An oracle takes precedence over groups, and it has an effect only with exactly two voters. */
 function parseVerifier(
   properties: readonly Property[],
   servers: readonly Server[],
@@ -218,7 +231,7 @@ function collectPorts(
   return [...new Set(servers.flatMap(({ entry }) => select(entry)))];
 }
 
-/** The port of a setting; `null` where it is not set, or set to 0, which sets none. */
+/** Returns null if the property is unset or 0, which disables the port. */
 function parsePortProperty(properties: readonly Property[], key: string): number | null {
   const property = properties.findLast((one) => one.key === key);
   if (property === undefined || /^0+$/.test(property.value)) return null;
@@ -251,14 +264,14 @@ function rejectDuplicates(servers: readonly Server[]): void {
   }
 }
 
-/** The tick where a zoo.cfg does not set it (`DEFAULT_TICK_TIME` of `ZooKeeperServer`). */
+/** The default of `tickTime` (`DEFAULT_TICK_TIME` in `ZooKeeperServer`). */
 const DEFAULT_TICK_MS = 3_000;
-/** As many ticks of silence as `zoo_sample.cfg` allows, and the official image's 2 not; the server itself has no default. */
+/** ZooKeeper has no default for `syncLimit`, so this is the value in `zoo_sample.cfg`. */
 const USUAL_SYNC_LIMIT = 5;
 
 /**
- * A leader pings its learners each half tick, and who hears nothing for `syncLimit` ticks gives up. `null`
- * for a dynamic file, which holds neither, and where the server would refuse the figures.
+ * The leader pings its learners every half tick, and either side disconnects after `syncLimit`
+ * silent ticks. Returns null if the file sets neither value, or if a value is invalid.
  */
 function parseHeartbeat(
   properties: readonly Property[],

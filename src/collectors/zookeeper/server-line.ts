@@ -3,21 +3,21 @@ import { quote, UsageError } from '../../config/usage-error.ts';
 import { parsePort } from '../../config/values.ts';
 import type { HostName } from '../../model/settings.ts';
 
-/** What one `server.N=` line says. */
+/** The parsed value of one `server.N=` line. */
 export interface ServerLine {
-  /** The hosts of its addresses, in their order, each once. */
+  /** The distinct hosts of the server's addresses, in their original order. */
   readonly hosts: readonly [HostName, ...HostName[]];
   readonly observer: boolean;
   readonly quorumPorts: readonly number[];
   readonly electionPorts: readonly number[];
-  /** The port behind the semicolon; `null` where there is none. */
+  /** The port after the semicolon, or null if there is none. */
   readonly clientPort: number | null;
 }
 
 /**
- * `host:quorumPort:electionPort[:type][|…][;[clientAddress:]clientPort]`, as ZooKeeper's
- * `QuorumPeer.QuorumServer` reads it. A server at 0.0.0.0 or :: is this member itself, as container
- * images write it: it gets `podName`. Throws a Problem that names the part at fault.
+ * Parses `host:quorumPort:electionPort[:type][|…][;[clientAddress:]clientPort]`, like ZooKeeper's
+ * `QuorumPeer.QuorumServer`. Container images list the local server as 0.0.0.0 or ::, so a wildcard
+ * host becomes `podName`. Throws if the value is invalid.
  */
 export function parseServerLine(value: string, podName: string): ServerLine {
   if (value.includes('\\')) {
@@ -69,7 +69,7 @@ function parseServerAddress(text: string, podName: string) {
   return { host: parseHostOrSelf(host.trim(), podName), type: kind, quorumPort, electionPort };
 }
 
-/** `[address:]port`; which address the clients are listened to on does not matter here. */
+/** Parses `[address:]port`. The address is validated but not used. */
 function parseClientPort(text: string): number {
   const [, host, port] = /^(?:(\[[^\]]*\]|[^:[\]]+):)?\s*(\d+)$/.exec(text) ?? [];
   if (port === undefined) {

@@ -2,20 +2,20 @@ import { quote, UsageError } from '../../config/usage-error.ts';
 import type { VoteGroup, VoteWeights } from '../../model/settings.ts';
 import type { Property } from './properties.ts';
 
-/** What a server's id in a group stands for. */
+/** A server that a `group.N` line can refer to by its ID. */
 export interface GroupedServer {
   readonly id: string;
   readonly name: string;
   readonly observer: boolean;
 }
 
-/** Sums of a thousand of them are exact. */
+/** With this limit, the sum of all weights stays a safe integer. */
 const MAX_WEIGHT = 1_000_000_000;
 
 /**
- * The groups and weights of `group.N=1:2:3` and `weight.N=2`, as ZooKeeper's `QuorumHierarchical` reads
- * them; `null` where there are neither, so that heads are counted. Throws a Problem where ZooKeeper would
- * not start: a voter without a group, a server in two of them, weights without groups.
+ * Parses `group.N=1:2:3` and `weight.N=2` like ZooKeeper's `QuorumHierarchical`. Returns null if
+ * the file has neither. Throws if ZooKeeper would refuse to start, because a voter is in no group
+ * or in two groups.
  */
 export function parseVoteWeights(
   properties: readonly Property[],
@@ -26,7 +26,7 @@ export function parseVoteWeights(
   if (groups.length === 0 && weightProperties.length === 0) return null;
   const weights = new Map<string, number>();
   for (const property of weightProperties) addWeight(weights, property);
-  // An observer has no weight of its own unless one is written.
+  // Only voters have a default weight.
   for (const { id, observer } of servers) {
     if (!observer && !weights.has(id)) weights.set(id, 1);
   }

@@ -24,37 +24,42 @@ import { readSettings } from '../../util/regular-file.ts';
 import { loadEnvoyQueries, loadPeerQuery, loadServerQuery } from './queries.ts';
 
 interface CollectorDependencies {
-  /** Milliseconds of a clock that never steps back. */
+  /** A monotonic clock in milliseconds. */
   readonly clock: () => number;
-  /** Is told what could not be read or looked up. */
+  /** Receives a failure to read a file or to resolve a name. */
   readonly onError: (error: ScanError, what: string, reason: string) => void;
-  /** Is told of a fault of the probe itself. */
+  /** Receives unexpected errors, which are bugs in the probe. */
   readonly onFault: (error: unknown) => void;
-  /** Is told how many more of the proxy's connects to an address have failed. */
+  /** Receives the increase in the mesh proxy's failed connection attempts to an address. */
   readonly onFailedConnects: (address: Address, more: number) => void;
 }
 
-/** What is watched beside the pod's sockets: members, names, interfaces, and what was asked. */
+/**
+ * All inputs other than the socket table: the member list, DNS, network interfaces and `--ask`
+ * queries.
+ */
 export interface Collectors extends PodContextSource {
   getQueryResults(): QueryResults;
   listOtherMembers(): QueryableMember[];
   /** Names of the members without a vote. */
   listObservers(): ReadonlySet<string>;
-  /** Begins to look up names, and to read the files again. */
+  /** Starts resolving names and watching files. */
   start(): void;
-  /** Begins to ask what `--ask` opted into; the members' probes listen on `probePort`. */
+  /**
+   * Starts the queries that `--ask` enables. The other members' probes are expected on `probePort`.
+   */
   startPolling(probePort: number): void;
   stop(): void;
 }
 
-/** How often files, names and interfaces are looked at; each has its own pace beyond that. */
+/** How often the collectors are called. Each decides by itself whether it has work to do. */
 const REFRESH_INTERVAL_MS = 1_000;
-/** The kernel reckons its load anew every five seconds (LOAD_FREQ). */
+/** The kernel updates the load average every five seconds (LOAD_FREQ). */
 const NODE_LOAD_INTERVAL_MS = 5_000;
 
 /**
- * Reads again and again, off the scan path, what judging needs besides the socket table, and asks what `--ask` opted
- * into. Rejects where a file cannot be understood at the start.
+ * Creates the collectors, which run independently of the socket scans. Rejects if a configured file
+ * is unreadable or invalid.
  */
 export async function createCollectors(
   command: ServeCommand,
@@ -108,8 +113,8 @@ export async function createCollectors(
     onFailedConnects,
     envoyAdmin: command.envoyAdmin,
     schedule: (work, afterMs) => void setTimeout(work, afterMs).unref(),
-    // Behind a mesh the local proxy accepts for everybody: an open connection proves nothing there. Until a scan has
-    // shown that there is none, a proxy may be there.
+    // A local mesh proxy accepts connections for any destination, so a successful connect proves
+    // something only after a scan has ruled out a mesh.
     isAnswered: async (...where) =>
       last?.report.mesh.kind === 'none' && (await isReachable(...where)),
     clientPort: getClientPort(profile),
@@ -205,7 +210,7 @@ function describeTopology(
   ].join(';');
 }
 
-/** Whether a mesh proxy's failed connects may explain what was seen. */
+/** Whether the mesh proxy's failed connection attempts could explain the last scan. */
 function needsConnectFailures({ report: { inQuorum, mesh }, unattributed }: ScanFeedback): boolean {
   return unattributed || (inQuorum === false && mesh.kind !== 'none');
 }
@@ -216,7 +221,7 @@ function isWaiting({ report: { ready, inQuorum, bootstrap, ensemble } }: ScanFee
   return !ready || bootstrap || inQuorum !== true || lacksVoter;
 }
 
-/** The members as configured, or as their file has them now. */
+/** Provides the configured members, or the current contents of the members file. */
 async function openMemberSource(
   { membersFile, evaluation: { podName, profile, ensemble }, givenPorts }: ServeCommand,
   clock: () => number,
@@ -226,7 +231,7 @@ async function openMemberSource(
   return await watchMembersFile(membersFile, podName, { clock, profile, givenPorts, onError });
 }
 
-/** What reads certificates is loaded only where there is one to read. */
+/** Loads the certificate parser only if a certificate is configured. */
 async function openCertificateSource(path: string | null, dependencies: CertificateDependencies) {
   if (path === null) return { certificate: () => null, poll: () => Promise.resolve() };
   const { watchCertificate } = await import('../../collectors/certificate.ts');
@@ -234,8 +239,8 @@ async function openCertificateSource(path: string | null, dependencies: Certific
 }
 
 /**
- * The command with the ports that its members file names in the place of the profile's, those that
- * `--ports` gave left as they are. Rejects where the file cannot be read, understood or used.
+ * Applies the members and ports of `--members-file` to the command. `--ports` takes precedence.
+ * Rejects if the file is unreadable or invalid.
  */
 export async function applyMembersFile<Command extends Settings>(
   command: Command,
@@ -256,7 +261,7 @@ export async function applyMembersFile<Command extends Settings>(
   }
 }
 
-/** The members without a vote, by the names that this member's report has for them. */
+/** Lists the members without a vote, under the names that the report uses. */
 export function listObservers(
   podName: string,
   { ensemble, names, podAddresses }: Pick<PodContext, 'ensemble' | 'names' | 'podAddresses'>,
@@ -264,7 +269,10 @@ export function listObservers(
   return listObserverNames(resolveMembers(ensemble, names, podName, podAddresses ?? []), podName);
 }
 
-/** Only configured members are ever asked. */
+/**
+ * Lists the members whose probes may be queried. An address seen only in the socket table is never
+ * queried.
+ */
 export function listOtherMembers(
   podName: string,
   { ensemble, names, podAddresses }: Pick<PodContext, 'ensemble' | 'names' | 'podAddresses'>,
