@@ -1,6 +1,7 @@
 import { groupBy } from '../model/collections.ts';
 import type { CapturedPeer, Link } from '../model/link.ts';
 import {
+  type Address,
   type Endpoint,
   formatFourTuple,
   formatReversedTuple,
@@ -151,6 +152,9 @@ export function findOutboundLinks(classified: ClassifiedRows, target: Port): Lin
   const elsewhere = [...proxyRows]
     .flatMap(([peer, rowsThere]) => (dialledAddresses.has(peer) ? [] : rowsThere))
     .sort(compareWorstFirst);
+  const unclaimedTunnels = [...tunnels]
+    .flatMap(([peer, toPeer]) => (dialledAddresses.has(peer) ? [] : toPeer))
+    .slice(0, MAX_UNCLAIMED_TUNNELS);
   return application.map((row) => {
     const isCaptured = captured.has(toEndpointKey(row.local));
     // By its owner, and not by the shape of its addresses alone.
@@ -161,8 +165,32 @@ export function findOutboundLinks(classified: ClassifiedRows, target: Port): Lin
     const proxyRow =
       proxyRows.get(peer)?.pop() ?? elsewhere.pop() ?? tunnels.get(peer)?.at(-1) ?? null;
     if (proxyRow !== null) return outbound(row, proxyRow, 'through-proxy');
-    return outbound(row, null, isCaptured ? 'unattributed' : 'direct');
+    if (!isCaptured) return outbound(row, null, 'direct');
+    const tunnel = pickTunnel(row, unclaimedTunnels, classified.memberAddresses);
+    if (tunnel === undefined) return outbound(row, null, 'unattributed');
+    return createLink(target, row, tunnel, { direction: 'outbound', peer, path: 'through-proxy' });
   });
+}
+
+/** Limits the work for each link if the proxy has very many tunnels. */
+const MAX_UNCLAIMED_TUNNELS = 64;
+
+/**
+ * If the server dials a Service, the proxy's tunnel leads to a pod or a waypoint with another address. The most likely
+ * tunnel is the one that last received data at the same time as the server's socket.
+ */
+function pickTunnel(
+  row: Socket,
+  tunnels: readonly Socket[],
+  members: ReadonlySet<Address> | null,
+): Socket | undefined {
+  const isMember = ({ remote }: Socket): boolean => members?.has(remote.address) ?? false;
+  const measureGapMs = ({ vitals }: Socket): number =>
+    Math.abs((vitals?.lastHeardMs ?? 0) - (row.vitals?.lastHeardMs ?? 0));
+  // A connection to one member never uses the tunnel to another member.
+  return tunnels
+    .filter((tunnel) => !isMember(row) || !isMember(tunnel))
+    .sort((a, b) => measureGapMs(a) - measureGapMs(b) || compareWorstFirst(b, a))[0];
 }
 
 function toEndpointKey({ address, port }: Endpoint): string {

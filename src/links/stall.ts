@@ -68,3 +68,23 @@ const AFTER_FIN: ReadonlySet<TcpState> = new Set(['close_wait', 'last_ack', 'clo
 export function countUnreadBytes({ state, rxQueueBytes }: Socket): number {
   return AFTER_FIN.has(state) ? Math.max(0, rxQueueBytes - 1) : rxQueueBytes;
 }
+
+/** A connection counts as receiving if data arrived within this time. */
+export const RECEIVING_WITHIN_MS = 3_000;
+
+/** Returns true if the connection is not stalled and received data recently. Always false without TCP info. */
+export function isReceiving(row: Socket, withinMs = RECEIVING_WITHIN_MS): boolean {
+  const ageMs = row.state === 'established' ? (row.vitals?.lastHeardMs ?? null) : null;
+  return ageMs !== null && ageMs <= withinMs && detectStall(row) === null;
+}
+
+/** Linux's minimum retransmission timeouts for data and for a SYN. Each retransmission doubles the timeout. */
+const MIN_DATA_RTO_MS = 200;
+const MIN_SYN_RTO_MS = 1_000;
+
+/** Returns a lower bound for how long a socket has been waiting for an acknowledgement. */
+export function estimateUnansweredMs({ state, retransmits, unansweredProbes }: Socket): number {
+  const rtoMs = state === 'syn_sent' ? MIN_SYN_RTO_MS : MIN_DATA_RTO_MS;
+  // Keepalive probes are at least a second apart.
+  return Math.max(rtoMs * (2 ** retransmits - 1), (unansweredProbes - 1) * 1_000);
+}

@@ -18,6 +18,7 @@ import { findQuorumPeers } from './peers.ts';
 import { detectHungServer, readQueueLevels, updateQueues } from './queues.ts';
 import { evaluateConfiguredPeers, evaluateQuorumStatus } from './quorum-status.ts';
 import { evaluateReadiness } from './readiness.ts';
+import { attributeServiceLinks, listsServiceAddresses } from './service-addresses.ts';
 import type { EvaluatorState } from './state.ts';
 import { updateLastStableLinks, updateTraffic } from './traffic.ts';
 
@@ -30,7 +31,7 @@ export function evaluate(
 ): Evaluation {
   const { ensemble, podName, serverUids } = settings;
   const { names, podAddresses } = observation;
-  const sockets = foldSockets(table, {
+  const folded = foldSockets(table, {
     profile: settings.profile,
     mesh: settings.mesh,
     podAddresses,
@@ -38,7 +39,8 @@ export function evaluate(
     memberAddresses: listMemberAddresses(ensemble, names),
     owner: { given: serverUids, learned: previous.serverOwners, trusted: previous.trustedOwners },
   });
-  const members = resolveMembers(ensemble, names, podName, sockets.podAddresses);
+  const members = resolveMembers(ensemble, names, podName, folded.podAddresses);
+  const sockets = attributeServiceLinks(folded, members, settings.profile);
   const scan = { settings, observation, sockets, members };
   const heartbeats = updateHeartbeats(previous.heartbeats, scan);
   const silences = findSilentPeers(heartbeats, scan);
@@ -47,6 +49,7 @@ export function evaluate(
     size: countVoters(ensemble),
     majority: getMajoritySize(settings),
     history: buildLinkHistory(scan, previous, silences),
+    hasServiceAddresses: listsServiceAddresses(members, sockets),
     hadUnmatchedVotes: previous.hadUnmatchedVotes,
     confirmedAddresses: previous.confirmedAddresses,
   };

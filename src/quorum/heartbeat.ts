@@ -33,7 +33,7 @@ interface ReceiveAge {
  * `test/quorum/accrual.test.ts`.
  */
 const BEATS_TO_ESTABLISH = 5;
-const BEATS_UNTIL_LATE = 1.5;
+export const BEATS_UNTIL_LATE = 1.5;
 const BEATS_UNTIL_SILENT = 2.5;
 const MIN_SILENCE_MS = 1_000;
 /** Without other evidence, a link times out after this fraction of the server's own timeout. */
@@ -126,7 +126,7 @@ export interface PeerSilence {
 }
 
 /** Returns the quorum port's role and heartbeat settings, or null if the system has no heartbeat. */
-function getQuorumHeartbeat({ profile, ensemble }: EvaluationSettings) {
+export function getQuorumHeartbeat({ profile, ensemble }: EvaluationSettings) {
   const port = getQuorumPort(profile);
   if (port === null || port.heartbeat === null) return null;
   // Only systems with the `hub` rule have a members file that can override the heartbeat settings.

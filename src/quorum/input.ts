@@ -32,6 +32,8 @@ export interface EvaluationInput {
   /** The number of voters that form a majority. Null if it is unknown or the system needs no majority. */
   readonly majority: number | null;
   readonly history: LinkHistory;
+  /** True if the members are listed by the addresses of their Services instead of their pods. */
+  readonly hasServiceAddresses: boolean;
   /** True if earlier scans counted votes from addresses that no member's name resolves to. */
   readonly hadUnmatchedVotes: boolean;
   /** Member addresses from which connections arrived in earlier scans. */

@@ -12,7 +12,7 @@ import type { PeerReport } from '../model/report.ts';
 import { coversListener } from '../model/socket.ts';
 import type { EvaluationInput } from './input.ts';
 import { getLinksByRole, isLinkSeenTwice, isPendingConnect, isUsable } from './links.ts';
-import { listServingPorts, type Member } from './members.ts';
+import { findMemberByAddress, listServingPorts, type Member } from './members.ts';
 import {
   coversAllConnections,
   createUnknownMembership,
@@ -24,50 +24,43 @@ import {
   OUT_OF_QUORUM,
   type RuleResult,
 } from './membership.ts';
-import {
-  combineLinkStatus,
-  listPeerLinks,
-  type PeerStatus,
-  type RuleInput,
-  showsCapturePort,
-} from './peers.ts';
+import { combineLinkStatus, type PeerStatus } from './peer-status.ts';
+import { listPeerLinks, type RuleInput, showsCapturePort } from './peers.ts';
 import { getReceiveQueueKey, isQueueStuck, MIN_BACKLOG_BYTES } from './queues.ts';
 import { evaluateIsolation, type Isolation } from './reachability.ts';
 import { applyQuorumRule } from './rules/index.ts';
 
-/** Where this member stands. */
+/** This member's role and quorum membership after all local evidence has been applied. */
 export type QuorumStatus = RuleResult & {
-  /** Membership by the links alone: a closed port or a cut network may yet take it away. */
+  /** The membership that the connections alone indicate. */
   readonly inQuorumByLinks: Membership;
-  /** Whether the ports without which it does not serve are open. */
+  /** The combined state of the ports that the member needs in order to serve. */
   readonly serving: ListenerState;
-  /** Whether its peers stopped answering, before its own sockets notice. */
+  /** Requests to the peers' probes can reveal a network partition before the server's sockets do. */
   readonly isolation: Isolation;
 };
 
-/** Role and membership in the quorum by the profile's quorum rule, as far as what was read can tell. */
+/** Applies the profile's quorum rule, and then the evidence that can overrule it. */
 export function evaluateQuorumStatus(input: RuleInput): QuorumStatus {
   const { sockets } = input;
   const result = markUnknownIfTimersMissing(
     input,
     markUnknownIfRowsMissing(input, markUnknownIfPeersAmbiguous(input, applyQuorumRule(input))),
   );
-  // Whether the connections may be taken for the server's own.
+  // The connections prove nothing if they may belong to another process in the pod.
   const isOwned = sockets.owner.kind !== 'unproven' || sockets.owner.trusted;
   const serving = checkServingPorts(input);
   const isKnown = serving === 'closed' || isOwned || result.inQuorum.kind === 'out';
   const inQuorumByLinks = isKnown ? result.inQuorum : createUnknownMembership('owner');
-  // A member that is cut off from its peers is in no quorum, however quiet its own sockets still are.
   const isolation = evaluateIsolation(input, result);
-  const isCutOff = inQuorumByLinks.kind === 'in' && isolation.kind === 'isolated';
-  const inQuorum = serving === 'closed' || isCutOff ? OUT_OF_QUORUM : inQuorumByLinks;
+  const isIsolated = inQuorumByLinks.kind === 'in' && isolation.kind === 'isolated';
+  const inQuorum = serving === 'closed' || isIsolated ? OUT_OF_QUORUM : inQuorumByLinks;
   return { ...result, inQuorum, inQuorumByLinks, serving, isolation };
 }
 
 /**
- * Whether it is in a quorum is unknown where a listing leaves too few members without those on whose links something waits.
- * What is not acknowledged is sent again by a timer, which a listing may lack; what is not read, in the one look there is,
- * may be just come.
+ * A pasted listing may lack timers, so queued data can mean either a stall or normal traffic. The result is
+ * unknown if the quorum depends on links with queued data.
  */
 function markUnknownIfTimersMissing(
   { sockets, quorumPeers, majority, history, settings }: RuleInput,
@@ -85,35 +78,32 @@ function markUnknownIfTimersMissing(
         ),
     ),
   ).length;
-  const mayStandStill = waiting > 0 && 1 + linked.length - waiting < (majority ?? 2);
-  return mayStandStill ? { ...result, inQuorum: createUnknownMembership('waiting') } : result;
+  const mayBeStalled = waiting > 0 && 1 + linked.length - waiting < (majority ?? 2);
+  return mayBeStalled ? { ...result, inQuorum: createUnknownMembership('waiting') } : result;
 }
 
-/**
- * Whoever connected may be a member or a client: where it would be in a quorum with those who may be members,
- * it is not known whether it is in one.
- */
+/** The result is unknown if the quorum depends on peers that could be either members or clients. */
 function markUnknownIfPeersAmbiguous(
   { quorumPeers, majority, settings }: RuleInput,
   result: RuleResult,
 ): RuleResult {
-  const { ambiguousCount: unsure } = quorumPeers;
-  if (result.inQuorum.kind !== 'out' || unsure === 0) return result;
+  const { ambiguousCount } = quorumPeers;
+  if (result.inQuorum.kind !== 'out' || ambiguousCount === 0) return result;
   const { quorum } = settings.profile;
   const votes = getVotes(result) ?? 1;
   const isLed = quorum.kind === 'star' && quorum.dials === 'leader';
-  if (majority !== null && !isLed && votes + unsure < majority) return result;
+  if (majority !== null && !isLed && votes + ambiguousCount < majority) return result;
   const inQuorum = createUnknownMembership('who-connects');
   return result.role === 'leader' || result.role === 'member'
     ? { ...result, inQuorum, votes: null }
     : { role: 'unknown', inQuorum, basis: 'none' };
 }
 
-/** Whether every port without which this member does not serve is open, and within reach of its peers. */
+/** Checks that the ports needed for serving are open, and that peers can reach the peer ports. */
 function checkServingPorts({ sockets, settings, members, size }: EvaluationInput): ListenerState {
   const isAlone = size === 1 || size === null;
   const { listeners, provenRoles, mesh } = sockets;
-  // Not where it listens on loopback, unless a mesh delivers there.
+  // A listener on loopback is reachable only through a mesh that delivers to loopback.
   const isReachable = ({ role }: PortSpec): boolean =>
     mesh.inbound === 'loopback' ||
     provenRoles.has(role) ||
@@ -130,27 +120,27 @@ function checkServingPorts({ sockets, settings, members, size }: EvaluationInput
   return listening.includes('not-seen') ? 'not-seen' : 'open';
 }
 
-/** A configured peer as its links stand. */
+/** A configured peer and the status of its links. */
 export type ConfiguredPeer = Omit<PeerReport, 'vitals' | 'reach'>;
 
-/** How each configured peer stands with this member, on the port that matters for its role. */
+/** Computes the status of every configured peer on the port that matters in this member's role. */
 export function evaluateConfiguredPeers(
   input: RuleInput,
   quorumStatus: QuorumStatus,
 ): ConfiguredPeer[] {
   const spec = getRelevantPort(input.settings.profile, quorumStatus);
-  const statusOf =
-    spec === null ? (): PeerStatus => 'unknown' : statusOn(input, spec, quorumStatus);
+  const readStatus =
+    spec === null ? (): PeerStatus => 'unknown' : createStatusReader(input, spec, quorumStatus);
   return input.members
     .filter(({ self }) => !self)
     .map((member) => ({
       name: member.name,
       addresses: [...member.addresses],
-      status: statusOf(member),
+      status: readStatus(member),
     }));
 }
 
-/** The quorum port, or the election port while there is no leader to be linked with. */
+/** Returns the quorum port, or the election port while this member is looking for a leader. */
 export function getRelevantPort(profile: Profile, { role }: QuorumStatus): PortSpec | null {
   if (role === 'looking') return getElectionPort(profile);
   return role === 'leader' || role === 'learner' || role === 'member'
@@ -158,44 +148,50 @@ export function getRelevantPort(profile: Profile, { role }: QuorumStatus): PortS
     : null;
 }
 
-/** Tells how a member stands with this one on a port, by what is seen of all peers there. */
-function statusOn(
+/** Returns a function that computes a configured member's status on one port. */
+function createStatusReader(
   input: RuleInput,
   spec: PortSpec,
-  { role }: QuorumStatus,
+  quorumStatus: QuorumStatus,
 ): (member: Member) => PeerStatus {
   const { sockets, history, quorumPeers } = input;
   const links = getLinksByRole(sockets, spec.role);
   const hidden = links.filter(({ peer }) => peer === null);
-  const carrying = hidden.filter((link) => isUsable(link, history)).length;
+  const usableHidden = hidden.filter((link) => isUsable(link, history)).length;
   const captured = new Map(quorumPeers.captured.map(({ address, status }) => [address, status]));
   const behindProxy = [...captured.values()].filter((status) => status === 'linked').length;
-  // A peer without a link is missing only where every connection of the port was read.
+  // A peer without a link counts as missing only if the scan covered all connections of the port.
   const missing: PeerStatus = coversAllConnections(sockets, spec) ? 'missing' : 'unknown';
-  return ({ addresses, literal }) => {
+  const hasAllVotes = input.size !== null && getVotes(quorumStatus) === input.size;
+  const hasUnknownSource = links.some(
+    ({ peer }) => findMemberByAddress(input.members, peer ?? '') === undefined,
+  );
+  return ({ addresses, literal, observer }) => {
     const own = links.filter(({ peer }) => peer !== null && addresses.includes(peer));
     if (own.length > 0) {
       const status = combineLinkStatus(input, own, spec);
       return status === 'missing' ? missing : status;
     }
-    // A learner needs its leader alone; what it has with the others is not to be judged.
-    if (role === 'learner') return 'unknown';
-    // Where each end dials the other, a link that goes out would show this peer by its address.
+    // A follower needs a link to its leader only.
+    if (quorumStatus.role === 'learner') return 'unknown';
+    if (input.hasServiceAddresses && hasUnknownSource)
+      return hasAllVotes && !observer ? 'linked' : 'unknown';
+    // If members dial each other, a connected peer would have an outbound link with its address.
     const [status] = dialsBothWays(spec) ? [] : addresses.flatMap((one) => captured.get(one) ?? []);
     if (status === undefined) {
-      const mayBeHidden = !dialsBothWays(spec) && carrying > 0 && !showsCapturePort(sockets);
+      const mayBeHidden = !dialsBothWays(spec) && usableHidden > 0 && !showsCapturePort(sockets);
       return mayBeHidden || (addresses.length === 0 && !literal) ? 'unknown' : missing;
     }
     if (status !== 'linked') return status === 'missing' ? missing : status;
-    if (carrying === 0) return missing;
-    // Fewer links than peers behind the proxy: which of them lacks its link is hidden.
-    return carrying >= behindProxy ? 'linked' : 'unknown';
+    if (usableHidden === 0) return missing;
+    // If the proxy has more peers than the server has links, it is unknown which peer lacks a link.
+    return usableHidden >= behindProxy ? 'linked' : 'unknown';
   };
 }
 
 /**
- * How many of the other voters have no link with this member, by their number alone. One whose link is
- * in trouble is not missing: the trouble is told by itself.
+ * Counts the voters without any link if only the ensemble size is known. Stalled and connecting peers are
+ * excluded, because they have their own findings.
  */
 export function countMissingVoters(input: RuleInput, quorumStatus: QuorumStatus): number {
   const { sockets, history, settings, size, quorumPeers } = input;
@@ -203,7 +199,7 @@ export function countMissingVoters(input: RuleInput, quorumStatus: QuorumStatus)
   const spec = getQuorumPort(profile);
   if (spec === null || size === null || !coversAllConnections(sockets, spec)) return 0;
   if (!needsMajority(profile.quorum)) {
-    // Where there are no votes to count, a member with no link at all still lacks every other one.
+    // Without votes to count, only a member that has no link at all is known to miss peers.
     const isAlone =
       quorumPeers.ambiguousCount === 0 &&
       quorumPeers.members.every(({ status }) => status === 'missing');
@@ -215,17 +211,17 @@ export function countMissingVoters(input: RuleInput, quorumStatus: QuorumStatus)
   // The leader of a star does not count a follower that it has to dial.
   const isDialled = (link: Link): boolean =>
     profile.quorum.kind === 'star' && isPendingConnect(link) && isLinkSeenTwice(link, history);
-  const inTrouble = named.filter(
+  const failing = named.filter(
     ({ links, status }) => status === 'stalled' || status === 'connecting' || links.some(isDialled),
   ).length;
   const byName = named.filter(
     ({ links, status }) => status === 'linked' && !links.some(isDialled),
   ).length;
-  // Where each end dials the other, the links that go out show every peer by name.
+  // If members dial each other, the outbound links identify every peer.
   const hidden = dialsBothWays(spec)
     ? 0
     : listPeerLinks(quorumPeers.members.filter(({ address }) => address === null)).length;
   const uncounted = Math.max(0, hidden - (votes - 1 - byName));
   const stalled = quorumPeers.captured.filter(({ status }) => status === 'stalled').length;
-  return Math.max(0, size - votes - inTrouble - Math.min(stalled, uncounted));
+  return Math.max(0, size - votes - failing - Math.min(stalled, uncounted));
 }

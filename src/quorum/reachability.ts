@@ -1,12 +1,13 @@
-import { detectStall } from '../links/stall.ts';
+import { detectStall, isReceiving, RECEIVING_WITHIN_MS } from '../links/stall.ts';
 import type { PeerQueryHistory, PeerResponse, QueryResults } from '../model/evidence.ts';
 import type { Observation } from '../model/observation.ts';
-import { needsMajority, type QuorumRule } from '../model/profile.ts';
+import { getQuorumPort, needsMajority, type QuorumRule } from '../model/profile.ts';
 import { isQuorum, listWeightedVoters, type QuorumVerifier } from '../model/settings.ts';
 import type { Address, Socket } from '../model/socket.ts';
 import type { Reach } from '../model/vocabulary.ts';
+import { BEATS_UNTIL_LATE, getQuorumHeartbeat } from './heartbeat.ts';
 import type { EvaluationInput } from './input.ts';
-import { groupRowsByPeer } from './links.ts';
+import { getLinksByRole, groupRowsByPeer } from './links.ts';
 import { findMemberByAddress, getQuorumVerifier } from './members.ts';
 import type { RuleResult } from './membership.ts';
 
@@ -91,10 +92,8 @@ export function detectIsolation(
  * Checks whether the requests to the peers' probes show that this member is isolated. A follower that still
  * reaches its leader is never isolated.
  */
-export function evaluateIsolation(
-  { observation, settings, members }: EvaluationInput,
-  result: RuleResult,
-): Isolation {
+export function evaluateIsolation(input: EvaluationInput, result: RuleResult): Isolation {
+  const { observation, settings, members } = input;
   const { asked, nowMs } = observation;
   const { profile, ensemble } = settings;
   if (asked.peers === null) return { kind: 'connected' };
@@ -103,7 +102,44 @@ export function evaluateIsolation(
     result.role === 'learner' ? findMemberByAddress(members, result.leader.peer ?? '') : undefined;
   if (leader !== undefined && history.get(leader.name)?.timeouts === 0)
     return { kind: 'connected' };
-  return detectIsolation(history, nowMs, profile.quorum.kind, getQuorumVerifier(ensemble));
+  const isolation = detectIsolation(
+    history,
+    nowMs,
+    profile.quorum.kind,
+    getQuorumVerifier(ensemble),
+  );
+  return isolation.kind === 'isolated' && receivesDespiteTimeouts(input, isolation)
+    ? { kind: 'connected' }
+    : isolation;
+}
+
+/**
+ * Returns true if a peer still sends data on the quorum port although requests to its probe time out. The timeouts
+ * then have another cause than a partition, such as a NetworkPolicy or the failure of one of several networks.
+ */
+function receivesDespiteTimeouts(
+  { sockets, settings, members, observation }: EvaluationInput,
+  { silent, sinceMs }: Extract<Isolation, { kind: 'isolated' }>,
+): boolean {
+  const spec = getQuorumPort(settings.profile);
+  if (spec === null) return false;
+  const lateMs = BEATS_UNTIL_LATE * (getQuorumHeartbeat(settings)?.heartbeat.everyMs ?? 0);
+  const sinceTimeoutsMs = Math.min(
+    observation.nowMs - sinceMs,
+    Math.max(RECEIVING_WITHIN_MS, lateMs),
+  );
+  // An idle link of the `hub` rule carries nothing but heartbeats, so it counts until the next heartbeat is late.
+  const withinMs =
+    settings.profile.quorum.kind === 'hub' ? Math.max(sinceTimeoutsMs, lateMs) : sinceTimeoutsMs;
+  return getLinksByRole(sockets, spec.role).some(({ peer, direction, state, rows: [row] }) => {
+    const member = findMemberByAddress(members, peer ?? '');
+    // A hidden or translated address can belong to a silent peer, unless it can also belong to a client.
+    const isSilentPeer =
+      member === undefined
+        ? direction === 'outbound' || spec.alsoUsedBy === undefined
+        : silent.includes(member.name);
+    return isSilentPeer && state === 'up' && row !== undefined && isReceiving(row, withinMs);
+  });
 }
 
 /** Whether the voters that are not silent could still be a quorum. */
@@ -123,9 +159,6 @@ function isSilent({ lastAnswerMs, timeouts }: PeerQueryHistory, nowMs: number): 
 /** The second retransmission of a SYN occurs 3 s after the first attempt. */
 const UNANSWERED_SYNS = 2;
 
-/** Data received within this time proves that the network path works in both directions. */
-const RECEIVING_WITHIN_MS = 3_000;
-
 /** A probe on a busy node may miss one request. Its previous response stays valid for this long. */
 const RESPONSE_VALID_MS = 3_000;
 
@@ -139,7 +172,7 @@ export function evaluateReachability(
   { name, addresses }: { readonly name: string; readonly addresses: readonly Address[] },
 ): Reach {
   const rows = addresses.flatMap((address) => groupRowsByPeer(sockets).get(address) ?? []);
-  if (rows.some(isReceiving)) return 'answered';
+  if (rows.some((row) => isReceiving(row))) return 'answered';
   const isAttemptUnanswered = ({ state, retransmits }: Socket): boolean =>
     state === 'syn_sent' && retransmits >= UNANSWERED_SYNS;
   if (rows.some(isAttemptUnanswered)) return 'connection-unanswered';
@@ -153,11 +186,6 @@ export function evaluateReachability(
   if (answer !== 'timeout' && answer !== 'not-asked') return 'unknown';
   if (memory.timeouts >= MIN_TIMEOUTS) return 'probe-unanswered';
   return asked.atMs - memory.lastAnswerMs <= RESPONSE_VALID_MS ? 'answered' : 'unknown';
-}
-
-function isReceiving(row: Socket): boolean {
-  const ageMs = row.state === 'established' ? (row.vitals?.lastHeardMs ?? null) : null;
-  return ageMs !== null && ageMs <= RECEIVING_WITHIN_MS && detectStall(row) === null;
 }
 
 /** How long the server's own word counts. */

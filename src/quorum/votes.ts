@@ -173,7 +173,7 @@ interface VoterMatch {
 
 /** Counts the distinct voters among the connected peers. */
 function matchVoters(
-  { settings: { ensemble }, members, history }: EvaluationInput,
+  { settings: { ensemble }, members, history, hasServiceAddresses }: EvaluationInput,
   seen: readonly SeenPeer[],
 ): VoterMatch {
   const linked = new Set<Member>();
@@ -192,6 +192,16 @@ function matchVoters(
   }
   const others = members.filter(({ observer, self }) => !observer && !self);
   const missing = others.filter((member) => !linked.has(member));
+  if (hasServiceAddresses) {
+    // Pod addresses cannot be matched with a list of Service addresses, so only their number counts.
+    const unlinkedObservers = members.filter(
+      (member) => member.observer && !member.self && !linked.has(member),
+    ).length;
+    const translated = Math.max(0, fresh + unknownAddresses.size - unlinkedObservers);
+    const maxVoters = others.length - (members.some(({ self }) => self) ? 0 : 1);
+    const voters = Math.min(maxVoters, others.length - missing.length + translated);
+    return { voters, linked, missing, unknownAddresses: new Set(), tooMany: false };
+  }
   const missingByName = missing.filter(({ literal }) => !literal).length;
   const observers = countUnlocated(members);
   const mayVote = Math.max(0, fresh - observers);

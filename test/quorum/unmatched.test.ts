@@ -41,18 +41,6 @@ function afterAMinute(rows: readonly Socket[], ensemble = NAMED, names: Names = 
 
 const RIGHT: readonly (readonly [string, Report])[] = [
   [
-    'by a ClusterIP for each pod',
-    afterAMinute(leads(TWO, THREE), NAMED, {
-      'zk-0': ['10.96.0.10'],
-      'zk-1': ['10.96.0.11'],
-      'zk-2': ['10.96.0.12'],
-    }),
-  ],
-  [
-    'by ClusterIPs given as addresses',
-    afterAMinute(leads(TWO, THREE), listByAddress('10.96.0.10', '10.96.0.11', '10.96.0.12')),
-  ],
-  [
     'behind one NAT address',
     afterAMinute(leads('192.168.1.5', '192.168.1.5'), listByAddress(POD, TWO, THREE)),
   ],

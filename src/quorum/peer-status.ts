@@ -1,0 +1,169 @@
+import {
+  detectStall,
+  estimateUnansweredMs,
+  isReceiving,
+  RECEIVING_WITHIN_MS,
+} from '../links/stall.ts';
+import { groupBy, memoizeByObject } from '../model/collections.ts';
+import type { CapturedPeer, Link, ServerSockets } from '../model/link.ts';
+import { dialsBothWays, getLinksPerPair, type PortSpec } from '../model/profile.ts';
+import type { PeerReport } from '../model/report.ts';
+import type { Socket } from '../model/socket.ts';
+import { isOneShot } from './conditions.ts';
+import type { EvaluationInput, LinkHistory } from './input.ts';
+import {
+  hasHeartbeatTimedOut,
+  hasStuckReceiveQueue,
+  isConnectUnanswered,
+  isLinkSeenTwice,
+  isNewer,
+  isSeenTwice,
+  isUsable,
+} from './links.ts';
+
+export type PeerStatus = PeerReport['status'];
+
+/**
+ * Combines one peer's links on a port into a status. An idle link cannot reveal a failure, so a single failing link
+ * decides the status unless another link proves that the peer is reachable.
+ */
+export function combineLinkStatus(
+  input: EvaluationInput,
+  links: readonly Link[],
+  spec: PortSpec,
+): PeerStatus {
+  const { history } = input;
+  // A hung server leaves data unread on one link, while the peer's other links have nothing to read.
+  const isBlockedByHang =
+    history.isServerHung &&
+    (getLinksPerPair(spec)?.usual ?? 1) > 1 &&
+    links.some((link) => link.state !== 'closing' && hasStuckReceiveQueue(link, history));
+  if (isBlockedByHang) return 'stalled';
+  const stalled = new Set(
+    links.filter(
+      (link) =>
+        isLinkSeenTwice(link, history) &&
+        (link.stall === 'retransmission' || isAboutToStall(input, link, spec)),
+    ),
+  );
+  const usable = links.filter((link) => isUsable(link, history) && !stalled.has(link));
+  if (stalled.size > 0 && !hasRecovered(usable, [...stalled], spec, history)) return 'stalled';
+  const unanswered = links.filter((link) => isConnectUnanswered(link, history));
+  if (unanswered.length > 0 && !receivesSinceFailure(listRows(usable), listRows(unanswered)))
+    return 'connecting';
+  if (hasEnoughLinks(input, usable, spec)) return 'linked';
+  const isBlocked = (link: Link): boolean =>
+    link.state === 'stalled' ||
+    hasStuckReceiveQueue(link, history) ||
+    hasHeartbeatTimedOut(link, history);
+  if (links.some(isBlocked)) return 'stalled';
+  // An established link in only one direction does not mean "connecting", because it may be half-open.
+  const isOpening = (link: Link): boolean =>
+    link.state === 'connecting' || (link.state === 'up' && !isLinkSeenTwice(link, history));
+  return links.some(isOpening) ? 'connecting' : 'missing';
+}
+
+/** Computes the status of a peer from its connections to the mesh proxy's inbound capture port. */
+export function getCapturedPeerStatus(peer: CapturedPeer, history: LinkHistory): PeerStatus {
+  const established = peer.rows.filter(
+    (row) => row.state === 'established' && isSeenTwice(row, history),
+  );
+  if (established.length === 0) return peer.rows.length > 0 ? 'connecting' : 'missing';
+  if (history.timedOutPeers.has(peer.address)) return 'stalled';
+  const stalled = established.filter((row) => detectStall(row) === 'retransmission');
+  const working = established.filter((row) => !stalled.includes(row));
+  if (stalled.length > 0 && !supersedes(working, stalled, history)) return 'stalled';
+  return 'linked';
+}
+
+function listRows(links: readonly Link[]): Socket[] {
+  return links.flatMap(({ rows }) => rows);
+}
+
+const groupStalledLinksByRole = memoizeByObject(({ links }: ServerSockets) =>
+  groupBy(
+    links.filter(({ stall }) => stall === 'retransmission'),
+    ({ role }) => role,
+  ),
+);
+
+/** This lower threshold applies if another peer is already stalled, because random loss rarely hits two peers. */
+const EARLY_STALL_RETRANSMITS = 2;
+
+/**
+ * Detects the isolation of this member sooner. If members dial each other, they contact one peer after another, so
+ * their links stall one by one. A leader contacts all followers at once and does not need this check.
+ */
+function isAboutToStall(
+  { sockets }: EvaluationInput,
+  { peer, rows }: Link,
+  spec: PortSpec,
+): boolean {
+  return (
+    dialsBothWays(spec) &&
+    rows.some((row) => row.txQueueBytes > 0 && row.retransmits >= EARLY_STALL_RETRANSMITS) &&
+    (groupStalledLinksByRole(sockets).get(spec.role) ?? []).some((other) => other.peer !== peer)
+  );
+}
+
+/** Returns true if the stalled links are only left over from an outage that has ended. */
+function hasRecovered(
+  usable: readonly Link[],
+  stalled: readonly Link[],
+  spec: PortSpec,
+  history: LinkHistory,
+): boolean {
+  // A one-shot scan cannot order events. If a pair normally has one link, a second link must be a reconnection.
+  const hasReconnected =
+    isOneShot(history) &&
+    getLinksPerPair(spec)?.usual === 1 &&
+    usable.some(({ direction }) => stalled.every((link) => link.direction === direction));
+  return hasReconnected || supersedes(listRows(usable), listRows(stalled), history);
+}
+
+/** Returns true if a working socket was opened, or has received data, after the other sockets stalled. */
+function supersedes(
+  working: readonly Socket[],
+  stalled: readonly Socket[],
+  history: LinkHistory,
+): boolean {
+  return (
+    working.some((row) => isNewer(row, stalled, history)) || receivesSinceFailure(working, stalled)
+  );
+}
+
+/** Data that was already in flight when a failure began can arrive this much later. */
+const IN_FLIGHT_MS = 400;
+
+function receivesSinceFailure(working: readonly Socket[], failing: readonly Socket[]): boolean {
+  const durationsMs = failing.map(estimateUnansweredMs).filter((ms) => ms > 0);
+  if (durationsMs.length === 0) return false;
+  const withinMs = Math.min(RECEIVING_WITHIN_MS, Math.min(...durationsMs) - IN_FLIGHT_MS);
+  return working.some((row) => row.retransmits === 0 && isReceiving(row, withinMs));
+}
+
+/** If members dial each other, a pair needs the minimum number of links in each direction. */
+function hasEnoughLinks(input: EvaluationInput, usable: readonly Link[], spec: PortSpec): boolean {
+  const minimum = getLinksPerPair(spec)?.least ?? 1;
+  if (!dialsBothWays(spec)) return usable.length >= minimum;
+  const inbound = usable.filter(({ direction }) => direction === 'inbound').length;
+  if (usable.length - inbound < minimum) return false;
+  return inbound >= minimum || listRolesWithUnmatchedSources(input).has(spec.role);
+}
+
+/**
+ * Lists the port roles whose inbound links cannot be matched with the outbound links, because a mesh hides their
+ * source or because the server dials Service addresses. The outbound links alone decide for these roles.
+ */
+const listRolesWithUnmatchedSources = memoizeByObject(
+  ({ sockets, members, hasServiceAddresses }: EvaluationInput): ReadonlySet<string> => {
+    const inbound = sockets.links.filter(({ direction }) => direction === 'inbound');
+    const sources = new Set(inbound.map(({ peer }) => peer));
+    const dialsServices =
+      (hasServiceAddresses || members.length === 0) &&
+      !sockets.links.some(({ direction, peer }) => direction === 'outbound' && sources.has(peer));
+    return new Set(
+      inbound.filter(({ peer }) => dialsServices || peer === null).map(({ role }) => role),
+    );
+  },
+);

@@ -1,0 +1,67 @@
+import { isReceiving } from '../links/stall.ts';
+import { groupBy } from '../model/collections.ts';
+import type { Direction, Link, ServerSockets } from '../model/link.ts';
+import { dialsBothWays, getQuorumPort, type Profile } from '../model/profile.ts';
+import type { Address } from '../model/socket.ts';
+import { getLinksByRole } from './links.ts';
+import { findMemberByAddress, type Member } from './members.ts';
+
+// Some charts give each pod its own Service. A member then dials the ClusterIPs of its peers, but their connections
+// arrive from pod addresses. The member list contains only one of these two addresses for each member.
+
+/**
+ * Returns true if the member list appears to contain Service addresses: the members have distinct addresses, none of
+ * which belongs to this pod or is the source of an inbound connection.
+ */
+export function listsServiceAddresses(members: readonly Member[], sockets: ServerSockets): boolean {
+  if (members.length === 0 || sockets.podAddresses.length === 0) return false;
+  if (members.some(({ addresses }) => addresses.length === 0)) return false;
+  const addresses = members.flatMap((member) => member.addresses);
+  const listed = new Set(addresses);
+  return (
+    listed.size === addresses.length &&
+    !sockets.podAddresses.some((address) => listed.has(address)) &&
+    !sockets.capturedPeers.some(({ address }) => listed.has(address)) &&
+    !sockets.links.some(({ direction, peer }) => direction === 'inbound' && listed.has(peer ?? ''))
+  );
+}
+
+/**
+ * Handles a member list of pod addresses in a system whose members dial each other. A working outbound link to an
+ * unknown address is attributed to a member that has only inbound links. The sockets do not show which Service
+ * belongs to which pod, so the number of connected members is exact but their names can be swapped.
+ */
+export function attributeServiceLinks(
+  sockets: ServerSockets,
+  members: readonly Member[],
+  profile: Profile,
+): ServerSockets {
+  const spec = getQuorumPort(profile);
+  if (spec === null || !dialsBothWays(spec)) return sockets;
+  const links = getLinksByRole(sockets, spec.role);
+  const isMember = (address: Address): boolean =>
+    findMemberByAddress(members, address) !== undefined;
+  const services = listOneWayPeers(links, 'outbound').filter((address) => !isMember(address));
+  if (services.length === 0) return sockets;
+  const pods = listOneWayPeers(links, 'inbound').filter(isMember);
+  const podByService = new Map(services.map((service, index) => [service, pods[index]]));
+  return {
+    ...sockets,
+    links: sockets.links.map((link) => ({
+      ...link,
+      peer: podByService.get(link.peer ?? '') ?? link.peer,
+    })),
+  };
+}
+
+/** Lists the peers that are connected in one direction only. Peers that are sending data come first. */
+function listOneWayPeers(links: readonly Link[], direction: Direction): Address[] {
+  return [...groupBy(links, ({ peer }) => peer)]
+    .flatMap(([address, own]) => {
+      const isOneWay = own.every((link) => link.direction === direction);
+      if (address === null || !isOneWay || !own.some(({ state }) => state === 'up')) return [];
+      return { address, isActive: own.some(({ rows }) => rows.some((row) => isReceiving(row))) };
+    })
+    .sort((a, b) => Number(b.isActive) - Number(a.isActive) || a.address.localeCompare(b.address))
+    .map(({ address }) => address);
+}
