@@ -20,16 +20,15 @@ import {
   pickWorseState,
 } from './stall.ts';
 
-/** Rows that may be links, and whose end of its connection each of them is. */
+/** The sockets that may form links, and a function that tells which process holds each socket. */
 interface ClassifiedRows extends MeshTableContext {
   readonly rows: readonly Socket[];
   readonly classifyRow: (row: Socket) => SocketHolder;
 }
 
-/** One port of a role between members. */
 type Port = Pick<Link, 'role' | 'port'>;
 
-/** A link by the application's own row, and the proxy's row beyond, if there is one: that has the peer's state. */
+/** Creates a link from the server's socket and, behind a mesh, the proxy's socket that leads to the peer. */
 function createLink(
   { role, port }: Port,
   row: Socket,
@@ -55,7 +54,7 @@ function createLink(
   };
 }
 
-/** Connections that peers opened to a port, a proxy's outer halves folded in where the peer is known. */
+/** Finds the links that peers opened to a port. A link includes the proxy's socket if its peer is known. */
 export function findInboundLinks(
   { rows, classifyRow, mesh }: ClassifiedRows,
   target: Port,
@@ -63,19 +62,19 @@ export function findInboundLinks(
   const onPort = rows.filter(
     (row) => row.local.port === target.port && classifyRow(row) !== 'other-pod',
   );
-  /** Whose end the other row of an in-pod connection is, by the four-tuple of the accepted row. */
+  /** For connections within the pod: the holder of the dialing socket, by the accepted socket's four-tuple. */
   const dialled = new Map(
     rows
       .filter((row) => row.remote.port === target.port)
       .map((row) => [formatReversedTuple(row), classifyRow(row)] as const),
   );
-  // Where the proxy dials with the peer's own source address, it also accepts on the application's port:
-  // that row has no partner in the table, the application's has one.
+  // A proxy that preserves the peer's source address also accepts connections on the server's port. The proxy's
+  // socket has no counterpart in the table, whereas the server's socket has one.
   const isOuterHalf = (row: Socket): boolean =>
     mesh.inbound === 'original-source' &&
     (classifyRow(row) === 'proxy' ||
       (classifyRow(row) === 'unsure' && !dialled.has(formatFourTuple(row))));
-  // A proxy stands in for the peer: from its own source, from loopback, or, as Linkerd's, from the pod address.
+  // A proxy hides the peer if it connects from 127.0.0.6, from loopback or, like Linkerd, from the pod address.
   const hidesPeer = (row: Socket): boolean => {
     const { address } = row.remote;
     if (mesh.kind === 'none') return false;
@@ -87,7 +86,7 @@ export function findInboundLinks(
   return onPort
     .filter((row) => !isOuterHalf(row) && classifyRow(row) !== 'proxy')
     .map((row) => {
-      // Which of several outer halves from one peer belongs to which link is hidden.
+      // The table does not show which of a peer's proxy sockets belongs to which link.
       const proxyRow = proxyRows.get(row.remote.address)?.pop() ?? null;
       const isProxied =
         proxyRow !== null ||
@@ -101,7 +100,7 @@ export function findInboundLinks(
     });
 }
 
-/** Peers on the proxy's inbound capture ports, each with its rows. */
+/** Groups the sockets on the proxy's inbound capture ports by peer. */
 export function findCapturedPeers({ rows, own }: ClassifiedRows): CapturedPeer[] {
   const captured = rows.filter(
     ({ local, remote }) =>
@@ -116,8 +115,8 @@ export function findCapturedPeers({ rows, own }: ClassifiedRows): CapturedPeer[]
 }
 
 /**
- * Connections that this member opened to a port of its peers. Behind a mesh the application's own row
- * proves only the handshake with the local proxy, so the link has the state of the proxy's row beyond.
+ * Finds the links that this member opened to a port of its peers. Behind a mesh, the server's socket only reaches
+ * the local proxy, so the link also takes the state of the proxy's upstream socket.
  */
 export function findOutboundLinks(classified: ClassifiedRows, target: Port): Link[] {
   const { rows, classifyRow, mesh, table, watchedPorts, isOwn } = classified;
@@ -130,13 +129,13 @@ export function findOutboundLinks(classified: ClassifiedRows, target: Port): Lin
   const toPort = rows.filter(
     (row) =>
       row.remote.port === target.port &&
-      // A connection on a watched port came in, whatever port the other end dialled from.
+      // A connection with a watched local port is inbound, even if its source port happens to be a peer port.
       !watchedPorts.has(row.local.port) &&
       classifyRow(row) !== 'other-pod' &&
       !isOwn(row.remote.address),
   );
   if (mesh.kind === 'none') return toPort.map((row) => outbound(row, null, 'direct'));
-  // Local ends of the application's sockets that the proxy's outbound capture port holds the other end of.
+  // These are the local endpoints of the server's sockets that were redirected to the proxy.
   const captured = new Set(
     rows
       .filter(({ local }) => OUTBOUND_CAPTURE_PORTS.has(local.port) && isLoopback(local.address))
@@ -157,9 +156,9 @@ export function findOutboundLinks(classified: ClassifiedRows, target: Port): Lin
     .slice(0, MAX_UNCLAIMED_TUNNELS);
   return application.map((row) => {
     const isCaptured = captured.has(toEndpointKey(row.local));
-    // By its owner, and not by the shape of its addresses alone.
+    // Only the uid proves that the socket belongs to the server.
     const isApplications = row.owner.kind === 'uid' && classifyRow(row) === 'application';
-    // A connection that the proxy does not hold goes past it: none of the proxy's is its other half.
+    // A connection that bypasses the proxy has no upstream socket.
     if (!isCaptured && showsCaptured && isApplications) return outbound(row, null, 'direct');
     const peer = row.remote.address;
     const proxyRow =
@@ -197,7 +196,7 @@ function toEndpointKey({ address, port }: Endpoint): string {
   return `${address}|${port}`;
 }
 
-/** Parts the rows to one port into the application's and the proxy's. */
+/** Divides the outbound sockets of one port between the server and the proxy. */
 function splitByOwner(
   rows: readonly Socket[],
   classifyRow: (row: Socket) => SocketHolder,
@@ -211,8 +210,8 @@ function splitByOwner(
   const known = groupByRemoteAddress(application);
   for (const [peer, toPeer] of groupByRemoteAddress(classified.get('unsure') ?? [])) {
     const knownToPeer = known.get(peer)?.length ?? 0;
-    // Each link stands in the table twice, so of n rows ⌈n/2⌉ are the application's: the best, since
-    // the local proxy answers at once.
+    // Each link appears twice in the table, so half of the sockets belong to the server. These are the healthier
+    // half, because the local proxy always responds.
     const wanted = Math.max(0, Math.ceil((toPeer.length + knownToPeer) / 2) - knownToPeer);
     const others = toPeer.length - wanted;
     application.push(...toPeer.slice(others));

@@ -34,14 +34,14 @@ export interface FoldOptions {
   /** The pod's own addresses, or `null` to read them from the table. */
   readonly podAddresses: readonly Address[] | null;
   readonly mesh: 'auto' | MeshKind;
-  /** Whether the mesh was seen to deliver from 127.0.0.6 before. */
+  /** True if an earlier scan saw the mesh deliver connections from 127.0.0.6. */
   readonly wasPassthrough: boolean;
-  /** The members' addresses; `null` where members are not known by address. */
+  /** The members' addresses, or null if there is no member list. */
   readonly memberAddresses: ReadonlySet<Address> | null;
   readonly owner: OwnerHints;
 }
 
-/** Folds socket rows into links: a proxy's extra sockets become part of the connection they carry. */
+/** Converts the socket table to the server's listeners and links. A mesh proxy's sockets are merged into the links. */
 export function foldSockets(table: SocketTable, options: FoldOptions): ServerSockets {
   const { profile, memberAddresses } = options;
   const watchedPorts = new Set(profile.ports.flatMap((spec) => spec.ports));
@@ -53,26 +53,26 @@ export function foldSockets(table: SocketTable, options: FoldOptions): ServerSoc
   const plain = { table, profile, watchedPorts, peerPorts: new Set(listPeerPorts(profile)) };
   const unmeshed = { ...plain, own, isOwn, memberAddresses };
   const mesh = detectMesh(unmeshed, options.mesh, options.wasPassthrough);
-  const reading = { ...unmeshed, mesh };
-  const owner = findServerOwner(reading, options.owner);
-  const isForeign = createForeignSocketFilter(reading, owner);
+  const context = { ...unmeshed, mesh };
+  const owner = findServerOwner(context, options.owner);
+  const isForeign = createForeignSocketFilter(context, owner);
   const watched = table.listeners.filter(({ local }) => watchedPorts.has(local.port));
   const foreign = [...watched, ...table.connections].filter(isForeign);
   const dialledByForeigners = new Set(foreign.map(formatReversedTuple));
-  // A closing row with inode 0 is an orphan: the application has let go of it, so it is no link.
+  // A closing socket with inode 0 is an orphan that the server has already closed.
   const rows = table.connections.filter(
     (row) =>
       (row.accepted || getLinkState(row) !== 'closing') &&
       !isForeign(row) &&
       !dialledByForeigners.has(formatFourTuple(row)),
   );
-  const ends = { ...reading, rows, classifyRow: createRowClassifier(reading) };
+  const classified = { ...context, rows, classifyRow: createRowClassifier(context) };
   const links = profile.ports
     .filter(isPeerPort)
     .flatMap(({ role, ports }) =>
       ports.flatMap((port) => [
-        ...findInboundLinks(ends, { role, port }),
-        ...findOutboundLinks(ends, { role, port }),
+        ...findInboundLinks(classified, { role, port }),
+        ...findOutboundLinks(classified, { role, port }),
       ]),
     );
   const clients = countClientLinks(table, profile, mesh);
@@ -81,20 +81,20 @@ export function foldSockets(table: SocketTable, options: FoldOptions): ServerSoc
     mesh,
     listeners: foldListeners(
       watched.filter((row) => !isForeign(row)),
-      reading,
+      context,
     ),
     provenRoles: inferListeningRoles(profile, table.coverage, links, clients),
-    // Those within the pod, a script's, go to no member.
+    // Connections within the pod, such as those of a health check, do not lead to a member.
     links: links.filter(({ peer }) => peer === null || !isOwn(peer)),
     coverage: table.coverage,
-    capturedPeers: mesh.kind === 'none' ? [] : findCapturedPeers(ends),
+    capturedPeers: mesh.kind === 'none' ? [] : findCapturedPeers(classified),
     owner,
     foreign,
     clientLinks: clients,
   };
 }
 
-/** Established connections on the application's side of each clients' port. */
+/** Counts the established connections on each client port, excluding the mesh proxy's sockets. */
 function countClientLinks(table: SocketTable, { ports }: Profile, mesh: Mesh): Map<number, number> {
   const proxy = mesh.proxyOwner.kind === 'uid' ? mesh.proxyOwner.uid : null;
   const countLinks = (port: number): number => {
@@ -106,7 +106,7 @@ function countClientLinks(table: SocketTable, { ports }: Profile, mesh: Mesh): M
   return new Map(clients.map((port) => [port, countLinks(port)]));
 }
 
-/** A connection that came in on a port shows that it is listened on, where its listeners were not read. */
+/** If the scan did not cover a port's listeners, an inbound connection proves that the port is open. */
 function inferListeningRoles(
   profile: Profile,
   coverage: Coverage,
@@ -122,7 +122,7 @@ function inferListeningRoles(
   return new Set(profile.ports.filter(({ ports }) => ports.some(isProven)).map(({ role }) => role));
 }
 
-/** The application's listeners on the watched ports, one for each port that has any. */
+/** Merges the server's listening sockets into one listener for each watched port. */
 function foldListeners(rows: readonly Socket[], { profile, own, isOwn }: TableContext): Listener[] {
   return profile.ports.flatMap(({ role, ports }) =>
     ports.flatMap((port): Listener[] => {
@@ -133,7 +133,10 @@ function foldListeners(rows: readonly Socket[], { profile, own, isOwn }: TableCo
       const limits = here.flatMap(({ acceptQueueLimit }) => acceptQueueLimit ?? []);
       return [
         {
-          ...{ port, role, reach: getListenerReach(here, own), rows: here },
+          port,
+          role,
+          reach: getListenerReach(here, own),
+          rows: here,
           addresses: here.map(({ local }) => local.address),
           acceptQueue: addUp(here.map(({ rxQueueBytes }) => rxQueueBytes)),
           acceptQueueLimit: limits.length === here.length ? addUp(limits) : null,
@@ -147,7 +150,7 @@ function addUp(numbers: readonly number[]): number {
   return numbers.reduce((sum, one) => sum + one, 0);
 }
 
-/** The widest reach of several listeners on one port. */
+/** Returns the widest bind scope among the listening sockets of one port. */
 function getListenerReach(rows: readonly Socket[], own: ReadonlySet<Address>): ListenerReach {
   const addresses = rows.map(({ local }) => local.address);
   if (addresses.some(isWildcard)) return 'wildcard';
@@ -155,8 +158,8 @@ function getListenerReach(rows: readonly Socket[], own: ReadonlySet<Address>): L
 }
 
 /**
- * The pod's own addresses when nobody told them: the specific ones that the watched ports listen on,
- * else the local address that most connections have.
+ * Infers the pod's addresses from the bind addresses of the watched ports, or else from the most frequent local
+ * address of the connections.
  */
 function guessPodAddresses(
   { listeners, connections }: SocketTable,

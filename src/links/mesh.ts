@@ -13,16 +13,16 @@ import {
 } from '../model/socket.ts';
 
 const ISTIO_INBOUND = 15006;
-/** Where proxies take in redirected connections from other pods. */
+/** The ports on which mesh proxies accept redirected connections from other pods. */
 export const INBOUND_CAPTURE_PORTS: ReadonlySet<number> = new Set([
   ISTIO_INBOUND,
   15008,
   4143,
   20000,
 ]);
-/** Where proxies take in the application's own redirected connections. */
+/** The ports on which mesh proxies accept the server's redirected outbound connections. */
 export const OUTBOUND_CAPTURE_PORTS: ReadonlySet<number> = new Set([15001, 4140]);
-/** Ports on which a proxy's rows are worth keeping. */
+/** The socket readers keep the proxy's connections on these ports. */
 export const CAPTURE_PORTS: readonly number[] = [
   ...INBOUND_CAPTURE_PORTS,
   ...OUTBOUND_CAPTURE_PORTS,
@@ -32,28 +32,31 @@ export const CAPTURE_PORTS: readonly number[] = [
 const ISTIO_SIDECAR_PORTS: readonly number[] = [15020, 15021, 15090, 15000];
 /** The admin ports of Kuma's Envoy and of Linkerd's proxy, and Consul's or ambient's DNS. */
 const OTHER_MARKERS: readonly number[] = [9901, 4190, 4191, 15003];
-/** Ports whose listeners tell which mesh there is, beside those that take connections in. */
+/** Listeners on these ports identify the kind of mesh. */
 export const MESH_MARKER_PORTS: readonly number[] = [...ISTIO_SIDECAR_PORTS, ...OTHER_MARKERS];
 const PROXY_PORTS: ReadonlySet<number> = new Set([...CAPTURE_PORTS, ...MESH_MARKER_PORTS]);
 
-/** One reading of the tables, with what tells its rows apart. */
+/** A socket table, and the ports and addresses that are needed to classify its sockets. */
 export interface TableContext {
   readonly table: SocketTable;
   readonly profile: Profile;
   readonly watchedPorts: ReadonlySet<number>;
-  /** Those among them between members. */
+  /** The watched ports that members use to talk to each other. */
   readonly peerPorts: ReadonlySet<number>;
   /** The pod's own addresses. */
   readonly own: ReadonlySet<Address>;
-  /** Whether an address is one of this pod. A pod that is itself a loopback address owns no other. */
+  /**
+   * Returns true for an address of this pod. Loopback counts, unless the pod's own address is in the loopback
+   * range.
+   */
   readonly isOwn: (address: Address) => boolean;
-  /** The members' addresses; `null` where members are not known by address. */
+  /** The members' addresses, or null if there is no member list. */
   readonly memberAddresses: ReadonlySet<Address> | null;
 }
 
 /**
- * Recognises the mesh proxy of this pod by its listeners, or takes the configured kind, and tells how
- * it hands inbound connections to the application by the rows it left.
+ * Detects the pod's mesh proxy from its listeners, unless the kind is configured, and infers from the connections
+ * how the proxy delivers inbound traffic.
  */
 export function detectMesh(
   context: TableContext,
@@ -68,15 +71,15 @@ export function detectMesh(
       (peerPorts.has(remote.port) && isPassthroughSource(local.address)),
   );
   const recognised = detectMeshKind(table.listeners);
-  // A proxy dials from an address of its own, but only a listener that takes connections in makes it one.
-  // A listing may leave that listener out; the kernel's table, which names owners, does not.
+  // Any process can connect from 127.0.0.6, so this address proves a proxy only in a pasted listing that may omit
+  // the capture listener.
   const named = table.listeners.some(({ owner }) => owner.kind === 'uid');
   const isListing = table.coverage.kind === 'listing';
   const mayBeHidden = !named || (isListing && !coversListener(table.coverage, ISTIO_INBOUND));
   const byRows = recognised === 'none' && isPassthrough && mayBeHidden ? 'unknown' : recognised;
   const kind = configured === 'auto' ? byRows : configured;
   if (kind === 'none') return { kind, inbound: 'none', proxyOwner: { kind: 'unknown' } };
-  // A proxy keeps its way of delivery for as long as it lives, also while no peer is connected.
+  // A proxy never changes its delivery mode, so the mode stays known while no peer is connected.
   const usesPassthrough = isPassthrough || wasPassthrough;
   const inbound = usesPassthrough ? 'passthrough' : detectInboundMode(context, rows, kind);
   return { kind, inbound, proxyOwner: findProxyOwner(table.listeners) };
@@ -96,8 +99,8 @@ function detectMeshKind(listeners: readonly Socket[]): MeshKind {
 }
 
 /**
- * The proxy is its capture listeners' owner: uid 1337 by default, but not under TPROXY or OpenShift. Another
- * process may listen on one of these ports too: the proxy is who holds most of them.
+ * The proxy is the owner that holds most of the proxy ports. Istio's default uid 1337 cannot be assumed, because
+ * TPROXY mode and OpenShift use other uids.
  */
 function findProxyOwner(listeners: readonly Socket[]): Owner {
   const held = listeners.filter(
@@ -123,7 +126,7 @@ function detectInboundMode(
   return kind === 'istio-ambient' ? 'original-source' : 'unknown';
 }
 
-/** A row whose local address is not the pod's: a proxy that dials with the peer's own source address. */
+/** A socket has a foreign local address if a transparent proxy preserves the peer's source address. */
 export function hasForeignLocalAddress({ local }: Socket, own: ReadonlySet<Address>): boolean {
   return !own.has(local.address) && !isLoopback(local.address);
 }

@@ -20,18 +20,18 @@ export interface MeshTableContext extends TableContext {
 }
 
 /**
- * Whose end of a connection a row is. `unsure`: behind a mesh without telling uids (pasted listings,
- * a proxy that runs as the application's user), where only its partner rows decide.
+ * The process that holds a socket. `unsure` occurs behind a mesh if uids do not distinguish the server from the
+ * proxy, as in a pasted listing or if both run as the same user.
  */
 export type SocketHolder = 'application' | 'proxy' | 'unsure' | 'other-pod';
 
-/** Tells whose a connection row is, by uid where uids differ, else by the shape of its addresses. */
+/** Returns a function that identifies a socket's holder by its uid if possible, and otherwise by its addresses. */
 export function createRowClassifier(context: MeshTableContext): (row: Socket) => SocketHolder {
   const { table, mesh, own, isOwn, watchedPorts } = context;
   if (mesh.kind === 'none') {
     return ({ local }) => (isOwn(local.address) ? 'application' : 'other-pod');
   }
-  // The proxy by its uid, or by its process in a listing, unless the application listens under the same one.
+  // The owner identifies the proxy only if the server has a different owner.
   const holder = formatOwner(mesh.proxyOwner);
   const isShared = table.listeners.some(
     ({ local, owner }) => watchedPorts.has(local.port) && formatOwner(owner) === holder,
@@ -41,7 +41,7 @@ export function createRowClassifier(context: MeshTableContext): (row: Socket) =>
     if (hasProxyShape(row, own)) return 'proxy';
     const owner = formatOwner(row.owner);
     if (proxy === null || owner === null) {
-      // The accepted end of an in-pod connection is the application's: only it listens there.
+      // Only the server accepts connections from the proxy's passthrough address.
       return isPassthroughSource(row.remote.address) ? 'application' : 'unsure';
     }
     return owner === proxy ? 'proxy' : 'application';
@@ -58,22 +58,21 @@ function hasProxyShape(row: Socket, own: ReadonlySet<Address>): boolean {
   );
 }
 
-/** What is known of the server's owner before the table is read. */
+/** Information about the server's user from the options and from earlier scans. */
 export interface OwnerHints {
-  /** Uids given by `--server-uid`; empty where it is not. */
+  /** The uids from `--server-uid`, if any. */
   readonly given: readonly number[];
-  /** Learned in an earlier scan: the owners of the listeners, seen on a connection; empty before that. */
+  /** The listeners' owners, if an earlier scan saw that they also own a peer connection. */
   readonly learned: readonly string[];
-  /** Who a server that binds as root was taken to run as, while it was ready; empty before that. */
+  /** For a server that binds as root: the owners of its connections when it first became ready. */
   readonly trusted: readonly string[];
 }
 
 const ROOT = 'uid 0';
 
 /**
- * Who the server runs as: the owner of the ports which this member must listen on. Some servers
- * bind as root and go on as another user; until the listeners' owner is seen on a connection, the
- * owner of the connections is not known for certain.
+ * Identifies the server's user as the owner of the required listeners. Some servers bind as root and then drop
+ * privileges, so the result is `unproven` until the same owner also holds a peer connection.
  */
 export function findServerOwner(
   context: MeshTableContext,
@@ -103,14 +102,14 @@ export function findServerOwner(
   if (stillThere.length > 0) {
     return { kind: 'unproven', names, others: new Set(stillThere), trusted: true };
   }
-  // Who holds some of the ports alone and is connected may be another process than the server.
+  // An owner that holds only some of the required ports may be a process other than the server.
   const mayRunAs = boundAsRoot && others.size === 1 && trusted.length === 0;
   return { kind: 'unproven', names, others, trusted: others.size === 0 ? !seen : mayRunAs };
 }
 
 /**
- * The owners of the listeners that this member must have: the one that holds all of them, within reach of
- * other pods where another process holds the same ports on a loopback address; else every one.
+ * Finds the single owner of all required listeners, preferring an owner whose listeners other pods can reach. If
+ * there is no such owner, the result lists the owners of any required listener.
  */
 function findListenerOwners({ table, mesh, profile: { ports } }: MeshTableContext): {
   readonly names: ReadonlySet<string>;
@@ -118,7 +117,7 @@ function findListenerOwners({ table, mesh, profile: { ports } }: MeshTableContex
 } {
   const { listeners, coverage } = table;
   const must = ports.filter(({ listens }) => listens === 'every-member' || listens === 'voters');
-  // Nobody can be seen to hold a listener that a listing leaves out.
+  // Ports that a pasted listing does not cover are ignored.
   const required = (must.length > 0 ? must : ports).filter(
     ({ ports: numbers }) =>
       numbers.some((port) => coversListener(coverage, port)) ||
@@ -133,13 +132,13 @@ function findListenerOwners({ table, mesh, profile: { ports } }: MeshTableContex
       return name !== null && holdsAll ? [name] : [];
     });
   const whole = findOwnersOfAllPorts(held);
-  // A mesh may deliver to a loopback address: then reach tells nothing.
+  // A mesh may deliver to loopback, so the bind address decides only without a mesh.
   const reached =
     whole.length > 1 && mesh.kind === 'none'
       ? findOwnersOfAllPorts(held.filter(({ local }) => !isLoopback(local.address)))
       : whole;
   if (reached.length === 1) return { names: new Set(reached), holdsAll: true };
-  // Where each holds a part, one of them may be a stranger who took a port that the server has not opened.
+  // One of these owners may be another program that took a port before the server opened it.
   return { names: new Set(held.flatMap(({ owner }) => formatOwner(owner) ?? [])), holdsAll: false };
 }
 
@@ -148,8 +147,8 @@ function isMemberAddress(address: Address, { isOwn, memberAddresses }: TableCont
 }
 
 /**
- * Tells the server's rows, and its mesh proxy's, from those of other processes of the pod. Ports without lasting links
- * are held by helpers of the server's, which register its nodes or copy its state.
+ * Returns a predicate for sockets that belong to neither the server nor its mesh proxy. Ports with short-lived
+ * connections are exempt, because helper processes use them for node registration or state transfer.
  */
 export function createForeignSocketFilter(
   context: MeshTableContext,

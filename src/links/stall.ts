@@ -3,12 +3,12 @@ import type { LinkState, StallKind } from '../model/link.ts';
 import type { Address, Socket, TcpState } from '../model/socket.ts';
 
 /**
- * Unanswered retransmission time-outs from which a connection counts as stalled: the third comes about
- * 1.4 s after the first unanswered segment (200 ms, doubled each time); a single one is ordinary loss.
+ * A connection counts as stalled after this many consecutive retransmissions. The third occurs about 1.4 s after
+ * the first transmission, because the timeout starts at 200 ms and doubles.
  */
 const STALLED_RETRANSMITS = 3;
 
-/** Keepalive probes in a row without an answer: a whole interval went by after the first of them. */
+/** Two unanswered keepalive probes mean that the peer has not responded for a whole keepalive interval. */
 const SILENT_PROBES = 2;
 
 /** Why an ESTABLISHED row is stalled, or `null`. */
@@ -20,12 +20,12 @@ export function detectStall(row: Socket): StallKind | null {
   return row.retransmits >= STALLED_RETRANSMITS ? 'retransmission' : null;
 }
 
-/** Data went unanswered for a time-out or two: ordinary loss, or the beginning of a stall. */
+/** Returns true after one or two retransmissions, which can be ordinary loss or the start of a stall. */
 export function isStalling(row: Socket): boolean {
   return row.state === 'established' && row.retransmits > 0 && detectStall(row) === null;
 }
 
-/** The link state that one row alone tells. */
+/** Maps a single socket's TCP state to a link state. */
 export function getLinkState(row: Socket): LinkState {
   switch (row.state) {
     case 'established':
@@ -41,29 +41,28 @@ export function getLinkState(row: Socket): LinkState {
 
 const WORST_FIRST: readonly LinkState[] = ['closing', 'connecting', 'stalled', 'up'];
 
-/** The state that holds a path of several connections back. */
+/** A link through a proxy has the worse state of its two connections. */
 export function pickWorseState(a: LinkState, b: LinkState): LinkState {
   return WORST_FIRST.indexOf(a) <= WORST_FIRST.indexOf(b) ? a : b;
 }
 
-/** Rows by remote address, the best of each last, where it is popped first. */
+/** Groups sockets by remote address. Each group ends with its healthiest socket, which `pop()` returns first. */
 export function groupByRemoteAddress(rows: readonly Socket[]): Map<Address, Socket[]> {
   const groups = groupBy(rows, ({ remote }) => remote.address);
   for (const group of groups.values()) group.sort(compareWorstFirst);
   return groups;
 }
 
-/** Orders rows so that the best stand last. */
 export function compareWorstFirst(a: Socket, b: Socket): number {
   return WORST_FIRST.indexOf(getLinkState(a)) - WORST_FIRST.indexOf(getLinkState(b));
 }
 
-/** States in which the peer's FIN has come; the kernel counts it as one byte until the end is read. */
+/** The TCP states in which the peer's FIN has arrived. */
 const AFTER_FIN: ReadonlySet<TcpState> = new Set(['close_wait', 'last_ack', 'closing']);
 
 /**
- * Bytes that the application has not read. A connection of a pool that its peer has closed shows one, the FIN,
- * for as long as the pool does not look at it (`tcp_fin` in `net/ipv4/tcp_input.c` advances `rcv_nxt`).
+ * Counts the bytes that the server has not read. The kernel counts an unread FIN as one byte (`tcp_fin` in
+ * `net/ipv4/tcp_input.c`), which is normal for an idle pooled connection and is therefore subtracted.
  */
 export function countUnreadBytes({ state, rxQueueBytes }: Socket): number {
   return AFTER_FIN.has(state) ? Math.max(0, rxQueueBytes - 1) : rxQueueBytes;

@@ -6,7 +6,7 @@ export type ScanReason = ScanReport['reason'];
 /** Why a whole table was read. */
 export type FullScanReason = Exclude<ScanReason, 'tick'>;
 
-/** Why an attempt to look, or a part of it, failed. */
+/** The reasons why a scan, or one of its data sources, can fail. */
 export const SCAN_ERRORS = [
   'table-unreadable',
   'table-malformed',
@@ -24,26 +24,25 @@ export const SCAN_ERRORS = [
 ] as const;
 export type ScanError = (typeof SCAN_ERRORS)[number];
 
-/** Counts that only grow, kept by the agent from its start. */
+/** Cumulative counters since the agent started. */
 export interface AgentTotals {
   readonly scans: Readonly<Record<FullScanReason, number>>;
   readonly scanErrors: Readonly<Record<ScanError, number>>;
-  /** Links seen to appear, by port. */
+  /** The number of opened links, by port. */
   readonly linksOpened: ReadonlyMap<number, number>;
-  /** Links seen to end, by port. */
+  /** The number of closed links, by port. */
   readonly linksLost: ReadonlyMap<number, number>;
-  /** Changes of the verdict, by `verdictChange(from, to)`. */
+  /** The number of verdict changes, keyed by `toVerdictChangeKey`. */
   readonly verdictChanges: ReadonlyMap<string, number>;
-  /** Connects that the mesh proxy failed to open, by the peer's address, of those it has shown. */
+  /** The number of failed upstream connections that the mesh proxy reported, by peer address. */
   readonly failedConnects: ReadonlyMap<Address, number>;
 }
 
-/** The name under which changes from one verdict to another are counted. */
 export function toVerdictChangeKey(from: Verdict, to: Verdict): string {
   return `${from} ${to}`;
 }
 
-/** What the outputs (health, metrics, page) may read of the agent; none of it starts any work. */
+/** The agent's interface for the health endpoints, the metrics and the status page. No method triggers a scan. */
 export interface AgentView {
   /** The newest report; `unknown` and not ready once it is older than twice the interval cap. */
   report(): Report;
@@ -52,6 +51,6 @@ export interface AgentView {
   alive(): boolean;
   /** True from the first stop signal on: readiness is refused while connections drain. */
   stopping(): boolean;
-  /** Counts a failure that an output met itself, such as a metric that could not be collected. */
+  /** Counts an error that occurred outside the scan loop, such as a metric that could not be collected. */
   countError(error: ScanError): void;
 }

@@ -1,4 +1,4 @@
-/** Makes `compute` work once for each object, for indexes over values that never change; the object's end frees them. */
+/** Caches the result of `compute` for each immutable object, until that object is garbage collected. */
 export function memoizeByObject<Key extends object, Value extends NonNullable<unknown>>(
   compute: (key: Key) => Value,
 ): (key: Key) => Value {
@@ -27,13 +27,12 @@ export function groupBy<Item, Key>(
   return groups;
 }
 
-/** The item that is there most often, as often as it is; nothing where there is none. */
+/** Returns all occurrences of the most frequent item. */
 export function findMostFrequent<Item>(items: Iterable<Item>): readonly Item[] {
   const groups = [...groupBy(items, (item) => item).values()];
   return groups.sort((one, other) => other.length - one.length)[0] ?? [];
 }
 
-/** A count for each key, all of them still 0. */
 export function createZeroCounts<Key extends string>(keys: readonly Key[]): Record<Key, number>;
 export function createZeroCounts(keys: readonly string[]) {
   return Object.fromEntries(keys.map((key) => [key, 0]));

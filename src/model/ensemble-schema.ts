@@ -26,8 +26,8 @@ const trouble = z.strictObject({
     '`leaders`: more than one leads; `absent`: a member does not run, or has no link where it needs one; `out`: it runs, but is not in a quorum; `uncounted`: the leader counts fewer voters, and a mesh hides which; `link`: a needed link is missing, troubled or seen by only one end; `members`: a member has a different list of members; `cut`: members cannot reach each other while another one reaches them; `unseen`: nothing is known about a member.',
   ),
   members: list(text).describe('The members that it concerns, as configured here.'),
-  text: text.describe('In a few words, such as `zk-2 absent`.'),
-  since: time.describe('When this probe began to see it without a break.'),
+  text: text.describe('A short description, such as `zk-2 absent`.'),
+  since: time.describe('When this probe first saw the current occurrence of the problem.'),
 });
 
 /** The state of the ensemble as a part of every report. */
@@ -52,12 +52,12 @@ const sight = oneOf(['up', 'troubled', 'none', 'unknown']);
 const pair = z.tuple([text, text]);
 
 const member = z.strictObject({
-  name: text.describe('As configured.'),
+  name: text.describe("The member's configured name."),
   self: flag.describe('Whether it is this member.'),
-  voter: flag.describe('False for one that is configured as an observer.'),
+  voter: flag.describe('False for a member without a vote.'),
   pod: nullableText.describe('Its pod, as its own probe names it; null without a report.'),
   probe: oneOf(['self', ...PEER_RESPONSE_KINDS]).describe(
-    'How asking its probe ended; `self`: not asked.',
+    "The result of the request to the member's probe; `self` for the local member.",
   ),
   rttMs: ms.nullable().describe('Round-trip time of the answer.'),
   report: z
@@ -65,10 +65,10 @@ const member = z.strictObject({
       schema: oneOf(['same', 'other']).describe(
         '`other`: from a probe of another release, which may not be fully understood.',
       ),
-      role: oneOf(MEMBER_ROLES).describe('As its own sockets show it.'),
-      inQuorum: nullableFlag.describe('null: unknown.'),
-      ready: nullableFlag.describe('null: unknown.'),
-      verdict: oneOf(VERDICTS).describe("Of that member's own report."),
+      role: oneOf(MEMBER_ROLES).describe('The role that the member reports.'),
+      inQuorum: nullableFlag.describe('Whether the member is in a quorum; null if unknown.'),
+      ready: nullableFlag.describe('Whether the member is ready; null if unknown.'),
+      verdict: oneOf(VERDICTS).describe("The verdict of the member's own report."),
       votes: nullableCount.describe('Voters linked with it, including itself; null: unknown.'),
       size: nullableCount.describe('Voters in its configuration.'),
     })
@@ -80,7 +80,9 @@ const link = z.strictObject({
   role: text.describe('The role of its port.'),
   between: pair.describe('The two members.'),
   sight: z.tuple([sight, sight]).describe('What each of them sees of the link.'),
-  oneSided: flag.describe('One end sees it up, and the other end, which would see it, does not.'),
+  oneSided: flag.describe(
+    'True if one member reports the link as up and the other has no such link.',
+  ),
   need: oneOf(['needed', 'not-needed', 'unknown']).describe('Whether the two members need it.'),
 });
 
@@ -102,7 +104,7 @@ export const ensembleDocumentSchema = z
     roles: list(text).describe('Roles of the ports between members.'),
     members: list(member),
     links: list(link).describe(
-      'For each two members and role; above 64 members only those of this one.',
+      "One entry for each pair of members and port role. Above 64 members, only the local member's links are listed.",
     ),
     leaders: list(text).describe('Members that lead, by their own reports.'),
     reaches: list(
@@ -112,13 +114,13 @@ export const ensembleDocumentSchema = z
         reach: oneOf(REACHES).describe("As in that member's report (`peers[].reach`)."),
       }),
     ).describe(
-      'Which members reach each other, as they report it; empty unless something that one of them sends goes unanswered.',
+      'The reachability that each member reports. The list is empty unless some member is unreachable.',
     ),
     mismatches: list(
       z.strictObject({
         name: text.describe('The member.'),
-        more: list(text).describe('Known there and not here.'),
-        fewer: list(text).describe('Known here and not there.'),
+        more: list(text).describe('Names that only the other member lists.'),
+        fewer: list(text).describe('Names that only the local member lists.'),
       }),
     ).describe('Members whose list of members differs from the one here.'),
   })

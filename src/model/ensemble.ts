@@ -7,31 +7,28 @@ import type { Immutable } from './vocabulary.ts';
 /** What `scan --ensemble --json` prints and `/api/v1/ensemble` serves; the schema describes each field. */
 export type EnsembleDocument = Immutable<z.infer<typeof ensembleDocumentSchema>>;
 
-/** What the members say together: all that the verdict of the ensemble rests on. */
+/** The members' reports, merged under one set of names. The quorum model is built from this view. */
 export type EnsembleView = Omit<
   EnsembleDocument,
   'schemaVersion' | 'verdict' | 'summary' | 'size' | 'inQuorum' | 'spare' | 'troubles'
 >;
 export type EnsembleMember = EnsembleView['members'][number];
-/** How this member's question to a member's probe ended. */
+/** The result of the latest request to a member's probe. */
 export type ProbeRequestResult = EnsembleMember['probe'];
-/** The links of one role between two members, each pair once, its ends in the order of the members. */
+/** The connection between two members on the ports of one role. Each pair appears once. */
 export type EnsembleLink = EnsembleView['links'][number];
 /**
- * What one end says of it: `up`; `troubled`, which is stalled, being opened or being closed; `none`; `unknown` where
- * there is no report, or a mesh hides whose links they are.
+ * The state of a link as one member reports it. `troubled` means stalled, opening or closing. `unknown` means that
+ * the member's report is missing or that the link's peer cannot be identified.
  */
 export type ObservedLinkState = EnsembleLink['sight'][number];
-/**
- * Whether the two need it for all to be well, by the shape of the role's links and the members' roles; `unknown` where
- * it depends on who leads, which nobody knows.
- */
+/** Whether a healthy ensemble has this link. It is `unknown` if it depends on an unknown leader. */
 export type LinkNeed = EnsembleLink['need'];
-/** What one member says of its reach of another one. */
+/** Whether one member reports that it can reach another. */
 export type MemberReach = EnsembleView['reaches'][number];
 export type MemberListMismatch = EnsembleView['mismatches'][number];
 
-/** What the sights of a link come to, the worst first; `missing` is needed and not there. */
+/** The statuses of a link, worst first. `missing` applies only to a link that is needed. */
 const LINK_STATUSES = [
   'missing',
   'one-sided',
@@ -42,7 +39,7 @@ const LINK_STATUSES = [
 ] as const;
 export type LinkStatus = (typeof LINK_STATUSES)[number];
 
-/** The sign of one role in the cell of two members, as `from` sees the other. */
+/** Returns the status of a link from the perspective of the member `from`. */
 export function getLinkStatus(
   view: EnsembleView,
   role: string,
@@ -57,14 +54,14 @@ export function getLinkStatus(
   return deriveLinkStatus(link, own, other);
 }
 
-/** The sign of a link as its two ends together have it: the worse of both. */
+/** Returns the worse of the statuses that the two members report. */
 export function getCombinedLinkStatus(link: EnsembleLink): LinkStatus {
   const [a, b] = link.sight;
   const statuses = [deriveLinkStatus(link, a, b), deriveLinkStatus(link, b, a)];
   return LINK_STATUSES.find((status) => statuses.includes(status)) ?? 'unknown';
 }
 
-/** A needed link that one end knows to be missing or troubled is so for the other too, if that end cannot see. */
+/** If one member's view of a needed link is unknown, a failure that the other member reports applies to both. */
 function deriveLinkStatus(
   { oneSided, need }: EnsembleLink,
   own: ObservedLinkState,
@@ -88,12 +85,11 @@ function deriveLinkStatus(
 export type EnsembleReport = Report['ensemble'];
 export type EnsembleProblem = EnsembleReport['troubles'][number];
 
-/** Troubles that one line names; the others are counted. */
 const MAX_LISTED_PROBLEMS = 4;
 
 /**
- * The state of the ensemble in one line, at the wall-clock time `nowMs`: "2 of 3 voters in quorum; one more
- * failure loses it; zk-2 absent for 4 min". The durations are those of now, and not of the report.
+ * Formats the ensemble's state as one line, such as "2 of 3 voters in quorum; one more failure loses it; zk-2
+ * absent for 4 min". Durations extend to the wall-clock time `nowMs`.
  */
 export function formatEnsembleLine({ summary, troubles }: EnsembleReport, nowMs: number): string {
   const texts = troubles
@@ -103,7 +99,7 @@ export function formatEnsembleLine({ summary, troubles }: EnsembleReport, nowMs:
   return [summary, ...texts, ...(left > 0 ? [`${left} more`] : [])].join('; ');
 }
 
-/** One trouble with how long it has been seen; what is not seen, and a duration under a second, has none. */
+/** Appends the duration, unless it is under a second or the problem is only missing information. */
 function formatProblem({ kind, text, since }: EnsembleProblem, nowMs: number): string {
   const durationMs = nowMs - Date.parse(since);
   return durationMs < 1_000 || kind === 'unseen'
@@ -111,7 +107,7 @@ function formatProblem({ kind, text, since }: EnsembleProblem, nowMs: number): s
     : `${text} for ${formatDuration(durationMs)}`;
 }
 
-/** The ensemble by the own report's verdict of it, and the view that it was made from. */
+/** Combines the report's ensemble summary with the detailed view. */
 export function buildEnsembleDocument({ ensemble }: Report, view: EnsembleView): EnsembleDocument {
   return { schemaVersion: 1, ...ensemble, ...view };
 }

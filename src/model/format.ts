@@ -1,12 +1,11 @@
 import { groupBy } from './collections.ts';
 import { formatRole } from './vocabulary.ts';
 
-/** What an error says, whatever was thrown. */
 export function getErrorMessage(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown);
 }
 
-/** A duration for people, in at most two units. */
+/** Formats a duration with at most two units, such as "2 min 5 s". */
 export function formatDuration(ms: number): string {
   const seconds = ms / 1000;
   if (seconds < 1) return `${Math.round(ms)} ms`;
@@ -19,12 +18,12 @@ export function formatDuration(ms: number): string {
   return hours < 48 ? `${hours} h ${minutes % 60} min` : `${Math.floor(hours / 24)} days`;
 }
 
-/** The name that a member bears in drawings and sentences. */
+/** Returns a member's short name for messages and diagrams. */
 export type NameShortener = (name: string) => string;
 
 /**
- * Names without what they have in common: `zk-0` for `zk-0.zk.prod.svc` where no other member has that first label.
- * A member that is configured by its address is called by its pod, where its own probe names one that no other has.
+ * Shortens `zk-0.zk.prod.svc` to `zk-0` if the short name is unique. A member that is configured by address gets
+ * the pod name that its probe reports.
  */
 export function createNameShortener(
   members: readonly { readonly name: string; readonly pod?: string | null }[],
@@ -40,30 +39,29 @@ export function createNameShortener(
   };
 }
 
-/** A host's first label; an address, or what is no host name, as it is. */
+/** Returns the first label of a host name. IP addresses and other strings are returned unchanged. */
 export function getFirstDnsLabel(name: string): string {
   const [first = name, ...more] = name.split('.');
   return more.length > 0 && /[a-z]/i.test(first) && /^[a-z0-9.-]+$/i.test(name) ? first : name;
 }
 
-/** One change of what the agent says about its member, for the log, the events API and the page. */
+/** A change in the report, as shown in the log, the events API and the status page. */
 export interface Transition {
   /** When the change was seen, ISO 8601. */
   readonly at: string;
   readonly kind: 'role' | 'ready' | 'verdict' | 'finding' | 'mesh' | 'stopping';
   readonly from: string;
   readonly to: string;
-  /** How long `from` had held, in milliseconds; `null` where its beginning was not seen. */
+  /** How long the previous value lasted, or null if the probe did not see it begin. */
   readonly lastedMs: number | null;
   readonly detail: string;
 }
 
-/** Whether people are told: that a pod has no mesh is no news when the probe begins to look. */
+/** Returns false for the first scan's discovery that the pod has no mesh, which is not worth showing. */
 export function isNotableTransition({ kind, from, to }: Transition): boolean {
   return !(kind === 'mesh' && from.startsWith('unknown/') && to.startsWith('none/'));
 }
 
-/** A value of a transition as people say it. */
 export function formatTransitionValue(kind: Transition['kind'], value: string): string {
   switch (kind) {
     case 'role':

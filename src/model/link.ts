@@ -6,7 +6,7 @@ export type LinkState = (typeof LINK_STATES)[number];
 
 export type Direction = 'inbound' | 'outbound';
 
-/** Why a link counts as stalled; `retransmission`: data or keepalive probes, sent again, go unanswered. */
+/** `retransmission` means that repeated data or keepalive probes are not acknowledged. */
 export type StallKind = 'retransmission' | 'zero-window';
 
 /** One logical TCP connection between the application and a peer, after a proxy's extra sockets are folded into it. */
@@ -22,13 +22,16 @@ export interface Link {
   readonly stall: StallKind | null;
   readonly unackedBytes: number;
   readonly unreadBytes: number;
-  /** `unattributed`: the application's socket is up, but no row of the proxy shows the way beyond it. */
+  /**
+   * `unattributed` means that the server's socket reaches the local proxy, but the proxy has no matching upstream
+   * socket.
+   */
   readonly path: 'direct' | 'through-proxy' | 'unattributed';
-  /** The rows this link was read from, the application's first. */
+  /** The sockets that form this link. The server's socket comes first. */
   readonly rows: readonly Socket[];
 }
 
-/** Whether the connection is there, be it usable or not. */
+/** Returns true if the connection is established, even if it is stalled. */
 export function isOpen({ state }: Link): boolean {
   return state === 'up' || state === 'stalled';
 }
@@ -57,7 +60,7 @@ export type MeshInbound = (typeof MESH_INBOUND)[number];
 export interface Mesh {
   readonly kind: MeshKind;
   readonly inbound: MeshInbound;
-  /** The owner of the capture listener: the proxy's uid, where it tells proxy and application apart. */
+  /** The owner of the proxy's capture listener. */
   readonly proxyOwner: Owner;
 }
 
@@ -70,54 +73,54 @@ export interface Listener {
   readonly addresses: readonly Address[];
   /** Connections that the application has not accepted yet. */
   readonly acceptQueue: number;
-  /** How many may wait, of all its sockets together; `null` where a row does not say it. */
+  /** The total backlog limit of the port's sockets, or null if the socket source does not provide it. */
   readonly acceptQueueLimit: number | null;
   readonly rows: readonly Socket[];
 }
 
-/** A proxy's outer connection with a peer, on a capture port: which watched port it serves is hidden. */
+/** A peer's connections to the mesh proxy's capture port. They do not show which server port the peer uses. */
 export interface CapturedPeer {
   readonly address: Address;
   readonly rows: readonly Socket[];
 }
 
-/** Whose the sockets on the watched ports are; owners by the words for them, such as `uid 1000`. */
+/** Identifies the server's sockets by their owner. Names have the format of `formatOwner`, such as `uid 1000`. */
 export type ServerOwner =
-  /** The rows of these owners are the server's, and those of others are foreign. */
+  /** Sockets of these owners belong to the server. All other sockets are ignored. */
   | {
       readonly kind: 'known';
       readonly names: ReadonlySet<string>;
       /** `link`: the listeners' owner was seen on a connection with a peer port. */
       readonly by: 'option' | 'link';
     }
-  /** The listeners' owner is not seen on connections, which `others` hold, or several owners hold a part of the ports each. */
+  /** Either `others` own the connections instead of the listeners' owner, or the listeners have several owners. */
   | {
       readonly kind: 'unproven';
       readonly names: ReadonlySet<string>;
       readonly others: ReadonlySet<string>;
       /**
-       * Whether the connections may be taken for the server's all the same: there are none, or root
-       * listens and one other user is connected, as of a server that bound as root and runs as that user.
+       * True if the connections can still be attributed to the server, because there are none or because the
+       * server appears to bind as root and then run as a single other user.
        */
       readonly trusted: boolean;
     }
   /** No row names an owner, as in a pasted listing. */
   | { readonly kind: 'unnamed' };
 
-/** What one reading of the tables says, mesh folded away. */
+/** The server's listeners and links in one scan, with the mesh proxy's sockets merged into the links. */
 export interface ServerSockets {
   readonly podAddresses: readonly Address[];
   readonly mesh: Mesh;
   readonly listeners: readonly Listener[];
-  /** Roles whose listeners were not read, and which a connection that came in proves. */
+  /** Port roles whose listeners the scan did not cover, but which have an inbound connection. */
   readonly provenRoles: ReadonlySet<string>;
   readonly links: readonly Link[];
   readonly coverage: Coverage;
   /** Peers seen on the proxy's inbound capture port. */
   readonly capturedPeers: readonly CapturedPeer[];
   readonly owner: ServerOwner;
-  /** Rows of other owners on the watched ports: they count for nothing. */
+  /** Sockets of other processes on the watched ports. The evaluation ignores them. */
   readonly foreign: readonly Socket[];
-  /** Established inbound application links of `clients` ports, counted without rows. */
+  /** The number of established client connections, by port. */
   readonly clientLinks: ReadonlyMap<number, number>;
 }

@@ -3,9 +3,9 @@ import type { DnsAnswers } from './names.ts';
 import type { Certificate, Counters, InterfaceReport, NodeLoad, ScanReport } from './report.ts';
 import type { Address, Kernel, SocketTable } from './socket.ts';
 
-/** What one scan of the pod brought. */
+/** All data that one scan collected. */
 export interface Observation {
-  /** Milliseconds of a clock that never steps back. */
+  /** The time of the scan on the monotonic clock. */
   readonly nowMs: number;
   /** Wall-clock time of the scan, ISO 8601. */
   readonly at: string;
@@ -16,17 +16,14 @@ export interface Observation {
   /** The pod's own addresses, or `null` to read them from the table. */
   readonly podAddresses: readonly Address[] | null;
   readonly interfaces: readonly InterfaceReport[];
-  /** How busy the machine under the pod is; `null` where it is not known. */
+  /** The CPU load and free memory of the pod's node, or null if they are unknown. */
   readonly node: NodeLoad | null;
   readonly asked: QueryResults;
   /** The server's certificate that expires first; `null` where none was given, or none could be read. */
   readonly certificate: Certificate | null;
   readonly scan: ScanReport;
-  /** Whose table it is: not every kernel prints queues and timers. */
+  /** The kernel matters because gVisor does not report queues and timers. */
   readonly kernel: Kernel;
-  /**
-   * Since when the agent has run without a break, on the clock of `nowMs`: before that, silence may be its own.
-   * `null` where one scan is all there is.
-   */
+  /** When the probe started or last resumed after a pause, on the monotonic clock. Null in a one-shot scan. */
   readonly awakeSinceMs: number | null;
 }

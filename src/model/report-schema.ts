@@ -40,27 +40,29 @@ const finding = z.strictObject({
     'Stable name; the runbook has a section of that name.',
   ),
   severity: oneOf(SEVERITIES).describe(
-    'Fixed for each code, but less while a quorum is seen (`partial-partition`), or a start or an election explains it (`no-quorum`, `leader-without-quorum`, `peer-port-closed`); `info` changes nothing.',
+    'Each code has a fixed severity. It is lowered for `partial-partition` while a quorum exists, and for findings that a start or an election explains. `info` does not affect the verdict.',
   ),
-  certainty: oneOf(['suspected', 'confirmed']).describe('Whether another explanation is left.'),
+  certainty: oneOf(['suspected', 'confirmed']).describe(
+    '`suspected` if the evidence also has other explanations.',
+  ),
   summary: text.describe('One sentence that names the addresses.'),
-  evidence: list(text).describe('What shows it: socket rows as `ss` prints them, or counters.'),
+  evidence: list(text).describe('The sockets or counters that support the finding.'),
   cause: text.describe('The most likely cause.'),
   remedy: text.describe('What to do, with the exact setting if there is one.'),
 });
 
 const port = z.strictObject({
-  port: count.describe('The number.'),
+  port: count.describe('The port number.'),
   role: text.describe("The profile's name for it, such as `client`."),
   listener: z
     .strictObject({
       reach: oneOf(['wildcard', 'pod', 'loopback']).describe(
-        'Where it can be reached from: anywhere by any address, anywhere by the pod address, only this pod.',
+        'Whether the listener is bound to all addresses, the pod address or loopback.',
       ),
-      addresses: addresses.describe('What it is bound to; `*` for all.'),
+      addresses: addresses.describe('The bind addresses; `*` means all.'),
       acceptQueue: count.describe('Connections not yet accepted.'),
       acceptQueueLimit: nullableCount.describe(
-        'How many may wait, for all listeners on the port together; null if the source does not show it, as /proc does not.',
+        "The total backlog limit of the port's listeners; null if the source, such as /proc, does not provide it.",
       ),
     })
     .nullable()
@@ -84,18 +86,24 @@ const nullableMs = ms.nullable();
 const nullableBytes = z.int().nonnegative().nullable();
 
 const vitals = z.strictObject({
-  lastHeardMs: nullableMs.describe('Since data last arrived, or since the connection was opened.'),
-  lastSentMs: nullableMs.describe('Since data was last sent, or since the connection was opened.'),
+  lastHeardMs: nullableMs.describe(
+    'Time since data was last received, or since the connection was opened.',
+  ),
+  lastSentMs: nullableMs.describe(
+    'Time since data was last sent, or since the connection was opened.',
+  ),
   rttMs: nullableMs.describe('Smoothed round-trip time.'),
-  receivedBytes: nullableBytes.describe('Received since the connection was opened.'),
-  sentBytes: nullableBytes.describe('Sent since then, including retransmissions.'),
-  retransmittedBytes: nullableBytes.describe('Retransmitted since then.'),
-  pathMtuBytes: nullableBytes.describe('The largest packet on the way to the peer.'),
-  lastAckMs: nullableMs.describe('Since the peer last acknowledged anything.'),
+  receivedBytes: nullableBytes.describe('Bytes received on this connection.'),
+  sentBytes: nullableBytes.describe('Bytes sent on this connection, including retransmissions.'),
+  retransmittedBytes: nullableBytes.describe('Bytes retransmitted on this connection.'),
+  pathMtuBytes: nullableBytes.describe('The path MTU.'),
+  lastAckMs: nullableMs.describe('Time since the last acknowledgement from the peer.'),
   sentSegments: nullableCount.describe('Segments of data sent, including retransmissions.'),
   retransmittedSegments: nullableCount.describe('Segments retransmitted.'),
-  sackedSegments: nullableCount.describe('In flight, acknowledged although an earlier one is not.'),
-  segmentBytes: nullableBytes.describe('The most data that one segment can carry.'),
+  sackedSegments: nullableCount.describe(
+    'Segments in flight that were selectively acknowledged (SACK).',
+  ),
+  segmentBytes: nullableBytes.describe('The maximum segment size (MSS).'),
   windowLimitedMs: nullableMs.describe(
     "How long data waited for room in the peer's receive window, since the connection was opened.",
   ),
@@ -107,49 +115,55 @@ const link = z.strictObject({
   port: count.describe('The port of the listening end.'),
   direction: oneOf(['inbound', 'outbound']).describe('Which end connected; `outbound`: this one.'),
   peer: nullableText.describe('Member name or address; null if a mesh proxy hides it.'),
-  state: oneOf(LINK_STATES).describe('Between server and peer, including a proxy between them.'),
+  state: oneOf(LINK_STATES).describe(
+    'The state of the connection, including any mesh proxy on the path.',
+  ),
   unackedBytes: count.describe('Sent, and not acknowledged.'),
   stalledMs: nullableMs.describe('How long it has been stalled; null if it is not.'),
   vitals: vitals
     .nullable()
     .describe(
-      "The kernel's figures for the connection with the peer, each null if the kernel does not give it; null as a whole if the scan did not use netlink, the link is not established, or a mesh proxy hides that connection.",
+      "The connection's TCP info. A field is null if the kernel does not provide it. The object is null if the scan did not use netlink, the link is not established, or a mesh proxy hides the connection.",
     ),
 });
 
 const peerVitals = z.strictObject({
-  lastHeardMs: nullableMs.describe('Since data last came over any link; null without a link.'),
-  rttMs: nullableMs.describe('Smoothed round-trip time of the link that was heard last.'),
-  sentBytes: count.describe('Sent over all links since each was first seen, with retransmissions.'),
-  receivedBytes: count.describe('Received over them since then.'),
-  retransmittedBytes: count.describe('Retransmitted since then.'),
+  lastHeardMs: nullableMs.describe(
+    'Time since data was last received from the peer; null without a link.',
+  ),
+  rttMs: nullableMs.describe(
+    'Smoothed round-trip time of the link that received data most recently.',
+  ),
+  sentBytes: count.describe(
+    'Bytes sent to the peer since the probe started, including retransmissions.',
+  ),
+  receivedBytes: count.describe('Bytes received from the peer since the probe started.'),
+  retransmittedBytes: count.describe('Bytes retransmitted to the peer since the probe started.'),
 });
 
 const peer = z.strictObject({
-  name: text.describe('As configured.'),
-  addresses: addresses.describe('From the last lookup.'),
+  name: text.describe("The member's configured name."),
+  addresses: addresses.describe('The addresses from the latest DNS lookup.'),
   status: oneOf(['linked', 'connecting', 'stalled', 'missing', 'unknown']).describe(
-    'The best link with it; unknown if a mesh hides it.',
+    "The combined status of the peer's links; `unknown` if they cannot be identified.",
   ),
   reach: oneOf(REACHES).describe(
-    'Whether what this member sends to it is answered: `answered` by its probe just now, or by data within 3 s; `connection-unanswered`: three attempts of the kernel to open a connection; `data-unanswered`: data, or keepalive probes, sent again and again; `probe-unanswered`: two questions to its probe in a row, which answered before. `unknown`: nothing shows either; a link that is not there never does.',
+    'Whether the peer is reachable. `answered`: its probe responded, or data arrived within 3 s. `connection-unanswered`: three SYNs got no response. `data-unanswered`: data or keepalive probes are repeatedly retransmitted. `probe-unanswered`: two consecutive requests timed out at a probe that responded before. `unknown`: there is no evidence either way.',
   ),
   vitals: peerVitals
     .nullable()
-    .describe(
-      "The kernel's figures for all links with it on the ports between members; null where none was ever read by netlink.",
-    ),
+    .describe('TCP statistics of all links with the peer; null without netlink.'),
 });
 
 const traffic = z.strictObject({
-  bytes: count.describe('Since the interface was created.'),
+  bytes: count.describe('Bytes since the interface was created.'),
   errors: count.describe('Packets with errors.'),
   drops: count.describe('Packets that were dropped.'),
 });
 
 const networkInterface = z.strictObject({
   name: text.describe('Such as `eth0`.'),
-  addresses: addresses.describe('Of both families.'),
+  addresses: addresses.describe('The IPv4 and IPv6 addresses.'),
   mtu: nullableCount.describe('Largest packet in bytes.'),
   state: text.describe('Operational state, or `unknown`.'),
   receive: traffic,
@@ -158,9 +172,9 @@ const networkInterface = z.strictObject({
 
 const nodeLoad = z.strictObject({
   load: ms.describe('Tasks that ran or waited to run, averaged over the last minute.'),
-  cpus: count.describe('The CPUs that they share.'),
-  availableBytes: count.describe('Memory that can be had without swapping.'),
-  memoryBytes: count.describe('All of its memory.'),
+  cpus: count.describe('The number of CPUs.'),
+  availableBytes: count.describe('Memory that is available without swapping.'),
+  memoryBytes: count.describe("The node's total memory."),
 });
 
 const server = z
@@ -170,18 +184,18 @@ const server = z
     ),
     detail: text.describe('Why there is no answer; empty if there is one.'),
     mode: oneOf(SERVER_MODES).nullable().describe('The role that it reports.'),
-    version: nullableText.describe('Its release.'),
+    version: nullableText.describe("The server's version."),
     zxid: nullableText.describe('The last transaction that it has processed.'),
     outstanding: nullableCount.describe('Requests waiting.'),
     connections: nullableCount.describe('Clients connected.'),
     latencyMs: z
       .strictObject({
-        min: z.number().describe('Least.'),
+        min: z.number().describe('Minimum.'),
         avg: z.number().describe('Mean.'),
-        max: z.number().describe('Most.'),
+        max: z.number().describe('Maximum.'),
       })
       .nullable()
-      .describe('Of its requests since it started or was last reset.'),
+      .describe('Request latency since the server started or its statistics were reset.'),
   })
   .describe("The server's own report: `srvr` on the client port.");
 
@@ -218,7 +232,7 @@ const proxy = z
     connectFailures: list(
       z.strictObject({
         address: text.describe('The peer.'),
-        port: count.describe('Of the peer.'),
+        port: count.describe("The peer's port."),
         failures: count.describe(
           'Failed connects: the most that the proxy reported in the last ten minutes. It forgets the peers of a headless service about 5 s after their last use.',
         ),
@@ -228,11 +242,11 @@ const proxy = z
   .describe("The mesh proxy's own report: its admin interface on the pod's loopback address.");
 
 const askedPeer = z.strictObject({
-  name: text.describe('As configured.'),
+  name: text.describe("The member's configured name."),
   state: oneOf(PEER_RESPONSE_KINDS).describe(
-    'How the request to its probe ended; `not-understood`: its report is from another release, and nothing in it is known here.',
+    "The result of the request to the peer's probe. `not-understood`: the report comes from an incompatible release.",
   ),
-  roundTripMs: nullableMs.describe('Of an answer.'),
+  roundTripMs: nullableMs.describe('The duration of the request, if it got a response.'),
   role: oneOf(MEMBER_ROLES)
     .nullable()
     .describe('As its own probe reports it; `unknown` for a value that is not known here.'),
@@ -253,28 +267,26 @@ const listing = z.strictObject({
   rows: count.describe('Rows of TCP sockets that were read, repeated ones included.'),
   unread: count.describe('Lines that look like rows and were not read.'),
   formats: list(text).describe('The tools whose rows were read.'),
-  listeners: extent.describe(
-    'Ports of which a listener would be listed if there were one; of others its absence is not known.',
-  ),
-  connections: extent.describe(
-    'Ports of which every connection would be listed; of others an absence is not known.',
-  ),
+  listeners: extent.describe('The ports whose listeners the listing covers.'),
+  connections: extent.describe('The ports whose connections the listing covers completely.'),
   basis: oneOf(['stated', 'assumed']).describe(
-    'Whether a command or a header in the paste says what is listed, or nothing contradicts it.',
+    '`stated` if a pasted command or header shows the coverage; `assumed` if it is inferred.',
   ),
-  notes: list(text).describe('For people: what is not listed or was not read, and what to run.'),
-  run: nullableText.describe('The command that shows all; null where nothing is missing.'),
+  notes: list(text).describe('Explanations of what the listing omits and how to get it.'),
+  run: nullableText.describe(
+    'A command that prints a complete listing; null if nothing is missing.',
+  ),
 });
 
 const scan = z.strictObject({
   at: nullableTime.describe('When the last successful scan began.'),
   reason: oneOf(['start', 'change', 'max-age', 'confirm', 'tick']).describe(
-    'What called for it: the start, moved counters, its age, a worse reading to be confirmed. `tick`: only listeners and known links were read, as netlink does once a second.',
+    'What triggered the scan: start-up, changed kernel counters, the age of the last scan, or a worse result that needs confirmation. `tick` refreshes only listeners and known links, which netlink does once a second.',
   ),
   source: oneOf(['proc', 'netlink', 'listing']).describe(
     'Where the rows came from: `/proc/net/tcp` and `tcp6`, netlink `sock_diag`, or a pasted listing.',
   ),
-  durationMs: ms.describe('From its first read to its last.'),
+  durationMs: ms.describe('The elapsed time of the scan.'),
   cpuMs: ms.describe('CPU time that it took.'),
   longestHoldMs: ms.describe('The longest time that the event loop was blocked in one piece.'),
   rows: count.describe('Socket rows read; netlink gives only listeners and rows of watched ports.'),
@@ -285,7 +297,7 @@ const scan = z.strictObject({
   listing: listing.nullable().describe('What was read of a pasted listing; null for a live scan.'),
 });
 
-/** All that is known of this member at one moment. */
+/** The report that a probe publishes after each scan. */
 export const reportSchema = z
   .strictObject({
     schemaVersion: z
@@ -300,11 +312,13 @@ export const reportSchema = z
     }),
     profile: text.describe('The clustered system.'),
     profileBy: nullableText.describe(
-      'What shows that it is this system, for `scan --profile auto`; null if the profile was chosen.',
+      'The evidence from which `scan --profile auto` detected the system; null if the user chose the profile.',
     ),
     role: oneOf(MEMBER_ROLES).describe("This member's role, as its sockets show it."),
-    inQuorum: nullableFlag.describe('null: unknown.'),
-    ready: flag.describe('In a quorum that has settled, or `bootstrap`.'),
+    inQuorum: nullableFlag.describe(
+      'Whether this member is a working part of a quorum; null if unknown.',
+    ),
+    ready: flag.describe('Whether `/readyz` succeeds. `readiness` gives the reason.'),
     readiness: z
       .strictObject({
         state: oneOf(['out', 'unknown', 'settling', 'awaiting-server', 'ready']).describe(
@@ -321,7 +335,7 @@ export const reportSchema = z
       })
       .describe('Whether clients may be sent to this member, and why.'),
     bootstrap: flag.describe(
-      'Ready without a settled quorum, because peers can only be published or created while it is: `readiness` says which.',
+      'True if the member is ready without a quorum so that its peers can be published in DNS or created. `readiness.by` names the rule.',
     ),
     verdict: oneOf(VERDICTS).describe('The result in one word.'),
     stopping: z
@@ -333,7 +347,7 @@ export const reportSchema = z
         reason: text.describe('Why, in one line.'),
       })
       .nullable()
-      .describe("A stop of the server that its container's hook has asked for; null for none."),
+      .describe("The stop that the server's preStop hook has requested; null if there is none."),
     quorum: z.strictObject({
       size: nullableCount.describe('Voters.'),
       majority: nullableCount.describe('Voters needed for a quorum.'),
@@ -346,7 +360,7 @@ export const reportSchema = z
     checks: list(check),
     findings: list(finding),
     ports: list(port),
-    links: list(link).describe('On peer ports; limited in number.'),
+    links: list(link).describe('The connections on peer ports, up to 200.'),
     peers: list(peer),
     ensemble: ensembleReportSchema,
     mesh: z.strictObject({
@@ -376,12 +390,12 @@ export const reportSchema = z
       .describe('The machine that the pod runs on; null where it is not known, as for a capture.'),
     certificate: z
       .strictObject({
-        subject: text.describe('Whom it was made out to.'),
+        subject: text.describe("The certificate's subject."),
         notBefore: time.describe('When it begins to be valid.'),
         notAfter: time.describe('When it expires.'),
       })
       .nullable()
-      .describe('Of --certificate, the one that expires first; null without a readable one.'),
+      .describe('The certificate from --certificate that expires first; null if none is readable.'),
     asked,
     scan,
   })
@@ -396,19 +410,19 @@ export const hostsReportSchema = z
     hosts: list(
       z.strictObject({
         name: text.describe(
-          'As a prompt or a heading in the listing names it, else its address or place.',
+          'The host name from a prompt or heading in the listing, or else its address or position.',
         ),
         report: reportSchema,
       }),
     )
       .min(2)
-      .describe('In the order of the listing, each judged by itself.'),
+      .describe('The hosts in the order of the listing. Each host is evaluated separately.'),
   })
   .meta({ title: 'quorum-probe reports of several hosts' });
 
 /**
- * The JSON Schema, draft 2020-12, as it is published: later releases add fields and values, and whoever checks what they
- * write by this one lets them pass. The values of today are its examples.
+ * Builds the published JSON Schema (draft 2020-12). It allows unknown fields and lists enum values only as
+ * examples, so that reports of later releases still validate.
  */
 export function toPublishedJsonSchema(type: z.ZodType): unknown {
   const open = (_: string, value: unknown): unknown => {

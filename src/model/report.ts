@@ -1,5 +1,5 @@
 import type * as z from 'zod';
-// Its type alone: the schema builder would take 3 MiB of the agent's heap, and the agent never parses a report.
+// This import is type-only, because loading zod would add 3 MiB to the sidecar's heap.
 import type { hostsReportSchema, reportSchema } from './report-schema.ts';
 import type { Immutable } from './vocabulary.ts';
 
@@ -13,7 +13,7 @@ export type PortReport = Report['ports'][number];
 export type PeerReport = Report['peers'][number];
 export type InterfaceReport = Report['interfaces'][number];
 export type NodeLoad = NonNullable<Report['node']>;
-/** A certificate of the server's, by what a file of them says. */
+/** The subject and validity period of a server certificate. */
 export type Certificate = NonNullable<Report['certificate']>;
 export type ScanReport = Report['scan'];
 /** What was read from a pasted listing, and how much of the host's sockets it shows. */
@@ -23,7 +23,7 @@ export type HostReport = Immutable<z.infer<typeof hostsReportSchema>>['hosts'][n
 export type AskedReport = Report['asked'];
 export type Counters = Report['counters'];
 
-/** How the reason of a check begins that passes because there is nothing for it to check in this state. */
+/** The prefix of the reason of a check that does not apply in the member's current state. */
 export const NOT_APPLICABLE = 'not applicable';
 
 /** Whether a check passes only because it does not apply. */

@@ -5,21 +5,21 @@ import type { Heartbeat, Profile } from './profile.ts';
 export interface HostName {
   /** The name as configured, or the address in its shortest form. */
   readonly name: string;
-  /** True where the name is an address itself and is never looked up. */
+  /** True if the name is an IP address, which needs no DNS lookup. */
   readonly literal: boolean;
 }
 
 export interface MemberName extends HostName {
   readonly observer: boolean;
-  /** Further hosts of the same member, as `a:2888:3888|b:2888:3888` of a members file gives; absent where it has one. */
+  /** Additional hosts of a multi-address member, as in `a:2888:3888|b:2888:3888`. */
   readonly also?: readonly HostName[];
 }
 
-/** Voters whose weights are added up; a quorum needs more than half of them. */
+/** A group of weighted voters. The group agrees if more than half of its total weight agrees. */
 export interface VoteGroup {
-  /** Of all servers of the group, those included that are no voters of the ensemble. */
+  /** The weight of all servers in the group, including those that do not vote. */
   readonly totalWeight: number;
-  /** By the voter's configured name. */
+  /** The weight of each voter, by configured name. */
   readonly weights: ReadonlyMap<string, number>;
 }
 
@@ -28,15 +28,15 @@ export interface VoteWeights {
   readonly groups: readonly VoteGroup[];
 }
 
-/** What makes a quorum where it is not a majority of heads. */
+/** Defines a quorum other than a simple majority. */
 export type QuorumVerifier =
   | { readonly kind: 'weights'; readonly groups: readonly VoteGroup[] }
-  /** Of two voters one alone may be a quorum, by the word of a file of its own (`QuorumOracleMaj` of the server that `srvr` and the members file belong to). */
+  /** An oracle file can authorize one of two voters to form a quorum alone (`QuorumOracleMaj`). */
   | { readonly kind: 'oracle' };
 
 /**
- * Whether these voters, by their configured names, make a quorum: more than half of the weight of more
- * than half of the groups, those without any weight left out (`QuorumHierarchical` there).
+ * Returns true if the named voters hold more than half of the weight in more than half of the groups. Groups
+ * without weight are ignored, as in the server's `QuorumHierarchical`.
  */
 export function isQuorum({ groups }: VoteWeights, voters: ReadonlySet<string>): boolean {
   const counting = groups.filter(({ totalWeight }) => totalWeight > 0);
@@ -48,49 +48,48 @@ export function isQuorum({ groups }: VoteWeights, voters: ReadonlySet<string>): 
   return 2 * won.length > counting.length;
 }
 
-/** Names of all voters. */
 export function listWeightedVoters({ groups }: VoteWeights): string[] {
   return groups.flatMap(({ weights }) => [...weights.keys()]);
 }
 
-/** What is known of the ensemble before looking: its members, its size alone, or nothing. */
+/** The ensemble's configuration: a member list, only a size, or nothing. */
 export type Ensemble =
   | {
       readonly kind: 'members';
       readonly members: readonly MemberName[];
-      /** Absent where a majority of heads is what counts. */
+      /** Absent if a simple majority forms a quorum. */
       readonly verifier?: QuorumVerifier;
-      /** Whether the leader takes clients, as the members file says it; absent where it does not. */
+      /** Whether the leader serves clients, if the members file specifies it. */
       readonly leaderServes?: boolean;
-      /** On the port that carries the quorum, as the members file sets it; absent where it does not. */
+      /** The heartbeat settings of the quorum port, if the members file specifies them. */
       readonly heartbeat?: Pick<Heartbeat, 'everyMs' | 'bearsMs'>;
     }
   | { readonly kind: 'size'; readonly voters: number; readonly observers: number }
   | { readonly kind: 'unset' };
 
-/** Figures of adaptive scanning. */
+/** The intervals and CPU budgets of adaptive scanning. */
 export interface ScanSettings {
   /** How often the cheap counters are read. */
   readonly hintIntervalMs: number;
-  /** The least time between scans for a change. */
+  /** The minimum interval between scans that a change triggers. */
   readonly minIntervalMs: number;
-  /** The most time between scans while they are cheap. */
+  /** The maximum interval between scans that stay within the CPU budget. */
   readonly maxIntervalMs: number;
-  /** The most time between scans however costly they are. */
+  /** The maximum interval between scans, regardless of their cost. */
   readonly intervalCapMs: number;
-  /** How long after a worse reading the confirming scan follows. */
+  /** The delay before a second scan confirms a worse result. */
   readonly confirmDelayMs: number;
-  /** How long one slice of reading may hold the event loop, beyond the read it is in. */
+  /** How long a scan may block the event loop before it yields. */
   readonly sliceMs: number;
   /** The share of one core a scan may use while things change. */
   readonly busyShare: number;
   /** The share of one core a scan may use while nothing changes. */
   readonly idleShare: number;
-  /** The most connection rows kept from one scan. */
+  /** The maximum number of connections that one scan keeps. */
   readonly rowCap: number;
 }
 
-/** The service under which the members are looked up, and who named it. */
+/** The headless Service that publishes the members' names, and the source of its name. */
 export type ServiceName =
   | { readonly from: 'option' | 'hosts-file'; readonly name: string }
   /** The members are not given by a service. */
@@ -101,28 +100,28 @@ export type SocketSourceName = 'auto' | 'proc' | 'netlink';
 
 export type QuerySource = 'server' | 'srvr' | 'envoy' | 'peers';
 
-/** What the pure judging needs to know; the same for the agent and for one look. */
+/** The settings that the evaluation reads, in both the agent and a one-shot scan. */
 export interface EvaluationSettings {
   readonly profile: Profile;
-  /** What shows that it is this system; absent where the profile was chosen. */
+  /** The evidence from which the profile was detected. Absent if the user chose the profile. */
   readonly profileBy?: string;
   readonly ensemble: Ensemble;
   readonly podName: string;
-  /** Who the kubelet says this pod is. */
+  /** The pod's DNS identity, from the hosts file that the kubelet writes. */
   readonly identity: PodIdentity;
   readonly service: ServiceName;
-  /** Whether a leader serves clients; `null`: as the members file says, and else it does. */
+  /** Whether a leader serves clients. If null, the members file decides, and the default is true. */
   readonly leaderServes: boolean | null;
   /** `auto`: recognise the mesh by its listeners. */
   readonly mesh: 'auto' | MeshKind;
-  /** How long the quorum link must have held before readiness is given; 0 for one look. */
+  /** How long a member must be in the quorum before it becomes ready. Zero in a one-shot scan. */
   readonly settleMs: number;
-  /** How long a queue, unread bytes or a missing peer must persist to count; 0 for one look. */
+  /** How long a backlog or a missing peer must last before it counts. Zero in a one-shot scan. */
   readonly persistMs: number;
   readonly bootstrap: boolean;
-  /** The uids that the server runs as; empty where its listeners are to tell. */
+  /** The server's uids. If the list is empty, they are inferred from the listeners. */
   readonly serverUids: readonly number[];
 }
 
-/** What one look alone is judged by: it believes what it sees, and nothing has to settle or persist. */
+/** A one-shot scan cannot wait, so every observation counts immediately. */
 export const ONE_SHOT_SETTINGS = { settleMs: 0, persistMs: 0, bootstrap: false } as const;

@@ -20,7 +20,6 @@ export const TCP_STATES = [
 
 export type TcpState = (typeof TCP_STATES)[number];
 
-/** A count of rows for each state, all of them still 0. */
 export function createStateCounts(): Record<TcpState, number> {
   return createZeroCounts(TCP_STATES);
 }
@@ -39,15 +38,15 @@ export interface Endpoint {
 /** What the row's timer column says (`Documentation/networking/proc_net_tcp.rst`). */
 export type SocketTimer = 'none' | 'retransmit' | 'keepalive' | 'time-wait' | 'window-probe';
 
-/** Who holds a socket. */
+/** The user or process that owns a socket. */
 export type Owner =
   | { readonly kind: 'uid'; readonly uid: number }
-  /** As `netstat -p`, `ss -p` and `lsof` print it: of pasted listings alone. The name may be cut short. */
+  /** Only pasted output of `netstat -p`, `ss -p` or `lsof` names a process. The name may be truncated. */
   | { readonly kind: 'process'; readonly pid: number; readonly program: string }
-  /** Not printed, or of a row that the kernel prints without an owner (inode 0). */
+  /** The listing has no owner column, or the socket has no owner (inode 0). */
   | { readonly kind: 'unknown' };
 
-/** An owner by the words in which people read of it; `null` where the row names none. */
+/** Formats an owner, such as `uid 1000`. Returns null if the owner is unknown. */
 export function formatOwner(owner: Owner): string | null {
   switch (owner.kind) {
     case 'uid':
@@ -60,42 +59,39 @@ export function formatOwner(owner: Owner): string | null {
 }
 
 /**
- * What the kernel says of an ESTABLISHED connection where it is asked by netlink (`struct tcp_info`); `null` for
- * what this kernel does not say, or has not measured yet.
+ * The kernel's `struct tcp_info` for an established connection, read through netlink. A field is null if this
+ * kernel does not provide it or has not measured it yet.
  */
 export interface TcpInfo {
-  /** Since data last came, or since the connection was made. */
+  /** The time since data was last received, or since the connection was opened. */
   readonly lastHeardMs: number | null;
-  /** Since data was last sent, or since the connection was made. */
+  /** The time since data was last sent, or since the connection was opened. */
   readonly lastSentMs: number | null;
   /** Smoothed round-trip time. */
   readonly rttMs: number | null;
   readonly receivedBytes: number | null;
-  /** Sent for the first time and again. */
+  /** The bytes sent, including retransmissions. */
   readonly sentBytes: number | null;
   readonly retransmittedBytes: number | null;
   readonly pathMtuBytes: number | null;
-  /** Since the last acknowledgement of any kind. */
+  /** The time since the last acknowledgement arrived. */
   readonly lastAckMs: number | null;
-  /** Of data, sent for the first time and again. */
+  /** The data segments sent, including retransmissions. */
   readonly sentSegments: number | null;
   readonly retransmittedSegments: number | null;
-  /** Of what is under way: acknowledged although something sent before them is not (SACK). */
+  /** The segments in flight that the peer has selectively acknowledged (SACK). */
   readonly sackedSegments: number | null;
-  /** The most data that one segment carries. */
+  /** The maximum segment size (MSS). */
   readonly segmentBytes: number | null;
   /** How long data waited for room in the peer's receive window. */
   readonly windowLimitedMs: number | null;
-  /** How long data waited for room in the own send buffer. */
+  /** How long data waited for room in the local send buffer. */
   readonly bufferLimitedMs: number | null;
 }
 
-/**
- * A connection that was opened, carried something and was destroyed between two readings of the table, so that
- * none of them shows it.
- */
+/** A connection that opened, transferred data and closed between two scans. */
 export interface BriefConnection extends Pick<Socket, 'local' | 'remote'> {
-  /** When it was seen to be gone, on the clock of the readings. */
+  /** When the probe noticed that the connection had closed, on the monotonic clock. */
   readonly goneMs: number;
 }
 
@@ -109,31 +105,28 @@ export interface Socket {
   /** Unread bytes; for a listener the number of connections waiting to be accepted. */
   readonly rxQueueBytes: number;
   readonly timer: SocketTimer;
-  /** Retransmission time-outs not yet answered. */
+  /** The number of consecutive retransmission timeouts. */
   readonly retransmits: number;
   /** Keepalive or window probes not yet answered. */
   readonly unansweredProbes: number;
   readonly owner: Owner;
   /** False while the connection waits in its listener's accept queue: ESTABLISHED with inode 0. */
   readonly accepted: boolean;
-  /** Absent where the row came from /proc or a listing, or is neither ESTABLISHED nor destroyed. */
+  /** Only netlink provides TCP info, and only for established or just destroyed connections. */
   readonly vitals?: TcpInfo;
-  /** Of a listener: how many connections may wait to be accepted. Absent where the row does not say it, as in /proc. */
+  /** A listener's backlog limit. `/proc` does not provide it. */
   readonly acceptQueueLimit?: number;
-  /** By what the kernel is asked after this one connection. Absent where the row did not come by netlink, or is of another kind. */
+  /** The netlink socket ID, which allows this connection to be queried individually. */
   readonly kernelId?: Uint8Array;
 }
 
 /** Sockets that one scan counted by port without keeping their rows. */
 export interface PortCounts {
-  /** Rows whose local or remote port is this one, each in-pod connection's two rows included. */
+  /** Sockets with this local or remote port, by state. A connection within the pod counts twice. */
   readonly states: Readonly<Record<TcpState, number>>;
   /** ESTABLISHED rows with this local port, by owner's uid (`-1` where the row names none). */
   readonly inboundByUid: ReadonlyMap<number, number>;
-  /**
-   * Rows with this remote port that hold a source port of the address from which a mesh proxy dials the
-   * application (127.0.0.6): those in TIME_WAIT, and all others.
-   */
+  /** The mesh proxy's sockets from 127.0.0.6 to this port. Each socket occupies one source port. */
   readonly passthrough: { readonly open: number; readonly timeWait: number };
   /** Sum of unread bytes over the connections with this local port. */
   readonly unreadBytes: number;
@@ -141,14 +134,14 @@ export interface PortCounts {
   readonly unackedBytes: number;
 }
 
-/** Everything the judging needs from one reading of the tables. */
+/** The relevant sockets and counts from one scan of the kernel's TCP tables. */
 export interface SocketTable {
   readonly listeners: readonly Socket[];
-  /** Connections on peer ports, and a few of each remote address on a mesh proxy's capture ports; TIME_WAIT left out. */
+  /** The connections on peer ports, and a few per remote address on mesh capture ports. TIME_WAIT is excluded. */
   readonly connections: readonly Socket[];
-  /** Some of the TIME_WAIT rows on peer ports: what was tried lately. */
+  /** A sample of the TIME_WAIT sockets on peer ports, which show recently closed connections. */
   readonly timeWaits: readonly Socket[];
-  /** Some of the connections to clients' ports that are being opened from here and were not answered yet. */
+  /** A sample of the pending outbound connections to client ports. */
   readonly attempts: readonly Socket[];
   readonly ports: ReadonlyMap<number, PortCounts>;
   readonly rowsRead: number;
@@ -156,46 +149,46 @@ export interface SocketTable {
   readonly malformed: Readonly<Record<string, number>>;
   readonly duplicates: number;
   readonly coverage: Coverage;
-  /** True when rows of a crowd on a mesh proxy's capture ports were left out. */
+  /** True if the mesh capture ports had so many connections that some were dropped from the table. */
   readonly captureCrowd: boolean;
-  /** Of the last minute, on peer ports, bounded; absent where the source does not tell, as /proc does not. */
+  /** A sample of the last minute's short connections on peer ports. Only netlink provides them. */
   readonly brief?: readonly BriefConnection[];
 }
 
-/** Which rows matter, as far as that is known before the table is read. */
+/** Tells the socket readers which sockets to prefer if there are more than they can keep. */
 export interface RowFilter {
   /** Uids of the server and of its mesh proxy; empty where they are not known yet. */
   readonly uids: ReadonlySet<number>;
-  /** Whether an address is a member's, or one that stands in for members; `null` where members have no addresses. */
+  /** Matches the addresses of members and of the mesh proxy. Null if the members' addresses are unknown. */
   readonly isMember: ((address: Address) => boolean) | null;
 }
 
 export const KEEP_ALL_ROWS: RowFilter = { uids: new Set(), isMember: null };
 
-/** The row's identity in the kernel's table. */
+/** Returns a key that uniquely identifies the socket. */
 export function formatFourTuple(row: Pick<Socket, 'local' | 'remote'>): string {
   return `${row.local.address}|${row.local.port}|${row.remote.address}|${row.remote.port}`;
 }
 
-/** The identity of the other end's row, where both ends are in the table. */
+/** Returns the key of the opposite socket of a connection within the pod. */
 export function formatReversedTuple({ local, remote }: Pick<Socket, 'local' | 'remote'>): string {
   return formatFourTuple({ local: remote, remote: local });
 }
 
-/** The ports of which one kind of row was read: every port, or these. */
+/** The ports for which a scan covered the listeners or the connections. */
 export type CoveredPorts = 'every-port' | ReadonlySet<number>;
 
-/** How much of the pod's socket table was read. What lies outside it is not known, and never absent. */
+/** Describes how much of the socket table a scan covered. A socket outside the coverage is unknown, not absent. */
 export type Coverage =
   | { readonly kind: 'whole' }
-  /** There were more rows than are kept: what was kept was there, and what is missing may have been there too. */
+  /** The table exceeded the row limit, so some sockets were dropped. */
   | { readonly kind: 'truncated'; readonly listenersMissing: boolean }
   /** A pasted listing, which may leave out a kind of row or all rows of a port. */
   | {
       readonly kind: 'listing';
       readonly listeners: CoveredPorts;
       readonly connections: CoveredPorts;
-      /** `stated`: the command in the paste says so; `assumed`: nothing in the rows contradicts it. */
+      /** `stated`: the pasted command line shows the coverage. `assumed`: the coverage is inferred from the rows. */
       readonly basis: 'stated' | 'assumed';
     };
 
@@ -217,7 +210,7 @@ function covers(extent: CoveredPorts, port: number): boolean {
   return extent === 'every-port' || extent.has(port);
 }
 
-/** 127.0.0.0/8 and ::1, the passthrough sources among them. */
+/** Matches 127.0.0.0/8, ::1 and Istio's IPv6 passthrough address ::6. */
 export function isLoopback(address: Address): boolean {
   return address.startsWith('127.') || address === '::1' || address === '::6';
 }
@@ -226,7 +219,10 @@ export function isWildcard(address: Address): boolean {
   return address === '*';
 }
 
-/** Where Istio and Kuma dial the application from: `pilot/pkg/networking/core/listener_address.go`. */
+/**
+ * The source addresses from which Istio and Kuma connect to the server
+ * (`pilot/pkg/networking/core/listener_address.go`).
+ */
 const PASSTHROUGH_SOURCES: ReadonlySet<Address> = new Set(['127.0.0.6', '::6']);
 
 export function isPassthroughSource(address: Address): boolean {
@@ -234,12 +230,12 @@ export function isPassthroughSource(address: Address): boolean {
 }
 
 /**
- * Whose socket table it is. gVisor's own kernel prints queues, timers and retransmissions as zeros
- * (`pkg/sentry/fsimpl/proc/task_net.go`); `unknown` where nothing names the kernel, as in a pasted listing.
+ * The kernel that produced the socket table. gVisor reports queues, timers and retransmissions as zero
+ * (`pkg/sentry/fsimpl/proc/task_net.go`). The kernel of a pasted listing is unknown.
  */
 export type Kernel = 'linux' | 'gvisor' | 'unknown';
 
-/** What `/proc/version` names: gVisor says so, or gives the one build date that it always prints. */
+/** Identifies the kernel from `/proc/version`. gVisor prints either its name or a fixed build date. */
 export function detectKernel(version: string): Kernel {
   if (/gvisor|#1 SMP Sun Jan 10 15:06:54 PST 2016/i.test(version)) return 'gvisor';
   return version.startsWith('Linux version') ? 'linux' : 'unknown';

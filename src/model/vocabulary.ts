@@ -1,10 +1,9 @@
 /**
- * Of the report. It grows when a field goes or changes its meaning, and not for further fields and words:
- * a probe of another release reads what it understands, and takes the rest for unknown.
+ * The version of the report schema. It increases when a field is removed or changes its meaning. New fields and
+ * values do not increase it, because readers treat anything they do not recognize as unknown.
  */
 export const SCHEMA_VERSION = 1;
 
-/** The report's closed lists. */
 export const VERDICTS = ['healthy', 'degraded', 'broken', 'unknown'] as const;
 export type Verdict = (typeof VERDICTS)[number];
 export const MEMBER_ROLES = [
@@ -18,7 +17,7 @@ export const MEMBER_ROLES = [
 ] as const;
 export type MemberRole = (typeof MEMBER_ROLES)[number];
 
-/** A role as people say it: `learner` is the word of reports, for those without a vote too. */
+/** Formats a role for display. Reports use `learner` for both followers and observers. */
 export function formatRole(role: string): string {
   return role === 'learner' ? 'follower' : role;
 }
@@ -26,12 +25,12 @@ export function formatRole(role: string): string {
 export const CHECK_STATUSES = ['pass', 'warn', 'fail', 'unknown'] as const;
 export const SEVERITIES = ['info', 'warning', 'critical'] as const;
 export type Severity = (typeof SEVERITIES)[number];
-/** Whether the answer to a member that is to stop is still held, or was given: the member is going. */
+/** `held`: a stop request is waiting. `going`: the request was answered and the server is about to stop. */
 export const STOP_STATES = ['held', 'going'] as const;
 export type StopState = (typeof STOP_STATES)[number];
 /**
- * Whether what a member sends to another one is answered; of what is not, the strongest sign. `answered`: by the
- * other's probe just now, or data came in from it within seconds.
+ * Whether a peer is reachable. `answered` means that its probe responded or that its data arrived recently. The
+ * `unanswered` values name the strongest evidence that it is unreachable.
  */
 export const REACHES = [
   'answered',
@@ -44,7 +43,7 @@ export type Reach = (typeof REACHES)[number];
 
 export const SERVER_MODES = ['leader', 'follower', 'observer', 'standalone', 'read-only'] as const;
 
-/** `disable` is said of the mesh's own TLS: the user's, on a Sidecar's ingress, may still be there. */
+/** `disable` refers to the mesh's mutual TLS. A Sidecar resource may still terminate TLS on its ingress. */
 export const MTLS_MODES = ['strict', 'permissive', 'disable', 'not-captured', 'unknown'] as const;
 
 /** The four settings that make Istiod deliver to loopback, as it did before 1.10. */
@@ -55,7 +54,7 @@ export const LOOPBACK_CAUSES = [
   'sidecar-default-endpoint',
 ] as const;
 
-/** A type that a schema gives, as a value that nobody changes. */
+/** Makes a type deeply read-only. */
 export type Immutable<Value> =
   Value extends ReadonlyMap<infer Key, infer Item>
     ? ReadonlyMap<Key, Immutable<Item>>

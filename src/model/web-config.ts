@@ -1,4 +1,4 @@
-/** How clients prove who they are when they connect, in Go's words (crypto/tls, ClientAuthType). */
+/** The client certificate policies, named as in Go's `tls.ClientAuthType`. */
 export const CLIENT_AUTH_TYPES = [
   'NoClientCert',
   'RequestClientCert',
@@ -8,7 +8,7 @@ export const CLIENT_AUTH_TYPES = [
 ] as const;
 export type ClientAuthType = (typeof CLIENT_AUTH_TYPES)[number];
 
-/** In Node's words. */
+/** The version names of Node.js. */
 type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
 
 /** A PEM text, or the file that has it. */
@@ -16,7 +16,7 @@ export type Pem =
   | { readonly kind: 'file'; readonly path: string }
   | { readonly kind: 'inline'; readonly text: string };
 
-/** How a listener speaks TLS. */
+/** The TLS settings of a listener. */
 export interface TlsServerConfig {
   readonly cert: Pem;
   readonly key: Pem;
@@ -27,10 +27,10 @@ export interface TlsServerConfig {
   readonly maxVersion: TlsVersion;
 }
 
-/** What a file in the web configuration format of Prometheus exporters says. */
+/** The contents of a web configuration file in the format of the Prometheus exporter toolkit. */
 export interface WebConfig {
   /** `null`: plain HTTP. */
   readonly tls: TlsServerConfig | null;
-  /** bcrypt hashes by user; empty where nobody has to have a password. */
+  /** The bcrypt hash of each user's password. Empty if basic authentication is off. */
   readonly users: ReadonlyMap<string, string>;
 }

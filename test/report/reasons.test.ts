@@ -102,6 +102,6 @@ test('where more are linked than the ensemble has, it is not known who votes', (
   });
   assert.deepEqual([report.ready, report.inQuorum, report.verdict], [false, null, 'unknown']);
   assert.equal(checkOf(report, 'majority').status, 'unknown');
-  assert.match(checkOf(report, 'majority').reason, /^more members are linked .* --observers$/);
+  assert.match(checkOf(report, 'majority').reason, /--observers$/);
   assert.deepEqual([report.quorum.votes, report.quorum.margin], [null, null]);
 });

@@ -3,13 +3,13 @@ import type { PeerReportTiming, PeerResponse } from '../../model/evidence.ts';
 
 const NEVER = Number.NEGATIVE_INFINITY;
 
-/** What a report says was read before it was published, by less than this. */
+/** The maximum time between a scan and the publication of its report. */
 const SCAN_MS = 1_000;
 
 /**
- * Adds the answers of a round that began at `askedMs` and had ended by `nowMs`; a peer that gives none keeps what was known of
- * it. A probe serves its last report until it makes another, also while it is being stopped: a report is as old as it
- * may be, until one that differs from it shows that it was made after the question before.
+ * Records how recent each peer's report is, without comparing the clocks of different pods. A probe keeps serving
+ * its last report until the next scan, so only a changed report is known to be newer than the previous request.
+ * The requests were sent at `askedMs` and had completed by `nowMs`.
  */
 export function updateReportTimings(
   before: ReadonlyMap<string, PeerReportTiming> = new Map(),
@@ -34,32 +34,33 @@ export function updateReportTimings(
   return sights;
 }
 
-/** Since when this member has been what it is, and on this member's clock what its peers' reports are worth. */
+/** Relates the peers' reports to changes of the local member. All times come from the local monotonic clock. */
 export interface ReportTimeline {
   readonly roleSinceMs: number;
-  /** Since when it has had its present list of members. */
+  /** When the local member list last changed. */
   readonly listSinceMs: number;
   readonly sights: ReadonlyMap<string, PeerReportTiming>;
 }
 
-/** Whether a peer's report was made after a moment. */
+/** Returns true if the peer's latest report is known to have been created after `atMs`. */
 export function isReportNewerThan({ sights }: ReportTimeline, name: string, atMs: number): boolean {
   return (sights.get(name)?.madeAfterMs ?? NEVER) >= atMs;
 }
 
-/** Those of the leaders who led at the same moment as another of them. */
+/** Returns the leaders whose terms are known to overlap. This excludes stale reports of a former leader. */
 export function findConcurrentLeaders(
   leaders: readonly EnsembleMember[],
   timeline: ReportTimeline,
 ): readonly EnsembleMember[] {
-  // From its first report that was received as a leader's to when its newest one was made at the earliest.
+  // A peer was certainly leading from the receipt of its first report as leader until its latest report was
+  // created.
   const leads = leaders.map((leader) => {
     const timing = timeline.sights.get(leader.name);
     const fromMs = timing?.leadsSinceMs ?? Number.POSITIVE_INFINITY;
     return { leader, fromMs, toMs: timing?.madeAfterMs ?? NEVER };
   });
   const overlaps = (one: (typeof leads)[number], other: (typeof leads)[number]): boolean => {
-    // This member leads now: a peer that led when its report was made, after that had begun, led beside it.
+    // The local member is leading now, so any peer that has led since it took the role overlaps with it.
     if (one.leader.self) return other.toMs >= timeline.roleSinceMs;
     if (other.leader.self) return one.toMs >= timeline.roleSinceMs;
     return Math.max(one.fromMs, other.fromMs) <= Math.min(one.toMs, other.toMs);
