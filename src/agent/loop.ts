@@ -67,6 +67,8 @@ export interface AgentDependencies extends PollerDependencies {
 export interface Agent extends AgentView {
   /** Starts the loop and resolves after the first poll. */
   start(): Promise<void>;
+  /** Runs the next poll ahead of schedule, unless a poll is running or awaits confirmation. */
+  pollNow(): void;
   /** Stops polling and reports not ready from now on. */
   stop(): void;
   /** Records a pending shutdown of the server in the current report and all later ones. */
@@ -98,6 +100,8 @@ export function createAgent(
   let polledMs = clock();
   let [publishedMs, awakeSinceMs] = [polledMs, polledMs];
   let stopping = false;
+  /** The next poll, or `null` while a poll is running. */
+  let scheduledPoll: (() => void) | null = null;
 
   async function pollAndPublish(): Promise<void> {
     const nowMs = clock();
@@ -151,13 +155,22 @@ export function createAgent(
     const intervalMs =
       more === 'soon' ? scan.hintIntervalMs / FAST_POLL_FACTOR : scan.hintIntervalMs;
     const afterMs = needsConfirmation ? scan.confirmDelayMs : intervalMs;
-    deps.schedule(() => void pollOnce().finally(scheduleNextPoll), afterMs);
+    const poll = (): void => {
+      if (scheduledPoll !== poll) return;
+      scheduledPoll = null;
+      void pollOnce().finally(scheduleNextPoll);
+    };
+    scheduledPoll = poll;
+    deps.schedule(poll, afterMs);
   }
 
   return {
     async start() {
       await pollOnce();
       scheduleNextPoll();
+    },
+    pollNow() {
+      if (!needsConfirmation) scheduledPoll?.();
     },
     stop() {
       stopping = true;

@@ -26,7 +26,7 @@ export interface Pollers {
   /** Queries the server now, because the sockets suggest that its state has changed. */
   refreshServer(): void;
   /** Starts polling. The other members' probes are expected on `probePort`. */
-  start(probePort: number): void;
+  start(probePort: number, onServerChange?: () => void): void;
   stop(): void;
 }
 
@@ -35,11 +35,14 @@ export function createPollers(dependencies: PollerDependencies): Pollers {
   const { clock, schedule, onFault, server, envoy, peers } = dependencies;
   let results = NO_QUERY_RESULTS;
   let isStopped = false;
+  let notify: (() => void) | undefined;
   const serverPoller =
     server && createServerPoller({ ...dependencies, query: server, onResponse: update });
 
   function update(changes: Partial<QueryResults>): void {
     results = { ...results, ...changes };
+    const { server: latest } = changes;
+    if (latest && (latest.consecutive === 1 || latest.stalledMs > 0)) notify?.();
   }
 
   /** Calls `poll` until the pollers stop. `poll` resolves to the delay before its next call. */
@@ -55,7 +58,8 @@ export function createPollers(dependencies: PollerDependencies): Pollers {
   return {
     getResults: () => results,
     refreshServer: () => serverPoller?.refresh(),
-    start(probePort) {
+    start(probePort, onServerChange) {
+      notify = onServerChange;
       serverPoller?.refresh();
       if (peers !== null) {
         void repeat(async () => {

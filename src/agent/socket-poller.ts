@@ -7,7 +7,12 @@ import type { Profile } from '../model/profile.ts';
 import type { Counters, ScanReport } from '../model/report.ts';
 import type { ScanSettings } from '../model/settings.ts';
 import { type Kernel, type RowFilter, type SocketTable } from '../model/socket.ts';
-import { listTablesInUse, readCounters, TABLE_FILES } from '../sockets/proc.ts';
+import {
+  listTablesInUse,
+  readConnectionCounters,
+  readCounters,
+  TABLE_FILES,
+} from '../sockets/proc.ts';
 import type { SocketSource, SourceReading, TableFile, WatchedPorts } from '../sockets/table.ts';
 import { groupWatchedPorts } from '../sockets/table.ts';
 import type { CpuMeter } from '../sockets/timing.ts';
@@ -200,14 +205,22 @@ export function createSocketPoller(
   let files = TABLE_FILES;
   let costsMs: readonly number[] = [0];
   let wasWhole = true;
+  let evaluatedMs = 0;
 
   function chooseScanReason(
-    { confirms, expectsMore }: PollRequest,
+    { confirms, expectsMore, context: { asked } }: PollRequest,
     fingerprint: string | null,
   ): ScanReason {
     if (last === null) return 'start';
+    // Without netlink, responses from the server and the peers are only evaluated after a full scan.
+    const hasResponses =
+      !sockets.canRefresh() && (asked.server ?? asked.peers ?? asked.envoy) !== null;
     const isChanged =
-      last.moved || expectsMore || fingerprint === null || fingerprint !== last.fingerprint;
+      hasResponses ||
+      last.moved ||
+      expectsMore ||
+      fingerprint === null ||
+      fingerprint !== last.fingerprint;
     const isDue = clock() - last.atMs >= computeScanIntervalMs(isChanged, costsMs, scan);
     // A refresh cannot find a row that a full scan missed, so a full scan is confirmed by another.
     if (confirms && (isDue || wasWhole || !sockets.canRefresh())) return 'confirm';
@@ -216,7 +229,7 @@ export function createSocketPoller(
   }
 
   return async (before) => {
-    const counters = readCounters(procRoot);
+    const counters = readConnectionCounters(procRoot);
     const fingerprint = fingerprintCounters(counters, ownConnections());
     const reason = chooseScanReason(before, fingerprint);
     wasWhole = reason !== 'tick';
@@ -235,7 +248,10 @@ export function createSocketPoller(
       if (reason !== 'start') costsMs = [...costsMs, observation.scan.cpuMs].slice(-2);
     }
     const isDue = wasWhole || before.expectsMore || before.confirms;
-    return hasChanged(observation) || isDue ? observation : null;
+    const isStale = observation.nowMs - evaluatedMs >= scan.maxIntervalMs;
+    if (!hasChanged(observation) && !isDue && !isStale) return null;
+    evaluatedMs = observation.nowMs;
+    return { ...observation, counters: readCounters(procRoot) };
   };
 }
 

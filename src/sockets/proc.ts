@@ -124,6 +124,11 @@ export function listTablesInUse(root: string): readonly TableFile[] {
   });
 }
 
+/** Reads only the counters in `snmp`, which is cheap enough for every poll. */
+export function readConnectionCounters(root: string): Counters {
+  return parseCounters(readText(root, 'snmp'), null);
+}
+
 /** Reads the kernel's TCP counters. Unreadable counters are `null`. */
 export function readCounters(root: string): Counters {
   return parseCounters(readText(root, 'snmp'), readText(root, 'netstat'));

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createFabric, type Fabric, type Pod } from '../lab/fabric.ts';
-import { getWorkspace } from '../lab/workspace.ts';
+import { deleteNamespace, getWorkspace } from '../lab/workspace.ts';
 import { DEFAULT_SERVER_OPTIONS, prepareServer, startServer } from '../lab/zookeeper.ts';
 import { eventually } from '../support/eventually.ts';
 import { IMAGE_FLAGS, readStartFlags } from '../support/image-flags.ts';
@@ -34,6 +34,8 @@ interface Group {
 
 const BARE_SERVER = `require('http').createServer((_, response) => response.end('ok')).listen(${PORT})`;
 const NODE_EXPORTER = 'prometheus-node-exporter';
+/** Debian enables these collectors, which need services that a pod does not have. */
+const HOST_COLLECTORS = ['systemd', 'textfile'];
 
 /**
  * Measures gated probes next to real ZooKeeper servers, with `/readyz` requested every second and
@@ -48,7 +50,12 @@ export async function benchInstalled(plan: InstalledPlan): Promise<string> {
       await startGroup('bare HTTP server', await createFabric('bare', 3), '/readyz', () => bare),
     );
     if (isInstalled(NODE_EXPORTER)) {
-      const command = [NODE_EXPORTER, `--web.listen-address=:${PORT}`, '--log.level=error'];
+      const command = [
+        NODE_EXPORTER,
+        `--web.listen-address=:${PORT}`,
+        '--log.level=error',
+        ...HOST_COLLECTORS.map((name) => `--no-collector.${name}`),
+      ];
       groups.push(
         await startGroup(
           'node_exporter, only scraped',
@@ -72,7 +79,11 @@ export async function benchInstalled(plan: InstalledPlan): Promise<string> {
     for (const group of groups) await assertServing(group);
     return table;
   } finally {
-    for (const { fabric } of groups) fabric.remove();
+    for (const { fabric } of groups) {
+      // The clients stop first, so that they do not report the servers' shutdown as errors.
+      deleteNamespace(fabric.namespace);
+      fabric.remove();
+    }
   }
 }
 

@@ -48,7 +48,7 @@ export interface Collectors extends PodContextSource {
   /**
    * Starts the queries that `--ask` enables. The other members' probes are expected on `probePort`.
    */
-  startPolling(probePort: number): void;
+  startPolling(probePort: number, onServerChange: () => void): void;
   stop(): void;
 }
 
@@ -138,15 +138,15 @@ export async function createCollectors(
       isUrgent,
     );
     isUrgent = false;
+  }
+
+  async function readInterfacesAndLoad(): Promise<void> {
     try {
       interfaces.refresh();
     } catch (error) {
       const reason = getErrorMessage(error);
       onError('interfaces-unreadable', 'interfaces', reason);
     }
-  }
-
-  async function readNode(): Promise<void> {
     node = await readNodeLoad();
   }
 
@@ -173,10 +173,10 @@ export async function createCollectors(
     listObservers: () => listObservers(podName, getMembership()),
     start() {
       read();
-      void readNode();
+      void readInterfacesAndLoad();
       timers = [
         setInterval(read, REFRESH_INTERVAL_MS),
-        setInterval(readNode, NODE_LOAD_INTERVAL_MS),
+        setInterval(readInterfacesAndLoad, NODE_LOAD_INTERVAL_MS),
       ];
     },
     startPolling: pollers.start,

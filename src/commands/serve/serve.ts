@@ -150,7 +150,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
   for (const reason of command.ignored) log.warn({}, reason);
   podContext.start();
   await agent.start();
-  podContext.startPolling(opened.port);
+  podContext.startPolling(opened.port, agent.pollNow);
 
   return {
     async stop(signal) {
