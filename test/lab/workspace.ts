@@ -66,7 +66,14 @@ function sweepDeadRuns(): void {
   const owners = new Set<number>();
   for (const name of listNamespaces()) owners.add(parseOwnerPid(NAMESPACE, name));
   for (const name of readdirSync(tmpdir())) owners.add(parseOwnerPid(DIRECTORY, name));
-  for (const owner of owners) if (owner !== 0 && !existsSync(`/proc/${owner}`)) remove(owner);
+  for (const owner of owners) {
+    try {
+      if (owner !== 0 && !existsSync(`/proc/${owner}`)) remove(owner);
+    } catch (error) {
+      // The leftovers have other names, so they do not affect this run.
+      console.error(`cannot remove the leftovers of lab run ${owner}: ${error}`);
+    }
+  }
 }
 
 function remove(owner: number): void {

@@ -4,14 +4,14 @@ import * as z from 'zod';
 
 const LINE = 116;
 
-/** Something that a release offered and that is gone on purpose. */
+/** A released feature that was removed on purpose. */
 const intendedBreak = z.strictObject({
   /** What users notice, in a sentence. */
   what: z.string(),
   why: z.string(),
-  /** What a user does about it. */
+  /** The upgrade step for users. */
   do: z.string(),
-  /** Where it stands in the records, as paths or their beginnings. */
+  /** The affected paths in the release records, or prefixes of them. */
   gone: z.array(z.string().startsWith('/')),
 });
 
@@ -20,7 +20,7 @@ export function readIntendedBreaks(): readonly z.infer<typeof intendedBreak>[] {
   return z.array(intendedBreak).parse(parse(readFileSync(file, 'utf8')));
 }
 
-/** The section "Upgrading" of the changelog. */
+/** Renders the changelog's "Upgrading" section. */
 export function renderUpgradeNotes(): string {
   const lines = new RegExp(`.{1,${LINE}}(?: |$)`, 'g');
   return readIntendedBreaks()

@@ -1,58 +1,20 @@
 /**
- * What a release offers its users, as a plain value: read from its built program, its package, its
- * manifests and what it serves, never from its sources. See `missingFrom` for what must stay.
+ * Describes a release's public interface as a plain value. The value comes from the built program,
+ * the package and the manifests, never from the sources. `findMissing` compares two releases.
  */
-import { spawn } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, parseAllDocuments, visit } from 'yaml';
-import { followLog, type LogLine } from '../support/agent-log.ts';
+import type { LogLine } from '../support/agent-log.ts';
 import { CAPTURES } from '../support/captures.ts';
+import { type Release, runRelease, startProbe } from './program.ts';
 
-/** What is there by name; a text names the alternatives that it may be, with `|`, or is empty for any. */
+/**
+ * A tree of names. A leaf lists its values separated by `|`, and an empty leaf matches anything.
+ */
 export type Contract = string | { readonly [name: string]: Contract };
 
-export interface Release {
-  /** The folder with `package.json` and `dist/` as they are installed. */
-  readonly installed: string;
-  /** Its folder `deploy/`. */
-  readonly deploy: string;
-}
-
-export interface RunResult {
-  readonly status: number | null;
-  readonly stdout: string;
-  readonly stderr: string;
-}
-
-/** Runs the program to its end, with nothing of this process's environment. */
-export async function runRelease(
-  release: Pick<Release, 'installed'>,
-  argv: readonly string[],
-  { input = '', env = {} }: { input?: string; env?: Record<string, string> } = {},
-): Promise<RunResult> {
-  const child = spawn(process.execPath, [getProgramPath(release), ...argv], { env });
-  // A program that refuses its arguments does not read.
-  child.stdin.on('error', () => {}).end(input);
-  const [stdout, stderr, status] = await Promise.all([
-    readText(child.stdout),
-    readText(child.stderr),
-    new Promise<number | null>((resolve) => child.on('close', resolve)),
-  ]);
-  return { status, stdout, stderr };
-}
-
-async function readText(stream: NodeJS.ReadableStream): Promise<string> {
-  let text = '';
-  for await (const part of stream.setEncoding('utf8')) text += part;
-  return text;
-}
-
-function getProgramPath({ installed }: Pick<Release, 'installed'>): string {
-  return join(installed, 'dist/main.js');
-}
-
-/** The pod that is served and scanned: a follower of three, in the shape of `/proc`. */
+/** The /proc capture of a healthy follower in an ensemble of three. */
 const POD = join(CAPTURES, 'zookeeper/none-ipv4/healthy/0');
 const MEMBERS = '10.96.6.11,10.96.7.10,10.96.8.10';
 const POD_ARGUMENTS = ['--proc', POD, '--pod-ip', '10.96.8.10', '--members', MEMBERS];
@@ -78,7 +40,7 @@ export async function readContract(release: Release): Promise<Readonly<Record<st
   };
 }
 
-/** Every command with its options: `value` is what a user chooses, `= ` begins the default. */
+/** Reads each command's options from its help. `value` stands for any placeholder such as FILE. */
 async function readCommands(release: Release): Promise<Contract> {
   const overview = (await runRelease(release, ['--help'])).stdout;
   const usage = overview.matchAll(/^ {2}quorum-probe \[?([a-z]+)\]? .*\[options\]$/gm);
@@ -103,7 +65,7 @@ function parseOptions(help: string): Contract {
   );
 }
 
-/** How a shell sees the program end. */
+/** The command lines whose exit codes are recorded. */
 const INVOCATIONS = [
   ['scan', ...POD_ARGUMENTS],
   ['scan', '--json', '--proc', POD, '--profile', 'etcd'],
@@ -149,18 +111,13 @@ const REQUESTS = [
   'GET /nonsense',
 ];
 
-/** Routes, metrics, fields of the JSON that has no schema, and the log, from one probe on loopback. */
+/**
+ * Starts a probe on loopback, and records its routes, metrics, log and the JSON fields that have no
+ * schema.
+ */
 async function readEndpoints(release: Release): Promise<Record<string, Contract>> {
-  const argv = ['serve', ...POD_ARGUMENTS, '--settle', '0s', '--listen', '127.0.0.1:0'];
-  const child = spawn(process.execPath, [getProgramPath(release), ...argv], {
-    env: {},
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
+  const { log, get, kill } = await startProbe(release, POD_ARGUMENTS);
   try {
-    const log = followLog(child);
-    const { port } = await log.watching();
-    const get = (path: string, init: RequestInit = {}) =>
-      fetch(`http://127.0.0.1:${port}${path}`, init);
     await log.until(({ kind, to }) => kind === 'ready' && to !== 'false');
     const routes = REQUESTS.map(async (request): Promise<[string, string]> => {
       const [method = '', path = '', accept = '*/*'] = request.split(' ');
@@ -180,15 +137,15 @@ async function readEndpoints(release: Release): Promise<Record<string, Contract>
       events: describeFields(await (await get('/api/v1/events')).json()),
       metrics: parseMetrics(await (await get('/metrics')).text()),
     };
-    child.kill('SIGTERM');
+    kill('SIGTERM');
     await log.ended();
     return { ...contract, log: describeLog(log.lines) };
   } finally {
-    child.kill('SIGKILL');
+    kill('SIGKILL');
   }
 }
 
-/** Each metric with its labels, and those of their values that are words of ours. */
+/** Returns each metric with its labels and their enumerated values. */
 function parseMetrics(text: string): Contract {
   const metrics: Record<string, Record<string, string>> = {};
   let labels: Record<string, string> = {};
@@ -208,7 +165,7 @@ function parseMetrics(text: string): Contract {
   return metrics;
 }
 
-/** The fields of each kind of line. */
+/** Returns the fields of each kind of log line. */
 function describeLog(lines: readonly LogLine[]): Contract {
   return Object.fromEntries(
     lines.map((line) => [
@@ -218,7 +175,8 @@ function describeLog(lines: readonly LogLine[]): Contract {
   );
 }
 
-function describeFields(value: unknown): Contract {
+/** Returns the names and types of a JSON value's fields. */
+export function describeFields(value: unknown): Contract {
   if (value === null) return '';
   if (typeof value !== 'object') return typeof value;
   return Object.fromEntries(
@@ -242,7 +200,10 @@ interface Schema {
   readonly const?: unknown;
 }
 
-/** The fields of each JSON that the program writes; a profile is read, which the stored ones show. */
+/**
+ * Returns the fields of each published output schema. Profiles are inputs, so stored-inputs.ts
+ * covers them.
+ */
 function readSchemas(release: Release): Contract {
   const manifest = readJson(join(release.installed, 'package.json'));
   const known = new Map<string, string>();
@@ -257,7 +218,9 @@ function readSchemas(release: Release): Contract {
   return schemas;
 }
 
-/** `known` has the schemas that others include, as they include them: whole. */
+/**
+ * `known` maps earlier schemas to their names, so that an embedded schema is recorded only once.
+ */
 function describeSchema(schema: Schema, known: ReadonlyMap<string, string>): Contract {
   if (schema.anyOf !== undefined)
     return mergeAlternatives(schema.anyOf.map((one) => describeSchema(one, known)));
@@ -283,19 +246,22 @@ function describeSchema(schema: Schema, known: ReadonlyMap<string, string>): Con
   return [...new Set([...types, ...values.map(String)])].join('|');
 }
 
-/** What a list holds; a pair has two of the same. */
+/** Returns the schema of an array's items. The items of our tuples all have the same type. */
 function getItemSchema({ items, prefixItems }: Schema): Schema | undefined {
   return prefixItems?.[0] ?? (typeof items === 'object' ? items : undefined);
 }
 
-/** Texts become alternatives of one; an object that may be something else says so. */
+/**
+ * Merges the alternatives of `anyOf`. If some are objects, the scalar alternatives get the empty
+ * key.
+ */
 function mergeAlternatives(shapes: readonly Contract[]): Contract {
   const texts = shapes.filter((shape) => typeof shape === 'string').join('|');
   const objects = shapes.filter((shape) => typeof shape !== 'string');
   return objects.length === 0 ? texts : Object.assign({}, ...objects, { '': texts });
 }
 
-/** Alerts and records, with the labels that a route or a silence may name. */
+/** Returns the alerting and recording rules, with the labels that a route or silence may match. */
 function readRules(release: Release): Contract {
   const { groups } = parse(readFileSync(join(release.deploy, 'prometheus/rules.yaml'), 'utf8'));
   const rules: Record<string, Contract> = {};
@@ -327,8 +293,8 @@ function readTargets({ deploy }: Release): Contract {
 }
 
 /**
- * The folders that an overlay names, and the values for Helm: the ports, probes and variables of the
- * containers, and what they set in a StatefulSet.
+ * Returns the ports, probes, variables and StatefulSet settings of each component, example and Helm
+ * values file.
  */
 function readManifests({ deploy }: Release): Contract {
   const files = readdirSync(deploy, { recursive: true, encoding: 'utf8' })
@@ -384,7 +350,7 @@ function readJson(path: string) {
   return JSON.parse(readFileSync(path, 'utf8'));
 }
 
-/** What `then` has and `now` lacks or has otherwise, by where it stands. What is new is no matter. */
+/** Lists the paths that are missing or changed in `current`. Additions are allowed. */
 export function findMissing(
   current: Contract | undefined,
   released: Contract,
@@ -395,7 +361,7 @@ export function findMissing(
     if (released === '' || typeof current !== 'string') return [];
     const [was, is] = [released.split('|'), current.split('|')];
     const lost = was.filter((one) => !is.includes(one)).map((one) => `${path}: no longer ${one}`);
-    // Whoever reads a value that was always there does not expect none.
+    // A field that becomes nullable breaks clients that expect a value.
     const isHole = is.includes('null') && !was.includes('null');
     return isHole ? [...lost, `${path}: may be null`] : lost;
   }

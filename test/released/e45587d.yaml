@@ -688,3 +688,272 @@ answers:
   injected.yaml: {removed: as before}
   saved: {exit: "1", health: not-healthy, cause: partition}
   zoo.cfg: {role: learner, ready: "true", size: "3"}
+behavior:
+  streams:
+    /api/v1/events:
+      transition: {at: string, kind: string, from: string, to: string, lastedMs: number, detail: string}
+    /api/v1/stream:
+      page:
+        nowMs: number
+        title: string
+        verdict: string
+        icon: string
+        spoken: string
+        sections:
+          verdict: string
+          graph: string
+          picture: string
+          findings: string
+          timeline: string
+          transitions: string
+          checks: string
+          ensemble: string
+          tables: string
+          scan: string
+      beat: {nowMs: number}
+  members:
+    follower:
+      role: learner
+      verdict: healthy
+      ready: "true"
+      inQuorum: "true"
+      findings: ""
+      statuses:
+        /livez: "200"
+        /readyz: "200"
+        /healthz: "200"
+        /stop-allowed: "200"
+        /stop-allowed?wait=soon: "400"
+        /api/v1/ensemble: "404"
+      health:
+        status: string
+        reason: ""
+        checks[]: {name: string, status: string, reason: string, excluded: boolean}
+        warnings[]: ""
+      criticalMetrics: ""
+      loggedWarnings: ""
+    leader:
+      role: leader
+      verdict: healthy
+      ready: "true"
+      inQuorum: "true"
+      findings: ""
+      statuses:
+        /livez: "200"
+        /readyz: "200"
+        /healthz: "200"
+        /stop-allowed: "200"
+        /stop-allowed?wait=soon: "400"
+        /api/v1/ensemble: "404"
+      health:
+        status: string
+        reason: ""
+        checks[]: {name: string, status: string, reason: string, excluded: boolean}
+        warnings[]: ""
+      criticalMetrics: ""
+      loggedWarnings: ""
+    both peers dead:
+      role: looking
+      verdict: broken
+      ready: "false"
+      inQuorum: "false"
+      findings: no-quorum critical
+      statuses:
+        /livez: "200"
+        /readyz: "503"
+        /healthz: "503"
+        /stop-allowed: "200"
+        /stop-allowed?wait=soon: "400"
+        /api/v1/ensemble: "404"
+      health:
+        status: string
+        reason: string
+        checks[]: {name: string, status: string, reason: string, excluded: boolean}
+        warnings[]: ""
+      criticalMetrics: no-quorum
+      loggedWarnings: verdict|finding
+    isolated follower:
+      role: looking
+      verdict: broken
+      ready: "false"
+      inQuorum: "false"
+      findings: no-quorum critical|stalled-link warning
+      statuses:
+        /livez: "200"
+        /readyz: "503"
+        /healthz: "503"
+        /stop-allowed: "200"
+        /stop-allowed?wait=soon: "400"
+        /api/v1/ensemble: "404"
+      health:
+        status: string
+        reason: string
+        checks[]: {name: string, status: string, reason: string, excluded: boolean}
+        warnings[]: ""
+      criticalMetrics: no-quorum
+      loggedWarnings: verdict|finding
+    mesh delivers to loopback:
+      role: looking
+      verdict: broken
+      ready: "false"
+      inQuorum: "false"
+      findings: mesh-loopback-delivery critical|no-quorum critical
+      statuses:
+        /livez: "200"
+        /readyz: "503"
+        /healthz: "503"
+        /stop-allowed: "200"
+        /stop-allowed?wait=soon: "400"
+        /api/v1/ensemble: "404"
+      health:
+        status: string
+        reason: string
+        checks[]: {name: string, status: string, reason: string, excluded: boolean}
+        warnings[]: ""
+      criticalMetrics: mesh-loopback-delivery|no-quorum
+      loggedWarnings: verdict|finding
+  listings:
+    ss -tan:
+      exit: "1"
+      role: looking
+      verdict: broken
+      ready: "false"
+      inQuorum: "false"
+      findings: no-quorum critical
+    ss -tan '( sport = :2181 or sport = :2888 or sport = :3888 or dport = :2888 or dport = :3888 )':
+      exit: "1"
+      role: looking
+      verdict: broken
+      ready: "false"
+      inQuorum: "false"
+      findings: no-quorum critical
+    ss -tan state all:
+      exit: "1"
+      role: looking
+      verdict: broken
+      ready: "false"
+      inQuorum: "false"
+      findings: no-quorum critical
+    ss -tan exclude time-wait:
+      exit: "1"
+      role: looking
+      verdict: broken
+      ready: "false"
+      inQuorum: "false"
+      findings: no-quorum critical
+    lsof -nP -iTCP:2181,2888-3888:
+      exit: "1"
+      role: looking
+      verdict: broken
+      ready: "false"
+      inQuorum: "false"
+      findings: no-quorum critical
+    follower with a closed election port:
+      exit: "0"
+      role: learner
+      verdict: degraded
+      ready: "true"
+      inQuorum: "true"
+      findings: peer-port-closed critical
+    04-zk-follower: {exit: "0", role: learner, verdict: healthy, ready: "true", inQuorum: "true", findings: ""}
+    54-zk-networkpolicy-syn-sent:
+      exit: "1"
+      role: looking
+      verdict: broken
+      ready: "false"
+      inQuorum: "false"
+      findings: no-quorum critical|peer-connecting warning
+    mini-lsof: {exit: "0", role: learner, verdict: healthy, ready: "true", inQuorum: "true", findings: ""}
+    own-zk-absent:
+      exit: "1"
+      role: absent
+      verdict: broken
+      ready: "false"
+      inQuorum: "false"
+      findings: client-port-closed critical
+    43-docker-ps-not-a-listing: {exit: "2"}
+  ensemble:
+    healthy:
+      verdict: healthy
+      inQuorum: "3"
+      spare: "1"
+      statuses:
+        /livez: "200"
+        /readyz: "200"
+        /healthz: "200"
+        /stop-allowed: "200"
+        /stop-allowed?wait=soon: "400"
+        /api/v1/ensemble: "200"
+      fields:
+        schemaVersion: number
+        verdict: string
+        summary: string
+        size: number
+        inQuorum: number
+        spare: number
+        troubles[]: ""
+        at: string
+        asked: boolean
+        quorum: {size: number, majority: number}
+        roles[]: string
+        members[]:
+          name: string
+          self: boolean
+          voter: boolean
+          pod: string
+          probe: string
+          rttMs: number
+          report:
+            schema: string
+            role: string
+            inQuorum: boolean
+            ready: boolean
+            verdict: string
+            votes: ""
+            size: number
+        links[]: {role: string, "between[]": string, "sight[]": string, oneSided: boolean, need: string}
+        leaders[]: string
+        reaches[]: ""
+        mismatches[]: ""
+    one follower dead:
+      verdict: degraded
+      inQuorum: "2"
+      spare: "0"
+      statuses:
+        /livez: "200"
+        /readyz: "200"
+        /healthz: "200"
+        /stop-allowed: "503"
+        /stop-allowed?wait=soon: "400"
+        /api/v1/ensemble: "200"
+      fields:
+        schemaVersion: number
+        verdict: string
+        summary: string
+        size: number
+        inQuorum: number
+        spare: number
+        troubles[]: {kind: string, "members[]": string, text: string, since: string}
+        at: string
+        asked: boolean
+        quorum: {size: number, majority: number}
+        roles[]: string
+        members[]:
+          name: string
+          self: boolean
+          voter: boolean
+          pod: string
+          probe: string
+          rttMs: number
+          report:
+            schema: string
+            role: string
+            inQuorum: boolean
+            ready: boolean
+            verdict: string
+            votes: ""
+            size: number
+        links[]: {role: string, "between[]": string, "sight[]": string, oneSided: boolean, need: string}
+        leaders[]: string
+        reaches[]: ""
+        mismatches[]: ""

@@ -11,7 +11,7 @@ import { skipWithout, toolPath } from '../support/tools.ts';
 const FIRST_RELEASE_RULES = join(import.meta.dirname, 'inputs/rules-a2ed94f.yaml');
 const CURRENT_RULES = join(deployFolder, 'prometheus/rules.yaml');
 
-/** Two ensembles of one namespace, of which `zk` has lost its quorum, with these labels of their targets. */
+/** Builds the series of two ensembles in one namespace. The ensemble `zk` has lost its quorum. */
 function buildSeries(formatLabels: (ensemble: string) => string) {
   return ['zk', 'kafka'].flatMap((ensemble) =>
     [0, 1, 2].map((pod) => ({

@@ -9,12 +9,12 @@ const contract: z.ZodType<Contract> = z.lazy(() =>
   z.union([z.string(), z.record(z.string(), contract)]),
 );
 
-/** What each release offered, by its commit. */
+/** The recorded contract of each release, by commit. */
 export const RECORDS: ReadonlyMap<string, Readonly<Record<string, Contract>>> = new Map(
   readdirSync(import.meta.dirname)
-    .filter((name) => /^[0-9a-f]{7}\.yaml$/.test(name))
+    .filter((name) => /^[0-9a-f]{7,8}\.yaml$/.test(name))
     .map((name) => [
-      name.slice(0, 7),
+      name.replace('.yaml', ''),
       z
         .record(z.string(), contract)
         .parse(parse(readFileSync(join(import.meta.dirname, name), 'utf8'))),
@@ -23,7 +23,7 @@ export const RECORDS: ReadonlyMap<string, Readonly<Record<string, Contract>>> = 
 
 const intended = readIntendedBreaks().flatMap(({ gone }) => gone);
 
-/** What users lose against `then`, apart from the intended breaks. */
+/** Lists what users of a release would lose, except for the intended breaks. */
 export function findRegressions(
   current: Contract,
   released: Contract,

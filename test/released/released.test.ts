@@ -10,13 +10,13 @@ import { findRegressions, RECORDS } from './records.ts';
 const installed = resolve(buildProgram().path, '../..');
 const current = await readContract({ installed, deploy: resolve('deploy') });
 
-for (const [name, { answers: _, ...released }] of RECORDS) {
-  test(`what ${name} offered is still there`, () => {
+for (const [name, { answers: _, behavior: __, ...released }] of RECORDS) {
+  test(`the interface of ${name} is still supported`, () => {
     const lost = findRegressions(current, released);
     assert.equal(
       lost.length,
       0,
-      `users of ${name} lose:\n${lost.join('\n')}\nBring it back beside what follows it. Where both cannot be had, say in test/released/breaks.yaml why, and what a user does.`,
+      `users of ${name} lose:\n${lost.join('\n')}\nKeep the old behavior beside the new one. If that is impossible, add the reason and the upgrade step to test/released/breaks.yaml.`,
     );
   });
 
@@ -28,7 +28,7 @@ for (const [name, { answers: _, ...released }] of RECORDS) {
     '/schemas/report/quorum',
     '/rules/QuorumLost',
   ]) {
-    test(`a new name for ${path} would be a loss to users of ${name}`, () => {
+    test(`renaming ${path} is detected as a regression against ${name}`, () => {
       const lost = findRegressions(renameEntry(current, path), released);
       assert.ok(lost.length > 0 && lost.every((one) => one.startsWith(path)), lost.join('\n'));
     });
@@ -56,7 +56,7 @@ function renameEntry(contract: Contract | undefined, path: string): Contract {
     : { ...others, [own]: renameEntry(value, rest) };
 }
 
-/** The container's environment in an overlay with the components `observe` and `gate`, as Kubernetes fills it in. */
+/** Returns the probe's environment in an overlay with the components `observe` and `gate`. */
 function buildGateEnvironment({
   manifests = {},
 }: Readonly<Record<string, Contract>>): Record<string, string> {

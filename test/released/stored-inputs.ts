@@ -1,14 +1,18 @@
-/** What a release answers to what its users keep: settings, profiles, members, manifests, saved tables. */
+/**
+ * Opens the files that users keep across upgrades: settings, profiles, member lists, manifests and
+ * saved diagnoses.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { CAPTURES } from '../support/captures.ts';
-import { type Contract, type Release, runRelease } from './contract.ts';
+import type { Contract } from './contract.ts';
+import { type Release, runRelease } from './program.ts';
 
 const INPUTS = join(import.meta.dirname, 'inputs');
 const FIXTURES = join(import.meta.dirname, '../fixtures');
 
-/** Moments of real ensembles, as folder and pod; what is right for each is known from the servers themselves. */
+/** Captures of real pods. The servers' own status confirms the expected result of each. */
 const CAPTURED_PODS = [
   'zookeeper/none-basic/healthy/0',
   'zookeeper/none-basic/healthy/2',
@@ -74,7 +78,7 @@ async function openProfileFiles(release: Release): Promise<Record<string, Contra
   };
 }
 
-/** The first release had no such commands. */
+/** Opens the output of `inject` and `diagnose --save`. The first release had neither command. */
 async function openCliOutputs(release: Release): Promise<Record<string, Contract>> {
   const remove = ['inject', '--remove', join(INPUTS, 'injected.yaml')];
   const { status, stdout } = await runRelease(release, remove);

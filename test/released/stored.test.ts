@@ -5,10 +5,10 @@ import { buildProgram } from '../support/built-program.ts';
 import { findRegressions, RECORDS } from './records.ts';
 import { openStoredInputs } from './stored-inputs.ts';
 
-test('what users of a release stored opens, and is answered as it was', async () => {
+test('files stored with earlier releases open and give the same results', async () => {
   const installed = resolve(buildProgram().path, '../..');
   const answers = await openStoredInputs({ installed, deploy: resolve('deploy') });
-  for (const [name, { answers: then = {} }] of RECORDS) {
-    assert.deepEqual(findRegressions(answers, then, '/answers'), [], `stored with ${name}`);
+  for (const [name, { answers: released = {} }] of RECORDS) {
+    assert.deepEqual(findRegressions(answers, released, '/answers'), [], `stored with ${name}`);
   }
 });

@@ -59,6 +59,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'sockets/live.test.ts',
         'sockets/serve-sources.test.ts',
         'main.test.ts',
+        'released/behavior.test.ts',
         'released/stored.test.ts',
       ],
     },
