@@ -57,9 +57,10 @@ export const COMMAND_HELP: Readonly<Record<Command, CommandHelp>> = {
   diagnose: {
     purpose:
       'Inspect all pods of an ensemble through kubectl, or a saved folder, and explain its state.',
-    usage: 'quorum-probe diagnose statefulset/NAME | POD... | -l SELECTOR | --from DIR [options]',
+    usage:
+      'quorum-probe diagnose statefulset/NAME | POD... | -l SELECTOR | --from DIR | --log FILE [options]',
     exitCodes: '0 healthy, 1 not healthy, 2 unknown (with a diagnosis) or bad usage (without one)',
-    note: 'The command uses the kubectl on the PATH, with your own RBAC permissions. It runs kubectl exec … cat /proc/net/… twice in each pod, kubectl port-forward to query the status of the servers, and kubectl get for Services, endpoints and related objects. It installs nothing, and it changes nothing unless you set --debug-image.',
+    note: 'The command uses the kubectl on the PATH, with your own RBAC permissions. It runs kubectl exec … cat /proc/net/… twice in each pod, kubectl port-forward to query the status of the servers, kubectl logs for members that are out of the quorum, and kubectl get for events, Services, endpoints and related objects. It installs nothing, and it changes nothing unless you set --debug-image.',
     examples: [
       [
         'Diagnose all pods of a StatefulSet.',
@@ -68,6 +69,10 @@ export const COMMAND_HELP: Readonly<Record<Command, CommandHelp>> = {
       [
         'Save the collected data for a ticket, and analyze it again without a cluster.',
         'quorum-probe diagnose -l app=NAME --save folder\nquorum-probe diagnose --from folder',
+      ],
+      [
+        'Explain the log of a crashed server.',
+        'kubectl logs POD --previous | quorum-probe diagnose --log -',
       ],
       [
         'Diagnose pods whose containers have no cat.',

@@ -288,29 +288,40 @@ export const SCAN_OPTIONS = {
   }),
 };
 
-export const DIAGNOSE_OPTIONS = {
-  selector: defineOption('selector', text('SELECTOR'), {
-    short: 'l',
-    help: 'Select the pods by label instead of by name.',
-  }),
+/** Options of the commands that inspect an ensemble through kubectl. */
+export const INSPECT_OPTIONS = {
   namespace: defineOption('namespace', text('NAME'), {
     short: 'n',
     help: "The namespace; by default that of kubectl's context.",
   }),
   context: defineOption('context', text('NAME'), { help: 'The kubectl context.' }),
   kubeconfig: defineOption('kubeconfig', text('FILE'), { help: 'The kubectl configuration file.' }),
+  as: defineOption('as', text('USER'), { help: 'The user that kubectl impersonates.' }),
+  asGroup: defineOption('as-group', listType(String, String, 'GROUP[,GROUP]'), {
+    help: 'The groups that kubectl impersonates.',
+  }),
   profile: defineOption('profile', profileOrAuto, {
     help: 'The clustered system. By default it is detected from images, commands and declared ports. auto also uses the ports that the pods listen on.',
   }),
+  profileFile: ENSEMBLE_OPTIONS.profileFile,
   ports: POD_OPTIONS.ports,
   members: defineOption('members', HOSTS, {
     help: 'The names of the pods that are members; by default all pods of the target.',
   }),
   observers: ENSEMBLE_OPTIONS.observers,
   ensembleSize: defineOption('ensemble-size', MEMBERS, {
-    help: "The number of members, including observers; by default the StatefulSet's replicas.",
+    help: "The number of members, including observers. By default it comes from the servers' own member lists, or else from the StatefulSet's replicas.",
   }),
   mesh: POD_OPTIONS.mesh,
+  serverClientConfig: QUERY_OPTIONS.serverClientConfig,
+};
+
+export const DIAGNOSE_OPTIONS = {
+  selector: defineOption('selector', text('SELECTOR'), {
+    short: 'l',
+    help: 'Select the pods by label instead of by name.',
+  }),
+  ...INSPECT_OPTIONS,
   debugImage: defineOption('debug-image', text('IMAGE'), {
     help: 'Read the sockets through an ephemeral container with this image: either the quorum-probe image, or one that has cat and sleep, such as busybox. The container stays until the pod is replaced.',
   }),
@@ -319,6 +330,9 @@ export const DIAGNOSE_OPTIONS = {
   }),
   from: defineOption('from', text('DIR'), {
     help: 'Analyze a folder that --save wrote, without contacting a cluster.',
+  }),
+  log: defineOption('log', text('FILE|-'), {
+    help: 'Explain a server log from a file or standard input, without contacting a cluster. The exit code is 1 if a cause is found, and 2 otherwise.',
   }),
   output: defineOption('output', OUTPUT_OPTIONS.output.type, {
     short: 'o',

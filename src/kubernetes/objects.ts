@@ -34,6 +34,7 @@ const container = z.looseObject({
   name: z.string().catch(''),
   image: z.string().catch(''),
   restartPolicy: text,
+  resources: maybe(z.looseObject({ limits: maybe(z.looseObject({ memory: numberOrText })) })),
   command: list(z.coerce.string()),
   args: list(z.coerce.string()),
   env: list(
@@ -70,16 +71,31 @@ const podSpec = z.looseObject({
   ),
 });
 
+const containerState = maybe(
+  z.looseObject({
+    running: maybe(z.looseObject({})),
+    waiting: maybe(z.looseObject({ reason: text, message: text })),
+    terminated: maybe(
+      z.looseObject({ reason: text, message: text, exitCode: number, finishedAt: text }),
+    ),
+  }),
+);
+
 const containerStatus = z.looseObject({
   name: z.string().catch(''),
+  ready: flag,
   restartCount: z.number().catch(0),
-  state: maybe(
-    z.looseObject({
-      running: maybe(z.looseObject({})),
-      waiting: maybe(z.looseObject({ reason: text })),
-      terminated: maybe(z.looseObject({ reason: text })),
-    }),
-  ),
+  state: containerState,
+  lastState: containerState,
+});
+
+const event = z.looseObject({
+  kind: z.literal('Event'),
+  involvedObject: z.looseObject({ name: text, uid: text }),
+  reason: z.string(),
+  message: z.string(),
+  lastTimestamp: text,
+  eventTime: text,
 });
 
 const pod = z.looseObject({
@@ -90,7 +106,17 @@ const pod = z.looseObject({
     phase: z.string().catch('Unknown'),
     podIP: text,
     podIPs: list(z.looseObject({ ip: z.string() })),
-    conditions: list(z.looseObject({ type: z.string(), status: z.string() })),
+    reason: text,
+    message: text,
+    conditions: list(
+      z.looseObject({
+        type: z.string(),
+        status: z.string(),
+        message: text,
+        lastTransitionTime: text,
+      }),
+    ),
+    initContainerStatuses: list(containerStatus),
     containerStatuses: list(containerStatus),
     ephemeralContainerStatuses: list(containerStatus),
   }),
@@ -194,6 +220,7 @@ const createSelector =
 
 /** Each selector returns the objects of its kind and drops all others. */
 export const selectPods = createSelector(pod);
+export const selectEvents = createSelector(event);
 export const selectStatefulSets = createSelector(statefulSet);
 export const selectStatefulSetManifests = createSelector(statefulSetManifest);
 export const selectServices = createSelector(service);

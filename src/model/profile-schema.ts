@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { logRulesSchema } from './log-schema.ts';
 import { statusQuerySchema } from './status-query-schema.ts';
 
 const sentence = z.string('write a text').trim().min(1, 'is empty; write a text');
@@ -180,6 +181,7 @@ export const profileSchema = z
         .describe(
           'How --ask server queries the status of the local server. Without it, the probe checks connectivity only.',
         ),
+      logs: logRulesSchema.optional(),
       ready: sentence.describe('What readiness means, in one sentence.'),
       checkedAgainst: optional.describe('The real servers with which the profile was tested.'),
     },

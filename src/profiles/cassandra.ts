@@ -1,4 +1,5 @@
 import type { Profile } from '../model/profile.ts';
+import { CASSANDRA_LOGS } from './logs/cassandra.ts';
 import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
@@ -31,6 +32,7 @@ export const cassandra: Profile = {
       'The Cassandra nodes do not reach one another: queries that need more than one replica fail.',
   },
   ownWord: null,
+  logs: CASSANDRA_LOGS,
   ready:
     'the storage and native transport ports are open, and at least one peer responds if the node has any',
   checkedAgainst: 'real servers, 5.0.6 from Maven Central',

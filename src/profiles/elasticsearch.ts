@@ -1,4 +1,5 @@
 import type { Profile } from '../model/profile.ts';
+import { ELASTICSEARCH_LOGS } from './logs/elasticsearch.ts';
 import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
@@ -60,6 +61,7 @@ export const elasticsearch: Profile = {
     clusterId: 'state.json.cluster_uuid',
     leader: 'master.json.0.ip',
   },
+  logs: ELASTICSEARCH_LOGS,
   ready:
     'the node is connected in both directions to a majority of the master-eligible nodes, and its HTTP port is open',
   checkedAgainst: 'real servers, 8.19.21 from Maven Central',

@@ -1,4 +1,5 @@
 import type { Profile } from '../model/profile.ts';
+import { ETCD_LOGS } from './logs/etcd.ts';
 import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
 
 /**
@@ -65,6 +66,7 @@ export const etcd: Profile = {
       nonVoterWhen: { isLearner: 'true' },
     },
   },
+  logs: ETCD_LOGS,
   ready:
     'the member is connected in both directions to a majority of the voters, and its client port is open',
   checkedAgainst: "real servers, Debian's 3.4 and 3.7.3 from its Go module",

@@ -1,4 +1,5 @@
 import type { Profile } from '../model/profile.ts';
+import { REDIS_LOGS } from './logs/redis.ts';
 import { type DetectionRules, definePort, NO_ADVICE } from './system.ts';
 
 /**
@@ -30,6 +31,7 @@ export const redisCluster: Profile = {
   },
   ownWord: null,
   status: { protocol: 'redis-cluster', port: 'client' },
+  logs: REDIS_LOGS,
   ready:
     'the node is connected in both directions to a majority of the masters, and its client port is open',
   checkedAgainst:

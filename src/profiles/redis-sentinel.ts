@@ -1,4 +1,5 @@
 import type { Profile } from '../model/profile.ts';
+import { REDIS_LOGS } from './logs/redis.ts';
 import { type DetectionRules, definePort, NO_ADVICE } from './system.ts';
 
 /**
@@ -30,6 +31,7 @@ export const redisSentinel: Profile = {
   },
   ownWord: null,
   status: { protocol: 'redis-sentinel', port: 'sentinel' },
+  logs: REDIS_LOGS,
   ready: 'the sentinel is connected in both directions to a majority of all sentinels',
   checkedAgainst: "real servers, Debian's 7.0; Valkey 9.1.2 from PyPI",
 };

@@ -1,4 +1,5 @@
 import type { Profile } from '../model/profile.ts';
+import { ZOOKEEPER_LOGS } from './logs/zookeeper.ts';
 import { type DetectionRules, definePort, HOST_PATTERN } from './system.ts';
 
 /**
@@ -38,6 +39,7 @@ export const zookeeper: Profile = {
   },
   ownWord: 'srvr',
   status: { protocol: 'zookeeper', port: 'client' },
+  logs: ZOOKEEPER_LOGS,
   ready:
     'the member is the leader and is connected to a majority of the voters, or has a working connection to the leader, and its client port is open',
   checkedAgainst: "real servers, Debian's 3.8 and 3.9.5 from Maven Central",

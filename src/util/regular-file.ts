@@ -1,4 +1,4 @@
-import { closeSync, constants, fstatSync, openSync, type Stats } from 'node:fs';
+import { closeSync, constants, createReadStream, fstatSync, openSync, type Stats } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
@@ -129,12 +129,24 @@ export async function readInput(path: string): Promise<Uint8Array> {
   const stats = await stat(path);
   // There is no timeout, because `--input <(kubectl exec …)` may take any time.
   if (stats.isFIFO()) return await readStream(path, openPipe(path), MAX_INPUT_BYTES);
-  if (!stats.isFile()) {
-    throw new Error(
-      `${path} is ${describeFileType(stats)}; give a file, a pipe, or - for standard input`,
-    );
-  }
+  assertInputFile(path, stats);
   return await readBytes(path, MAX_INPUT_BYTES);
+}
+
+/** Opens a file, a pipe or standard input (`-`) as a stream without a size limit. */
+export async function openInput(path: string): Promise<Readable> {
+  if (path === '-') return process.stdin;
+  const stats = await stat(path);
+  if (stats.isFIFO()) return openPipe(path);
+  assertInputFile(path, stats);
+  return createReadStream(path);
+}
+
+function assertInputFile(path: string, stats: Stats): void {
+  if (stats.isFile()) return;
+  throw new Error(
+    `${path} is ${describeFileType(stats)}; give a file, a pipe, or - for standard input`,
+  );
 }
 
 async function readStream(name: string, stream: Readable, maxBytes: number): Promise<Buffer> {

@@ -55,7 +55,7 @@ clusterCase('whole', 'diagnose with the sidecar hears its probes and a proxy too
 
 clusterCase('whole', 'without the right to exec the probes are heard', async () => {
   const config = await createKubeconfig(namespace, 'no-exec', [PODS, STATEFUL_SETS, FORWARD]);
-  const line = /^UNKNOWN {2}3 of 3 members are in the quorum by their own probes/;
+  const line = /^UNKNOWN {2}3 of 3 members are in the quorum according to their probes/;
   return await waitForFirstLine(namespace, { line, code: 2, args: ['--kubeconfig', config] });
 });
 

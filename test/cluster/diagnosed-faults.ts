@@ -43,7 +43,7 @@ async function dropOneDirection(target: FaultTarget): Promise<string> {
   const [leader = ''] = ensemble?.leaders ?? [];
   const follower = MEMBERS.find((pod) => pod !== leader) ?? '';
   const heal = await breaker.dropPackets(namespace, leader, follower);
-  const line = new RegExp(`what ${leader} sends does not reach ${follower}`);
+  const line = new RegExp(`packets from ${leader} do not reach ${follower}`);
   const shown = await waitForFirstLine(namespace, { line, code: 1 });
   await heal();
   await waitUntilHealthy(target);
@@ -53,7 +53,7 @@ async function dropOneDirection(target: FaultTarget): Promise<string> {
 async function freezeServer(target: FaultTarget): Promise<string> {
   const { namespace, breaker } = target;
   await breaker.signal(namespace, 'zookeeper-1', 'zookeeper', 'STOP');
-  const shown = await waitForFirstLine(namespace, { line: /zookeeper-1 hangs/, code: 1 });
+  const shown = await waitForFirstLine(namespace, { line: /zookeeper-1 is hung/, code: 1 });
   await breaker.signal(namespace, 'zookeeper-1', 'zookeeper', 'CONT');
   await waitUntilHealthy(target);
   return shown;
@@ -81,7 +81,7 @@ async function killTwoServers(target: FaultTarget): Promise<string> {
         return states.every((state) => state?.waiting?.reason === 'CrashLoopBackOff') || null;
       },
     });
-  const line = /No quorum: .*; zookeeper-0 and zookeeper-1 do not run/;
+  const line = /No quorum: .*; zookeeper-0 and zookeeper-1 are not running/;
   const shown = await waitForFirstLine(namespace, { line, code: 1, withinMs: KILLED_MS, first });
   // New pods do not wait.
   await runKubectl(namespace, ['delete', 'pod', ...victims]);

@@ -43,6 +43,7 @@ export function createLabKubectl(fabric: Fabric, configMap: string | null): Coll
     kubectl: {
       async run([verb = '', ...words]) {
         if (verb === 'get') return fakeKubectlGet({ objects }, words);
+        if (verb === 'logs') return { kind: 'ok', out: Buffer.alloc(0) };
         const [name = '', , , , ...command] = words;
         return await runInNamespace(findNamespace(name), command);
       },

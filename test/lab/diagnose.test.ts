@@ -80,7 +80,7 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
   it('names a member whose process stands still', async (t) => {
     const { followers } = groupByRole(ensemble);
     followers[0].server.signal('SIGSTOP');
-    await expect(t, new RegExp(`; ${nameOf(followers[0])} hangs$`), 1);
+    await expect(t, new RegExp(`; ${nameOf(followers[0])} is hung$`), 1);
     followers[0].server.signal('SIGCONT');
     await serving();
   });
@@ -88,7 +88,7 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
   it('names the direction that loses packets', async (t) => {
     const { leader, followers } = groupByRole(ensemble);
     const cut = await ensemble.fabric.dropRandomly(leader.pod, followers[1].pod, 1);
-    const line = `what ${nameOf(leader)} sends does not reach ${nameOf(followers[1])}$`;
+    const line = `packets from ${nameOf(leader)} do not reach ${nameOf(followers[1])}$`;
     await expect(t, new RegExp(line), 1);
     await cut.heal();
     await serving();
@@ -108,7 +108,7 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
     const killed = [leader, followers[0]].sort((a, b) => a.pod.index - b.pod.index);
     await Promise.all(killed.map(({ server }) => server.stop('SIGKILL')));
     const names = killed.map(nameOf).join(' and ');
-    await expect(t, new RegExp(`^NOT HEALTHY {2}No quorum: .*; ${names} do not run$`), 1);
+    await expect(t, new RegExp(`^NOT HEALTHY {2}No quorum: .*; ${names} are not running$`), 1);
     await stop();
   });
 

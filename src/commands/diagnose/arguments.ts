@@ -1,14 +1,18 @@
-import { DIAGNOSE_OPTIONS as OPTIONS } from '../../config/options.ts';
-import { parseCommandLine, parseOptions } from '../../config/sources.ts';
-import { quote, UsageError } from '../../config/usage-error.ts';
+import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
+import { loadClientConfig } from '../../collectors/peer-client.ts';
+import { type INSPECT_OPTIONS, DIAGNOSE_OPTIONS as OPTIONS } from '../../config/options.ts';
+import { readProfileFile } from '../../config/profile-file.ts';
+import { type OptionValues, parseCommandLine, parseOptions } from '../../config/sources.ts';
+import { describeFileError, quote, UsageError } from '../../config/usage-error.ts';
 import { AUTO_PROFILE } from '../../config/values.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
 import type { PortOverride } from '../../profiles/index.ts';
+import { readSettings } from '../../util/regular-file.ts';
 
 /** The parsed command line of `diagnose`. */
 export interface DiagnoseSettings {
-  readonly source: ClusterSource | { readonly kind: 'folder'; readonly path: string };
+  readonly source: ClusterSource | { readonly kind: 'folder' | 'log'; readonly path: string };
   readonly output: 'table' | 'json' | 'short';
   readonly overrides: Overrides;
 }
@@ -33,56 +37,116 @@ export interface Overrides {
   readonly observers: readonly string[];
   readonly size: number | null;
   readonly mesh: EvaluationSettings['mesh'];
+  /** TLS settings and credentials for the status requests to the servers. */
+  readonly serverClient?: HttpClientConfig | undefined;
 }
 
 /** Options that only apply to a live cluster. */
 const CLUSTER_OPTIONS = [
-  ...[OPTIONS.selector, OPTIONS.namespace, OPTIONS.context, OPTIONS.kubeconfig],
-  ...[OPTIONS.debugImage, OPTIONS.save, OPTIONS.watch],
+  OPTIONS.selector,
+  OPTIONS.namespace,
+  OPTIONS.context,
+  OPTIONS.kubeconfig,
+  OPTIONS.as,
+  OPTIONS.asGroup,
+  OPTIONS.serverClientConfig,
+  OPTIONS.debugImage,
+  OPTIONS.save,
+  OPTIONS.watch,
 ];
 
-/** Parses the arguments of `diagnose`. Throws a UsageError if they are invalid. */
-export function readDiagnoseArguments(args: readonly string[]): DiagnoseSettings {
-  const { given: written, positionals: targets } = parseCommandLine(args, 'diagnose');
-  const options = parseOptions(written, OPTIONS);
-  const { from, save, watch, debugImage, output, profile } = options;
+/** The only options that apply to `--log`. */
+const LOG_OPTIONS = [
+  OPTIONS.log,
+  OPTIONS.profile,
+  OPTIONS.profileFile,
+  OPTIONS.output,
+  OPTIONS.json,
+];
+
+type InspectOptions = OptionValues<typeof INSPECT_OPTIONS>;
+
+/** Parses the arguments of `diagnose`. Rejects with a UsageError if they are invalid. */
+export async function readDiagnoseArguments(args: readonly string[]): Promise<DiagnoseSettings> {
+  const { given, positionals } = parseCommandLine(args, 'diagnose');
+  const options = parseOptions(given, OPTIONS);
+  const { from, log, save, watch, debugImage, output } = options;
   if (options.json && output !== null && output !== 'json') {
-    throw new UsageError('--json and -o exclude each other; give one of them');
+    throw new UsageError('--json and -o are mutually exclusive; set only one of them');
   }
   const settings = {
     output: options.json ? 'json' : (output ?? 'table'),
-    overrides: {
-      profile: profile === AUTO_PROFILE ? null : profile,
-      auto: profile === AUTO_PROFILE,
-      ports: options.ports,
-      members: options.members?.map(({ name }) => name) ?? null,
-      observers: options.observers?.map(({ name }) => name) ?? [],
-      size: options.ensembleSize,
-      mesh: options.mesh ?? 'auto',
-    },
+    overrides: await readOverrides(options),
   } as const;
+  const rejectUnused = (mode: string, isUnused: (name: string) => boolean): void => {
+    const unused = [...given.keys()].find(isUnused);
+    if (unused !== undefined)
+      throw new UsageError(`--${unused} has no effect with ${mode}; remove it`);
+    if (positionals[0] !== undefined) {
+      throw new UsageError(
+        `unexpected argument ${quote(positionals[0])}: ${mode} does not contact a cluster`,
+      );
+    }
+  };
+  if (log !== null) {
+    rejectUnused('--log', (name) => !LOG_OPTIONS.some((option) => option.name === name));
+    if (settings.overrides.auto)
+      throw new UsageError('--log cannot detect the system; name it with --profile');
+    return { ...settings, source: { kind: 'log', path: log } };
+  }
   if (from !== null) {
-    const other = CLUSTER_OPTIONS.find(({ name }) => written.has(name));
-    if (other !== undefined) {
-      throw new UsageError(
-        `--${other.name} has no effect with --from, which asks no cluster; leave it out`,
-      );
-    }
-    if (targets[0] !== undefined) {
-      throw new UsageError(
-        `unexpected argument ${quote(targets[0])}: --from judges the folder alone`,
-      );
-    }
+    rejectUnused('--from', (name) => CLUSTER_OPTIONS.some((option) => option.name === name));
     return { ...settings, source: { kind: 'folder', path: from } };
   }
   if (watch && save !== null) {
-    throw new UsageError('--save and --watch exclude each other; give one of them');
+    throw new UsageError('--save and --watch are mutually exclusive; set only one of them');
   }
-  const target = parseTarget(targets, options.selector);
-  const flags = (['context', 'kubeconfig', 'namespace'] as const).flatMap((name) =>
+  const target = parseTarget(positionals, options.selector);
+  const flags = buildKubectlFlags(options);
+  return { ...settings, source: { kind: 'cluster', target, flags, debugImage, save, watch } };
+}
+
+/** Returns the flags that select the cluster, the namespace and the user for kubectl. */
+export function buildKubectlFlags(options: InspectOptions): string[] {
+  const flags = (['context', 'kubeconfig', 'namespace', 'as'] as const).flatMap((name) =>
     options[name] === null ? [] : [`--${name}=${options[name]}`],
   );
-  return { ...settings, source: { kind: 'cluster', target, flags, debugImage, save, watch } };
+  return [...flags, ...(options.asGroup ?? []).map((group) => `--as-group=${group}`)];
+}
+
+/** Reads the options that describe the ensemble, and loads the files that they name. */
+export async function readOverrides(options: InspectOptions): Promise<Overrides> {
+  const { profile, profileFile, serverClientConfig } = options;
+  if (profile !== null && profileFile !== null) {
+    throw new UsageError(
+      '--profile and --profile-file are mutually exclusive; set only one of them',
+    );
+  }
+  const custom = await loadFile('--profile-file', profileFile, async (path) =>
+    readProfileFile(path, await readSettings(path)),
+  );
+  return {
+    profile: custom ?? (profile === AUTO_PROFILE ? null : profile),
+    auto: profile === AUTO_PROFILE,
+    ports: options.ports,
+    members: options.members?.map(({ name }) => name) ?? null,
+    observers: options.observers?.map(({ name }) => name) ?? [],
+    size: options.ensembleSize,
+    mesh: options.mesh ?? 'auto',
+    serverClient: await loadFile('--server-client-config', serverClientConfig, loadClientConfig),
+  };
+}
+
+async function loadFile<T>(
+  flag: string,
+  path: string | null,
+  load: (path: string) => Promise<T>,
+): Promise<T | undefined> {
+  try {
+    return path === null ? undefined : await load(path);
+  } catch (error) {
+    throw new UsageError(`${flag}: ${describeFileError(error)}`);
+  }
 }
 
 /** The pods to inspect. */
@@ -113,14 +177,16 @@ export function parseTarget(args: readonly string[], selector: string | null): T
   const [first, second] = objects;
   if (selector !== null) {
     if (first !== undefined) {
-      throw new UsageError(`-l and ${quote(first.name)} exclude each other; give one of them`);
+      throw new UsageError(
+        `-l and ${quote(first.name)} are mutually exclusive; set only one of them`,
+      );
     }
     if (selector.startsWith('-')) throw new UsageError(`-l needs a selector, such as app=zk`);
     return { kind: 'selector', selector };
   }
   if (first === undefined) {
     throw new UsageError(
-      'diagnose needs a target: statefulset/NAME, names of pods, or -l SELECTOR; to judge a saved folder, --from DIR',
+      'diagnose needs a target: statefulset/NAME, names of pods, or -l SELECTOR; without a cluster, use --from DIR or --log FILE',
     );
   }
   if (!objects.some(({ isSet }) => isSet)) {

@@ -1,4 +1,6 @@
 import { UsageError } from '../../config/usage-error.ts';
+import { getBuiltInProfile } from '../../config/values.ts';
+import { DEFAULT_PROFILE } from '../../profiles/index.ts';
 import type { TerminalOutput } from '../../util/terminal.ts';
 import type { EnsembleDiagnosis, Health } from './analyze/schema.ts';
 import { type ClusterSource, type DiagnoseSettings, readDiagnoseArguments } from './arguments.ts';
@@ -7,6 +9,7 @@ import { readCollection, saveCollection } from './collect/folder.ts';
 import type { CollectDependencies } from './collect/read-pod.ts';
 import { formatDiagnosis, formatFirstLine } from './format.ts';
 import { analyzeCollection, createCollectDependencies, inspectEnsemble } from './inspect.ts';
+import { explainLog } from './logs/explain-log.ts';
 
 interface DiagnoseIo extends TerminalOutput {
   /** Resolves when the process receives a stop signal. */
@@ -27,9 +30,18 @@ const WATCH_INTERVAL_MS = 5_000;
 /** Runs the `diagnose` command. Resolves to 0 if healthy, 1 if not healthy, and 2 if unknown or on a usage error. */
 export async function diagnose(args: readonly string[], io: DiagnoseIo): Promise<number> {
   try {
-    const settings = readDiagnoseArguments(args);
+    const settings = await readDiagnoseArguments(args);
     const { source, overrides } = settings;
     if (source.kind === 'cluster') return await diagnoseCluster(source, settings, io);
+    if (source.kind === 'log') {
+      const profile = overrides.profile ?? getBuiltInProfile(DEFAULT_PROFILE);
+      const diagnosis = await explainLog(
+        source.path,
+        profile,
+        overrides.profile === null ? 'default' : '--profile',
+      );
+      return printDiagnosis(diagnosis, settings, io);
+    }
     const collection = applyOverrides(await readCollection(source.path), overrides);
     return printDiagnosis(analyzeCollection(collection, overrides), settings, io);
   } catch (error) {

@@ -48,13 +48,15 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalForm
   };
   const blocks = [
     // The first line is never wrapped, because scripts read it on its own.
-    [formatFirstLine(diagnosis, form).trimEnd(), ...formatHeader(diagnosis, width)],
+    [formatFirstLine(diagnosis, form).trimEnd()],
     ...main.map((cause) => formatCause(cause, form)),
     ...list(
       `${SYMPTOMS_HEADING}:`,
       rest.map(({ code, summary }) => `${code}: ${summary}`),
     ),
-    formatMemberTable(members, form),
+    ...(members.length === 0
+      ? []
+      : [formatHeader(diagnosis, width), formatMemberTable(members, form)]),
     ...(ensemble === null
       ? []
       : formatConnectionMatrices(ensemble, form).map((block) => block.split('\n'))),
@@ -75,7 +77,7 @@ function mergeSimilarGaps(gaps: readonly string[], members: readonly DiagnosedMe
     members.find(({ name }) => name === gap.split(/[: ]/, 1)[0])?.name ?? '';
   const groups = groupBy(new Set(gaps), (gap) => gap.replaceAll(findMember(gap), ''));
   return [...groups.values()].map(([gap = '', ...others]) =>
-    others.length === 0 ? gap : `${gap} (and likewise ${joinWithAnd(others.map(findMember))})`,
+    others.length === 0 ? gap : `${gap} (also ${joinWithAnd(others.map(findMember))})`,
   );
 }
 

@@ -6,7 +6,9 @@ import { formatTarget, type Overrides } from './arguments.ts';
 import { applyOverrides, type CollectRequest, collect } from './collect/collect.ts';
 import type { Collection } from './collect/collection.ts';
 import { decodeCollection } from './collect/decode.ts';
+import { resolveProfile } from './collect/detect-profile.ts';
 import { type LocatedEnsemble, locateEnsemble } from './collect/locate.ts';
+import { addLogsAndEvents } from './collect/logs-and-events.ts';
 import type { CollectDependencies } from './collect/read-pod.ts';
 
 /** The current state of an ensemble: its Kubernetes objects, the collected data and their analysis. */
@@ -28,7 +30,21 @@ export async function inspectEnsemble(
   dependencies.onProgress(`looking up ${formatTarget(target)}`);
   const located = await locateEnsemble(dependencies.kubectl, target);
   const collection = applyOverrides(await collect(located, request, dependencies), overrides);
-  return { located, collection, diagnosis: analyzeCollection(collection, overrides) };
+  const diagnosis = analyzeCollection(collection, overrides);
+  const inspection = { located, collection, diagnosis };
+  if (!request.explain || diagnosis.health === 'healthy') return inspection;
+  dependencies.onProgress('reading logs and events');
+  const suspects = diagnosis.members
+    .filter(({ report }) => report?.inQuorum !== true || report.verdict === 'broken')
+    .map(({ name }) => name);
+  const profile = resolveProfile(collection.profile, overrides);
+  const explained = await addLogsAndEvents(
+    dependencies.kubectl,
+    inspection,
+    profile,
+    new Set(suspects),
+  );
+  return { located, collection: explained, diagnosis: analyzeCollection(explained, overrides) };
 }
 
 export function analyzeCollection(collection: Collection, overrides: Overrides): EnsembleDiagnosis {

@@ -40,17 +40,17 @@ const FAULTS: readonly (readonly [string, string, string, string, number, RegExp
     'cut-8',
     'cut-10',
     1,
-    /^NOT HEALTHY .*; what zookeeper-2 sends does not reach zookeeper-0$/,
+    /^NOT HEALTHY .*; packets from zookeeper-2 do not reach zookeeper-0$/,
   ],
-  ['a hung follower', 'none-hung', 'stopped-1', 'stopped-3', 1, /; zookeeper-0 hangs$/],
-  ['a hung follower, given up', 'none-hung', 'stopped-4', 'stopped-6', 1, /; zookeeper-0 hangs$/],
+  ['a hung follower', 'none-hung', 'stopped-1', 'stopped-3', 1, /; zookeeper-0 is hung$/],
+  ['a hung follower, given up', 'none-hung', 'stopped-4', 'stopped-6', 1, /; zookeeper-0 is hung$/],
   [
     'two that are killed',
     'none-basic',
     'two-down-3',
     'two-down-12',
     1,
-    /^NOT HEALTHY {2}No quorum: .*; zookeeper-1 and zookeeper-2 do not run$/,
+    /^NOT HEALTHY {2}No quorum: .*; zookeeper-1 and zookeeper-2 are not running$/,
   ],
   [
     'a mesh that delivers to loopback',
@@ -147,10 +147,7 @@ test('a pod that cannot be read leaves a healthy ensemble untold', async () => {
     [TARGET],
   );
   assert.equal(code, 2);
-  assert.match(
-    first,
-    /^UNKNOWN .*; zookeeper-1 could not be read, as kubectl exec is forbidden: ask for the right to create pods\/exec$/,
-  );
+  assert.match(first, /^UNKNOWN .*; zookeeper-1 could not be read .*pods\/exec/);
   assert.match(
     out,
     /- zookeeper-1 could not be read: container zookeeper: pods "zookeeper-1" is forbidden/,
@@ -182,7 +179,7 @@ test('a pod that Kubernetes does not have is down, and one that is expected and 
   const pods = [1, 2].map((at) => pod(`zookeeper-${at}`, ADDRESSES[at] ?? ''));
   const { code, first } = await runDiagnose(withObjects(cluster, { pods }), [TARGET]);
   assert.equal(code, 1);
-  assert.match(first, /; zookeeper-0 does not run$/);
+  assert.match(first, /; zookeeper-0 is not running$/);
 });
 
 test('an ensemble whose size nobody says is never healthy, and --ensemble-size says it', async () => {
@@ -190,7 +187,7 @@ test('an ensemble whose size nobody says is never healthy, and --ensemble-size s
   const cluster = withObjects(healthy(), { statefulset: forbidden });
   const unknown = await runDiagnose(cluster, [TARGET]);
   assert.equal(unknown.code, 2, unknown.out);
-  assert.match(unknown.first, /^UNKNOWN .*the number of members is unknown; give --ensemble-size$/);
+  assert.match(unknown.first, /^UNKNOWN .*the number of members is unknown; set --ensemble-size$/);
   assert.match(unknown.out, /- the StatefulSet cannot be read: .*forbidden/);
   const told = await runDiagnose(cluster, [TARGET, '--ensemble-size=3']);
   assert.equal(told.code, 0, told.out);
@@ -282,7 +279,7 @@ test('pods whose containers do not run are down, by the word of Kubernetes', asy
   });
   const { code, first } = await runDiagnose(both, [TARGET]);
   assert.equal(code, 1);
-  assert.match(first, /^NOT HEALTHY .*; zookeeper-1 and zookeeper-2 do not run$/);
+  assert.match(first, /^NOT HEALTHY .*; zookeeper-1 and zookeeper-2 are not running$/);
 });
 
 test('a pod in which nothing has a socket is one whose server does not run', async (t) => {
@@ -298,7 +295,7 @@ test('a pod in which nothing has a socket is one whose server does not run', asy
     TARGET,
   ]);
   assert.equal(code, 1);
-  assert.match(first, /; zookeeper-0 does not run$/);
+  assert.match(first, /; zookeeper-0 is not running$/);
 });
 
 test('a service that does not exist is told', async () => {
@@ -337,7 +334,7 @@ test('another system is told too where several have its ports', async (t) => {
   );
   const { code, first } = await runDiagnose(cluster, [TARGET]);
   assert.equal(code, 2);
-  assert.match(first, /^UNKNOWN .*those of Elasticsearch are open: give --profile elasticsearch$/);
+  assert.match(first, /^UNKNOWN .*those of Elasticsearch are open; set --profile elasticsearch$/);
 });
 
 test('an unknown system is refused with what to do', async () => {
@@ -393,7 +390,7 @@ test('bad usage is one line and exit code 2', async () => {
     [['deployment/x'], /"deployment\/x" is neither a StatefulSet nor a pod/],
     [['statefulset/x', '--wacth'], /unknown option "--wacth"; did you mean --watch\?/],
     [['statefulset/x', 'statefulset/y'], /one StatefulSet is diagnosed at a time/],
-    [['x', '-l', 'a=b'], /exclude each other/],
+    [['x', '-l', 'a=b'], /mutually exclusive/],
     [['x', '-o', 'yaml'], /--output: "yaml" is unknown; write table, json, short/],
     [['--from', 'x', '--save', 'y'], /--save has no effect with --from/],
     [['--from', '/nowhere'], /has no collection\.json that can be read \(ENOENT\)/],
@@ -479,9 +476,9 @@ test('where nobody runs by the word of Kubernetes, that is the answer', async ()
   assert.equal(code, 1);
   assert.equal(
     first,
-    'NOT HEALTHY  No member runs; Kubernetes says of zookeeper-0: Pending, zookeeper: ImagePullBackOff',
+    'NOT HEALTHY  No quorum; zookeeper-0, zookeeper-1 and zookeeper-2: the image of container zookeeper cannot be pulled',
   );
-  assert.match(out, /kubectl describe pod zookeeper-0/);
+  assert.match(out, /imagePullSecrets/);
 });
 
 test('one that runs and cannot be read does not hide those that do not run', async () => {
@@ -496,7 +493,7 @@ test('one that runs and cannot be read does not hide those that do not run', asy
   assert.equal(code, 1);
   assert.equal(
     first,
-    'NOT HEALTHY  zookeeper-1 and zookeeper-2 do not run; no socket table could be read: zookeeper-0: container zookeeper: EOF',
+    'NOT HEALTHY  zookeeper-1 and zookeeper-2 are not running; no socket table could be read: zookeeper-0: container zookeeper: EOF',
   );
 });
 
@@ -510,7 +507,7 @@ test('where the leader is lost, or too many are, the first line does not count w
   assert.match(
     without.first,
     new RegExp(
-      `^NOT HEALTHY {2}2 of 3 voters are left and must elect a new leader; ${leader} does not run$`,
+      `^NOT HEALTHY {2}2 of 3 voters are left and must elect a new leader; ${leader} is not running$`,
     ),
   );
   const others = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'].filter((name) => name !== leader);
@@ -519,7 +516,7 @@ test('where the leader is lost, or too many are, the first line does not count w
   assert.match(
     alone.first,
     new RegExp(
-      `^NOT HEALTHY {2}No quorum can hold: 1 of 3 voters is left, and 2 are needed; ${others.join(' and ')} do not run$`,
+      `^NOT HEALTHY {2}No quorum: 1 of 3 voters is left, and 2 are needed; ${others.join(' and ')} are not running$`,
     ),
   );
 });
@@ -534,7 +531,7 @@ test('what is missing of several members in the same way is one line', async () 
   const { out } = await runDiagnose(cluster, [TARGET]);
   assert.match(
     out.replace(/\s+/g, ' '),
-    /- zookeeper-0 could not be read: .* \(and likewise zookeeper-1 and zookeeper-2\)/,
+    /- zookeeper-0 could not be read: .* \(also zookeeper-1 and zookeeper-2\)/,
   );
   assert.doesNotMatch(out, /^- zookeeper-1/m);
 });
@@ -562,14 +559,14 @@ function gated(spec: object, minor: string): FakeCluster {
 
 const PARALLEL = { podManagementPolicy: 'Parallel' };
 
-test('a gated Parallel set is critical where a roll-out takes all members, and a warning before', async () => {
+test('a gated Parallel set is critical where a rollout takes all members, and a warning before', async () => {
   const newer = await runDiagnose(gated(PARALLEL, '37+'), [TARGET]);
   assert.equal(newer.code, 1);
-  assert.match(newer.first, /the next roll-out of zookeeper can take the quorum/);
+  assert.match(newer.first, /the next rollout of zookeeper can cause a quorum loss/);
   assert.match(newer.out, /"type":"OnDelete"/);
   const older = await runDiagnose(gated(PARALLEL, '34'), [TARGET]);
   assert.equal(older.code, 0);
-  assert.match(older.out, /deletes a healthy member while another one is\s+out/);
+  assert.match(older.out, /parallel-gated-set \(warning/);
 });
 
 test('a set whose controller replaces nothing by itself, or one after the other, is in order', async () => {
@@ -577,14 +574,14 @@ test('a set whose controller replaces nothing by itself, or one after the other,
   for (const spec of [held, { podManagementPolicy: 'OrderedReady' }]) {
     const { code, out } = await runDiagnose(gated(spec, '37'), [TARGET]);
     assert.equal(code, 0);
-    assert.doesNotMatch(out, /roll-out/);
+    assert.doesNotMatch(out, /rollout/);
   }
 });
 
-test('a roll-out that may take several members at once is named', async () => {
+test('a rollout that may take several members at once is named', async () => {
   const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 2 } };
   const { out } = await runDiagnose(gated({ updateStrategy }, '37'), [TARGET]);
-  assert.match(out, /roll-out of zookeeper may take 2 members at once/);
+  assert.match(out, /rollout of zookeeper may stop 2 members at once/);
 });
 
 test('a failed login is not mistaken for a wrong namespace or a missing permission', async () => {

@@ -33,6 +33,8 @@ export interface RecordedPod {
   readonly containers?: readonly string[];
   /** What kubectl exec fails with. */
   readonly exec?: string;
+  readonly log?: string;
+  readonly previousLog?: string;
   /** What the proxy's own program prints for a path of its admin. */
   readonly admin?: (path: string) => string;
   /** What a forwarded port answers, by port, or by port and what it is asked; no port-forward unless given. */
@@ -48,6 +50,7 @@ export function loadCapturedCluster(scenario: string, first: string, second: str
       statefulset: [createStatefulSet(NAMES.length)],
       pods: NAMES.map((name, at) => pod(name, ADDRESSES[at] ?? '')),
       services: [createService()],
+      events: [],
       poddisruptionbudgets: [createDisruptionBudget()],
     },
     pods: Object.fromEntries(
@@ -201,6 +204,10 @@ export function createFakeDependencies(
     const denial = checkPermission(cluster, args);
     if (denial !== null) return parseKubectlError(denial, 1, NOTHING);
     if (args[0] === 'get') return fakeKubectlGet(cluster, args.slice(1));
+    if (args[0] === 'logs') {
+      const { log = '', previousLog = '' } = cluster.pods[args[1] ?? ''] ?? {};
+      return { kind: 'ok', out: Buffer.from(args.includes('--previous') ? previousLog : log) };
+    }
     if (args[0] === 'exec') return exec(cluster, args.slice(1), reads);
     return parseKubectlError(`error: unknown command "${args[0]}" for "kubectl"`, 1, NOTHING);
   };

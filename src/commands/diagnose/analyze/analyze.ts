@@ -8,24 +8,25 @@ import type { Collection } from '../collect/collection.ts';
 import { findCauses } from './causes.ts';
 import { type EvaluatedMember, evaluateMember, isDown, type ObservedMember } from './members.ts';
 import { analyzeNetworkPaths } from './paths.ts';
+import { findPodCauses } from './pod-causes.ts';
 import type { Cause, DiagnosedMember, EnsembleDiagnosis, Health } from './schema.ts';
 import { summarizeDiagnosis } from './summary.ts';
 
-/** All that the judging of an ensemble needs. */
+/** The input of the analysis. */
 export interface EnsembleEvidence
   extends Pick<
     Collection,
     'at' | 'target' | 'namespace' | 'size' | 'surroundings' | 'gaps' | 'damage'
   > {
-  /** In their order, those of whom nothing was got included. */
+  /** All members in ordinal order, including those that could not be read. */
   readonly members: readonly ObservedMember[];
-  /** Settings for one look; the pod's name is each member's own. */
+  /** The settings that all members share. */
   readonly settings: EvaluationSettings;
-  /** By what the profile is known. */
+  /** The evidence that identified the system. */
   readonly profileBy: string;
 }
 
-/** Judges all members of an ensemble together. Pure: the same collection always gives the same diagnosis. */
+/** Analyzes all members together. The function is pure, so a saved folder gives the same diagnosis again. */
 export function analyzeEnsemble(evidence: EnsembleEvidence): EnsembleDiagnosis {
   const { at, target, namespace, size, surroundings, settings } = evidence;
   const { profile } = settings;
@@ -39,12 +40,17 @@ export function analyzeEnsemble(evidence: EnsembleEvidence): EnsembleDiagnosis {
   );
   const ensemble = buildEnsembleDocument(members, evidence);
   const hasQuorum = ensemble?.verdict === 'healthy' || ensemble?.verdict === 'degraded';
-  const causes = findCauses({ members, paths, surroundings, profile, hasQuorum });
-  const health = determineHealth(evidence, members, ensemble, causes);
+  const context = { members, paths, surroundings, profile, hasQuorum };
+  // Logs and events explain a verdict but never decide it.
+  const health = determineHealth(evidence, members, ensemble, findCauses(context, []));
+  const causes = findCauses(context, findPodCauses(context));
   const kinds = members.flatMap(({ report }) => report?.mesh.kind ?? []);
   return {
     schemaVersion: 1,
-    ...{ at, target, namespace, health },
+    at,
+    target,
+    namespace,
+    health,
     summary: summarizeDiagnosis({ ...evidence, members, ensemble, causes, health }),
     profile: { name: profile.name, by: evidence.profileBy },
     size:
@@ -60,7 +66,7 @@ export function analyzeEnsemble(evidence: EnsembleEvidence): EnsembleDiagnosis {
   };
 }
 
-/** Those in a mesh are judged once more where others are not: what their proxies do follows from it. */
+/** If only some members have a mesh proxy, those are evaluated again with the reports of the others. */
 function evaluateMembers(
   observed: readonly ObservedMember[],
   settings: EvaluationSettings,
@@ -75,7 +81,7 @@ function evaluateMembers(
   );
 }
 
-/** The same value that the probes and the page show, from the first member that was seen. */
+/** Merges the members' reports in the same way as the probes and the status page do. */
 function buildEnsembleDocument(
   members: readonly EvaluatedMember[],
   { settings: { profile, ensemble }, at }: EnsembleEvidence,
@@ -97,7 +103,7 @@ function buildEnsembleDocument(
   return { schemaVersion: 1, ...state, ...view };
 }
 
-/** Where the size is not known, the members that were found stand for those that are configured. */
+/** If the member list is unknown, the discovered pods serve as the peers. */
 function addDiscoveredPeers(report: Report, others: readonly EvaluatedMember[]): Report {
   if (report.peers.length > 0) return report;
   const unknown = { status: 'unknown', reach: 'unknown', vitals: null } as const;
@@ -120,11 +126,17 @@ function toPeerResponse(member: EvaluatedMember): PeerResponse {
     : { kind: 'answered', rttMs: 0, report: memberReport };
 }
 
-/** What a probe would report of a member of which nothing runs, by Kubernetes' own word. */
+/** Creates a report for a member that is down according to its pod status. */
 function createAbsentReport({ name, addresses }: EvaluatedMember): MemberReport {
   return {
-    ...{ schema: 'same', at: null, member: { name, addresses } },
-    ...{ role: 'absent', inQuorum: false, ready: false, verdict: 'broken', stopping: null },
+    schema: 'same',
+    at: null,
+    member: { name, addresses },
+    role: 'absent',
+    inQuorum: false,
+    ready: false,
+    verdict: 'broken',
+    stopping: null,
     quorum: { size: null, votes: null },
     mesh: null,
     links: { entries: [], isWhole: true },
@@ -133,10 +145,31 @@ function createAbsentReport({ name, addresses }: EvaluatedMember): MemberReport 
 }
 
 function toDiagnosedMember(member: EvaluatedMember): DiagnosedMember {
-  const { hostNetwork: _, failure: __, reads: ___, probe, ...rest } = member;
+  const {
+    name,
+    addresses,
+    node,
+    phase,
+    ready,
+    troubles,
+    restarts,
+    unread,
+    container,
+    report,
+    probe,
+  } = member;
   return {
-    ...rest,
-    seenBy: rest.report !== null ? 'tables' : probe !== null ? 'probe' : 'nothing',
+    name,
+    addresses,
+    node,
+    phase,
+    ready,
+    troubles,
+    restarts,
+    unread,
+    container,
+    report,
+    seenBy: report !== null ? 'tables' : probe !== null ? 'probe' : 'nothing',
     probe: probe && { verdict: probe.verdict, role: probe.role, inQuorum: probe.inQuorum },
   };
 }
@@ -155,10 +188,7 @@ function listGaps({ size, gaps }: EnsembleEvidence, members: readonly EvaluatedM
   ];
 }
 
-/**
- * `not-healthy` where something that was seen is wrong, `healthy` only where every member was read twice and
- * is well, and everything else cannot be told.
- */
+/** Any observed fault gives `not-healthy`. `healthy` requires two successful reads of every member. */
 function determineHealth(
   { size, damage }: EnsembleEvidence,
   members: readonly EvaluatedMember[],
@@ -166,21 +196,22 @@ function determineHealth(
   causes: readonly Cause[],
 ): Health {
   if (damage.length > 0) return 'unknown';
-  const wrong = members.some(
+  const hasFailingMember = members.some(
     ({ report, probe }) =>
       report?.verdict === 'broken' || report?.verdict === 'degraded' || probe?.verdict === 'broken',
   );
-  const found = causes.some(
-    ({ severity, members: who, certainty }) =>
+  const hasSeriousCause = causes.some(
+    ({ severity, members: affected, certainty }) =>
       severity === 'critical' ||
-      (severity === 'warning' && (who.length > 0 || certainty === 'confirmed')),
+      (severity === 'warning' && (affected.length > 0 || certainty === 'confirmed')),
   );
-  const isWrong = ensemble?.verdict === 'degraded' || ensemble?.verdict === 'broken';
-  if (wrong || found || isWrong || members.some(isDown)) return 'not-healthy';
-  const allWell = members.every(
+  const isEnsembleFailing = ensemble?.verdict === 'degraded' || ensemble?.verdict === 'broken';
+  if (hasFailingMember || hasSeriousCause || isEnsembleFailing || members.some(isDown))
+    return 'not-healthy';
+  const areAllHealthy = members.every(
     ({ report, unread }) =>
       unread === null && report?.verdict === 'healthy' && report.inQuorum !== false,
   );
-  const isAll = size.kind === 'known' && size.members === members.length;
-  return allWell && isAll && ensemble?.verdict === 'healthy' ? 'healthy' : 'unknown';
+  const isComplete = size.kind === 'known' && size.members === members.length;
+  return areAllHealthy && isComplete && ensemble?.verdict === 'healthy' ? 'healthy' : 'unknown';
 }

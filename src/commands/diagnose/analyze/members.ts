@@ -7,7 +7,14 @@ import type { EvaluationSettings } from '../../../model/settings.ts';
 import { formatFourTuple, type Socket } from '../../../model/socket.ts';
 import { INITIAL_STATE } from '../../../quorum/state.ts';
 import { assess } from '../../../report/assess.ts';
-import type { PodFacts, ReadFailure, ResourceFinding } from '../collect/collection.ts';
+import type {
+  ContainerState,
+  PodDetails,
+  PodFacts,
+  ReadFailure,
+  ResourceFinding,
+} from '../collect/collection.ts';
+import type { LogResult } from '../logs/scanner.ts';
 import type { TimedSocketTable } from './paths.ts';
 import type { Cause, NetworkPath } from './schema.ts';
 
@@ -28,6 +35,9 @@ export interface ObservedMember extends PodFacts {
   readonly reads: readonly ObservedRead[];
   /** The report of the probe in the pod, if one is installed and responded. */
   readonly probe: MemberReport | null;
+  readonly details: PodDetails;
+  /** Null if the server's log was not read. */
+  readonly log: LogResult | null;
 }
 
 /** A member and the result of its evaluation. */
@@ -62,8 +72,23 @@ export function evaluateMember(
 }
 
 /** Returns true if the sockets or the pod status show that the server is not running. */
-export function isDown({ report, failure }: EvaluatedMember): boolean {
-  return report === null ? failure === 'not-running' : report.role === 'absent';
+export function isDown(member: EvaluatedMember): boolean {
+  const { report, failure, details } = member;
+  if (report !== null) return report.role === 'absent';
+  const server = findServerState(member);
+  // Older saved folders list only failing containers. If the server is not among them, it was running.
+  if (server === undefined && details.containers.length > 0) return false;
+  return failure === 'not-running' || server?.isRunning === false;
+}
+
+export function findServerState({ details }: ObservedMember): ContainerState | undefined {
+  return details.containers.find(({ role }) => role === 'server');
+}
+
+/** Returns null if neither the sockets, the pod status nor an installed probe show the answer. */
+export function isInQuorum(member: EvaluatedMember): boolean | null {
+  const report = member.report ?? member.probe;
+  return isDown(member) || report?.verdict === 'broken' ? false : (report?.inQuorum ?? null);
 }
 
 /** Returns the sockets that show that the server process is hung, or an empty list. */

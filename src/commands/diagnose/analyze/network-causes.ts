@@ -34,7 +34,7 @@ export function findNetworkCauses(
 }
 
 const NETWORK_REMEDY =
-  'Check the network policies on both sides, the nodes with their links, routes and firewalls, and the MTU.';
+  'Check the network policies on both sides, the routes and firewalls of the nodes, and the MTU.';
 
 function describePartitionedGroup({ members, others: rest, lost }: PartitionedGroup): Cause {
   const [who, whom] = [joinWithAnd(members), describeOtherMembers(rest)];
@@ -43,10 +43,10 @@ function describePartitionedGroup({ members, others: rest, lost }: PartitionedGr
     certainty: lost.some(({ kind }) => kind === 'one-way') ? 'suspected' : 'confirmed',
     members: [...members],
     headline: `${who} ${members.length === 1 ? 'is' : 'are'} partitioned from ${whom}`,
-    summary: `Between ${who} and ${whom} no connection is up, and what was sent is not acknowledged.`,
+    summary: `No connection works between ${who} and ${whom}, and sent data is not acknowledged.`,
     evidence: lost.flatMap(({ evidence }) => evidence),
     cause:
-      'Packets between the pods are dropped without a refusal: by a network policy, a node that lost its network, or a missing route.',
+      'A network partition silently drops packets between the pods. Typical reasons are a NetworkPolicy, a disconnected node or a missing route.',
     remedy: NETWORK_REMEDY,
   });
 }
@@ -61,12 +61,12 @@ function describeLossyPath(path: NetworkPath): Cause {
       members: [a, b],
       headline: `a connection of ${a} and ${b} is half-open`,
       summary:
-        'One end holds a connection as ESTABLISHED that the other does not know, in two reads of both.',
+        'In both reads, one member has an ESTABLISHED connection that does not exist on the other member.',
       evidence,
       cause:
-        'The other end restarted or closed the connection, and this end did not receive the packet that says so: it was lost, or a firewall forgot the connection.',
+        'The other member restarted or closed the connection, but its FIN or RST was lost or dropped by a firewall.',
       remedy:
-        'The end that holds it notices with the next packet that it sends; turn on TCP keepalive. If it stays, restart the member that holds it.',
+        'Enable TCP keepalive, so that idle connections are checked. If the connection remains, restart the member that still has it.',
     });
   }
   if (lost === null) {
@@ -75,15 +75,15 @@ function describeLossyPath(path: NetworkPath): Cause {
       members: [a, b],
     };
   }
-  const shown = otherArrives ? '' : 'nothing shows whether ';
+  const shown = otherArrives ? '' : 'it is unknown whether ';
   return createCause({
     code: 'one-way-loss',
     certainty: otherArrives ? 'confirmed' : 'suspected',
     members: [a, b],
-    headline: `what ${lost.from} sends does not reach ${lost.to}`,
-    summary: `What ${lost.from} sends is not acknowledged, and ${lost.to} received nothing of it; ${shown}the other direction works.`,
+    headline: `packets from ${lost.from} do not reach ${lost.to}`,
+    summary: `${lost.to} does not receive or acknowledge the data that ${lost.from} sends; ${shown}the other direction works.`,
     evidence,
-    cause: 'Packets of one direction are dropped on the way without a refusal.',
+    cause: 'The network silently drops the packets in one direction.',
     remedy: NETWORK_REMEDY,
   });
 }

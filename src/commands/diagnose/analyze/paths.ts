@@ -43,23 +43,26 @@ export function analyzeNetworkPaths(ends: readonly PathEndpoint[]): NetworkPath[
 
 function analyzePath(a: PathEndpoint, b: PathEndpoint, members: ReadonlySet<Address>): NetworkPath {
   const between = [a.name, b.name] as const;
-  const nothing = { between, lost: null, otherArrives: false, reason: '', evidence: [] };
+  const defaults = { between, lost: null, otherArrives: false, reason: '', evidence: [] };
   const hidden = explainIncomparable(a, members) ?? explainIncomparable(b, members);
-  if (hidden !== null) return { ...nothing, kind: 'unknown', reason: hidden };
+  if (hidden !== null) return { ...defaults, kind: 'unknown', reason: hidden };
   const [ab, ba] = [analyzeDirection(a, b), analyzeDirection(b, a)];
   const evidence = [...new Set([...ab.rows, ...ba.rows])].slice(0, MAX_EVIDENCE_ROWS);
   const oneWay = (from: PathEndpoint, to: PathEndpoint, otherArrives: boolean): NetworkPath => ({
-    ...{ ...nothing, kind: 'one-way', evidence, otherArrives },
+    ...defaults,
+    kind: 'one-way',
+    evidence,
+    otherArrives,
     lost: { from: from.name, to: to.name },
   });
   const [abArrives, baArrives] = [ba.receives, ab.receives];
   if (ab.loses && baArrives && !abArrives) return oneWay(a, b, true);
   if (ba.loses && abArrives && !baArrives) return oneWay(b, a, true);
-  if (ab.loses && ba.loses) return { ...nothing, kind: 'cut', evidence };
+  if (ab.loses && ba.loses) return { ...defaults, kind: 'cut', evidence };
   if (ab.loses) return oneWay(a, b, false);
   if (ba.loses) return oneWay(b, a, false);
-  if (ab.halfOpen || ba.halfOpen) return { ...nothing, kind: 'half-open', evidence };
-  return { ...nothing, kind: ab.connected ? 'connected' : 'not-connected' };
+  if (ab.halfOpen || ba.halfOpen) return { ...defaults, kind: 'half-open', evidence };
+  return { ...defaults, kind: ab.connected ? 'connected' : 'not-connected' };
 }
 
 /**
@@ -74,7 +77,7 @@ function explainIncomparable(end: PathEndpoint, members: ReadonlySet<Address>): 
     return `the two reads of ${end.name} are less than ${MIN_READ_INTERVAL_MS / 1000} s apart`;
   }
   if (second.table.coverage.kind !== 'whole' || first.table.coverage.kind !== 'whole') {
-    return `not every row of ${end.name} was kept`;
+    return `the socket table of ${end.name} was truncated`;
   }
   const own = new Set(end.addresses);
   const translated = second.table.connections.find(
@@ -83,7 +86,7 @@ function explainIncomparable(end: PathEndpoint, members: ReadonlySet<Address>): 
   );
   return translated === undefined
     ? null
-    : `${end.name} has a connection with ${translated.remote.address}, which no member has: addresses are translated on the way`;
+    : `${end.name} has a connection with ${translated.remote.address}, which is not a member's address, so NAT is in use`;
 }
 
 /** The sockets at both ends of one connection, in the second read and in the first (`before`). */

@@ -10,34 +10,38 @@ const texts = z.array(text);
 
 const cause = z.strictObject({
   code: text.describe(
-    'The code of a finding; or one that only all tables together show: `member-down`, `hung`, `partition`, `partial-partition`, `one-way-loss`, `half-open`, `reported-broken`; or one of the Kubernetes objects, such as `service-missing`.',
+    'A finding code, the code of a log signature, or one of the codes that DIAGNOSE.md lists, such as `member-down` or `oom-killed`.',
   ),
-  severity: z.enum(SEVERITIES).describe('`info` changes nothing.'),
-  certainty: z.enum(['suspected', 'confirmed']).describe('Whether another explanation is left.'),
-  members: texts.describe('The members that it concerns; empty for Kubernetes objects.'),
+  severity: z.enum(SEVERITIES).describe('`info` does not affect the health.'),
+  certainty: z
+    .enum(['suspected', 'confirmed'])
+    .describe('`suspected` if another explanation is possible.'),
+  members: texts.describe('The affected members; empty for Kubernetes objects.'),
   follows: z.boolean().describe('Whether it most likely follows from an earlier cause.'),
   headline: text.describe('A short phrase for the first line.'),
-  summary: text.describe('What was seen.'),
+  summary: text.describe('The observation.'),
   cause: text.describe('The most likely reason.'),
   remedy: text.describe('What to do.'),
-  evidence: texts.describe('Socket rows and other facts, each with the name of its pod.'),
+  evidence: texts.describe(
+    'Socket rows, log lines and other facts, each with the name of its pod.',
+  ),
 });
 
 const member = z.strictObject({
   name: text.describe("The pod's name."),
   addresses: texts.describe("The pod's addresses."),
-  node: nullableText.describe('Where it runs; null if unknown.'),
+  node: nullableText.describe('The node of the pod; null if unknown.'),
   phase: text.describe('As Kubernetes reports it; `Absent` if there is no such pod.'),
   ready: z.boolean().nullable().describe('As Kubernetes reports it; null if unknown.'),
   restarts: z.int().nonnegative().describe('Restarts of all its containers.'),
   troubles: texts.describe('Why containers are waiting or have ended.'),
   seenBy: z
     .enum(['tables', 'probe', 'nothing'])
-    .describe('What it was judged by: its tables, its own probe, or nothing.'),
+    .describe('The source of its state: its socket tables, its installed probe, or nothing.'),
   probe: reportSchema
     .pick({ verdict: true, role: true, inQuorum: true })
     .nullable()
-    .describe('What the probe in the pod reports; null if there is no probe or no answer.'),
+    .describe('What the probe in the pod reports; null if there is no probe or no response.'),
   unread: nullableText.describe('Why it was not read twice; null if it was.'),
   container: nullableText.describe('The container that it was read in; null if none.'),
   report: reportSchema
@@ -50,12 +54,12 @@ const path = z.strictObject({
   kind: z
     .enum(['connected', 'one-way', 'cut', 'half-open', 'not-connected', 'unknown'])
     .describe(
-      '`connected`: a connection is up at both ends; `one-way`: what one end sends is lost; `cut`: what both send; `half-open`: only one end has the connection; `not-connected`; `unknown`: the ends cannot be compared.',
+      '`connected`: a connection is up at both ends; `one-way`: packets are lost in one direction; `cut`: packets are lost in both directions; `half-open`: only one end has the connection; `not-connected`; `unknown`: the ends cannot be compared.',
     ),
   lost: z
     .strictObject({
       from: text.describe('The member that sends.'),
-      to: text.describe('The member that receives nothing of it.'),
+      to: text.describe('The member that does not receive the packets.'),
     })
     .nullable()
     .describe('The direction of a `one-way` path that loses packets; null otherwise.'),
@@ -73,14 +77,14 @@ export const diagnosisSchema = z
       .literal(1)
       .describe('Increases when a field changes its meaning or is removed.'),
     at: z.iso.datetime().describe('When the reading began.'),
-    target: text.describe('As it was given.'),
+    target: text.describe('The target from the command line.'),
     namespace: nullableText.describe('null if unknown.'),
     health: z
       .enum(['healthy', 'not-healthy', 'unknown'])
       .describe(
         '`healthy` only if every member was read twice and nothing is wrong; exit codes 0, 1 and 2.',
       ),
-    summary: text.describe('The first line, without its first word.'),
+    summary: text.describe('The first line, without the health label.'),
     profile: z.strictObject({
       name: text.describe('The system.'),
       by: text.describe('How it was recognized.'),
@@ -94,7 +98,7 @@ export const diagnosisSchema = z
     members: z.array(member),
     paths: z
       .array(path)
-      .describe('The path between each two members whose tables were read twice.'),
+      .describe('The path between each pair of members whose tables were read twice.'),
     ensemble: ensembleDocumentSchema
       .nullable()
       .describe('The same as in `scan --ensemble`; null if no socket table could be read.'),

@@ -8,6 +8,7 @@ import {
   resolveProfile,
 } from './detect-profile.ts';
 import type { LocatedEnsemble } from './locate.ts';
+import { NO_DETAILS, readPodDetails } from './pod-details.ts';
 import { MISSING_POD_FACTS, readPodFacts } from './pods.ts';
 import { NO_RESPONSES, queryPod } from './query-pod.ts';
 import { type CollectDependencies, createPodReader, isRunning } from './read-pod.ts';
@@ -60,12 +61,19 @@ export async function collect(
       members.map(async ({ name, pod, read, first }) => {
         // The queries run between the two reads, so that responses and sockets describe the same period.
         const [{ gaps, ...responses }, second] = await Promise.all([
-          isRunning(pod) ? queryPod(kubectl, pod, profile) : NO_RESPONSES,
+          isRunning(pod)
+            ? queryPod({ ...dependencies, pod, profile, serverClient: overrides.serverClient })
+            : NO_RESPONSES,
           // A failed read is not repeated, because it would probably wait for the same timeout.
           interval.then(() => (first.kind === 'failed' ? first : read())),
         ]);
         const facts = pod === undefined ? { ...MISSING_POD_FACTS, name } : readPodFacts(pod);
-        return { gaps, collected: { facts, reads: [first, second] as const, ...responses } };
+        const details =
+          pod === undefined ? NO_DETAILS : readPodDetails(pod, profile.name, Date.parse(at));
+        return {
+          gaps,
+          collected: { facts, details, log: null, reads: [first, second] as const, ...responses },
+        };
       }),
     ),
     explain ? checkResources(kubectl, located, profile) : { surroundings: [], gaps: [] },

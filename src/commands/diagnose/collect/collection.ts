@@ -8,7 +8,10 @@ import {
   printableText,
   srvrResponseSchema,
 } from '../../../model/evidence-schema.ts';
+import { logSignatureSchema } from '../../../model/log-schema.ts';
+import { serverStatusSchema } from '../../../model/server-status-schema.ts';
 import { type Immutable, SEVERITIES } from '../../../model/vocabulary.ts';
+import { LOG_STATES } from '../logs/scanner.ts';
 
 /**
  * Increases only if folders of earlier releases can no longer be read. New fields must have
@@ -80,8 +83,52 @@ const facts = z.strictObject({
 });
 export type PodFacts = Immutable<z.infer<typeof facts>>;
 
+const containerState = z.strictObject({
+  name: printableText,
+  role: z.enum(['server', 'sidecar', 'init']),
+  isRunning: z.boolean(),
+  isReady: z.boolean(),
+  /** Why the container is waiting or terminated, such as `CrashLoopBackOff`. Empty while it runs. */
+  reason: printableText,
+  message: printableText,
+  /** The last termination. Null if there was none, or if the container has been running for a long time since. */
+  lastExit: z.strictObject({ reason: printableText, code: z.number() }).nullable(),
+  memoryLimit: printableText.nullable(),
+});
+export type ContainerState = Immutable<z.infer<typeof containerState>>;
+
+/** The Kubernetes status that explains why a pod is failing. */
+const podDetails = z.strictObject({
+  containers: z.array(containerState),
+  isTerminating: z.boolean(),
+  /** How long the pod has been unready. Zero if it is ready. */
+  unreadyMs: z.number(),
+  /** The relevant events and pod conditions, newest first. */
+  events: z.array(z.strictObject({ reason: printableText, message: printableText })),
+});
+export type PodDetails = Immutable<z.infer<typeof podDetails>>;
+
+/** The server's own status, and how it changed while it was polled. */
+const polledStatus = z.strictObject({
+  status: serverStatusSchema,
+  consecutive: countSchema,
+  stalledMs: z.number().nonnegative(),
+  /** True if the commit position advanced between two polls. */
+  isCommitting: z.boolean(),
+});
+
+/** Only the matching lines of a log are kept. The signature is saved too, because profiles change. */
+const logResult = z.strictObject({
+  state: z.enum(LOG_STATES),
+  match: z.strictObject({ signature: logSignatureSchema, lines: printableLines }).nullable(),
+});
+
 const pod = z.strictObject({
   facts,
+  /** Null in folders that earlier releases saved. */
+  details: podDetails.nullable().default(null),
+  log: logResult.nullable().default(null),
+  server: polledStatus.nullable().default(null),
   reads: z.tuple([read, read]),
   srvr: srvrResponseSchema.nullable(),
   envoy: envoyResponseSchema.nullable(),

@@ -1,11 +1,13 @@
 import { EMPTY_CONTEXT, getWatchedPorts, summarizeScan } from '../../../agent/socket-poller.ts';
+import { convertSrvrToStatus } from '../../../collectors/zookeeper/srvr.ts';
 import { quote, UsageError } from '../../../config/usage-error.ts';
 import type { QueryResults } from '../../../model/evidence.ts';
 import { type DnsAnswers, UNKNOWN_POD } from '../../../model/names.ts';
 import type { Profile } from '../../../model/profile.ts';
+import { recordServerStatus } from '../../../model/server-status.ts';
 import type { Ensemble, EvaluationSettings } from '../../../model/settings.ts';
 import { ONE_SHOT_SETTINGS } from '../../../model/settings.ts';
-import { detectKernel } from '../../../model/socket.ts';
+import { detectKernel, formatFourTuple } from '../../../model/socket.ts';
 import { PROFILES } from '../../../profiles/index.ts';
 import { parseCounterGroup, parseCounters } from '../../../sockets/counters.ts';
 import type { EnsembleEvidence } from '../analyze/analyze.ts';
@@ -13,6 +15,7 @@ import type { ObservedMember, ObservedRead } from '../analyze/members.ts';
 import type { Overrides } from '../arguments.ts';
 import type { CollectedPod, Collection, PodRead } from './collection.ts';
 import { resolveProfile } from './detect-profile.ts';
+import { restorePodDetails } from './pod-details.ts';
 import { parseSocketTable } from './read-pod.ts';
 
 /** Parses the collected files and responses into the input of the analysis. */
@@ -66,7 +69,7 @@ function buildMemberList({ pods, size }: Collection, observers: readonly string[
     );
   }
   if (observers.length >= names.length) {
-    throw new UsageError('--observers leaves no member with a vote; name only those that observe');
+    throw new UsageError('--observers leaves no voter; name only the observers');
   }
   if (size.kind === 'unknown') return { kind: 'unset' };
   if (size.members !== names.length) {
@@ -91,9 +94,36 @@ function decodeMember(pod: CollectedPod, profile: Profile, names: DnsAnswers): O
     unread: readings.find((one) => typeof one === 'string') ?? null,
     failure: first.kind === 'failed' && second.kind === 'failed' ? first.why : null,
     container: read?.kind === 'read' ? read.container : null,
-    reads: readings.filter((one) => typeof one !== 'string'),
+    reads: ignoreDrainingQueues(
+      readings.filter((one) => typeof one !== 'string'),
+      pod.server?.isCommitting === true,
+    ),
     probe: pod.report,
+    details: pod.details ?? restorePodDetails(pod.facts),
+    log: pod.log,
   };
+}
+
+/**
+ * A single read often catches bytes that a healthy server is about to consume. Unread bytes therefore count only if
+ * they were queued in both reads and the server committed nothing in between.
+ */
+function ignoreDrainingQueues(
+  reads: readonly ObservedRead[],
+  isCommitting: boolean,
+): readonly ObservedRead[] {
+  const [first, second] = reads;
+  if (first === undefined || second === undefined) return reads;
+  const queued = new Map(
+    first.table.connections.map((socket) => [formatFourTuple(socket), socket.rxQueueBytes]),
+  );
+  const connections = second.table.connections.map((socket) => {
+    const before = queued.get(formatFourTuple(socket)) ?? 0;
+    const isStuck = !isCommitting && before > 0 && socket.rxQueueBytes >= before;
+    return isStuck ? socket : { ...socket, rxQueueBytes: 0 };
+  });
+  const table = { ...second.table, connections };
+  return [first, { ...second, table, observation: { ...second.observation, table } }];
 }
 
 /** Converts one read to an observation. Returns an error message if the read is unusable. */
@@ -117,11 +147,16 @@ function decodeRead(
   const text = (file: 'net/snmp' | 'net/netstat' | 'version'): string | null =>
     files.get(file)?.toString('latin1') ?? null;
   return {
-    ...{ startMs, endMs, table },
+    startMs,
+    endMs,
+    table,
     duplicates: parseCounterGroup(text('net/netstat') ?? '', 'TcpExt').get('TCPDSACKOldSent') ?? 0,
     observation: {
       ...EMPTY_CONTEXT,
-      ...{ names, nowMs: endMs, at, table },
+      names,
+      nowMs: endMs,
+      at,
+      table,
       counters: parseCounters(text('net/snmp'), text('net/netstat')),
       podAddresses: pod.facts.addresses.length > 0 ? pod.facts.addresses : null,
       asked: buildQueryResults(pod, endMs),
@@ -131,11 +166,16 @@ function decodeRead(
   };
 }
 
-function buildQueryResults({ srvr, envoy }: CollectedPod, atMs: number): QueryResults {
+function buildQueryResults({ srvr, server, envoy }: CollectedPod, atMs: number): QueryResults {
+  // Folders of earlier releases contain only the srvr response.
+  const fromSrvr =
+    srvr === null || srvr.kind === 'failed'
+      ? null
+      : recordServerStatus(null, convertSrvrToStatus(srvr), atMs);
   return {
     // A failed request says nothing about the server, because the port-forward itself may have
     // failed.
-    server: null,
+    server: server === null ? fromSrvr : { ...server, atMs },
     srvr: srvr === null || srvr.kind === 'failed' ? null : { answer: srvr, atMs },
     envoy: envoy === null ? null : { answer: envoy, atMs },
     peers: null,
@@ -162,5 +202,5 @@ function detectProfileMismatch(
   });
   return other === undefined || hosts.length === 0
     ? null
-    : `nothing listens on the ports of ${profile.title} in any pod, and those of ${other.title} are open: give --profile ${other.name}`;
+    : `nothing listens on the ports of ${profile.title} in any pod, and those of ${other.title} are open; set --profile ${other.name}`;
 }

@@ -128,8 +128,8 @@ async function readIndex(folder: string): Promise<SavedCollection> {
   const json = parseBoundedJson(text.toString('utf8'), MAX_INDEX_VALUES);
   if (json.kind === 'refused') {
     const why = json.tooLarge
-      ? 'holds more than a saved folder does'
-      : 'is not JSON: it was cut or changed';
+      ? 'is larger than any saved folder'
+      : 'is not JSON: it was truncated or modified';
     throw new UsageError(`${index} ${why}`);
   }
   const version = savedVersionSchema.safeParse(json.value).data?.schemaVersion;
@@ -143,7 +143,7 @@ async function readIndex(folder: string): Promise<SavedCollection> {
   const [issue] = error.issues;
   const path = sanitizeLine((issue?.path ?? []).join('.'));
   throw new UsageError(
-    `${index} is not what diagnose --save of this release writes${path === '' ? '' : `, at ${path}`}: ${sanitizeLine(issue?.message ?? '')}`,
+    `${index} has an invalid format${path === '' ? '' : `, at ${path}`}: ${sanitizeLine(issue?.message ?? '')}`,
   );
 }
 
@@ -164,7 +164,7 @@ async function readVerified(
 ): Promise<Buffer | string> {
   try {
     const content = await readInsideFolder(folder, path, MAX_FILE_BYTES);
-    if (content.length < bytes) return `is cut: it has ${content.length} of ${bytes} bytes`;
+    if (content.length < bytes) return `is truncated: it has ${content.length} of ${bytes} bytes`;
     return computeChecksum(content).sha256 === sha256 ? content : 'was changed after it was saved';
   } catch (error) {
     const code = describeFileError(error);

@@ -1,45 +1,58 @@
-import type { Kubectl } from '../../../kubernetes/kubectl.ts';
+import type { HttpClientConfig } from '../../../collectors/bounded-get.ts';
+import { queryServerOnce } from '../../../collectors/server/query.ts';
 import type { PodObject } from '../../../kubernetes/objects.ts';
 import type { EnvoyResponse, MemberReport } from '../../../model/evidence.ts';
-import { getClientPort, type Profile } from '../../../model/profile.ts';
-import { queryLocalServer, queryMeshProxy } from '../../scan/scan-sources.ts';
+import { listStatusPorts, type Profile } from '../../../model/profile.ts';
+import { recordServerStatus } from '../../../model/server-status.ts';
+import { queryMeshProxy } from '../../scan/scan-sources.ts';
 import type { CollectedPod } from './collection.ts';
 import { findMeshProxy, findProbePort } from './detect-profile.ts';
 import { fetchProbeReport, fetchProbeReportByProxy } from './query-probe.ts';
+import type { CollectDependencies } from './read-pod.ts';
 
-type PodResponses = Pick<CollectedPod, 'srvr' | 'envoy' | 'report'> & {
-  /** One message for each request that failed. */
-  readonly gaps: readonly string[];
+type ServerResponses = Pick<CollectedPod, 'srvr' | 'server'>;
+
+type PodResponses = ServerResponses &
+  Pick<CollectedPod, 'envoy' | 'report'> & {
+    /** One message for each request that failed. */
+    readonly gaps: readonly string[];
+  };
+
+export const NO_RESPONSES: PodResponses = {
+  srvr: null,
+  server: null,
+  envoy: null,
+  report: null,
+  gaps: [],
 };
 
-export const NO_RESPONSES: PodResponses = { srvr: null, envoy: null, report: null, gaps: [] };
-
-interface PodQuery {
-  readonly kubectl: Kubectl;
+interface PodQuery extends CollectDependencies {
+  readonly serverClient: HttpClientConfig | undefined;
   readonly pod: PodObject;
   readonly profile: Profile;
   readonly reportGap: (message: string) => void;
 }
 
 const PORT_FORWARD_TIMEOUT_MS = 8_000;
+const SERVER_TIMEOUT_MS = 3_000;
+const STATUS_POLL_INTERVAL_MS = 1_000;
+
+/** These polls span five seconds, which is long enough for the evaluation to report stalled commits. */
+const MAX_STATUS_POLLS = 6;
 
 /** The total for all requests to a mesh proxy. Each request starts a process in the pod. */
 const EXEC_TIMEOUT_MS = 15_000;
 
 /** Queries the probe, the mesh proxy and the server of a pod. Failed requests are reported as gaps. */
-export async function queryPod(
-  kubectl: Kubectl,
-  pod: PodObject,
-  profile: Profile,
-): Promise<PodResponses> {
+export async function queryPod(request: Omit<PodQuery, 'reportGap'>): Promise<PodResponses> {
   const gaps: string[] = [];
-  const reportGap = (message: string) => gaps.push(`${pod.metadata.name}: ${message}`);
-  const query = { kubectl, pod, profile, reportGap };
+  const reportGap = (message: string) => gaps.push(`${request.pod.metadata.name}: ${message}`);
+  const query = { ...request, reportGap };
   // The queries run in sequence to limit the number of kubectl processes.
   const report = await queryProbe(query);
   const envoy = await queryEnvoy(query);
-  const srvr = await queryServerStatus(query);
-  return { srvr, envoy, report, gaps };
+  const { srvr, server } = await queryServer(query);
+  return { srvr, server, envoy, report, gaps };
 }
 
 /** Each query gets its own port-forward, because kubectl exits as soon as the pod refuses one connection. */
@@ -110,18 +123,42 @@ function queryIstioAgent(
   });
 }
 
-async function queryServerStatus(query: PodQuery): Promise<CollectedPod['srvr']> {
-  const { profile, reportGap } = query;
-  const port = profile.ownWord === 'srvr' ? getClientPort(profile) : null;
-  if (port === null) return null;
-  const result = await withPortForward(query, port, queryLocalServer);
+async function queryServer(query: PodQuery): Promise<ServerResponses> {
+  const { profile, serverClient, reportGap } = query;
+  // Profiles list a TLS port after the plaintext port.
+  const port = listStatusPorts(profile).at(serverClient?.tls ? -1 : 0);
+  if (profile.status === undefined || port === undefined) return NO_RESPONSES;
+  const result = await withPortForward(query, port, (localPort) => pollServer(query, localPort));
   if ('error' in result) {
     reportGap(`the server could not be queried: ${result.error}`);
-    return null;
+    return NO_RESPONSES;
   }
-  if (result.response.kind === 'failed') {
-    const { reason, detail } = result.response;
-    reportGap(`the server did not respond on port ${port}: ${reason}, ${detail}`);
+  const { srvr, server } = result.response;
+  const { state, reason } = server.status;
+  if (state === 'serving' || state === 'not-serving') return { srvr, server };
+  // Any other result says nothing about the server, because the port-forward itself may have failed.
+  const hint = state === 'unauthorized' ? '; set --server-client-config' : '';
+  reportGap(`the server returned no status on port ${port}: ${reason}${hint}`);
+  return { srvr, server: null };
+}
+
+/** Reads the server's status and member list. It keeps polling for as long as commits appear to be stalled. */
+async function pollServer({ profile, serverClient, clock, delay }: PodQuery, port: number) {
+  const target = { host: '127.0.0.1', port, client: serverClient, timeoutMs: SERVER_TIMEOUT_MS };
+  const { srvr, status: first } = await queryServerOnce(profile, target);
+  let history = recordServerStatus(null, first, clock());
+  while (first.commits !== null && history.consecutive < MAX_STATUS_POLLS) {
+    await delay(STATUS_POLL_INTERVAL_MS);
+    const { status } = await queryServerOnce(profile, target, { srvrOnly: true });
+    if (status.state !== first.state || status.commits === null) break;
+    history = recordServerStatus(
+      history,
+      { ...first, commits: { ...first.commits, ...status.commits } },
+      clock(),
+    );
+    if (history.stalledMs === 0) break;
   }
-  return result.response;
+  const { status, consecutive, stalledMs } = history;
+  const isCommitting = status.commits?.position !== first.commits?.position;
+  return { srvr, server: { status, consecutive, stalledMs, isCommitting } };
 }

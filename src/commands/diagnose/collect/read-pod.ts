@@ -63,8 +63,10 @@ const CAT_COMMANDS: Readonly<Record<ProcReader['program'], readonly string[]>> =
   node: [NODE, ...SMALL_HEAP_FLAGS, '-e', CAT_IN_NODE],
 };
 
+/** A pod stays Pending until all its containers have started, so the server can run in a Pending pod. */
 export function isRunning(pod: PodObject | undefined): pod is PodObject {
-  return pod?.status.phase === 'Running';
+  const containers = pod?.status.containerStatuses ?? [];
+  return pod?.status.phase === 'Running' || containers.some(({ state }) => state?.running);
 }
 
 /** Pod phases that mean that the server is down, unless a container reports that it is running. */
@@ -78,7 +80,7 @@ export async function createPodReader(
 ): Promise<() => Promise<PodRead>> {
   const alwaysFail = (why: 'not-running' | 'unreadable', reason: string) => () =>
     Promise.resolve<PodRead>({ kind: 'failed', why, reason });
-  if (pod === undefined) return alwaysFail('not-running', 'there is no such pod');
+  if (pod === undefined) return alwaysFail('not-running', 'the pod does not exist');
   const { name, phase, troubles } = readPodFacts(pod);
   if (!isRunning(pod)) {
     const why = NOT_RUNNING.has(phase) ? 'not-running' : 'unreadable';
@@ -132,7 +134,7 @@ async function readPod(
   }
   const areGone = failures.length > 0 && failures.every((why) => why === 'no-container');
   const why = areGone ? 'not-running' : failures.includes('forbidden') ? 'forbidden' : 'unreadable';
-  return { kind: 'failed', why, reason: reasons.join('; ') || 'no container of it runs' };
+  return { kind: 'failed', why, reason: reasons.join('; ') || 'no container is running' };
 }
 
 /**
@@ -208,10 +210,10 @@ async function waitForContainer(
     const all = objects[0]?.status.ephemeralContainerStatuses ?? [];
     const state = all.find(({ name }) => name === container)?.state;
     if (state?.running) return null;
-    if (state?.terminated) return 'it ended at once: give an image that has sleep and cat';
+    if (state?.terminated) return 'it exited immediately; use an image that has sleep and cat';
     const reason = sanitizeLine(state?.waiting?.reason ?? 'no status');
     if (/Config|ErrImage|BackOff|InvalidImage/.test(reason)) return reason;
-    if (clock() > endMs) return `it does not run after ${START_MS / 1000} s (${reason})`;
+    if (clock() > endMs) return `it is not running after ${START_MS / 1000} s (${reason})`;
     await delay(POLL_MS);
   }
 }

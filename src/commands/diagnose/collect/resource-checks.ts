@@ -114,16 +114,16 @@ function checkParallelGatedSet({ set, pods, minor }: ClusterResources): Resource
   return createResourceFinding({
     code: 'parallel-gated-set',
     severity: deletesAll ? 'critical' : 'warning',
-    headline: `the next roll-out of ${name} can take the quorum`,
+    headline: `the next rollout of ${name} can cause a quorum loss`,
     summary: `StatefulSet ${name} is gated on its quorum and has podManagementPolicy: Parallel.`,
     evidence: [
       `statefulset/${name}: podManagementPolicy: Parallel`,
       `Kubernetes 1.${minor ?? '?'}`,
     ],
     cause: deletesAll
-      ? 'This release of Kubernetes deletes every old pod that is not available at once in a roll-out of such a set, also right after the last one.'
-      : 'In a roll-out of such a set the controller deletes a healthy member while another one is out; from Kubernetes 1.37 on all members at once that are not available.',
-    remedy: `Let the controller replace no pod by itself: kubectl patch statefulset ${name} -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'. Then move the set to OrderedReady, or replace its pods by hand: deploy/READINESS.md, "Parallel sets", has both.`,
+      ? 'During a rollout of such a StatefulSet, this Kubernetes version deletes all unavailable old pods at once.'
+      : 'During a rollout of such a StatefulSet, the controller deletes a healthy member while another one is out. From Kubernetes 1.37, it deletes all unavailable members at once.',
+    remedy: `Turn off automatic updates: kubectl patch statefulset ${name} -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'. Then replace the pods with quorum-probe rollout statefulset/${name} (see deploy/ROLLOUT.md).`,
   });
 }
 
@@ -133,11 +133,11 @@ function checkMaxUnavailable({ set }: ClusterResources): ResourceFinding | null 
   const { name } = set.metadata;
   return createResourceFinding({
     code: 'roll-out-takes-several',
-    headline: `a roll-out of ${name} may take ${maxUnavailable} members at once`,
+    headline: `a rollout of ${name} may stop ${maxUnavailable} members at once`,
     evidence: [
       `statefulset/${name}: updateStrategy.rollingUpdate.maxUnavailable: ${maxUnavailable}`,
     ],
-    cause: 'With one more member out the quorum may be lost.',
+    cause: 'The ensemble can lose its quorum if several members are down at the same time.',
     remedy: 'Set maxUnavailable: 1, or leave it out.',
   });
 }
@@ -151,7 +151,7 @@ function checkServiceExists({ set, services }: ClusterResources): ResourceFindin
     headline: `the members' names do not resolve: there is no service ${name}`,
     evidence: [`statefulset/${set.metadata.name}: serviceName: ${name}`],
     cause:
-      "DNS publishes the names of a StatefulSet's pods under its service: without it no member finds another by name.",
+      "DNS publishes the names of a StatefulSet's pods under its Service, so the members cannot resolve each other without it.",
     remedy: `Create a headless service ${name} (clusterIP: None, publishNotReadyAddresses: true) that selects the pods; a StatefulSet's serviceName cannot be changed later.`,
   });
 }
@@ -168,8 +168,9 @@ function checkPublishNotReadyAddresses({
     severity: 'info',
     headline: `the service ${name} hides members that are not ready`,
     evidence: [`service/${name}: publishNotReadyAddresses is not true`],
-    cause: 'Members that wait for each other before they are ready cannot find each other by name.',
-    remedy: `Set publishNotReadyAddresses: true on the service ${name}.`,
+    cause:
+      'DNS publishes only ready pods, but a member cannot become ready until the members can resolve each other.',
+    remedy: `Run kubectl patch service ${name} -p '{"spec":{"publishNotReadyAddresses":true}}', and add the field to your manifest.`,
   });
 }
 
@@ -198,7 +199,7 @@ function checkPublishedMembers({ set, pods, slices }: ClusterResources): Resourc
       (one) => `${one.name}: ${one.addresses.join(', ')} is not an endpoint of ${name}`,
     ),
     cause:
-      'The service selects other labels than these pods have, or hides pods that are not ready: their names do not resolve.',
+      'Their names do not resolve because the selector of the Service does not match them, or because it hides unready pods.',
     remedy: `Compare the selector of the service ${name} with the labels of the pods, and set publishNotReadyAddresses: true on it.`,
   });
 }
@@ -225,8 +226,8 @@ function checkStrictMtls({ pods, policies }: ClusterResources): ResourceFinding 
     code: 'strict-mtls-without-sidecar',
     headline: `the mesh refuses plain connections, and there is no sidecar in ${names}`,
     evidence: [`peerauthentication/${strict.metadata.name}: mtls.mode: STRICT`],
-    cause: 'The pod was made before the injection was switched on, or is left out of it.',
-    remedy: `Delete ${names}: a pod gets a sidecar when it is made again, if its namespace has the label istio-injection=enabled or istio.io/rev.`,
+    cause: 'The pod was created before sidecar injection was enabled, or it opts out of injection.',
+    remedy: `Recreate ${names}, one pod at a time. A new pod gets a sidecar if its namespace has the label istio-injection=enabled or istio.io/rev.`,
   });
 }
 
@@ -247,7 +248,7 @@ function checkDisruptionBudget({
       severity: 'info',
       headline: `no PodDisruptionBudget selects the pods of ${set === null ? 'this ensemble' : `statefulset/${set.metadata.name}`}`,
       evidence: [],
-      cause: 'Draining a node may take several members at once.',
+      cause: 'Draining a node may evict several members at once.',
       remedy: 'Create one with maxUnavailable: 1.',
     });
   }
@@ -259,7 +260,7 @@ function checkDisruptionBudget({
     code: 'disruption-budget-too-wide',
     headline: `the disruption budget ${metadata.name} allows ${spec.maxUnavailable} members to be evicted, and only ${toleratedFailures} may be lost`,
     evidence: [`poddisruptionbudget/${metadata.name}: maxUnavailable: ${spec.maxUnavailable}`],
-    cause: 'Draining a node may take the quorum with it.',
+    cause: 'Draining a node can cause a quorum loss.',
     remedy: 'Set maxUnavailable: 1.',
   });
 }
@@ -309,7 +310,7 @@ function checkConfiguredNames(resources: ClusterResources): ResourceFinding | nu
     headline: `the configuration names ${shown}, which ${unknownNames.length === 1 ? 'is not a member' : 'are not members'} here`,
     evidence: [...new Set(found.map(({ row }) => row))].slice(0, MAX_EVIDENCE_ROWS),
     cause:
-      'The names were written for another StatefulSet, service or namespace, or one of them was renamed: the servers look for each other under names that DNS does not have.',
+      'The names belong to another StatefulSet, Service or namespace, so the servers cannot resolve each other.',
     remedy: `Correct ${profile.advice.memberList}${service ? `; the first member is ${names[0]}.${service}` : ''}.`,
   });
 }
@@ -333,7 +334,7 @@ function explainUnknownName(
     return isKnown ? null : 'no pod and no service has that name';
   }
   if (service === null) return null;
-  if (domain === undefined) return 'a pod is not found without its service';
+  if (domain === undefined) return 'a pod name resolves only with its Service name';
   if (domain !== service) return `its service is ${service}, not ${domain}`;
   const isElsewhere = ![undefined, 'svc', namespace].includes(space) && namespace !== null;
   return isElsewhere ? `its namespace is ${namespace}, not ${space}` : null;

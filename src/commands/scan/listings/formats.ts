@@ -137,11 +137,18 @@ export const UNSUPPORTED_FORMATS: readonly UnsupportedFormat[] = [
 /** Only this many leading characters are searched to identify an unsupported format. */
 const MAX_DETECTION_CHARS = 100_000;
 
+/** Matches a log level, a Java exception, a JSON log entry, or a timestamp followed by a one-character level. */
+const LOG_LINE =
+  /\b(?:INFO|WARN|ERROR|FATAL)\b|\bjavax?\.[\w.]{1,80}(?:Exception|Error)\b|"(?:level|msg|message|log)":|:\d\d\.\d{3,6} (?:[#*]|[CEWNI] \|) /;
+
 /** Explains why a text without socket rows is rejected, and which command to run instead. */
 export function explainUnsupportedInput(text: string): string {
   const beginning = text.slice(0, MAX_DETECTION_CHARS);
   const known = UNSUPPORTED_FORMATS.find(({ pattern }) => pattern.test(beginning));
   const accepted = 'paste the output of netstat -na, ss -tan or cat /proc/net/tcp';
+  if (known === undefined && LOG_LINE.test(beginning)) {
+    return 'contains no TCP socket: it looks like a server log; run quorum-probe diagnose --log FILE';
+  }
   if (known === undefined) return `contains no TCP socket; ${accepted}`;
   return `contains no TCP socket: it looks like ${known.name}, which is not supported; run ${known.run}, or ${accepted}`;
 }

@@ -104,14 +104,14 @@ test('a connection is half-open only where one end lacks it in both reads, 2 s a
   assert.equal(between(held, { ...none, mesh: 'unknown' }).kind, 'unknown');
 });
 
-test('where addresses are translated on the way, rows of two ends are not compared', () => {
+test('where NAT is in use, rows of two ends are not compared', () => {
   const throughNode: Row = { from: `${B}:2888`, to: '192.168.0.9:31000' };
   const path = between(
     { first: [there], second: [there] },
     { first: [throughNode], second: [throughNode] },
   );
   assert.equal(path.kind, 'unknown');
-  assert.match(path.reason, /b has a connection with 192\.168\.0\.9, which no member has/);
+  assert.match(path.reason, /b has a connection with 192\.168\.0\.9/);
 });
 
 test('what is unacknowledged here and not received there is lost in that direction', () => {

@@ -101,7 +101,7 @@ test('an image without a sleep is told what it lacks', async () => {
   const why = await podWith(() => ENDED).add('scratch');
   assert.equal(
     why,
-    'no ephemeral container of scratch could be started: it ended at once: give an image that has sleep and cat',
+    'no ephemeral container of scratch could be started: it exited immediately; use an image that has sleep and cat',
   );
 });
 
@@ -127,5 +127,5 @@ test('an image that cannot be pulled, and one that never starts, are told', asyn
   assert.match(String(pulled), /ErrImagePull/);
   const slow = podWith(() => ({ waiting: { reason: 'ContainerCreating' } }));
   const waited = await slow.add('busybox');
-  assert.match(String(waited), /does not run after 30 s/);
+  assert.match(String(waited), /is not running after 30 s/);
 });

@@ -40,12 +40,12 @@ const DAMAGE: readonly (readonly [string, (folder: string) => void, RegExp])[] =
   [
     'a table is cut',
     (folder) => truncateSync(join(folder, 'pods/zookeeper-1/read-2/net/tcp6'), 700),
-    /^UNKNOWN {2}the folder is damaged: pods\/zookeeper-1\/read-2\/net\/tcp6 is cut: it has 700 of \d+ bytes$/,
+    /^UNKNOWN {2}the folder is damaged: pods\/zookeeper-1\/read-2\/net\/tcp6 is truncated: it has 700 of \d+ bytes$/,
   ],
   [
     'a table is cut to nothing',
     (folder) => truncateSync(join(folder, 'pods/zookeeper-1/read-2/net/tcp'), 0),
-    /net\/tcp is cut: it has 0 of \d+ bytes$/,
+    /net\/tcp is truncated: it has 0 of \d+ bytes$/,
   ],
   [
     'a table is another text',
@@ -109,9 +109,9 @@ for (const [title, damage, line] of DAMAGE) {
 
 /** What may stand in `collection.json` in its place, and the line that says so. */
 const INDEXES: readonly (readonly [string, (text: string) => string, RegExp])[] = [
-  ['cut', (text) => text.slice(0, text.length / 2), /is not JSON: it was cut or changed$/],
+  ['cut', (text) => text.slice(0, text.length / 2), /is not JSON: it was truncated or modified$/],
   ['empty', () => '', /is not JSON/],
-  ['an endless list', () => `[${'0,'.repeat(500_000)}0]`, /holds more than a saved folder does$/],
+  ['an endless list', () => `[${'0,'.repeat(500_000)}0]`, /is larger than any saved folder$/],
   [
     'of another release',
     (text) => text.replace('"schemaVersion": 1', '"schemaVersion": 9'),
@@ -120,14 +120,14 @@ const INDEXES: readonly (readonly [string, (text: string) => string, RegExp])[] 
   [
     'of no release',
     (text) => text.replace('"schemaVersion": 1', '"schemaVersion": "\\u001b[2J"'),
-    /is not what diagnose --save of this release writes, at schemaVersion/,
+    /has an invalid format, at schemaVersion/,
   ],
   [
     'one whose pod has a control character',
     (text) => text.replace('"name": "zookeeper-0"', '"name": "zookeeper-0\\u0007"'),
     /at pods\.0\.facts\.name/,
   ],
-  ['of no ensemble', () => '{}', /is not what diagnose --save of this release writes/],
+  ['of no ensemble', () => '{}', /has an invalid format/],
   [
     'one whose pod leads elsewhere',
     (text) => text.replace('"name": "zookeeper-0"', '"name": "../../../etc"'),

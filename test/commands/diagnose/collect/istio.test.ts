@@ -72,7 +72,7 @@ function inIstio(
 
 const TARGET = 'statefulset/zookeeper';
 
-const RISK = 'NOT HEALTHY  3 of 3 voters are in a quorum that could not form anew; ';
+const RISK = 'NOT HEALTHY  3 of 3 voters are in a quorum that would not survive an election; ';
 const LOST = 'NOT HEALTHY  No quorum: it needs 2 of 3 voters; ';
 const REFUSED = `${LOST}the mesh refuses the members: `;
 const BY_NAME = 'the name or the appProtocol of these Service ports says HTTP';
@@ -84,7 +84,7 @@ for (const [situation, first, excluded = {}] of [
   ['latent-destinationrule-disable', `${RISK}${BY_RULE}`],
   [
     'strict-one-member-without-sidecar',
-    'NOT HEALTHY  2 of 3 voters are in a quorum that could not form anew; no sidecar in zookeeper-2',
+    'NOT HEALTHY  2 of 3 voters are in a quorum that would not survive an election; no sidecar in zookeeper-2',
   ],
   ['loopback-delivery', `${LOST}the mesh delivers peer traffic to loopback on zookeeper-0`],
   ['ports-named-http', `${REFUSED}${BY_NAME}`],
@@ -95,7 +95,7 @@ for (const [situation, first, excluded = {}] of [
     { inbound: '2888,3888,4888' },
   ],
   ['strict-one-member-without-sidecar-no-quorum', `${REFUSED}no sidecar in zookeeper-2`],
-  ['two-servers-down', `${LOST}zookeeper-0 and zookeeper-1 do not run`],
+  ['two-servers-down', `${LOST}zookeeper-0 and zookeeper-1 are not running`],
   ['healthy-strict', 'HEALTHY  3 of 3 voters in quorum; it survives one failure'],
 ] as const) {
   test(`the first line says what the mesh does: ${situation}`, async (t) => {

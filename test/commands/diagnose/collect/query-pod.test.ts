@@ -94,7 +94,7 @@ test('where no container may be entered, the probes are heard and nothing is cal
   assert.equal(code, 2);
   assert.equal(
     first,
-    'UNKNOWN  3 of 3 members are in the quorum by their own probes; no socket table could be read: kubectl exec is forbidden: ask for the right to create pods/exec',
+    'UNKNOWN  3 of 3 members are in the quorum according to their probes; no socket table could be read: kubectl exec is forbidden (it needs the RBAC permission to create pods/exec)',
   );
   assert.match(out, /^zookeeper-1 .*\(its probe\) +healthy/m);
 });

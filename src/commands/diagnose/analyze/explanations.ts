@@ -1,0 +1,51 @@
+import { groupBy } from '../../../model/collections.ts';
+import { joinWithAnd } from '../../../util/terminal.ts';
+import type { LogMatch } from '../logs/scanner.ts';
+import { createCause } from './members.ts';
+import type { Cause } from './schema.ts';
+
+/** The reason why one member is failing, according to its pod status, events or log. */
+export interface Explanation
+  extends Pick<Cause, 'code' | 'summary' | 'cause' | 'remedy' | 'evidence'>,
+    Partial<Pick<Cause, 'severity' | 'certainty' | 'follows'>> {
+  /** The pod's name. It is empty for a pasted log without prefixes. */
+  readonly member: string;
+  /** A short clause for the first line. */
+  readonly title: string;
+}
+
+export function describeLogMatch(member: string, { signature, lines }: LogMatch): Explanation {
+  const { code, title, cause, remedy, symptom = false } = signature;
+  return {
+    member,
+    code,
+    title,
+    summary: `The log${member === '' ? '' : ` of ${member}`} shows that ${title}.`,
+    cause,
+    remedy,
+    evidence: lines,
+    certainty: symptom ? 'suspected' : 'confirmed',
+    follows: symptom,
+  };
+}
+
+/** Creates one cause for each code, with all members that it affects. */
+export function mergeExplanations(explanations: readonly Explanation[]): Cause[] {
+  return [...groupBy(explanations, ({ code }) => code).values()].flatMap((group) => {
+    if (group[0] === undefined) return [];
+    const { member: _, title, ...first } = group[0];
+    const members = group.map(({ member }) => member).filter((name) => name !== '');
+    return createCause({
+      ...first,
+      members,
+      headline: addPrefix(joinWithAnd(members), title),
+      evidence: group.flatMap(({ member, evidence }) =>
+        evidence.map((line) => addPrefix(member, line)),
+      ),
+    });
+  });
+}
+
+function addPrefix(prefix: string, text: string): string {
+  return prefix === '' ? text : `${prefix}: ${text}`;
+}

@@ -1,0 +1,152 @@
+import { groupBy } from '../../../model/collections.ts';
+import { formatSockets } from '../../../report/format.ts';
+import { joinWithAnd } from '../../../util/terminal.ts';
+import {
+  type AnalysisContext,
+  createCause,
+  type EvaluatedMember,
+  findHungSockets,
+  findServerState,
+  isDown,
+} from './members.ts';
+import { describeContainer } from './pod-causes.ts';
+import type { Cause } from './schema.ts';
+
+export function findDownMembers({ members, profile }: AnalysisContext): Cause[] {
+  const down = members.filter(isDown);
+  const [first] = down;
+  if (first === undefined) return [];
+  const names = down.map(({ name }) => name);
+  const isMissing = first.phase === 'Absent';
+  return [
+    createCause({
+      code: 'member-down',
+      members: names,
+      headline: `${joinWithAnd(names)} ${names.length === 1 ? 'is' : 'are'} not running`,
+      summary: `${profile.title} is not running in ${joinWithAnd(names)}.`,
+      evidence: down.map((member) => `${member.name}: ${describeDownMember(member)}`),
+      cause: isMissing
+        ? 'The pod was deleted or has not been created. With OrderedReady, the controller creates it only when all lower ordinals are Ready.'
+        : 'The server has exited, is restarting, or has not started yet.',
+      remedy: isMissing
+        ? 'Repair the unready pod with the lowest ordinal first. If there is none, check kubectl describe statefulset.'
+        : `Check kubectl describe pod ${first.name} and kubectl logs ${first.name} --previous, and restart the server.`,
+    }),
+  ];
+}
+
+function describeDownMember(member: EvaluatedMember): string {
+  const { phase, restarts, report, details } = member;
+  if (phase === 'Absent') return 'the pod does not exist';
+  const server = findServerState(member);
+  return [
+    `the pod is ${details.isTerminating ? 'Terminating' : phase} (restarts: ${restarts})`,
+    ...(server && (!server.isRunning || server.lastExit) ? [describeContainer(server)] : []),
+    ...(report === null ? [] : ['the server listens on none of its ports']),
+  ].join('; ');
+}
+
+export function findHungMembers({ members, profile }: AnalysisContext): Cause[] {
+  return members.flatMap((member) => {
+    const sockets = findHungSockets(member, profile);
+    if (sockets.length === 0) return [];
+    const { name } = member;
+    return createCause({
+      code: 'hung',
+      members: [name],
+      headline: `${name} is hung`,
+      summary: `The server in ${name} does not read from its sockets. Data stayed queued during both reads.`,
+      evidence: formatSockets(sockets).map((row) => `${name}: ${row}`),
+      cause:
+        'The process is stopped, starved of CPU, in a long garbage collection, or waiting for a disk.',
+      remedy: `Check the CPU throttling, memory and disk of ${name}, and take a thread dump. If it does not recover, delete the pod.`,
+    });
+  });
+}
+
+/** Short headlines for common findings. Other findings use the first sentence of their summary. */
+const HEADLINES: Readonly<Record<string, (members: string, cause: string) => string>> = {
+  'quorum-at-risk': (_, cause) => getFirstSentence(cause),
+  'mesh-refuses-peers': (_, cause) => `the mesh refuses the members: ${getFirstSentence(cause)}`,
+  'mesh-loopback-delivery': (members) => `the mesh delivers peer traffic to loopback on ${members}`,
+  'loopback-only-listener': (members) =>
+    `a port that peers need listens only on loopback on ${members}`,
+  'client-port-closed': (members) => `the client port is closed on ${members}`,
+  'peer-port-closed': (members) => `a port that peers need is closed on ${members}`,
+  'no-quorum': (members) => `${members} cannot join a quorum`,
+  'stalled-link': (members) => `connections of ${members} are stalled`,
+  'peer-connecting': (members) => `connection attempts of ${members} get no response`,
+  'srvr-disagrees': (members) =>
+    `the server's own status contradicts the connections of ${members}`,
+};
+
+function getFirstSentence(text: string): string {
+  const [first = text] = text.split(/\.(?: |$)/);
+  return first.replace(/^(?:The|This|No|An?) /, (article) => article.toLowerCase());
+}
+
+/** Creates one cause for each finding code, with all running members that report it. */
+export function groupMemberFindings(
+  { members }: AnalysisContext,
+  down: ReadonlySet<string>,
+): Cause[] {
+  const all = members
+    .filter(({ name }) => !down.has(name))
+    .flatMap(({ name, report }) => (report?.findings ?? []).map((finding) => ({ finding, name })));
+  return [...groupBy(all, ({ finding }) => finding.code)].flatMap(([code, group]) => {
+    const [first] = group;
+    if (first === undefined) return [];
+    const names = [...new Set(group.map(({ name }) => name))];
+    const { severity, summary, cause, remedy } = first.finding;
+    const others = names.length === 1 ? '' : ` The same applies to ${joinWithAnd(names.slice(1))}.`;
+    return createCause({
+      code,
+      severity,
+      certainty: group.every(({ finding }) => finding.certainty === 'confirmed')
+        ? 'confirmed'
+        : 'suspected',
+      members: names,
+      headline:
+        HEADLINES[code]?.(joinWithAnd(names), cause) ??
+        `${first.name}: ${getFirstSentence(summary)}`,
+      summary: `${first.name}: ${summary}${others}`,
+      cause,
+      remedy,
+      evidence: group.flatMap(({ finding, name }) =>
+        finding.evidence.map((row) => `${name}: ${row}`),
+      ),
+    });
+  });
+}
+
+/**
+ * Reports members whose installed probe says broken although no other cause affects them. A probe watches
+ * continuously, so it can detect faults that two reads miss.
+ */
+export function findBrokenProbeReports(
+  members: readonly EvaluatedMember[],
+  explained: ReadonlySet<string>,
+): Cause[] {
+  const broken = members.filter(
+    ({ name, probe }) => probe?.verdict === 'broken' && !explained.has(name),
+  );
+  if (broken.length === 0) return [];
+  const names = broken.map(({ name }) => name);
+  const report = `probe of ${joinWithAnd(names)} reports its member as broken`;
+  return [
+    createCause({
+      code: 'reported-broken',
+      certainty: 'suspected',
+      members: names,
+      headline: `the ${report}`,
+      summary: `The ${report}, and no socket table shows why.`,
+      evidence: broken.map(
+        ({ name, probe }) =>
+          `${name}: its probe reports the role ${probe?.role ?? 'unknown'}, ${probe?.inQuorum === true ? '' : 'not '}in the quorum, at ${probe?.at ?? 'an unknown time'}`,
+      ),
+      cause:
+        'The probe watches continuously and may have detected a fault that two reads miss, such as a silent peer. Its report may also be a few seconds old.',
+      remedy: `Run kubectl port-forward pod/${names[0]} 4888 and read the findings at http://localhost:4888. Run diagnose again after ten seconds.`,
+    }),
+  ];
+}

@@ -1,0 +1,269 @@
+import { joinWithAnd } from '../../../util/terminal.ts';
+import type { ContainerState, PodDetails } from '../collect/collection.ts';
+import { describeLogMatch, type Explanation, mergeExplanations } from './explanations.ts';
+import {
+  type AnalysisContext,
+  createCause,
+  type EvaluatedMember,
+  findServerState,
+  isDown,
+  isInQuorum,
+} from './members.ts';
+import type { Cause } from './schema.ts';
+
+type PodEvent = PodDetails['events'][number];
+
+interface EventRule extends Pick<Explanation, 'code' | 'title' | 'cause' | 'remedy'> {
+  /** Matches `REASON: MESSAGE`. */
+  readonly pattern: RegExp;
+  /** Events outlive their cause, so a rule applies only while the pod is still in the matching state. */
+  readonly appliesTo: (member: EvaluatedMember) => boolean;
+}
+
+function isBeingCreated({ phase, addresses }: EvaluatedMember): boolean {
+  return phase === 'Pending' && addresses.length === 0;
+}
+
+const EVENT_RULES: readonly EventRule[] = [
+  {
+    code: 'pod-creation-failed',
+    pattern: /^FailedCreate:/,
+    appliesTo: ({ phase }) => phase === 'Absent',
+    title: 'the pod cannot be created',
+    cause: 'A quota, a Pod Security level or an admission webhook rejects the pod.',
+    remedy:
+      'Change the pod template or the policy that the message names. The controller retries by itself.',
+  },
+  {
+    code: 'pod-unschedulable',
+    pattern: /^FailedScheduling:/,
+    appliesTo: ({ node }) => node === null,
+    title: 'the pod cannot be scheduled',
+    cause: "No node satisfies the pod's resource requests, placement rules and volumes.",
+    remedy:
+      'Fix the constraint that the scheduler names: add or uncordon a node, lower the requests, correct the affinity or tolerations, or provision the volume (kubectl describe pvc).',
+  },
+  {
+    code: 'pod-evicted',
+    pattern: /^Evicted:/,
+    appliesTo: isDown,
+    title: 'the kubelet evicted the pod',
+    cause: 'The node ran short of a resource, or the pod exceeded its ephemeral storage limit.',
+    remedy: "Free that resource on the node, or raise the pod's request and limit for it.",
+  },
+  {
+    code: 'volume-mount-failed',
+    pattern: /^Failed(?:Mount|AttachVolume):/,
+    appliesTo: isBeingCreated,
+    title: 'a volume cannot be mounted',
+    cause: 'A ConfigMap or Secret is missing, or the storage driver cannot attach the volume.',
+    remedy:
+      'Create the missing object. For a persistent volume, check with kubectl get volumeattachments whether another node still holds it.',
+  },
+  {
+    code: 'pod-sandbox-failed',
+    pattern: /^FailedCreatePodSandBox:/,
+    appliesTo: isBeingCreated,
+    title: 'the pod sandbox cannot be created',
+    cause: 'The container runtime or the network plugin of the node is failing.',
+    remedy: "Check the node's CNI pods and its free IP addresses.",
+  },
+  {
+    code: 'node-not-ready',
+    pattern: /^Node(?:NotReady|Lost):/,
+    // The control plane marks the pod as unready, but only the kubelet updates the container states.
+    appliesTo: (member) =>
+      member.ready === false && member.details.containers.every(({ isReady }) => isReady),
+    title: "the pod's node is not ready",
+    cause: 'The node is down, or its kubelet cannot reach the API server.',
+    remedy:
+      'Restore the node. Force-delete the pod only after the node is powered off, because otherwise two servers can run with one identity.',
+  },
+  {
+    code: 'liveness-probe-failed',
+    pattern: /^Killing: .*failed (?:liveness|startup) probe/,
+    appliesTo: (member) =>
+      KUBELET_KILL_EXIT_CODES.includes(findServerState(member)?.lastExit?.code ?? -1),
+    title: 'the kubelet restarts the server because a liveness or startup probe fails',
+    cause:
+      'The check is wrong, depends on the quorum, or gives the server too little time to load its data.',
+    remedy:
+      'Use a liveness probe that works without a quorum, and a startupProbe that allows for the slowest start.',
+  },
+];
+
+/** A stopped server exits cleanly, or by SIGKILL or SIGTERM. */
+const KUBELET_KILL_EXIT_CODES = [0, 137, 143];
+
+function formatEvent({ reason, message }: PodEvent): string {
+  return `${reason}: ${message}`;
+}
+
+/** Returns true if an event can explain a failing pod. Other events are not collected. */
+export function isRelevantEvent(event: PodEvent): boolean {
+  return EVENT_RULES.some(({ pattern }) => pattern.test(formatEvent(event)));
+}
+
+/** Explains each member that is not in the quorum by its container states, its log or its events. */
+export function findPodCauses({ members }: AnalysisContext): Cause[] {
+  const explanations = members.flatMap((member) => {
+    if (isInQuorum(member) === true) return [];
+    // If the sockets are unavailable, a join in the log shows that the server has recovered from its last exit.
+    const hasRecovered =
+      member.log?.state === 'joined' || (member.ready === true && isInQuorum(member) === null);
+    const fromContainers = !isDown(member) && hasRecovered ? null : explainContainers(member);
+    const fromEvents = member.ready === true ? null : explainEvents(member);
+    const fromLog = explainLog(member, members.length);
+    return (
+      fromContainers ?? (fromLog?.follows ? (fromEvents ?? fromLog) : (fromLog ?? fromEvents)) ?? []
+    );
+  });
+  return mergeExplanations(explanations);
+}
+
+function explainLog(member: EvaluatedMember, ensembleSize: number): Explanation | null {
+  const { name, log } = member;
+  if (!log?.match) return null;
+  const explanation = describeLogMatch(name, log.match);
+  if (isInQuorum(member) === false) return explanation;
+  // Without sockets, only the log and the pod's readiness indicate that the member is out. A single server joins nothing.
+  const seemsOut = log.state === 'out' || (member.ready === false && !explanation.follows);
+  return seemsOut && ensembleSize > 1 ? { ...explanation, certainty: 'suspected' } : null;
+}
+
+function explainEvents(member: EvaluatedMember): Explanation | null {
+  const events = member.details.events.map(formatEvent);
+  for (const { pattern, appliesTo, ...texts } of EVENT_RULES) {
+    const summary = events.find((event) => pattern.test(event));
+    if (summary !== undefined && appliesTo(member))
+      return { ...texts, member: member.name, summary, evidence: [] };
+  }
+  return null;
+}
+
+/** Finds the container that keeps the server from running. A failing init container or native sidecar blocks its start. */
+function explainContainers(member: EvaluatedMember): Explanation | null {
+  const server = findServerState(member);
+  const blocker =
+    server?.reason === 'PodInitializing' ? member.details.containers.find(isFailing) : undefined;
+  if (blocker !== undefined)
+    return explainContainer(member.name, blocker) ?? describeCrash(member.name, blocker);
+  return server === undefined ? null : explainContainer(member.name, server);
+}
+
+const STARTING_REASONS = ['', 'ContainerCreating', 'PodInitializing'];
+
+function isFailing({ role, isReady, reason, lastExit }: ContainerState): boolean {
+  if (isReady || (role === 'init' && reason === 'Completed')) return false;
+  return lastExit !== null || !STARTING_REASONS.includes(reason);
+}
+
+export function describeContainer({ name, isRunning, reason, lastExit }: ContainerState): string {
+  const state = isRunning ? 'has restarted' : `is not running (${reason})`;
+  const exit =
+    lastExit === null ? '' : `; its last exit was ${lastExit.reason} with code ${lastExit.code}`;
+  return `container ${name} ${state}${exit}`;
+}
+
+/** Explains the failures that the container's status identifies without a log. */
+function explainContainer(member: string, container: ContainerState): Explanation | null {
+  const { name, reason, message, lastExit, memoryLimit } = container;
+  const common = {
+    member,
+    summary: `In ${member}, ${describeContainer(container)}.`,
+    evidence: [],
+  };
+  if (/Image/.test(reason)) {
+    return {
+      ...common,
+      code: 'image-pull-failed',
+      title: `the image of container ${name} cannot be pulled`,
+      cause: 'The image does not exist, or the node cannot reach or log in to its registry.',
+      remedy: `Push the image, or correct its name or the imagePullSecrets. ${REPLACE_POD}`,
+      evidence: message === '' ? [] : [message],
+    };
+  }
+  if (reason === 'OOMKilled' || lastExit?.reason === 'OOMKilled') {
+    return {
+      ...common,
+      code: 'oom-killed',
+      title: `container ${name} ran out of memory (OOMKilled)`,
+      cause:
+        memoryLimit === null
+          ? 'The container or its node ran out of memory.'
+          : `The container needs more than its memory limit of ${memoryLimit}.`,
+      remedy: `Raise resources.limits.memory, or lower the heap or cache size to about three quarters of the limit. ${REPLACE_POD}`,
+    };
+  }
+  if (/^(?:Create|Run)Container/.test(reason) || lastExit?.reason === 'StartError') {
+    return {
+      ...common,
+      code: 'container-start-failed',
+      title: `container ${name} cannot be started`,
+      cause: message || 'The container runtime rejected its configuration.',
+      remedy: `Correct the command, security context, Secret or ConfigMap that the message names. ${REPLACE_POD}`,
+    };
+  }
+  return null;
+}
+
+/** The StatefulSet controller does not replace an unready pod when its template changes. */
+const REPLACE_POD =
+  'After a change to the template, delete the failing pods one at a time, lowest ordinal first.';
+
+function describeCrash(member: string, container: ContainerState): Explanation {
+  return {
+    member,
+    code: 'init-container-failed',
+    title: `container ${container.name} keeps exiting`,
+    summary: `In ${member}, ${describeContainer(container)}.`,
+    cause: 'The server starts only after all init containers have succeeded.',
+    remedy: `Fix the error that kubectl logs ${member} -c ${container.name} --previous shows. ${REPLACE_POD}`,
+    evidence: [],
+  };
+}
+
+/** Readiness probes often have an initial delay, so a pod that has just started is not reported. */
+const UNREADY_GRACE_MS = 90_000;
+
+/** Reports pods that Services do not route to although their server is running. */
+export function findUnreadyPods({ members }: AnalysisContext): Cause[] {
+  const unready = members.filter(
+    (member) => member.ready === false && !isDown(member) && !member.details.isTerminating,
+  );
+  const hasEndpoints = members.some(({ ready }) => ready === true);
+  const severity = hasEndpoints ? 'warning' : 'critical';
+  const impact = hasEndpoints ? '' : ', so the client Service has no endpoints';
+  const sidecars = unready.flatMap((member): Explanation[] => {
+    const { name, details } = member;
+    const sidecar = details.containers.find(
+      (container) => container.role === 'sidecar' && isFailing(container),
+    );
+    // A running probe is unready on purpose while its member is out of the quorum.
+    if (sidecar === undefined || (sidecar.isRunning && isInQuorum(member) !== true)) return [];
+    const failure = explainContainer(name, sidecar) ?? describeCrash(name, sidecar);
+    const cause =
+      'A failing sidecar makes its pod unready, so Services send no clients to the running server.';
+    return [
+      { ...failure, code: 'sidecar-failing', severity, title: failure.title + impact, cause },
+    ];
+  });
+  const names = unready
+    .filter((member) => isInQuorum(member) === true && member.details.unreadyMs > UNREADY_GRACE_MS)
+    .map(({ name }) => name)
+    .filter((name) => !sidecars.some(({ member }) => member === name));
+  if (names.length === 0) return mergeExplanations(sidecars);
+  return [
+    ...mergeExplanations(sidecars),
+    createCause({
+      code: 'pod-not-ready',
+      severity,
+      members: names,
+      headline: `${joinWithAnd(names)}: the readiness check fails${impact}`,
+      summary: `The server in ${joinWithAnd(names)} is in the quorum, but its pod is not Ready.`,
+      cause: 'A readiness probe or a readiness gate fails for a reason other than the quorum.',
+      remedy: `Correct the check that kubectl describe pod ${names[0]} shows as failing.`,
+      evidence: [],
+    }),
+  ];
+}

@@ -1,0 +1,94 @@
+import { CALL_LIMITS, getObjects, type Kubectl } from '../../../kubernetes/kubectl.ts';
+import { type PodObject, selectEvents } from '../../../kubernetes/objects.ts';
+import type { LogRules } from '../../../model/log-schema.ts';
+import type { Profile } from '../../../model/profile.ts';
+import { sanitizeLine } from '../../../util/terminal.ts';
+import { isRelevantEvent } from '../analyze/pod-causes.ts';
+import { readLogLines } from '../logs/lines.ts';
+import { createLogScanner, type LogResult } from '../logs/scanner.ts';
+import type { CollectedPod, Collection, PodDetails } from './collection.ts';
+import type { LocatedEnsemble } from './locate.ts';
+import { NO_DETAILS } from './pod-details.ts';
+
+const MAX_LOG_LINES = 5_000;
+const LOG_LIMITS = { ...CALL_LIMITS, maxBytes: 16 * 1024 * 1024 };
+const MAX_EVENTS = 8;
+
+interface Reader {
+  readonly kubectl: Kubectl;
+  readonly gaps: Set<string>;
+}
+
+/** Adds the events and the log matches of the `suspects` to a collection. Unreadable sources become gaps. */
+export async function addLogsAndEvents(
+  kubectl: Kubectl,
+  { located, collection }: { readonly located: LocatedEnsemble; readonly collection: Collection },
+  { logs }: Profile,
+  suspects: ReadonlySet<string>,
+): Promise<Collection> {
+  const reader = { kubectl, gaps: new Set<string>() };
+  const pods = await Promise.all(
+    collection.pods.map(async (collected): Promise<CollectedPod> => {
+      const { name } = collected.facts;
+      if (!suspects.has(name)) return collected;
+      const details = collected.details ?? NO_DETAILS;
+      // If a pod cannot be created, the controller records the event on the StatefulSet.
+      const object = located.pods.find(({ metadata }) => metadata.name === name) ?? located.set;
+      const [events, log] = await Promise.all([
+        object === null ? [] : readEvents(reader, object.metadata, name),
+        logs === undefined ? null : scanServerLog(reader, name, details, logs),
+      ]);
+      return { ...collected, details: { ...details, events: [...details.events, ...events] }, log };
+    }),
+  );
+  return { ...collection, pods, gaps: [...collection.gaps, ...[...reader.gaps].sort()] };
+}
+
+async function readEvents(
+  { kubectl, gaps }: Reader,
+  { name, uid }: PodObject['metadata'],
+  podName: string,
+): Promise<PodDetails['events']> {
+  const selector = `--field-selector=involvedObject.name=${name}`;
+  const { objects, failure } = await getObjects(kubectl, ['events', selector], selectEvents);
+  if (failure !== null) gaps.add(`events cannot be read: ${failure.reason}`);
+  return (
+    objects
+      // A replaced pod has the same name as its predecessor, but another uid.
+      .filter(({ involvedObject }) => involvedObject.name === name && involvedObject.uid === uid)
+      .filter(
+        (event) =>
+          isRelevantEvent(event) && (name === podName || event.message.includes(`${podName} `)),
+      )
+      .map((event) => ({ ...event, time: event.lastTimestamp ?? event.eventTime ?? '' }))
+      .sort((a, b) => b.time.localeCompare(a.time))
+      .slice(0, MAX_EVENTS)
+      .map(({ reason, message }) => ({ reason, message: sanitizeLine(message) }))
+  );
+}
+
+/** Scans the tail of the server's current log, preceded by the previous one if the server exited recently. */
+async function scanServerLog(
+  { kubectl, gaps }: Reader,
+  pod: string,
+  { containers }: PodDetails,
+  rules: LogRules,
+): Promise<LogResult | null> {
+  const server = containers.find(({ role }) => role === 'server');
+  if (server === undefined || (!server.isRunning && server.lastExit === null)) return null;
+  const args = ['logs', pod, '-c', server.name, `--tail=${MAX_LOG_LINES}`];
+  const [previous, current] = await Promise.all([
+    server.lastExit === null ? null : kubectl.run([...args, '--previous'], LOG_LIMITS),
+    kubectl.run(args, LOG_LIMITS),
+  ]);
+  if (current.kind === 'failed') {
+    gaps.add(`${pod}: the log cannot be read: ${current.reason}`);
+    // The unread part may contain a join that supersedes the earlier errors.
+    if (server.isRunning) return null;
+  }
+  const scanner = createLogScanner(rules);
+  for (const result of [previous, current]) {
+    if (result?.kind === 'ok') await readLogLines([result.out], scanner.push);
+  }
+  return scanner.getResult();
+}

@@ -1,0 +1,100 @@
+import type { PodObject } from '../../../kubernetes/objects.ts';
+import { MESH_CONTAINERS, runsSystem } from '../../../profiles/detect.ts';
+import { sanitizeLine } from '../../../util/terminal.ts';
+import type { ContainerState, PodDetails, PodFacts } from './collection.ts';
+import { isProbeContainer, listLongRunningContainers, summarizeContainer } from './pods.ts';
+
+/** An older termination does not explain the state of a running container. The longest restart backoff is 5 minutes. */
+const RECENT_EXIT_MS = 600_000;
+
+export const NO_DETAILS: PodDetails = {
+  containers: [],
+  isTerminating: false,
+  unreadyMs: 0,
+  events: [],
+};
+
+/** Returns the container that runs the server. If no container is recognized, it is the first one that could be. */
+export function findServerContainer({ spec }: PodObject, profileName: string) {
+  const candidates = spec.containers.filter(({ name }) => !isKnownSidecar(name));
+  return (
+    candidates.find((container) => runsSystem(profileName, summarizeContainer(container))) ??
+    candidates[0]
+  );
+}
+
+function isKnownSidecar(name: string): boolean {
+  return isProbeContainer({ name }) || MESH_CONTAINERS.has(name);
+}
+
+export function readPodDetails(pod: PodObject, profileName: string, nowMs: number): PodDetails {
+  const { metadata, status } = pod;
+  const findFailedCondition = (type: string) =>
+    status.conditions?.find((condition) => condition.type === type && condition.status === 'False');
+  // The status repeats two events, and it remains available after they expire or if RBAC hides them.
+  const events = [
+    { reason: 'FailedScheduling', message: findFailedCondition('PodScheduled')?.message },
+    { reason: status.reason, message: status.message },
+  ];
+  return {
+    containers: readContainerStates(pod, profileName, nowMs),
+    isTerminating: Boolean(metadata.deletionTimestamp),
+    unreadyMs: getAgeMs(findFailedCondition('Ready')?.lastTransitionTime, nowMs),
+    events: events.flatMap(({ reason, message }) =>
+      reason && message ? [{ reason: sanitizeLine(reason), message: sanitizeLine(message) }] : [],
+    ),
+  };
+}
+
+function readContainerStates(pod: PodObject, profileName: string, nowMs: number): ContainerState[] {
+  const server = findServerContainer(pod, profileName);
+  const longRunning = listLongRunningContainers(pod);
+  const statuses = [
+    ...(pod.status.initContainerStatuses ?? []),
+    ...(pod.status.containerStatuses ?? []),
+  ];
+  return statuses.map(({ name, ready, state, lastState }) => {
+    const spec = longRunning.find((container) => container.name === name);
+    const isRunning = Boolean(state?.running);
+    const exit = state?.terminated ?? lastState?.terminated;
+    const isRelevant = exit && (!isRunning || getAgeMs(exit.finishedAt, nowMs) < RECENT_EXIT_MS);
+    // Other termination messages can contain the container's log, which must not be saved.
+    const message = exit?.reason === 'StartError' ? exit.message : state?.waiting?.message;
+    return {
+      name: sanitizeLine(name),
+      role: spec === undefined ? 'init' : spec === server ? 'server' : 'sidecar',
+      isRunning,
+      isReady: ready ?? isRunning,
+      reason: sanitizeLine((state?.waiting ?? state?.terminated)?.reason ?? ''),
+      message: sanitizeLine(message ?? ''),
+      lastExit: isRelevant
+        ? { reason: sanitizeLine(exit.reason ?? 'Error'), code: exit.exitCode ?? 0 }
+        : null,
+      memoryLimit: spec?.resources?.limits?.memory?.toString() ?? null,
+    };
+  });
+}
+
+/** Returns 0 if the timestamp is missing or invalid. */
+function getAgeMs(timestamp: string | null | undefined, nowMs: number): number {
+  return nowMs - Date.parse(timestamp ?? '') || 0;
+}
+
+/** Recovers the container states from a folder of an earlier release, which saved only `name: reason`. */
+export function restorePodDetails({ troubles }: PodFacts): PodDetails {
+  const containers = troubles.map((entry): ContainerState => {
+    const [name = '', reason = ''] = entry.split(': ');
+    const role = isKnownSidecar(name) ? 'sidecar' : 'server';
+    return {
+      name,
+      role,
+      isRunning: false,
+      isReady: false,
+      reason,
+      message: '',
+      lastExit: null,
+      memoryLimit: null,
+    };
+  });
+  return { ...NO_DETAILS, containers };
+}

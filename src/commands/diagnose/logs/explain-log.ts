@@ -1,0 +1,76 @@
+import { describeFileError, UsageError } from '../../../config/usage-error.ts';
+import type { Profile } from '../../../model/profile.ts';
+import { openInput } from '../../../util/regular-file.ts';
+import { sanitizeLine } from '../../../util/terminal.ts';
+import { describeLogMatch, mergeExplanations } from '../analyze/explanations.ts';
+import type { EnsembleDiagnosis } from '../analyze/schema.ts';
+import { readLogLines } from './lines.ts';
+import { createLogScanner, type LogResult, type LogScanner } from './scanner.ts';
+
+const MAX_LOG_SOURCES = 256;
+
+/** Explains a log file, or standard input for `-`. A log cannot prove that an ensemble is healthy. */
+export async function explainLog(
+  path: string,
+  profile: Profile,
+  profileSource: string,
+): Promise<EnsembleDiagnosis> {
+  const results = await scanLog(path, profile);
+  const explanations = results.flatMap(({ source, match }) =>
+    match === null ? [] : [describeLogMatch(source, match)],
+  );
+  const causes = mergeExplanations(explanations).sort(
+    (a, b) => Number(a.follows) - Number(b.follows),
+  );
+  const [first] = causes;
+  const hasJoined = results.some(({ state }) => state === 'joined');
+  const noCause = hasJoined
+    ? 'the log shows no known error after the member last joined the cluster'
+    : `the log shows no known error of ${profile.title}; try kubectl logs --previous, or set --profile for another system`;
+  return {
+    schemaVersion: 1,
+    at: new Date().toISOString(),
+    target: `--log ${path}`,
+    namespace: null,
+    health: first === undefined ? 'unknown' : 'not-healthy',
+    summary: first?.headline ?? noCause,
+    profile: { name: profile.name, by: profileSource },
+    size: { members: null, by: 'only a log was read' },
+    mesh: 'unknown',
+    causes: causes.map((cause) => ({ ...cause, follows: cause.follows && cause !== first })),
+    members: [],
+    paths: [],
+    ensemble: null,
+    gaps: [],
+  };
+}
+
+/** Scans the lines of each pod separately, so that one member's join does not supersede another member's error. */
+async function scanLog(
+  path: string,
+  { name, logs }: Profile,
+): Promise<(LogResult & { source: string })[]> {
+  if (logs === undefined) {
+    throw new UsageError(
+      `--log: the profile ${name} has no log signatures; add them with --profile-file`,
+    );
+  }
+  const scanners = new Map<string, LogScanner>();
+  try {
+    await readLogLines(await openInput(path), (line, source) => {
+      const scanner = scanners.get(source) ?? createLogScanner(logs);
+      if (scanners.set(source, scanner).size > MAX_LOG_SOURCES) {
+        throw new Error(
+          `the log has lines of more than ${MAX_LOG_SOURCES} pods; select one ensemble`,
+        );
+      }
+      scanner.push(line);
+    });
+  } catch (error) {
+    throw new UsageError(`--log: ${sanitizeLine(describeFileError(error))}`);
+  }
+  return [...scanners].map(([source, scanner]) => ({
+    source: sanitizeLine(source),
+    ...scanner.getResult(),
+  }));
+}

@@ -1,0 +1,104 @@
+import type { LogRules, LogSignature } from '../../../model/log-schema.ts';
+import { sanitizeLine } from '../../../util/terminal.ts';
+
+/** Whether the member was in the cluster at the end of its log. */
+export const LOG_STATES = ['joined', 'out', 'unknown'] as const;
+
+export interface LogMatch {
+  readonly signature: LogSignature;
+  /** The matching line, after the line that provides its context. Both are sanitized and shortened. */
+  readonly lines: readonly string[];
+}
+
+export interface LogResult {
+  readonly state: (typeof LOG_STATES)[number];
+  /** The most specific error that no later join supersedes. */
+  readonly match: LogMatch | null;
+}
+
+export interface LogScanner {
+  push(line: string): void;
+  getResult(): LogResult;
+}
+
+interface RankedMatch extends LogMatch {
+  /** The position of the signature in the profile. A lower rank is more specific. */
+  readonly rank: number;
+}
+
+/** Symptoms change while peers start, for example from an unknown name to a timeout, so only recent ones count. */
+const MAX_RECENT_SYMPTOMS = 4;
+
+const MAX_QUOTE_LENGTH = 280;
+const STACK_FRAME = /^\s+at /;
+
+/** Creates a scanner for the log of one server. Its memory use does not depend on the length of the log. */
+export function createLogScanner(rules: LogRules): LogScanner {
+  const [started, joined, left] = [rules.started, rules.joined, rules.left].map(compile);
+  const matchers = rules.signatures.map((signature, rank) => ({
+    signature,
+    rank,
+    pattern: new RegExp(signature.pattern),
+    context: compile(signature.context),
+  }));
+  let state: LogResult['state'] = 'unknown';
+  let previousLine = '';
+  let cause: RankedMatch | null = null;
+  let symptoms: RankedMatch[] = [];
+  // In a crash loop, the current run may not have reached the error yet.
+  let previousRunCause: RankedMatch | null = null;
+
+  function findMatch(line: string): RankedMatch | null {
+    for (const { signature, rank, pattern, context } of matchers) {
+      if (signature.onlyWhileOut && state === 'joined') continue;
+      if (!pattern.test(line)) continue;
+      const quoted = quoteLine(line, pattern);
+      if (context === null || context.test(line)) return { signature, rank, lines: [quoted] };
+      if (context.test(previousLine))
+        return { signature, rank, lines: [quoteLine(previousLine, context), quoted] };
+    }
+    return null;
+  }
+
+  function updateState(line: string): void {
+    const hasJoined = joined?.test(line);
+    if (hasJoined || started?.test(line)) {
+      state = hasJoined ? 'joined' : 'out';
+      previousRunCause = hasJoined ? null : (cause ?? previousRunCause);
+      cause = null;
+      symptoms = [];
+    } else if (left?.test(line)) {
+      state = 'out';
+    }
+  }
+
+  return {
+    push(line) {
+      if (line === '' || STACK_FRAME.test(line)) return;
+      updateState(line);
+      const match = findMatch(line);
+      previousLine = line;
+      if (match === null) return;
+      if (match.signature.symptom) symptoms = [match, ...symptoms].slice(0, MAX_RECENT_SYMPTOMS);
+      else if (cause === null || match.rank < cause.rank) cause = match;
+    },
+    getResult() {
+      const [symptom] = symptoms.toSorted((a, b) => a.rank - b.rank);
+      const best = cause ?? symptom ?? previousRunCause;
+      return { state, match: best && { signature: best.signature, lines: best.lines } };
+    },
+  };
+}
+
+function compile(source: string | undefined): RegExp | null {
+  return source === undefined ? null : new RegExp(source);
+}
+
+/** Shortens a long line so that the match remains visible. */
+function quoteLine(line: string, pattern: RegExp): string {
+  const start = Math.min(
+    line.search(pattern) - MAX_QUOTE_LENGTH / 4,
+    line.length - MAX_QUOTE_LENGTH,
+  );
+  return sanitizeLine(start > 0 ? `…${line.slice(start + 1)}` : line, MAX_QUOTE_LENGTH);
+}

@@ -1,0 +1,66 @@
+import * as z from 'zod';
+import type { Immutable } from './vocabulary.ts';
+
+const text = z.string('write a text').trim().min(1, 'is empty; write a text').max(2_000);
+const flag = z.boolean('write true or false').optional();
+
+const pattern = z
+  .string('write a regular expression')
+  .min(1, 'is empty; write a regular expression')
+  .max(2_000)
+  .refine(isValidPattern, 'is not a valid JavaScript regular expression');
+
+function isValidPattern(source: string): boolean {
+  try {
+    new RegExp(source);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+export const logSignatureSchema = z.strictObject(
+  {
+    code: z
+      .string()
+      .regex(/^[a-z][a-z0-9-]{0,62}$/, 'write lowercase letters, digits and dashes')
+      .describe('The code of the cause in the output of diagnose.'),
+    pattern: pattern.describe('A regular expression that matches one log line.'),
+    context: pattern
+      .optional()
+      .describe('If set, this expression must also match the same line or the line before it.'),
+    title: text.describe('A short clause for the first line, such as "the data volume is full".'),
+    cause: text.describe('Why the server logs this line.'),
+    remedy: text.describe('How to fix the problem.'),
+    onlyWhileOut: flag.describe(
+      'Ignore the line while the member is in the cluster, because healthy members also log it.',
+    ),
+    symptom: flag.describe(
+      'The line can result from a fault elsewhere, so every other cause is reported first.',
+    ),
+  },
+  'write a mapping with code, pattern, title, cause and remedy',
+);
+
+export const logRulesSchema = z
+  .strictObject(
+    {
+      started: pattern.optional().describe('Matches a line that the server logs when it starts.'),
+      joined: pattern
+        .optional()
+        .describe('Matches a line that shows a successful join. It supersedes all earlier errors.'),
+      left: pattern
+        .optional()
+        .describe('Matches a line that shows that the member is out of the cluster.'),
+      signatures: z
+        .array(logSignatureSchema)
+        .max(200)
+        .describe('Known errors. If several match, the first one in this list is reported.'),
+    },
+    'write a mapping with signatures',
+  )
+  .describe("How diagnose recognizes causes in the server's log.");
+
+/** A log pattern with the cause and the remedy that it indicates. */
+export type LogSignature = Immutable<z.infer<typeof logSignatureSchema>>;
+export type LogRules = Immutable<z.infer<typeof logRulesSchema>>;

@@ -1,0 +1,37 @@
+import type { LogSignature } from '../../model/log-schema.ts';
+
+export const DISK_FULL: LogSignature = {
+  code: 'disk-full',
+  pattern: /[Nn]o space left on device|[Dd]isk quota exceeded/.source,
+  title: 'the data volume is full',
+  cause: 'The server cannot write because its disk has no space or no inodes left.',
+  remedy:
+    'Expand the PersistentVolumeClaim (spec.resources.requests.storage) and restart the pod. Then check the retention settings for old snapshots and logs.',
+};
+
+export const HEAP_EXHAUSTED: LogSignature = {
+  code: 'heap-exhausted',
+  pattern: /java\.lang\.OutOfMemoryError/.source,
+  title: 'the JVM ran out of memory',
+  cause: 'The heap is too small for the data or the load, or the JVM reached another memory limit.',
+  remedy:
+    "Raise the heap size (-Xmx), and keep the container's memory limit at least a third above it.",
+};
+
+export const TOO_MANY_OPEN_FILES: LogSignature = {
+  code: 'too-many-open-files',
+  pattern: /[Tt]oo many open files/.source,
+  title: 'the server ran out of file descriptors',
+  cause: 'The process reached its open file limit, usually because clients leak connections.',
+  remedy:
+    'Find and restart the client with the most connections, or raise the nofile limit of the container.',
+};
+
+/** Each system adds its own pattern, because errors about other unwritable files are often harmless. */
+export const DATA_DIR_NOT_WRITABLE: Omit<LogSignature, 'pattern'> = {
+  code: 'data-dir-not-writable',
+  title: 'the data directory is not writable',
+  cause: "The volume is read-only, or the server's user has no permission to write to it.",
+  remedy:
+    "Set the pod's securityContext.fsGroup to the server's group, or correct the owner of the directory. Check that the volume is mounted at the data directory and is not readOnly.",
+};

@@ -1,0 +1,275 @@
+import type { LogRules } from '../../model/log-schema.ts';
+import { DATA_DIR_NOT_WRITABLE, DISK_FULL, HEAP_EXHAUSTED, TOO_MANY_OPEN_FILES } from './common.ts';
+
+const RESYNC =
+  'First check that the other members have a quorum: srvr on one of them must show "Mode: leader". Only then move version-2 in this member\'s dataDir and dataLogDir to a backup folder, keep myid, and restart the pod. It copies the data from the leader.';
+
+const CHECK_NAMES =
+  'Correct the Service name, the namespace and the cluster domain (usually cluster.local) in the server.N lines. The headless Service needs publishNotReadyAddresses: true.';
+
+/** Releases before 3.6 do not log the broadcast phase, so `joined` also matches their messages. */
+export const ZOOKEEPER_LOGS: LogRules = {
+  started: /Reading configuration from/.source,
+  joined:
+    /(?:leading|following|observing) - broadcast|Have quorum of supporters|Learner received UPTODATE|Learner@\d+\] - Getting a (?:diff|snapshot)|Committing global session/
+      .source,
+  left: /Peer state changed: looking|PeerState set to LOOKING|New election\. My id|Notification time out/
+    .source,
+  signatures: [
+    DISK_FULL,
+    HEAP_EXHAUSTED,
+    TOO_MANY_OPEN_FILES,
+    {
+      ...DATA_DIR_NOT_WRITABLE,
+      pattern:
+        /(?:Unable to create|Cannot write to) (?:data|snap) directory|(?:data|version-2|myid).{0,200}(?:Permission denied|Read-only file system)|EROFS/
+          .source,
+    },
+    {
+      code: 'myid-not-in-server-list',
+      pattern: /My id -?\d+ not in the peer list/.source,
+      title: 'myid is not in the server list',
+      cause:
+        'No server.N line has the number in the myid file. Either myid is wrong, or the server list is outdated.',
+      remedy:
+        "Set myid to the N of this pod's server.N line. If that line is missing, add it to zoo.cfg, or to the zoo.cfg.dynamic file on the volume.",
+    },
+    {
+      code: 'myid-invalid',
+      pattern: /myid file is missing|serverid .{0,100} is not a number/.source,
+      title: 'the myid file is missing or invalid',
+      cause: 'The myid file in dataDir must contain only the number of this server.',
+      remedy:
+        "Write the N of this pod's server.N line to myid, and check the script or variable that creates the file.",
+    },
+    {
+      code: 'invalid-configuration',
+      pattern: /QuorumPeerConfig\$ConfigException/.source,
+      title: 'zoo.cfg is invalid',
+      cause: 'The server cannot read or parse its configuration file.',
+      remedy: 'Correct the setting that the exception in the log names, and restart the pod.',
+    },
+    {
+      code: 'standalone-mode',
+      pattern: /in standalone mode/.source,
+      title: 'the server runs in standalone mode',
+      cause:
+        'zoo.cfg lists fewer than two servers, so this server accepts writes without replicating them.',
+      remedy:
+        'Give every member the same server.N lines. Standalone servers hold different data, so back up each dataDir and decide which one to keep before you restart them.',
+    },
+    {
+      code: 'epoch-mismatch',
+      pattern:
+        /is older than the last zxid|is less than the current epoch|Found .{0,100} in \S{1,300}(?:current|accepted)Epoch/
+          .source,
+      title: 'the epoch files do not match the data',
+      cause:
+        'currentEpoch or acceptedEpoch is outdated or damaged, usually after a crash during a sync.',
+      remedy: RESYNC,
+    },
+    {
+      code: 'epoch-ahead-of-leader',
+      pattern: /is less than (?:accepted|our) (?:accepted )?epoch/.source,
+      title: "the member's epoch is newer than the leader's",
+      cause:
+        'The volume comes from another ensemble, or the other members lost their data. In that case this member has the only copy.',
+      remedy: `${RESYNC} Do not do this if the leader lacks your data.`,
+    },
+    {
+      code: 'snapshot-missing',
+      pattern: /No snapshot found, but there are log entries/.source,
+      title: 'the snapshot is missing or truncated',
+      cause: 'The data directory has transaction logs but no complete snapshot.',
+      remedy: `${RESYNC} After an upgrade from 3.4, set snapshot.trust.empty=true instead.`,
+    },
+    {
+      code: 'corrupt-snapshot',
+      pattern: /Not able to find valid snapshots/.source,
+      title: 'the snapshot is corrupt',
+      cause: 'No snapshot in the data directory can be read.',
+      remedy: RESYNC,
+    },
+    {
+      code: 'corrupt-transaction-log',
+      pattern:
+        /CRC check failed|has invalid magic number|Failed to process transaction type|Unreasonable length = (?:-|\d{9})/
+          .source,
+      context: /Unable to load database|CRC check|magic number|process transaction/.source,
+      title: 'the transaction log is corrupt',
+      cause:
+        'A transaction log on the volume is damaged, for example by a full disk or a storage fault.',
+      remedy: RESYNC,
+    },
+    {
+      code: 'record-too-large',
+      pattern: /Unreasonable length = \d{1,8}\b/.source,
+      title: 'a record is larger than jute.maxbuffer',
+      cause:
+        'The data contains a record above this limit, or a corrupt file has a wrong record length.',
+      remedy: `Set -Djute.maxbuffer above the logged length on all members. If the error remains, the file is corrupt. ${RESYNC}`,
+    },
+    {
+      code: 'database-unreadable',
+      pattern: /Unable to load database on disk/.source,
+      title: 'the database on disk cannot be loaded',
+      cause: 'A snapshot or transaction log in the data directory is corrupt or incomplete.',
+      remedy: RESYNC,
+    },
+    {
+      code: 'own-name-unresolved',
+      pattern: /SocketException: Unresolved address|UnresolvedAddressException/.source,
+      title: "the member's own DNS name does not resolve",
+      cause:
+        'The server cannot listen for peers because DNS does not know the name in its server.N line.',
+      remedy: CHECK_NAMES,
+    },
+    {
+      code: 'own-address-not-local',
+      pattern: /BindException: (?:Cannot assign requested address|Address not available)/.source,
+      title: "myid selects an address that is not this pod's",
+      cause:
+        "myid is wrong or a duplicate of another member's, or the server.N line names a Service IP.",
+      remedy:
+        "Set myid to the N of this pod's own server.N line. If that line names a ClusterIP Service on purpose, set quorumListenOnAllIPs=true.",
+    },
+    {
+      code: 'port-in-use',
+      pattern: /BindException: Address (?:already )?in use/.source,
+      title: 'a port is already in use',
+      cause:
+        'Another container, a process on the host network, or a second setting uses the same port.',
+      remedy:
+        'Give the client, quorum, election and admin server ports numbers that nothing else in the pod uses.',
+    },
+    {
+      code: 'cannot-listen',
+      pattern: /Couldn't bind to|Leader failed to initialize/.source,
+      title: 'the server cannot listen on its own address',
+      cause: 'The name in its own server.N line does not resolve to this pod.',
+      remedy: CHECK_NAMES,
+    },
+    {
+      code: 'duplicate-myid',
+      pattern: /a server with our own ID/.source,
+      title: 'two members have the same myid',
+      cause:
+        'A peer connected with the ID of this server. myid is a duplicate, or two server.N lines lead to one pod.',
+      remedy:
+        'Set myid in each pod to the N of its own server.N line, and restart the pod that you corrected. Use quorumListenOnAllIPs=true instead of 0.0.0.0 in the server list.',
+    },
+    {
+      code: 'tls-hostname-mismatch',
+      pattern:
+        /Failed to verify both host address and host name|No subject alternative (?:DNS )?names? |No name matching \S{1,253} found/
+          .source,
+      title: 'TLS host name verification fails',
+      cause:
+        "A member's certificate contains neither its IP address nor the DNS name that peers verify.",
+      remedy:
+        'Reissue the certificates with POD.SERVICE.NAMESPACE.svc.DOMAIN as a subject alternative name, and check that reverse DNS returns that name.',
+      onlyWhileOut: true,
+    },
+    {
+      code: 'tls-handshake-failed',
+      pattern:
+        /SSLHandshakeException|unrecognized SSL message|Failed to create (?:Key|Trust)Manager/
+          .source,
+      context:
+        /Cannot open (?:secure )?channel|connecting to|QuorumCnxManager|Learner|PKIX|Failed to create/
+          .source,
+      title: 'the TLS handshake between members fails',
+      cause: 'A certificate is expired, unreadable or not trusted, or only some members use TLS.',
+      remedy:
+        'Check sslQuorum, ssl.quorum.keyStore and ssl.quorum.trustStore on every member, and the expiry dates of the certificates.',
+      onlyWhileOut: true,
+    },
+    {
+      code: 'sasl-failed',
+      pattern:
+        /Failed to authenticate using SASL|Authentication failed against server addr|Failed to initialize authentication mechanism|SASL configuration did not allow/
+          .source,
+      title: 'SASL authentication between members fails',
+      cause:
+        'The members have different credentials or quorum.auth settings, or the JAAS file is missing.',
+      remedy:
+        'Give every member the same quorum.auth settings and a JAAS file whose QuorumLearner and QuorumServer sections match.',
+      onlyWhileOut: true,
+    },
+    {
+      code: 'netty-null-pointer',
+      pattern: /NullPointerException/.source,
+      context: /NettyServerCnxn/.source,
+      title: 'a server bug breaks connections in Netty',
+      cause:
+        'Some releases throw a NullPointerException if a client connects while the member has no leader.',
+      remedy:
+        'Upgrade to a current ZooKeeper release. Until then, restart the member if it does not rejoin.',
+      onlyWhileOut: true,
+      symptom: true,
+    },
+    {
+      code: 'peer-name-unresolved',
+      pattern: /UnknownHostException|Failed to resolve address/.source,
+      title: "a member's DNS name does not resolve",
+      cause:
+        'The name is wrong, its pod does not exist, or the Service or the cluster DNS does not publish it.',
+      remedy: CHECK_NAMES,
+      onlyWhileOut: true,
+      symptom: true,
+    },
+    {
+      code: 'peer-unreachable',
+      pattern: /[Cc]onnect(?:ion)? timed out|NoRouteToHostException|Network is unreachable/.source,
+      title: 'connections to a peer time out or have no route',
+      cause: 'A NetworkPolicy, a firewall or a fault in the pod network drops the packets.',
+      remedy:
+        'Allow the quorum and election ports (2888 and 3888) between the members in both directions, and check the network of their nodes.',
+      onlyWhileOut: true,
+      symptom: true,
+    },
+    {
+      code: 'peer-refuses-connections',
+      pattern: /Connection refused/.source,
+      context: /Cannot open (?:secure )?channel|connecting to/.source,
+      title: 'a peer refuses connections',
+      cause: 'The peer is not running, or it does not listen on the address in its server.N line.',
+      remedy:
+        'Read the log of the peer at the quoted address. If it runs behind a proxy or a Service, set quorumListenOnAllIPs=true.',
+      onlyWhileOut: true,
+      symptom: true,
+    },
+    {
+      code: 'peer-closes-connections',
+      pattern: /EOFException|Connection reset/.source,
+      context: /Connection broken for id/.source,
+      title: 'peers close the election connections',
+      cause:
+        'A service mesh proxy may accept connections that it cannot deliver. A restarting peer causes the same error.',
+      remedy:
+        'If the pods have a mesh sidecar, set quorumListenOnAllIPs=true, or exclude the quorum and election ports from the mesh. Otherwise read the log of the peer.',
+      onlyWhileOut: true,
+      symptom: true,
+    },
+    {
+      code: 'reconfig-without-quorum',
+      pattern: /NewConfigNoQuorum|must be a connected and synced quorum in new configuration/
+        .source,
+      title: 'a reconfiguration was rejected',
+      cause: 'A majority of the new server list is not connected to the leader.',
+      remedy:
+        'Start the new members and wait until they have synced. Then add or remove one voter at a time.',
+      symptom: true,
+    },
+    // A longer number is the start of another protocol, such as an HTTP health check.
+    {
+      code: 'request-too-large',
+      pattern: /Len error(?:.{0,120} length of)? \d{1,8}\b/.source,
+      title: 'a client request is larger than jute.maxbuffer',
+      cause: 'The server disconnects clients whose requests exceed this limit.',
+      remedy:
+        'Make the client send smaller requests, or raise -Djute.maxbuffer on all members and clients.',
+      symptom: true,
+    },
+  ],
+};
