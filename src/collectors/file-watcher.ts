@@ -72,7 +72,7 @@ export function skipWhileRunning(poll: () => Promise<void>): () => Promise<void>
   };
 }
 
-interface FileVersion {
+export interface FileVersion {
   /** Changes whenever the file changes. Symbolic links, as in a mounted Secret, are followed. */
   readonly text: string;
   /** Changes if the file is replaced rather than rewritten. Null if the file is missing. */

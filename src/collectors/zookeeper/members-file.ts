@@ -1,119 +1,187 @@
 import { stat } from 'node:fs/promises';
+import { basename, dirname, resolve } from 'node:path';
+import { quote } from '../../config/usage-error.ts';
 import { getErrorMessage } from '../../model/format.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { Ensemble } from '../../model/settings.ts';
 import { MAX_CONFIG_BYTES, readRegularFile } from '../../util/regular-file.ts';
-import { readFileVersion, skipWhileRunning } from '../file-watcher.ts';
-import { describeUnwatchedPort, parseMembersFile } from './parse-members-file.ts';
+import { type FileVersion, readFileVersion, skipWhileRunning } from '../file-watcher.ts';
+import { describeUnwatchedPort, type MembersFile, parseMembersFile } from './parse-members-file.ts';
+import { getProperty, type Property, readProperties } from './properties.ts';
 
-/** How long a file must rest that is written anew in its place: half of it is no ensemble. */
-const IN_PLACE_MS = 2_000;
-/** How long a list must rest that lacks members it had. */
-const SMALLER_MS = 10_000;
+/** A file that is rewritten in place must stay unchanged for this long, because it may be incomplete. */
+const IN_PLACE_DELAY_MS = 2_000;
+/** A list that has lost members must stay unchanged for this long. */
+const SHRINK_DELAY_MS = 10_000;
 
-type MembersEnsemble = Extract<Ensemble, { kind: 'members' }>;
+/** ZooKeeper names a dynamic file after its static file, followed by the version in hexadecimal. */
+const DYNAMIC_SUFFIX = /\.dynamic(?:\.[\da-f]+)?$/;
 
-/** What the file is followed with, beside its place. */
+type ReadFile = (path: string) => Promise<string>;
+
+interface LoadedMembers extends Extract<MembersFile, { kind: 'members' }> {
+  /** The file that contains the `server.N=` lines. */
+  readonly source: string;
+  readonly endsWithNewline: boolean;
+}
+
 interface MembersFileDependencies {
-  /** Milliseconds of a clock that never steps back. */
+  /** A monotonic clock in milliseconds. */
   readonly clock: () => number;
-  /** Is told why a change is not followed, once for each state of the file. */
+  /** Called once for each change that cannot be applied. */
   readonly onError: (reason: string) => void;
-  /** The ports that are watched; a list with members on others cannot be followed. */
+  /** The watched ports. The probe must restart to apply a list that uses other ports. */
   readonly profile: Profile;
-  /** Roles whose ports were given otherwise, whatever the file says. */
+  /** The roles whose ports `--ports` has set. The file's ports for these roles are ignored. */
   readonly givenPorts: readonly string[];
 }
 
-/** What a members file says, and whether its last line has an end. Rejects where it cannot be read or understood. */
+const readConfigFile: ReadFile = (path) => readRegularFile(path, MAX_CONFIG_BYTES);
+
+/**
+ * Reads the current members, starting from a zoo.cfg or from one of its dynamic files. ZooKeeper writes
+ * a new dynamic file for each reconfiguration and points `dynamicConfigFile=` at it. Rejects if the
+ * files are unreadable or invalid.
+ */
 export async function readMembersFile(
   path: string,
   podName: string,
-  read = (file: string) => readRegularFile(file, MAX_CONFIG_BYTES),
-) {
+  read = readConfigFile,
+): Promise<LoadedMembers> {
+  if (DYNAMIC_SUFFIX.test(path)) {
+    const staticText = await read(path.replace(DYNAMIC_SUFFIX, '')).catch(() => '');
+    const current = await readDynamicFile(path, readProperties(staticText), podName, read);
+    if (current !== null) return current;
+  }
   const text = await read(path);
-  const file = parseMembersFile(text, podName);
-  if (file.kind === 'invalid') throw new Error(`members file ${path}: ${file.problem}`);
-  return { ...file, isEnded: /[\r\n]$/.test(text) };
+  const properties = readProperties(text);
+  return (await readDynamicFile(path, properties, podName, read)) ?? parseFile(path, text, podName);
+}
+
+/** Returns null if the static file names no dynamic file, or if that file is unreadable. */
+async function readDynamicFile(
+  path: string,
+  properties: readonly Property[],
+  podName: string,
+  read: ReadFile,
+): Promise<LoadedMembers | null> {
+  const named = getProperty(properties, 'dynamicConfigFile');
+  if (named === null) return null;
+  // The probe's container can mount the volume at another path than the server's container does.
+  for (const candidate of new Set(
+    [named, basename(named)].map((name) => resolve(dirname(path), name)),
+  )) {
+    const text = await read(candidate).catch(() => null);
+    if (text !== null) return parseFile(candidate, text, podName, properties);
+  }
+  return null;
+}
+
+function parseFile(
+  source: string,
+  text: string,
+  podName: string,
+  staticProperties: readonly Property[] = [],
+): LoadedMembers {
+  const file = parseMembersFile(text, podName, staticProperties);
+  if (file.kind === 'invalid') {
+    throw new Error(
+      `members file ${/\p{C}/u.test(source) ? quote(source) : source}: ${file.problem}`,
+    );
+  }
+  return { ...file, source, endsWithNewline: /[\r\n]$/.test(text) };
 }
 
 /**
- * Follows a file of `server.N=` lines. Rejects at the start where it cannot be read or understood.
- * A file that another takes the place of, as in a mounted ConfigMap, is whole; one that is written in its
- * place may be seen half-written, as a smaller ensemble whose majority is too easily reached.
+ * Watches a members file and its dynamic file. Rejects if the first read fails. Some changes are applied
+ * with a delay, because a half-written file looks like a smaller ensemble with a smaller majority.
  */
 export async function watchMembersFile(
   path: string,
   podName: string,
-  dependencies: MembersFileDependencies,
+  { clock, onError, profile, givenPorts }: MembersFileDependencies,
 ) {
-  // Before the text, so that a change between the two is seen.
-  let seen = await readFileVersion(path);
-  let { ensemble } = await readMembersFile(path, podName);
-  let changed = { stamp: seen, sinceMs: dependencies.clock() };
+  /** The files that the last load tried to read, with their latest known versions. */
+  let versions = new Map<string, FileVersion>();
+  let current = await load();
+  let pending: { readonly sinceMs: number; readonly isInPlace: boolean } | null = null;
 
-  /** The new members, or `null` while they may still be half of them. Rejects where they cannot be followed. */
-  async function nextEnsemble(inode: number | null): Promise<MembersEnsemble | null> {
-    const restedMs = dependencies.clock() - changed.sinceMs;
-    const inPlace = inode === seen.inode;
-    if (inPlace && restedMs < IN_PLACE_MS) return null;
-    const file = await readMembersFile(path, podName);
-    const lost = ensemble.members.filter(
-      ({ name }) => !file.ensemble.members.some((member) => member.name === name),
-    );
-    if (lost.length > 0 && restedMs < SMALLER_MS) return null;
-    const [first] = lost;
-    if (first !== undefined && inPlace && !file.isEnded) {
-      throw new Error(
-        `members file ${path} has no final line break and lacks ${first.name}, so it may be half-written; the previous members are kept: write the whole file, with a final line break`,
-      );
-    }
-    const problem = describeUnwatchedPort(
-      dependencies.profile,
-      file.ports,
-      dependencies.givenPorts,
-    );
-    if (problem !== null) throw new Error(`members file ${path}: ${problem}`);
-    return file.ensemble;
+  function load(): Promise<LoadedMembers> {
+    versions = new Map();
+    return readMembersFile(path, podName, async (file) => {
+      // The version is read before the text, so that the next poll notices a change in between.
+      versions.set(file, await readFileVersion(file));
+      return await readConfigFile(file);
+    });
   }
 
-  async function round(): Promise<void> {
-    const stamp = await readFileVersion(path);
-    if (stamp.text === seen.text) return;
-    if (stamp.text !== changed.stamp.text) changed = { stamp, sinceMs: dependencies.clock() };
-    try {
-      const next = await nextEnsemble(stamp.inode);
-      if (next === null) return;
-      ensemble = next;
-    } catch (error) {
-      dependencies.onError(getErrorMessage(error));
+  /** Returns null while the new list may still be incomplete. Rejects if the list cannot be applied. */
+  async function loadChange(
+    unchangedMs: number,
+    isInPlace: boolean,
+  ): Promise<LoadedMembers | null> {
+    if (isInPlace && unchangedMs < IN_PLACE_DELAY_MS) return null;
+    const next = await load();
+    const names = new Set(next.ensemble.members.map(({ name }) => name));
+    const lost = current.ensemble.members.find(({ name }) => !names.has(name));
+    // ZooKeeper completes a new dynamic file before it points zoo.cfg at it.
+    const isReconfiguration =
+      next.source !== current.source && resolve(next.source) !== resolve(path);
+    if (lost !== undefined && !isReconfiguration) {
+      if (unchangedMs < SHRINK_DELAY_MS) return null;
+      if (isInPlace && !next.endsWithNewline) {
+        throw new Error(
+          `members file ${next.source} has no final line break and lacks ${lost.name}, so it may be half-written; the previous members are kept: write the whole file, with a final line break`,
+        );
+      }
     }
-    seen = stamp;
+    const problem = describeUnwatchedPort(profile, next.ports, givenPorts);
+    if (problem !== null) throw new Error(`members file ${next.source}: ${problem}`);
+    return next;
+  }
+
+  async function poll(): Promise<void> {
+    for (const [file, known] of versions) {
+      const version = await readFileVersion(file);
+      if (version.text === known.text) continue;
+      versions.set(file, version);
+      pending = { sinceMs: clock(), isInPlace: version.inode === known.inode };
+    }
+    if (pending === null) return;
+    try {
+      const next = await loadChange(clock() - pending.sinceMs, pending.isInPlace);
+      if (next === null) return;
+      current = next;
+    } catch (error) {
+      onError(getErrorMessage(error));
+    }
+    pending = null;
   }
 
   return {
-    ensemble: (): Ensemble => ensemble,
-    /** Reads the file again if it changed; the last good members stay where it cannot be understood. Never rejects. */
-    poll: skipWhileRunning(round),
+    ensemble: (): Ensemble => current.ensemble,
+    /** Applies a change to the files. If the change is invalid, the previous members stay. Never rejects. */
+    poll: skipWhileRunning(poll),
   };
 }
 
 /**
- * Waits until a file has not been written for two seconds, so that a start beside its writer does not
- * take half of it; ten seconds at the most. A file that cannot be seen is waited for by nobody.
+ * Waits up to ten seconds until a file has been unchanged for two seconds, because the server's entrypoint
+ * may still be writing it. Returns immediately for a missing file or a pipe.
  */
 export async function waitUntilUnmodified(
   path: string,
-  dependencies: { readonly wallMs: () => number; readonly pause: (ms: number) => Promise<void> },
+  {
+    wallMs,
+    pause,
+  }: { readonly wallMs: () => number; readonly pause: (ms: number) => Promise<void> },
 ): Promise<void> {
-  for (let left = 5; left > 0; left -= 1) {
-    const writtenMs = await stat(path).then(
-      (stats) => (stats.isFIFO() ? Number.NEGATIVE_INFINITY : stats.mtimeMs),
-      () => Number.NEGATIVE_INFINITY,
-    );
-    const restedMs = dependencies.wallMs() - writtenMs;
-    // A time to come is of a clock that was set: nobody writes then.
-    if (restedMs < 0 || restedMs >= IN_PLACE_MS) return;
-    await dependencies.pause(IN_PLACE_MS - restedMs);
+  for (let attempts = 0; attempts < 5; attempts += 1) {
+    const stats = await stat(path).catch(() => null);
+    if (stats === null || stats.isFIFO()) return;
+    const unchangedMs = wallMs() - stats.mtimeMs;
+    // A modification time in the future means that the clock was changed, not that a write is in progress.
+    if (unchangedMs < 0 || unchangedMs >= IN_PLACE_DELAY_MS) return;
+    await pause(IN_PLACE_DELAY_MS - unchangedMs);
   }
 }

@@ -37,8 +37,16 @@ export interface FilePorts {
  * majority. If the text is a dynamic file, `staticProperties` are the settings of the zoo.cfg that
  * names it.
  */
-export function parseMembersFile(text: string, podName: string): MembersFile {
-  const properties = readProperties(text);
+export function parseMembersFile(
+  text: string,
+  podName: string,
+  staticProperties: readonly Property[] = [],
+): MembersFile {
+  // ZooKeeper ignores the membership in a static file that names a dynamic file.
+  const inherited = staticProperties.filter(
+    ({ key }) => !/^(?:server\.|group|weight|dynamicConfigFile$)/.test(key),
+  );
+  const properties = [...inherited, ...readProperties(text)];
   try {
     const servers = parseServers(properties, podName);
     if (servers.length === 0) throw new UsageError(explainMissingServers(properties));
@@ -75,9 +83,9 @@ function explainTrailingComment(
   properties: readonly Property[],
   { message }: UsageError,
 ): string | null {
-  const at = properties.find(({ line }) => message.startsWith(`line ${line}: `));
+  const at = properties.findLast(({ line }) => message.startsWith(`line ${line}: `));
   if (at === undefined || !/\s[#!]/.test(at.value)) return null;
-  return `line ${at.line}: ${at.key} has a comment behind its value, which Java takes for a part of the value; write it on a line of its own`;
+  return `line ${at.line}: ${at.key} has a trailing comment, which Java treats as part of the value; move it to a separate line`;
 }
 
 /**
@@ -195,7 +203,7 @@ function explainMissingServers(properties: readonly Property[]): string {
   const dynamic = getProperty(properties, 'dynamicConfigFile');
   return dynamic === null
     ? 'has no server.N= line; give a zoo.cfg or dynamic file that names the ensemble'
-    : `has no server.N= line; its members are in ${quote(dynamic)}, give that file`;
+    : `has no server.N= line; its dynamicConfigFile ${quote(dynamic)} cannot be read, so mount that file's directory in this container`;
 }
 
 function toMember({ hosts: [first, ...also], observer }: ServerLine): MemberName {

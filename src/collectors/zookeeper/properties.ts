@@ -1,53 +1,73 @@
-/** One setting of a Java properties file. */
+/** One entry of a Java properties file. */
 export interface Property {
-  /** The number of its first line, counted from 1. */
+  /** The number of the entry's first line, counted from 1. */
   readonly line: number;
   readonly key: string;
   readonly value: string;
 }
 
+interface LogicalLine {
+  readonly line: number;
+  readonly parts: string[];
+}
+
+const CONTROL_ESCAPES: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f: '\f' };
+
 /**
- * The settings of a file in the format of `java.util.Properties`, in the file's order: comments begin with
- * # or !, a backslash at the end of a line continues it, and a key ends at the first =, : or blank.
- * Escapes within a line stay as they are written.
+ * Parses the format of `java.util.Properties`, including continuation lines and escapes. If a key is
+ * repeated, its last value wins. Keys and values are trimmed, as ZooKeeper does after loading them.
  */
 export function readProperties(text: string): readonly Property[] {
-  const properties: Property[] = [];
-  let begun: { line: number; parts: string[] } | null = null;
-  for (const [index, written] of text.split(/\r\n|\r|\n/).entries()) {
-    const trimmed = written.replace(/^[ \t\f]+/, '');
-    if (begun === null && /^(?:[#!]|$)/.test(trimmed)) continue;
-    // A continued line of nothing begins nothing: what follows it may still be a comment.
-    if (begun === null && trimmed === '\\') continue;
-    begun ??= { line: index + 1, parts: [] };
-    if (isContinued(trimmed)) {
-      begun.parts.push(trimmed.slice(0, -1));
-      continue;
+  const properties = splitLogicalLines(text).map(parseProperty);
+  return [...new Map(properties.map((property) => [property.key, property])).values()];
+}
+
+/** Returns the value of a property, or null if it is not set. */
+export function getProperty(properties: readonly Property[], key: string): string | null {
+  return properties.findLast((property) => property.key === key)?.value ?? null;
+}
+
+function splitLogicalLines(text: string): LogicalLine[] {
+  const lines: LogicalLine[] = [];
+  let isContinuation = false;
+  for (const [index, raw] of text.split(/\r\n|\r|\n/).entries()) {
+    const trimmed = raw.replace(/^[ \t\f]+/, '');
+    if (!isContinuation) {
+      // A lone backslash starts no entry, so the next line can still be a comment.
+      if (/^(?:[#!]|\\?$)/.test(trimmed)) continue;
+      lines.push({ line: index + 1, parts: [] });
     }
-    begun.parts.push(trimmed);
-    properties.push(propertyIn(begun));
-    begun = null;
+    isContinuation = endsWithContinuation(trimmed);
+    lines.at(-1)?.parts.push(isContinuation ? trimmed.slice(0, -1) : trimmed);
   }
-  if (begun !== null) properties.push(propertyIn(begun));
-  return properties;
+  return lines;
 }
 
 /** Whether a line ends with a backslash that is not itself escaped. */
-function isContinued(text: string): boolean {
+function endsWithContinuation(text: string): boolean {
   let end = text.length;
   while (text[end - 1] === '\\') end -= 1;
   return (text.length - end) % 2 === 1;
 }
 
-function propertyIn({ line, parts }: { line: number; parts: readonly string[] }): Property {
+/** The key ends at the first unescaped equals sign, colon or blank. */
+function parseProperty({ line, parts }: LogicalLine): Property {
   const text = parts.join('');
-  const end = text.search(/[=: \t\f]/);
-  const key = end === -1 ? text : text.slice(0, end);
-  const rest = end === -1 ? '' : text.slice(end);
-  return { line, key, value: rest.replace(/^[ \t\f]*[=:]?/, '').trim() };
+  let end = 0;
+  while (end < text.length && !'=: \t\f'.includes(text.charAt(end)))
+    end += text[end] === '\\' ? 2 : 1;
+  const value = text.slice(end).replace(/^[ \t\f]*[=:]?/, '');
+  return {
+    line,
+    key: decodeEscapes(text.slice(0, end)).trim(),
+    value: decodeEscapes(value).trim(),
+  };
 }
 
-/** What a setting is set to at last; `null` where it is not set. */
-export function getProperty(properties: readonly Property[], key: string): string | null {
-  return properties.findLast((property) => property.key === key)?.value ?? null;
+function decodeEscapes(text: string): string {
+  return text.replace(/\\(u[\da-fA-F]{4}|.)/gs, (_, escaped: string) =>
+    escaped.length === 1
+      ? (CONTROL_ESCAPES[escaped] ?? escaped)
+      : String.fromCharCode(Number.parseInt(escaped.slice(1), 16)),
+  );
 }

@@ -20,9 +20,6 @@ export interface ServerLine {
  * host becomes `podName`. Throws if the value is invalid.
  */
 export function parseServerLine(value: string, podName: string): ServerLine {
-  if (value.includes('\\')) {
-    throw new UsageError(`${quote(value)} has a backslash; write the addresses without it`);
-  }
   const [servers = '', client = '', ...more] = value.split(';');
   if (more.length > 0) {
     throw new UsageError(`${quote(value)} has more than one semicolon; write one client address`);
@@ -49,7 +46,7 @@ export function parseServerLine(value: string, podName: string): ServerLine {
 
 function parseServerAddress(text: string, podName: string) {
   const [, host, quorum, election, type = null] =
-    /^(\[[^\]]*\]|[^:[\]]+):(\d+):(\d+)(?::\s*(\w+))?$/.exec(text) ?? [];
+    /^(\[[^\]]*\]|[^:[\]]+):(\d+):(\d+)(?::\s*(\w+)?)?$/.exec(text) ?? [];
   if (host === undefined || quorum === undefined || election === undefined) {
     throw new UsageError(
       `${quote(text)} is not a server; write it as zk-0.zk:2888:3888, IPv6 addresses in brackets`,

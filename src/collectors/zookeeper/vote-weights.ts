@@ -38,7 +38,6 @@ export function parseVoteWeights(
       `server.${ungrouped.id} is in no group, and with weights or groups every participant must be in one; add it to a group.N line`,
     );
   }
-  rejectDuplicateGroups(groups);
   return { groups: read };
 }
 
@@ -92,17 +91,4 @@ function parseId(line: number, key: string, kind: string, example: string): stri
   const [, id] = /^[a-z]+\.(\d{1,19})$/.exec(key) ?? [];
   if (id !== undefined) return String(BigInt(id));
   throw new UsageError(`line ${line}: ${quote(key)} is not a ${kind}; write it as ${example}`);
-}
-
-function rejectDuplicateGroups(groups: readonly Property[]): void {
-  const lines = new Map<string, number>();
-  for (const { line, key } of groups) {
-    const earlier = lines.get(key);
-    if (earlier !== undefined) {
-      throw new UsageError(
-        `line ${line}: ${key} is already on line ${earlier}; remove one of them`,
-      );
-    }
-    lines.set(key, line);
-  }
 }

@@ -162,7 +162,7 @@ test('a part whose answer is too long says so, and is left out where it is told 
   const question = { watchedPorts: [3888], timeoutMs: 1000, maxBytes: 524_288, port: server.port };
   const next = await queryEnvoy({ ...question, skip: ['peers'] });
   assert.ok(next.kind === 'answered');
-  assert.match(next.missing.join(), /^\/clusters\?format=json: not asked for now/);
+  assert.match(next.missing.join(), /^\/clusters\?format=json: skipped/);
   assert.equal(requests.filter((request) => request.includes('/clusters')).length, 1);
   assert.deepEqual(await queryConnectFailures(question), { kind: 'too-long' });
 });

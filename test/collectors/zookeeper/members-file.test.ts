@@ -211,3 +211,44 @@ test('a file that is not there is waited for by nobody', async (t) => {
   rmSync(path);
   await waitUntilUnmodified(path, { wallMs: () => 0, pause: () => assert.fail() });
 });
+
+/** Writes a new dynamic file and points zoo.cfg at it, as ZooKeeper does. */
+function reconfigure(path: string, version: string, servers: string, serverPath = path): void {
+  writeFileSync(`${path}.dynamic.${version}`, servers.trimEnd());
+  replace(path, `tickTime=1000\nsyncLimit=2\ndynamicConfigFile=${serverPath}.dynamic.${version}\n`);
+}
+
+for (const suffix of ['', '.dynamic.100000000']) {
+  test(`zoo.cfg${suffix} follows each reconfiguration without a delay`, async (t) => {
+    const path = file(t, '');
+    reconfigure(path, '100000000', TWO);
+    const followed = await follow(`${path}${suffix}`);
+    assert.equal(followed.members(), 2);
+    reconfigure(path, '10000000a', THREE);
+    await followed.polls(0);
+    assert.equal(followed.members(), 3);
+    reconfigure(path, '200000001', TWO);
+    await followed.polls(0);
+    assert.equal(followed.members(), 2);
+  });
+}
+
+test('a dynamic file is found next to zoo.cfg if the server mounts the volume elsewhere', async (t) => {
+  const path = file(t, '');
+  reconfigure(path, '100000000', THREE, join(dirname(path), 'server-mount', 'zoo.cfg'));
+  const { ensemble } = await readMembersFile(path, 'zk-0');
+  assert.equal(ensemble.members.length, 3);
+  assert.deepEqual(ensemble.heartbeat, { everyMs: 500, bearsMs: 2_000 });
+});
+
+test('a missing dynamic file is reported once and applied when it appears', async (t) => {
+  const path = file(t, TWO);
+  const errors: string[] = [];
+  const followed = await follow(path, (reason) => errors.push(reason));
+  replace(path, 'dynamicConfigFile=members.cfg\n');
+  await followed.polls(5_000);
+  assert.deepEqual([followed.members(), errors.length], [2, 1]);
+  replace(join(dirname(path), 'members.cfg'), THREE.replaceAll(':', '\\:'));
+  await followed.polls(0);
+  assert.deepEqual([followed.members(), errors.length], [3, 1]);
+});

@@ -72,7 +72,7 @@ for (const [text, problem] of [
   ['', 'has no server.N= line; give a zoo.cfg or dynamic file that names the ensemble'],
   [
     'tickTime=2000\ndynamicConfigFile=/conf/zoo.cfg.dynamic.100000000\n',
-    'has no server.N= line; its members are in "/conf/zoo.cfg.dynamic.100000000", give that file',
+    'has no server.N= line; its dynamicConfigFile "/conf/zoo.cfg.dynamic.100000000" cannot be read, so mount that file\'s directory in this container',
   ],
   [
     '\nserver.1=zk-0',
@@ -110,11 +110,11 @@ for (const [text, problem] of [
   ],
   [
     'server.1=a:2888:3888 # the first',
-    'line 1: server.1 has a comment behind its value, which Java takes for a part of the value; write it on a line of its own',
+    'line 1: server.1 has a trailing comment, which Java treats as part of the value; move it to a separate line',
   ],
   [
     'clientPort=2181 # for clients\nserver.1=a:2888:3888',
-    'line 1: clientPort has a comment behind its value, which Java takes for a part of the value; write it on a line of its own',
+    'line 1: clientPort has a trailing comment, which Java treats as part of the value; move it to a separate line',
   ],
   [
     'server.1=a:2888:3888:participant|b:2888:3888:observer',
@@ -137,10 +137,6 @@ for (const [text, problem] of [
     'line 1: "a:b:2181" is not a client address; write it as 2181 or 0.0.0.0:2181, IPv6 addresses in brackets',
   ],
   ['server.1=a:2888:3888;70000', 'line 1: "70000" is not a port; write a number from 1 to 65535'],
-  [
-    'server.1=a\\:2888\\:3888',
-    'line 1: "a\\\\:2888\\\\:3888" has a backslash; write the addresses without it',
-  ],
   [
     'clientPort=client\nserver.1=a:2888:3888',
     'line 1: "client" is not a port; write a number from 1 to 65535',

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { readProperties } from '../../../src/collectors/zookeeper/properties.ts';
 
-/** As `java.util.Properties` of Java 17 reads them. */
+/** Each text with the entries that `java.util.Properties` loads from it. */
 const CASES: readonly (readonly [text: string, settings: Record<string, string>])[] = [
   ['a=b', { a: 'b' }],
   ['a:b', { a: 'b' }],
@@ -16,7 +16,13 @@ const CASES: readonly (readonly [text: string, settings: Record<string, string>]
   ['a=b\\\r\n#c', { a: 'b#c' }],
   ['\\\n#a=b\nc=d', { c: 'd' }],
   ['\\\n\na=b', { a: 'b' }],
-  ['a=b\\\\\nc=d', { a: 'b\\\\', c: 'd' }],
+  ['a=b\\\\\nc=d', { a: 'b\\', c: 'd' }],
+  ['a=zk\\:2888\\:3888', { a: 'zk:2888:3888' }],
+  ['a\\=b\\ c\\:d=e', { 'a=b c:d': 'e' }],
+  ['\\u0061=\\u003A\\tb\\q', { a: ':\tbq' }],
+  ['a=\\\\u0061', { a: '\\u0061' }],
+  ['\\#a=b', { '#a': 'b' }],
+  ['a=1\na=2', { a: '2' }],
   ['a=b\rc=d', { a: 'b', c: 'd' }],
   ['a=b\\', { a: 'b' }],
 ];
@@ -36,13 +42,15 @@ test('a setting has the number of its first line', () => {
   ]);
 });
 
-test('no text makes the reader throw, and keys hold neither blanks nor separators', () => {
+test('any escaped key and value survive a round trip', () => {
+  const text = fc.string({ unit: fc.constantFrom(...'a=: \\\n#!.') }).map((inner) => `x${inner}x`);
+  const encode = (raw: string) => raw.replace(/[=: \\#!]/g, '\\$&').replaceAll('\n', '\\n');
   fc.assert(
-    fc.property(
-      fc.string({ unit: fc.constantFrom('a', '=', ':', ' ', '\\', '\n', '#', '.') }),
-      (text) => {
-        for (const { key } of readProperties(text)) assert.doesNotMatch(key, /[=:\s]/);
-      },
-    ),
+    fc.property(text, text, (key, value) => {
+      assert.deepEqual(readProperties(`${encode(key)}=${encode(value)}`), [
+        { line: 1, key, value },
+      ]);
+    }),
+    { seed: 1 },
   );
 });
