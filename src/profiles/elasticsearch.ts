@@ -36,10 +36,16 @@ export const elasticsearch: Profile = {
   status: {
     protocol: 'http',
     port: 'http',
-    // Both requests use the node's own cluster state. /_cluster/health would hang without a master.
+    // All requests use the node's own cluster state. /_cluster/health would hang without a master.
     requests: [
       { name: 'state', path: '/_cluster/state/master_node?local=true' },
       { name: 'master', path: '/_cat/master?local=true&format=json&h=ip' },
+      // The pattern *,-* selects no index, which keeps the request cheap in a large cluster.
+      {
+        name: 'voting',
+        path: '/_cluster/state/metadata/*,-*?local=true&filter_path=metadata.cluster_coordination',
+        intervalMs: 30_000,
+      },
     ],
     rules: [
       { when: { 'state.json.master_node': '.+' }, state: 'serving' },
@@ -56,6 +62,13 @@ export const elasticsearch: Profile = {
         },
         state: 'not-serving',
         reason: 'the node has not joined a cluster',
+      },
+      {
+        when: {
+          'voting.json.metadata.cluster_coordination.voting_config_exclusions.0.node_id': '.+',
+          'voting.json.metadata.cluster_coordination.last_committed_config': '[^,]+',
+        },
+        stopRisk: 'voting exclusions have left the cluster with a single voter',
       },
     ],
     clusterId: 'state.json.cluster_uuid',

@@ -39,6 +39,7 @@ const rabbitmq = requireFile(
 );
 const mariadb = requireProgram('mariadbd', 'mariadb-server', ['--version']);
 const go = requireProgram('go', 'golang-go', ['version']);
+const micromamba = requireProgram('micromamba', 'micromamba of conda-forge', ['--version']);
 const rsync = requireProgram('rsync', 'rsync', ['--version']);
 const galera = requireFile('Galera (package galera-4)', '/usr/lib/galera/libgalera_smm.so');
 const zookeeper = requireFile('ZooKeeper (package zookeeper)', '/usr/share/java/zookeeper.jar');
@@ -74,7 +75,7 @@ export const NEEDS = {
   elasticsearch: [root, namespaces, iptables, setpriv, java, javac, maven, curl, agent],
   valkey: [root, namespaces, iptables, setpriv, redis, pip, agent],
   nats: [root, namespaces, iptables, setpriv, pip, curl, agent],
-  raft: [root, namespaces, iptables, setpriv, go, curl, agent],
+  conda: [root, namespaces, iptables, setpriv, micromamba, curl, agent],
   galera: [root, namespaces, iptables, setpriv, mariadb, galera, rsync, agent],
   rabbitmq: [root, namespaces, iptables, setpriv, rabbitmq, agent],
 } as const satisfies Record<string, readonly Requirement[]>;

@@ -20,6 +20,7 @@ const OPENED = [
   'java.base/jdk.internal.math',
   'java.base/sun.nio.ch',
   'java.base/java.io',
+  'java.base/java.nio',
   'java.base/java.lang',
   'java.base/java.util',
 ];
@@ -36,7 +37,7 @@ export async function fetchCassandra(): Promise<System> {
     observers: [],
     pollIntervalMs: 500,
     async prepare(place) {
-      await writeFile(join(place.directory, 'cassandra.yaml'), renderConfig(place));
+      await writeConfig(place);
       await writeFile(join(place.directory, 'logback.xml'), LOGGING);
     },
     start: (place) => startCassandra(place, classPath),
@@ -88,10 +89,10 @@ function startCassandra({ directory, pod }: Place, classPath: string): RunningPr
   });
 }
 
-function renderConfig({ pod, fabric }: Place): string {
+export function writeConfig({ directory, pod, fabric }: Place, clusterName = 'lab'): Promise<void> {
   const seeds = fabric.pods.map(({ address }) => address).join(',');
   const lines = [
-    'cluster_name: lab',
+    `cluster_name: ${clusterName}`,
     'partitioner: org.apache.cassandra.dht.Murmur3Partitioner',
     'endpoint_snitch: SimpleSnitch',
     'num_tokens: 1',
@@ -106,7 +107,7 @@ function renderConfig({ pod, fabric }: Place): string {
     '  - class_name: org.apache.cassandra.locator.SimpleSeedProvider',
     `    parameters: [{ seeds: "${seeds}" }]`,
   ];
-  return `${lines.join('\n')}\n`;
+  return writeFile(join(directory, 'cassandra.yaml'), `${lines.join('\n')}\n`);
 }
 
 const LOGGING = `<configuration>

@@ -27,7 +27,7 @@ export async function fetchElasticsearch(): Promise<System> {
         await symlink(jar, join(transport, basename(jar)));
       }
       await mkdir(join(place.directory, 'config'));
-      await writeFile(join(place.directory, 'config', 'elasticsearch.yml'), renderConfig(place));
+      await writeConfig(place);
       const program = fileURLToPath(new URL(`../elasticsearch/${PROGRAM}`, import.meta.url));
       await copyFile(program, join(place.directory, PROGRAM));
     },
@@ -76,13 +76,18 @@ function startNode({ directory, pod }: Place, modules: readonly string[]): Runni
   });
 }
 
-function renderConfig({ pod, fabric }: Place): string {
+/** Writes elasticsearch.yml. Without initial masters, the node never bootstraps a cluster. */
+export function writeConfig(
+  { directory, pod, fabric }: Place,
+  initialMasters = fabric.pods,
+): Promise<void> {
   const lines = [
     'cluster.name: lab',
+    'cluster.routing.allocation.disk.threshold_enabled: false',
     `node.name: ${pod.name}`,
     `network.host: ${pod.address}`,
     `discovery.seed_hosts: [${fabric.pods.map(({ address }) => `"${address}"`).join(', ')}]`,
-    `cluster.initial_master_nodes: [${fabric.pods.map(({ name }) => name).join(', ')}]`,
+    `cluster.initial_master_nodes: [${initialMasters.map(({ name }) => name).join(', ')}]`,
   ];
-  return `${lines.join('\n')}\n`;
+  return writeFile(join(directory, 'config', 'elasticsearch.yml'), `${lines.join('\n')}\n`);
 }

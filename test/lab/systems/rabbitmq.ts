@@ -1,7 +1,7 @@
 import { chmod, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { start, UIDS } from '../processes.ts';
+import { type RunningProcess, start, UIDS } from '../processes.ts';
 import { type Place, runInPod, type System, type SystemMember } from './system.ts';
 
 const COOKIE = 'quorum-probe-lab';
@@ -32,33 +32,36 @@ export const rabbitmq: System = {
     await writeFile(join(directory, 'rabbitmq.conf'), `${lines.join('\n')}\n`);
     await writeFile(join(directory, 'enabled_plugins'), '[].\n');
   },
-  start: ({ directory, pod }) =>
-    start({
-      namespace: pod.namespace,
-      uid: UIDS.application,
-      workingDirectory: directory,
-      logFile: join(directory, 'rabbitmq.log'),
-      command: ['/usr/lib/rabbitmq/bin/rabbitmq-server'],
-      environment: {
-        HOME: directory,
-        RABBITMQ_NODENAME: formatNodeName(pod),
-        RABBITMQ_USE_LONGNAME: 'true',
-        RABBITMQ_CONFIG_FILE: join(directory, 'rabbitmq'),
-        RABBITMQ_ENABLED_PLUGINS_FILE: join(directory, 'enabled_plugins'),
-        RABBITMQ_MNESIA_BASE: join(directory, 'mnesia'),
-        RABBITMQ_LOG_BASE: directory,
-        RABBITMQ_PID_FILE: join(directory, 'pid'),
-        RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: `+S 1:1 +sbwt none -kernel net_ticktime ${TICK_TIME_S}`,
-        // The script then becomes the server, so that a signal reaches it.
-        RUNNING_UNDER_SYSTEMD: 'true',
-      },
-    }),
+  start: (place) => startRabbitMq(place, TICK_TIME_S),
   form: async () => {},
   isServing: async (place) => {
     const nodes = await evaluate(place, 'rabbit_nodes:all_running()');
     return nodes !== null && nodes.split('rabbit@').length === place.fabric.pods.length + 1;
   },
 };
+
+export function startRabbitMq({ directory, pod }: Place, tickTimeSeconds: number): RunningProcess {
+  return start({
+    namespace: pod.namespace,
+    uid: UIDS.application,
+    workingDirectory: directory,
+    logFile: join(directory, 'rabbitmq.log'),
+    command: ['/usr/lib/rabbitmq/bin/rabbitmq-server'],
+    environment: {
+      HOME: directory,
+      RABBITMQ_NODENAME: formatNodeName(pod),
+      RABBITMQ_USE_LONGNAME: 'true',
+      RABBITMQ_CONFIG_FILE: join(directory, 'rabbitmq'),
+      RABBITMQ_ENABLED_PLUGINS_FILE: join(directory, 'enabled_plugins'),
+      RABBITMQ_MNESIA_BASE: join(directory, 'mnesia'),
+      RABBITMQ_LOG_BASE: directory,
+      RABBITMQ_PID_FILE: join(directory, 'pid'),
+      RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: `+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none -kernel net_ticktime ${tickTimeSeconds}`,
+      // The script then becomes the server, so that a signal reaches it.
+      RUNNING_UNDER_SYSTEMD: 'true',
+    },
+  });
+}
 
 const SPLIT_TRIES = 50;
 const SPLIT_RETRY_MS = 100;
@@ -87,7 +90,11 @@ function formatNodeName({ address }: { readonly address: string }): string {
 }
 
 /** Evaluates an Erlang expression on the node; what rabbitmqctl asks, without its start-up of seconds. */
-function evaluate(place: Place, expression: string): Promise<string | null> {
+export function evaluate(
+  place: Place,
+  expression: string,
+  timeoutSeconds?: number,
+): Promise<string | null> {
   const call = ['erl_call', '-c', COOKIE, '-name', formatNodeName(place.pod), '-e'];
-  return runInPod(place, ['sh', '-c', `echo '${expression}.' | ${call.join(' ')}`]);
+  return runInPod(place, ['sh', '-c', `echo '${expression}.' | ${call.join(' ')}`], timeoutSeconds);
 }

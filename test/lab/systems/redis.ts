@@ -1,10 +1,9 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { run } from '../../support/programs.ts';
 import { fetchPinnedFiles } from '../downloads.ts';
 import { type RunningProcess, start, UIDS } from '../processes.ts';
-import { type Place, runInPod, type System } from './system.ts';
+import { type Place, runInPod, type System, waitUntil } from './system.ts';
 
 /** `redis-cli --cluster create` waits until the nodes have met. */
 const FORMING_S = 30;
@@ -133,15 +132,10 @@ function runCli(place: Place, command: readonly string[]): Promise<string | null
 }
 
 function waitForPong(place: Place, command: readonly string[]): Promise<void> {
-  return until(async () => (await runCli(place, command))?.trim() === 'PONG');
-}
-
-async function until(condition: () => Promise<boolean>): Promise<void> {
-  for (let tries = 0; tries < 100; tries++) {
-    if (await condition()) return;
-    await sleep(100);
-  }
-  throw new Error('the servers do not come up');
+  return waitUntil(
+    'the server responds',
+    async () => (await runCli(place, command))?.trim() === 'PONG',
+  );
 }
 
 function joinLines(...all: readonly string[]): string {

@@ -1,5 +1,6 @@
 import { chown, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { eventually } from '../../support/eventually.ts';
 import { run } from '../../support/programs.ts';
 import { stageAgent, startAgent } from '../agent.ts';
 import { assertSourcesAgree, startAgents } from '../both-sources.ts';
@@ -152,4 +153,16 @@ export async function runInPod(
   return await run('ip', buildNamespaceArguments(pod.namespace, UIDS.tools, limited)).catch(
     () => null,
   );
+}
+
+/** A JVM can take minutes to start on a busy machine. */
+const SETUP_TIMEOUT_MS = 300_000;
+
+/** Polls until the condition is true. An exception counts as false. */
+export async function waitUntil(what: string, condition: () => Promise<boolean>): Promise<void> {
+  await eventually({
+    what,
+    withinMs: SETUP_TIMEOUT_MS,
+    ask: async () => (await condition()) || null,
+  });
 }

@@ -1,0 +1,145 @@
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { NEEDS } from '../../requirements.ts';
+import { fetchElasticsearch, writeConfig } from '../../systems/elasticsearch.ts';
+import { waitUntil } from '../../systems/system.ts';
+import type { AccuracySystem, Lab, LabMember, MemberClient, MemberLocation } from '../types.ts';
+import { ADMIN_TIMEOUT_MS, createHttpClient } from './clients.ts';
+import {
+  breakFollower,
+  type Cluster,
+  defineScenario,
+  getMember,
+  observe,
+  observeHealthy,
+  wipe,
+} from './faults.ts';
+
+const request = createHttpClient(9200);
+/** Long enough for the probes to read the voting configuration again. */
+const VOTING_CONFIG_POLL_MS = 35_000;
+
+export const ELASTICSEARCH: AccuracySystem = {
+  name: 'elasticsearch',
+  requirements: NEEDS.elasticsearch,
+  download: fetchElasticsearch,
+  scenarios: {
+    partitions: defineScenario(
+      start,
+      observeHealthy,
+      breakFollower('partial partition'),
+      breakFollower('follower isolated'),
+    ),
+    'two-clusters': defineScenario(start, bootstrapSecondCluster),
+    'other-uuid': defineScenario(start, replaceMajority),
+    excluded: defineScenario(start, leaveVotingExclusions),
+    'never-bootstrapped': async (lab) => observe(await start(lab, false), 'never bootstrapped'),
+  },
+};
+
+async function start(lab: Lab, isBootstrapped = true): Promise<Cluster> {
+  const system = await fetchElasticsearch();
+  const members = await lab.start({
+    ...system,
+    startsBroken: !isBootstrapped,
+    sampleIntervalMs: 1_000,
+    async prepare(member) {
+      await system.prepare(member);
+      if (!isBootstrapped) await writeConfig(member, []);
+    },
+    form: (all) => (isBootstrapped ? createIndices(all) : waitForResponses(all, '/_cat')),
+    createClient,
+  });
+  const isLeader = async (member: MemberLocation) =>
+    (await request(member, '/_cat/master?local=true&h=node')).text.trim() === member.pod.name;
+  return { lab, members, seconds: 50, isLeader };
+}
+
+function createClient(member: MemberLocation): MemberClient {
+  const succeeds = async (path: string) => (await request(member, path)).ok;
+  const index = member.pod.name;
+  let wasGreen = false;
+  return {
+    // The elected master must respond through this node, and a shard on this node must accept a document.
+    // A node that has formed a cluster of its own lacks the index.
+    write: async () =>
+      (await succeeds('/_cluster/health?master_timeout=2s')) &&
+      (await succeeds(`/${index}/_settings?master_timeout=2s`)) &&
+      (await request(member, `/${index}/_doc/1?timeout=2s`, { method: 'PUT', body: {} })).ok,
+    checks: {
+      // Elastic's chart waits for green once, and then only requests `/`, which the lab's jars do not serve.
+      async chart() {
+        wasGreen ||= await succeeds('/_cluster/health?wait_for_status=green&timeout=1s');
+        return wasGreen && (await succeeds('/_cat'));
+      },
+    },
+  };
+}
+
+async function waitForResponses(members: readonly MemberLocation[], path: string): Promise<void> {
+  for (const member of members)
+    await waitUntil(
+      `${member.pod.name} serves ${path}`,
+      async () => (await request(member, path)).ok,
+    );
+}
+
+/** Creates one index for each member, with its only shard on that member. */
+async function createIndices(members: readonly MemberLocation[]): Promise<void> {
+  await waitForResponses(members, '/_cluster/health');
+  for (const member of members) {
+    const settings = { number_of_replicas: 0, 'routing.allocation.require._name': member.pod.name };
+    const { ok, text } = await request(member, `/${member.pod.name}`, {
+      method: 'PUT',
+      body: { settings },
+      timeoutMs: ADMIN_TIMEOUT_MS,
+    });
+    assert.ok(ok, text);
+  }
+}
+
+/** Deletes the members' data and lets them form a new cluster while the last member is isolated. */
+async function formNewCluster(cluster: Cluster, members: readonly LabMember[]): Promise<void> {
+  await Promise.all(members.map(wipe));
+  const isolation = await cluster.lab.fabric.isolate(getMember(cluster, 2).pod);
+  for (const member of members) {
+    await writeConfig(
+      member,
+      members.map(({ pod }) => pod),
+    );
+    await member.server.start();
+  }
+  await waitForResponses(members, '/_cluster/health');
+  await isolation.heal();
+}
+
+async function bootstrapSecondCluster(cluster: Cluster): Promise<void> {
+  await formNewCluster(cluster, cluster.members.slice(2));
+  await cluster.lab.observe({ label: 'one node formed its own cluster', seconds: 25 });
+  await cluster.lab.stopFirstAllowed(cluster.members);
+}
+
+async function replaceMajority(cluster: Cluster): Promise<void> {
+  const majority = cluster.members.slice(0, 2);
+  await formNewCluster(cluster, majority);
+  await createIndices(majority);
+  await observe(cluster, 'one node has the old cluster UUID');
+  await cluster.lab.stopFirstAllowed(majority);
+}
+
+async function leaveVotingExclusions(cluster: Cluster): Promise<void> {
+  const onlyVoter = getMember(cluster, 0);
+  const names = cluster.members.slice(1).map(({ pod }) => pod.name);
+  const { ok, text } = await request(
+    onlyVoter,
+    `/_cluster/voting_config_exclusions?node_names=${names.join(',')}`,
+    { method: 'POST', timeoutMs: ADMIN_TIMEOUT_MS },
+  );
+  assert.ok(ok, text);
+  await sleep(VOTING_CONFIG_POLL_MS);
+  await cluster.lab.stopMember(onlyVoter);
+  await cluster.lab.observe({
+    label: 'voting exclusions left behind, only voter killed',
+    seconds: 28,
+  });
+}

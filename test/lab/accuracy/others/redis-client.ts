@@ -1,0 +1,19 @@
+import {
+  encodeCommand,
+  getErrorCode,
+  parseReplies,
+} from '../../../../src/collectors/redis/resp.ts';
+import type { MemberLocation } from '../types.ts';
+import { useConnection } from './clients.ts';
+
+/** Returns a function that sends commands to one port of a member. It resolves to the last reply as text, or to its error code. */
+export function createRedisClient(port: number) {
+  return (member: MemberLocation, ...commands: string[]): Promise<string> =>
+    useConnection(member, port, async (connection) => {
+      const pipeline = commands.map((command) => encodeCommand(command.split(' '))).join('');
+      const last = (
+        await connection.request(pipeline, (received) => parseReplies(received, commands.length))
+      ).at(-1);
+      return getErrorCode(last) ?? String(last);
+    });
+}
