@@ -156,7 +156,7 @@ export function createAgent(
       more === 'soon' ? scan.hintIntervalMs / FAST_POLL_FACTOR : scan.hintIntervalMs;
     const afterMs = needsConfirmation ? scan.confirmDelayMs : intervalMs;
     const poll = (): void => {
-      if (scheduledPoll !== poll) return;
+      if (scheduledPoll !== poll || stopping) return;
       scheduledPoll = null;
       void pollOnce().finally(scheduleNextPoll);
     };

@@ -356,10 +356,23 @@ test('a stopped agent reports that it is stopping and no longer scans', async (t
   const watching = watch(podFolder(t, LEARNER));
   await ready(watching);
   watching.agent.stop();
-  const before = watching.scans.length;
+  const before = watching.published.length;
   assert.equal(watching.agent.stopping(), true);
-  // One timer is still armed; it does not arm another, so its end cannot be awaited.
-  assert.equal(watching.scans.length, before);
+  watching.freeze(10_000);
+  watching.agent.pollNow();
+  await new Promise(setImmediate);
+  assert.equal(watching.published.length, before);
+});
+
+test('pollNow publishes a report without waiting for the timer', async (t) => {
+  const watching = watch(podFolder(t, LEARNER));
+  await ready(watching);
+  const before = watching.published.length;
+  watching.freeze(10_000);
+  watching.agent.pollNow();
+  watching.agent.pollNow();
+  await new Promise(setImmediate);
+  assert.equal(watching.published.length, before + 1);
 });
 
 test('an unsubscribed report listener is no longer called', async (t) => {
