@@ -1,4 +1,4 @@
-# The actions are pinned by commit, so that nobody can change what a tag means: these requests keep them up to date.
+# Actions are pinned by commit because tags can be moved. Dependabot keeps the pins up to date.
 version: 2
 updates:
   - package-ecosystem: github-actions
@@ -8,3 +8,17 @@ updates:
     groups:
       actions:
         patterns: ['*']
+  - package-ecosystem: npm
+    directory: /
+    schedule:
+      interval: monthly
+    groups:
+      minor:
+        update-types: [minor, patch]
+    ignore:
+      # Version 6 has no lib/memory.js, which the probe loads directly to save memory.
+      - dependency-name: systeminformation
+        update-types: ['version-update:semver-major']
+      # The types must match the oldest supported Node.js.
+      - dependency-name: '@types/node'
+        update-types: ['version-update:semver-major']

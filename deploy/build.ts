@@ -1,9 +1,9 @@
 /**
- * `npm run build`: compiles the program into `dist/`, or into the folder that is named, with the
- * schemas that the package exports.
+ * `npm run build`: compiles the program into `dist/`, or into the folder given as an argument, and
+ * writes the schemas that the package exports.
  */
 import { spawnSync } from 'node:child_process';
-import { rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -12,8 +12,8 @@ const dist = resolve(process.argv[2] ?? join(root, 'dist'));
 const tsc = join(root, 'node_modules/typescript/bin/tsc');
 const program = join(dist, 'main.js');
 
-/** What a program of Node printed; its failure ends the build with what it said. */
-function output(...argv: readonly string[]): string {
+/** Runs Node.js and returns its standard output. If it fails, prints its output and exits. */
+function runNode(...argv: readonly string[]): string {
   const { status, stdout, stderr } = spawnSync(process.execPath, argv, { encoding: 'utf8' });
   if (status === 0) return stdout;
   console.error(`${stdout}${stderr}\nnode ${argv.join(' ')} ended with exit code ${status}`);
@@ -21,9 +21,11 @@ function output(...argv: readonly string[]): string {
 }
 
 rmSync(dist, { recursive: true, force: true });
-output(tsc, '-p', join(root, 'tsconfig.build.json'), '--outDir', dist);
-writeFileSync(join(dist, 'report.schema.json'), output(program, 'schema'));
-writeFileSync(join(dist, 'profile.schema.json'), output(program, 'schema', 'profile'));
-writeFileSync(join(dist, 'hosts.schema.json'), output(program, 'schema', 'hosts'));
-writeFileSync(join(dist, 'ensemble.schema.json'), output(program, 'schema', 'ensemble'));
-writeFileSync(join(dist, 'diagnosis.schema.json'), output(program, 'schema', 'diagnosis'));
+runNode(tsc, '-p', join(root, 'tsconfig.build.json'), '--outDir', dist);
+// npm sets the executable bit only when it installs, so a rebuild would break a linked checkout.
+for (const command of ['main.js', 'kubectl-quorum.js']) chmodSync(join(dist, command), 0o755);
+writeFileSync(join(dist, 'report.schema.json'), runNode(program, 'schema'));
+writeFileSync(join(dist, 'profile.schema.json'), runNode(program, 'schema', 'profile'));
+writeFileSync(join(dist, 'hosts.schema.json'), runNode(program, 'schema', 'hosts'));
+writeFileSync(join(dist, 'ensemble.schema.json'), runNode(program, 'schema', 'ensemble'));
+writeFileSync(join(dist, 'diagnosis.schema.json'), runNode(program, 'schema', 'diagnosis'));

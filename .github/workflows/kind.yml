@@ -7,7 +7,7 @@ permissions:
   contents: read
 defaults:
   run:
-    # With pipefail.
+    # Naming the shell enables pipefail.
     shell: bash
 jobs:
   cluster:
@@ -18,19 +18,19 @@ jobs:
         with:
           persist-credentials: false
       - uses: helm/kind-action@ef37e7f390d99f746eb8b610417061a60e82a6cc # v1.14.0
-      - name: Build the image and give it to the cluster
+      - name: Build the image and load it into the cluster
         run: |
           docker build -t registry.example.com/quorum-probe:test .
           kind load docker-image registry.example.com/quorum-probe:test --name chart-testing
-      - name: Let the API server check what deploy/ has
+      - name: Validate the manifests against the API server
         run: |
           kubectl apply --dry-run=server -k deploy/examples/zookeeper
           helm template quorum-probe deploy/chart \
             --set scrape.kind=ConfigMap,rules.kind=ConfigMap,networkPolicy.enabled=true |
             kubectl apply --dry-run=server -f -
-      - name: From a StatefulSet to a probe that is ready
+      - name: Inject the probe into a StatefulSet and wait for the rollout
         run: |
-          # Small enough for one node: without the resources and the anti-affinity of the example.
+          # This set omits the example's resource requests and anti-affinity, so that it fits on one node.
           cat >set.yaml <<'YAML'
           apiVersion: v1
           kind: Service
@@ -76,7 +76,7 @@ jobs:
           for pod in zookeeper-0 zookeeper-1 zookeeper-2; do
             kubectl exec "$pod" -c quorum-probe -- /nodejs/bin/node /app/dist/main.js scan
           done
-      - name: What the cluster says
+      - name: Print pods, events and logs
         if: failure()
         run: |
           kubectl get pods,events -A

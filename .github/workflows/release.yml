@@ -1,13 +1,13 @@
 name: release
 on:
   push:
-    # No pre-releases: npm would give them to everybody as the latest.
+    # Pre-release tags are excluded, because npm would publish them as "latest".
     tags: ['v[0-9]+.[0-9]+.[0-9]+']
 permissions:
   contents: read
 defaults:
   run:
-    # With pipefail.
+    # Naming the shell enables pipefail.
     shell: bash
 concurrency:
   group: release
@@ -25,7 +25,7 @@ jobs:
         with:
           persist-credentials: false
       - id: names
-        name: The tag, the package and the chart are of one version
+        name: Check that the tag, the package and the chart have the same version
         env:
           TAG: ${{ github.ref_name }}
           OWNER: ${{ github.repository_owner }}
@@ -49,7 +49,7 @@ jobs:
     permissions:
       contents: read
       packages: write
-      # Signs without a key: the signature names this workflow.
+      # Keyless signing uses this workflow's OIDC identity.
       id-token: write
     env:
       IMAGE: ghcr.io/${{ needs.version.outputs.owner }}/quorum-probe
@@ -76,13 +76,15 @@ jobs:
           build-args: |
             VERSION=${{ needs.version.outputs.version }}
             REVISION=${{ github.sha }}
-      - name: The image runs on both architectures
+      - name: Run the image on both architectures
         env:
           DIGEST: ${{ steps.build.outputs.digest }}
           VERSION: ${{ needs.version.outputs.version }}
         run: |
           for platform in linux/amd64 linux/arm64; do
             docker run --rm --pull always --platform "$platform" "$IMAGE@$DIGEST" version | grep -F "$VERSION"
+            # Docker's classic image store cannot hold two platforms under one digest (moby/moby#43188).
+            docker image rm "$IMAGE@$DIGEST"
           done
       - uses: sigstore/cosign-installer@6f9f17788090df1f26f669e9d70d6ae9567deba6 # v4.1.2
       - name: Sign the image by its digest
@@ -131,11 +133,19 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          # Its npm proves by the workflow's own identity who publishes: no token is kept.
+          # The npm of this version supports trusted publishing, which needs no stored token.
           node-version: 24
           package-manager-cache: false
       - run: npm ci
       - name: Publish under the owner's scope
+        env:
+          # Only the first release needs this secret, because npm accepts a trusted publisher only for a
+          # package that already exists. See "Releasing" in CONTRIBUTING.md.
+          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
         run: |
           npm pkg set "name=@$OWNER/quorum-probe" "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
+          if [ -n "$NPM_TOKEN" ]; then
+            registry=$(npm config get registry)
+            npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
+          fi
           npm publish --provenance --access public

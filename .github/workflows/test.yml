@@ -3,7 +3,7 @@ on:
   push:
     branches: [main]
   pull_request:
-  # By the release, which publishes only what has passed.
+  # The release workflow calls this one before it publishes anything.
   workflow_call:
 permissions:
   contents: read
@@ -16,7 +16,7 @@ jobs:
     timeout-minutes: 90
     container:
       image: docker.io/library/node:20-bookworm
-      # The lab makes network namespaces, and the image tests run containers.
+      # The lab creates network namespaces, and the image tests run containers.
       options: --privileged
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1

@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { cacheFolder, run } from '../deploy/tools.ts';
 
-/** The newest LTS release of Node.js, as npm packages of the program alone. */
+/** The newest LTS release of Node.js, from npm packages that contain only the binary. */
 const NODE = {
   version: '26.10.0',
   sha512: {
@@ -27,7 +27,7 @@ const NODE = {
 const certificates = '/etc/ssl/certs/ca-certificates.crt';
 
 /** Downloads the image's Node.js into the cache, unless it is there, and returns where it is. */
-function fetchNode(): string {
+export function fetchNode(): string {
   const { arch } = process;
   if (arch !== 'x64' && arch !== 'arm64') throw new Error(`no Node.js package pinned for ${arch}`);
   const program = join(cacheFolder, `node-${NODE.version}-${arch}`);
@@ -65,7 +65,7 @@ export function installLibraries(program: string, root: string): void {
   }
 }
 
-/** Users by name, and the order in which names of hosts are looked up. */
+/** Installs the user database and the name service configuration. */
 export function installNameService(root: string): void {
   mkdirSync(join(root, 'etc'), { recursive: true });
   writeFileSync(
@@ -76,7 +76,7 @@ export function installNameService(root: string): void {
   writeFileSync(join(root, 'etc/nsswitch.conf'), 'hosts: files dns\n');
 }
 
-/** Stands in for the image that the Dockerfile builds in: Node.js, npm, and a shell for its scripts. */
+/** Builds a substitute for the build image, with Node.js, npm and a shell. */
 function buildBase(root: string): string {
   const bin = 'usr/local/bin';
   install(fetchNode(), root, `${bin}/node`);
@@ -90,7 +90,7 @@ function buildBase(root: string): string {
   symlinkSync('../lib/node_modules/npm/bin/npm-cli.js', join(root, bin, 'npm'));
   installNameService(root);
   mkdirSync(join(root, 'tmp'), { mode: 0o1777 });
-  // This machine's own way to the registry.
+  // The build uses this machine's npm registry settings.
   const registry = run('npm', ['config', 'get', 'registry']).trim();
   cpSync(certificates, join(root, certificates));
   return [
@@ -98,7 +98,7 @@ function buildBase(root: string): string {
   ].join('\n');
 }
 
-/** Stands in for the distroless image: Node.js where that has it, its libraries, and nothing else. */
+/** Builds a substitute for the distroless image, with only Node.js and its libraries. */
 export function buildRuntimeBase(root: string): string {
   install(fetchNode(), root, 'nodejs/bin/node');
   installNameService(root);
@@ -108,7 +108,7 @@ export function buildRuntimeBase(root: string): string {
   return 'ENTRYPOINT ["/nodejs/bin/node"]\nUSER 65532';
 }
 
-/** Makes both stand-ins under the names that the Dockerfile expects. */
+/** Builds both substitute base images under the names that the Dockerfile expects. */
 export function makeBases(
   buildah: readonly string[],
   names: { build: string; runtime: string },
