@@ -2,8 +2,8 @@
 ARG BUILD_IMAGE=docker.io/library/node:26-trixie-slim
 ARG RUNTIME_IMAGE=gcr.io/distroless/nodejs26-debian13:nonroot
 
-# The build runs on the machine's own architecture, whichever the image is for: its result is the same, but for
-# the package that calls the C library, which has a file for each.
+# The build stage runs on the builder's own architecture. Only koffi has architecture-specific files,
+# and `npm ci --cpu` selects those.
 FROM --platform=${BUILDPLATFORM} ${BUILD_IMAGE} AS build
 ARG TARGETARCH
 WORKDIR /src
@@ -12,7 +12,7 @@ RUN npm ci --ignore-scripts
 COPY tsconfig.json tsconfig.build.json ./
 COPY deploy/build.ts deploy/
 COPY src src
-# Twice, because the compiler is a development dependency; `npm prune` would leave empty folders.
+# The second `npm ci` removes the development dependencies. `npm prune` would leave empty folders.
 RUN npm run build && \
     cpu=${TARGETARCH:-$(node --print process.arch)} && cpu=${cpu#amd64} && \
     npm ci --ignore-scripts --omit=dev --prefer-offline --os=linux --libc=glibc --cpu="${cpu:-x64}" && \
@@ -32,8 +32,8 @@ COPY deploy/RUNBOOK.md deploy/
 COPY --from=build /src/node_modules node_modules
 COPY --from=build /src/dist dist
 ENV NODE_ENV=production
-# A number, so that the kubelet can tell that it is not root.
+# The user is numeric so that the kubelet can verify runAsNonRoot.
 USER 65532:65532
 EXPOSE 4888
-# NODE_OPTIONS refuses --optimize-for-size, so the heap limits stand here.
+# The V8 flags are arguments because NODE_OPTIONS does not accept all of them.
 ENTRYPOINT ["/nodejs/bin/node", "--max-old-space-size=48", "--max-semi-space-size=1", "--optimize-for-size", "--v8-pool-size=1", "--no-maglev", "--no-sparkplug", "/app/dist/main.js"]

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: quorum-probe
-description: What a cluster needs once to watch quorum-probe sidecars - scraping, alerts, the dashboard. It adds no sidecar.
+description: Scrape configuration, alerting rules and dashboards for quorum-probe. Install it once per cluster. It does not add the sidecar.
 type: application
 version: 0.1.0
 appVersion: 0.1.0

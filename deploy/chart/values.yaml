@@ -1,6 +1,6 @@
-# What finds the probes: a PodMonitor of the Prometheus operator, or, for a Prometheus without it, a
-# ConfigMap that holds the scrape configuration. The probes are found by the name of their port, so that
-# their pods need no annotations.
+# How Prometheus discovers the probes: a PodMonitor for the Prometheus Operator, or a ConfigMap with
+# a scrape configuration for plain Prometheus. Both select the probe's port by name, so the pods
+# need no annotations.
 scrape:
   enabled: true
   # PodMonitor or ConfigMap
@@ -11,28 +11,29 @@ scrape:
   # Labels that your Prometheus selects PodMonitors by.
   labels: {}
 
-# The alerts and the series that they are made from.
+# The alerting and recording rules.
 rules:
   enabled: true
   # PrometheusRule or ConfigMap
   kind: PrometheusRule
   # Labels that your Prometheus selects rules by.
   labels: {}
-  # Where your copy of deploy/RUNBOOK.md is; the dashboards lead there too.
+  # The URL of your copy of deploy/RUNBOOK.md. Alerts and dashboards link to it.
   runbookUrl: https://quorum-probe.example.com/RUNBOOK.md
 
-# The dashboards, of one ensemble and of all, as a ConfigMap that the sidecar of Grafana's chart picks up by its label.
+# A ConfigMap with the ensemble and fleet dashboards. The sidecar of the Grafana chart discovers it
+# by its label.
 dashboard:
   enabled: true
   labels:
     grafana_dashboard: "1"
   annotations: {}
 
-# Lets Prometheus and the other members' probes reach port 4888. Off unless switched on: a pod that no
-# other policy selects would lose every other port by it. For namespaces whose pods are isolated already.
+# Allows Prometheus and the other members' probes to reach port 4888. Enable this only if other
+# NetworkPolicies already select the pods. Otherwise it would block all their other ports.
 networkPolicy:
   enabled: false
-  # One policy in each of these; the release's own where there are none.
+  # The namespaces that get the policy. The default is the release's namespace.
   namespaces: []
-  # Where Prometheus runs.
+  # The namespace that Prometheus runs in.
   prometheusNamespace: monitoring

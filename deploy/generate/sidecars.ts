@@ -1,7 +1,7 @@
-/** `npm run manifests`: writes the components and the chart values from the one description of the probe's container. */
+/** `npm run manifests`: generates the kustomize components and Helm values from the sidecar's definition. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatBlockYaml } from '../../src/commands/inject/edit.ts';
+import { formatBlockYaml } from '../../src/commands/inject/format.ts';
 import {
   buildPreStopHook,
   buildReadinessProbe,
@@ -13,11 +13,12 @@ import {
   NO_TOKEN_VOLUME,
   PROBE_LABEL,
   PROBE_PORT,
+  PROBE_UID,
   type SidecarPlan,
 } from '../../src/commands/inject/sidecar.ts';
 import { readPackageVersion } from '../../src/util/version.ts';
 
-/** The container of a component; the component's replacements put the members in. */
+/** The Service and replicas are placeholders, which the component's `replacements` fill in. */
 const COMPONENT_PLAN: SidecarPlan = {
   image: `quorum-probe:${readPackageVersion()}`,
   profile: 'zookeeper',
@@ -31,10 +32,12 @@ const COMPONENT_PLAN: SidecarPlan = {
   placement: 'container',
   healthPort: null,
   webConfigSecret: null,
+  serverClientSecret: null,
+  uid: PROBE_UID,
 };
 const HELM_PLAN: SidecarPlan = { ...COMPONENT_PLAN, service: 'zookeeper-headless', replicas: 3 };
 
-/** The files that are made here, by their path below `deploy/`. */
+/** Returns the generated files by their path below `deploy/`. */
 export function generateSidecarFiles(): ReadonlyMap<string, string> {
   const native: SidecarPlan = { ...COMPONENT_PLAN, placement: 'native-sidecar' };
   return new Map([
@@ -57,7 +60,7 @@ export function generateSidecarFiles(): ReadonlyMap<string, string> {
 }
 
 function addGate(plan: SidecarPlan): SidecarPlan {
-  return { ...plan, ask: ['srvr', 'peers'], gate: true };
+  return { ...plan, ask: ['server', 'peers'], gate: true };
 }
 
 function joinLines(all: readonly string[]): string {
@@ -100,7 +103,7 @@ function formatNativePatch(plan: SidecarPlan): string {
 
 function formatGatePatch(list: 'containers' | 'initContainers'): string {
   const env = [
-    { name: 'QUORUM_PROBE_ASK', value: 'srvr,peers' },
+    { name: 'QUORUM_PROBE_ASK', value: 'server,peers' },
     { name: 'QUORUM_PROBE_BOOTSTRAP', value: 'false' },
   ];
   const container = {
@@ -111,7 +114,7 @@ function formatGatePatch(list: 'containers' | 'initContainers'): string {
   return joinLines(formatMergePatch({ [list]: [container] }, GATE_SPEC_FIELDS).flatMap(addComment));
 }
 
-/** For the first container, as the server's is called differently everywhere. */
+/** The patch addresses the first container by index, because the server container's name varies. */
 function formatHookPatch(): readonly string[] {
   const path = '/spec/template/spec/containers/0/lifecycle';
   return formatBlockYaml([{ op: 'add', path, value: { preStop: buildPreStopHook(PROBE_PORT) } }]);
@@ -123,7 +126,7 @@ function formatServerReadinessPatch(): readonly string[] {
 }
 
 function formatHoldPatch(): string {
-  const env = [{ name: 'QUORUM_PROBE_ASK', value: 'srvr,peers' }];
+  const env = [{ name: 'QUORUM_PROBE_ASK', value: 'server,peers' }];
   const pod = {
     terminationGracePeriodSeconds: HOLD_GRACE_SECONDS,
     initContainers: [{ name: CONTAINER_NAME, env }],
@@ -131,21 +134,21 @@ function formatHoldPatch(): string {
   return joinLines(formatMergePatch(pod).flatMap(addComment));
 }
 
-/** Why a gate sets each field, by the line above which it stands. */
+/** The comments in the generated patches, by the line that follows each. */
 const COMMENTS: Readonly<Record<string, readonly string[]>> = {
   'minReadySeconds: 20': [
-    'Long enough that Prometheus sees the full ensemble between two pods of a rolling update.',
+    'This is long enough for Prometheus to see the full ensemble between two pods of a rollout.',
   ],
   '- name: QUORUM_PROBE_ASK': [
-    'The server, which is asked only with the profile zookeeper (others ignore the word srvr, and say so),',
-    "and the other members' probes: with them a cut is noticed before the next pod is replaced.",
+    'Querying the server detects a member that is connected but not serving. Querying the',
+    'peers detects a network partition before a rollout replaces the next pod.',
   ],
   [`terminationGracePeriodSeconds: ${HOLD_GRACE_SECONDS}`]: [
-    'It counts from before the hook: 60 s for that, and 30 s for the server to stop.',
+    'The grace period covers 60 s for the preStop hook and 30 s for the server to stop.',
   ],
   '- name: QUORUM_PROBE_BOOTSTRAP': [
-    'The services of these manifests publish unready pods: a name without an address is that of a',
-    'missing pod.',
+    'The headless Service must have publishNotReadyAddresses: true. A name without an address',
+    'then means that the pod does not exist.',
   ],
 };
 
@@ -155,27 +158,27 @@ function addComment(line: string): readonly string[] {
   return [...reason.map((text) => `${indent}# ${text}`), line];
 }
 
-const VALUES_HEAD = `# For charts that take added containers as \`sidecars:\`. The keys are those of Bitnami's zookeeper chart 13
+const VALUES_HEAD = `# For charts that accept additional containers as \`sidecars:\`. The keys are those of Bitnami's zookeeper chart 13
 # (ZooKeeper 3.9). Its images have not been published since 2025-09-29 (frozen copies are in bitnamilegacy), and these
 # values were not tried with a release of it: for a new installation use a StatefulSet and \`quorum-probe inject\`.
-# For charts that take added containers as \`extraContainers:\` use extra-containers-values.yaml.
+# For charts that accept additional containers as \`extraContainers:\` use extra-containers-values.yaml.
 #   helm upgrade --install zookeeper <chart> --values zookeeper-values.yaml
 # Set the image, and QUORUM_PROBE_SERVICE and QUORUM_PROBE_REPLICAS to the release's headless service
 # (which must publish pods that are not ready) and replicas.
 # The probe only watches; zookeeper-gate-values.yaml makes readiness depend on the quorum.
 `;
 const GATE_VALUES_HEAD = `# zookeeper-values.yaml with readiness that depends on the quorum. Read ../READINESS.md first.
-# podManagementPolicy cannot be changed on an existing StatefulSet: if Helm is refused because of it, that page has the
-# ways on, under "Sets that an earlier gate made Parallel".
+# podManagementPolicy cannot be changed on an existing StatefulSet. If the upgrade fails for that reason,
+# follow "Parallel sets" on that page.
 `;
-const EXTRA_HEAD = `# zookeeper-values.yaml for charts that take added containers as \`extraContainers:\`.
+const EXTRA_HEAD = `# zookeeper-values.yaml for charts that accept additional containers as \`extraContainers:\`.
 `;
 
 function formatValues(key: string, plan: SidecarPlan): string {
   return joinLines(
     formatBlockYaml({
       replicaCount: plan.replicas,
-      // The chart's own default may be Parallel, with which a roll-out can take the quorum.
+      // The chart's own default may be Parallel, with which a rollout can lose the quorum.
       ...(plan.gate ? { podManagementPolicy: 'OrderedReady' } : {}),
       podLabels: { [PROBE_LABEL.key]: PROBE_LABEL.value },
       [key]: [buildSidecarContainer(plan)],

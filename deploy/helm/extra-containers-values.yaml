@@ -1,4 +1,4 @@
-# zookeeper-values.yaml for charts that take added containers as `extraContainers:`.
+# zookeeper-values.yaml for charts that accept additional containers as `extraContainers:`.
 replicaCount: 3
 podLabels:
   quorum-probe: observed
@@ -28,11 +28,18 @@ extraContainers:
         value: zookeeper-headless.$(POD_NAMESPACE)
       - name: QUORUM_PROBE_REPLICAS
         value: "3"
+    startupProbe:
+      httpGet:
+        path: /livez
+        port: quorum-probe
+      initialDelaySeconds: 2
+      periodSeconds: 1
+      timeoutSeconds: 5
+      failureThreshold: 120
     livenessProbe:
       httpGet:
         path: /livez
         port: quorum-probe
-      initialDelaySeconds: 20
       periodSeconds: 10
       timeoutSeconds: 5
       failureThreshold: 6
@@ -54,13 +61,11 @@ extraContainers:
       seccompProfile:
         type: RuntimeDefault
     volumeMounts:
-      # Something mounted here keeps the pod's service-account token out of this container,
-      # without taking it from the others.
+      # This empty mount keeps the service account token out of the probe container.
+      # The pod's other containers still get the token.
       - name: quorum-probe-no-token
         mountPath: /var/run/secrets/kubernetes.io/serviceaccount
         readOnly: true
 extraVolumes:
   - name: quorum-probe-no-token
-    emptyDir:
-      medium: Memory
-      sizeLimit: 1Mi
+    downwardAPI: {}

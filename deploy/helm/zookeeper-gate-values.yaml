@@ -1,6 +1,6 @@
 # zookeeper-values.yaml with readiness that depends on the quorum. Read ../READINESS.md first.
-# podManagementPolicy cannot be changed on an existing StatefulSet: if Helm is refused because of it, that page has the
-# ways on, under "Sets that an earlier gate made Parallel".
+# podManagementPolicy cannot be changed on an existing StatefulSet. If the upgrade fails for that reason,
+# follow "Parallel sets" on that page.
 replicaCount: 3
 podManagementPolicy: OrderedReady
 podLabels:
@@ -32,7 +32,7 @@ sidecars:
       - name: QUORUM_PROBE_REPLICAS
         value: "3"
       - name: QUORUM_PROBE_ASK
-        value: srvr,peers
+        value: server,peers
       - name: QUORUM_PROBE_BOOTSTRAP
         value: "false"
     readinessProbe:
@@ -42,11 +42,18 @@ sidecars:
       periodSeconds: 1
       timeoutSeconds: 2
       failureThreshold: 2
+    startupProbe:
+      httpGet:
+        path: /livez
+        port: quorum-probe
+      initialDelaySeconds: 2
+      periodSeconds: 1
+      timeoutSeconds: 5
+      failureThreshold: 120
     livenessProbe:
       httpGet:
         path: /livez
         port: quorum-probe
-      initialDelaySeconds: 20
       periodSeconds: 10
       timeoutSeconds: 5
       failureThreshold: 6
@@ -68,13 +75,11 @@ sidecars:
       seccompProfile:
         type: RuntimeDefault
     volumeMounts:
-      # Something mounted here keeps the pod's service-account token out of this container,
-      # without taking it from the others.
+      # This empty mount keeps the service account token out of the probe container.
+      # The pod's other containers still get the token.
       - name: quorum-probe-no-token
         mountPath: /var/run/secrets/kubernetes.io/serviceaccount
         readOnly: true
 extraVolumes:
   - name: quorum-probe-no-token
-    emptyDir:
-      medium: Memory
-      sizeLimit: 1Mi
+    downwardAPI: {}

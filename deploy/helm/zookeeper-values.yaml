@@ -1,7 +1,7 @@
-# For charts that take added containers as `sidecars:`. The keys are those of Bitnami's zookeeper chart 13
+# For charts that accept additional containers as `sidecars:`. The keys are those of Bitnami's zookeeper chart 13
 # (ZooKeeper 3.9). Its images have not been published since 2025-09-29 (frozen copies are in bitnamilegacy), and these
 # values were not tried with a release of it: for a new installation use a StatefulSet and `quorum-probe inject`.
-# For charts that take added containers as `extraContainers:` use extra-containers-values.yaml.
+# For charts that accept additional containers as `extraContainers:` use extra-containers-values.yaml.
 #   helm upgrade --install zookeeper <chart> --values zookeeper-values.yaml
 # Set the image, and QUORUM_PROBE_SERVICE and QUORUM_PROBE_REPLICAS to the release's headless service
 # (which must publish pods that are not ready) and replicas.
@@ -35,11 +35,18 @@ sidecars:
         value: zookeeper-headless.$(POD_NAMESPACE)
       - name: QUORUM_PROBE_REPLICAS
         value: "3"
+    startupProbe:
+      httpGet:
+        path: /livez
+        port: quorum-probe
+      initialDelaySeconds: 2
+      periodSeconds: 1
+      timeoutSeconds: 5
+      failureThreshold: 120
     livenessProbe:
       httpGet:
         path: /livez
         port: quorum-probe
-      initialDelaySeconds: 20
       periodSeconds: 10
       timeoutSeconds: 5
       failureThreshold: 6
@@ -61,13 +68,11 @@ sidecars:
       seccompProfile:
         type: RuntimeDefault
     volumeMounts:
-      # Something mounted here keeps the pod's service-account token out of this container,
-      # without taking it from the others.
+      # This empty mount keeps the service account token out of the probe container.
+      # The pod's other containers still get the token.
       - name: quorum-probe-no-token
         mountPath: /var/run/secrets/kubernetes.io/serviceaccount
         readOnly: true
 extraVolumes:
   - name: quorum-probe-no-token
-    emptyDir:
-      medium: Memory
-      sizeLimit: 1Mi
+    downwardAPI: {}

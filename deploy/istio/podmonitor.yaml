@@ -1,5 +1,5 @@
-# Scrapes the probe's metrics where the mesh's agent merged them, for scrape-through-mesh.yaml.
-# It takes the place of ../prometheus/podmonitor.yaml.
+# Scrapes the merged metrics of Istio's agent, for use with scrape-through-mesh.yaml. It replaces
+# ../prometheus/podmonitor.yaml.
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
@@ -17,7 +17,8 @@ spec:
       path: /stats/prometheus
       interval: 15s
       relabelings:
-        # One target a pod: the probe's port finds the pod, the agent's is scraped.
+        # The probe's port selects one target per pod, whose address is then changed to the agent's
+        # port.
         - sourceLabels:
             - __address__
           regex: (.+):\d+
@@ -25,26 +26,26 @@ spec:
           targetLabel: __address__
         - targetLabel: job
           replacement: quorum-probe
-        # An ensemble is what owns its pods: a StatefulSet, or an operator's set of pods.
+        # The ensemble is named after the pods' owner: a StatefulSet, or an operator's pod set.
         - sourceLabels:
             - __meta_kubernetes_pod_controller_name
           targetLabel: ensemble
-        # These own no ensemble: the label is taken away again.
+        # These kinds of owner do not represent an ensemble, so the label is removed again.
         - sourceLabels:
             - __meta_kubernetes_pod_controller_kind
           regex: ReplicaSet|DaemonSet|Job|Node
           targetLabel: ensemble
-        # A pod's own label goes first: for an ensemble over several sets, or over none.
+        # A pod label overrides the name, for ensembles that span several StatefulSets or have none.
         - sourceLabels:
             - __meta_kubernetes_pod_label_quorum_probe_ensemble
           regex: (.+)
           targetLabel: ensemble
-        # What the first release called it, for alerts and dashboards made then.
+        # The first release used this label. It stays for existing alerts and dashboards.
         - sourceLabels:
             - ensemble
           targetLabel: statefulset
       metricRelabelings:
-        # The agent serves the proxy's own metrics too; those of its own process begin with istio_agent_.
+        # The agent also serves the proxy's metrics and its own, which begin with istio_agent_.
         - sourceLabels:
             - __name__
           regex: (quorum_probe|process|nodejs)_.+

@@ -1,7 +1,7 @@
-# One of two ways to scrape the probe under STRICT mTLS: past the mesh, in plain text.
-# Merge this by hand into your StatefulSet. The annotation is one comma-separated list: a patch would
-# replace it, and with it the ports that you exclude already, such as "2888,3888,4888".
-# The PodMonitor and scrape configuration of ../prometheus then work as they are.
+# Scrapes the probe under STRICT mTLS by letting port 4888 bypass the mesh. The PodMonitor and the
+# scrape configuration in ../prometheus then work unchanged.
+# Merge this into your StatefulSet manually. The annotation is a single comma-separated list, such
+# as "2888,3888,4888", so a patch would drop the ports that you already exclude.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

@@ -87,8 +87,8 @@ export const COMMAND_HELP: Readonly<Record<Command, CommandHelp>> = {
     note: 'The command reads YAML or JSON from FILE or standard input and prints it with the changes. It preserves comments and formatting. Standard error lists what was changed and what else you should change.',
     examples: [
       [
-        'Add the probe and apply.',
-        'quorum-probe inject statefulset.yaml --image IMAGE |\n  kubectl apply -f -',
+        'Add the probe. Then run "quorum-probe rollout" to replace the pods safely.',
+        'quorum-probe inject statefulset.yaml --image IMAGE --on-delete |\n  kubectl apply -f -',
       ],
       [
         'Make readiness depend on the quorum too.',

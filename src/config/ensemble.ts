@@ -105,19 +105,15 @@ function listPodHostNames(
     if (replicas === null) {
       throw new UsageError("needs the number of members too; give the StatefulSet's --replicas");
     }
-    const [, statefulSet, ordinal] = /^([^.]+)-(\d+)(?:\.|$)/.exec(podName) ?? [];
+    const [, statefulSet] = /^([^.]+)-\d+(?:\.|$)/.exec(podName) ?? [];
     if (statefulSet === undefined) {
       throw new UsageError(
         `needs the StatefulSet's name, and ${quote(podName)} is not the name of one of its pods; set --pod-name, such as zk-0`,
       );
     }
     const first = parseOption(settings, ENSEMBLE_OPTIONS.firstOrdinal);
-    const last = first + replicas - 1;
-    if (Number(ordinal) < first || Number(ordinal) > last) {
-      throw new UsageError(
-        `the pod ${quote(podName)} is not among ${statefulSet}-${first} to ${statefulSet}-${last}; correct --replicas, --first-ordinal or --pod-name`,
-      );
-    }
+    // The list need not contain this pod. After `kubectl scale` it does not, and the probe then reports
+    // `not-a-member`. Exiting instead would put the pod into a crash loop.
     return Array.from({ length: replicas }, (_, index) => ({
       name: `${statefulSet}-${first + index}.${service.name}`,
       literal: false,

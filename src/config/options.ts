@@ -96,6 +96,10 @@ const HOSTS = listType(parseHost, (host) => normalizeHostName(host.name));
 const MEMBERS = integerType(1, 1000);
 const POD_NAME = scalarType((name) => parseHost(name).name, 'NAME');
 const UID = integerType(0, 4_294_967_294);
+const RUN_AS_USER = scalarType(
+  (value) => (value === 'none' ? ('none' as const) : integerType(1, 2_147_483_647).parse(value)),
+  'UID|none',
+);
 const INTERVAL = durationType('10ms', '30s');
 
 export const OUTPUT_OPTIONS = {
@@ -361,11 +365,14 @@ export const INJECT_OPTIONS = {
   hold: defineFlag('hold', {
     help: 'Add a preStop hook that delays stopping the server until the other members can keep the quorum. The probe then queries its peers by default.',
   }),
+  onDelete: defineFlag('on-delete', {
+    help: 'Set updateStrategy: OnDelete, so that Kubernetes replaces no pod by itself. Then use "quorum-probe rollout", which replaces the pods without losing the quorum. Also works with --remove.',
+  }),
   nativeSidecar: defineFlag('native-sidecar', {
     help: 'Add the probe as a native sidecar (Kubernetes 1.29 and newer).',
   }),
   ask: defineOption('ask', QUERY_OPTIONS.ask.type, {
-    help: `The sources that the probe queries over the network: ${ASKED.join(', ')}. By default it queries none. With --gate it queries its peers and, if the profile supports it, the server.`,
+    help: `The sources that the probe queries over the network: ${ASKED.join(', ')}. By default it queries none. With --gate it queries the server and its peers.`,
   }),
   listenHealth: defineOption('listen-health', scalarType(parsePort, 'PORT'), {
     help: "A separate port for the kubelet's probes and the preStop hook of --hold. It serves only health endpoints and never requires TLS or a password.",
@@ -380,6 +387,15 @@ export const INJECT_OPTIONS = {
     help: "The whole ensemble, as names or addresses. Set this if the members differ from the StatefulSet's pods and cannot be read from the manifest.",
   }),
   observers: ENSEMBLE_OPTIONS.observers,
+  serverClientSecret: defineOption('server-client-secret', scalarType(parseSecretName, 'NAME'), {
+    help: 'Mount this Secret with the credentials and TLS settings for querying the server. Its key server.yaml is used as --server-client-config. The probe then queries the server by default.',
+  }),
+  runAsUser: defineOption('run-as-user', RUN_AS_USER, {
+    help: "The probe's user and group ID, or none to omit both, as OpenShift requires. The default is 65532 if the pod sets a user ID outside OpenShift's range, and with --policy. Otherwise it is none.",
+  }),
+  helm: defineFlag('helm', {
+    help: "Run as a Helm post-renderer: show warnings and errors on Helm's console, because Helm hides standard error, and never switch to OnDelete without --on-delete. The Helm 4 plugin sets this.",
+  }),
   policy: defineFlag('policy', {
     help: 'Print a MutatingAdmissionPolicy that adds the probe to the pods that an operator creates for the custom resources in the input (Kubernetes 1.36 and newer).',
   }),

@@ -1,16 +1,16 @@
 import type { PortOverride } from './index.ts';
 
-/** A custom resource as far as it is looked at. */
+/** A Kubernetes custom resource. */
 export interface CustomResource {
   readonly group: string;
   readonly kind: string;
   readonly name: string;
   readonly namespace: string | null;
-  /** The whole of it. */
+  /** The complete object. */
   readonly value: unknown;
 }
 
-/** A kind of resource from which an operator makes the pods of a system itself, without a StatefulSet that could be changed. */
+/** A kind of custom resource for which an operator creates the pods of a supported system. */
 export interface OperatorKind {
   readonly group: string;
   readonly kind: string;
@@ -18,15 +18,21 @@ export interface OperatorKind {
   readonly profile: string;
   /** The labels of the pods that vote. */
   readonly labels: (name: string) => Readonly<Record<string, string>>;
-  /** Where they are not the profile's. */
-  readonly ports?: (one: CustomResource) => PortOverride;
-  /** Those pods by their names in DNS; `null` where the resources do not show them. */
+  /** The ports that differ from the profile's. */
+  readonly ports?: (resource: CustomResource) => PortOverride;
+  /** The DNS names of the voting pods, or `null` if the resources do not determine them. */
   readonly members: (
-    one: CustomResource,
+    resource: CustomResource,
     all: readonly CustomResource[],
   ) => readonly string[] | null;
-  /** How to see the resources as the cluster has them, where these show more. */
+  /** The command that prints the live resources, if their status tells more than the manifests. */
   readonly getCommand?: string;
+  /** Set if only some resources of this kind create such pods. */
+  readonly appliesTo?: (resource: CustomResource) => boolean;
+  /** Explains why readiness must not depend on the quorum, or returns `null` if it may. */
+  readonly findGateObstacle: (resource: CustomResource) => string | null;
+  /** Whether the operator creates a NetworkPolicy that only opens the server's own ports. */
+  readonly createsNetworkPolicy?: boolean;
 }
 
 function getField(value: unknown, ...path: readonly string[]): unknown {
@@ -51,7 +57,7 @@ function listOrdinals(count: unknown, defaultCount: number): number[] {
   );
 }
 
-/** As many pods as the resource has replicas, as most operators make them. */
+/** Returns a function that names one pod for each of `spec.replicas`. */
 const nameReplicas =
   (defaultCount: number, pod: (name: string, index: number) => string) =>
   ({ name, value }: CustomResource): readonly string[] =>
@@ -59,9 +65,33 @@ const nameReplicas =
       pod(name, index),
     );
 
+/**
+ * Returns the node IDs of a Strimzi pool, or `null` if only the operator knows them. A new pool takes
+ * them from its `next-node-ids` annotation, and otherwise the lowest that no other pool uses (`NodeIdAssignor`).
+ */
+function listNodeIds({ value }: CustomResource, isOnlyPool: boolean): readonly unknown[] | null {
+  const assigned = getList(value, 'status', 'nodeIds');
+  if (assigned.length > 0) return assigned;
+  if (!isOnlyPool) return null;
+  const ordinals = listOrdinals(getField(value, 'spec', 'replicas'), 1);
+  const annotation = getField(value, 'metadata', 'annotations', 'strimzi.io/next-node-ids');
+  const requested = [...String(annotation ?? '').matchAll(/(\d+)(?:\s*-\s*(\d+))?/g)].flatMap(
+    ([, first, last = first]) =>
+      ordinals.map((offset) => Number(first) + offset).filter((id) => id <= Number(last)),
+  );
+  return [...new Set([...requested, ...ordinals])].slice(0, ordinals.length);
+}
+
+/** Source: `pkg/zk/generators.go` in the operator's code. */
+const PRAVEGA_GATE_OBSTACLE =
+  "the Pravega operator's headless Service lacks publishNotReadyAddresses and its pods start in order, so a new cluster would never get past the first pod";
+
+const CONFLUENT_GATE_OBSTACLE =
+  "the Confluent operator's source is not public, so it is unknown whether it can start and upgrade pods that are not ready without a quorum";
+
 export const OPERATORS: readonly OperatorKind[] = [
   {
-    // `KafkaCluster` and `KafkaResources` in the operator's sources.
+    // Source: `KafkaCluster` and `KafkaResources` in the operator's code.
     group: 'kafka.strimzi.io',
     kind: 'Kafka',
     operator: 'Strimzi',
@@ -83,16 +113,15 @@ export const OPERATORS: readonly OperatorKind[] = [
       );
       const voting = pools
         .filter(({ value }) => getList(value, 'spec', 'roles').includes('controller'))
-        .map((pool) => ({ pool, ids: getList(pool.value, 'status', 'nodeIds') }));
-      // Numbers are given over all pools, and only the operator knows how.
-      const isSure = pools.length === 1 || voting.every(({ ids }) => ids.length > 0);
-      if (voting.length === 0 || !isSure) return null;
+        .map((pool) => ({ pool, ids: listNodeIds(pool, pools.length === 1) }));
+      if (voting.some(({ ids }) => ids === null)) return null;
       return voting.flatMap(({ pool, ids }) =>
-        (ids.length > 0 ? ids : listOrdinals(getField(pool.value, 'spec', 'replicas'), 1)).map(
-          (id) => `${name}-${pool.name}-${String(id)}.${name}-kafka-brokers`,
-        ),
+        (ids ?? []).map((id) => `${name}-${pool.name}-${String(id)}.${name}-kafka-brokers`),
       );
     },
+    // The operator creates all pods at once, publishes unready ones in DNS, and restarts them itself.
+    findGateObstacle: () => null,
+    createsNetworkPolicy: true,
     getCommand: 'kubectl get kafka,kafkanodepool -o yaml',
   },
   {
@@ -100,6 +129,7 @@ export const OPERATORS: readonly OperatorKind[] = [
     kind: 'KRaftController',
     operator: 'Confluent',
     profile: 'kafka-kraft',
+    findGateObstacle: () => CONFLUENT_GATE_OBSTACLE,
     labels: (name) => ({ app: name, 'platform.confluent.io/type': 'kraftcontroller' }),
     ports: () => new Map([['controller', [9074]]]),
     members: nameReplicas(3, (name, index) => `${name}-${index}.${name}`),
@@ -109,6 +139,7 @@ export const OPERATORS: readonly OperatorKind[] = [
     kind: 'Zookeeper',
     operator: 'Confluent',
     profile: 'zookeeper',
+    findGateObstacle: () => CONFLUENT_GATE_OBSTACLE,
     labels: (name) => ({ app: name, 'platform.confluent.io/type': 'zookeeper' }),
     ports: () => new Map([['client', [2181, 2182]]]),
     members: nameReplicas(3, (name, index) => `${name}-${index}.${name}`),
@@ -120,6 +151,22 @@ export const OPERATORS: readonly OperatorKind[] = [
     profile: 'zookeeper',
     labels: (name) => ({ app: name, kind: 'ZookeeperMember' }),
     members: nameReplicas(3, (name, index) => `${name}-${index}.${name}-headless`),
+    findGateObstacle: () => PRAVEGA_GATE_OBSTACLE,
+  },
+  {
+    // Unless it is given an existing ensemble, the Solr operator creates a ZookeeperCluster for the
+    // Pravega operator. Source of the name: `ProvidedZookeeperName` in the Solr operator's code.
+    group: 'solr.apache.org',
+    kind: 'SolrCloud',
+    operator: 'Pravega',
+    profile: 'zookeeper',
+    appliesTo: ({ value }) => !getField(value, 'spec', 'zookeeperRef', 'connectionInfo'),
+    labels: (name) => ({ app: `${name}-solrcloud-zookeeper`, kind: 'ZookeeperMember' }),
+    members: ({ name, value }) =>
+      listOrdinals(getField(value, 'spec', 'zookeeperRef', 'provided', 'replicas'), 3).map(
+        (index) => `${name}-solrcloud-zookeeper-${index}.${name}-solrcloud-zookeeper-headless`,
+      ),
+    findGateObstacle: () => PRAVEGA_GATE_OBSTACLE,
   },
   {
     group: 'rabbitmq.com',
@@ -131,12 +178,20 @@ export const OPERATORS: readonly OperatorKind[] = [
       'app.kubernetes.io/component': 'rabbitmq',
     }),
     members: nameReplicas(1, (name, index) => `${name}-server-${index}.${name}-nodes`),
+    // Source: `internal/resource/statefulset.go` in the operator's code.
+    findGateObstacle: ({ value }) =>
+      getField(value, 'spec', 'override', 'statefulSet', 'spec', 'updateStrategy', 'type') ===
+      'OnDelete'
+        ? null
+        : "the RabbitMQ operator's StatefulSet is Parallel, so a rolling update can replace all unready members at once. To allow the gate, set spec.override.statefulSet.spec.updateStrategy.type to OnDelete, and replace pods with quorum-probe rollout",
   },
   {
     group: 'elasticsearch.k8s.elastic.co',
     kind: 'Elasticsearch',
     operator: 'ECK',
     profile: 'elasticsearch',
+    // The operator's StatefulSets are Parallel with OnDelete, and its Services publish unready pods.
+    findGateObstacle: () => null,
     labels: (name) => ({
       'elasticsearch.k8s.elastic.co/cluster-name': name,
       'elasticsearch.k8s.elastic.co/node-master': 'true',
@@ -158,13 +213,15 @@ export const OPERATORS: readonly OperatorKind[] = [
     kind: 'ClickHouseKeeperInstallation',
     operator: 'Altinity',
     profile: 'clickhouse-keeper',
+    findGateObstacle: () =>
+      'the Altinity operator gives each server its own StatefulSet and Service, so the probe cannot tell a first start from a lost quorum',
     labels: (name) => ({ 'clickhouse-keeper.altinity.com/chk': name }),
     ports: () =>
       new Map([
         ['client', [2181]],
         ['raft', [9444]],
       ]),
-    // Each server has a set and a service of its own.
+    // Each server has its own StatefulSet and Service.
     members: ({ name, value }) =>
       getList(value, 'spec', 'configuration', 'clusters').flatMap((cluster) =>
         listOrdinals(getField(cluster, 'layout', 'replicasCount'), 1).map(
@@ -174,6 +231,6 @@ export const OPERATORS: readonly OperatorKind[] = [
   },
 ];
 
-/** Kinds of other operators whose pods run a known system: they are named, and no more. */
+/** Custom resources that run a known system, but for which `inject --policy` has no policy. */
 export const UNSUPPORTED_OPERATOR_KINDS =
-  /^(?:EtcdCluster|OpenSearchCluster|CassandraDatacenter|K8ssandraCluster|MariaDB|PerconaXtraDBCluster|RedisCluster|RedisSentinel|NifiCluster|Hazelcast|SolrCloud|RedisFailover|RedisReplication|Valkey|ValkeyCluster|NatsCluster|Vault|ClickHouseKeeper|KeeperCluster|Kafka|KafkaCluster|Zookeeper|ZookeeperCluster)$/;
+  /^(?:EtcdCluster|OpenSearchCluster|CassandraDatacenter|K8ssandraCluster|MariaDB|PerconaXtraDBCluster|RedisCluster|RedisSentinel|NifiCluster|Hazelcast|PulsarCluster|Milvus|RedisFailover|RedisReplication|Valkey|ValkeyCluster|NatsCluster|Vault|ClickHouseKeeper|KeeperCluster|Kafka|KafkaCluster|Zookeeper|ZookeeperCluster)$/i;

@@ -54,7 +54,7 @@ const list = z.looseObject({
   items: z.array(z.looseObject({ kind: z.string() })),
 });
 
-/** The StatefulSets of a text as a cluster could take them: with the selector that a fixture may have left out. */
+/** Parses the StatefulSets of a text, adding the selector if a fixture omits it. */
 function parseStatefulSets(text: string): z.infer<typeof set>[] {
   const documents = [parseAllDocuments(text, { merge: true, uniqueKeys: false })].flat();
   return documents.flatMap((document) => {
@@ -71,10 +71,10 @@ function parseStatefulSets(text: string): z.infer<typeof set>[] {
 
 clusterCase(
   'whole',
-  'the API server takes what inject makes of every fixture and example, and of it again',
+  'the API server accepts the output of inject for every fixture and example',
   async () => {
     const full = readFileSync(join(deployFolder, '../test/fixtures/statefulset/full.yaml'), 'utf8');
-    // It is in a mesh, where --hold is refused beside a proxy that may be an ordinary sidecar.
+    // This fixture is in a mesh, where --hold requires a native proxy sidecar.
     const held = full.replace(
       /( *)annotations:\n/,
       "$&$1  sidecar.istio.io/nativeSidecar: 'true'\n",
@@ -90,12 +90,12 @@ clusterCase(
     for (const [name, text, more] of inputs) {
       const before = parseStatefulSets(text);
       if (before.length === 0) continue;
-      // What is refused by itself says nothing of what inject adds to it.
+      // A fixture that is rejected even without the probe proves nothing.
       if ((await dryRun(namespace, before)) !== '') {
         leftOut.push(name);
         continue;
       }
-      // Its report says that two containers want one port, which on the host's network is refused.
+      // The API server rejects a port conflict on the host network, which inject warns about.
       if (/also (declares|has a) port/.test(runInject(text, ...more).report.join())) {
         leftOut.push(name);
         continue;
@@ -116,15 +116,15 @@ clusterCase(
       for (const [index, way] of ways.entries()) {
         assert.equal(runInject(texts[index] ?? '', ...way, ...more).text, texts[index]);
       }
-      // Under names of their own, so that one request has all.
+      // Unique names allow all variants to go into one request.
       const named = texts.flatMap((once, index) =>
         parseStatefulSets(once).map((one) => ({
           ...one,
           metadata: { ...one.metadata, name: `way-${index}-${one.metadata.name}` },
         })),
       );
-      const said = await dryRun(namespace, named);
-      if (said !== '') complaints.push(`${name}: ${said}`);
+      const output = await dryRun(namespace, named);
+      if (output !== '') complaints.push(`${name}: ${output}`);
     }
     assert.deepEqual(complaints, []);
     assert.ok(sets > 100, `${sets} sets`);
@@ -132,21 +132,21 @@ clusterCase(
   },
 );
 
-clusterCase('whole', 'Helm asks the API server for what the post-renderer gives it', async () => {
+clusterCase('whole', 'Helm installs the output of the post-renderer', async () => {
   cpSync(join(deployFolder, '../test/fixtures/chart'), join(shell.folder, 'chart'), {
     recursive: true,
   });
-  const words = ['--gate', `--image=${IMAGES.probe}`].map((word) => `--post-renderer-args=${word}`);
+  const args = ['--gate', `--image=${IMAGES.probe}`].map((word) => `--post-renderer-args=${word}`);
   const install = 'helm upgrade --install zk chart --dry-run=server --post-renderer quorum-probe';
-  const said = await shell.run(`${install} ${words.join(' ')}`);
-  assert.match(said, /STATUS: pending-install/);
-  assert.match(said, /name: quorum-probe\n/);
+  const output = await shell.run(`${install} ${args.join(' ')}`);
+  assert.match(output, /STATUS: pending-install/);
+  assert.match(output, /name: quorum-probe\n/);
   return 'accepted';
 });
 
 const INJECT = `quorum-probe inject --gate --native-sidecar --hold --web-config-secret=web --image=${IMAGES.probe}`;
 
-/** A Secret as `inject --web-config-secret` asks for it. */
+/** Creates the Secret for `inject --web-config-secret`. */
 async function makeSecret(): Promise<void> {
   const trust = authority({ after: registerCleanup });
   const names = PODS.map((pod) => `DNS:${pod}.zookeeper-headless.${namespace}`);
@@ -178,7 +178,7 @@ async function waitUntilAllReady(what: string, withProbe: boolean): Promise<void
 
 clusterCase(
   'whole',
-  'kustomize, inject and kubectl in a pipe: gated, held, behind TLS, and the kubelet gets through; again; and back',
+  'a native sidecar with --gate, --hold and TLS can be installed, reapplied and removed',
   async () => {
     writeFileSync(join(shell.folder, 'set.yaml'), await renderExample({ components: [] }));
     writeFileSync(
@@ -190,11 +190,11 @@ clusterCase(
     const from = performance.now();
     const after = () => formatSeconds((performance.now() - from) / 1000);
     await shell.run(pipe);
-    await waitUntilAllReady('all gated pods are ready, asked at the plain port', true);
+    await waitUntilAllReady('all gated pods are ready through the plain health port', true);
     const ready = after();
     for (const pod of PODS) {
       const report = await eventually({
-        what: `${pod} is healthy behind TLS, and hears its peers`,
+        what: `${pod} is healthy behind TLS, and reaches its peers`,
         withinMs: TIMEOUT_MS,
         ask: async () => {
           const path = `/api/v1/namespaces/${namespace}/pods/https:${pod}:4888/proxy`;
@@ -204,8 +204,8 @@ clusterCase(
           return report.verdict === 'healthy' ? report : null;
         },
       });
-      const heard = report.asked?.peers?.map(({ state }) => state) ?? [];
-      assert.deepEqual(heard, ['answered', 'answered'], pod);
+      const peerStates = report.asked?.peers?.map(({ state }) => state) ?? [];
+      assert.deepEqual(peerStates, ['answered', 'answered'], pod);
     }
     const generation = 'kubectl get statefulset zookeeper --output=jsonpath={.metadata.generation}';
     const before = await shell.run(generation);

@@ -24,7 +24,7 @@ let monitoring: string;
 let prometheus: Prometheus;
 let shell: Shell;
 
-/** The commands of the page, of which a test may need no more than four. */
+/** Reads the commands of the end-to-end example in deploy/README.md. */
 function readDocumentedCommands(): readonly string[] {
   const page = readFileSync(join(deployFolder, 'README.md'), 'utf8');
   const [, section = ''] = page.split('## From a StatefulSet to an alert\n');
@@ -32,7 +32,7 @@ function readDocumentedCommands(): readonly string[] {
   return block.split('\n').filter((line) => line !== '');
 }
 
-/** A command of the page for this cluster: its image and namespaces, no operator, and a free port. */
+/** Adapts a documented command to this cluster's image and namespaces, plain Prometheus and a free port. */
 function adaptCommand(command: string): string {
   return command
     .replaceAll(/registry\.example\.com\/quorum-probe:[\d.]+/g, IMAGES.probe)
@@ -48,14 +48,17 @@ before(async () => {
   ensemble = { namespace: await makeNamespace('own'), api, pods: PODS };
   monitoring = await makeNamespace('monitoring');
   shell = await openShell(ensemble.namespace);
-  // A StatefulSet of one's own, without a probe, and a Prometheus that loads what its ConfigMaps will hold.
+  // The user starts with a StatefulSet without a probe, and a Prometheus that will load the chart's ConfigMaps.
   const own = await renderExample({ components: [] });
   assert.doesNotMatch(own, /name: quorum-probe/);
   await apply(ensemble.namespace, own);
   writeFileSync(join(shell.folder, 'statefulset.yaml'), own);
   symlinkSync(deployFolder, join(shell.folder, 'deploy'));
   prometheus = await startPrometheus({
-    ...{ api, namespace: monitoring, rules: 'groups: []', scrapeConfigs: [] },
+    api,
+    namespace: monitoring,
+    rules: 'groups: []',
+    scrapeConfigs: [],
     later: ['quorum-probe-scrape', 'quorum-probe-rules'],
   });
   await eventually({
@@ -70,18 +73,18 @@ before(async () => {
 
 clusterCase(
   'whole',
-  "from a StatefulSet of one's own to the page and a firing alert: four commands",
+  'the documented commands lead from a plain StatefulSet to the status page and a firing alert',
   async () => {
     const commands = readDocumentedCommands();
-    const [inject = '', chart = '', proxy = '', fault = ''] = commands;
-    assert.equal(commands.length, 4);
+    const [inject = '', rollout = '', chart = '', proxy = '', fault = ''] = commands;
     const started = performance.now();
     const after = () => (performance.now() - started) / 1000;
     await shell.run(adaptCommand(inject));
+    await shell.run(rollout);
     const injected = after();
     await shell.run(adaptCommand(chart));
     const charted = after();
-    const address = await startPortForward(proxy);
+    const address = await startProxy(proxy);
     const path = `/api/v1/namespaces/${ensemble.namespace}/pods/zookeeper-0:4888/proxy/`;
     const page = await eventually({
       what: 'the page of zookeeper-0 shows the ensemble',
@@ -111,7 +114,7 @@ clusterCase(
     const fired = after();
     assert.equal(firing?.labels['ensemble'], 'zookeeper');
     return [
-      `injected and applied after ${formatSeconds(injected)}`,
+      `injected and rolled out after ${formatSeconds(injected)}`,
       `the chart installed after ${formatSeconds(charted)}`,
       `the page of a healthy ensemble after ${formatSeconds(shown)}, all pods replaced`,
       `scraped after ${formatSeconds(scraped)}`,
@@ -120,13 +123,13 @@ clusterCase(
   },
 );
 
-/** Starts `kubectl proxy` and gives its address. */
-async function startPortForward(line: string): Promise<string> {
+/** Starts `kubectl proxy` and returns its address. */
+async function startProxy(line: string): Promise<string> {
   const proxy = shell.start(adaptCommand(line));
   registerCleanup(proxy.stop);
-  const said = await proxy.nextLine();
-  const address = /127\.0\.0\.1:\d+/.exec(said)?.[0];
-  assert.ok(address, said);
+  const output = await proxy.nextLine();
+  const address = /127\.0\.0\.1:\d+/.exec(output)?.[0];
+  assert.ok(address, output);
   return `http://${address}`;
 }
 

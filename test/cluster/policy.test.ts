@@ -9,12 +9,12 @@ import { IMAGES } from './images.ts';
 import { kubectl, runKubectl } from './kubernetes.ts';
 import { makeNamespace } from './namespace.ts';
 
-/** A policy takes effect some time after it was made. */
+/** A policy takes effect some time after it is created. */
 const TIMEOUT_MS = 120_000;
 
 let namespace: string;
 
-/** The resource whose pods are made here as its operator makes them. */
+/** A Strimzi cluster. The tests create its pods in place of the operator. */
 const cluster = (name: string, replicas: number) => `apiVersion: kafka.strimzi.io/v1
 kind: Kafka
 metadata: {name: ${name}, namespace: ${namespace}}
@@ -30,18 +30,18 @@ before(async () => {
   namespace = await makeNamespace('policy');
 });
 
-interface PolicyFor {
+interface PolicyOptions {
   readonly image?: string;
   readonly replicas?: number;
-  readonly words?: readonly string[];
+  readonly args?: readonly string[];
 }
 
-/** Puts the policy for a cluster of that name in force. */
+/** Generates and applies the policy for the named cluster. */
 async function applyPolicy(
   name: string,
-  { image = IMAGES.probe, replicas = 1, words = [] }: PolicyFor = {},
+  { image = IMAGES.probe, replicas = 1, args = [] }: PolicyOptions = {},
 ): Promise<void> {
-  const { text } = runInject(cluster(name, replicas), '--policy', `--image=${image}`, ...words);
+  const { text } = runInject(cluster(name, replicas), '--policy', `--image=${image}`, ...args);
   await kubectl(['apply', '--filename=-'], text);
   registerCleanup(() => kubectl(['delete', '--ignore-not-found', '--filename=-'], text));
 }
@@ -111,8 +111,8 @@ const pod = z.looseObject({
 });
 
 async function create(manifest: object, ...flags: string[]) {
-  const words = ['create', '--output=json', ...flags, '--filename=-'];
-  return pod.parse(JSON.parse(await runKubectl(namespace, words, JSON.stringify(manifest))));
+  const args = ['create', '--output=json', ...flags, '--filename=-'];
+  return pod.parse(JSON.parse(await runKubectl(namespace, args, JSON.stringify(manifest))));
 }
 
 /** Waits until a pod would get the probe. */
@@ -128,11 +128,11 @@ async function waitForPolicy(name: string): Promise<void> {
 }
 
 async function read(name: string, ordinal = 0) {
-  const words = ['get', 'pod', `${name}-dual-${ordinal}`, '--output=json'];
-  return pod.parse(JSON.parse(await runKubectl(namespace, words)));
+  const args = ['get', 'pod', `${name}-dual-${ordinal}`, '--output=json'];
+  return pod.parse(JSON.parse(await runKubectl(namespace, args)));
 }
 
-/** Waits until a pod is ready, or is not. */
+/** Waits until a pod's Ready condition has the wanted status. */
 async function waitForReadiness(
   name: string,
   ordinal: number,
@@ -196,7 +196,7 @@ clusterCase(
       },
     };
     await runKubectl(namespace, ['apply', '--filename=-'], JSON.stringify(service));
-    await applyPolicy(name, { replicas: 3, words: ['--gate'] });
+    await applyPolicy(name, { replicas: 3, args: ['--gate'] });
     await waitForPolicy(name);
     for (const ordinal of [0, 1, 2]) {
       await create(buildPod(name, { ordinal, args: ordinal === 0 ? [] : follow }));

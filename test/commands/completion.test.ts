@@ -4,7 +4,9 @@ import { test } from 'node:test';
 import { generateCompletionScript } from '../../src/commands/help.ts';
 import { COMMANDS } from '../../src/config/options.ts';
 
-/** What bash offers for a command line whose last word is being typed; `=` is a word of its own, as in bash. */
+/**
+ * Returns the completions that bash offers for the last word. Bash treats `=` as a separate word.
+ */
 function offered(...words: readonly string[]): string[] {
   const script = `${generateCompletionScript('bash')}
 COMP_WORDS=(quorum-probe "$@"); COMP_CWORD=$#
@@ -21,7 +23,7 @@ test('the first word completes to every command', () => {
   assert.deepEqual(offered('sca'), ['scan']);
 });
 
-test('options complete to those of the command, and their values to the words they take', () => {
+test("completes a command's options and their values", () => {
   assert.deepEqual(offered('scan', '--ou'), ['--output']);
   assert.deepEqual(offered('scan', '--output', ''), ['table', 'json', 'short']);
   assert.deepEqual(offered('scan', '--output', '=', 's'), ['short']);
@@ -42,7 +44,7 @@ test('schemas, shells and the commands of help complete too', () => {
   assert.deepEqual(offered('help', 'inj'), ['inject']);
 });
 
-test('the script for zsh is that for bash, which zsh is told to understand', () => {
+test('the zsh script is the bash script with bashcompinit', () => {
   assert.equal(
     generateCompletionScript('zsh'),
     `autoload -U +X bashcompinit && bashcompinit\n${generateCompletionScript('bash')}`,

@@ -25,7 +25,7 @@ test('the help of a command lists the options that have an effect on it', () => 
   }
 });
 
-test('help fits its terminal but for commands to paste, and has no trailing blanks', () => {
+test('wraps help to the terminal width, except for example commands, without trailing spaces', () => {
   for (const width of [50, 63, 79, 80, 100]) {
     for (const command of [null, ...COMMANDS]) {
       const examples =
@@ -40,7 +40,7 @@ test('help fits its terminal but for commands to paste, and has no trailing blan
   }
 });
 
-/** What the kubelet writes for a pod of a StatefulSet. */
+/** The /etc/hosts file that the kubelet writes for a StatefulSet's pod. */
 const hosts =
   '# Kubernetes-managed hosts file.\n10.0.0.1\tzk-0.zk.default.svc.cluster.local\tzk-0\n';
 

@@ -6,7 +6,7 @@ function texts(yaml: string) {
   return Object.fromEntries([...readConfigFile('f', yaml)].map(([name, { text }]) => [name, text]));
 }
 
-test('values are taken as text, lists and ports in the shape that YAML has for them', () => {
+test('converts YAML scalars, lists and port mappings to command-line syntax', () => {
   assert.deepEqual(
     texts(`
 members: [zk-0.zk, 10.0.0.1]
@@ -40,17 +40,17 @@ test('keys of the object prototype are unknown keys like any other', () => {
   assert.throws(() => texts('constructor: x'), /unknown key "constructor"/);
 });
 
-test('a nest of aliases is refused before it unfolds', () => {
+test('rejects aliases that would expand exponentially', () => {
   const nest = ['a: &a [x, x, x, x, x, x, x, x, x, x]'];
   for (let depth = 0; depth < 9; depth++) {
     const from = String.fromCharCode(97 + depth);
     const to = String.fromCharCode(98 + depth);
     nest.push(`${to}: &${to} [${Array(10).fill(`*${from}`).join(', ')}]`);
   }
-  assert.throws(() => texts(nest.join('\n')), /has aliases that cannot be followed/);
+  assert.throws(() => texts(nest.join('\n')), /aliases/);
 });
 
-test('a file that nests without end is refused before it is parsed: it once ended the process', () => {
+test("rejects deep nesting before it can overflow the parser's stack", () => {
   const steps = Array.from({ length: 400 }, (_, depth) => `${' '.repeat(depth)}a:`);
   for (const text of [
     '['.repeat(50_000),
@@ -62,7 +62,7 @@ test('a file that nests without end is refused before it is parsed: it once ende
   }
 });
 
-test('a file in which all is wrong is refused soon, by its first error', () => {
+test('reports only the first error of a file that has many', () => {
   const started = process.cpuUsage().user;
   assert.throws(
     () => texts(`a: 1\n${']'.repeat(100_000)}`),

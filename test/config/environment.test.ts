@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readEnvironment } from '../../src/config/sources.ts';
 
-test('the variables that Kubernetes injects for a service named quorum-probe do no harm', () => {
+test('ignores the service link variables of a Service named quorum-probe', () => {
   const settings = readEnvironment({
     QUORUM_PROBE_SERVICE_HOST: '10.96.0.9',
     QUORUM_PROBE_SERVICE_PORT: '4888',
@@ -17,7 +17,7 @@ test('the variables that Kubernetes injects for a service named quorum-probe do 
   assert.equal(settings.size, 0);
 });
 
-test('nor do those of a service whose longer name shares the prefix', () => {
+test('ignores the service link variables of a Service whose name starts with quorum-probe', () => {
   const injected = {
     QUORUM_PROBE_METRICS_SERVICE_HOST: '10.96.0.9',
     QUORUM_PROBE_METRICS_SERVICE_PORT: '4888',
@@ -31,7 +31,7 @@ test('nor do those of a service whose longer name shares the prefix', () => {
   );
 });
 
-test('an injected variable beside a setting hides nothing', () => {
+test('reads settings that appear next to service link variables', () => {
   const settings = readEnvironment({
     QUORUM_PROBE_SERVICE_HOST: '10.96.0.9',
     QUORUM_PROBE_SERVICE: 'zk',
@@ -47,7 +47,7 @@ for (const variable of [
   'QUORUM_PROBE_SERVICE_PORTS',
   'QUORUM_PROBE_',
 ]) {
-  test(`${variable} is not taken for an injected one`, () => {
+  test(`does not mistake ${variable} for a service link variable`, () => {
     assert.throws(
       () => readEnvironment({ [variable]: 'x' }),
       /unknown variable .*; (?:did you mean|remove it)/,
@@ -55,7 +55,7 @@ for (const variable of [
   });
 }
 
-test('empty variables are not set, and foreign ones are left alone', () => {
+test('ignores empty variables and variables without the prefix', () => {
   assert.equal(
     readEnvironment({ QUORUM_PROBE_MEMBERS: ' ', QUORUM_PROBE: 'x', PATH: '/' }).size,
     0,

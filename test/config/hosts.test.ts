@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { parseHost, parseListen, toCanonicalAddress } from '../../src/config/hosts.ts';
 import { UsageError } from '../../src/config/usage-error.ts';
 
-test('addresses are brought to their shortest form, IPv4-mapped ones to IPv4', () => {
+test('canonicalizes addresses and converts IPv4-mapped addresses to IPv4', () => {
   assert.equal(toCanonicalAddress('10.0.0.1'), '10.0.0.1');
   assert.equal(toCanonicalAddress('::ffff:10.0.0.1'), '10.0.0.1');
   assert.equal(toCanonicalAddress('::FFFF:0a00:0001'), '10.0.0.1');
@@ -12,7 +12,7 @@ test('addresses are brought to their shortest form, IPv4-mapped ones to IPv4', (
   assert.equal(toCanonicalAddress('[fd00::7]'), 'fd00::7');
 });
 
-test('what is no plain address is none', () => {
+test('rejects nonstandard address forms', () => {
   for (const text of [
     '',
     'zk-0',
@@ -28,7 +28,7 @@ test('what is no plain address is none', () => {
   }
 });
 
-test('an address normalised once stays as it is', () => {
+test('canonicalizing an address is idempotent', () => {
   fc.assert(
     fc.property(fc.oneof(fc.ipV4(), fc.ipV6()), (text) => {
       const address = toCanonicalAddress(text);
@@ -38,7 +38,7 @@ test('an address normalised once stays as it is', () => {
   );
 });
 
-test('members are addresses or names, and say which', () => {
+test('distinguishes member addresses from host names', () => {
   assert.deepEqual(parseHost('10.0.0.1'), { name: '10.0.0.1', literal: true });
   assert.deepEqual(parseHost('[fd00:0::1]'), { name: 'fd00::1', literal: true });
   assert.deepEqual(parseHost('fd00::1'), { name: 'fd00::1', literal: true });
@@ -63,7 +63,7 @@ for (const [text, message] of [
     '"server.1=zk-0:2888:3888" is a line of zoo.cfg; write only the name, or name the file with --members-file',
   ],
   ['fe80::1%eth0', '"fe80::1%eth0" names an interface; leave out the part from the % on'],
-  ['0.0.0.0', '"0.0.0.0" means every address; write the member\'s own'],
+  ['0.0.0.0', '"0.0.0.0" is a wildcard address; use the member\'s own'],
   [
     '10.0.0.256',
     '"10.0.0.256" is neither an IP address nor a host name; write it as 10.0.0.7, fd00::7 or zk-0.zk',
@@ -77,12 +77,12 @@ for (const [text, message] of [
     '"zk\\n0" is neither an IP address nor a host name; write it as 10.0.0.7, fd00::7 or zk-0.zk',
   ],
 ] as const) {
-  test(`the member ${JSON.stringify(text)} is refused with what to write instead`, () => {
+  test(`rejects the member ${JSON.stringify(text)} and suggests a fix`, () => {
     assert.throws(() => parseHost(text), { message });
   });
 }
 
-test('any text is a host or a problem of one printable line', () => {
+test('any input gives either a host or a printable one-line error', () => {
   fc.assert(
     fc.property(fc.oneof(fc.string(), fc.string({ unit: 'binary' }), fc.domain()), (text) => {
       try {

@@ -17,7 +17,7 @@ async function scanned(...argv: readonly string[]) {
   return invocation.settings;
 }
 
-test('without a word the agent runs with the defaults', async () => {
+test('runs serve with the defaults if there are no arguments', async () => {
   const { evaluation: judge, ...rest } = await served();
   assert.equal(judge.profile.name, 'zookeeper');
   assert.deepEqual(
@@ -54,6 +54,8 @@ test('without a word the agent runs with the defaults', async () => {
       listenHealth: null,
       webConfig: null,
       peerClientConfig: null,
+      serverClientConfig: null,
+      serverStatusPort: null,
       logLevel: 'info',
       runbookUrl: null,
       ask: [],
@@ -64,12 +66,12 @@ test('without a word the agent runs with the defaults', async () => {
   );
 });
 
-test('a least interval shorter than the looks, given alone, makes them as frequent', async () => {
+test('lowering --scan-min-interval also lowers the polling interval', async () => {
   const { scan } = await served('--scan-min-interval=500ms');
   assert.deepEqual([scan.hintIntervalMs, scan.minIntervalMs], [500, 500]);
 });
 
-test('a configuration file that sets nothing is said', async () => {
+test('warns about a configuration file that sets nothing', async () => {
   for (const file of ['', '# members: zk-0\n']) {
     const invocation = await invoke({ argv: ['--config=probe.yaml'], file });
     assert.equal(invocation.kind, 'serve');
@@ -79,7 +81,7 @@ test('a configuration file that sets nothing is said', async () => {
   }
 });
 
-test('a question that the system does not answer is left out, as a released gate asks it of every one', async () => {
+test('ignores --ask srvr for a profile that does not support it', async () => {
   for (const name of PROFILES.keys()) {
     const environment = { QUORUM_PROBE_PROFILE: name, QUORUM_PROBE_ASK: 'srvr,peers' };
     const invocation = await invoke({ argv: [], environment });
@@ -133,7 +135,7 @@ test('every option of serve reaches its setting', async () => {
   assert.equal(settings.scan.busyShare, 0.03);
 });
 
-test('one look waits for nothing and asks only where it looks at this host', async () => {
+test('scan has no settle time, and sends requests only for the live host', async () => {
   const live = await scanned('--settle=5s', '--ask=srvr', '--json');
   assert.equal(live.evaluation.settleMs, 0);
   assert.equal(live.evaluation.persistMs, 0);
@@ -151,21 +153,21 @@ test('one look waits for nothing and asks only where it looks at this host', asy
   assert.deepEqual(listing.ask, []);
 });
 
-test('/proc/ with a slash is still this host, another proc is not', async () => {
+test('treats /proc/ as the live host and any other folder as a copy', async () => {
   const slash = await scanned('--proc=/proc/');
   assert.deepEqual(slash.source, { kind: 'proc', root: '/proc', live: true });
   const other = await scanned('--proc=/proc/1');
   assert.deepEqual(other.source, { kind: 'proc', root: '/proc/1', live: false });
 });
 
-test('a copied table is never read by netlink, and an agent told to do so is refused', async () => {
+test('rejects netlink for a copied socket table', async () => {
   const agent = await invoke({ argv: ['--socket-source=netlink'] });
   assert.ok(agent.kind === 'serve' && agent.settings.socketSource === 'netlink');
   const copy = await invoke({ argv: ['--proc=/tmp/x'] });
   assert.ok(copy.kind === 'serve' && copy.settings.socketSource === 'proc');
   const both = await invoke({ argv: ['--proc=/tmp/x', '--socket-source=netlink'] });
   assert.ok(both.kind === 'refused');
-  assert.match(both.problem, /--socket-source reads this host's own table, but --proc \/tmp\/x/);
+  assert.match(both.problem, /--socket-source .* --proc \/tmp\/x/);
   for (const capture of ['--proc=/tmp/x', '--input=-']) {
     const scan = await invoke({ argv: ['scan', '--socket-source=netlink', capture] });
     assert.ok(scan.kind === 'scan' && scan.settings.socketSource === 'proc', capture);
@@ -174,7 +176,7 @@ test('a copied table is never read by netlink, and an agent told to do so is ref
   assert.ok(live.kind === 'scan' && live.settings.socketSource === 'netlink');
 });
 
-test('members are the whole ensemble, observers marked by full or first name', async () => {
+test('matches observers to members by full name or first label', async () => {
   const { evaluation: judge } = await served(
     '--members=zk-0.zk,zk-1.zk,10.0.0.3',
     '--observers=zk-1,10.0.0.3',
@@ -224,13 +226,13 @@ test('the service is taken from the hosts file where only the replicas are given
   );
 });
 
-test('a service that is given stays as it is, and is known to differ', async () => {
+test('keeps an explicit --service that differs from /etc/hosts', async () => {
   const invocation = await invoke({ argv: ['--replicas=2', '--service=zok'], hosts: HOSTS });
   assert.ok(invocation.kind === 'serve');
   assert.deepEqual(invocation.settings.evaluation.service, { from: 'option', name: 'zok' });
 });
 
-test("this host's files say nothing of a capture", async () => {
+test('ignores /etc/hosts when scanning a capture', async () => {
   const invocation = await invoke({
     argv: ['scan', '--input=-', '--service=zk', '--replicas=2'],
     hosts: HOSTS,
@@ -239,18 +241,18 @@ test("this host's files say nothing of a capture", async () => {
   assert.deepEqual(invocation.settings.evaluation.identity, { kind: 'unknown' });
 });
 
-test('an ensemble by size counts its observers in', async () => {
+test('--ensemble-size includes the observers', async () => {
   const { evaluation: judge } = await served('--ensemble-size=5', '--observers=zk-3,zk-4');
   assert.deepEqual(judge.ensemble, { kind: 'size', voters: 3, observers: 2 });
 });
 
-test('a members file leaves the ensemble to be read from it', async () => {
+test('leaves the ensemble unset until the members file is read', async () => {
   const { evaluation: judge, membersFile } = await served('--members-file=/conf/zoo.cfg');
   assert.equal(membersFile, '/conf/zoo.cfg');
   assert.deepEqual(judge.ensemble, { kind: 'unset' });
 });
 
-test('flags outrank the environment, and the environment the file', async () => {
+test('flags override the environment, which overrides the file', async () => {
   const invocation = await invoke({
     argv: ['--config=f', '--settle=1s'],
     environment: { QUORUM_PROBE_SETTLE: '2s', QUORUM_PROBE_LOG_LEVEL: 'warn' },
@@ -262,7 +264,7 @@ test('flags outrank the environment, and the environment the file', async () => 
   assert.equal(invocation.settings.listen.port, 4999);
 });
 
-test('the strongest source chooses how the ensemble is given, and its parts do not leak', async () => {
+test('uses the membership option with the highest precedence and ignores the others', async () => {
   const invocation = await invoke({
     argv: ['--members=a,b,c'],
     environment: {
@@ -318,7 +320,7 @@ test('help and version win over settings that are wrong', async () => {
   });
 });
 
-test('no words, variables or file make the reading reject', async () => {
+test('never throws for arbitrary arguments, variables or files', async () => {
   const name = fc.constantFrom(...ALL_OPTIONS.map((option) => option.name), 'help', 'x');
   const word = fc.oneof(
     fc.string(),
@@ -344,7 +346,7 @@ test('no words, variables or file make the reading reject', async () => {
   );
 });
 
-test("the proxy's admin is on loopback, of either family where no address is given", async () => {
+test('--envoy-admin defaults to loopback in both address families', async () => {
   for (const [text, expected] of [
     ['15001', { host: null, port: 15_001 }],
     ['localhost:9901', { host: null, port: 9901 }],
@@ -353,4 +355,18 @@ test("the proxy's admin is on loopback, of either family where no address is giv
   ] as const) {
     assert.deepEqual((await served(`--envoy-admin=${text}`)).envoyAdmin, expected);
   }
+});
+
+test('a pod beyond --replicas runs with the configured members instead of exiting', async () => {
+  const { ensemble } = (await served('--service=zk', '--replicas=2', '--pod-name=zk-3')).evaluation;
+  assert.ok(ensemble.kind === 'members');
+  assert.deepEqual(
+    ensemble.members.map(({ name }) => name),
+    ['zk-0.zk', 'zk-1.zk'],
+  );
+});
+
+test('suggests --input for a file argument, and a profile for its abbreviation', async () => {
+  assert.match(JSON.stringify(await invoke({ argv: ['scan', 'listing.txt'] })), /--input FILE/);
+  assert.match(JSON.stringify(await invoke({ argv: ['--profile=zk'] })), /did you mean zookeeper/);
 });

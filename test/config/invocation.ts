@@ -14,7 +14,7 @@ export interface TestInputs {
   readonly hosts?: string;
 }
 
-/** What the program would do, on a machine named zk-0 with nothing else set. */
+/** Resolves an invocation on a host named zk-0 with an otherwise empty environment. */
 export function invoke({
   argv = [],
   environment = {},

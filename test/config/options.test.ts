@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ALL_OPTIONS, toEnvVarName } from '../../src/config/options.ts';
 
-test('names are unique, lower case, and give the variable', () => {
+test('option names are unique and lower case, and map to environment variables', () => {
   const names = ALL_OPTIONS.map(({ name }) => name);
   assert.equal(new Set(names).size, names.length);
   for (const name of names) assert.match(name, /^[a-z]+(?:-[a-z]+)*$/);
@@ -11,7 +11,7 @@ test('names are unique, lower case, and give the variable', () => {
   assert.equal(toEnvVarName(podName), 'QUORUM_PROBE_POD_NAME');
 });
 
-test('every default is a value that its own option takes', () => {
+test('every default is a valid value for its option', () => {
   for (const { name, type, default: byDefault } of ALL_OPTIONS) {
     if (byDefault !== undefined) assert.doesNotThrow(() => type.parse(byDefault), name);
   }

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { parsePodIdentity } from '../../src/config/ensemble.ts';
 import { isOwnService } from '../../src/model/names.ts';
 
-/** As the kubelet of Kubernetes 1.34 wrote it into a pod. */
+/** An /etc/hosts file written by the kubelet of Kubernetes 1.34. */
 const HOSTS = `# Kubernetes-managed hosts file.
 127.0.0.1\tlocalhost
 ::1\tlocalhost ip6-localhost ip6-loopback
@@ -28,7 +28,7 @@ test("the kubelet's line names the pod's service, namespace and domain", () => {
   assert.deepEqual(parsePodIdentity(HOSTS, 'NR-0.unpub'), KNOWN);
 });
 
-test('a pod of both families has two lines of one name', () => {
+test('reads the identity of a dual-stack pod', () => {
   const both = `${HOSTS}fd00::3\tnr-0.unpub.dnst.svc.cluster.local\tnr-0\n`;
   assert.deepEqual(parsePodIdentity(both, 'nr-0'), KNOWN);
 });
@@ -47,12 +47,12 @@ const UNKNOWN: readonly (readonly [why: string, hosts: string, podName?: string]
 ];
 
 for (const [why, hosts, podName = 'nr-0'] of UNKNOWN) {
-  test(`nothing is known of a pod that ${why}`, () => {
+  test(`the identity is unknown for a pod that ${why}`, () => {
     assert.deepEqual(parsePodIdentity(hosts, podName), { kind: 'unknown' });
   });
 }
 
-test("the entries of the pod's author say nothing of who the pod is", () => {
+test('ignores hostAliases entries', () => {
   const alias = '10.9.9.9\tnr-0.mine.dnst.svc.cluster.local\tnr-0\n';
   assert.deepEqual(
     parsePodIdentity(`${HOSTS}\n# Entries added by HostAliases.\n${alias}`, 'nr-0'),
@@ -60,7 +60,7 @@ test("the entries of the pod's author say nothing of who the pod is", () => {
   );
 });
 
-test('whatever the file holds, what is taken from it are host names of its own line', () => {
+test('any hosts file gives either no identity or valid host names', () => {
   const line = fc.oneof(
     fc.constantFrom(...HOSTS.split('\n')),
     fc.string({ unit: 'binary', maxLength: 60 }),
@@ -80,7 +80,7 @@ test('whatever the file holds, what is taken from it are host names of its own l
   );
 });
 
-test('a service is the own one in every spelling that says no other thing', () => {
+test("recognizes the pod's own Service with or without namespace and domain", () => {
   for (const own of [
     'unpub',
     'unpub.dnst',

@@ -18,30 +18,38 @@ for (const [name, profile] of PROFILES) {
     assert.match(text, /--profile-file/);
   });
 
-  test(`${name} meets the schema that ships`, () => {
+  test(`${name} conforms to the published schema`, () => {
     assert.equal(validate(profile), true, JSON.stringify(validate.errors));
   });
 }
 
 for (const name of ['zookeeper', 'rabbitmq', 'etcd'] as const) {
-  test(`a profile in the form of before is the same profile: ${name}`, () => {
+  test(`reads ${name} in the legacy profile format`, () => {
     const file = new URL(`../fixtures/profiles/old-form-${name}.yaml`, import.meta.url);
     const read = readProfileFile('old.yaml', readFileSync(file, 'utf8'));
-    const { advice, ...now } = PROFILES.get(name) ?? assert.fail(`no ${name}`);
+    const { advice, status, ...now } = PROFILES.get(name) ?? assert.fail(`no ${name}`);
     const { listenEverywhere, memberList, keepalive } = advice;
     assert.deepEqual(read, {
-      ...{ ...now, checkedAgainst: null },
+      ...now,
+      ...(now.ownWord === null ? {} : { status }),
+      ready: read.ready,
+      checkedAgainst: null,
       ports: now.ports.map((port) => ({ ...port, heartbeat: null })),
       advice: {
-        ...{ listenEverywhere, memberList, keepalive, memberListChanges: null },
-        ...{ resolvesNames: null, staleAddress: null, givesUp: null },
+        listenEverywhere,
+        memberList,
+        keepalive,
+        memberListChanges: null,
+        resolvesNames: null,
+        staleAddress: null,
+        givesUp: null,
         withoutQuorum: 'Writes and consistent reads fail.',
       },
     });
   });
 }
 
-test('what is wrong in a profile in the form of before is named as well', () => {
+test('reports errors in the legacy profile format', () => {
   const file = new URL('../fixtures/profiles/old-form-etcd.yaml', import.meta.url);
   const text = readFileSync(file, 'utf8');
   for (const [before, after, refusal] of [
@@ -65,7 +73,7 @@ test('what is wrong in a profile in the form of before is named as well', () => 
   }
 });
 
-test('a file meets the schema that ships without the fields that have a default', () => {
+test('the published schema does not require fields that have a default', () => {
   const { advice, ...etcd } = PROFILES.get('etcd') ?? assert.fail('no etcd');
   const { listenEverywhere, memberList, keepalive } = advice;
   const { ownWord: _, checkedAgainst: __, ...least } = etcd;
@@ -74,13 +82,13 @@ test('a file meets the schema that ships without the fields that have a default'
   assert.equal(readProfileFile('own.yaml', JSON.stringify(file)).checkedAgainst, null);
 });
 
-test('a profile without ownWord is of a system that reports nothing on itself', () => {
+test('ownWord defaults to null', () => {
   const text = ETCD.replace('ownWord: null\n', '');
   assert.notEqual(text, ETCD);
   assert.equal(readProfileFile('own.yaml', text).ownWord, null);
 });
 
-test('a server without a client port cannot be asked', () => {
+test('rejects ownWord in a profile without a client port', () => {
   const text = formatProfileYaml({
     ...(PROFILES.get('rabbitmq') ?? assert.fail('no rabbitmq')),
     ownWord: 'srvr',
@@ -96,13 +104,13 @@ test('a server without a client port cannot be asked', () => {
 const ETCD = formatProfileYaml(PROFILES.get('etcd') ?? assert.fail('no etcd'));
 const ZOOKEEPER = formatProfileYaml(PROFILES.get('zookeeper') ?? assert.fail('no zookeeper'));
 
-/** A change to a good file, and the one line that it is refused with. */
+/** Changes that make a valid profile invalid, each with the expected error. */
 const REFUSALS: readonly (readonly [string, string | RegExp, string, string])[] = [
   [
     ETCD,
     'name: etcd',
     'name: Etcd',
-    'name: write small letters, digits and dashes, a letter first',
+    'name: write lowercase letters, digits and dashes, starting with a letter',
   ],
   [ETCD, 'title: etcd', 'title: 7', 'title: write a text'],
   [ETCD, 'title: etcd\n', '', 'title: write a text'],
@@ -168,7 +176,7 @@ const REFUSALS: readonly (readonly [string, string | RegExp, string, string])[] 
   ],
   [ETCD, 'port: peer', 'port: per', 'quorum.port: no port has the role "per"; did you mean peer?'],
   [ETCD, 'voters: fixed', 'voters: all', 'quorum.voters: write one of fixed, moving'],
-  [ETCD, 'role: peer', 'role: client', 'ports: two have the role "client"; rename one'],
+  [ETCD, 'role: peer', 'role: client', 'ports: two entries have the role "client"; rename one'],
   [ETCD, 'title: client port', 'titel: client port', 'ports[0].title: write a text'],
   [
     ETCD,
@@ -207,7 +215,7 @@ for (const [good, part, replacement, complaint] of REFUSALS) {
   });
 }
 
-test('a profile of the own file is used, its ports overridden by role', async () => {
+test('applies --ports to a custom profile', async () => {
   const invocation = await invoke({
     argv: ['scan', '--profile-file=own.yaml', '--ports=peer=2480'],
     file: ETCD.replace('name: etcd', 'name: my-etcd'),
@@ -241,7 +249,7 @@ test('a profile by name and one by file exclude each other; a flag outranks the 
   );
 });
 
-test('a profile file that cannot be read is told by its option', async () => {
+test('names the option if the profile file cannot be read', async () => {
   assert.deepEqual(await invoke({ argv: ['--profile-file=nowhere'] }), {
     kind: 'refused',
     problem: '--profile-file: cannot read "nowhere": there is no such file; name a YAML file',

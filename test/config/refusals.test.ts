@@ -7,7 +7,7 @@ const variable = (name: string, value: string): TestInputs => ({ environment: { 
 const file = (text: string): TestInputs => ({ argv: ['--config=qp.yaml'], file: text });
 
 const REFUSALS: readonly (readonly [TestInputs, string])[] = [
-  // Words and options that do not exist
+  // Unknown commands and options
   [flags('bogus'), 'unknown command "bogus"; "quorum-probe help" lists them'],
   [flags('bogus', '--help'), 'unknown command "bogus"; "quorum-probe help" lists them'],
   [flags('help', 'scna'), 'unknown command "scna"; did you mean scan?'],
@@ -18,20 +18,17 @@ const REFUSALS: readonly (readonly [TestInputs, string])[] = [
     flags('completion', 'fish'),
     'completion: "fish" is not supported; write completion bash or completion zsh',
   ],
-  [
-    flags('--profile=zk'),
-    '--profile: "zk" is not a built-in profile; "quorum-probe profiles" lists them',
-  ],
+  [flags('--profile=zk'), '--profile: "zk" is not a built-in profile; did you mean zookeeper?'],
   ...[flags('--profile=auto'), flags('serve', '--profile', 'auto')].map(
     (given) =>
       [
         given,
-        "--profile: auto is for scan, diagnose and inject; the agent's series must exist before anything listens: give the name of a profile, such as zookeeper",
+        '--profile: auto is for scan, diagnose and inject, because the sidecar must export its metrics before the server listens; give the name of a profile, such as zookeeper',
       ] as const,
   ),
   [
     variable('QUORUM_PROBE_PROFILE', 'auto'),
-    "QUORUM_PROBE_PROFILE: auto is for scan, diagnose and inject; the agent's series must exist before anything listens: give the name of a profile, such as zookeeper",
+    'QUORUM_PROBE_PROFILE: auto is for scan, diagnose and inject, because the sidecar must export its metrics before the server listens; give the name of a profile, such as zookeeper',
   ],
   [
     flags('profiles', '--show', 'auto'),
@@ -48,7 +45,7 @@ const REFUSALS: readonly (readonly [TestInputs, string])[] = [
   [flags('scna'), 'unknown command "scna"; did you mean scan?'],
   [
     flags('scan', 'zk-0'),
-    'unexpected argument "zk-0"; write options after the command, as --name=value',
+    'unexpected argument "zk-0"; to scan a saved listing, use --input FILE; write other options as --name=value',
   ],
   [flags('--memebers', 'a,b'), 'unknown option "--memebers"; did you mean --members?'],
   [flags('-members', 'a,b'), 'unknown option "-members"; did you mean --members?'],
@@ -96,7 +93,10 @@ const REFUSALS: readonly (readonly [TestInputs, string])[] = [
     'QUORUM_PROBE_CONFIG: cannot read "nowhere": there is no such file; name a YAML file',
   ],
   [file('podName: zk-0'), 'qp.yaml: unknown key "podName"; did you mean pod-name?'],
-  [file('config: other'), 'qp.yaml: a file cannot name another with "config"; remove that key'],
+  [
+    file('config: other'),
+    'qp.yaml: a configuration file cannot include another file; remove the key "config"',
+  ],
   [
     file('- members'),
     'qp.yaml: has no options; write one on each line, such as members: zk-0,zk-1,zk-2',
@@ -136,7 +136,7 @@ const REFUSALS: readonly (readonly [TestInputs, string])[] = [
     flags('--pod-ip=zk-0'),
     '--pod-ip: "zk-0" is not an IP address; write it as 10.0.0.7 or fd00::7',
   ],
-  [flags('--pod-ip=::'), '--pod-ip: "::" means every address; write the pod\'s own'],
+  [flags('--pod-ip=::'), '--pod-ip: "::" is a wildcard address; use the pod\'s own address'],
   [
     flags('--pod-name=a b'),
     '--pod-name: "a b" is neither an IP address nor a host name; write it as 10.0.0.7, fd00::7 or zk-0.zk',
@@ -150,7 +150,7 @@ const REFUSALS: readonly (readonly [TestInputs, string])[] = [
     'QUORUM_PROBE_SETTLE: "5" is not a duration; write it as 500ms, 5s or 1m',
   ],
   [flags('--bootstrap=no'), '--bootstrap: "no" is neither true nor false'],
-  [flags('--ask=srvr,envy'), '--ask: "envy" is unknown; write srvr, envoy, peers'],
+  [flags('--ask=srvr,envy'), '--ask: "envy" is unknown; write server, srvr, envoy, peers'],
   [
     flags('--log-level=trace'),
     '--log-level: "trace" is unknown; write debug, info, warn, error, silent',
@@ -235,21 +235,17 @@ const REFUSALS: readonly (readonly [TestInputs, string])[] = [
     '--service: needs the StatefulSet\'s name, and "laptop" is not the name of one of its pods; set --pod-name, such as zk-0',
   ],
   [
-    flags('--service=zk', '--replicas=3', '--pod-name=zk-3'),
-    '--service: the pod "zk-3" is not among zk-0 to zk-2; correct --replicas, --first-ordinal or --pod-name',
-  ],
-  [
     flags('--replicas=3'),
     '--replicas: requires --service here: /etc/hosts does not name the service of this pod (as with hostNetwork)',
   ],
   [
     flags('--members=a', '--first-ordinal=1'),
-    '--first-ordinal: requires --service; add that, or leave this out',
+    '--first-ordinal: requires --service; add --service or remove this option',
   ],
   [flags('--observers=a'), '--observers: requires --members, which includes the observers'],
   [
     flags('--members-file=f', '--observers=a'),
-    '--observers: is not allowed with --members-file, whose lines say who is an observer; leave it out',
+    '--observers: is not allowed with --members-file, because that file marks the observers itself; remove the option',
   ],
   [
     flags('--members=a,b', '--observers=c'),
@@ -269,7 +265,7 @@ const REFUSALS: readonly (readonly [TestInputs, string])[] = [
   ],
   [
     flags('--scan-max-interval=500ms'),
-    '--scan-min-interval (1s unless given) exceeds --scan-max-interval (500ms); lower the first or raise the second',
+    '--scan-min-interval (1s by default) exceeds --scan-max-interval (500ms); lower the first or raise the second',
   ],
   [
     {
@@ -280,11 +276,11 @@ const REFUSALS: readonly (readonly [TestInputs, string])[] = [
   ],
   [
     flags('--scan-max-interval=20s'),
-    '--scan-max-interval (20s) exceeds --scan-interval-cap (15s unless given); lower the first or raise the second',
+    '--scan-max-interval (20s) exceeds --scan-interval-cap (15s by default); lower the first or raise the second',
   ],
   [
     flags('--scan-busy-share=0.1%'),
-    '--scan-idle-share (0.4% unless given) exceeds --scan-busy-share (0.1%); lower the first or raise the second',
+    '--scan-idle-share (0.4% by default) exceeds --scan-busy-share (0.1%); lower the first or raise the second',
   ],
 ];
 

@@ -20,7 +20,7 @@ test('durations are read in milliseconds, seconds and minutes', () => {
   assert.equal(anyDuration.parse(' 5s '), 5000);
 });
 
-test('every whole number of milliseconds is read as what it says', () => {
+test('parses any whole number of milliseconds exactly', () => {
   fc.assert(
     fc.property(fc.integer({ min: 0, max: 3_600_000 }), (ms) => {
       assert.equal(anyDuration.parse(`${ms}ms`), ms);
@@ -29,7 +29,7 @@ test('every whole number of milliseconds is read as what it says', () => {
   );
 });
 
-test('text that is no duration gets a problem, never another error or a guess', () => {
+test('throws a UsageError for an invalid duration', () => {
   for (const text of [
     '',
     '5',
@@ -57,7 +57,7 @@ test('text that is no duration gets a problem, never another error or a guess', 
   );
 });
 
-test('a duration out of bounds is told the bounds', () => {
+test('names the bounds if a duration is out of range', () => {
   assert.throws(() => durationType('10ms', '30s').parse('31s'), {
     message: '"31s" is out of range; write 10ms to 30s',
   });
@@ -82,7 +82,7 @@ test('counts are whole numbers within their bounds', () => {
   }
 });
 
-test('flags are true or false and nothing that looks like them', () => {
+test('flags accept only true and false', () => {
   assert.equal(flagType.parse('true'), true);
   assert.equal(flagType.parse('false'), false);
   for (const text of ['yes', '1', 'TRUE', 'on', '']) {

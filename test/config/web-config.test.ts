@@ -21,14 +21,14 @@ test('the sample of the exporter toolkit without its rate limit is read', () => 
   assert.deepEqual([...users.keys()], ['alice', 'bob']);
 });
 
-test('an empty file asks for nothing', () => {
+test('an empty file enables neither TLS nor authentication', () => {
   for (const text of ['', '# nothing\n', 'tls_server_config:\nbasic_auth_users:\n']) {
     const { tls, users } = readWebConfig('web.yaml', text);
     assert.deepEqual([tls, users.size], [null, 0]);
   }
 });
 
-test('certificates may stand in the file, and clients may have to have one', () => {
+test('reads inline certificates and client certificate settings', () => {
   const text = `tls_server_config:
   cert: |
     -----BEGIN CERTIFICATE-----
@@ -58,7 +58,7 @@ const WRONG: readonly (readonly [string, RegExp])[] = [
   [`${TLS}  client_auth_type: yes`, /client_auth_type is "yes"; write one of NoClientCert/],
   [`${TLS}  client_auth_type: VerifyClientCertIfGiven`, /client_ca_file is missing/],
   [`${TLS}  client_ca_file: a`, /client_auth_type NoClientCert verifies nothing/],
-  ['tls_server_config: {cert_file: 1}', /cert_file must be a text/],
+  ['tls_server_config: {cert_file: 1}', /cert_file must be a string/],
   ['tls_server_config: []', /tls_server_config must be a mapping/],
   ['basic_auth_users: {a: plain}', /basic_auth_users, "a": has no bcrypt hash/],
   [`basic_auth_users: {"": ${HASH}}`, /is not a valid user name/],
@@ -80,7 +80,7 @@ for (const [text, message] of WRONG) {
   });
 }
 
-test('how peers are asked is in the words of a scrape', () => {
+test('reads a client configuration in the format of Prometheus', () => {
   const text = `tls_config:
   ca_file: ca.crt
   server_name: probe
@@ -98,6 +98,7 @@ basic_auth:
       isUnverified: false,
     },
     basicAuth: { username: 'alice', password: { kind: 'file', path: '/etc/secret' } },
+    token: null,
   });
 });
 

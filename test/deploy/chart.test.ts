@@ -38,14 +38,14 @@ const dataOf = z.looseObject({
   data: z.record(z.string(), z.string()),
 });
 
-/** The text that a ConfigMap among these holds under a key. */
+/** Returns the value of a key in one of the ConfigMaps. */
 function held(manifests: readonly Manifest[], key: string): string {
   const text = manifests.map((one) => dataOf.safeParse(one).data?.data[key]).find(Boolean);
   assert.ok(text, key);
   return text;
 }
 
-test('the chart has nothing that helm lint complains of', needsHelm, () => {
+test('the chart passes helm lint', needsHelm, () => {
   run(toolPath('helm'), ['lint', '--strict', chart]);
 });
 
@@ -59,7 +59,7 @@ test(
   },
 );
 
-test('what the chart brings is what deploy/ has', needsHelm, () => {
+test('the chart renders the same objects as the plain files in deploy/', needsHelm, () => {
   const manifests = rendered();
   const spec = (kind: string) => specOf.parse(manifests.find((one) => one.kind === kind)).spec;
   const monitor = specOf.parse(checkedIn('prometheus/podmonitor.yaml'));
@@ -89,7 +89,7 @@ test('without the operator, scraping and rules are ConfigMaps', needsHelm, () =>
   );
 });
 
-test('with the keep-list, what scrapes the probes is what deploy/ has for it', needsHelm, () => {
+test('scrape.keepList renders the keep-list variants from deploy/', needsHelm, () => {
   const keepList = 'scrape.keepList=true';
   const monitor = rendered(keepList).find(({ kind }) => kind === 'PodMonitor');
   assert.deepEqual(
@@ -102,18 +102,18 @@ test('with the keep-list, what scrapes the probes is what deploy/ has for it', n
   );
 });
 
-test('the runbook and the interval are those of the values', needsHelm, () => {
+test('the chart uses the runbook URL and the scrape interval from its values', needsHelm, () => {
   const url = 'https://wiki.example.org/quorum';
   const text = JSON.stringify(rendered(`rules.runbookUrl=${url}`, 'scrape.interval=30s'));
   assert.ok(text.includes(`${url}#quorumlost`));
-  // The dashboards lead there too.
+  // The dashboards link to the runbook too.
   assert.ok(text.includes(`${url}#\${__data.fields.Finding}`));
   assert.ok(!text.includes('quorum-probe.example.com'));
   assert.ok(text.includes('"interval":"30s"'));
   assert.ok(!text.includes('"interval":"15s"'));
 });
 
-test('a network policy stands in each namespace that is named', needsHelm, () => {
+test('the chart renders a NetworkPolicy for each listed namespace', needsHelm, () => {
   const policies = rendered(...EVERYTHING).filter(({ kind }) => kind === 'NetworkPolicy');
   assert.deepEqual(
     policies.map(({ metadata }) => metadata['namespace']),
@@ -150,7 +150,7 @@ const MODELS: Readonly<Record<string, new (data: never) => { validate(): void }>
   PrometheusRule,
 };
 
-test('what the chart brings fits the schemas', needsHelm, () => {
+test("the chart's objects conform to the Kubernetes schemas", needsHelm, () => {
   for (const manifest of [...rendered(...EVERYTHING), ...rendered(...WITHOUT_OPERATOR)]) {
     const Model = MODELS[manifest.kind];
     assert.ok(Model, manifest.kind);

@@ -24,11 +24,11 @@ test('the image starts the agent as `npm start` does', () => {
   assert.equal(['node', ...flags, 'dist/main.js'].join(' '), scripts['start']);
 });
 
-test('the image runs as a user with a number, and not as root', () => {
+test('the image runs as a numeric non-root user', () => {
   assert.match(instruction('USER'), /^[1-9]\d*:[1-9]\d*$/);
 });
 
-test('everything that the image copies is let into the build', () => {
+test('.dockerignore allows every file that the Dockerfile copies', () => {
   const ignored = readFileSync(join(repository, '.dockerignore'), 'utf8').split('\n');
   const copied = dockerfile
     .split('\n')
@@ -39,7 +39,7 @@ test('everything that the image copies is let into the build', () => {
   assert.equal(ignored.filter((line) => line.startsWith('!')).length, new Set(copied).size);
 });
 
-test('the documented build names the version that the package has, and bases that the Dockerfile takes', () => {
+test('the documented build command matches the package version and the base images', () => {
   const page = readFileSync(join(repository, 'deploy/README.md'), 'utf8');
   const { version } = z
     .looseObject({ version: z.string() })

@@ -27,7 +27,7 @@ function containersIn(value: unknown): z.infer<typeof gated>[] {
 }
 
 for (const gate of GATES) {
-  test(`${gate} calls no member ready without a quorum: its services publish the names`, () => {
+  test(`${gate} disables the bootstrap rule`, () => {
     const [container] = containersIn(parse(readFileSync(join(deployFolder, gate), 'utf8')));
     assert.ok(container);
     const given = readEnvironment(

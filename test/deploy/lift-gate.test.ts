@@ -18,7 +18,7 @@ function scratch(t: TestContext): string {
   return folder;
 }
 
-/** The command of the runbook, for a set whose list of containers with the probe is `list`. */
+/** Returns the runbook's removal command for a probe in the container list `list`. */
 function patchFor(list: string): string {
   const [, command = ''] =
     /^kube patch statefulset "\$ENSEMBLE" -p '(.*"delete".*)'$/m.exec(runbook) ?? [];
@@ -32,7 +32,7 @@ for (const [components, list] of [
   [['observe', 'gate-server', 'gate'], 'containers'],
   [['native-sidecar', 'native-sidecar-gate'], 'initContainers'],
 ] as const) {
-  test(`the runbook's command takes the probe and its gate out of ${list}, and nothing else`, {
+  test(`the runbook's command removes only the probe and its gate from ${list}`, {
     skip,
   }, (t) => {
     const gated = renderComponents(

@@ -36,7 +36,7 @@ const container = z.looseObject({
   securityContext: securityContext.optional(),
   livenessProbe: httpProbe.optional(),
   readinessProbe: httpProbe.optional(),
-  startupProbe: httpProbe.optional(),
+  startupProbe: httpProbe.partial().optional(),
 });
 
 const podSpec = z.looseObject({
@@ -84,7 +84,7 @@ export function validateManifests(documents: readonly unknown[]): Manifest[] {
   return documents.map((document) => manifest.parse(document));
 }
 
-/** The StatefulSet among them; there must be just one. */
+/** Returns the StatefulSet. Throws unless there is exactly one. */
 export function getStatefulSet(manifests: readonly Manifest[]): StatefulSet {
   const found = manifests.filter(({ kind }) => kind === 'StatefulSet');
   if (found.length !== 1) throw new Error(`${found.length} StatefulSets`);
@@ -96,7 +96,7 @@ export function listContainers(pod: PodSpec): Container[] {
   return [...pod.initContainers, ...pod.containers];
 }
 
-/** The container of that name, wherever in the pod it stands. */
+/** Returns the container or init container with this name. */
 export function getContainer(set: StatefulSet, name: string): Container {
   const found = listContainers(set.spec.template.spec).find((each) => each.name === name);
   if (!found) throw new Error(`no container ${name}`);

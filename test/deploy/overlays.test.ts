@@ -27,7 +27,7 @@ function probesOf(set: StatefulSet) {
 }
 
 for (const { title, tool, render } of OVERLAYS) {
-  test(`${title} asks for no privilege`, { skip: skipWithout(tool) }, () => {
+  test(`${title} requires no privileges`, { skip: skipWithout(tool) }, () => {
     const set = getStatefulSet(render());
     assert.deepEqual(listPrivileges(set.spec.template.spec), []);
     const probes = probesOf(set);
@@ -35,7 +35,7 @@ for (const { title, tool, render } of OVERLAYS) {
     for (const probe of probes) assert.equal(hasToken(probe, set.spec.template.spec), false);
   });
 
-  test(`${title} watches the members that the StatefulSet makes`, {
+  test(`${title} derives the members from the StatefulSet`, {
     skip: skipWithout(tool),
   }, () => {
     const set = getStatefulSet(render());
@@ -46,17 +46,17 @@ for (const { title, tool, render } of OVERLAYS) {
     }
   });
 
-  test(`${title} restarts the probe for no other cause than a stuck scan`, {
+  test(`${title} has a livenessProbe that does not depend on the quorum`, {
     skip: skipWithout(tool),
   }, () => {
     for (const probe of probesOf(getStatefulSet(render()))) {
       assert.equal(probe.livenessProbe?.httpGet.path, '/livez');
-      assert.equal(probe.startupProbe, undefined);
+      assert.match(JSON.stringify(probe.startupProbe), /\/livez|"exec"/);
       assert.ok(probe.ports.some(({ name }) => name === probe.livenessProbe?.httpGet.port));
     }
   });
 
-  test(`${title} bounds the probe's memory and leaves its processor time free`, {
+  test(`${title} limits the probe's memory but not its CPU`, {
     skip: skipWithout(tool),
   }, () => {
     for (const { resources } of probesOf(getStatefulSet(render()))) {
@@ -66,7 +66,7 @@ for (const { title, tool, render } of OVERLAYS) {
   });
 }
 
-test('observing gates nothing and leaves the pod and its other containers as they were', {
+test('the observe component adds no readinessProbe and changes no other container', {
   skip: skipWithout('kubectl'),
 }, () => {
   const bare = getStatefulSet(renderComponents('full', []));
@@ -88,7 +88,7 @@ test('observing gates nothing and leaves the pod and its other containers as the
 });
 
 for (const components of [['components/observe'], ['components/observe', 'components/gate']]) {
-  test(`kubectl goes on choosing the application's container with ${components.join(' and ')}`, {
+  test(`the server stays kubectl's default container with ${components.join(' and ')}`, {
     skip: skipWithout('kubectl'),
   }, () => {
     const { metadata } = getStatefulSet(renderComponents('full', components)).spec.template;
@@ -100,19 +100,19 @@ for (const components of [
   ['components/observe', 'components/gate'],
   ['components/native-sidecar', 'components/native-sidecar-gate'],
 ]) {
-  test(`${components.join(' and ')} make readiness that of the quorum`, {
+  test(`${components.join(' and ')} make readiness depend on the quorum`, {
     skip: skipWithout('kubectl'),
   }, () => {
     const set = getStatefulSet(renderComponents('full', components));
     const probe = getContainer(set, 'quorum-probe');
     assert.equal(probe.readinessProbe?.httpGet.path, '/readyz');
-    assert.equal(readEnv(probe)['QUORUM_PROBE_ASK'], 'srvr,peers');
+    assert.equal(readEnv(probe)['QUORUM_PROBE_ASK'], 'server,peers');
     assert.equal(set.spec.podManagementPolicy, undefined);
     assert.ok((set.spec.minReadySeconds ?? 0) >= 20, 'one scrape sees the whole ensemble');
   });
 }
 
-test('the native sidecar is the plain one, but for where it stands', {
+test('the native sidecar differs only in its restartPolicy and startupProbe', {
   skip: skipWithout('kubectl'),
 }, () => {
   const gated = ['components/observe', 'components/gate'];
@@ -122,13 +122,14 @@ test('the native sidecar is the plain one, but for where it stands', {
   assert.equal(native.spec.template.spec.initContainers[0]?.name, 'quorum-probe');
   const { restartPolicy, ...container } = getContainer(native, 'quorum-probe');
   assert.equal(restartPolicy, 'Always');
-  assert.deepEqual(container, getContainer(plain, 'quorum-probe'));
+  const regular = getContainer(plain, 'quorum-probe');
+  assert.deepEqual({ ...container, startupProbe: regular.startupProbe }, regular);
   assert.deepEqual(native.spec.template.spec.volumes, plain.spec.template.spec.volumes);
   assert.deepEqual(native.spec.template.metadata.labels, plain.spec.template.metadata.labels);
 });
 
 for (const more of [[], ['components/native-sidecar-gate']]) {
-  test(`the hold after ${['native-sidecar', ...more].join(' and ')} adds the hook and the time for it`, {
+  test(`the hold component adds the preStop hook and grace period after ${['native-sidecar', ...more].join(' and ')}`, {
     skip: skipWithout('kubectl'),
   }, () => {
     const without = ['components/native-sidecar', ...more];
@@ -140,7 +141,7 @@ for (const more of [[], ['components/native-sidecar-gate']]) {
     assert.deepEqual(server?.['lifecycle'], { preStop: buildPreStopHook(PROBE_PORT) });
     assert.ok(others.every((one) => one['lifecycle'] === undefined));
     const probe = getContainer(set, 'quorum-probe');
-    assert.equal(readEnv(probe)['QUORUM_PROBE_ASK'], 'srvr,peers');
+    assert.equal(readEnv(probe)['QUORUM_PROBE_ASK'], 'server,peers');
     assert.equal(probe['lifecycle'], undefined);
     assert.deepEqual(probe.readinessProbe, getContainer(bare, 'quorum-probe').readinessProbe);
     assert.equal(set.spec.podManagementPolicy, bare.spec.podManagementPolicy);
@@ -199,7 +200,7 @@ test('two probes in one pod watch two services on two ports', {
   );
 });
 
-test('the example of a profile file names one that the probe reads', () => {
+test("the example's custom profile is valid", () => {
   const file = join(deployFolder, 'examples', 'redis-with-sentinel', 'redis-profile.yaml');
   const profile = readProfileFile(file, readFileSync(file, 'utf8'));
   assert.equal(profile.name, 'redis');
@@ -207,8 +208,12 @@ test('the example of a profile file names one that the probe reads', () => {
 
 test('every folder of deploy/examples and deploy/components is rendered here', () => {
   const components = [
-    ...['gate', 'gate-server', 'hold'],
-    ...['native-sidecar', 'native-sidecar-gate', 'observe'],
+    'gate',
+    'gate-server',
+    'hold',
+    'native-sidecar',
+    'native-sidecar-gate',
+    'observe',
   ];
   assert.deepEqual(new Set(readdirSync(join(deployFolder, 'components'))), new Set(components));
   const examples = [

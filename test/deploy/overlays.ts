@@ -2,7 +2,7 @@ import type { Tool } from '../support/tools.ts';
 import type { Manifest } from './manifest.ts';
 import { renderChart, renderComponents, renderFolder } from './render.ts';
 
-/** One way to deploy the probe, as its user would. */
+/** One documented way to deploy the probe. */
 export interface Overlay {
   readonly title: string;
   readonly tool: Tool;

@@ -22,7 +22,7 @@ function podWithContainer(change: object): PodSpec {
   });
 }
 
-test('a restricted pod asks for no privilege', () => {
+test('a restricted pod has no privileges', () => {
   assert.deepEqual(listPrivileges(podWith(() => {})), []);
 });
 
@@ -41,7 +41,7 @@ for (const [change, violation] of [
   });
 }
 
-test('the policy sees host namespaces, host ports and host paths', () => {
+test('detects host namespaces, host ports and host paths', () => {
   const pod = podWith((each) => {
     each.hostNetwork = true;
     each.volumes.push({ name: 'proc', hostPath: { path: '/proc' } });
@@ -54,7 +54,7 @@ test('the policy sees host namespaces, host ports and host paths', () => {
   ]);
 });
 
-test('a mount in its place keeps the service-account token out of one container', () => {
+test('a mount at the token path hides the service account token from that container', () => {
   const pod = podWith((each) => {
     each.automountServiceAccountToken = undefined;
   });

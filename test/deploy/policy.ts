@@ -1,6 +1,9 @@
 import { type Container, listContainers, type PodSpec } from './manifest.ts';
 
-/** Where the token of the pod's service account is mounted, unless something else is. */
+/**
+ * Kubernetes mounts the service account token here unless the container already has a mount at this
+ * path.
+ */
 const TOKEN_PATH = '/var/run/secrets/kubernetes.io/serviceaccount';
 
 function listContainerViolations(container: Container, pod: PodSpec): string[] {
@@ -21,7 +24,10 @@ function listContainerViolations(container: Container, pod: PodSpec): string[] {
   return found.map((violation) => `${container.name} ${violation}`);
 }
 
-/** Every privilege that a pod asks for, in words: the restricted Pod Security standard, and a read-only root. */
+/**
+ * Lists a pod's violations of the restricted Pod Security Standard, and any writable root file
+ * system.
+ */
 export function listPrivileges(pod: PodSpec): string[] {
   const found = listContainers(pod).flatMap((container) => listContainerViolations(container, pod));
   if (pod.hostNetwork || pod.hostPID || pod.hostIPC) found.push('the pod shares a host namespace');

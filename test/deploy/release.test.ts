@@ -40,7 +40,7 @@ const workflows = readdirSync(workflowsFolder).map((name) => {
 });
 
 for (const { name, text, content } of workflows) {
-  test(`the workflow ${name} writes nothing unless a job of it says so, and keeps no token in the checkout`, () => {
+  test(`the workflow ${name} is read-only by default and does not persist credentials`, () => {
     assert.deepEqual(content.permissions, { contents: 'read' });
     for (const step of Object.values(content.jobs).flatMap((one) => one.steps)) {
       if (step.uses?.startsWith('actions/checkout@') !== true) continue;
@@ -48,7 +48,7 @@ for (const { name, text, content } of workflows) {
     }
   });
 
-  test(`the workflow ${name} names each action by its commit, with the version beside it`, () => {
+  test(`the workflow ${name} pins each action to a commit`, () => {
     const used = [...text.matchAll(/^.*\buses: (?!\.\/)(.*)$/gm)].map(([, what = '']) => what);
     for (const what of used) {
       assert.match(what, /^[\w-]+\/[\w-]+@[0-9a-f]{40} # v\d+\.\d+\.\d+$/);
@@ -56,7 +56,7 @@ for (const { name, text, content } of workflows) {
   });
 }
 
-test('one action is of one commit in all workflows', () => {
+test('all workflows pin an action to the same commit', () => {
   const pins = new Map<string, Set<string>>();
   for (const { text } of workflows) {
     for (const [, name = '', pin = ''] of text.matchAll(/uses: ([\w/-]+)@(.*)$/gm)) {
@@ -69,10 +69,10 @@ test('one action is of one commit in all workflows', () => {
 
 test('a release publishes only what has passed the tests, and only its jobs that publish may write', () => {
   const jobs = workflows.find(({ name }) => name === 'release.yml')?.content.jobs ?? {};
-  const needsOf = (name: string): string[] => {
+  const listNeeds = (name: string): string[] => {
     const one = jobs[name];
     const needs = one?.needs === undefined ? [] : [one.needs].flat();
-    return [...needs, ...needs.flatMap(needsOf)];
+    return [...needs, ...needs.flatMap(listNeeds)];
   };
   const writing = Object.entries(jobs).filter(([, one]) =>
     Object.values(one.permissions ?? {}).includes('write'),
@@ -81,10 +81,10 @@ test('a release publishes only what has passed the tests, and only its jobs that
     writing.map(([name]) => name),
     ['image', 'chart', 'npm'],
   );
-  for (const [name] of writing) assert.ok(needsOf(name).includes('test'), name);
+  for (const [name] of writing) assert.ok(listNeeds(name).includes('test'), name);
 });
 
-test('the kind workflow has manifests that inject knows', () => {
+test("inject accepts the kind workflow's manifests without warnings", () => {
   const all = workflows.flatMap(({ content }) =>
     Object.values(content.jobs).flatMap((one) => one.steps),
   );
@@ -97,21 +97,17 @@ test('the kind workflow has manifests that inject knows', () => {
   );
   const [added = '', ...advice] = report;
   assert.match(added, /added the probe beside zookeeper with profile zookeeper/);
-  // Which is for sets that an earlier gate has changed; anything else would be a fault of these manifests.
-  assert.deepEqual(
-    advice.filter((line) => !line.includes('podManagementPolicy cannot change')),
-    [],
-  );
+  assert.deepEqual(advice, []);
 });
 
-test('the package, the chart and the plugin are of one version', () => {
+test('the package, the chart and the plugin have the same version', () => {
   const versioned = z.looseObject({ version: z.string(), appVersion: z.string().optional() });
-  const versionOf = (file: string) =>
+  const readVersion = (file: string) =>
     versioned.parse(parse(readFileSync(join(repository, file), 'utf8')));
-  const { version } = versionOf('package.json');
-  const chart = versionOf('deploy/chart/Chart.yaml');
+  const { version } = readVersion('package.json');
+  const chart = readVersion('deploy/chart/Chart.yaml');
   assert.deepEqual([chart.version, chart.appVersion], [version, version]);
-  assert.equal(versionOf('deploy/helm/post-renderer/plugin.yaml').version, version);
+  assert.equal(readVersion('deploy/helm/post-renderer/plugin.yaml').version, version);
 });
 
 test('the npm package holds every file that its pages link to', () => {
@@ -120,7 +116,8 @@ test('the npm package holds every file that its pages link to', () => {
   });
   const [packed] = z
     .array(z.looseObject({ files: z.array(z.looseObject({ path: z.string() })) }))
-    .parse(JSON.parse(printed));
+    // npm 11 prints an array, and npm 12 an object by package name.
+    .parse(Object.values(JSON.parse(printed)));
   const files = new Set(packed?.files.map(({ path }) => path));
   const holds = (path: string) =>
     files.has(path) || [...files].some((file) => file.startsWith(`${path}/`));

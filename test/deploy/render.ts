@@ -21,21 +21,21 @@ export function parseManifestText(text: string): Manifest[] {
 
 const rendered = new Map<string, string>();
 
-/** Rendering costs a second a time; the files stay the same while the tests run. */
+/** Caches rendered manifests, because rendering takes about a second. */
 function renderCached(key: string, render: () => string): Manifest[] {
   const text = rendered.get(key) ?? render();
   rendered.set(key, text);
   return parseManifestText(text);
 }
 
-/** What `kubectl kustomize` makes of a folder under `deploy/`. */
+/** Renders a folder under `deploy/` with `kubectl kustomize`. */
 export function renderFolder(folder: string): Manifest[] {
   return renderCached(folder, () =>
     run(toolPath('kubectl'), ['kustomize', join(deployFolder, folder)]),
   );
 }
 
-/** An overlay as a user writes it: a StatefulSet of the fixtures with components of `deploy/`. */
+/** Renders a fixture StatefulSet with components from `deploy/`. */
 export function renderComponents(
   statefulSet: 'plain' | 'full',
   components: readonly string[],
@@ -60,7 +60,7 @@ function kustomize(statefulSet: string, components: readonly string[]): string {
   }
 }
 
-/** What helm makes of the fixtures' chart with a values file of `deploy/helm`. */
+/** Renders the fixture chart with a values file from `deploy/helm`. */
 export function renderChart(values: string): Manifest[] {
   const chart = join(fixtures, 'chart');
   const args = ['template', 'zookeeper', chart, '--values', join(deployFolder, 'helm', values)];

@@ -19,7 +19,10 @@ import { deployFolder, parseManifestText } from './render.ts';
 import { run } from './tools.ts';
 
 interface Model {
-  /** The published type's module and name, for unknown fields, which the validators let through. */
+  /**
+   * The module and name of the published type. The type checker finds unknown fields, which the
+   * validators accept.
+   */
   readonly module: string;
   readonly validate: (manifest: Manifest) => void;
 }
@@ -89,7 +92,7 @@ test('the schemas refuse a field of the wrong type', () => {
   assert.throws(() => validate([{ ...service, spec: { publishNotReadyAddresses: 'true' } }]));
 });
 
-/** What the type checker says of each manifest as a literal of its published type. */
+/** Type-checks each manifest as a literal of its published type and returns the errors. */
 function unknownFields(manifests: readonly Manifest[]): string {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-types-'));
   const modules = join(deployFolder, '../node_modules');

@@ -9,16 +9,17 @@ import {
   buildReadinessProbe,
   buildSidecarContainer,
   PROBE_PORT,
+  PROBE_UID,
 } from '../../src/commands/inject/sidecar.ts';
 import { deployFolder } from './render.ts';
 
 for (const [path, text] of generateSidecarFiles()) {
-  test(`${path} is what the code makes of the probe's container ("npm run manifests" writes it)`, () => {
+  test(`${path} is up to date (run "npm run manifests")`, () => {
     assert.equal(readFileSync(join(deployFolder, path), 'utf8'), text);
   });
 }
 
-test("the ZooKeeper example's server is asked as the gate asks", () => {
+test("the ZooKeeper example's server has the gate's readinessProbe", () => {
   const text = readFileSync(join(deployFolder, 'examples/zookeeper/server-readiness.yaml'), 'utf8');
   const { spec } = patched.parse(parse(text));
   const [server] = spec.template.spec.containers;
@@ -37,19 +38,19 @@ const patched = z.looseObject({
 
 const patches = z.array(z.looseObject({ value: z.unknown() }));
 
-/** What differs between two probes in one pod. */
-const OWN = ['name', 'ports', 'env', 'livenessProbe', 'volumeMounts'];
+/** The fields that differ between two probes in one pod. */
+const OWN = ['name', 'ports', 'env', 'startupProbe', 'livenessProbe', 'volumeMounts'];
 
 const SECOND = ['nifi-embedded-zookeeper/zookeeper-probe', 'redis-with-sentinel/redis-probe'];
 
-function secondProbe(path: string): object {
+function readSecondProbe(path: string): object {
   const text = readFileSync(join(deployFolder, 'examples', `${path}.yaml`), 'utf8');
   return z.looseObject({}).parse(patches.parse(parse(text))[0]?.value);
 }
 
 for (const path of SECOND) {
-  test(`the second probe of ${path} is like the first but for its name, port and profile`, () => {
-    const second = secondProbe(path);
+  test(`the second probe of ${path} differs only in name, port and profile`, () => {
+    const second = readSecondProbe(path);
     const first = buildSidecarContainer({
       image: 'quorum-probe:0.1.0',
       profile: 'zookeeper',
@@ -63,6 +64,8 @@ for (const path of SECOND) {
       placement: 'container',
       healthPort: null,
       webConfigSecret: null,
+      serverClientSecret: null,
+      uid: PROBE_UID,
     });
     const common = (container: object) =>
       Object.entries(container).filter(([key]) => !OWN.includes(key));
@@ -77,7 +80,7 @@ test('the PodMonitor scrapes the second probe of a pod too, by the name of its p
   });
   const named = z.looseObject({ ports: z.array(z.looseObject({ name: z.string() })) });
   const ports = SECOND.flatMap((path) =>
-    named.parse(secondProbe(path)).ports.map(({ name }) => name),
+    named.parse(readSecondProbe(path)).ports.map(({ name }) => name),
   );
   for (const file of ['podmonitor.yaml', 'podmonitor-keep-list.yaml']) {
     const text = readFileSync(join(deployFolder, 'prometheus', file), 'utf8');

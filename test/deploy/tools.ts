@@ -24,13 +24,13 @@ export const cacheFolder = join(
 
 const toolsFolder = join(cacheFolder, `kubectl-${PACKAGE.version}`);
 
-/** Where a fetched tool is, or `null` until it is fetched. */
+/** Returns the path of a downloaded tool, or `null` if it has not been downloaded. */
 export function findFetchedTool(tool: FetchedTool): string | null {
   const path = join(toolsFolder, tool, tool);
   return existsSync(path) ? path : null;
 }
 
-/** Runs a program to its end and returns what it printed; throws with its complaint if it fails. */
+/** Runs a program and returns its standard output. Throws with its standard error if it fails. */
 export function run(program: string, args: readonly string[], options: { cwd?: string } = {}) {
   const { status, stdout, stderr, error } = spawnSync(program, args, {
     ...options,
@@ -43,7 +43,7 @@ export function run(program: string, args: readonly string[], options: { cwd?: s
   return stdout;
 }
 
-/** Downloads kubectl and helm into the cache, unless they are there, and checks what came. */
+/** Downloads kubectl and helm into the cache if they are missing, and verifies them. */
 export function fetchTools(): void {
   if (findFetchedTool('kubectl') && findFetchedTool('helm')) return;
   mkdirSync(cacheFolder, { recursive: true });

@@ -38,7 +38,7 @@ for (const folder of ['examples/zookeeper', 'examples/zookeeper-istio']) {
     budget.parse(only(renderFolder(folder), 'PodDisruptionBudget', 'zookeeper'));
   });
 
-  test(`${folder} opens every port of the ensemble that its network policy closes`, {
+  test(`${folder} opens all ports of the ensemble in its NetworkPolicy`, {
     skip,
   }, () => {
     const policy = z.looseObject({
@@ -52,7 +52,7 @@ for (const folder of ['examples/zookeeper', 'examples/zookeeper-istio']) {
   });
 }
 
-test('the example in Istio takes nothing but mTLS, except on the port that Prometheus scrapes', {
+test('the Istio example requires mTLS except on the port that Prometheus scrapes', {
   skip,
 }, () => {
   const manifests = renderFolder('examples/zookeeper-istio');
@@ -65,7 +65,7 @@ test('the example in Istio takes nothing but mTLS, except on the port that Prome
   assert.equal(labels['sidecar.istio.io/inject'], 'true');
 });
 
-test("the example in Istio lets the leader's proxy try its quorum port again", { skip }, () => {
+test("the Istio example makes the leader's proxy retry the quorum port", { skip }, () => {
   const manifests = renderFolder('examples/zookeeper-istio');
   const filter = z.looseObject({
     spec: z.looseObject({

@@ -3,24 +3,24 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { run } from '../deploy/tools.ts';
 
-/** An image's program in namespaces of its own, as a container engine would start it. */
+/** An image's program that runs in its own namespaces, as under a container engine. */
 export interface Container {
-  /** The program's process as this machine numbers it. */
+  /** The program's process ID on the host. */
   readonly pid: number;
   readonly output: () => string;
-  /** Ends with the program's exit code. */
+  /** Resolves to the program's exit code. */
   readonly ended: Promise<number | null>;
   /** Runs a script with this machine's Node.js in the container's network and returns what it printed. */
   readonly inNetwork: (script: string) => string;
-  /** Asks the program to end. */
+  /** Requests a graceful shutdown. */
   readonly stop: () => void;
-  /** Ends what is left of the container, if anything. */
+  /** Kills the container if it is still running. */
   readonly discard: () => void;
 }
 
 /**
- * Root file system read-only, loopback and one interface that leads nowhere, an own process namespace, no new
- * privileges, and the user with no capability left.
+ * The container has a read-only root, its own PID namespace, loopback and one unconnected
+ * interface. It has no capabilities and cannot gain privileges.
  */
 const START = `
 set -e

@@ -116,7 +116,10 @@ function statusOf(pid: number): ReadonlyMap<string, string> {
   return new Map(lines.map((line) => [line.split(':', 1)[0] ?? '', line.replace(/^\w+:\s*/, '')]));
 }
 
-/** Memory of a process in MiB: `VmRSS` all that is resident, `RssAnon` what cannot be read again from a file. */
+/**
+ * Reads a process's memory in MiB. `VmRSS` is all resident memory, and `RssAnon` is the part that
+ * no file backs.
+ */
 function memoryMiB(pid: number, field: 'VmRSS' | 'RssAnon'): number {
   return Number.parseInt(statusOf(pid).get(field) ?? '', 10) / 1024;
 }
@@ -150,7 +153,7 @@ after(() => {
   rmSync(storage, { recursive: true, force: true });
 });
 
-test('the image says what it is, and runs as nobody', { skip }, () => {
+test('the image has OCI labels and a non-root user', { skip }, () => {
   const { config } = inspect('localhost/quorum-probe:test');
   assert.equal(config.User, '65532:65532');
   assert.deepEqual(Object.keys(config.ExposedPorts), ['4888/tcp']);
@@ -158,7 +161,7 @@ test('the image says what it is, and runs as nobody', { skip }, () => {
   assert.equal(config.Labels['org.opencontainers.image.revision'], '0123abc');
 });
 
-test('the image holds production dependencies and the built program, and nothing to build with', {
+test('the image contains the built program and production dependencies, but no build tools', {
   skip,
 }, () => {
   assert.deepEqual(readdirSync(join(root, 'app')).sort(), [
@@ -198,7 +201,7 @@ test('inside the image the report has the interface and the load of the node', {
       node: z.looseObject({ load: z.number(), availableBytes: z.int(), memoryBytes: z.int() }),
     })
     .parse(JSON.parse(body));
-  // Its other end has an address of its own link too, once that is known to be free.
+  // The veth peer also gets a link-local address after duplicate address detection.
   const pod = interfaces.find(({ name }) => name === 'eth0');
   assert.deepEqual([pod?.mtu, pod?.state], [1450, 'up']);
   assert.ok(node.availableBytes > 0 && node.availableBytes < node.memoryBytes);
@@ -267,7 +270,7 @@ test('memory stays below what the manifests request and allow, through a thousan
   await answer.text();
 }`);
   const scraped = memoryMiB(pid, 'VmRSS');
-  // The working set, which Kubernetes bills, is little more than what is anonymous.
+  // The working set that Kubernetes accounts for is mostly anonymous memory.
   const anonymous = memoryMiB(pid, 'RssAnon');
   const patch = parse(
     readFileSync(join(repository, 'deploy/components/observe/container.yaml'), 'utf8'),
@@ -287,7 +290,7 @@ test('memory stays below what the manifests request and allow, through a thousan
   assert.ok(scraped < mebibytes(limits.memory), `${scraped} MiB of ${limits.memory}`);
 });
 
-test('a second look in the same container reads the same table', { skip }, () => {
+test('scan reads the same socket table inside the running container', { skip }, () => {
   const { pid } = running();
   const { config } = inspect('localhost/quorum-probe:test');
   const inside = [
@@ -309,7 +312,7 @@ test('a second look in the same container reads the same table', { skip }, () =>
   assert.equal(report.role, 'absent');
 });
 
-test('the agent ends with 0 when it is asked to stop as the first process of its container', {
+test('the agent exits with 0 on SIGTERM when it runs as PID 1', {
   skip,
 }, async () => {
   running().stop();

@@ -1,9 +1,10 @@
-# The gate on the server's own container too: a restarted server is unready until its own probe succeeds, while with the
-# gate only on the probe's container the last success counts for a few seconds longer. Name it between `observe` and
-# `gate` (which moves the probe to the front), or with `native-sidecar-gate`.
+# Adds the gate's readinessProbe to the server's container too, so that a restarted server is
+# unready at once. Without it, the pod stays ready for a few seconds after such a restart. List this
+# component after `observe` and before `gate`, which moves the probe's container to the front, or
+# together with `native-sidecar-gate`.
 #
-# The server must be the first container; a readiness probe that it has is replaced. `quorum-probe inject --gate` adds it
-# only to a server that has none.
+# The server must be the first container, and its own readinessProbe is replaced. `quorum-probe
+# inject --gate` keeps an existing readinessProbe instead.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

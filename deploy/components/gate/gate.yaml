@@ -3,19 +3,19 @@ kind: StatefulSet
 metadata:
   name: any
 spec:
-  # Long enough that Prometheus sees the full ensemble between two pods of a rolling update.
+  # This is long enough for Prometheus to see the full ensemble between two pods of a rollout.
   minReadySeconds: 20
   template:
     spec:
       containers:
         - name: quorum-probe
           env:
-            # The server, which is asked only with the profile zookeeper (others ignore the word srvr, and say so),
-            # and the other members' probes: with them a cut is noticed before the next pod is replaced.
+            # Querying the server detects a member that is connected but not serving. Querying the
+            # peers detects a network partition before a rollout replaces the next pod.
             - name: QUORUM_PROBE_ASK
-              value: srvr,peers
-            # The services of these manifests publish unready pods: a name without an address is that of a
-            # missing pod.
+              value: server,peers
+            # The headless Service must have publishNotReadyAddresses: true. A name without an address
+            # then means that the pod does not exist.
             - name: QUORUM_PROBE_BOOTSTRAP
               value: "false"
           readinessProbe:

@@ -1,8 +1,7 @@
-# Makes the pod ready only while its member is in a quorum. Name it after `observe`.
+# Makes the pod's readiness depend on the quorum. List this component after `observe`.
 #
-# Opt-in, because a gate can also hold things back: a pod that is not ready gets no traffic from
-# its services, stops a rolling update, and counts against a PodDisruptionBudget.
-# Read ../../READINESS.md first.
+# The gate is optional because it has costs: an unready pod gets no traffic from its Services,
+# pauses a rolling update, and counts against a PodDisruptionBudget. Read ../../READINESS.md first.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

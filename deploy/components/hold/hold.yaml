@@ -5,12 +5,12 @@ metadata:
 spec:
   template:
     spec:
-      # It counts from before the hook: 60 s for that, and 30 s for the server to stop.
+      # The grace period covers 60 s for the preStop hook and 30 s for the server to stop.
       terminationGracePeriodSeconds: 90
       initContainers:
         - name: quorum-probe
           env:
-            # The server, which is asked only with the profile zookeeper (others ignore the word srvr, and say so),
-            # and the other members' probes: with them a cut is noticed before the next pod is replaced.
+            # Querying the server detects a member that is connected but not serving. Querying the
+            # peers detects a network partition before a rollout replaces the next pod.
             - name: QUORUM_PROBE_ASK
-              value: srvr,peers
+              value: server,peers

@@ -1,10 +1,10 @@
-# Holds a stop of the server, for a minute at most, until the ensemble can spare this member: a preStop hook
-# of the server's container asks the probe. To be named after `native-sidecar` and, where it is used,
-# `native-sidecar-gate`: an ordinary sidecar is stopped at the same time as the server, and answers nobody
-# (`quorum-probe inject --hold` knows a way there, too).
+# Adds a preStop hook that delays stopping the server, for up to a minute, until the other members
+# can keep the quorum. List this component after `native-sidecar` and `native-sidecar-gate`. It
+# needs the native sidecar, because a regular one stops at the same time as the server.
+# `quorum-probe inject --hold` also supports a regular sidecar.
 #
-# The server must be the first container; a `lifecycle` that it has is replaced.
-# Best effort, not a lock. Read ../../READINESS.md first.
+# The server must be the first container, and its `lifecycle` is replaced. The hook is best effort
+# and cannot prevent a stop. Read ../../READINESS.md first.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

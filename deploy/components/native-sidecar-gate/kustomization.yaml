@@ -1,4 +1,5 @@
-# `gate` for the native sidecar. Name it after `native-sidecar`. Read ../../READINESS.md first.
+# The `gate` component for the native sidecar. List it after `native-sidecar`. Read
+# ../../READINESS.md first.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

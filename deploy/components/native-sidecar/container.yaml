@@ -32,11 +32,20 @@ spec:
               value: service.$(POD_NAMESPACE)
             - name: QUORUM_PROBE_REPLICAS
               value: "1"
+          startupProbe:
+            exec:
+              command:
+                - /nodejs/bin/node
+                - --eval
+                - net.connect(4888, 'localhost', process.exit)
+            initialDelaySeconds: 2
+            periodSeconds: 1
+            timeoutSeconds: 5
+            failureThreshold: 120
           livenessProbe:
             httpGet:
               path: /livez
               port: quorum-probe
-            initialDelaySeconds: 20
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
@@ -58,13 +67,11 @@ spec:
             seccompProfile:
               type: RuntimeDefault
           volumeMounts:
-            # Something mounted here keeps the pod's service-account token out of this container,
-            # without taking it from the others.
+            # This empty mount keeps the service account token out of the probe container.
+            # The pod's other containers still get the token.
             - name: quorum-probe-no-token
               mountPath: /var/run/secrets/kubernetes.io/serviceaccount
               readOnly: true
       volumes:
         - name: quorum-probe-no-token
-          emptyDir:
-            medium: Memory
-            sizeLimit: 1Mi
+          downwardAPI: {}

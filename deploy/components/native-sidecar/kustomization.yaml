@@ -1,7 +1,9 @@
-# `observe` as a native sidecar (Kubernetes 1.29 and newer): the probe starts before the application
-# and outlives it. Use it instead of `observe`, in pods without a mesh proxy or whose proxy is a
-# native sidecar too: beside a proxy that starts later, the probes that a mesh rewrites to go through
-# the proxy would fail before there is one.
+# Adds the probe as a native sidecar (Kubernetes 1.29 and newer), which starts before the server and
+# stops after it. Use it instead of `observe`. If the probe cannot start, the server does not start
+# either.
+#
+# A mesh proxy should be a native sidecar too. The mesh routes the kubelet's HTTP probes through its
+# proxy, so the livenessProbe fails until the proxy runs.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
@@ -11,8 +13,8 @@ patches:
   - path: label.yaml
     target:
       kind: StatefulSet
-# The members' names follow from the StatefulSet itself. A namePrefix or nameSuffix belongs into
-# an overlay below the one that names this component: one beside it is applied too late.
+# The members' names are derived from the StatefulSet. Put a namePrefix or nameSuffix into a base of
+# this overlay, because kustomize applies the overlay's own only after the replacements.
 replacements:
   - source:
       kind: StatefulSet

@@ -29,11 +29,18 @@
         value: service.$(POD_NAMESPACE)
       - name: QUORUM_PROBE_REPLICAS
         value: "1"
+    startupProbe:
+      httpGet:
+        path: /livez
+        port: quorum-probe
+      initialDelaySeconds: 2
+      periodSeconds: 1
+      timeoutSeconds: 5
+      failureThreshold: 120
     livenessProbe:
       httpGet:
         path: /livez
         port: quorum-probe
-      initialDelaySeconds: 20
       periodSeconds: 10
       timeoutSeconds: 5
       failureThreshold: 6
@@ -55,8 +62,8 @@
       seccompProfile:
         type: RuntimeDefault
     volumeMounts:
-      # Something mounted here keeps the pod's service-account token out of this container,
-      # without taking it from the others.
+      # This empty mount keeps the service account token out of the probe container.
+      # The pod's other containers still get the token.
       - name: quorum-probe-no-token
         mountPath: /var/run/secrets/kubernetes.io/serviceaccount
         readOnly: true

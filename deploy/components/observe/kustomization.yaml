@@ -1,5 +1,5 @@
-# Adds the probe to the StatefulSet of the overlay that names this component.
-# It only watches: no readiness probe, so nothing depends on it.
+# Adds the probe to the overlay's StatefulSet. The probe only watches, so the pod's readiness does
+# not depend on the quorum.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
@@ -9,8 +9,8 @@ patches:
   - path: volume.yaml
     target:
       kind: StatefulSet
-# The members' names follow from the StatefulSet itself. A namePrefix or nameSuffix belongs into
-# an overlay below the one that names this component: one beside it is applied too late.
+# The members' names are derived from the StatefulSet. Put a namePrefix or nameSuffix into a base of
+# this overlay, because kustomize applies the overlay's own only after the replacements.
 replacements:
   - source:
       kind: StatefulSet
@@ -30,8 +30,8 @@ replacements:
           kind: StatefulSet
         fieldPaths:
           - spec.template.spec.containers.[name=quorum-probe].env.[name=QUORUM_PROBE_REPLICAS].value
-  # A component that merges something into the probe's container moves it to the front, where kubectl
-  # would choose it for `exec` and `logs`: name the application's container instead.
+  # A merge patch moves the probe's container to the front, which would make it the default for
+  # `kubectl exec` and `kubectl logs`. This annotation keeps the server as the default.
   - source:
       kind: StatefulSet
       fieldPath: spec.template.spec.containers.0.name

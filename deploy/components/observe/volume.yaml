@@ -7,6 +7,4 @@ spec:
     spec:
       volumes:
         - name: quorum-probe-no-token
-          emptyDir:
-            medium: Memory
-            sizeLimit: 1Mi
+          downwardAPI: {}

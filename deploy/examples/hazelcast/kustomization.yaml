@@ -1,5 +1,5 @@
 # The probe for a StatefulSet of Hazelcast (member port 5701).
-# A component: name it under `components:` beside your StatefulSet, as ../../README.md#examples shows.
+# List this component under `components:` in your kustomization; see ../../README.md#examples.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 components:

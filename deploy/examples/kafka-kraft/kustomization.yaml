@@ -1,5 +1,5 @@
-# The probe for the StatefulSet of a Kafka cluster's KRaft controllers (9093), brokers among them or not.
-# A component: name it under `components:` beside your StatefulSet, as ../../README.md#examples shows.
+# The probe for a StatefulSet of Kafka KRaft controllers (port 9093), which may also be brokers.
+# List this component under `components:` in your kustomization; see ../../README.md#examples.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 components:

@@ -1,6 +1,6 @@
-# Two services in one pod, two probes: one watches NiFi on port 4888, one the ZooKeeper that NiFi
-# embeds on port 4889. Prometheus sees the ensembles as `<statefulset>` and `<statefulset>/zookeeper`.
-# A component: name it under `components:` beside your StatefulSet, as ../../README.md#examples shows.
+# Adds two probes to each pod. The probe on port 4888 watches NiFi, and the probe on port 4889 watches the
+# embedded ZooKeeper. Prometheus labels the ensembles `<statefulset>` and `<statefulset>/zookeeper`.
+# List this component under `components:` in your kustomization; see ../../README.md#examples.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 components:

@@ -1,7 +1,7 @@
-# The probe for a NiFi StatefulSet. NiFi's cluster connections are short-lived: the probe tells whether
-# its ports listen, and its members' quorum is ZooKeeper's. With ZooKeeper embedded in NiFi's process
-# use ../nifi-embedded-zookeeper.
-# A component: name it under `components:` beside your StatefulSet, as ../../README.md#examples shows.
+# The probe for a NiFi StatefulSet. NiFi's cluster connections are short-lived and it has no quorum of its
+# own, so the sockets only show whether its ports listen. If NiFi runs an embedded ZooKeeper, use
+# ../nifi-embedded-zookeeper.
+# List this component under `components:` in your kustomization; see ../../README.md#examples.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 components:

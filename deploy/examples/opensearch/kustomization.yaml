@@ -1,5 +1,5 @@
 # The probe for an OpenSearch StatefulSet of nodes that may be cluster manager (transport 9300, HTTP 9200).
-# A component: name it under `components:` beside your StatefulSet, as ../../README.md#examples shows.
+# List this component under `components:` in your kustomization; see ../../README.md#examples.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 components:

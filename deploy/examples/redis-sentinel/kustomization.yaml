@@ -1,6 +1,6 @@
-# The probe for a StatefulSet of Redis Sentinels (26379). Where a pod runs a Redis server and its
-# sentinel, the sentinels are what votes.
-# A component: name it under `components:` beside your StatefulSet, as ../../README.md#examples shows.
+# The probe for a StatefulSet of Redis Sentinels (port 26379). If each pod also runs a Redis server,
+# the probe watches the Sentinel, because only Sentinels vote.
+# List this component under `components:` in your kustomization; see ../../README.md#examples.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 components:

@@ -1,7 +1,7 @@
-# Two services in one pod, two probes: one watches the sentinel on port 4888, one the Redis server on
-# port 4889, by a profile of its own. Give that profile to the pod in a ConfigMap:
+# Adds two probes to each pod. The probe on port 4888 watches the Sentinel, and the probe on port 4889
+# watches the Redis server with a custom profile. Create a ConfigMap with that profile first:
 #   kubectl create configmap quorum-probe-redis --from-file=redis-profile.yaml
-# A component: name it under `components:` beside your StatefulSet, as ../../README.md#examples shows.
+# List this component under `components:` in your kustomization; see ../../README.md#examples.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 components:

@@ -1,5 +1,5 @@
-# A profile of one's own: the Redis server that the sentinels watch. Replication has no majority of its
-# own: the sentinels have it, and the other probe in the pod watches them.
+# A custom profile for the Redis server that the Sentinels monitor. Redis replication has no quorum.
+# The pod's other probe watches the Sentinels' quorum.
 name: redis
 title: Redis
 ports:

@@ -11,13 +11,13 @@ spec:
         # ZooKeeper must not connect to its peers before the proxy is running.
         proxy.istio.io/config: |
           holdApplicationUntilProxyStarts: true
-        # Prometheus outside the mesh scrapes the probe in plain text, and the members' probes ask
-        # one another. This annotation is one list: ports that you exclude already belong into it.
+        # Port 4888 bypasses the mesh, so that Prometheus and the other members' probes can reach it
+        # without mTLS. Add any ports that you already exclude to this list.
         traffic.sidecar.istio.io/excludeInboundPorts: "4888"
     spec:
       containers:
         - name: quorum-probe
           env:
-            # The mesh's proxy shows what will end the quorum while all members still serve.
+            # Querying Envoy detects a mesh misconfiguration before it breaks the next election.
             - name: QUORUM_PROBE_ASK
-              value: srvr,peers,envoy
+              value: server,peers,envoy

@@ -1,11 +1,13 @@
-# Elections in about a second instead of 20 to 60 s. A follower connects to port 2888 of its new leader some milliseconds
-# before the leader listens there. Without a mesh the connect is refused, and ZooKeeper tries again at once. Here the
-# leader's proxy has already accepted the connection, and closes it when its own connect is refused: the follower starts a
-# new election, while the leader waits for it (initLimit). With this filter the proxy tries again for 5 s instead.
-# Both settings are needed: without a pause between them, 50 attempts are over at once.
+# This filter shortens elections from 20 to 60 s to about one second. A follower connects to port
+# 2888 of its new leader a few milliseconds before the leader listens. Without a mesh, the
+# connection is refused and ZooKeeper retries at once. In a mesh, the leader's proxy accepts the
+# connection and then closes it. The follower starts a new election while the leader waits for it
+# (initLimit). The filter makes the proxy retry for 5 s instead. It needs both settings, because 50
+# attempts without a backoff would fail immediately.
 #
-# `backoff_options` needs Istio 1.26 or newer (Envoy 1.34): remove this file from the kustomization for an older one. Applied
-# to a running ensemble, it causes one short election after 45 s, when the proxies close the port's old connections.
+# `backoff_options` needs Istio 1.26 or newer (Envoy 1.34). For an older version, remove this file
+# from the kustomization. Applying the filter to a running ensemble causes one short election after
+# 45 s, when the proxies close the port's old connections.
 apiVersion: networking.istio.io/v1alpha3
 kind: EnvoyFilter
 metadata:

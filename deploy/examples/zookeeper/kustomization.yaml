@@ -1,4 +1,4 @@
-# Three ZooKeeper servers, each with the probe, gated on their quorum.
+# Three ZooKeeper servers with the probe. Their readiness depends on the quorum.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
@@ -16,6 +16,6 @@ configMapGenerator:
     files:
       - zoo.cfg
 images:
-  # Where you pushed the image to: newName: registry.example.com/quorum-probe
+  # Add your registry here, for example newName: registry.example.com/quorum-probe
   - name: quorum-probe
     newTag: 0.1.0

@@ -1,5 +1,5 @@
-# The gate, on the server's container too. A restarted container is unready until its own probe succeeds;
-# with the gate only on the probe's container, the last success counts until two failures.
+# Adds the gate's readinessProbe to the server's container, so that a restarted server is unready at
+# once. The probe's container alone would stay ready until two checks have failed.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -12,7 +12,8 @@ spec:
           readinessProbe:
             httpGet:
               path: /readyz
-              # A number: a name is looked up among the ports of the container itself.
+              # The port must be a number, because a port name is resolved only within the same
+              # container.
               port: 4888
             periodSeconds: 1
             timeoutSeconds: 2

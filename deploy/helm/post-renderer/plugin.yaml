@@ -1,7 +1,7 @@
-# A plugin by which Helm 4 runs `quorum-probe inject` on what it renders:
+# A Helm 4 plugin that runs `quorum-probe inject` on the rendered manifests:
 #   helm plugin install deploy/helm/post-renderer
 #   helm upgrade --install NAME CHART --post-renderer quorum-probe --post-renderer-args --image=IMAGE
-# Helm 3 needs no plugin: --post-renderer quorum-probe --post-renderer-args inject
+# Helm 3 needs no plugin: --post-renderer quorum-probe --post-renderer-args inject --post-renderer-args --helm
 apiVersion: v1
 type: postrenderer/v1
 name: quorum-probe
@@ -12,3 +12,4 @@ runtimeConfig:
     - command: quorum-probe
       args:
         - inject
+        - --helm

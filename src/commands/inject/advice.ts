@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import { type ContainerObject, selectServices } from '../../kubernetes/objects.ts';
+import { getBuiltInProfile } from '../../config/values.ts';
+import type { ContainerObject } from '../../kubernetes/objects.ts';
 import { needsMajority } from '../../model/profile.ts';
-import { PROFILES } from '../../profiles/index.ts';
-import { isParallel, waitsForHands } from './gate.ts';
+import type { Manifests } from './declared-config.ts';
 import {
   findServerContainer,
   formatObjectName,
@@ -11,114 +11,119 @@ import {
   type StatefulSet,
 } from './manifest.ts';
 import { adviseOnMesh } from './mesh.ts';
-import { getKubeletPort, PROBE_PORT, PROBE_UID, type SidecarPlan, WEB_FILES } from './sidecar.ts';
+import { adviseOnNetworkPolicies } from './network-policy.ts';
+import {
+  getKubeletPort,
+  PROBE_PORT,
+  SERVER_CLIENT_FILE,
+  type SidecarPlan,
+  WEB_FILES,
+} from './sidecar.ts';
+import { formatRolloutCommand, hasManualUpdates, isParallel } from './update-strategy.ts';
 
-/** A sentence, or nothing where it does not apply. */
+/** A line of advice, or `false` or `null` if the advice does not apply. */
 type Advice = string | false | null;
 
-/** What of the input should be changed by whoever wrote it, one sentence each. */
-export function adviceFor(
+/** Lists what the user should change or check. `set` is the StatefulSet without the probe. */
+export function listAdvice(
   set: StatefulSet,
   plan: SidecarPlan,
-  objects: readonly unknown[],
+  switchesToOnDelete: boolean,
+  manifests: Manifests,
 ): readonly string[] {
-  const all: readonly Advice[] = [
-    ...aboutService(set, plan, objects),
-    ...aboutRollOut(set, plan),
-    aboutNames(objects),
-    aboutReplicas(set, objects),
-    ...aboutPod(set, plan),
-    ...aboutOwners(set),
-    ...aboutServer(set, plan),
+  const { objects, networkPolicies } = manifests;
+  return [
+    ...adviseOnService(set, plan, manifests),
+    ...adviseOnRollout(set, plan, switchesToOnDelete),
+    ...adviseOnNetworkPolicies(set, plan, networkPolicies),
+    adviseOnKustomizeNames(objects),
+    adviseOnAutoscaler(set, objects),
+    adviseOnNonVotingReplicas(plan),
+    ...adviseOnPorts(set, plan),
+    ...adviseOnUids(set, plan),
+    ...adviseOnServerContainer(set, plan),
     adviseOnMesh(set, plan, objects),
-    aboutWeb(plan),
-    !plan.image.includes('/') &&
-      `image ${plan.image} has no registry: set --image to where you pushed it`,
-  ];
-  return all.filter((one) => typeof one === 'string');
+    ...adviseOnSidecar(plan),
+  ].filter((line) => typeof line === 'string');
 }
 
-function aboutService(
+function adviseOnService(
   set: StatefulSet,
   { gate }: SidecarPlan,
-  objects: readonly unknown[],
+  { services }: Manifests,
 ): readonly Advice[] {
   const { serviceName } = set.spec;
   if (!serviceName) {
-    return ['it has no serviceName, so its pods have no DNS names: set it to a headless Service'];
+    return [
+      'it has no serviceName, so its pods have no DNS names. Set serviceName to a headless Service',
+    ];
   }
-  const service = selectServices(objects).find(
-    (one) => one.metadata.name === serviceName && isSameNamespace(one, set),
+  const service = services.find(
+    (candidate) => candidate.metadata.name === serviceName && isSameNamespace(candidate, set),
   );
-  const why = `without it the other members cannot find one that is not ready${gate ? ', and with the gate none becomes ready' : ''}`;
+  const consequence = `Otherwise the members cannot resolve a pod that is not ready${gate ? ', and with --gate no pod becomes ready' : ''}`;
   if (!service) {
     return [
-      `Service ${serviceName} is not in the input: make sure that it is headless and has publishNotReadyAddresses: true; ${why}`,
+      `Service ${serviceName} is not in the input. Make sure that it is headless and has publishNotReadyAddresses: true. ${consequence}`,
     ];
   }
   const title = formatObjectName(service);
   return [
     service.spec.clusterIP !== 'None' &&
-      `${title} is not headless: set clusterIP: None, or the pods have no DNS names`,
+      `${title} is not headless, so the pods have no DNS names. Set clusterIP: None`,
     service.spec.publishNotReadyAddresses !== true &&
-      `${title} should have publishNotReadyAddresses: true; ${why}`,
+      `${title} should have publishNotReadyAddresses: true. ${consequence}`,
   ];
 }
 
-/** Installing is a roll-out too, and so is every later change of the template. */
-function aboutRollOut(set: StatefulSet, { gate, profile }: SidecarPlan): readonly Advice[] {
-  const { metadata, spec } = set;
-  const many = spec.updateStrategy?.rollingUpdate?.maxUnavailable ?? 1;
-  const first = spec.ordinals?.start ?? 0;
-  const last = first + (spec.replicas ?? 1) - 1;
-  const partitioned = (partition: number): string => {
-    const where = metadata.namespace === undefined ? '' : ` -n ${metadata.namespace}`;
-    const patch = { spec: { updateStrategy: { rollingUpdate: { partition } } } };
-    return `kubectl patch statefulset ${metadata.name}${where} -p '${JSON.stringify(patch)}'`;
-  };
-  // Beside a partition the controller makes a pod that was deleted from the old template again.
-  const next = spec.updateStrategy?.rollingUpdate
-    ? `lower its partition by one (${partitioned(last)})`
-    : `delete one pod (kubectl delete pod ${metadata.name}-${last})`;
+function adviseOnRollout(
+  set: StatefulSet,
+  { gate, profile }: SidecarPlan,
+  switchesToOnDelete: boolean,
+): readonly Advice[] {
+  if (switchesToOnDelete) {
+    return [
+      gate &&
+        isParallel(set) &&
+        'the gate needs updateStrategy: OnDelete here, because with podManagementPolicy: Parallel a rolling update can replace all members at once',
+    ];
+  }
+  const { maxUnavailable, partition } = set.spec.updateStrategy?.rollingUpdate ?? {};
   return [
-    many !== 1 &&
-      `rollingUpdate.maxUnavailable: ${many} lets a roll-out take several members at once: set it to 1`,
-    gate &&
-      !isParallel(set) &&
-      'if kubectl refuses this because podManagementPolicy cannot change, the gate of an earlier release has set it: deploy/READINESS.md has the ways on, under "Sets that an earlier gate made Parallel"',
-    gate &&
-      isParallel(set) &&
-      `with podManagementPolicy: Parallel its controller can replace all members at once, so updateStrategy now lets it replace none by itself: after you apply this, and after every later change, ${next}, the highest number first, each time when kubectl quorum statefulset/${metadata.name} finds all voters in the quorum`,
-    !gate &&
-      hasMajority(profile) &&
-      !waitsForHands(set) &&
-      last > first &&
-      `if it runs already, applying this replaces its pods one after the other, and nothing waits for the quorum: run ${partitioned(last + 1)} first, and after applying run it again with ${last}, then one less each time down to ${first}, whenever kubectl quorum statefulset/${metadata.name} finds all voters in the quorum`,
+    (maxUnavailable ?? 1) !== 1 &&
+      `rollingUpdate.maxUnavailable: ${maxUnavailable} lets a rollout stop several members at once. Set it to 1`,
+    Boolean(partition) &&
+      `rollingUpdate.partition: ${partition} keeps that many pods on the old template, so they do not get the probe until you lower it`,
+    !gate && hasMajority(profile) && adviseOnUngatedRollout(set),
   ];
 }
 
-/** Whether there is a majority to lose; a profile of the user's own is taken to have one. */
-function hasMajority(profile: string): boolean {
-  const quorum = PROFILES.get(profile)?.quorum;
-  return quorum === undefined || needsMajority(quorum);
+/** Warns that the controller will replace the pods without regard to the quorum. */
+export function adviseOnUngatedRollout(set: StatefulSet): string | null {
+  if (hasManualUpdates(set) || (set.spec.replicas ?? 1) <= 1) return null;
+  return `if the StatefulSet is already running, applying this replaces its pods without waiting for the quorum. To replace them safely, add --on-delete, apply the result, and run: ${formatRolloutCommand(set)}`;
 }
 
-const kustomization = z.object({
+function hasMajority(profile: string): boolean {
+  return needsMajority(getBuiltInProfile(profile).quorum);
+}
+
+const kustomizationSchema = z.object({
   namePrefix: z.string().optional().catch(undefined),
   nameSuffix: z.string().optional().catch(undefined),
 });
 
-function aboutNames(objects: readonly unknown[]): Advice {
-  const [rename] = objects.flatMap((one) =>
-    Object.entries(kustomization.safeParse(one).data ?? {}).filter(([, value]) => value),
+function adviseOnKustomizeNames(objects: readonly unknown[]): Advice {
+  const [rename] = objects.flatMap((object) =>
+    Object.entries(kustomizationSchema.safeParse(object).data ?? {}).filter(([, value]) => value),
   );
   return (
     rename !== undefined &&
-    `a kustomization has ${rename.join(': ')}, which does not change the service's name in the probe's environment: inject into the output of kustomize instead`
+    `a kustomization has ${rename.join(': ')}, which does not change the Service's name in the probe's environment. Run inject on the output of kustomize instead`
   );
 }
 
-const scaler = z.object({
+const autoscalerSchema = z.object({
   kind: z.literal('HorizontalPodAutoscaler'),
   metadata: z.object({ name: z.string() }),
   spec: z.object({
@@ -126,76 +131,100 @@ const scaler = z.object({
   }),
 });
 
-function aboutReplicas(set: StatefulSet, objects: readonly unknown[]): Advice {
-  const found = objects
-    .map((one) => scaler.safeParse(one).data)
-    .find((one) => one?.spec.scaleTargetRef.name === set.metadata.name);
+function adviseOnAutoscaler(set: StatefulSet, objects: readonly unknown[]): Advice {
+  const autoscaler = objects
+    .map((object) => autoscalerSchema.safeParse(object).data)
+    .find((candidate) => candidate?.spec.scaleTargetRef.name === set.metadata.name);
   return (
-    found !== undefined &&
-    `${found.kind} ${found.metadata.name} changes its replicas, which the probes do not follow: those of added pods stop with exit code 2, and these pods are not ready; do not scale it automatically`
+    autoscaler !== undefined &&
+    `${autoscaler.kind} ${autoscaler.metadata.name} changes its replicas but not the member list, so the probes of added pods report not-a-member. Do not scale an ensemble automatically`
   );
 }
 
-function aboutPod(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
-  const ours = [PROBE_PORT, getKubeletPort(plan)];
+/** In some systems only the current masters vote, and a manifest cannot say which pods those are. */
+function adviseOnNonVotingReplicas({ profile, ask, overrides }: SidecarPlan): Advice {
+  const { quorum, title } = getBuiltInProfile(profile);
+  const hasMovingVotes = quorum.kind === 'pairwise' && quorum.voters === 'moving';
+  if (!hasMovingVotes || overrides.QUORUM_PROBE_OBSERVERS !== undefined) return null;
+  return ask.includes('server')
+    ? `replicas have no vote in ${title}, so the probe reads the current masters from the server. If the server requires a password or TLS, add --server-client-secret. Without access, the probe counts every pod that --observers does not name as a voter`
+    : `replicas have no vote in ${title}, but the probe will count every pod as a voter. Add --ask=server so that it reads the current masters, or name the replicas with --observers`;
+}
+
+function adviseOnPorts(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
+  const probePorts = [PROBE_PORT, getKubeletPort(plan)];
   return [
     set.spec.template.spec.hostNetwork === true &&
-      `it has hostNetwork: true, so the probe sees the sockets of the whole node and uses the node's port ${PROBE_PORT}: turn hostNetwork off`,
+      `it has hostNetwork: true, so the probe sees the sockets of the whole node and uses the node's port ${PROBE_PORT}. Turn hostNetwork off`,
     ...listAppContainers(set).flatMap(({ name, ports }) =>
       (ports ?? []).map(
         ({ containerPort: port }) =>
-          ours.includes(port) &&
-          `container ${name} also declares port ${port}, on which the probe serves: change one of them (${port === PROBE_PORT ? 'QUORUM_PROBE_LISTEN' : '--listen-health'})`,
+          probePorts.includes(port) &&
+          `container ${name} also declares port ${port}, on which the probe listens. Change that port, or the probe's with ${port === PROBE_PORT ? 'QUORUM_PROBE_LISTEN' : '--listen-health'}`,
       ),
     ),
   ];
 }
 
-function aboutOwners(set: StatefulSet): readonly Advice[] {
-  const usual = set.spec.template.spec.securityContext?.runAsUser ?? null;
-  const uidOf = (one: ContainerObject) => one.securityContext?.runAsUser ?? usual;
-  const others = listAppContainers(set);
-  const uids = new Set(others.map(uidOf));
+function adviseOnUids(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
+  const podUid = set.spec.template.spec.securityContext?.runAsUser ?? null;
+  const getUid = (container: ContainerObject) => container.securityContext?.runAsUser ?? podUid;
+  const containers = listAppContainers(set);
+  const uids = new Set(containers.map(getUid));
   const [uid = null] = uids;
-  const likeProbe = others.find((one) => uidOf(one) === PROBE_UID);
+  const sameAsProbe = containers.find(
+    (container) => plan.uid !== null && getUid(container) === plan.uid,
+  );
   return [
-    likeProbe !== undefined &&
-      `container ${likeProbe.name} runs as uid ${PROBE_UID}, like the probe, so their sockets cannot be told apart: give it another uid`,
-    others.length > 1 &&
+    sameAsProbe !== undefined &&
+      `container ${sameAsProbe.name} runs as uid ${plan.uid}, like the probe, so their sockets cannot be told apart. Give the probe another uid with --run-as-user`,
+    containers.length > 1 &&
       uids.size === 1 &&
       uid !== null &&
-      `containers ${others.map(({ name }) => name).join(', ')} all run as uid ${uid}, so their sockets cannot be told apart: give the server its own uid (runAsUser)`,
+      `containers ${containers.map(({ name }) => name).join(', ')} all run as uid ${uid}, so their sockets cannot be told apart. Give the server its own uid (runAsUser)`,
   ];
 }
 
-/** What the server's container has of its own where a gate or a hold would put something. */
-function aboutServer(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
+/** Reports where the server's own probe or hook keeps `--gate` or `--hold` from taking full effect. */
+function adviseOnServerContainer(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
   const { gate, hold, ask, profile } = plan;
   const server = findServerContainer(set, profile);
   const port = getKubeletPort(plan);
-  const asked = server?.readinessProbe?.httpGet;
-  const isAsked = asked?.path === '/readyz' && asked.port === port;
+  const request = server?.readinessProbe?.httpGet;
+  const usesProbe = request?.path === '/readyz' && request.port === port;
   return [
     gate &&
       Boolean(server?.readinessProbe) &&
-      !isAsked &&
-      `container ${server?.name} has a readinessProbe of its own, which is left as it is: for up to 6 s after a restart of the server alone the gate still counts as passed; let it ask GET /readyz at port ${port} instead to close that window`,
+      !usesProbe &&
+      `container ${server?.name} has a readinessProbe of its own, which inject keeps. If only that container restarts, the pod can be ready without a quorum for up to 6 s. To prevent that, change it to GET /readyz on port ${port}`,
     hold &&
       server?.lifecycle?.preStop !== undefined &&
-      `container ${server.name} has a preStop hook of its own, which is left as it is: let it ask http://127.0.0.1:${port}/stop-allowed?wait=60s first, or the stop is not held`,
+      `container ${server.name} has a preStop hook of its own, which inject keeps. --hold only delays the stop if that hook first requests http://127.0.0.1:${port}/stop-allowed?wait=60s`,
     hold &&
       !ask.includes('peers') &&
-      'without --ask peers only a member that leads, or is linked with all, can be held',
+      'without --ask peers, --hold can only delay the stop of a leader or of a member that connects to all others',
     hold &&
       !hasMajority(profile) &&
-      `${profile} has no majority that a stop could lose: its stops are never held`,
+      `--hold never delays a stop, because ${profile} does not depend on a majority`,
   ];
 }
 
-function aboutWeb({ webConfigSecret, ask }: SidecarPlan): Advice {
-  const files = [WEB_FILES.web, ...(ask.includes('peers') ? [WEB_FILES.peers] : [])];
-  return (
+/** Lists what the sidecar needs in order to start. */
+export function adviseOnSidecar({
+  webConfigSecret,
+  serverClientSecret,
+  ask,
+  image,
+}: SidecarPlan): readonly Advice[] {
+  const webFiles = ask.includes('peers')
+    ? `${WEB_FILES.web} and ${WEB_FILES.peers}`
+    : WEB_FILES.web;
+  return [
     webConfigSecret !== null &&
-    `Secret ${webConfigSecret} must hold ${files.join(' and ')} and the files that they name, or the pods do not start; and Prometheus must scrape port ${PROBE_PORT} as these say`
-  );
+      `Secret ${webConfigSecret} must contain ${webFiles} and the files named there, or the probe does not start. Prometheus needs matching TLS settings and credentials to scrape port ${PROBE_PORT}`,
+    serverClientSecret !== null &&
+      `Secret ${serverClientSecret} must contain ${SERVER_CLIENT_FILE} and the files named there, or the probe does not start`,
+    !image.includes('/') &&
+      `image ${image} has no registry. Set --image to the image that you pushed`,
+  ];
 }

@@ -10,72 +10,100 @@ import { AUTO_PROFILE } from '../../config/values.ts';
 import type { QuerySource } from '../../model/settings.ts';
 import { type EnvOverrides, HEALTH_PORT, PROBE_PORT, type SidecarOptions } from './sidecar.ts';
 
-/** What `inject` is to do. */
+/** The parsed command line of `inject`. */
 export interface InjectSettings {
   /** A path, or `-` for standard input. */
   readonly file: string;
-  /** The names of the sets that are meant; all of known systems where there are none. */
+  /** The StatefulSets to change. An empty list selects all that run a known system. */
   readonly statefulSets: readonly string[];
+  /** Whether Helm runs the command as a post-renderer. */
+  readonly isHelm: boolean;
   readonly action: InjectAction;
 }
 
-export type InjectAction = { readonly kind: 'remove' } | AddProbeOptions;
+export type InjectAction =
+  | { readonly kind: 'remove'; readonly onDelete: boolean }
+  | AddProbeOptions;
 
-/** What is added, and how. */
 export interface AddProbeOptions extends SidecarOptions {
   readonly kind: 'add';
-  /** The profile's name; `null` where the manifest is to show it. */
+  /** The profile's name, or `null` to detect it from the manifest. */
   readonly profile: string | null;
-  /** Whether a manifest that shows several systems is an error. */
+  /** Whether a manifest that matches several systems is an error. */
   readonly auto: boolean;
-  /** `null` unless given. */
+  /** The value of `--ask`, or `null` for the default. */
   readonly ask: readonly QuerySource[] | null;
-  /** Ports and members as the user gave them. */
+  /** The values of `--ports`, `--members` and `--observers`. */
   readonly overrides: EnvOverrides;
-  /** Whether to print a policy for the pods of operators instead. */
+  /** Whether to print an admission policy instead of changing StatefulSets. */
   readonly policy: boolean;
+  readonly onDelete: boolean;
+  /** The value of `--run-as-user`, or `null` for the default. */
+  readonly runAsUser: number | 'none' | null;
 }
 
-/** Reads the words after `inject`; throws a Problem that says what to write instead. */
+const REMOVE_OPTIONS = ['remove', 'statefulset', 'on-delete', 'helm'];
+
+/** Parses the arguments of `inject`. Throws a UsageError that says what to write instead. */
 export function readInjectArguments(args: readonly string[], version: string): InjectSettings {
-  const { given, positionals: others } = parseCommandLine(args, 'inject');
-  const [file = '-', second] = others;
+  const { given, positionals } = parseCommandLine(args, 'inject');
+  const [file = '-', second] = positionals;
   if (second !== undefined) {
     throw new UsageError(
       `unexpected argument ${quote(second)}; give one file, or - for standard input`,
     );
   }
   const statefulSets = parseOption(given, OPTIONS.statefulset) ?? [];
+  const isHelm = parseOption(given, OPTIONS.helm);
   if (parseOption(given, OPTIONS.remove)) {
-    const other = [...given.keys()].find((name) => name !== 'remove' && name !== 'statefulset');
+    const other = [...given.keys()].find((name) => !REMOVE_OPTIONS.includes(name));
     if (other !== undefined)
       throw new UsageError(`--${other} has no effect with --remove; leave it out`);
-    return { file, statefulSets, action: { kind: 'remove' } };
+    return {
+      file,
+      statefulSets,
+      isHelm,
+      action: { kind: 'remove', onDelete: parseOption(given, OPTIONS.onDelete) },
+    };
   }
-  return { file, statefulSets, action: parseAddOptions(given, version) };
+  return { file, statefulSets, isHelm, action: parseAddOptions(given, version) };
 }
 
 function parseAddOptions(given: RawSettings, version: string): AddProbeOptions {
-  if (given.has('policy') && given.has('hold')) {
+  const conflict = ['hold', 'on-delete'].find((name) => given.has('policy') && given.has(name));
+  if (conflict !== undefined) {
     throw new UsageError(
-      '--hold has no effect with --policy, which changes no container of the server',
+      `--${conflict} has no effect with --policy, because the policy only adds a container to pods; leave it out`,
     );
   }
   const options = parseOptions(given, OPTIONS);
   const { profile, gate, hold, ask, policy, webConfigSecret, listenHealth } = options;
   if (listenHealth === PROBE_PORT) {
     throw new UsageError(
-      `--listen-health: ${PROBE_PORT} is the probe's common port; choose another, such as ${HEALTH_PORT}`,
+      `--listen-health: ${PROBE_PORT} is the probe's main port; choose another, such as ${HEALTH_PORT}`,
+    );
+  }
+  if (options.serverClientSecret !== null && ask?.includes('server') === false) {
+    throw new UsageError(
+      '--server-client-secret has no effect unless --ask includes server; add it',
     );
   }
   return {
-    ...{ kind: 'add', gate, hold, ask, policy, webConfigSecret },
+    kind: 'add',
+    gate,
+    hold,
+    ask,
+    policy,
+    webConfigSecret,
+    serverClientSecret: options.serverClientSecret,
+    onDelete: options.onDelete,
+    runAsUser: options.runAsUser,
     profile: profile === null || profile === AUTO_PROFILE ? null : profile.name,
     auto: profile === AUTO_PROFILE,
     image: options.image ?? `quorum-probe:${version}`,
     placement: options.nativeSidecar ? 'native-sidecar' : 'container',
     healthPort: listenHealth ?? (webConfigSecret === null ? null : HEALTH_PORT),
-    // Ports and members as the probe will read them.
+    // The values are passed on as text, because the probe parses them again.
     overrides: Object.fromEntries(
       [OPTIONS.ports, OPTIONS.members, OPTIONS.observers].flatMap((option) => {
         const text = given.get(option.name)?.text;

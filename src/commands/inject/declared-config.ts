@@ -26,31 +26,35 @@ import {
   listAppContainers,
   type StatefulSet,
 } from './manifest.ts';
+import { type NetworkPolicy, selectNetworkPolicies } from './network-policy.ts';
 import type { EnvOverrides } from './sidecar.ts';
 
-/** What a manifest itself says of a set's ports and voters. */
+/** The ports and voters that a manifest declares for a StatefulSet. */
 export interface DeclaredConfig {
   readonly ports: DerivedOverrides;
   readonly members: DerivedOverrides;
-  /** Whether any port is named. */
+  /** Whether the manifest mentions any of the server's ports. */
   readonly namesPorts: boolean;
 }
 
 export interface DerivedOverrides {
   readonly overrides: EnvOverrides;
-  /** What differs from the profile in a way that nothing spells out, with the option that does; for a gate too little. */
+  /**
+   * One warning for each value that differs from the default but cannot be derived. Any warning
+   * rules out `--gate`.
+   */
   readonly unclear: readonly string[];
 }
 
 export const NO_OVERRIDES: DerivedOverrides = { overrides: {}, unclear: [] };
 
-/** All sets of the input and what stands beside them. */
+/** All objects of the input, indexed by kind. */
 export interface Manifests {
   readonly sets: readonly StatefulSet[];
   readonly objects: readonly unknown[];
-  /** Of the objects. */
   readonly services: readonly ServiceObject[];
   readonly configMaps: readonly ConfigMapObject[];
+  readonly networkPolicies: readonly NetworkPolicy[];
 }
 
 export function indexManifests(
@@ -62,6 +66,7 @@ export function indexManifests(
     objects,
     services: selectServices(objects),
     configMaps: selectConfigMaps(objects),
+    networkPolicies: selectNetworkPolicies(objects),
   };
 }
 
@@ -84,7 +89,7 @@ export function readDeclaredConfig(
   } = readDeclaredPorts(profile, settings, listDeclaredPorts(server));
   const text = formatPorts(ports);
   const roles = profile.ports.map(({ role }) => `${role}=PORT`).join(',');
-  const whose = `container ${server.name}`;
+  const container = `container ${server.name}`;
   return {
     ports: {
       overrides: text === null ? {} : { QUORUM_PROBE_PORTS: text },
@@ -92,11 +97,11 @@ export function readDeclaredConfig(
         ...(unclear.length === 0
           ? []
           : [
-              `${whose} declares ${unclear.join(', ')} and does not say which port is for what: give --ports=${roles}`,
+              `${container} declares ${unclear.join(', ')}, but the role of each port is unknown; set --ports=${roles}`,
             ]),
         ...unfilled.map(
           ([role, name]) =>
-            `${name} of ${whose} has a value that is not in the input: give --ports=${role}=PORT`,
+            `${name} of ${container} has a value that is not in the input; set --ports=${role}=PORT`,
         ),
       ],
     },
@@ -105,7 +110,9 @@ export function readDeclaredConfig(
   };
 }
 
-/** The settings of a server: first of its variables and arguments, then of the files that the input has for it. */
+/**
+ * Reads a server's settings: those from variables and arguments, and those from ConfigMap files.
+ */
 function readSettings(
   set: StatefulSet,
   server: ContainerObject,
@@ -116,7 +123,8 @@ function readSettings(
   const elsewhere = sets
     .filter((one) => one !== set)
     .flatMap((one) => listConfigMapNames(one.spec.template));
-  // Mounts may be left out of an example, or made by a tool: what nobody else names is for this one.
+  // Mounts may be added later by a tool, so a ConfigMap that no other StatefulSet uses is assumed
+  // to belong to this one.
   const files = maps.filter(({ metadata: { name } }) =>
     named.length > 0 ? named.includes(name) : !elsewhere.includes(name),
   );
@@ -124,17 +132,16 @@ function readSettings(
 }
 
 interface Member {
-  /** In DNS, as the other pods of the namespace find it. */
+  /** The DNS name, relative to the namespace. */
   readonly name: string;
   readonly isObserver: boolean;
 }
 
-/** A pod that a set has by its replicas. */
 interface Pod extends Member {
   readonly set: StatefulSet;
 }
 
-/** The pods of a set, also of one that is scaled to none. */
+/** Lists the pods of a StatefulSet. A set that is scaled to zero counts as having one pod. */
 function listPods(set: StatefulSet): Pod[] {
   const { replicas, ordinals, serviceName } = set.spec;
   const first = ordinals?.start ?? 0;
@@ -146,14 +153,17 @@ function listPods(set: StatefulSet): Pod[] {
   }));
 }
 
-/** A host's own name, without its domain. */
+/** Returns a host name without its domain. */
 function getShortName(host: string): string {
   return host.split('.')[0] ?? '';
 }
 
-/** The pods of the input that a server means by the name of a host: of a pod, or of a service that selects some. */
+/**
+ * Resolves a host name from a server's settings to pods of the input. It may name a pod or a
+ * Service.
+ */
 function resolvePods(host: string, set: StatefulSet, { sets, services }: Manifests): Pod[] {
-  // Where each member has a set of its own, images write it so for the member itself.
+  // If each member has its own StatefulSet, it often lists itself as 0.0.0.0.
   if (host === '0.0.0.0') return listPods(set);
   const pods = sets.filter((one) => isSameNamespace(one, set)).flatMap(listPods);
   const label = getShortName(host);
@@ -169,12 +179,12 @@ function resolvePods(host: string, set: StatefulSet, { sets, services }: Manifes
   });
 }
 
-/** A member that the settings list, with the pods of the input that are meant. */
+/** An entry of the server's member list, with the pods that it resolves to. */
 interface ListedMember extends Member {
   readonly pods: readonly Pod[];
 }
 
-/** The members where they are not simply the set's own pods, and what of them is not clear. */
+/** Derives the member list if it differs from the StatefulSet's own pods. */
 function deriveMembers(
   set: StatefulSet,
   profile: string,
@@ -183,7 +193,7 @@ function deriveMembers(
 ): DerivedOverrides {
   const own = listPods(set);
   const isVoting = explainNonVoting(set, profile, manifests) === null;
-  const unclear = (why: string) => ({ overrides: {}, unclear: [`${why}: give --members`] });
+  const unclear = (why: string) => ({ overrides: {}, unclear: [`${why}; set --members`] });
   const { expected, isComplete, ...declared } = readDeclaredVoters(profile, settings);
   const listed = declared.listed.map(({ host, isObserver }): ListedMember => {
     const pods = resolvePods(host, set, manifests);
@@ -193,10 +203,10 @@ function deriveMembers(
     return { name: isPod ? pod.name : host, isObserver, pods };
   });
   const named = isComplete ? listed : expandSeedList(listed, profile, manifests);
-  // One name may be a service of all.
+  // A single name may be a Service in front of all members.
   const isListed = listed.length > 1 && named.length > 0;
   const votingPods = listVotingPods(set, profile, manifests);
-  // Sets of one system that share their headless service are one ensemble.
+  // StatefulSets that run the same system and share a headless Service form one ensemble.
   const together = votingPods.filter(
     (pod) => pod.set.spec.serviceName === (set.spec.serviceName || ''),
   );
@@ -205,23 +215,23 @@ function deriveMembers(
   const isAmong = (name: string, all: readonly { readonly name: string }[]) =>
     all.some((one) => getShortName(one.name) === getShortName(name));
   if (isVoting && isListed && !voters.some(({ name }) => isAmong(name, own))) {
-    // The same names may stand for pods of another namespace too.
+    // A list of the same size probably refers to these pods under other names.
     if (voters.length === own.length) return NO_OVERRIDES;
     const some = voters.slice(0, 3).map(({ name }) => name);
     return unclear(
-      `its servers' list has ${voters.length} members, ${some.join(', ')}${voters.length > 3 ? ' …' : ''}, and none is a pod of this set`,
+      `the servers' member list has ${voters.length} members, ${some.join(', ')}${voters.length > 3 ? ' …' : ''}, and none is a pod of this set`,
     );
   }
   if (isVoting && !isListed) {
     if (expected === own.length || (expected === null && !isShared)) return NO_OVERRIDES;
     if (expected !== null && expected !== voters.length) {
       return unclear(
-        `its servers expect ${expected} voters, the set has ${own.length}, and nothing names them`,
+        `the servers expect ${expected} voters, but the StatefulSet has ${own.length} pods and the input does not list the voters`,
       );
     }
   }
   if (voters.length === 0) {
-    return unclear('its servers have no vote, and nothing names those that have');
+    return unclear('its servers have no vote, and the input does not list the voters');
   }
   const rest = own.filter(({ name }) => !isAmong(name, voters));
   const members = [...voters, ...rest.map(({ name }) => ({ name, isObserver: true }))];
@@ -241,14 +251,15 @@ function deriveMembers(
   };
 }
 
-/** The voters where a list names some of them: the other pods of their sets vote too. */
+/** Expands a partial list of voters to all pods of the StatefulSets that it mentions. */
 function expandSeedList(
   listed: readonly ListedMember[],
   profile: string,
   manifests: Manifests,
 ): Member[] {
   const found = listed.flatMap((one): readonly Member[] => {
-    // What is no pod of the input may be a service, or no host at all.
+    // An unresolved entry only counts if it looks like a pod. It could also be a Service or a
+    // placeholder.
     if (one.pods.length === 0) return /-\d+$/.test(getShortName(one.name)) ? [one] : [];
     const sets = one.pods.map(({ set }) => set);
     return sets
@@ -258,7 +269,7 @@ function expandSeedList(
   return [...new Map(found.map((one) => [one.name, one])).values()];
 }
 
-/** The voters where no list names them: the pods of all sets of the system that have a vote. */
+/** Lists the pods of all StatefulSets in the namespace that run voting servers of this system. */
 function listVotingPods(set: StatefulSet, profile: string, manifests: Manifests): Pod[] {
   return manifests.sets
     .filter(
@@ -270,7 +281,10 @@ function listVotingPods(set: StatefulSet, profile: string, manifests: Manifests)
     .flatMap(listPods);
 }
 
-/** A member that is no pod of a set of the input that it is named after: settings may say otherwise elsewhere. */
+/**
+ * Describes a listed member container ordinal its StatefulSet does not have, which suggests an outdated
+ * list.
+ */
 function describeMissingPod(
   listed: readonly ListedMember[],
   set: StatefulSet,
@@ -280,27 +294,30 @@ function describeMissingPod(
     const title = /^(.+)-\d+$/.exec(getShortName(name))?.[1];
     const other = sets.find((one) => one.metadata.name === title && isSameNamespace(one, set));
     if (other !== undefined && (pods.length === 0 || other.spec.replicas === 0)) {
-      return `its servers' list names ${getShortName(name)}, and StatefulSet ${title} has ${other.spec.replicas ?? 1} replicas`;
+      return `the servers' member list names ${getShortName(name)}, but StatefulSet ${title} has ${other.spec.replicas ?? 1} replicas`;
     }
   }
   return null;
 }
 
-/** The containers of a set with their configuration files, by which some images show a system. */
+/**
+ * Summarizes the containers together with their settings, because some systems can only be detected
+ * from those.
+ */
 export function describeContainersWithFiles(
   set: StatefulSet,
   manifests: Manifests,
 ): ContainerSummary[] {
   return listAppContainers(set).map((server) => {
-    const shown = summarizeContainer(server);
-    const files = readSettings(set, server, manifests)[1].map(
-      ({ name, value }) => `${name}=${value}`,
-    );
-    return { ...shown, text: [shown.text, ...files].join('\n') };
+    const summary = summarizeContainer(server);
+    const lines = readSettings(set, server, manifests)
+      .flat()
+      .map(({ name, value }) => `${name}=${value}`);
+    return { ...summary, text: [summary.text, ...lines].join('\n') };
   });
 }
 
-/** Why a set's servers have no vote; `null` where they may have one, or nothing says so. */
+/** Explains why a StatefulSet's servers do not vote, or returns `null` if they may. */
 export function explainNonVoting(
   set: StatefulSet,
   profile: string | null,

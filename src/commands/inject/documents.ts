@@ -1,49 +1,29 @@
-import { type Document, Lexer, parseDocument, type Tags } from 'yaml';
+import { Lexer } from 'yaml';
 import * as z from 'zod';
 import { findPasteArtifact } from '../../config/config-file.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { tryParseJson } from '../../kubernetes/objects.ts';
 import { getErrorMessage } from '../../model/format.ts';
-import { parseStatefulSet, type StatefulSet } from './manifest.ts';
+import { formatObjectName, parseStatefulSet, type StatefulSet } from './manifest.ts';
+import { parseYamlSource, type YamlPath } from './yaml/source.ts';
 
-/** One document of a stream with the text that belongs to it; all texts together are the input. */
+/** One YAML document of the input. Concatenating the texts of all documents gives the input. */
 export interface ManifestDocument {
   readonly text: string;
-  /** The StatefulSets in it: itself, or items of a List. */
+  /** The document itself if it is a StatefulSet, or the StatefulSets among the items of a List. */
   readonly sets: readonly LocatedSet[];
-  /** All objects in it, those in Lists singly. */
+  /** All objects in the document, with Lists flattened. */
   readonly objects: readonly unknown[];
 }
 
+/** A StatefulSet and its position in a document. */
 export interface LocatedSet {
-  /** From the document down. */
-  readonly path: readonly (string | number)[];
+  readonly path: YamlPath;
   readonly set: StatefulSet;
 }
 
 /**
- * Keys merged with `<<` count, as for kubectl; keys written twice are left to whoever reads them next. Numbers are
- * printed as they were written: kubectl reads `0644` by YAML 1.1, as an octal.
- */
-const OPTIONS = {
-  merge: true,
-  uniqueKeys: false,
-  // The parser's own messages count lines from the start of the document.
-  prettyErrors: false,
-  logLevel: 'error',
-  customTags: (tags: Tags): Tags => tags.map(asWritten),
-} as const;
-
-function asWritten(tag: Tags[number]): Tags[number] {
-  if (typeof tag === 'string' || tag.collection !== undefined) return tag;
-  const { stringify } = tag;
-  if (stringify === undefined || !/:(?:int|float)$/.test(tag.tag)) return tag;
-  return { ...tag, stringify: (node, ...rest) => node.source ?? stringify(node, ...rest) };
-}
-
-/**
- * The documents of a stream of YAML or JSON, one parsed at a time; throws a Problem that names the line where it is
- * neither, or the document that is too large for a heap of `heapBytes`.
+ * Splits YAML or JSON input into documents and parses them one at a time. Throws a UsageError that
+ * names the line of a syntax error, or of a document that does not fit into a heap of `heapBytes`.
  */
 export function parseManifests(
   text: string,
@@ -51,10 +31,10 @@ export function parseManifests(
   heapBytes: number,
 ): readonly ManifestDocument[] {
   checkInputSize(text, source, heapBytes);
-  return splitDocuments(text).map(({ text: own, line }) => {
-    const objects = flattenLists(parseValue(own, line, text, source), []);
+  return splitDocuments(text).map(({ text: documentText, line }) => {
+    const objects = flattenLists(parseValue(documentText, line, text, source), []);
     return {
-      text: own,
+      text: documentText,
       sets: objects.flatMap(({ path, value }) => {
         const set = parseStatefulSet(value);
         return set === null ? [] : [{ path, set }];
@@ -64,14 +44,14 @@ export function parseManifests(
   });
 }
 
-/** The texts between lines of `---` or `...`, each with the line of the stream on which it begins. */
+/** Splits the input at `---` and `...`, and returns each document with its first line number. */
 function splitDocuments(text: string): readonly { readonly text: string; readonly line: number }[] {
   let line = 1;
-  // A directive such as %YAML belongs to the document behind its line.
-  return text.split(/^(?=---(?:\s|$))(?<!^%[^\n]*\n)|(?<=^\.{3}\r?\n)/m).map((own) => {
+  // A directive such as %YAML belongs to the document that follows it.
+  return text.split(/^(?=---(?:\s|$))(?<!^%[^\n]*\n)|(?<=^\.{3}\r?\n)/m).map((documentText) => {
     const begin = line;
-    line += countLineBreaks(own, own.length);
-    return { text: own, line: begin };
+    line += countLineBreaks(documentText, documentText.length);
+    return { text: documentText, line: begin };
   });
 }
 
@@ -79,84 +59,95 @@ function countLineBreaks(text: string, end: number): number {
   return text.slice(0, end).split('\n').length - 1;
 }
 
-/** The value of a document, of which `stream` is the whole input. */
-function parseValue(own: string, line: number, stream: string, source: string): unknown {
-  const document = parseManifestDocument(own);
+/** Parses one document. `stream` is the whole input, which error messages refer to. */
+function parseValue(documentText: string, line: number, stream: string, source: string): unknown {
+  const { document } = parseYamlSource(documentText);
   const [error] = document.errors;
   if (error !== undefined) {
     const pasted = findPasteArtifact(stream);
     if (pasted !== null) throw new UsageError(`${source}: ${pasted}`);
-    const at = line + countLineBreaks(own, error.pos[0]);
+    const at = line + countLineBreaks(documentText, error.pos[0]);
     throw new UsageError(
-      `${source} is not YAML or JSON: ${error.message} at line ${at}; give rendered manifests`,
+      `${source} is not YAML or JSON: ${error.message} at line ${at}; inject needs rendered manifests`,
     );
   }
   try {
     return document.toJS();
   } catch (fault) {
-    // It would grow beyond measure by its aliases.
+    // The parser throws if an alias is undefined or if aliases expand exponentially.
     const reason = getErrorMessage(fault);
-    throw new UsageError(`${source} cannot be read: ${reason}; give rendered manifests`);
+    throw new UsageError(`${source} cannot be read: ${reason}; inject needs rendered manifests`);
   }
 }
 
 const list = z.object({ kind: z.string().endsWith('List'), items: z.array(z.unknown()) });
 
-/** The objects of a document, those in Lists singly, with their places in it. */
+/** Returns the objects of a document with their paths, descending into Lists. */
 function flattenLists(
   value: unknown,
-  path: LocatedSet['path'],
-): readonly { readonly path: LocatedSet['path']; readonly value: unknown }[] {
+  path: YamlPath,
+): readonly { readonly path: YamlPath; readonly value: unknown }[] {
   const { data } = list.safeParse(value);
   if (data === undefined) return [{ path, value }];
   return data.items.flatMap((item, index) => flattenLists(item, [...path, 'items', index]));
 }
 
-/** One document of a stream, as it can be changed. */
-export function parseManifestDocument(text: string): Document {
-  return parseDocument(text, OPTIONS);
-}
-
-/** A changed document in the manner of the text that it was: its indentation, padding and line breaks. */
-export function printPiece(document: Document, before: string): string {
-  const indent = /^( +)\S/m.exec(before)?.[1]?.length;
-  if (/^\s*\{/.test(before) && tryParseJson(before) !== null) {
-    return JSON.stringify(document.toJS(), null, indent) + (/\s*$/.exec(before)?.[0] ?? '');
+/** Parses a document that was edited for `sets`. Throws a UsageError if the edit made it invalid. */
+export function parseEditedDocument(text: string, sets: readonly LocatedSet[]): unknown {
+  const { document } = parseYamlSource(text);
+  if (document.errors.length > 0) throw createEditError(sets);
+  try {
+    return document.toJS();
+  } catch {
+    throw createEditError(sets);
   }
-  const text = document.toString({
-    lineWidth: 0,
-    indent: indent ?? 2,
-    indentSeq: !/^( *)[^\s#-].*:\r?\n\1- /m.test(before),
-    flowCollectionPadding: !/[{[][^\s\]}]/.test(before),
-  });
-  const ended = before.endsWith('\n') ? text : text.replace(/\n$/, '');
-  return before.includes('\r\n') ? ended.replaceAll('\n', '\r\n') : ended;
 }
 
-/** Input, output and the texts between are alive at once. */
+/** Reads StatefulSets again from an edited document, and pairs each with its previous state. */
+export function relocateSets<Previous extends LocatedSet>(
+  text: string,
+  sets: readonly Previous[],
+): readonly (LocatedSet & { readonly previous: Previous })[] {
+  const objects = flattenLists(parseEditedDocument(text, sets), []);
+  const byPath = new Map(objects.map(({ path, value }) => [path.join('.'), value]));
+  return sets.map((previous) => {
+    const set = parseStatefulSet(byPath.get(previous.path.join('.')));
+    if (set === null) throw createEditError([previous]);
+    return { path: previous.path, set, previous };
+  });
+}
+
+export function createEditError(sets: readonly LocatedSet[]): UsageError {
+  const names = sets.map(({ set }) => formatObjectName(set)).join(', ');
+  return new UsageError(
+    `${names}: the manifest has YAML syntax or a field type that inject cannot edit in place; normalize it first with kubectl create --dry-run=client -o yaml -f FILE`,
+  );
+}
+
+/** The input, the output and intermediate copies are in memory at the same time. */
 const BYTES_PER_CHARACTER = 16;
 /**
- * Each key, value, comment, indentation, punctuation mark and line break is a token. A list of many small objects, in JSON,
- * needs 670 bytes of heap per token with all the copies of a change.
+ * Each key, value, comment, indentation, punctuation mark and line break is a token. The worst case
+ * is a JSON List of many small objects.
  */
 const BYTES_PER_TOKEN = 1024;
 
 /**
- * Throws a Problem for what would end the process for want of memory, where V8 lets the heap grow to `heapBytes`: an input
- * or one document that is too long. The tokens are counted without keeping them.
+ * Throws a UsageError if the input, or one of its documents, would exhaust a heap of `heapBytes`.
+ * Counting the tokens needs no memory.
  */
 export function checkInputSize(text: string, source: string, heapBytes: number): void {
   const maxCharacters = Math.floor(heapBytes / BYTES_PER_CHARACTER);
   const maxTokens = Math.floor(heapBytes / BYTES_PER_TOKEN);
   const refuse = (what: string): UsageError =>
     new UsageError(
-      `${source}${what} fit into the heap that Node.js may use here; give it in parts, or run inject with more memory: node --max-old-space-size=1024 PATH/main.js inject`,
+      `${source}${what} fit into the heap that Node.js may use here; split the input, or run inject with more memory: node --max-old-space-size=1024 PATH/main.js inject`,
     );
   if (text.length > maxCharacters) {
-    throw refuse(` has ${text.length} characters, and ${maxCharacters}`);
+    throw refuse(` has ${text.length} characters, but only ${maxCharacters}`);
   }
-  for (const { text: own, line } of splitDocuments(text)) {
-    const tokens = new Lexer().lex(own);
+  for (const { text: documentText, line } of splitDocuments(text)) {
+    const tokens = new Lexer().lex(documentText);
     for (let count = 0; !tokens.next().done; count += 1) {
       if (count < maxTokens) continue;
       throw refuse(

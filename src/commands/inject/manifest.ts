@@ -11,7 +11,7 @@ import { isProbeContainer, summarizeContainer } from '../diagnose/collect/pods.t
 /** A StatefulSet that has containers. */
 export type StatefulSet = StatefulSetManifest;
 
-/** `null` for anything else, patches of one among it. */
+/** Returns `null` for any other object, including a patch for a StatefulSet. */
 export function parseStatefulSet(value: unknown): StatefulSet | null {
   return selectStatefulSetManifests([value])[0] ?? null;
 }
@@ -20,11 +20,11 @@ const invalidReplicasSchema = z.object({
   apiVersion: z.string().startsWith('apps/'),
   kind: z.literal('StatefulSet'),
   metadata: z.object({ name: z.string() }),
-  // `{{ .Values.replicas }}` is a map to YAML.
+  // YAML parses `{{ .Values.replicas }}` as a mapping.
   spec: z.looseObject({ replicas: z.union([z.string(), z.looseObject({})]) }),
 });
 
-/** The StatefulSets whose `replicas` are no number, with what to do. */
+/** Finds the StatefulSets whose `replicas` is not a number, and explains how to fix each. */
 export function findSetsWithInvalidReplicas(
   objects: readonly unknown[],
 ): readonly { readonly name: string; readonly why: string }[] {
@@ -34,13 +34,13 @@ export function findSetsWithInvalidReplicas(
     const { replicas } = data.spec;
     const text = typeof replicas === 'string' ? JSON.stringify(replicas) : 'a template';
     const why = /^"\d+"$/.test(text)
-      ? `its replicas are the text ${text}, which Kubernetes refuses: write the number without quotation marks`
-      : `its replicas are ${text}, and no number: give the manifest with its values filled in`;
+      ? `replicas is the string ${text}, which Kubernetes rejects; write the number without quotation marks`
+      : `replicas is ${text} instead of a number; render the manifest first`;
     return [{ name: data.metadata.name, why }];
   });
 }
 
-/** Whether two objects are in one namespace; what names none goes where the others go. */
+/** Whether two objects are in the same namespace. An object without a namespace matches any. */
 export function isSameNamespace(
   { metadata: { namespace: one } }: Pick<StatefulSet, 'metadata'>,
   { metadata: { namespace: other } }: Pick<StatefulSet, 'metadata'>,
@@ -48,25 +48,25 @@ export function isSameNamespace(
   return !one || !other || one === other;
 }
 
-/** The pod's containers without the probe's. */
+/** Lists the pod's containers other than the probe. */
 export function listAppContainers({ spec }: StatefulSet): ContainerObject[] {
   return spec.template.spec.containers.filter((one) => !isProbeContainer(one));
 }
 
-/** The probe's containers, wherever in the pod they stand. */
+/** Lists the probe containers, including native sidecars. */
 export function listProbeContainers({ spec: { template } }: StatefulSet): ContainerObject[] {
   const { containers, initContainers } = template.spec;
   return [...(initContainers ?? []), ...containers].filter(isProbeContainer);
 }
 
-/** The container that runs the system of a profile: the first that shows it, else the first of all. */
+/** Finds the container that runs the profile's system, falling back to the first container. */
 export function findServerContainer(set: StatefulSet, profile: string): ContainerObject | null {
   const containers = listAppContainers(set);
   const shows = (one: ContainerObject) => runsSystem(profile, summarizeContainer(one));
   return containers.find(shows) ?? containers[0] ?? null;
 }
 
-/** With its namespace, where one is written. */
+/** Formats an object as `Kind namespace/name` for messages. */
 export function formatObjectName({
   kind,
   metadata: { name, namespace },

@@ -8,7 +8,7 @@ import type { SidecarPlan } from './sidecar.ts';
 
 const PROXY = 'istio-proxy';
 
-/** Whether a mesh puts its proxy into a set's pods, as far as the input says. */
+/** Whether the input shows that Istio injects its proxy into the StatefulSet's pods. */
 export function isInMesh(set: StatefulSet, objects: readonly unknown[]): boolean {
   const { metadata, spec } = set.spec.template;
   const { labels, annotations } = metadata ?? {};
@@ -35,43 +35,48 @@ function hasNamespaceInjection({ metadata }: StatefulSet, objects: readonly unkn
 }
 
 /**
- * Istio hands the kubelet's hooks to its agent since 1.25 (istio#53654). That of an ordinary sidecar ends 5 s after the pod's
- * stop begins (`terminationDrainDuration`), and the hook with it. `nativeSidecar` came with Istio 1.24 (istio#53452).
+ * Throws a UsageError unless Istio's proxy outlives the preStop hook. Since 1.25, Istio routes HTTP
+ * hooks through its agent (istio#53654). A regular sidecar exits 5 s after termination begins
+ * (`terminationDrainDuration`), which aborts the hook. The `nativeSidecar` annotation exists since
+ * Istio 1.24 (istio#53452).
  */
 export function checkHoldInMesh(set: StatefulSet, objects: readonly unknown[]): void {
   const { metadata, spec } = set.spec.template;
   const native = metadata?.annotations?.['sidecar.istio.io/nativeSidecar'];
-  const isThere = (all: readonly { readonly name: string }[] | null | undefined) =>
+  const hasProxy = (all: readonly { readonly name: string }[] | null | undefined) =>
     all?.some(({ name }) => name === PROXY) === true;
-  const isOrdinary =
-    isThere(spec.containers) || (native !== undefined && String(native) !== 'true');
-  const isNative = !isOrdinary && (isThere(spec.initContainers) || native !== undefined);
+  const isRegular =
+    hasProxy(spec.containers) || (native !== undefined && String(native) !== 'true');
+  const isNative = !isRegular && (hasProxy(spec.initContainers) || native !== undefined);
   if (isNative || !isInMesh(set, objects)) return;
   throw new UsageError(
-    `${formatObjectName(set)}: --hold: its mesh proxy ${isOrdinary ? 'is' : 'may be'} an ordinary sidecar, which ends 5 s after a stop begins, and what holds the server with it; give the pod template the annotation sidecar.istio.io/nativeSidecar: "true" (Istio 1.24 and Kubernetes 1.29 or later), or leave out --hold`,
+    `${formatObjectName(set)}: --hold: the mesh proxy ${isRegular ? 'is' : 'may be'} a regular sidecar, which exits 5 s after termination begins and aborts the preStop hook; give the pod template the annotation sidecar.istio.io/nativeSidecar: "true" (Istio 1.24 and Kubernetes 1.29 or later), or leave out --hold`,
   );
 }
 
-/** Where a leader opens a port only when it is elected, the mesh makes each election long. */
+/**
+ * Suggests an EnvoyFilter if the leader opens a port only after its election, because the mesh then
+ * slows every election.
+ */
 export function adviseOnMesh(
   set: StatefulSet,
-  { profile: name, overrides: given }: SidecarPlan,
+  { profile: name, overrides }: SidecarPlan,
   objects: readonly unknown[],
 ): string | null {
   const profile = PROFILES.get(name);
   if (profile === undefined || !isInMesh(set, objects)) return null;
-  const text = given.QUORUM_PROBE_PORTS;
+  const text = overrides.QUORUM_PROBE_PORTS;
   const ports = overridePorts(profile, text === undefined ? new Map() : portOverride.parse(text))
     .ports.filter(({ listens }) => listens === 'leader')
     .flatMap((spec) => spec.ports);
-  const isThere = selectEnvoyFilters(objects).some(
+  const hasFilter = selectEnvoyFilters(objects).some(
     (one) => isSameNamespace(one, set) && JSON.stringify(one).includes('"backoff_options"'),
   );
-  if (ports.length === 0 || isThere) return null;
+  if (ports.length === 0 || hasFilter) return null;
   const filter = buildConnectRetryFilter(ports, {
     name: set.metadata.name,
     namespace: set.metadata.namespace || null,
     labels: set.spec.selector?.matchLabels ?? null,
   });
-  return `its pods are in a mesh, where an election takes 20 to 60 s instead of one; from Istio 1.26 on this ends it, and costs a running ensemble one short election: echo '${JSON.stringify(filter)}' | kubectl apply -f -`;
+  return `the pods are in a service mesh, where an election takes 20 to 60 s instead of 1 s. With Istio 1.26 or later, this EnvoyFilter fixes that. Applying it causes one short election: echo '${JSON.stringify(filter)}' | kubectl apply -f -`;
 }

@@ -14,8 +14,6 @@ import {
   NO_OVERRIDES,
   readDeclaredConfig,
 } from './declared-config.ts';
-import { INJECTED_ANNOTATION, POD, saidBefore } from './edit.ts';
-import { gateFields } from './gate.ts';
 import {
   findServerContainer,
   formatObjectName,
@@ -32,34 +30,41 @@ import {
   CONTAINER_NAME,
   type EnvOverrides,
   type FieldChange,
+  GATE_SPEC_FIELDS,
   getKubeletPort,
   HOLD_GRACE_SECONDS,
+  LABEL_PATH,
   type MembershipConfig,
   OVERRIDE_VARIABLES,
+  POD_SPEC_PATH,
+  PROBE_LABEL,
+  PROBE_UID,
   type SidecarPlan,
 } from './sidecar.ts';
+import { readUndoRecord } from './undo-record.ts';
 
-/** The probe that a set has from an earlier injection. */
+/** The settings of a probe that `inject` added before. */
 export interface ExistingProbe {
-  /** `null` where it is not known. */
+  /** `null` if the probe does not use a built-in profile. */
   readonly profile: string | null;
-  /** Ports and members that somebody gave by hand, by an option or in the manifest. */
+  /** The ports and members that the user set, with an option or by editing the manifest. */
   readonly overrides: EnvOverrides;
 }
 
-/** `null` where `inject` added none. */
+/** Returns `null` if `inject` has not added a probe to this StatefulSet. */
 export function findExistingProbe(set: StatefulSet): ExistingProbe | null {
-  const mark = set.metadata.annotations?.[INJECTED_ANNOTATION];
-  if (mark === undefined) return null;
-  const derived = saidBefore(mark);
+  const record = readUndoRecord(set);
+  if (record === null) return null;
+  const derived = record.said ?? {};
   const variables = listProbeContainers(set).flatMap(({ env }) => env ?? []);
-  const valueIn = (name: string) => variables.find((one) => one.name === name)?.value ?? null;
-  const profile = valueIn('QUORUM_PROBE_PROFILE');
+  const getVariable = (name: string) =>
+    variables.find((variable) => variable.name === name)?.value ?? null;
+  const profile = getVariable('QUORUM_PROBE_PROFILE');
   return {
     profile: profile !== null && PROFILES.has(profile) ? profile : null,
     overrides: Object.fromEntries(
       OVERRIDE_VARIABLES.flatMap((name) => {
-        const value = valueIn(name);
+        const value = getVariable(name);
         return value === null || value === derived[name] ? [] : [[name, value]];
       }),
     ),
@@ -72,8 +77,8 @@ export type ProfileChoice =
   | { readonly kind: 'leave'; readonly reason: string };
 
 /**
- * Decides for one set. `profile` is the one that the user gave; `auto`, whether several possible systems are an
- * error; `isNamed`, whether the user named this set, so that leaving it alone would be an error.
+ * Chooses the profile for one StatefulSet, or decides to leave it unchanged. If the user named the
+ * set (`isNamed`), a failed detection is a UsageError.
  */
 export function chooseProfile(
   set: StatefulSet,
@@ -81,31 +86,31 @@ export function chooseProfile(
   isNamed: boolean,
   manifests: Manifests,
 ): ProfileChoice {
-  const earlier = findExistingProbe(set);
-  if (earlier === null && listProbeContainers(set).length > 0) {
+  const existing = findExistingProbe(set);
+  if (existing === null && listProbeContainers(set).length > 0) {
     return { kind: 'leave', reason: 'it has a probe that inject did not add' };
   }
   if (profile !== null) return { kind: 'add', profile, by: '--profile' };
-  if (earlier?.profile) return { kind: 'add', profile: earlier.profile, by: 'as before' };
+  if (existing?.profile) return { kind: 'add', profile: existing.profile, by: 'as before' };
   const direct = detectFromContainers(listAppContainers(set).map(summarizeContainer));
   const byFiles =
     direct.kind === 'unknown'
       ? detectFromContainers(describeContainersWithFiles(set, manifests))
       : direct;
-  // Files speak of other systems too: without the server's own image they show nothing.
+  // Configuration files also mention other systems, so they only count together with the image.
   const found = byFiles.kind === 'known' && byFiles.by.startsWith('image ') ? byFiles : direct;
   const name = `--statefulset=${set.metadata.name}`;
   const why = explainNonVoting(set, found.kind === 'known' ? found.profile : null, manifests);
   if (why !== null && !isNamed) {
     return {
       kind: 'leave',
-      reason: `its servers have no vote (${why}); ${name} adds the probe all the same`,
+      reason: `its servers have no vote (${why}); ${name} adds the probe anyway`,
     };
   }
   if (found.kind === 'known') return { kind: 'add', profile: found.profile, by: found.by };
   const reason =
     found.kind === 'unknown'
-      ? 'its images, commands and ports do not show a known system'
+      ? 'its images, commands and ports do not match a known system'
       : `it could be ${found.profiles.join(' or ')}`;
   const remedy = `choose with ${name} --profile=NAME`;
   if (isNamed || (auto && found.kind === 'several')) {
@@ -116,116 +121,141 @@ export function chooseProfile(
 
 export interface InjectionPlan {
   readonly plan: SidecarPlan;
-  /** What of the plan's variables the manifest says itself. */
+  /** The overrides that were derived from the manifest rather than set by the user. */
   readonly derived: EnvOverrides;
   readonly namesPorts: boolean;
   readonly unclear: readonly string[];
 }
 
-/** The plan for a set as it came, with the probe of an earlier injection if it has one. */
+/** Plans the sidecar for a StatefulSet. The user's overrides on an existing probe are carried over. */
 export function planInjection(
   set: StatefulSet,
   profile: string,
-  action: AddProbeOptions,
+  options: AddProbeOptions,
   manifests: Manifests,
 ): InjectionPlan {
   const title = formatObjectName(set);
-  if (action.hold) checkHoldInMesh(set, manifests.objects);
-  const earlier = findExistingProbe(set);
+  if (options.hold) checkHoldInMesh(set, manifests.objects);
+  const existing = findExistingProbe(set);
   const manual = {
-    ...(earlier?.profile === profile ? earlier.overrides : {}),
-    ...action.overrides,
+    ...(existing?.profile === profile ? existing.overrides : {}),
+    ...options.overrides,
   };
   const found = readDeclaredConfig(set, profile, manifests);
   const ports = manual.QUORUM_PROBE_PORTS === undefined ? found.ports : NO_OVERRIDES;
   const members = manual.QUORUM_PROBE_MEMBERS === undefined ? found.members : NO_OVERRIDES;
   const derived = { ...ports.overrides, ...members.overrides };
   const { serviceName, replicas, ordinals } = set.spec;
-  const plan = planSidecar(title, profile, action, {
+  const membership = {
     service: serviceName || null,
     replicas: Math.max(replicas ?? 1, 1),
     firstOrdinal: ordinals?.start ?? 0,
     overrides: { ...derived, ...manual },
-  });
+  };
+  const plan = planSidecar(title, profile, options, membership, chooseDefaultUid(set));
+  if (plan.uid === null && set.spec.template.spec.securityContext?.runAsUser === 0) {
+    throw new UsageError(
+      `${title}: --run-as-user=none: the probe would inherit runAsUser: 0 from the pod and could not start; give a uid instead`,
+    );
+  }
   const unclear = [...ports.unclear, ...members.unclear];
-  if (action.gate && unclear.length > 0) {
+  if (options.gate && unclear.length > 0) {
     throw new UsageError(`${title}: --gate: ${unclear.join('; ')}`);
   }
-  // The proxy alone shows what will end the quorum while all still serve.
-  const asksProxy = action.ask === null && isInMesh(set, manifests.objects);
+  // Only the proxy shows a mesh misconfiguration that will break the next election.
+  const queriesProxy = options.ask === null && isInMesh(set, manifests.objects);
   return {
     derived,
     unclear,
     namesPorts: found.namesPorts || manual.QUORUM_PROBE_PORTS !== undefined,
-    plan: asksProxy ? { ...plan, ask: [...plan.ask, 'envoy'] } : plan,
+    plan: queriesProxy ? { ...plan, ask: [...plan.ask, 'envoy'] } : plan,
   };
 }
 
-/** The plan for the probe beside a member; `title` says whose in the Problem for what its profile does not bear. */
+/** OpenShift assigns each namespace a range of user IDs, starting here by default. */
+const MIN_OPENSHIFT_UID = 1_000_000_000;
+
+/**
+ * Sets a fixed user ID only if the pod already has one, because OpenShift rejects IDs outside the
+ * namespace's range. Without the field, the image's own non-root user applies on other platforms.
+ */
+function chooseDefaultUid(set: StatefulSet): number | null {
+  const hasFixedUid = [set.spec.template.spec, ...listAppContainers(set)].some(
+    ({ securityContext }) => (securityContext?.runAsUser ?? MIN_OPENSHIFT_UID) < MIN_OPENSHIFT_UID,
+  );
+  return hasFixedUid ? PROBE_UID : null;
+}
+
+/** Plans the sidecar container. Throws a UsageError, prefixed with `title`, if the options do not suit the profile. */
 export function planSidecar(
   title: string,
   profileName: string,
-  action: AddProbeOptions,
+  options: AddProbeOptions,
   members: MembershipConfig,
+  defaultUid: number | null,
 ): SidecarPlan {
   const profile = getBuiltInProfile(profileName);
-  const { ask, gate, hold, webConfigSecret } = action;
-  // Readiness that nobody has seen right with real servers must not decide where traffic goes.
+  const { ask, gate, hold, webConfigSecret, serverClientSecret, runAsUser } = options;
+  // A profile that was never tested with real servers must not decide where traffic goes.
   if (gate && !isTestedProfile(profile)) {
     throw new UsageError(
-      `${title}: --gate: the profile ${profileName} is unproven, that is, never checked against real servers; leave out --gate, and only observe`,
+      `${title}: --gate: the profile ${profileName} is unproven: it has never been tested with real servers; leave out --gate`,
     );
   }
   const ports = members.overrides.QUORUM_PROBE_PORTS;
   if (ports !== undefined) {
-    // The probe would not start with them, and its pod would never be ready.
+    // The probe would not start with invalid ports, and its pod would never be ready.
     withErrorContext(`${title}: --ports`, () => checkPorts(profile, portOverride.parse(ports)));
   }
-  // Members whose probes are secured can only be asked with a file that the Secret may not have.
-  const asksPeers = hold || (gate && webConfigSecret === null);
-  const usual: readonly QuerySource[] = [
-    ...(gate && profile.ownWord !== null ? [profile.ownWord] : []),
-    ...(asksPeers ? ['peers' as const] : []),
-  ];
+  const defaultSources: QuerySource[] = [];
+  if (gate || serverClientSecret !== null) defaultSources.push('server');
+  // Secured probes can only be queried with peers.yaml, which the Secret may not contain.
+  if (hold || (gate && webConfigSecret === null)) defaultSources.push('peers');
   return {
-    ...action,
+    ...options,
     ...members,
     profile: profileName,
-    // A server that does not answer is never asked.
-    ask: ask?.filter((word) => word !== 'srvr' || profile.ownWord === 'srvr') ?? usual,
+    uid: runAsUser === 'none' ? null : (runAsUser ?? defaultUid),
+    ask: ask?.filter((source) => source !== 'srvr' || profile.ownWord === 'srvr') ?? defaultSources,
   };
 }
 
-/** What a plan puts into a set that has no probe. What the set and its server have already stays. */
+/** Lists the changes that add the probe to a StatefulSet. The server's own probes and hooks are kept. */
 export function listChanges(set: StatefulSet, plan: SidecarPlan): readonly FieldChange[] {
   const list = plan.placement === 'container' ? 'containers' : 'initContainers';
   const port = getKubeletPort(plan);
   const server = findServerContainer(set, plan.profile);
+  const { minReadySeconds } = GATE_SPEC_FIELDS;
   const grace = set.spec.template.spec.terminationGracePeriodSeconds ?? 0;
-  const parts: readonly (FieldChange | false)[] = [
-    { path: [...POD, list, CONTAINER_NAME], value: buildSidecarContainer(plan) },
+  const changes: readonly (FieldChange | false)[] = [
+    { path: LABEL_PATH, value: PROBE_LABEL.value },
+    { path: [...POD_SPEC_PATH, list, CONTAINER_NAME], value: buildSidecarContainer(plan) },
     ...buildVolumes(plan).map((value) => ({
-      path: [...POD, 'volumes', String(value['name'])],
+      path: [...POD_SPEC_PATH, 'volumes', String(value['name'])],
       value,
     })),
-    ...(plan.gate ? gateFields(set) : []),
+    plan.gate &&
+      (set.spec.minReadySeconds ?? 0) < minReadySeconds && {
+        path: ['spec', 'minReadySeconds'],
+        value: minReadySeconds,
+      },
     plan.gate &&
       server !== null &&
       !server.readinessProbe && {
-        path: [...POD, 'containers', server.name, 'readinessProbe'],
+        path: [...POD_SPEC_PATH, 'containers', server.name, 'readinessProbe'],
         value: buildReadinessProbe(port),
       },
     plan.hold &&
       grace < HOLD_GRACE_SECONDS && {
-        path: [...POD, 'terminationGracePeriodSeconds'],
+        path: [...POD_SPEC_PATH, 'terminationGracePeriodSeconds'],
         value: HOLD_GRACE_SECONDS,
       },
     plan.hold &&
       server !== null &&
       server.lifecycle?.preStop === undefined && {
-        path: [...POD, 'containers', server.name, 'lifecycle', 'preStop'],
+        path: [...POD_SPEC_PATH, 'containers', server.name, 'lifecycle', 'preStop'],
         value: buildPreStopHook(port),
       },
   ];
-  return parts.filter((one) => one !== false);
+  return changes.filter((one) => one !== false);
 }

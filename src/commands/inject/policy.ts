@@ -8,6 +8,7 @@ import {
   type OperatorKind,
   UNSUPPORTED_OPERATOR_KINDS,
 } from '../../profiles/operators.ts';
+import { adviseOnSidecar } from './advice.ts';
 import type { AddProbeOptions } from './arguments.ts';
 import { planSidecar } from './plan.ts';
 import {
@@ -18,11 +19,14 @@ import {
   type Json,
   type JsonObject,
   PROBE_LABEL,
+  PROBE_PORT,
+  PROBE_UID,
+  SIDECAR_RESOURCES,
   type SidecarPlan,
 } from './sidecar.ts';
 
 const resourceSchema = z.looseObject({
-  // Kubernetes' own kinds of StatefulSets and pods have no domain.
+  // Custom resources have a domain in their API group. StatefulSets and pods do not.
   apiVersion: z.string().includes('.'),
   kind: z.string(),
   metadata: z.looseObject({ name: z.string(), namespace: z.string().nullish() }),
@@ -38,95 +42,119 @@ function listCustomResources(objects: readonly unknown[]): readonly CustomResour
   });
 }
 
-function findOperator({ group, kind }: CustomResource): OperatorKind | undefined {
-  return OPERATORS.find((one) => one.group === group && one.kind === kind);
+function findOperator(resource: CustomResource): OperatorKind | undefined {
+  return OPERATORS.find(
+    ({ group, kind, appliesTo }) =>
+      group === resource.group && kind === resource.kind && appliesTo?.(resource) !== false,
+  );
 }
 
-/** Resources whose objects something else renders first, and what prints them. */
-const UNRENDERED: ReadonlyMap<string, string> = new Map([
+/** Kinds that stand for manifests that are rendered later, with the command that renders them. */
+const RENDER_COMMANDS: ReadonlyMap<string, string> = new Map([
   ['Template', 'oc process'],
   ['HelmRelease', 'helm template'],
   ['HelmChart', 'helm template'],
   ['Application', 'argocd app manifests'],
 ]);
 
-/** What to know of the resources whose pods `inject` cannot change in the input, one line each. */
+/** Returns one line of advice for each resource whose pods are not described in the input. */
 export function adviseOnOperators(objects: readonly unknown[]): readonly string[] {
-  return listCustomResources(objects).flatMap((one) => {
-    const title = `${one.kind} ${one.name}`;
-    const printer = UNRENDERED.get(one.kind);
-    if (printer !== undefined) {
-      return [`${title}: its objects are not in the input yet: give what ${printer} makes of it`];
-    }
-    const operator = findOperator(one);
-    if (operator !== undefined) {
+  return listCustomResources(objects).flatMap((resource) => {
+    const title = `${resource.kind} ${resource.name}`;
+    const renderCommand = RENDER_COMMANDS.get(resource.kind);
+    if (renderCommand !== undefined) {
       return [
-        `${title}: the ${operator.operator} operator makes its pods, so that there is no StatefulSet to change: inject --policy prints a MutatingAdmissionPolicy that adds the probe to them (Kubernetes 1.36 and newer)`,
+        `${title}: its objects are not rendered yet; run inject on the output of ${renderCommand}`,
       ];
     }
-    return UNSUPPORTED_OPERATOR_KINDS.test(one.kind)
+    const operator = findOperator(resource);
+    if (operator !== undefined) {
+      return [
+        `${title}: the ${operator.operator} operator creates its ${operator.profile} pods, so the input has no StatefulSet to change. inject --policy prints a MutatingAdmissionPolicy that adds the probe to these pods (Kubernetes 1.36 and newer)`,
+      ];
+    }
+    return UNSUPPORTED_OPERATOR_KINDS.test(resource.kind)
       ? [
-          `${title}: its operator makes the pods, and inject does not know how: diagnose needs nothing in them`,
+          `${title}: an operator creates its pods, and inject --policy does not support that operator. quorum-probe diagnose works without a sidecar`,
         ]
       : [];
   });
 }
 
-/** The policies for the pods that operators make from the resources of the input. */
+/** Generates an admission policy for each custom resource of a supported operator in the input. */
 export function generatePolicies(
   objects: readonly unknown[],
   source: string,
-  action: AddProbeOptions,
+  options: AddProbeOptions,
 ): { readonly text: string; readonly report: readonly string[] } {
-  const all = listCustomResources(objects);
+  const resources = listCustomResources(objects);
   const report: string[] = [];
   let text = '';
-  for (const one of all) {
-    const operator = findOperator(one);
+  for (const resource of resources) {
+    const operator = findOperator(resource);
     if (operator === undefined) continue;
-    const title = `${one.kind} ${one.name}`;
-    const overrides = { ...deriveOverrides(one, operator, all), ...action.overrides };
+    const title = `${resource.kind} ${resource.name}`;
+    const obstacle = options.gate ? operator.findGateObstacle(resource) : null;
+    if (obstacle !== null) {
+      throw new UsageError(
+        `${title}: --gate: these pods cannot be gated, because ${obstacle}. Without --gate, the policy adds a probe that only watches`,
+      );
+    }
+    const overrides = { ...deriveOverrides(resource, operator, resources), ...options.overrides };
     if (overrides.QUORUM_PROBE_MEMBERS === undefined) {
-      const seen = operator.getCommand
-        ? `, or the resources as the cluster has them (${operator.getCommand})`
+      const alternative = operator.getCommand
+        ? `, or use the output of ${operator.getCommand}`
         : '';
       throw new UsageError(
-        `${title}: the input does not show which pods vote: give --members${seen}`,
+        `${title}: the input does not show which pods vote; set --members${alternative}`,
       );
     }
     const members = { service: null, replicas: 1, firstOrdinal: 0, overrides };
-    text += formatPolicy(one, operator, planSidecar(title, operator.profile, action, members));
-    report.push(
-      `${title}: a policy for Kubernetes 1.36 and newer, which adds the probe with profile ${operator.profile} to each pod of the ${operator.operator} operator that votes, when it is made`,
-      `${title}: a pod whose probe cannot run is not ready, and a quota can refuse it: make sure that the image can be pulled, apply this, delete one pod, and see it ready before the next`,
-    );
+    // The pod is not known yet. It may set a user of its own, which the probe should not inherit.
+    const plan = planSidecar(title, operator.profile, options, members, PROBE_UID);
+    text += formatPolicy(resource, operator, plan);
+    report.push(...adviseOnPolicy(operator, plan).map((line) => `${title}: ${line}`));
   }
   if (text !== '') return { text, report };
-  const known = OPERATORS.map(({ operator, kind }) => `${kind} of ${operator}`);
+  const supported = OPERATORS.map(({ operator, kind }) => `${kind} (${operator})`);
   throw new UsageError(
-    `--policy: ${source} has no resource whose pods inject knows: ${known.join(', ')}`,
+    `--policy: ${source} has no resource of a supported operator: ${supported.join(', ')}`,
   );
 }
 
+function adviseOnPolicy(operator: OperatorKind, plan: SidecarPlan): readonly string[] {
+  return [
+    `the policy adds the probe with profile ${operator.profile} to each voting pod that the ${operator.operator} operator creates from now on (Kubernetes 1.36 and newer)`,
+    'a pod is not ready if its probe cannot run, and a ResourceQuota may reject it. Check that the image can be pulled, apply the policy, delete one pod, and wait until that member is back in the quorum before you delete the next',
+    plan.gate &&
+      'with --gate, a pod is not ready while its member has no quorum. The policy only changes pods, so it cannot set minReadySeconds or control the order of restarts',
+    plan.uid === PROBE_UID &&
+      `the probe runs as uid ${PROBE_UID}. On OpenShift, which rejects a fixed uid, add --run-as-user=none`,
+    operator.createsNetworkPolicy === true &&
+      `by default the ${operator.operator} operator creates a NetworkPolicy that blocks port ${PROBE_PORT}, so neither Prometheus nor the other probes can reach this probe. Open the port with networkPolicy.enabled in the quorum-probe chart`,
+    ...adviseOnSidecar(plan),
+  ].filter((line) => typeof line === 'string');
+}
+
 function deriveOverrides(
-  one: CustomResource,
+  resource: CustomResource,
   operator: OperatorKind,
-  all: readonly CustomResource[],
+  resources: readonly CustomResource[],
 ): EnvOverrides {
-  const ports = formatPorts(operator.ports?.(one) ?? new Map());
-  const members = operator.members(one, all)?.join(',');
+  const ports = formatPorts(operator.ports?.(resource) ?? new Map());
+  const members = operator.members(resource, resources)?.join(',');
   return {
     ...(ports === null ? {} : { QUORUM_PROBE_PORTS: ports }),
-    ...(members === undefined ? {} : { QUORUM_PROBE_MEMBERS: members }),
+    ...(members ? { QUORUM_PROBE_MEMBERS: members } : {}),
   };
 }
 
-/** A quota on CPU refuses every pod that has a container without a limit for it. */
+/** A ResourceQuota on CPU limits rejects every pod that has a container without such a limit. */
 const CPU_LIMIT = '250m';
 
 /**
- * The policy and its binding that add the probe to the pods of an operator, as YAML. The expressions are those of
- * Kubernetes' "Mutating Admission Policy"; there is no webhook, and nothing runs.
+ * Formats the MutatingAdmissionPolicy and its binding as YAML. The API server evaluates the policy
+ * itself, so no webhook is needed.
  */
 function formatPolicy(
   { kind, name, namespace }: CustomResource,
@@ -140,7 +168,8 @@ function formatPolicy(
     kind: 'MutatingAdmissionPolicy',
     metadata: { name: title },
     spec: {
-      // Of this policy's own errors; what refuses the changed pod is not among them.
+      // This ignores errors in the policy itself. Other admission checks can still reject the
+      // changed pod.
       failurePolicy: 'Ignore',
       reinvocationPolicy: 'Never',
       matchConstraints: {
@@ -179,9 +208,9 @@ function formatPolicy(
   };
   const first = new Document(policy);
   first.commentBefore = [
-    ` Adds the probe to each pod of ${kind} ${name} when it is made (Kubernetes 1.36 and newer). To take it back:`,
+    ` Adds the probe to each new pod of ${kind} ${name} (Kubernetes 1.36 and newer). To remove the policy:`,
     ` kubectl delete mutatingadmissionpolicybinding,mutatingadmissionpolicy ${title}`,
-    ' Pods that have the probe keep it until they are made anew.',
+    ' Existing pods keep the probe until they are replaced.',
   ].join('\n');
   return [first, new Document(binding)]
     .map((one) => `---\n${one.toString({ lineWidth: 0 })}`)
@@ -189,21 +218,24 @@ function formatPolicy(
 }
 
 function addCpuLimit(container: JsonObject): JsonObject {
-  const requests = { cpu: '10m', memory: '64Mi' };
-  return { ...container, resources: { requests, limits: { cpu: CPU_LIMIT, memory: '128Mi' } } };
+  const { requests, limits } = SIDECAR_RESOURCES;
+  return { ...container, resources: { requests, limits: { cpu: CPU_LIMIT, ...limits } } };
 }
 
-/** The patches that put values at the end of a list of the pod, which may not be there. */
+/**
+ * Formats the JSON patches that append values to a list in the pod's spec, creating the list if
+ * necessary.
+ */
 function formatAppendPatches(list: string, values: readonly Json[]): string {
-  const made = `(has(object.spec.${list}) ? [] : [JSONPatch{op: "add", path: "/spec/${list}", value: []}])`;
+  const createList = `(has(object.spec.${list}) ? [] : [JSONPatch{op: "add", path: "/spec/${list}", value: []}])`;
   const added = values.map(
     (value) =>
       `JSONPatch{op: "add", path: "/spec/${list}/-", value: ${formatCel(value, `Object.spec.${list}`, '  ')}}`,
   );
-  return `${made} +\n[${added.join(',\n')}]`;
+  return `${createList} +\n[${added.join(',\n')}]`;
 }
 
-/** A value as an expression; objects have the type of their place in the pod. */
+/** Formats a value as a CEL expression. The type name of an object is its path in the pod. */
 function formatCel(value: Json, type: string, indent: string): string {
   const isList = Array.isArray(value);
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);

@@ -1,6 +1,5 @@
 import type { QuerySource } from '../../model/settings.ts';
 
-/** A value as JSON and YAML know it. */
 export type Json =
   | string
   | number
@@ -10,7 +9,7 @@ export type Json =
   | { readonly [key: string]: Json };
 export type JsonObject = { readonly [key: string]: Json };
 
-/** The variables by which a probe is told what its profile and its StatefulSet do not say. */
+/** The environment variables that override the profile's ports and the StatefulSet's members. */
 export const OVERRIDE_VARIABLES = [
   'QUORUM_PROBE_PORTS',
   'QUORUM_PROBE_MEMBERS',
@@ -18,38 +17,46 @@ export const OVERRIDE_VARIABLES = [
 ] as const;
 export type EnvOverrides = Readonly<Partial<Record<(typeof OVERRIDE_VARIABLES)[number], string>>>;
 
-/** How a probe is added, whatever it watches. */
+/** How the sidecar is added, independently of the system that it watches. */
 export interface SidecarOptions {
   readonly image: string;
   readonly gate: boolean;
-  /** Whether a stop of the server waits until the ensemble can spare it. */
+  /**
+   * Whether a preStop hook delays stopping the server until the other members can keep the quorum.
+   */
   readonly hold: boolean;
   readonly placement: 'container' | 'native-sidecar';
-  /** The port of `--listen-health`, at which the kubelet asks then; `null` where it asks at the common one. */
+  /** The port of `--listen-health`, or `null` if the kubelet uses the probe's main port. */
   readonly healthPort: number | null;
   /** The Secret that holds the file of `--web-config`; `null` for plain HTTP. */
   readonly webConfigSecret: string | null;
+  /** The Secret that holds the file of `--server-client-config`; `null` for no credentials. */
+  readonly serverClientSecret: string | null;
 }
 
-/** Who the members are, and where they listen. */
+/** Tells the probe who the members are and which ports they use. */
 export interface MembershipConfig {
-  /** The headless service that names the members; `null` where the probe is to take it from `/etc/hosts`. */
+  /** The headless Service, or `null` if the probe should read its name from `/etc/hosts`. */
   readonly service: string | null;
   readonly replicas: number;
   readonly firstOrdinal: number;
-  /** Ports and members where they are not the profile's and the set's own pods. */
   readonly overrides: EnvOverrides;
 }
 
-/** What a probe beside one server is to do. */
+/** Everything that is needed to build the sidecar container. */
 export interface SidecarPlan extends SidecarOptions, MembershipConfig {
   readonly profile: string;
   readonly ask: readonly QuerySource[];
+  /** The container's user and group ID, or `null` to leave them to the pod, the image or the platform. */
+  readonly uid: number | null;
 }
 
-/** What an injection puts in one place of a StatefulSet: keys from there down; the key of a list's entry is its `name`. */
+/** The path of a field in a StatefulSet. A list entry is addressed by its `name`. */
+export type FieldPath = readonly string[];
+
+/** Sets one field of a StatefulSet, or appends one entry to a list. */
 export interface FieldChange {
-  readonly path: readonly string[];
+  readonly path: FieldPath;
   readonly value: Json;
 }
 
@@ -59,59 +66,89 @@ export const PROBE_PORT = 4888;
 export const PROBE_UID = 65_532;
 export const NO_TOKEN_VOLUME_NAME = 'quorum-probe-no-token';
 const WEB_VOLUME_NAME = 'quorum-probe-web';
-/** The volumes that a probe may bring. */
-export const VOLUME_NAMES: readonly string[] = [NO_TOKEN_VOLUME_NAME, WEB_VOLUME_NAME];
+const SERVER_VOLUME_NAME = 'quorum-probe-server';
 const WEB_FOLDER = '/etc/quorum-probe/web';
-/** What a Secret of the web configuration holds, beside the files that these name. */
+const SERVER_FOLDER = '/etc/quorum-probe/server';
+/** The key of the `--server-client-secret` Secret that holds the client configuration. */
+export const SERVER_CLIENT_FILE = 'server.yaml';
+/** The keys of the `--web-config-secret` Secret that hold the two configuration files. */
 export const WEB_FILES = { web: 'web.yaml', peers: 'peers.yaml' };
-/** Names of ports have 15 characters at most. */
+/** Kubernetes limits port names to 15 characters. */
 export const HEALTH_PORT_NAME = 'quorum-health';
-/** Where the kubelet asks, unless it is said, when the common port speaks TLS or asks for passwords. */
+/** The default port for the kubelet if the main port requires TLS or a password. */
 export const HEALTH_PORT = 4889;
 /** The label by which scraping and network policies select observed pods. */
 export const PROBE_LABEL = { key: 'quorum-probe', value: 'observed' };
 
-/** What a gate needs besides its container, as fields of every StatefulSet's `spec`. */
+export const POD_SPEC_PATH: FieldPath = ['spec', 'template', 'spec'];
+export const LABEL_PATH: FieldPath = ['spec', 'template', 'metadata', 'labels', PROBE_LABEL.key];
+
+/** The fields of a StatefulSet whose names show that they belong to the probe. */
+export const PROBE_PATHS: readonly FieldPath[] = [
+  LABEL_PATH,
+  [...POD_SPEC_PATH, 'containers', CONTAINER_NAME],
+  [...POD_SPEC_PATH, 'initContainers', CONTAINER_NAME],
+  [...POD_SPEC_PATH, 'volumes', NO_TOKEN_VOLUME_NAME],
+  [...POD_SPEC_PATH, 'volumes', WEB_VOLUME_NAME],
+  [...POD_SPEC_PATH, 'volumes', SERVER_VOLUME_NAME],
+];
+
+/** The sidecar has no CPU limit, because a throttled probe would respond late. */
+export const SIDECAR_RESOURCES = {
+  requests: { cpu: '10m', memory: '64Mi' },
+  limits: { memory: '128Mi' },
+};
+
+/** The fields that the gate sets in the StatefulSet's `spec`. */
 export const GATE_SPEC_FIELDS = { minReadySeconds: 20 };
 
-/** Where the kubelet asks, from the probe's container and from others. */
+/** Returns the port to which the kubelet sends its probes and preStop requests. */
 export function getKubeletPort({ healthPort }: Pick<SidecarPlan, 'healthPort'>): number {
   return healthPort ?? PROBE_PORT;
 }
 
 /**
- * Holds the stop of a container until the ensemble can spare the member, by the probe. The port is a number:
- * a name is looked up among the ports of the hook's own container.
+ * Builds a preStop hook that waits until the probe allows the stop. The port must be a number,
+ * because the kubelet resolves a port name only within the hook's own container.
  */
 export function buildPreStopHook(port: number): JsonObject {
   return { httpGet: { path: '/stop-allowed?wait=60s', port } };
 }
-/** A pod's grace period counts from before its hooks: their wait, and the usual time for the server. */
+/**
+ * The grace period includes the preStop hook: 60 s for the hook and the usual 30 s for the server.
+ */
 export const HOLD_GRACE_SECONDS = 90;
 
-/** Why the probe mounts an empty volume, as the comment lines that stand above it. */
+/** The YAML comment that explains the empty mount in generated manifests. */
 export const NO_TOKEN_COMMENT = [
-  "Something mounted here keeps the pod's service-account token out of this container,",
-  'without taking it from the others.',
+  'This empty mount keeps the service account token out of the probe container.',
+  "The pod's other containers still get the token.",
 ];
 
-/** The empty volume that hides the service-account token. */
-export const NO_TOKEN_VOLUME: JsonObject = {
-  name: NO_TOKEN_VOLUME_NAME,
-  emptyDir: { medium: 'Memory', sizeLimit: '1Mi' },
-};
+/** Hides the service account token. An `emptyDir` would make `kubectl drain` refuse to evict the pod. */
+export const NO_TOKEN_VOLUME: JsonObject = { name: NO_TOKEN_VOLUME_NAME, downwardAPI: {} };
 
-/** The volumes of a probe's pod. */
-export function buildVolumes({ webConfigSecret }: SidecarPlan): readonly JsonObject[] {
-  if (webConfigSecret === null) return [NO_TOKEN_VOLUME];
-  return [NO_TOKEN_VOLUME, { name: WEB_VOLUME_NAME, secret: { secretName: webConfigSecret } }];
+function listSecretMounts(plan: SidecarPlan) {
+  return [
+    { name: WEB_VOLUME_NAME, mountPath: WEB_FOLDER, secretName: plan.webConfigSecret },
+    { name: SERVER_VOLUME_NAME, mountPath: SERVER_FOLDER, secretName: plan.serverClientSecret },
+  ].filter(({ secretName }) => secretName !== null);
+}
+
+/** Builds the volumes that the sidecar mounts. */
+export function buildVolumes(plan: SidecarPlan): readonly JsonObject[] {
+  const secrets = listSecretMounts(plan).map(({ name, secretName }) => ({
+    name,
+    secret: { secretName },
+  }));
+  return [NO_TOKEN_VOLUME, ...secrets];
 }
 
 /**
- * The readiness probe of a gate: of the probe's container by the port's name, of the server's by its number. On the
- * server's, a server that is started anew is not ready by the last success of the one before. It asks each second, since
- * roll-outs and drains go by the last answer: simulated with every third second, half as many more drains that follow one
- * another took a quorum. Two failures, since a busy node may miss one question.
+ * Builds the gate's readinessProbe. The server's container gets it too, so that a restarted server
+ * starts out unready. The period is one second because rollouts and drains act on the last result:
+ * in simulation, a period of three seconds lost the quorum in 50 % more back-to-back drains. One
+ * failure is tolerated because a busy node may miss a request.
  */
 export function buildReadinessProbe(port: number | string): JsonObject {
   return {
@@ -122,18 +159,37 @@ export function buildReadinessProbe(port: number | string): JsonObject {
   };
 }
 
-/** The delay is longer than the program takes to listen on a busy node, which would be a warning at each start. */
+/**
+ * A container without a startupProbe or readinessProbe is Ready as soon as its process exists. A probe
+ * that crashes at start-up would be Ready for a moment, and the rollout would continue to the next pod.
+ */
+function buildStartupProbe(plan: SidecarPlan, portName: string): JsonObject {
+  // Istio routes HTTP and TCP probes through its proxy. If that is a regular container, it starts only
+  // after a native sidecar's startupProbe has succeeded. An exec probe avoids the deadlock.
+  const connect = `net.connect(${getKubeletPort(plan)}, 'localhost', process.exit)`;
+  const handler: JsonObject =
+    plan.placement === 'native-sidecar'
+      ? { exec: { command: ['/nodejs/bin/node', '--eval', connect] } }
+      : { httpGet: { path: '/livez', port: portName } };
+  return {
+    ...handler,
+    initialDelaySeconds: 2,
+    periodSeconds: 1,
+    timeoutSeconds: 5,
+    failureThreshold: 120,
+  };
+}
+
 function buildLivenessProbe(port: string): JsonObject {
   return {
     httpGet: { path: '/livez', port },
-    initialDelaySeconds: 20,
     periodSeconds: 10,
     timeoutSeconds: 5,
     failureThreshold: 6,
   };
 }
 
-/** The probe's container: the one source of the components, the chart values and `inject`. */
+/** Builds the probe's container for `inject`, the kustomize components and the Helm values. */
 export function buildSidecarContainer(plan: SidecarPlan): JsonObject {
   const portName = plan.healthPort === null ? CONTAINER_NAME : HEALTH_PORT_NAME;
   return {
@@ -148,16 +204,16 @@ export function buildSidecarContainer(plan: SidecarPlan): JsonObject {
     ],
     env: buildEnv(plan),
     ...(plan.gate ? { readinessProbe: buildReadinessProbe(portName) } : {}),
+    startupProbe: buildStartupProbe(plan, portName),
     livenessProbe: buildLivenessProbe(portName),
-    // Ordinary containers stop side by side: with the same hook the probe outlives the server's.
+    // Regular containers stop in parallel. The same hook keeps the probe alive while the server's hook waits.
     ...(plan.hold && plan.placement === 'container'
       ? { lifecycle: { preStop: buildPreStopHook(getKubeletPort(plan)) } }
       : {}),
-    resources: { requests: { cpu: '10m', memory: '64Mi' }, limits: { memory: '128Mi' } },
+    resources: SIDECAR_RESOURCES,
     securityContext: {
       runAsNonRoot: true,
-      runAsUser: PROBE_UID,
-      runAsGroup: PROBE_UID,
+      ...(plan.uid === null ? {} : { runAsUser: plan.uid, runAsGroup: plan.uid }),
       allowPrivilegeEscalation: false,
       readOnlyRootFilesystem: true,
       capabilities: { drop: ['ALL'] },
@@ -169,9 +225,7 @@ export function buildSidecarContainer(plan: SidecarPlan): JsonObject {
         mountPath: '/var/run/secrets/kubernetes.io/serviceaccount',
         readOnly: true,
       },
-      ...(plan.webConfigSecret === null
-        ? []
-        : [{ name: WEB_VOLUME_NAME, mountPath: WEB_FOLDER, readOnly: true }]),
+      ...listSecretMounts(plan).map(({ name, mountPath }) => ({ name, mountPath, readOnly: true })),
     ],
   };
 }
@@ -190,10 +244,12 @@ function buildEnv(plan: SidecarPlan): readonly JsonObject[] {
     QUORUM_PROBE_ASK: ask.length > 0 && ask.join(','),
     QUORUM_PROBE_LISTEN_HEALTH: healthPort !== null && String(healthPort),
     QUORUM_PROBE_WEB_CONFIG: webConfigSecret !== null && `${WEB_FOLDER}/${WEB_FILES.web}`,
-    // The other members' probes speak TLS too, or ask for a password.
+    // The other members' probes use the same web configuration, so requests need credentials.
     QUORUM_PROBE_PEER_CLIENT_CONFIG:
       webConfigSecret !== null && ask.includes('peers') && `${WEB_FOLDER}/${WEB_FILES.peers}`,
-    // The headless service publishes unready pods: a name without an address is that of a missing pod.
+    QUORUM_PROBE_SERVER_CLIENT_CONFIG:
+      plan.serverClientSecret !== null && `${SERVER_FOLDER}/${SERVER_CLIENT_FILE}`,
+    // The gate requires publishNotReadyAddresses, so a name without an address means a missing pod.
     QUORUM_PROBE_BOOTSTRAP: plan.gate && 'false',
   };
   return [

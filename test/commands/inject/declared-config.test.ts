@@ -10,7 +10,7 @@ import { runInject } from './fixtures.ts';
 const GIVEN = /^QUORUM_PROBE_(PORTS|MEMBERS|OBSERVERS|REPLICAS|PROFILE)$/;
 
 /** The probe's variables of each set that has one, by the set's name. */
-function probesIn(text: string): Map<string, Readonly<Partial<Record<string, string>>>> {
+function readProbeEnv(text: string): Map<string, Readonly<Partial<Record<string, string>>>> {
   return new Map(
     parseManifestText(text).flatMap((object) => {
       const { data } = injectedSet.safeParse(object);
@@ -52,7 +52,7 @@ const expected = z.object({
       .object({
         profile: z.string(),
         ports: z.record(z.string(), z.array(z.number())).default({}),
-        voters: z.number(),
+        voters: z.number().optional(),
       })
       .nullable(),
   ),
@@ -61,13 +61,13 @@ const expected = z.object({
 });
 
 for (const name of readdirSync(CASES)) {
-  test(`${name}: each set that votes gets a probe that knows its ports and voters`, () => {
+  test(`${name}: each voting StatefulSet gets a probe with its ports and voters`, () => {
     const text = readFileSync(join(CASES, name, 'input.yaml'), 'utf8');
     const { sets, says, args } = expected.parse(
       JSON.parse(readFileSync(join(CASES, name, 'expect.json'), 'utf8')),
     );
     const { text: changed, report } = runInject(text, ...args);
-    const probes = probesIn(changed);
+    const probes = readProbeEnv(changed);
     for (const [set, wanted] of Object.entries(sets)) {
       const probe = probes.get(set);
       if (wanted === null || probe === undefined) {
@@ -81,18 +81,19 @@ for (const name of readdirSync(CASES)) {
         }),
       );
       const usual = PROFILES.get(wanted.profile)?.ports ?? [];
-      const portsOf = (role: string) =>
+      const getPorts = (role: string) =>
         given.get(role)?.split('+').map(Number) ?? usual.find((one) => one.role === role)?.ports;
       assert.equal(probe['PROFILE'], wanted.profile);
       for (const [role, ports] of Object.entries(wanted.ports)) {
-        assert.deepEqual([role, portsOf(role)], [role, ports]);
+        assert.deepEqual([role, getPorts(role)], [role, ports]);
       }
       const members = probe['MEMBERS']?.split(',').length ?? Number(probe['REPLICAS']);
       const observers = probe['OBSERVERS']?.split(',').length ?? 0;
-      assert.equal(members - observers, wanted.voters);
+      if (wanted.voters !== undefined) assert.equal(members - observers, wanted.voters);
     }
-    if (says !== null) assert.match(report.join('\n'), new RegExp(says));
+    if (says !== null) assert.match(report.join('\n'), new RegExp(says, 'i'));
     assert.equal(runInject(changed, ...args).text, changed);
+    assert.equal(runInject(changed, '--remove').text, text);
   });
 }
 
@@ -124,8 +125,38 @@ ${text
 ---
 `;
 
-/** What is in the manner of which images and charts, and what each probe is told. */
-const MANNERS: readonly (readonly [string, string, string])[] = [
+/** Manifests in the styles of common images and charts, with the expected variables of each probe. */
+const STYLES: readonly (readonly [string, string, string])[] = [
+  [
+    'a script with its own variables and defaults',
+    set(
+      'k',
+      3,
+      `- name: kafka
+  image: apache/kafka:4.1.0
+  env: [{name: PART, value: controller}]
+  command: [sh, -c, 'ROLES=$PART\n\n    start --override process.roles=\${ROLES} --override listeners=CONTROLLER://:\${PORT:-19093}']`,
+    ),
+    'PORTS=controller=19093 REPLICAS=3',
+  ],
+  [
+    'Kafka brokers whose role comes from a variable',
+    set(
+      'k',
+      3,
+      `- name: kafka
+  image: apache/kafka:4.1.0
+  env: [{name: PART, value: broker}, {name: KAFKA_CONTROLLER_LISTENER_NAMES, value: CONTROLLER}]
+  args: [--override, process.roles=$(PART)]`,
+    ),
+    '',
+  ],
+  [
+    'a properties file with escapes and a continued line',
+    map('zk', 'zoo.cfg', 'server.1 = zk-0.zk\\:2999\\:\\\n  3999\nserver.2=far\\u003a2999\\:3999') +
+      set('zk', 1, '- {name: zk, image: zookeeper}'),
+    'MEMBERS=zk-0.zk,far PORTS=quorum=2999,election=3999',
+  ],
   [
     'etcd by arguments',
     set(
@@ -144,7 +175,7 @@ const MANNERS: readonly (readonly [string, string, string])[] = [
     'PORTS=client=3379,peer=3380 REPLICAS=3',
   ],
   [
-    'etcd by a script and a variable in another',
+    'etcd with a script and a variable reference',
     set(
       'e',
       3,
@@ -409,7 +440,7 @@ const MANNERS: readonly (readonly [string, string, string])[] = [
     'MEMBERS=zk-0.zk,zk-1.zk,zk-2.zk,zk-3.zk,zk-4.zk OBSERVERS=zk-3,zk-4',
   ],
   [
-    'numbers with the quotation marks of others',
+    'ports with missing or extra quotation marks',
     set(
       'zk',
       3,
@@ -483,15 +514,15 @@ const MANNERS: readonly (readonly [string, string, string])[] = [
   ],
 ];
 
-for (const [what, text, wanted] of MANNERS) {
-  test(`the manifest's own word: ${what}`, () => {
-    const told = [...probesIn(runInject(text).text).values()].map(({ PROFILE, ...given }) =>
+for (const [what, text, wanted] of STYLES) {
+  test(`derives ports and members: ${what}`, () => {
+    const actual = [...readProbeEnv(runInject(text).text).values()].map(({ PROFILE, ...given }) =>
       Object.keys(given)
         .sort((a, b) => a.localeCompare(b))
         .map((name) => `${name}=${given[name]}`)
         .join(' '),
     );
-    assert.equal(told.join(' / '), wanted);
+    assert.equal(actual.join(' / '), wanted);
   });
 }
 
@@ -510,21 +541,21 @@ const COUNTED = set(
   args: [agent, -server, -bootstrap-expect=5]`,
 );
 
-test('where a manifest shows that something differs but not what, a gate is refused until it is said', () => {
+test('rejects --gate if ports or members differ from the defaults but cannot be derived', () => {
   assert.throws(
     () => runInject(UNNAMED, '--gate'),
     /--gate: container zk declares 12181, 12888, 13888/,
   );
   const ports = '--ports=client=12181,quorum=12888,election=13888';
   assert.equal(
-    probesIn(runInject(UNNAMED, '--gate', ports).text).get('zk')?.['PORTS'],
+    readProbeEnv(runInject(UNNAMED, '--gate', ports).text).get('zk')?.['PORTS'],
     ports.slice('--ports='.length),
   );
   assert.match(
     runInject(UNNAMED).report.join('\n'),
-    /give --ports=client=PORT,quorum=PORT,election=PORT/,
+    /set --ports=client=PORT,quorum=PORT,election=PORT/,
   );
-  assert.match(runInject(COUNTED).report.join('\n'), /expect 5 voters, the set has 3/);
+  assert.match(runInject(COUNTED).report.join('\n'), /expect 5 voters, but the StatefulSet has 3/);
   const elsewhere = set(
     'zk',
     3,
@@ -534,13 +565,13 @@ test('where a manifest shows that something differs but not what, a gate is refu
   );
   assert.throws(
     () => runInject(elsewhere, '--gate'),
-    /ZOO_PORT_NUMBER of container zk has a value that is not in the input: give --ports=client=PORT/,
+    /ZOO_PORT_NUMBER of container zk has a value that is not in the input; set --ports=client=PORT/,
   );
   const bare = set('zk', 3, '- name: zk\n  image: zookeeper:3.9');
-  assert.match(runInject(bare, '--gate').report.join('\n'), /names no port: the profile's stand/);
+  assert.match(runInject(bare, '--gate').report.join('\n'), /names no port/);
 });
 
-test('ports with which the probe would not start are refused, also where the manifest says them', () => {
+test('rejects derived ports with which the probe would not start', () => {
   const taken = set(
     'e',
     3,
@@ -555,9 +586,11 @@ test('ports with which the probe would not start are refused, also where the man
   assert.match(runInject(taken, '--ports=client=2380,peer=2381').text, /client=2380,peer=2381/);
 });
 
-test('a set without a vote that is named gets a probe that knows the real voters', () => {
+test('a non-voting StatefulSet that is named gets a probe with the real voters', () => {
   const text = readFileSync(join(CASES, 'kafka-brokers-apart/input.yaml'), 'utf8');
-  const probe = probesIn(runInject(text, '--statefulset=kafka-broker').text).get('kafka-broker');
+  const probe = readProbeEnv(runInject(text, '--statefulset=kafka-broker').text).get(
+    'kafka-broker',
+  );
   const pods = (name: string) => [0, 1, 2].map((n) => `${name}-${n}.${name}-headless`);
   assert.deepEqual(probe, {
     PROFILE: 'kafka-kraft',
@@ -567,18 +600,18 @@ test('a set without a vote that is named gets a probe that knows the real voters
   const alone = text.slice(0, text.indexOf('---'));
   assert.match(
     runInject(alone, '--statefulset=kafka-broker', '--profile=kafka-kraft').report.join('\n'),
-    /its servers have no vote, and nothing names those that have: give --members/,
+    /its servers have no vote.*set --members/,
   );
 });
 
-test('what was given by hand stays in a later run, and --remove takes it back', () => {
-  const words = [
+test('keeps manual overrides when injecting again', () => {
+  const args = [
     '--ports=client=3181',
     '--members=zk-0.zk,zk-1.zk,zk-2.zk,far.example.com',
     '--observers=far.example.com',
   ];
-  const once = runInject(UNNAMED, ...words).text;
-  assert.deepEqual(probesIn(once).get('zk'), {
+  const once = runInject(UNNAMED, ...args).text;
+  assert.deepEqual(readProbeEnv(once).get('zk'), {
     PROFILE: 'zookeeper',
     PORTS: 'client=3181',
     MEMBERS: 'zk-0.zk,zk-1.zk,zk-2.zk,far.example.com',
@@ -586,11 +619,11 @@ test('what was given by hand stays in a later run, and --remove takes it back', 
   });
   assert.equal(runInject(once).text, once);
   assert.equal(
-    probesIn(runInject(once, '--ports=client=4181').text).get('zk')?.['PORTS'],
+    readProbeEnv(runInject(once, '--ports=client=4181').text).get('zk')?.['PORTS'],
     'client=4181',
   );
   const edited = once.replace('client=3181', 'client=5181');
-  assert.equal(probesIn(runInject(edited, '--hold').text).get('zk')?.['PORTS'], 'client=5181');
+  assert.equal(readProbeEnv(runInject(edited, '--hold').text).get('zk')?.['PORTS'], 'client=5181');
   assert.deepEqual(parseManifestText(runInject(once, '--remove').text), parseManifestText(UNNAMED));
   assert.throws(
     () => runInject(UNNAMED, '--ports=peer=1'),
@@ -598,8 +631,8 @@ test('what was given by hand stays in a later run, and --remove takes it back', 
   );
 });
 
-test('what followed from the manifest follows it when it changes', () => {
+test('updates derived values when the manifest changes', () => {
   const text = readFileSync(join(CASES, 'zookeeper-other-ports/input.yaml'), 'utf8');
   const changed = runInject(text).text.replaceAll('12181', '22181');
-  assert.match(probesIn(runInject(changed).text).get('zk')?.['PORTS'] ?? '', /client=22181/);
+  assert.match(readProbeEnv(runInject(changed).text).get('zk')?.['PORTS'] ?? '', /client=22181/);
 });

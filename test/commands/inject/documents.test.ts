@@ -9,7 +9,7 @@ import { HEAP_LIMIT_MIB } from '../../support/image-flags.ts';
 import { FIXTURES, readFixture } from './fixtures.ts';
 
 const HEAP_BYTES = HEAP_LIMIT_MIB * 1024 * 1024;
-/** What `inject` reckons for each token of a document. */
+/** The heap that `inject` reserves for each token of a document. */
 const TOKEN_BYTES = 1024;
 
 /** A list of this many entries, three tokens each with its line break and indicator. */
@@ -17,7 +17,7 @@ function list(entries: number): string {
   return `kind: List\nitems:\n${'- a\n'.repeat(entries)}`;
 }
 
-test("a document with more tokens than the image's heap takes is refused by its line, in one line", async () => {
+test("rejects a document that would not fit into the image's heap, naming its line", async () => {
   const text = `kind: Service\n---\n${list(HEAP_BYTES / TOKEN_BYTES)}`;
   let error = '';
   const exitCode = await inject([], {
@@ -36,7 +36,7 @@ test("a document with more tokens than the image's heap takes is refused by its 
   );
 });
 
-test('what is refused is one document, not their number', () => {
+test('the token limit applies to each document separately', () => {
   const text = `${list(1000)}---\n`.repeat(100);
   checkInputSize(text, 'a file', HEAP_BYTES);
   const [one = ''] = text.split('---');
@@ -47,25 +47,25 @@ test('what is refused is one document, not their number', () => {
   assert.throws(() => checkInputSize(two, 'a file', (tokens - 3) * TOKEN_BYTES), UsageError);
 });
 
-test('three dashes that are a value begin no document', () => {
+test('three dashes inside a value do not start a document', () => {
   const text = 'kind: List\nitems:\n- ---\n'.concat('- ---\n'.repeat(50));
   assert.throws(() => checkInputSize(text, 'a file', 60 * TOKEN_BYTES), /line 1 /);
 });
 
-test('a text that alone would fill the heap is refused by its length', () => {
+test('rejects input whose text alone would fill the heap', () => {
   const few = 16 * 1000;
   checkInputSize('a'.repeat(1000), 'a file', few);
   assert.throws(
     () => checkInputSize('a'.repeat(1001), 'a file', few),
-    /a file has 1001 characters, and 1000 fit/,
+    /a file has 1001 characters, but only 1000 fit/,
   );
 });
 
-test('no fixture or example is near to what is refused', () => {
+test('all fixtures and examples are far below the size limit', () => {
   for (const [name, text] of FIXTURES) checkInputSize(text, name, HEAP_BYTES / 10);
 });
 
-test('the line that is named is that of the document, whatever stands before it', () => {
+test('the size error names the first line of the oversized document', () => {
   const before = [
     readFixture('zookeeper-chart.yaml'),
     'a: |\n  ---x\n  b\n',

@@ -6,7 +6,7 @@ import { injectInto } from '../../../src/commands/inject/inject.ts';
 const TESTS = join(import.meta.dirname, '../..');
 const EXAMPLES = join(TESTS, '../deploy/examples');
 
-/** Manifests in the manner of charts and operators, by file name. */
+/** Manifests in the style of charts and operators, by file name. */
 export const FIXTURES: ReadonlyMap<string, string> = new Map([
   ...readdirSync(join(TESTS, 'fixtures/inject')).map((name): [string, string] => [
     name,
@@ -23,12 +23,12 @@ export function readFixture(name: string): string {
   return text;
 }
 
-/** What `inject` makes of a text with these words on its command line. */
+/** Runs `inject` in-process on a text. */
 export function runInject(text: string, ...args: string[]) {
   return injectInto(text, 'standard input', readInjectArguments(args, '0.1.0'));
 }
 
-/** Every way to inject that changes what is added. */
+/** Combinations of options that together cover every field that `inject` can change. */
 export const OPTION_SETS: readonly (readonly string[])[] = [
   [],
   ['--gate'],
@@ -38,4 +38,5 @@ export const OPTION_SETS: readonly (readonly string[])[] = [
   ['--native-sidecar', '--gate', '--hold'],
   ['--gate', '--hold', '--listen-health=4890'],
   ['--gate', '--hold', '--ask=peers', '--web-config-secret=web'],
+  ['--on-delete', '--server-client-secret=login', '--run-as-user=1234'],
 ];

@@ -12,11 +12,11 @@ import { parseManifestText } from '../../deploy/render.ts';
 import { readFixture, runInject } from './fixtures.ts';
 
 /** A run of the command with this text as its input. */
-async function run(text: string | Uint8Array, words: readonly string[] = []) {
+async function run(text: string | Uint8Array, args: readonly string[] = []) {
   let out = '';
   let error = '';
   const bytes = typeof text === 'string' ? new TextEncoder().encode(text) : text;
-  const exitCode = await inject(words, {
+  const exitCode = await inject(args, {
     out: (more) => {
       out += more;
     },
@@ -46,8 +46,8 @@ spec:
       containers:
 `;
 
-/** A set with one container whose fields these lines are. */
-function setWith(...lines: string[]): string {
+/** Builds a StatefulSet whose only container has these lines as its fields. */
+function buildSet(...lines: string[]): string {
   return `${SET}        - name: server\n${lines.map((line) => `          ${line}\n`).join('')}`;
 }
 
@@ -90,8 +90,8 @@ const KNOWN: readonly (readonly [string, string])[] = [
 ];
 
 for (const [profile, line] of KNOWN) {
-  test(`a container with ${line} is known as ${profile}`, () => {
-    const { text } = runInject(setWith(line));
+  test(`detects ${profile} in a container with ${line}`, () => {
+    const { text } = runInject(buildSet(line));
     const [set] = parseManifestText(text);
     assert.match(text, new RegExp(`value: ${profile}\\n`));
     assert.equal(set?.kind, 'StatefulSet');
@@ -100,7 +100,7 @@ for (const [profile, line] of KNOWN) {
 
 for (const name of ['consul', 'vault', 'clickhouse-keeper']) {
   test(`${name} is unproven: it may be observed, and a gate is refused`, () => {
-    const set = setWith('image: registry.example.com/server');
+    const set = buildSet('image: registry.example.com/server');
     assert.match(
       runInject(set, '--statefulset=any', `--profile=${name}`).text,
       /name: quorum-probe/,
@@ -112,7 +112,7 @@ for (const name of ['consul', 'vault', 'clickhouse-keeper']) {
   });
 }
 
-test('every system is known by some container', () => {
+test('every system has a container detection rule', () => {
   for (const [name, { containers }] of DETECTION_RULES) assert.notEqual(containers.length, 0, name);
 });
 
@@ -126,26 +126,26 @@ for (const line of [
   'image: natsio/nats-box',
 ]) {
   test(`a container with ${line} is left as it is`, () => {
-    const { text, report } = runInject(setWith(line));
-    assert.equal(text, setWith(line));
+    const { text, report } = runInject(buildSet(line));
+    assert.equal(text, buildSet(line));
     assert.match(report.join('\n'), /unchanged: .*known system; choose with --statefulset=any/);
   });
 }
 
-test('with --profile auto, a set is known as without, and one that could be of two systems is an error', () => {
-  const set = setWith('image: zookeeper');
+test('--profile auto makes an ambiguous detection an error', () => {
+  const set = buildSet('image: zookeeper');
   assert.deepEqual(runInject(set, '--profile=auto'), runInject(set));
   assert.match(runInject(set, '--profile=auto').report.join('\n'), /zookeeper \(image zookeeper\)/);
   assert.throws(
-    () => runInject(setWith('image: zookeeper', 'command: [redis-sentinel]'), '--profile=auto'),
+    () => runInject(buildSet('image: zookeeper', 'command: [redis-sentinel]'), '--profile=auto'),
     /StatefulSet any: it could be zookeeper or redis-sentinel; choose with --statefulset=any/,
   );
   const others = readFixture('redis.yaml');
   assert.equal(runInject(others, '--profile=auto').text, runInject(others).text);
 });
 
-test('a set that could be of two systems is left as it is until somebody says which', () => {
-  const both = setWith('image: zookeeper', 'command: [redis-sentinel]');
+test('leaves an ambiguous StatefulSet unchanged unless --profile is set', () => {
+  const both = buildSet('image: zookeeper', 'command: [redis-sentinel]');
   assert.match(runInject(both).report.join('\n'), /zookeeper or redis-sentinel/);
   assert.match(runInject(both, '--profile=zookeeper').text, /value: zookeeper/);
 });
@@ -168,25 +168,25 @@ test('without a service name the probe takes the service from its hosts file', (
   assert.match(text, /QUORUM_PROBE_REPLICAS/);
 });
 
-test('a gate asks the other members, and the server where its system answers', () => {
-  const of = (image: string, ...words: string[]) =>
+test('--gate queries the server and the peers by default', () => {
+  const of = (image: string, ...args: string[]) =>
     /QUORUM_PROBE_ASK\n +value: (.*)/.exec(
-      runInject(setWith(`image: ${image}`), ...words).text,
+      runInject(buildSet(`image: ${image}`), ...args).text,
     )?.[1];
   assert.equal(of('zookeeper'), undefined);
-  assert.equal(of('zookeeper', '--gate'), 'srvr,peers');
-  assert.equal(of('zookeeper', '--gate', '--web-config-secret=web'), 'srvr');
+  assert.equal(of('zookeeper', '--gate'), 'server,peers');
+  assert.equal(of('zookeeper', '--gate', '--web-config-secret=web'), 'server');
   assert.equal(of('zookeeper', '--gate', '--ask=peers'), 'peers');
-  assert.equal(of('etcd', '--gate'), 'peers');
+  assert.equal(of('etcd', '--gate'), 'server,peers');
   assert.equal(of('etcd', '--ask=srvr,peers'), 'peers');
 });
 
 const withReplicas = (text: string) => text.replace('spec:\n', 'spec:\n  replicas: 3\n');
 
-test('a hold gives the server a hook and time, and has the probe ask the others', () => {
-  const held = (text: string, ...words: string[]) => {
+test('--hold adds a preStop hook and a grace period, and queries the peers', () => {
+  const held = (text: string, ...args: string[]) => {
     const set = getStatefulSet(
-      parseManifestText(withReplicas(runInject(text, '--hold', ...words).text)),
+      parseManifestText(withReplicas(runInject(text, '--hold', ...args).text)),
     );
     const { spec } = set.spec.template;
     const probe = getContainer(set, 'quorum-probe');
@@ -194,7 +194,7 @@ test('a hold gives the server a hook and time, and has the probe ask the others'
     return { hooks, probe, graceSeconds: spec['terminationGracePeriodSeconds'] };
   };
   const hook = { preStop: buildPreStopHook(PROBE_PORT) };
-  const both = `${SET}        - name: metrics\n          image: any\n${setWith('image: zookeeper').slice(SET.length)}`;
+  const both = `${SET}        - name: metrics\n          image: any\n${buildSet('image: zookeeper').slice(SET.length)}`;
   const ordinary = held(both);
   assert.deepEqual(ordinary.hooks, [
     ['metrics', null],
@@ -206,7 +206,7 @@ test('a hold gives the server a hook and time, and has the probe ask the others'
   const native = held(both, '--native-sidecar', '--gate');
   assert.deepEqual(native.hooks.slice(1), [['server', hook]]);
   assert.equal(native.probe['lifecycle'], undefined);
-  assert.equal(readEnv(native.probe)['QUORUM_PROBE_ASK'], 'srvr,peers');
+  assert.equal(readEnv(native.probe)['QUORUM_PROBE_ASK'], 'server,peers');
   const longer = both.replace(
     '    spec:\n',
     '    spec:\n      terminationGracePeriodSeconds: 300\n',
@@ -214,8 +214,8 @@ test('a hold gives the server a hook and time, and has the probe ask the others'
   assert.equal(held(longer).graceSeconds, 300);
 });
 
-test('a hold keeps the other hooks that a server has, and reports one that it cannot add to', () => {
-  const started = setWith('image: zookeeper', 'lifecycle:', '  postStart: {exec: {command: [a]}}');
+test('--hold keeps existing hooks and warns about an existing preStop hook', () => {
+  const started = buildSet('image: zookeeper', 'lifecycle:', '  postStart: {exec: {command: [a]}}');
   const { text } = runInject(started, '--hold', '--native-sidecar');
   const [server] = getStatefulSet(parseManifestText(withReplicas(text))).spec.template.spec
     .containers;
@@ -224,15 +224,15 @@ test('a hold keeps the other hooks that a server has, and reports one that it ca
     preStop: buildPreStopHook(PROBE_PORT),
   });
   assert.equal(runInject(text, '--remove').text, started);
-  const stopped = setWith('image: zookeeper', 'lifecycle:', '  preStop: {exec: {command: [a]}}');
+  const stopped = buildSet('image: zookeeper', 'lifecycle:', '  preStop: {exec: {command: [a]}}');
   const left = runInject(stopped, '--hold', '--native-sidecar');
   assert.match(left.report.join('\n'), /container server has a preStop hook of its own/);
   assert.match(left.text, /preStop: {exec: {command: \[a\]}}/);
   assert.equal(runInject(left.text, '--remove').text, stopped);
 });
 
-test('keys without a value that a hold fills are without one again after --remove', () => {
-  const server = setWith('image: zookeeper', 'lifecycle:');
+test('--remove restores empty keys that --hold filled', () => {
+  const server = buildSet('image: zookeeper', 'lifecycle:');
   const bare = server.replace('    spec:\n', '    spec:\n      terminationGracePeriodSeconds:\n');
   const { text } = runInject(bare, '--hold');
   assert.match(text, /terminationGracePeriodSeconds: 90\n/);
@@ -248,21 +248,15 @@ const ADVICE: readonly (readonly [string, string, RegExp, ...string[]])[] = [
   ],
   ['a service that is not there', 'redis.yaml', /Service redis-headless is not in the input/],
   [
-    'what an earlier gate may have set',
-    'zookeeper-chart.yaml',
-    /if kubectl refuses this because podManagementPolicy cannot change/,
+    'the rollout command for a gated Parallel set',
+    'rabbitmq-operator.yaml',
+    /quorum-probe rollout statefulset\/queue-server/,
     '--gate',
   ],
   [
-    'how a gated Parallel set is rolled out',
+    'the safe way to install without the gate',
     'rabbitmq-operator.yaml',
-    /delete one pod \(kubectl delete pod queue-server-2\), the highest number first/,
-    '--gate',
-  ],
-  [
-    'that installing is a roll-out for which nothing waits',
-    'rabbitmq-operator.yaml',
-    /run kubectl patch statefulset queue-server -p '\{"spec":\{"updateStrategy":\{"rollingUpdate":\{"partition":3\}\}\}\}' first, and after applying run it again with 2, then one less each time down to 0/,
+    /--on-delete.*quorum-probe rollout statefulset\/queue-server/,
   ],
   ['a name prefix', 'kustomize-input.yaml', /namePrefix: prod-/],
   ['the network of the host', 'rabbitmq-operator.yaml', /hostNetwork: true/],
@@ -281,21 +275,21 @@ const ADVICE: readonly (readonly [string, string, RegExp, ...string[]])[] = [
   ['an image without a registry', 'by-ports.yaml', /has no registry/],
 ];
 
-for (const [what, name, expected, ...words] of ADVICE) {
+for (const [what, name, expected, ...args] of ADVICE) {
   test(`the report names ${what}`, () => {
-    assert.match(runInject(readFixture(name), ...words).report.join('\n'), expected);
+    assert.match(runInject(readFixture(name), ...args).report.join('\n'), expected);
   });
 }
 
-test('a set in good order gets no advice but how to apply it', () => {
+test('a correct StatefulSet only gets advice on how to roll it out', () => {
   const { report } = runInject(readFixture('zookeeper-chart.yaml'), '--image=r/q:1');
   assert.equal(report.length, 2, report.join('\n'));
-  assert.match(report[1] ?? '', /nothing waits for the quorum/);
+  assert.match(report[1] ?? '', /--on-delete/);
 });
 
 /** The set with these lines in its `spec`, gated. */
-function gatedWith(...spec: readonly string[]) {
-  const text = setWith('image: zookeeper').replace(
+function injectGate(...spec: readonly string[]) {
+  const text = buildSet('image: zookeeper').replace(
     /^spec:\n/m,
     `spec:\n${['replicas: 3', ...spec].map((line) => `  ${line}\n`).join('')}`,
   );
@@ -309,8 +303,8 @@ function gatedWith(...spec: readonly string[]) {
 const PARALLEL = 'podManagementPolicy: Parallel';
 
 for (const policy of [[], ['podManagementPolicy: OrderedReady']]) {
-  test(`a gate changes no policy: ${policy.join('') || 'none is written'}`, () => {
-    const { podManagementPolicy, updateStrategy } = gatedWith(...policy);
+  test(`--gate keeps podManagementPolicy: ${policy.join('') || 'default'}`, () => {
+    const { podManagementPolicy, updateStrategy } = injectGate(...policy);
     assert.deepEqual(
       [podManagementPolicy, updateStrategy],
       [policy.length > 0 ? 'OrderedReady' : undefined, undefined],
@@ -318,40 +312,31 @@ for (const policy of [[], ['podManagementPolicy: OrderedReady']]) {
   });
 }
 
-const STRATEGIES: readonly (readonly [readonly string[], unknown, RegExp])[] = [
-  [[], { type: 'OnDelete' }, /delete one pod/],
-  [['updateStrategy:'], { type: 'OnDelete' }, /delete one pod/],
-  [['updateStrategy: {type: RollingUpdate}'], { type: 'OnDelete' }, /delete one pod/],
-  [['updateStrategy:', '  type: OnDelete'], { type: 'OnDelete' }, /delete one pod/],
-  [
-    ['updateStrategy:', '  type: RollingUpdate', '  rollingUpdate:', '    partition: 0 # all'],
-    { type: 'RollingUpdate', rollingUpdate: { partition: 3 } },
-    /lower its partition by one/,
-  ],
-  [
-    ['updateStrategy:', '  rollingUpdate:', '    maxUnavailable: 2'],
-    { rollingUpdate: { maxUnavailable: 2, partition: 3 } },
-    /rollingUpdate.maxUnavailable: 2 lets a roll-out take several members/,
-  ],
+const STRATEGIES: readonly (readonly string[])[] = [
+  [],
+  ['updateStrategy:'],
+  ['updateStrategy: {type: RollingUpdate}'],
+  ['updateStrategy:', '  type: RollingUpdate', '  rollingUpdate:', '    partition: 0 # all'],
+  ['updateStrategy:', '  rollingUpdate:', '    maxUnavailable: 2'],
 ];
 
-for (const [lines, expected, advice] of STRATEGIES) {
-  test(`the controller of a gated Parallel set replaces nothing by itself: ${lines.join(' ') || 'no strategy'}`, () => {
-    const { podManagementPolicy, updateStrategy, report } = gatedWith(PARALLEL, ...lines);
+for (const lines of STRATEGIES) {
+  test(`--gate switches a Parallel set to OnDelete: ${lines.join(' ') || 'no strategy'}`, () => {
+    const { podManagementPolicy, updateStrategy, report } = injectGate(PARALLEL, ...lines);
     assert.equal(podManagementPolicy, 'Parallel');
-    assert.deepEqual(updateStrategy, expected);
-    assert.match(report, advice);
+    assert.deepEqual(updateStrategy, { type: 'OnDelete', rollingUpdate: null });
+    assert.match(report, /quorum-probe rollout statefulset\/any/);
   });
 }
 
-test("the kustomization in the file's folder is read for what it does to names", async () => {
-  const { error } = await run(setWith('image: zookeeper'), ['set.yaml']);
+test("warns if the kustomization in the file's folder changes names", async () => {
+  const { error } = await run(buildSet('image: zookeeper'), ['set.yaml']);
   assert.match(error, /nameSuffix: -blue/);
-  assert.doesNotMatch((await run(setWith('image: zookeeper'))).error, /nameSuffix/);
+  assert.doesNotMatch((await run(buildSet('image: zookeeper'))).error, /nameSuffix/);
 });
 
-test('a probe that somebody else put there is left as it is, by injecting and by --remove', () => {
-  const own = setWith('image: zookeeper').concat('        - {name: quorum-probe, image: x}\n');
+test('neither changes nor removes a probe that inject did not add', () => {
+  const own = buildSet('image: zookeeper').concat('        - {name: quorum-probe, image: x}\n');
   const { text, report } = runInject(own);
   assert.equal(text, own);
   assert.match(report.join('\n'), /a probe that inject did not add/);
@@ -359,7 +344,7 @@ test('a probe that somebody else put there is left as it is, by injecting and by
 });
 
 test('a second injection for another system replaces the first probe, and says so', () => {
-  const once = runInject(setWith('image: apache/nifi:2.0.0'));
+  const once = runInject(buildSet('image: apache/nifi:2.0.0'));
   assert.doesNotMatch(once.report.join('\n'), /replaced/);
   const twice = runInject(once.text, '--profile=zookeeper');
   assert.match(
@@ -374,8 +359,8 @@ test('a second injection for another system replaces the first probe, and says s
   assert.doesNotMatch(runInject(once.text).report.join('\n'), /replaced/);
 });
 
-test('a set that was injected with --profile keeps it without', () => {
-  const once = runInject(setWith('image: store'), '--profile=etcd').text;
+test('keeps the profile when injecting again without --profile', () => {
+  const once = runInject(buildSet('image: store'), '--profile=etcd').text;
   assert.equal(runInject(once).text, once);
 });
 
@@ -388,7 +373,7 @@ test('text without a StatefulSet passes through', async () => {
 });
 
 const REFUSED: readonly (readonly [string, string | Uint8Array, readonly string[], RegExp])[] = [
-  ['YAML that is none', 'a: [1', [], /is not YAML or JSON: .*line 1/],
+  ['invalid YAML', 'a: [1', [], /is not YAML or JSON: .*line 1/],
   [
     'a template',
     '{{ if .Values.x }}\na: 1\n{{ end }}\n',
@@ -396,14 +381,9 @@ const REFUSED: readonly (readonly [string, string | Uint8Array, readonly string[
     /not YAML or JSON.*rendered manifests/,
   ],
   ['two JSON texts', '{"a":1}\n{"b":2}\n', [], /not YAML or JSON/],
+  ['invalid UTF-8', new Uint8Array([0x61, 0xe9, 0x0a]), [], /is neither UTF-8 nor UTF-16/],
   [
-    'bytes that are no UTF-8',
-    new Uint8Array([0x61, 0xe9, 0x0a]),
-    [],
-    /is neither UTF-8 nor UTF-16/,
-  ],
-  [
-    'a bomb of aliases',
+    'exponential aliases',
     `a: &a [${'x,'.repeat(20)}]\n${'bcdefgh'
       .split('')
       .map((c, i) => `${c}: &${c} [${`*${'abcdefg'[i]},`.repeat(20)}]\n`)
@@ -412,7 +392,7 @@ const REFUSED: readonly (readonly [string, string | Uint8Array, readonly string[
     /cannot be read/,
   ],
   ['an unknown set', 'a: 1', ['--statefulset=zk'], /has no StatefulSet zk/],
-  ['a named set of no known system', setWith('image: x'), ['--statefulset=any'], /choose with/],
+  ['a named set of no known system', buildSet('image: x'), ['--statefulset=any'], /choose with/],
   [
     '--profile for several sets',
     readFixture('redis.yaml'),
@@ -421,42 +401,35 @@ const REFUSED: readonly (readonly [string, string | Uint8Array, readonly string[
   ],
   ['an unknown profile', 'a: 1', ['--profile=zoo'], /--profile: "zoo" is not a built-in profile/],
   ['an unknown option', 'a: 1', ['--gated'], /unknown option "--gated"; did you mean --gate/],
-  ['an unknown word to ask', 'a: 1', ['--ask=ruok'], /--ask: "ruok" is unknown/],
-  ['an image that is none', 'a: 1', ['--image=a b'], /is not an image/],
+  ['an unknown --ask source', 'a: 1', ['--ask=ruok'], /--ask: "ruok" is unknown/],
+  ['an invalid image', 'a: 1', ['--image=a b'], /is not an image/],
   ['a forgotten value', 'a: 1', ['--image', '--gate'], /--image needs a value/],
   ['an option twice', 'a: 1', ['--gate', '--gate'], /given twice/],
   ['--remove with more', 'a: 1', ['--remove', '--gate'], /--gate has no effect with --remove/],
   ['two files', 'a: 1', ['a', 'b'], /unexpected argument "b"/],
   [
     'an annotation that somebody changed',
-    runInject(setWith('image: zookeeper')).text.replace("'{", "'x{"),
+    runInject(buildSet('image: zookeeper')).text.replace("'{", "'x{"),
     ['--remove'],
     /annotation quorum-probe\/injected is not as inject wrote it/,
   ],
   [
-    'containers by an alias',
-    setWith('image: zookeeper')
-      .replace('containers:\n', 'x: &c\n')
-      .concat('      containers: *c\n'),
-    [],
-    /containers is an alias; write it out/,
+    'credentials that nothing uses',
+    'a: 1',
+    ['--server-client-secret=a', '--ask=peers'],
+    /--ask includes server/,
   ],
-  [
-    'labels that an alias shares',
-    setWith('image: zookeeper').replace('labels:', 'labels: &l').concat('  other: *l\n'),
-    [],
-    /reach more than the probe/,
-  ],
+  ['the root user', 'a: 1', ['--run-as-user=0'], /--run-as-user/],
 ];
 
-test('what PowerShell saved in UTF-16 is read, and given back in UTF-8', async () => {
+test('reads UTF-16 from PowerShell and prints UTF-8', async () => {
   const bytes = new Uint8Array(Buffer.from(`\uFEFF${SET}`, 'utf16le'));
   assert.equal((await run(bytes)).out, (await run(SET)).out);
 });
 
-for (const [what, text, words, expected] of REFUSED) {
+for (const [what, text, args, expected] of REFUSED) {
   test(`${what}: one line, exit code 2 and nothing on standard output`, async () => {
-    const { exitCode, out, error } = await run(text, words);
+    const { exitCode, out, error } = await run(text, args);
     assert.equal(exitCode, 2, error);
     assert.equal(out, '');
     assert.match(error, /^quorum-probe: [^\n]+\n$/);

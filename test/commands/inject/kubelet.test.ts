@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parse } from 'yaml';
 import {
   buildPreStopHook,
   buildReadinessProbe,
@@ -32,38 +31,38 @@ spec:
 ${lines.map((line) => `          ${line}\n`).join('')}`;
 }
 
-function setOf(text: string) {
+function parseSet(text: string) {
   return getStatefulSet(parseManifestText(text));
 }
 
-test("a gate asks the server's container too, by the port's number, and none beside it", () => {
-  const set = setOf(runInject(zookeeper(), '--gate').text);
+test('--gate adds a readinessProbe to the server and the probe, but to no other container', () => {
+  const set = parseSet(runInject(zookeeper(), '--gate').text);
   assert.deepEqual(getContainer(set, 'server').readinessProbe, buildReadinessProbe(PROBE_PORT));
   assert.deepEqual(
     getContainer(set, 'quorum-probe').readinessProbe,
     buildReadinessProbe('quorum-probe'),
   );
   assert.equal(getContainer(set, 'metrics').readinessProbe, undefined);
-  const watched = setOf(runInject(zookeeper()).text);
+  const watched = parseSet(runInject(zookeeper()).text);
   assert.equal(getContainer(watched, 'server').readinessProbe, undefined);
 });
 
-test("a server's own readiness probe stays as it is under a gate, and the report says what that means", () => {
+test("--gate keeps the server's own readinessProbe and warns about it", () => {
   const text = zookeeper('readinessProbe: {httpGet: {path: /ok, port: 80}}');
   const { text: gated, report } = runInject(text, '--gate', '--image=r/q:1');
-  const server = getContainer(setOf(gated), 'server');
+  const server = getContainer(parseSet(gated), 'server');
   assert.deepEqual(server.readinessProbe, { httpGet: { path: '/ok', port: 80 } });
-  assert.match(report.join('\n'), /server has a readinessProbe of its own, .* at port 4888/);
+  assert.match(report.join('\n'), /server has a readinessProbe of its own, .* on port 4888/);
   assert.equal(runInject(gated, '--remove').text, text);
   const ours = zookeeper('readinessProbe: {httpGet: {path: /readyz, port: 4888}}');
   assert.doesNotMatch(runInject(ours, '--gate').report.join('\n'), /readinessProbe/);
   assert.equal(runInject(runInject(ours, '--gate').text, '--remove').text, ours);
 });
 
-test('with --listen-health the kubelet asks at that port for everything, and Prometheus where it did', () => {
-  const words = ['--gate', '--hold', '--listen-health=4890'];
-  const { text, report } = runInject(zookeeper(), ...words);
-  const set = setOf(text);
+test("--listen-health moves all of the kubelet's requests to that port", () => {
+  const args = ['--gate', '--hold', '--listen-health=4890'];
+  const { text, report } = runInject(zookeeper(), ...args);
+  const set = parseSet(text);
   const [server, probe] = [getContainer(set, 'server'), getContainer(set, 'quorum-probe')];
   assert.deepEqual(server.readinessProbe, buildReadinessProbe(4890));
   assert.deepEqual(server['lifecycle'], { preStop: buildPreStopHook(4890) });
@@ -75,14 +74,14 @@ test('with --listen-health the kubelet asks at that port for everything, and Pro
     { name: 'quorum-health', containerPort: 4890, protocol: 'TCP' },
   ]);
   assert.equal(readEnv(probe)['QUORUM_PROBE_LISTEN_HEALTH'], '4890');
-  assert.match(report.join('\n'), /the kubelet asks at port 4890/);
+  assert.match(report.join('\n'), /kubelet uses port 4890/);
   assert.doesNotMatch(JSON.stringify([server, probe.livenessProbe, probe['lifecycle']]), /4888/);
 });
 
-test('a web configuration is mounted from a Secret, and the kubelet asks beside it', () => {
-  const words = ['--gate', '--web-config-secret=zk-web', '--image=r/q:1'];
-  const { text, report } = runInject(zookeeper(), ...words);
-  const set = setOf(text);
+test('--web-config-secret mounts the Secret and adds a plain health port', () => {
+  const args = ['--gate', '--web-config-secret=zk-web', '--image=r/q:1'];
+  const { text, report } = runInject(zookeeper(), ...args);
+  const set = parseSet(text);
   const probe = getContainer(set, 'quorum-probe');
   assert.deepEqual(set.spec.template.spec.volumes[1], {
     name: 'quorum-probe-web',
@@ -93,30 +92,30 @@ test('a web configuration is mounted from a Secret, and the kubelet asks beside 
   assert.equal(environment['QUORUM_PROBE_LISTEN_HEALTH'], '4889');
   assert.equal(environment['QUORUM_PROBE_PEER_CLIENT_CONFIG'], undefined);
   assert.deepEqual(getContainer(set, 'server').readinessProbe, buildReadinessProbe(4889));
-  assert.match(report.join('\n'), /Secret zk-web must hold web\.yaml and the files/);
+  assert.match(report.join('\n'), /Secret zk-web must contain web\.yaml and the files/);
 });
 
-test('with a web configuration, probes that ask their peers get the file for that', () => {
-  const words = ['--ask=peers', '--web-config-secret=zk-web', '--listen-health=9000'];
-  const { text, report } = runInject(zookeeper(), ...words);
-  const environment = readEnv(getContainer(setOf(text), 'quorum-probe'));
+test('--web-config-secret also configures requests to peers', () => {
+  const args = ['--ask=peers', '--web-config-secret=zk-web', '--listen-health=9000'];
+  const { text, report } = runInject(zookeeper(), ...args);
+  const environment = readEnv(getContainer(parseSet(text), 'quorum-probe'));
   assert.equal(environment['QUORUM_PROBE_PEER_CLIENT_CONFIG'], '/etc/quorum-probe/web/peers.yaml');
   assert.equal(environment['QUORUM_PROBE_LISTEN_HEALTH'], '9000');
-  assert.match(report.join('\n'), /Secret zk-web must hold web\.yaml and peers\.yaml/);
+  assert.match(report.join('\n'), /Secret zk-web must contain web\.yaml and peers\.yaml/);
 });
 
-for (const [word, expected] of [
-  ['--listen-health=4888', /4888 is the probe's common port/],
+for (const [flag, expected] of [
+  ['--listen-health=4888', /4888 is the probe's main port/],
   ['--listen-health=0', /"0" is not a port/],
   ['--listen-health=127.0.0.1:4889', /is not a port/],
   ['--web-config-secret=Zk', /"Zk" is not the name of a Secret/],
 ] as const) {
-  test(`${word} is refused`, () => {
-    assert.throws(() => runInject(zookeeper(), word), expected);
+  test(`${flag} is refused`, () => {
+    assert.throws(() => runInject(zookeeper(), flag), expected);
   });
 }
 
-test('a declared port that the probe would take is reported, the one for health too', () => {
+test('warns if a container declares the health port', () => {
   const text = zookeeper('ports: [{containerPort: 4889}]');
   assert.match(
     runInject(text, '--listen-health=4889').report.join('\n'),
@@ -125,38 +124,82 @@ test('a declared port that the probe would take is reported, the one for health 
   assert.doesNotMatch(runInject(text).report.join('\n'), /4889/);
 });
 
-test('the report says that members follow the replicas only by injecting again', () => {
+test('the summary refers to the resizing guide', () => {
   assert.match(
     runInject(zookeeper()).report.join('\n'),
-    /3 members of service zk; changing replicas in one apply can lose writes, so follow "Resizing" in READINESS.md;/,
+    /3 members behind Service zk.*[Rr]esizing/,
   );
 });
 
-test('what scales a set by itself is reported', () => {
+test('warns about a HorizontalPodAutoscaler for the StatefulSet', () => {
   const scaler = (kind: string, name: string) =>
     `---\nkind: HorizontalPodAutoscaler\nmetadata: {name: grow}\nspec:\n  scaleTargetRef: {kind: ${kind}, name: ${name}}\n`;
-  const reportOf = (text: string) => runInject(text).report.join('\n');
+  const getReport = (text: string) => runInject(text).report.join('\n');
   assert.match(
-    reportOf(zookeeper() + scaler('StatefulSet', 'zk')),
+    getReport(zookeeper() + scaler('StatefulSet', 'zk')),
     /HorizontalPodAutoscaler grow changes its replicas/,
   );
   for (const other of [scaler('StatefulSet', 'web'), scaler('Deployment', 'zk')]) {
-    assert.doesNotMatch(reportOf(zookeeper() + other), /HorizontalPodAutoscaler/);
+    assert.doesNotMatch(getReport(zookeeper() + other), /HorizontalPodAutoscaler/);
   }
 });
 
-test('two volumes are added to each way of writing a list, and taken out again', () => {
+test('adds and removes two volumes in every list style', () => {
   for (const volumes of ['[]', '[{name: a, emptyDir: {}}]', '', '\n        - name: a']) {
     const text = zookeeper().replace(
       '      containers:',
       `      volumes: ${volumes}\n      containers:`,
     );
     const once = runInject(text, '--web-config-secret=web').text;
-    const { volumes: all } = setOf(once).spec.template.spec;
+    const { volumes: all } = parseSet(once).spec.template.spec;
     assert.deepEqual(
       all.slice(-2).map(({ name }) => name),
       ['quorum-probe-no-token', 'quorum-probe-web'],
     );
-    assert.deepEqual(parse(runInject(once, '--remove').text), parse(text));
+    assert.equal(runInject(once, '--remove').text, text);
   }
+});
+
+test('the probe has a startupProbe, which for a native sidecar does not go through the mesh', () => {
+  const getStartupProbe = (...args: string[]) =>
+    JSON.stringify(
+      getContainer(parseSet(runInject(zookeeper(), ...args).text), 'quorum-probe').startupProbe,
+    );
+  assert.match(getStartupProbe(), /"httpGet":{"path":"\/livez"/);
+  assert.match(getStartupProbe('--native-sidecar', '--listen-health=4890'), /"exec":.*4890/);
+});
+
+test('the volume that hides the token is not local storage for kubectl drain', () => {
+  assert.deepEqual(parseSet(runInject(zookeeper()).text).spec.template.spec.volumes, [
+    { name: 'quorum-probe-no-token', downwardAPI: {} },
+  ]);
+});
+
+test('--server-client-secret mounts the credentials and enables --ask server', () => {
+  const set = parseSet(runInject(zookeeper(), '--server-client-secret=login').text);
+  const probe = getContainer(set, 'quorum-probe');
+  assert.deepEqual(set.spec.template.spec.volumes[1], {
+    name: 'quorum-probe-server',
+    secret: { secretName: 'login' },
+  });
+  const env = readEnv(probe);
+  assert.equal(
+    env['QUORUM_PROBE_SERVER_CLIENT_CONFIG'],
+    `${probe.volumeMounts[1]?.mountPath}/server.yaml`,
+  );
+  assert.equal(env['QUORUM_PROBE_ASK'], 'server');
+});
+
+test('the probe gets a fixed uid only where OpenShift does not assign one', () => {
+  const getUid = (podContext: string, ...args: string[]) => {
+    const text = `${zookeeper()}      securityContext: {${podContext}}\n`;
+    return getContainer(parseSet(runInject(text, ...args).text), 'quorum-probe').securityContext
+      ?.runAsUser;
+  };
+  assert.equal(getUid(''), undefined);
+  assert.equal(getUid('runAsUser: 1000660000'), undefined);
+  assert.equal(getUid('runAsUser: 0'), 65_532);
+  assert.equal(getUid('runAsUser: 1000', '--run-as-user=none'), undefined);
+  assert.equal(getUid('', '--run-as-user=1000660001'), 1_000_660_001);
+  assert.throws(() => getUid('runAsUser: 0', '--run-as-user=none'), /inherit runAsUser: 0/);
 });

@@ -21,8 +21,8 @@ const policy = z.looseObject({
 });
 
 /** The policy that is printed for a text, with the variables that its expression gives the probe. */
-function policyFor(text: string, ...words: string[]) {
-  const { text: printed, report } = runInject(text, '--policy', IMAGE, ...words);
+function generatePolicy(text: string, ...args: string[]) {
+  const { text: printed, report } = runInject(text, '--policy', IMAGE, ...args);
   const [first, binding] = [parseAllDocuments(printed)].flat().map((one): unknown => one.toJS());
   const { metadata, spec } = policy.parse(first);
   const expression = spec.mutations[0]?.jsonPatch.expression ?? '';
@@ -33,7 +33,9 @@ function policyFor(text: string, ...words: string[]) {
     name: metadata.name,
     labels: spec.matchConstraints.objectSelector.matchLabels,
     given: Object.fromEntries(given.map(([, name = '', value = '']) => [name, value])),
-    ...{ expression, binding, report },
+    expression,
+    binding,
+    report,
   };
 }
 
@@ -50,7 +52,7 @@ spec: {replicas: 3, roles: [${roles}]}
 ${more}`;
 
 test("a policy selects the pods that vote, and gives them the operator's ports and members", () => {
-  const { name, labels, given, expression, binding } = policyFor(
+  const { name, labels, given, expression, binding } = generatePolicy(
     strimzi(pool('dual', 'controller, broker')),
   );
   assert.equal(name, 'quorum-probe-data-c');
@@ -63,17 +65,17 @@ test("a policy selects the pods that vote, and gives them the operator's ports a
   assert.match(JSON.stringify(binding), /"kubernetes.io\/metadata.name":"data"/);
 });
 
-test('where only the operator knows the numbers of its pods, the policy takes them from the cluster or from the user', () => {
+test('requires the live status or --members if only the operator knows the node IDs', () => {
   const two = pool('brokers', 'broker') + pool('ctl', 'controller');
   assert.throws(
-    () => policyFor(strimzi(two)),
-    /does not show which pods vote: give --members, or .*kubectl get/,
+    () => generatePolicy(strimzi(two)),
+    /does not show which pods vote; set --members, or .*kubectl get/,
   );
-  assert.equal(policyFor(strimzi(two), '--members=a.x,b.x').given['MEMBERS'], 'a.x,b.x');
+  assert.equal(generatePolicy(strimzi(two), '--members=a.x,b.x').given['MEMBERS'], 'a.x,b.x');
   const seen =
     pool('brokers', 'broker') + pool('ctl', 'controller', 'status: {nodeIds: [3, 4, 5]}\n');
   assert.match(
-    policyFor(strimzi(seen)).given['MEMBERS'] ?? '',
+    generatePolicy(strimzi(seen)).given['MEMBERS'] ?? '',
     /^c-ctl-3\.c-kafka-brokers,c-ctl-4/,
   );
 });
@@ -93,26 +95,21 @@ const OTHERS: readonly (readonly [string, string, string])[] = [
 ];
 
 for (const [apiVersion, kind, members] of OTHERS) {
-  test(`${kind}: named without --policy, and known with it`, () => {
+  test(`${kind}: suggests --policy, which derives the members`, () => {
     const text = `apiVersion: ${apiVersion}\nkind: ${kind}\nmetadata: {name: x}\nspec: {replicas: 3}\n`;
     const { text: same, report } = runInject(text);
     assert.equal(same, text);
-    assert.match(
-      report.join('\n'),
-      new RegExp(`^${kind} x: the \\w+ operator makes its pods.*--policy`),
-    );
-    assert.equal(policyFor(text).given['MEMBERS'], members);
+    assert.match(report.join('\n'), new RegExp(`^${kind} x: the \\w+ operator creates.*--policy`));
+    assert.equal(generatePolicy(text).given['MEMBERS'], members);
   });
 }
 
-test('what something else renders first is named with what prints it', () => {
+test('names the command that renders a HelmRelease', () => {
   const release = 'apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: x}\n';
-  assert.deepEqual(runInject(release).report, [
-    'HelmRelease x: its objects are not in the input yet: give what helm template makes of it',
-  ]);
+  assert.match(runInject(release).report.join(), /^HelmRelease x: .*helm template/);
 });
 
-test('Elasticsearch of its operator votes where its node sets may be master', () => {
+test('only master-eligible ECK node sets vote', () => {
   const text = `apiVersion: elasticsearch.k8s.elastic.co/v1
 kind: Elasticsearch
 metadata: {name: es}
@@ -123,18 +120,70 @@ spec:
     - {name: all, count: 1}
 `;
   assert.equal(
-    policyFor(text).given['MEMBERS'],
+    generatePolicy(text).given['MEMBERS'],
     'es-es-master-0.es-es-master,es-es-master-1.es-es-master,es-es-all-0.es-es-all',
   );
 });
 
-test('a policy is refused for input without such a resource, and with --hold', () => {
-  assert.throws(
-    () => runInject('a: 1', '--policy'),
-    /has no resource whose pods inject knows: Kafka of Strimzi/,
-  );
+test('rejects --policy without a supported resource, and with --hold', () => {
+  assert.throws(() => runInject('a: 1', '--policy'), /has no resource of a supported operator/);
   assert.throws(
     () => runInject('a: 1', '--policy', '--hold'),
     /--hold has no effect with --policy/,
   );
+});
+
+const buildResource = (group: string, kind: string, spec: string) =>
+  `apiVersion: ${group}/v1\nkind: ${kind}\nmetadata: {name: x}\nspec: {${spec}}\n`;
+
+for (const [group, kind, reason] of [
+  ['zookeeper.pravega.io', 'ZookeeperCluster', /publishNotReadyAddresses/],
+  ['solr.apache.org', 'SolrCloud', /publishNotReadyAddresses/],
+  ['rabbitmq.com', 'RabbitmqCluster', /Parallel.*OnDelete/],
+  ['platform.confluent.io', 'KRaftController', /cannot be gated/],
+  ['platform.confluent.io', 'Zookeeper', /cannot be gated/],
+  ['clickhouse-keeper.altinity.com', 'ClickHouseKeeperInstallation', /own StatefulSet/],
+] as const) {
+  test(`--policy --gate explains why a ${kind} cannot be gated`, () => {
+    assert.throws(
+      () => generatePolicy(buildResource(group, kind, 'replicas: 3'), '--gate'),
+      reason,
+    );
+  });
+}
+
+test('--policy --gate works if no StatefulSet controller replaces the pods', () => {
+  const onDelete = 'override: {statefulSet: {spec: {updateStrategy: {type: OnDelete}}}}';
+  for (const text of [
+    strimzi(pool('dual', 'controller')),
+    buildResource(
+      'elasticsearch.k8s.elastic.co',
+      'Elasticsearch',
+      'nodeSets: [{name: a, count: 3}]',
+    ),
+    buildResource('rabbitmq.com', 'RabbitmqCluster', onDelete),
+  ]) {
+    const { expression, report } = generatePolicy(text, '--gate');
+    assert.match(expression, /readinessProbe/);
+    assert.match(report.join(), /--gate/);
+  }
+});
+
+test("uses Strimzi's next-node-ids and warns about its NetworkPolicy", () => {
+  const annotated = pool('a', 'controller').replace(
+    'labels:',
+    'annotations: {strimzi.io/next-node-ids: "[7, 100-199]"}, labels:',
+  );
+  const { given, report } = generatePolicy(strimzi(annotated));
+  assert.deepEqual(given['MEMBERS']?.match(/\d+/g), ['7', '100', '101']);
+  assert.match(report.join(), /networkPolicy\.enabled/);
+});
+
+test('a SolrCloud gets a policy only if it provides its own ZooKeeper', () => {
+  const buildSolr = (ref: string) =>
+    buildResource('solr.apache.org', 'SolrCloud', `zookeeperRef: {${ref}}`);
+  const { labels, given } = generatePolicy(buildSolr('provided: {replicas: 1}'));
+  assert.deepEqual(labels, { app: 'x-solrcloud-zookeeper', kind: 'ZookeeperMember' });
+  assert.equal(given['MEMBERS'], 'x-solrcloud-zookeeper-0.x-solrcloud-zookeeper-headless');
+  assert.throws(() => generatePolicy(buildSolr('connectionInfo: {chroot: /}')), /no resource/);
 });

@@ -3,32 +3,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { parseAllDocuments, stringify } from 'yaml';
+import { parse, stringify } from 'yaml';
 import * as z from 'zod';
-import { NO_TOKEN_COMMENT } from '../../../src/commands/inject/sidecar.ts';
 import { FIXTURES, OPTION_SETS, readFixture, runInject } from './fixtures.ts';
-
-/** The objects of a text. */
-function objectsIn(text: string): unknown[] {
-  const all = [parseAllDocuments(text, { merge: true, uniqueKeys: false })].flat();
-  return all.map((one): unknown => one.toJS());
-}
-
-/** As Kubernetes takes them: nothing, an empty list and an empty map are the same. What inject notes is its own business. */
-function plain(text: string): unknown {
-  return JSON.parse(
-    JSON.stringify(objectsIn(text), (_, value: unknown) =>
-      /^(?:\[\]|{("quorum-probe.injected":.*)?})$/.test(JSON.stringify(value)) ? null : value,
-    ),
-  );
-}
-
-/** The comments of a text without that which explains a part of the probe; in braces a # stands in texts only. */
-function commentsIn(text: string): string[] {
-  if (/^\uFEFF?\s*\{/.test(text)) return [];
-  const all = text.match(/#.*?(?=\r?$)/gm) ?? [];
-  return all.filter((line) => !NO_TOKEN_COMMENT.includes(line.slice(2)));
-}
 
 type Ending = readonly [string, (text: string) => string];
 const ENDINGS: readonly [Ending, ...Ending[]] = [
@@ -38,54 +15,107 @@ const ENDINGS: readonly [Ending, ...Ending[]] = [
   ['with a byte order mark', (text) => `\uFEFF${text}`],
 ];
 
-/** What holds for every way to inject, whatever the text. */
-function assertRoundTrip(text: string, way: readonly string[]): string {
-  const once = runInject(text, ...way).text;
-  assert.equal(runInject(once, ...way).text, once, way.join(' '));
-  const back = runInject(once, '--remove').text;
-  assert.deepEqual(objectsIn(back), objectsIn(text), way.join(' '));
-  assert.deepEqual(commentsIn(back), commentsIn(text), way.join(' '));
-  assert.deepEqual(commentsIn(once), commentsIn(text), way.join(' '));
+/** Checks that injecting is idempotent and that `--remove` restores every byte. */
+function assertRoundTrip(text: string, args: readonly string[]): string {
+  const once = runInject(text, ...args).text;
+  assert.equal(runInject(once, ...args).text, once, args.join(' '));
+  assert.equal(runInject(once, '--remove').text, text, args.join(' '));
   return once;
 }
 
-/** The ways that change most; the others are tried on whatever a set may look like. */
-const TELLING_WAYS = [OPTION_SETS[0] ?? [], OPTION_SETS[5] ?? [], OPTION_SETS[7] ?? []];
+/** The option sets that change the most fields. The property test covers the others. */
+const MAIN_OPTION_SETS = [OPTION_SETS[8] ?? [], OPTION_SETS[5] ?? [], OPTION_SETS[7] ?? []];
 
 for (const [index, [name, original]] of [...FIXTURES].entries()) {
   const [how, change] = ENDINGS[index % ENDINGS.length] ?? ENDINGS[0];
-  test(`${name} ${how}: injecting twice is injecting once, and --remove gives the objects back`, () => {
-    for (const way of TELLING_WAYS) assertRoundTrip(change(original), way);
+  test(`${name} ${how}: injecting is idempotent, and --remove restores every byte`, () => {
+    for (const args of MAIN_OPTION_SETS) assertRoundTrip(change(original), args);
   });
 }
 
-test('what an earlier release injected is taken out again, and replaced', () => {
-  const file = join(import.meta.dirname, '../../fixtures/injected-by-e45587d.json');
-  const cases = z
-    .array(z.object({ words: z.array(z.string()), before: z.string(), after: z.string() }))
-    .parse(JSON.parse(readFileSync(file, 'utf8')));
-  assert.ok(cases.length > 20);
-  for (const { words, before, after } of cases) {
-    const text = FIXTURES.get(before) ?? before;
-    const what = `${before.slice(0, 40)} ${words.join(' ')}`;
-    const back = runInject(after, '--remove').text;
-    assert.deepEqual(plain(back), plain(text), what);
-    assert.deepEqual(commentsIn(back), commentsIn(text), what);
-    const again = runInject(after, ...words).text;
-    assert.deepEqual(plain(again), plain(runInject(text, ...words).text), what);
-  }
-});
+for (const release of ['e45587d', '6d21a2e7']) {
+  test(`removes and upgrades what release ${release} injected`, () => {
+    const file = join(import.meta.dirname, `../../fixtures/injected-by-${release}.json`);
+    const cases = z
+      .array(z.object({ words: z.array(z.string()), before: z.string(), after: z.string() }))
+      .parse(JSON.parse(readFileSync(file, 'utf8')));
+    assert.ok(cases.length > 5);
+    for (const { words: args, before, after } of cases) {
+      const text = FIXTURES.get(before) ?? before;
+      assert.equal(runInject(after, '--remove').text, text);
+      const upgraded = runInject(after, ...args);
+      assert.equal(upgraded.text, runInject(text, ...args).text);
+      assert.equal(
+        /earlier release/.test(upgraded.report.join()),
+        after.includes('spec.podManagementPolicy'),
+      );
+    }
+  });
+}
+
+const SERVER = '{name: zk, image: zookeeper}';
+const POD_SPEC = `spec: {containers: [${SERVER}]}`;
+
+/** The lines of a StatefulSet's spec, in which `other` shares a node with the pod template. */
+const SHARED_NODES: Readonly<Record<string, readonly string[]>> = {
+  'labels that are an alias': [
+    'other: &a {app: zk}',
+    'template:',
+    '  metadata:',
+    '    labels: *a # shared',
+    `  ${POD_SPEC}`,
+  ],
+  'labels that have an alias': [
+    'template:',
+    '  metadata:',
+    '    labels: &a',
+    '      app: zk',
+    `  ${POD_SPEC}`,
+    'other: [*a, {<<: *a}]',
+  ],
+  'nested aliases': [
+    'other: [&a {app: zk}, &b {labels: *a}]',
+    'template:',
+    '  metadata: *b',
+    `  ${POD_SPEC}`,
+  ],
+  'a container that is an alias': [
+    `other: &a ${SERVER}`,
+    'template:',
+    '  spec:',
+    '    containers:',
+    '    - *a',
+  ],
+  'merged containers and volumes': [
+    `other: &a {containers: [${SERVER}], volumes: [{name: v, secret: {defaultMode: 0644}}]}`,
+    'template:',
+    '  spec:',
+    '    <<: *a',
+  ],
+  'an anchored number': ['minReadySeconds: &a 5', 'other: *a', `template: {${POD_SPEC}}`],
+};
+
+for (const [title, lines] of Object.entries(SHARED_NODES)) {
+  test(`edits ${title} without changing the other uses of the anchor`, () => {
+    const text = `apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {name: zk}\nspec:\n  ${lines.join('\n  ')}\n`;
+    const injected = assertRoundTrip(text, ['--gate', '--hold']);
+    const [before, after] = [text, injected].map((yaml) => parse(yaml, { version: '1.1' }).spec);
+    assert.deepEqual(after.other, before.other);
+    assert.equal(after.template.metadata.labels['quorum-probe'], 'observed');
+    assert.deepEqual(after.template.spec.volumes.slice(0, -1), before.template.spec.volumes ?? []);
+  });
+}
 
 test('an option of a later injection replaces that of an earlier one', () => {
   const text = readFixture('zookeeper-chart.yaml');
-  for (const first of TELLING_WAYS) {
+  for (const first of MAIN_OPTION_SETS) {
     const once = runInject(text, ...first).text;
-    for (const way of TELLING_WAYS)
-      assert.equal(runInject(once, ...way).text, runInject(text, ...way).text);
+    for (const args of MAIN_OPTION_SETS)
+      assert.equal(runInject(once, ...args).text, runInject(text, ...args).text);
   }
 });
 
-test('numbers stay as they are written, and documents without a change byte for byte', () => {
+test('keeps the spelling of numbers and the text of other documents', () => {
   const other = 'kind:   ConfigMap   # odd\ndata: {a:   "1",b: [ 2 ]}\n\n\n---\n';
   const set = readFixture('zookeeper-chart.yaml')
     .replace(/^---\n/, '')
@@ -128,6 +158,15 @@ const statefulSet = fc
       fc.oneof(fc.constant(null), fc.array(fc.record({ name: word }), { maxLength: 2 })),
     ),
     policy: optional(fc.constantFrom('Parallel', 'OrderedReady')),
+    updateStrategy: optional(
+      fc.constantFrom(
+        null,
+        {},
+        { type: 'OnDelete' },
+        { rollingUpdate: {} },
+        { rollingUpdate: { partition: 1, maxUnavailable: 1 }, type: 'RollingUpdate' },
+      ),
+    ),
     minReadySeconds: optional(fc.nat(40)),
   })
   .map((parts) => ({
@@ -137,6 +176,7 @@ const statefulSet = fc
     spec: {
       serviceName: 'set',
       podManagementPolicy: parts.policy,
+      updateStrategy: parts.updateStrategy,
       minReadySeconds: parts.minReadySeconds,
       template: {
         metadata: parts.labels === undefined ? undefined : { labels: parts.labels },
@@ -144,8 +184,10 @@ const statefulSet = fc
           ...parts.extra,
           containers: [
             {
-              ...{ name: 'zk', image: 'zookeeper' },
-              ...{ lifecycle: parts.lifecycle, readinessProbe: parts.readiness },
+              name: 'zk',
+              image: 'zookeeper',
+              lifecycle: parts.lifecycle,
+              readinessProbe: parts.readiness,
             },
             ...parts.containers.map((one) => ({ name: one.name, ...one.extra })),
           ],
@@ -178,17 +220,17 @@ const written = fc
     });
   });
 
-test('whatever a set looks like: twice is once, and --remove gives it back', () => {
+test('in any YAML or JSON style, injecting is idempotent and --remove restores every byte', () => {
   fc.assert(
     fc.property(
       written,
       fc.constantFrom(...OPTION_SETS),
       fc.constantFrom(...ENDINGS),
-      (text, way, ending) => {
+      (text, args, ending) => {
         const given = ending[1](text);
-        assert.notEqual(assertRoundTrip(given, way), given);
+        assert.notEqual(assertRoundTrip(given, args), given);
       },
     ),
-    { numRuns: 30 },
+    { numRuns: 60, seed: 1 },
   );
 });

@@ -23,9 +23,9 @@ import { readFixture } from './fixtures.ts';
 
 const program = resolve(buildProgram().path);
 
-/** What `inject` prints for a text on its standard input. */
-function inject(input: string, ...words: string[]): string {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [program, 'inject', ...words], {
+/** Runs the built `inject` command on standard input and returns its output. */
+function inject(input: string, ...args: string[]): string {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [program, 'inject', ...args], {
     input,
     encoding: 'utf8',
   });
@@ -33,8 +33,8 @@ function inject(input: string, ...words: string[]): string {
   return stdout;
 }
 
-/** A folder of its own for a test, and afterwards gone. */
-function inFolder(use: (folder: string) => void): void {
+/** Runs a function with a temporary folder. */
+function withTempFolder(use: (folder: string) => void): void {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'quorum-probe-inject-')));
   try {
     use(folder);
@@ -43,7 +43,7 @@ function inFolder(use: (folder: string) => void): void {
   }
 }
 
-function kustomized(folder: string, statefulSet: string, more: string): string {
+function runKustomize(folder: string, statefulSet: string, more: string): string {
   writeFileSync(join(folder, 'set.yaml'), statefulSet);
   writeFileSync(join(folder, 'kustomization.yaml'), `resources: [set.yaml]\n${more}`);
   return run(toolPath('kubectl'), ['kustomize', folder]);
@@ -64,8 +64,8 @@ test('a file is read and printed with the probe', () => {
 });
 
 /** `inject` with the heap that the image gives it. */
-function inImage(input: string, ...words: string[]) {
-  return spawnSync(process.execPath, [...IMAGE_FLAGS, program, 'inject', ...words], {
+function injectWithImageFlags(input: string, ...args: string[]) {
+  return spawnSync(process.execPath, [...IMAGE_FLAGS, program, 'inject', ...args], {
     input,
     encoding: 'utf8',
     maxBuffer: 16 * 1024 * 1024,
@@ -77,20 +77,20 @@ test("a megabyte of manifests fits into the image's heap", () => {
   const others = `${set.slice(0, set.indexOf('---'))}---\n`;
   const blob = `kind: ConfigMap\ndata:\n  a: |\n${'    a line of a dashboard\n'.repeat(40_000)}---\n`;
   for (const padding of [others.repeat(Math.ceil(1e6 / others.length)), blob]) {
-    const { status, stdout, stderr } = inImage(padding + set, '--gate', '--hold');
+    const { status, stdout, stderr } = injectWithImageFlags(padding + set, '--gate', '--hold');
     assert.equal(status, 0, stderr);
     assert.ok(stdout.startsWith(padding));
     assert.match(stderr, /added the probe beside zookeeper/);
   }
 });
 
-test('one document that is near to what is refused fits too; a larger one is refused', () => {
+test("a document just below the size limit fits into the image's heap, and a larger one is rejected", () => {
   const sets = parseManifestText(readFixture('zookeeper-chart.yaml'));
   const other = {
     kind: 'ConfigMap',
     data: Object.fromEntries([...'abcdefghijklmnopqrstuvwxyz1234'].map((key) => [key, key])),
   };
-  const listOf = (length: number) =>
+  const buildList = (length: number) =>
     JSON.stringify(
       { kind: 'List', items: [...sets, ...Array.from({ length }, () => other)] },
       null,
@@ -99,20 +99,20 @@ test('one document that is near to what is refused fits too; a larger one is ref
   const tokens = (text: string) => [...new Lexer().lex(text)].length;
   // A kilobyte of heap for each token.
   const most = HEAP_LIMIT_MIB * 1024;
-  const each = tokens(listOf(2)) - tokens(listOf(1));
-  const text = listOf(Math.floor((0.97 * most - tokens(listOf(0))) / each));
-  const once = inImage(text, '--gate', '--hold');
+  const each = tokens(buildList(2)) - tokens(buildList(1));
+  const text = buildList(Math.floor((0.97 * most - tokens(buildList(0))) / each));
+  const once = injectWithImageFlags(text, '--gate', '--hold');
   assert.equal(once.status, 0, once.stderr);
-  const back = inImage(once.stdout, '--remove');
+  const back = injectWithImageFlags(once.stdout, '--remove');
   assert.equal(back.status, 0, back.stderr);
   assert.equal(back.stdout, text);
-  const refused = inImage(listOf(2 * Math.floor(most / each)));
+  const refused = injectWithImageFlags(buildList(2 * Math.floor(most / each)));
   assert.deepEqual([refused.status, refused.stdout], [2, '']);
   assert.match(refused.stderr, /the document at line 1 has more than \d+ tokens/);
 });
 
-test('Helm runs it as a post-renderer', { skip: skipWithout('helm') }, () => {
-  inFolder((folder) => {
+test('works as a Helm post-renderer and shows its warnings', { skip: skipWithout('helm') }, () => {
+  withTempFolder((folder) => {
     cpSync(join(deployFolder, 'helm/post-renderer'), join(folder, 'plugins/quorum-probe'), {
       recursive: true,
     });
@@ -121,12 +121,20 @@ test('Helm runs it as a post-renderer', { skip: skipWithout('helm') }, () => {
     writeFileSync(command, `#!/bin/sh\nexec '${process.execPath}' '${program}' "$@"\n`);
     chmodSync(command, 0o755);
     const chart = join(import.meta.dirname, '../../fixtures/chart');
-    const words = ['--gate', '--image=registry.example.com/quorum-probe:1'];
+    const args = ['--gate', '--image=registry.example.com/quorum-probe:1'];
     const { status, stdout, stderr } = spawnSync(
-      toolPath('helm'),
+      'bash',
       [
-        ...['template', 'zk', chart, '--post-renderer', 'quorum-probe'],
-        ...words.flatMap((word) => ['--post-renderer-args', word]),
+        // Node.js gives a child a socket as standard error, whereas shells and CI runners give a pipe.
+        '-c',
+        '"$0" "$@" 2> >(cat >&2)',
+        toolPath('helm'),
+        'template',
+        'zk',
+        chart,
+        '--post-renderer',
+        'quorum-probe',
+        ...args.flatMap((word) => ['--post-renderer-args', word]),
       ],
       {
         encoding: 'utf8',
@@ -138,6 +146,7 @@ test('Helm runs it as a post-renderer', { skip: skipWithout('helm') }, () => {
       },
     );
     assert.equal(status, 0, stderr);
+    assert.match(stderr, /publishNotReadyAddresses/);
     const set = getStatefulSet(parseManifestText(stdout));
     const probe = getContainer(set, 'quorum-probe');
     assert.equal(probe.image, 'registry.example.com/quorum-probe:1');
@@ -146,11 +155,15 @@ test('Helm runs it as a post-renderer', { skip: skipWithout('helm') }, () => {
   });
 });
 
-test('behind kustomize the names that it made are in the environment', {
+test('uses the names that kustomize generated', {
   skip: skipWithout('kubectl'),
 }, () => {
-  inFolder((folder) => {
-    const rendered = kustomized(folder, readFixture('zookeeper-chart.yaml'), 'namePrefix: blue-\n');
+  withTempFolder((folder) => {
+    const rendered = runKustomize(
+      folder,
+      readFixture('zookeeper-chart.yaml'),
+      'namePrefix: blue-\n',
+    );
     assert.match(
       inject(rendered),
       /QUORUM_PROBE_SERVICE\n +value: blue-release-zookeeper-headless\.\$\(POD_NAMESPACE\)\n/,
@@ -159,13 +172,13 @@ test('behind kustomize the names that it made are in the environment', {
 });
 
 for (const way of [[], ['--gate'], ['--native-sidecar', '--gate']]) {
-  test(`what kustomize wrote anew is taken out again, after inject ${way.join(' ')}`, {
+  test(`--remove works after kustomize reformatted the output of inject ${way.join(' ')}`, {
     skip: skipWithout('kubectl'),
   }, () => {
-    inFolder((folder) => {
+    withTempFolder((folder) => {
       const text = readFixture('zookeeper-chart.yaml');
-      const before = parseManifestText(kustomized(folder, text, 'labels: [{pairs: {a: b}}]\n'));
-      const after = kustomized(folder, inject(text, ...way), 'labels: [{pairs: {a: b}}]\n');
+      const before = parseManifestText(runKustomize(folder, text, 'labels: [{pairs: {a: b}}]\n'));
+      const after = runKustomize(folder, inject(text, ...way), 'labels: [{pairs: {a: b}}]\n');
       assert.deepEqual(
         withoutNulls(parseManifestText(inject(after, '--remove'))),
         withoutNulls(before),
@@ -180,21 +193,21 @@ function withoutNulls(value: unknown): unknown {
   return JSON.parse(text);
 }
 
-test('what inject adds is what the components add', {
+test('inject and the components add the same fields', {
   skip: skipWithout('kubectl'),
 }, () => {
   const full = getStatefulSet(
     renderComponents('full', ['components/observe', 'components/gate-server', 'components/gate']),
   );
-  inFolder((folder) => {
+  withTempFolder((folder) => {
     cpSync(
       join(import.meta.dirname, '../../fixtures/statefulset/full.yaml'),
       join(folder, 'full.yaml'),
     );
     const file = join(folder, 'full.yaml');
-    // Of a set in a mesh inject asks the proxy too, unless it is told what to ask.
-    const words = ['--gate', '--profile=zookeeper', '--ask=srvr,peers'];
-    const { stdout } = buildProgram().run(['inject', file, ...words]);
+    // Unlike the components, inject adapts --ask and the uid to the StatefulSet by default.
+    const args = ['--gate', '--profile=zookeeper', '--ask=server,peers', '--run-as-user=65532'];
+    const { stdout } = buildProgram().run(['inject', file, ...args]);
     const injected = getStatefulSet(parseManifestText(stdout));
     const sorted = (set: typeof full) => {
       const { env, ...rest } = getContainer(set, 'quorum-probe');

@@ -14,7 +14,7 @@ import {
 import { listPeerPorts, type Profile } from '../../../model/profile.ts';
 import { MESH_CONTAINERS } from '../../../profiles/detect.ts';
 import { joinWithAnd, sanitizeLine } from '../../../util/terminal.ts';
-import { isParallel, waitsForHands } from '../../inject/gate.ts';
+import { hasManualUpdates, isParallel } from '../../inject/update-strategy.ts';
 import type { ResourceFinding } from './collection.ts';
 import type { LocatedEnsemble } from './locate.ts';
 import {
@@ -108,7 +108,7 @@ function checkParallelGatedSet({ set, pods, minor }: ClusterResources): Resource
       (one) => isProbeContainer(one) && Boolean(one.readinessProbe),
     ),
   );
-  if (set === null || !isGated || !isParallel(set) || waitsForHands(set)) return null;
+  if (set === null || !isGated || !isParallel(set) || hasManualUpdates(set)) return null;
   const { name } = set.metadata;
   const deletesAll = minor !== null && minor >= FIRST_MINOR_THAT_DELETES_ALL;
   return createResourceFinding({
@@ -129,7 +129,7 @@ function checkParallelGatedSet({ set, pods, minor }: ClusterResources): Resource
 
 function checkMaxUnavailable({ set }: ClusterResources): ResourceFinding | null {
   const maxUnavailable = set?.spec.updateStrategy?.rollingUpdate?.maxUnavailable ?? 1;
-  if (set === null || maxUnavailable === 1 || waitsForHands(set)) return null;
+  if (set === null || maxUnavailable === 1 || hasManualUpdates(set)) return null;
   const { name } = set.metadata;
   return createResourceFinding({
     code: 'roll-out-takes-several',

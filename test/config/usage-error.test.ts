@@ -13,7 +13,7 @@ test('insertions, deletions, replacements and swaps each count as one edit', () 
   assert.equal(computeEditDistance('', 'abc'), 3);
 });
 
-test('a distance is the same both ways and at most the longer word', () => {
+test('the edit distance is symmetric and at most the length of the longer word', () => {
   const word = fc.string({ maxLength: 12 });
   fc.assert(
     fc.property(word, word, (a, b) => {
@@ -24,7 +24,7 @@ test('a distance is the same both ways and at most the longer word', () => {
   );
 });
 
-test('the nearest candidate is the near one with the fewest edits, the first of equals', () => {
+test('suggests the candidate with the fewest edits, and the first on a tie', () => {
   assert.equal(
     findClosestMatch('--memebers', ['--mesh', '--members', '--members-file']),
     '--members',
@@ -35,7 +35,7 @@ test('the nearest candidate is the near one with the fewest edits, the first of 
   assert.equal(findClosestMatch('x', []), null);
 });
 
-test('what is far from every candidate gets no suggestion', () => {
+test('suggests nothing if no candidate is similar', () => {
   const profiles = ['zookeeper', 'cassandra', 'elasticsearch', 'etcd', 'nifi', 'rabbitmq'];
   assert.equal(findClosestMatch('zk', profiles), null);
   assert.equal(findClosestMatch('consul', profiles), null);

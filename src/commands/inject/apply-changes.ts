@@ -1,0 +1,167 @@
+import { isDeepStrictEqual } from 'node:util';
+import { isCollection, isMap, isPair, type Pair, type YAMLMap } from 'yaml';
+import { isRecord } from '../../config/config-file.ts';
+import { UsageError } from '../../config/usage-error.ts';
+import { createEditError, type LocatedSet, parseEditedDocument } from './documents.ts';
+import { formatListEntry, formatMapEntry, formatValue } from './format.ts';
+import { formatObjectName } from './manifest.ts';
+import { type FieldChange, type FieldPath, type Json, PROBE_PATHS } from './sidecar.ts';
+import { ANNOTATION_PATH, formatFieldName, type UndoRecord } from './undo-record.ts';
+import { copySharedNode } from './yaml/aliases.ts';
+import { type EditStep, runEditSteps } from './yaml/editor.ts';
+import {
+  findEntry,
+  findNode,
+  formatFlowNode,
+  getKey,
+  getValue,
+  type YamlPath,
+  type YamlSource,
+} from './yaml/source.ts';
+import {
+  addEntry,
+  getColumn,
+  getSourceText,
+  replaceValue,
+  type TextEdit,
+} from './yaml/text-edits.ts';
+
+/** The changes to one StatefulSet of a document. */
+export interface StatefulSetChanges extends LocatedSet {
+  readonly changes: readonly FieldChange[];
+  /** The initial content of the undo annotation, or `null` to write no annotation. */
+  readonly annotation: UndoRecord | null;
+}
+
+interface Target extends StatefulSetChanges {
+  /** Grows with each edit. */
+  readonly record: UndoRecord;
+}
+
+const LIST_FIELDS = ['containers', 'initContainers', 'volumes'];
+/** These fields are always removed by name, so the record need not list them. */
+const UNRECORDED_FIELDS = [...PROBE_PATHS, ANNOTATION_PATH].map(formatFieldName);
+
+/**
+ * Applies changes to the StatefulSets of one document and leaves all other text as it is. Throws a
+ * UsageError if the edited text does not parse to the intended objects.
+ */
+export function applyChanges(text: string, sets: readonly StatefulSetChanges[]): string {
+  const targets = sets.map((set): Target => ({ ...set, record: { ...set.annotation } }));
+  const edited = runEditSteps(copySharedNodes(text, targets), targets.map(listEditSteps));
+  let expected = parseEditedDocument(text, sets);
+  for (const target of targets) {
+    for (const { path, value } of listAllChanges(target)) {
+      expected = setValue(expected, [...target.path, ...path], value);
+    }
+  }
+  if (!isDeepStrictEqual(parseEditedDocument(edited, sets), expected)) throw createEditError(sets);
+  return edited;
+}
+
+function buildAnnotation({ record }: Target): FieldChange {
+  return { path: ANNOTATION_PATH, value: JSON.stringify(record) };
+}
+
+function listAllChanges(target: Target): readonly FieldChange[] {
+  return target.annotation === null ? target.changes : [...target.changes, buildAnnotation(target)];
+}
+
+/** Copies shared nodes until none is left on the path of any change. */
+function copySharedNodes(text: string, targets: readonly Target[]): string {
+  const sequences = targets.map((target) =>
+    listAllChanges(target).map(
+      (change): EditStep =>
+        (source) =>
+          copySharedNode(source, [...target.path, ...change.path]).map(({ copy, edit }) => {
+            target.record.copies = [...(target.record.copies ?? []), copy];
+            return edit;
+          }),
+    ),
+  );
+  const copied = runEditSteps(text, sequences);
+  return copied === text ? text : copySharedNodes(copied, targets);
+}
+
+function listEditSteps(target: Target): readonly EditStep[] {
+  const steps = target.changes.map(
+    (change): EditStep =>
+      (source) =>
+        setField(source, target, change),
+  );
+  const annotate: EditStep = (source) => {
+    // The annotation must describe its own insertion, so a dry run completes the record first.
+    setField(source, target, buildAnnotation(target));
+    return setField(source, { ...target, record: {} }, buildAnnotation(target));
+  };
+  return target.annotation === null ? steps : [...steps, annotate];
+}
+
+/** Returns the edits for one change, creating missing parents, and records how to undo them. */
+function setField(source: YamlSource, target: Target, change: FieldChange): readonly TextEdit[] {
+  const { text } = source;
+  const { record } = target;
+  let parent = findNode(source, target.path);
+  for (const [depth, key] of change.path.entries()) {
+    if (!isCollection(parent)) break;
+    const name = formatFieldName(change.path.slice(0, depth + 1));
+    const value = nestValue(change.path.slice(depth), change.value);
+    const entry = findEntry(source, parent, key);
+    if (entry === undefined) {
+      if (!isMap(parent)) return [addEntry(text, parent, formatListEntry(value))];
+      if (!UNRECORDED_FIELDS.includes(name)) record.made = [...(record.made ?? []), name];
+      // New fields of the StatefulSet's spec are easier to find there than below the pod template.
+      return [addEntry(text, parent, formatMapEntry(key, value), 'replicas')];
+    }
+    if (parent.items.filter((item) => getKey(item) === key).length > 1) {
+      throw new UsageError(`${formatObjectName(target.set)}: ${name} is written twice; remove one`);
+    }
+    const child = getValue(entry);
+    const hasEntries = isCollection(child) && child.items.length > 0;
+    if (isMap(parent) && isPair(entry) && (!hasEntries || depth === change.path.length - 1)) {
+      recordOriginal(record, name, text, parent, entry);
+      return replaceValue(text, parent, entry, formatValue(value));
+    }
+    parent = child;
+  }
+  throw createEditError([target]);
+}
+
+function recordOriginal(
+  record: UndoRecord,
+  name: string,
+  text: string,
+  map: YAMLMap,
+  pair: Pair,
+): void {
+  const entryText = getSourceText(text, pair);
+  const isMultiline = entryText.includes('\n');
+  const original = isMultiline ? formatFlowNode(pair.value) : getSourceText(text, pair.value);
+  record.was = { ...record.was, [name]: original };
+  if (isMultiline) {
+    const layout = { column: getColumn(text, pair), flow: map.flow === true, text: entryText };
+    record.multiline = { ...record.multiline, [name]: layout };
+  }
+}
+
+/** Builds the value for the first key of a path, with `leaf` at the end of the path. */
+function nestValue([key = '', ...rest]: FieldPath, leaf: Json): Json {
+  const [next] = rest;
+  if (next === undefined) return leaf;
+  return LIST_FIELDS.includes(key) ? [nestValue(rest, leaf)] : { [next]: nestValue(rest, leaf) };
+}
+
+/** Returns a copy of plain data with one value set. It is the reference for checking the text edits. */
+function setValue(data: unknown, [step, ...rest]: YamlPath, value: Json): unknown {
+  if (step === undefined) return value;
+  if (Array.isArray(data)) {
+    const index =
+      typeof step === 'number'
+        ? step
+        : data.findIndex((item: unknown) => isRecord(item) && item['name'] === step);
+    return index === -1 ? [...data, value] : data.with(index, setValue(data[index], rest, value));
+  }
+  const fields = isRecord(data) ? data : {};
+  const child = fields[step] ?? (LIST_FIELDS.includes(String(step)) ? [] : {});
+  return { ...fields, [step]: setValue(child, rest, value) };
+}

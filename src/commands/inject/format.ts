@@ -1,0 +1,36 @@
+import { Document, visit } from 'yaml';
+import { type Json, NO_TOKEN_COMMENT, NO_TOKEN_VOLUME_NAME } from './sidecar.ts';
+import type { YamlFragment } from './yaml/text-edits.ts';
+
+/** Formats a value as lines of block YAML, with a comment above the mount that hides the token. */
+export function formatBlockYaml(value: Json): readonly string[] {
+  const document = new Document(value, { aliasDuplicateObjects: false, compat: 'yaml-1.1' });
+  visit(document, {
+    Map: (_, map) => {
+      if (map.get('name') !== NO_TOKEN_VOLUME_NAME || !map.has('mountPath')) return;
+      map.commentBefore = NO_TOKEN_COMMENT.map((line) => ` ${line}`).join('\n');
+    },
+  });
+  return document.toString({ lineWidth: 0 }).trimEnd().split('\n');
+}
+
+/** Formats a value for insertion. The flow styles are JSON, which is also valid YAML. */
+export function formatValue(value: Json): YamlFragment {
+  return {
+    block: formatBlockYaml(value),
+    flow: JSON.stringify(value, null, 2).split('\n'),
+    inline: JSON.stringify(value),
+  };
+}
+
+export function formatListEntry(value: Json): YamlFragment {
+  return { ...formatValue(value), block: formatBlockYaml([value]) };
+}
+
+export function formatMapEntry(key: string, value: Json): YamlFragment {
+  return {
+    block: formatBlockYaml({ [key]: value }),
+    flow: `"${key}": ${JSON.stringify(value, null, 2)}`.split('\n'),
+    inline: `"${key}": ${JSON.stringify(value)}`,
+  };
+}

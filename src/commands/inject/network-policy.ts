@@ -1,0 +1,163 @@
+/** Finds NetworkPolicies in the input that block the probe's port. */
+import * as z from 'zod';
+import { isSameNamespace, type StatefulSet } from './manifest.ts';
+import { CONTAINER_NAME, PROBE_LABEL, PROBE_PORT, type SidecarPlan } from './sidecar.ts';
+
+const selectorSchema = z
+  .object({
+    matchLabels: z.record(z.string(), z.coerce.string()).nullish(),
+    matchExpressions: z
+      .array(
+        z.object({
+          key: z.string(),
+          operator: z.string(),
+          values: z.array(z.coerce.string()).nullish(),
+        }),
+      )
+      .nullish(),
+  })
+  .nullish();
+
+const peerSchema = z.object({
+  podSelector: selectorSchema,
+  namespaceSelector: selectorSchema,
+  ipBlock: z.unknown().optional(),
+});
+
+const portSchema = z.object({
+  protocol: z.string().nullish(),
+  port: z.union([z.number(), z.string()]).nullish(),
+  endPort: z.number().nullish(),
+});
+
+const ruleSchema = z.object({
+  ports: z.array(portSchema).nullish(),
+  from: z.array(peerSchema).nullish(),
+  to: z.array(peerSchema).nullish(),
+});
+
+const policySchema = z.object({
+  apiVersion: z.literal('networking.k8s.io/v1'),
+  kind: z.literal('NetworkPolicy'),
+  metadata: z.object({ name: z.string(), namespace: z.string().nullish() }),
+  spec: z.object({
+    podSelector: selectorSchema,
+    policyTypes: z.array(z.string()).nullish(),
+    ingress: z.array(ruleSchema).nullish(),
+    egress: z.array(ruleSchema).nullish(),
+  }),
+});
+
+export type NetworkPolicy = z.infer<typeof policySchema>;
+type Rule = z.infer<typeof ruleSchema>;
+type Direction = 'Ingress' | 'Egress';
+
+export function selectNetworkPolicies(objects: readonly unknown[]): readonly NetworkPolicy[] {
+  return objects.flatMap((object) => policySchema.safeParse(object).data ?? []);
+}
+
+/** Warns if NetworkPolicies keep Prometheus or the other members' probes from reaching the probe. */
+export function adviseOnNetworkPolicies(
+  set: StatefulSet,
+  plan: SidecarPlan,
+  allPolicies: readonly NetworkPolicy[],
+): readonly string[] {
+  const policies = allPolicies.filter(
+    (policy) =>
+      isSameNamespace(policy, set) && matchesLabels(policy.spec.podSelector, getPodLabels(set)),
+  );
+  // Policies are additive: traffic is blocked if some policy isolates the pod and no rule allows it.
+  const findBlocking = (direction: Direction, allows: (rule: Rule) => boolean) => {
+    const isolating = policies.filter((policy) => isolates(policy, direction));
+    const rules = isolating.flatMap(
+      ({ spec }) => (direction === 'Ingress' ? spec.ingress : spec.egress) ?? [],
+    );
+    return rules.some(allows) ? [] : isolating;
+  };
+  const findBlockingPeers = (direction: Direction) =>
+    findBlocking(direction, (rule) => allowsProbePort(rule) && allowsMembers(rule, set));
+  const directions = (['Ingress', 'Egress'] as const).filter(
+    (direction) => findBlockingPeers(direction).length > 0,
+  );
+  const blockingScrapes = findBlocking('Ingress', allowsProbePort);
+  return [
+    plan.ask.includes('peers') &&
+      directions.length > 0 &&
+      `NetworkPolicy ${formatNames(directions.flatMap(findBlockingPeers))} blocks port ${PROBE_PORT} between the members, so the probes cannot query each other. To allow that, run: echo '${JSON.stringify(buildPeerPolicy(set, directions))}' | kubectl apply -f -`,
+    blockingScrapes.length > 0 &&
+      `NetworkPolicy ${formatNames(blockingScrapes)} does not open port ${PROBE_PORT}, so Prometheus cannot scrape the probe. Add the port there, or set networkPolicy.enabled in the quorum-probe chart`,
+  ].filter((line) => line !== false);
+}
+
+function formatNames(policies: readonly NetworkPolicy[]): string {
+  return [...new Set(policies.map(({ metadata }) => metadata.name))].join(', ');
+}
+
+function getPodLabels({ spec }: StatefulSet): Readonly<Record<string, unknown>> {
+  return { ...spec.template.metadata?.labels, [PROBE_LABEL.key]: PROBE_LABEL.value };
+}
+
+function isolates({ spec }: NetworkPolicy, direction: Direction): boolean {
+  if (spec.policyTypes?.length) return spec.policyTypes.includes(direction);
+  return direction === 'Ingress' || Boolean(spec.egress?.length);
+}
+
+function allowsProbePort({ ports }: Rule): boolean {
+  if (!ports?.length) return true;
+  return ports.some(({ protocol, port, endPort }) => {
+    if ((protocol ?? 'TCP') !== 'TCP') return false;
+    if (typeof port === 'number') return port <= PROBE_PORT && PROBE_PORT <= (endPort ?? port);
+    return !port || port === CONTAINER_NAME;
+  });
+}
+
+/** An `ipBlock` does not count, because network plugins differ in whether it applies to pods. */
+function allowsMembers({ from, to }: Rule, set: StatefulSet): boolean {
+  const peers = from ?? to;
+  if (!peers?.length) return true;
+  const namespaceLabels = { 'kubernetes.io/metadata.name': set.metadata.namespace };
+  return peers.some(
+    ({ podSelector, namespaceSelector, ipBlock }) =>
+      !ipBlock &&
+      matchesLabels(podSelector, getPodLabels(set)) &&
+      matchesLabels(namespaceSelector, namespaceLabels),
+  );
+}
+
+/** Evaluates a label selector. An empty selector matches everything. */
+function matchesLabels(
+  selector: z.infer<typeof selectorSchema>,
+  labels: Readonly<Record<string, unknown>>,
+): boolean {
+  return (
+    Object.entries(selector?.matchLabels ?? {}).every(
+      ([key, value]) => String(labels[key]) === value,
+    ) &&
+    (selector?.matchExpressions ?? []).every(({ key, operator, values }) => {
+      const exists = labels[key] !== undefined;
+      if (operator === 'Exists') return exists;
+      if (operator === 'DoesNotExist') return !exists;
+      const isListed = exists && (values ?? []).includes(String(labels[key]));
+      return operator === 'In' ? isListed : !isListed;
+    })
+  );
+}
+
+/** The policy covers only directions that are already isolated, because it would close all other ports in a new one. */
+function buildPeerPolicy(set: StatefulSet, directions: readonly Direction[]): object {
+  const { name, namespace } = set.metadata;
+  const probeLabel = { [PROBE_LABEL.key]: PROBE_LABEL.value };
+  const peers = [{ podSelector: { matchLabels: probeLabel } }];
+  const ports = [{ port: PROBE_PORT }];
+  return {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata: { name: `${name}-${CONTAINER_NAME}`, namespace: namespace || undefined },
+    spec: {
+      podSelector: set.spec.selector ?? { matchLabels: getPodLabels(set) },
+      policyTypes: directions,
+      ingress: directions.includes('Ingress') ? [{ from: peers, ports }] : undefined,
+      egress: directions.includes('Egress') ? [{ to: peers, ports }] : undefined,
+    },
+  };
+}

@@ -1,0 +1,161 @@
+/** Adds the probe to the StatefulSets of one document, or removes it. */
+import { isDeepStrictEqual } from 'node:util';
+import { adviseOnUngatedRollout, listAdvice } from './advice.ts';
+import { applyChanges, type StatefulSetChanges } from './apply-changes.ts';
+import type { AddProbeOptions, InjectSettings } from './arguments.ts';
+import type { Manifests } from './declared-config.ts';
+import { type LocatedSet, parseEditedDocument, relocateSets } from './documents.ts';
+import { formatObjectName, listAppContainers, type StatefulSet } from './manifest.ts';
+import {
+  chooseProfile,
+  findExistingProbe,
+  type InjectionPlan,
+  listChanges,
+  planInjection,
+} from './plan.ts';
+import type { SidecarPlan } from './sidecar.ts';
+import { undoChanges } from './undo-changes.ts';
+import {
+  adviseOnUpdateStrategy,
+  isOnDelete,
+  isParallel,
+  listOnDeleteChanges,
+  shouldSwitchToOnDelete,
+} from './update-strategy.ts';
+
+/** The resulting manifests, and the lines to print on standard error. */
+export interface InjectResult {
+  readonly text: string;
+  readonly report: readonly string[];
+}
+
+export function removeProbes(
+  text: string,
+  sets: readonly LocatedSet[],
+  onDelete: boolean,
+): InjectResult {
+  const injected = sets.filter(({ set }) => findExistingProbe(set) !== null);
+  if (injected.length === 0) return { text, report: [] };
+  let result = undoChanges(text, injected);
+  if (onDelete) {
+    const switches = relocateSets(result, injected)
+      .filter(({ set }) => !isOnDelete(set))
+      .map((located) => ({ ...located, changes: listOnDeleteChanges(), annotation: null }));
+    result = applyChanges(result, switches);
+  }
+  const report = relocateSets(result, injected).flatMap(({ set, previous }) =>
+    prefixLines(set, [
+      'removed the probe',
+      ...compareSets(previous.set, set),
+      adviseOnUngatedRollout(set),
+    ]),
+  );
+  return { text: result, report };
+}
+
+export function addProbes(
+  text: string,
+  sets: readonly LocatedSet[],
+  options: AddProbeOptions,
+  { statefulSets, isHelm }: InjectSettings,
+  manifests: Manifests,
+): InjectResult {
+  const report: string[] = [];
+  const chosen = sets.flatMap((located) => {
+    const choice = chooseProfile(located.set, options, statefulSets.length > 0, manifests);
+    if (choice.kind === 'add') return [{ ...located, choice }];
+    report.push(...prefixLines(located.set, [`unchanged: ${choice.reason}`]));
+    return [];
+  });
+  if (chosen.length === 0) return { text, report };
+
+  const withoutProbes = undoChanges(text, chosen);
+  const targets = relocateSets(withoutProbes, chosen).map(({ path, set, previous }) => {
+    const { set: input, choice } = previous;
+    const injection = planInjection(input, choice.profile, options, manifests);
+    const { plan, derived } = injection;
+    const onDelete = shouldSwitchToOnDelete(set, options, isHelm);
+    const target: StatefulSetChanges = {
+      path,
+      set,
+      changes: [...listChanges(set, plan), ...(onDelete ? listOnDeleteChanges() : [])],
+      annotation: Object.keys(derived).length > 0 ? { said: derived } : {},
+    };
+    const lines = [
+      summarizeInjection(set, injection, choice.by),
+      ...injection.unclear,
+      ...listDroppedSettings(input, options, plan),
+      ...listAdvice(set, plan, onDelete, manifests),
+    ];
+    return { ...target, input, lines };
+  });
+  const result = applyChanges(withoutProbes, targets);
+  for (const { set, previous } of relocateSets(result, targets)) {
+    report.push(...prefixLines(set, [...previous.lines, ...compareSets(previous.input, set)]));
+  }
+  // A manifest that already has the same probe keeps its formatting.
+  const isUnchanged = isDeepStrictEqual(
+    parseEditedDocument(result, chosen),
+    parseEditedDocument(text, chosen),
+  );
+  return { text: isUnchanged ? text : result, report };
+}
+
+function prefixLines(set: StatefulSet, lines: readonly (string | null)[]): string[] {
+  return lines.filter((line) => line !== null).map((line) => `${formatObjectName(set)}: ${line}`);
+}
+
+/** Explains the differences between input and output that affect how the result is applied. */
+function compareSets(input: StatefulSet, output: StatefulSet): readonly (string | null)[] {
+  return [
+    isParallel(input) && !isParallel(output)
+      ? 'an earlier release of --gate set podManagementPolicy: Parallel, and the output no longer has it. Kubernetes rejects a change of that field, so follow "Parallel sets" in deploy/READINESS.md'
+      : null,
+    ...adviseOnUpdateStrategy(input, output),
+  ];
+}
+
+function listDroppedSettings(
+  input: StatefulSet,
+  options: AddProbeOptions,
+  plan: SidecarPlan,
+): string[] {
+  const lines = (options.ask ?? [])
+    .filter((source) => !plan.ask.includes(source))
+    .map((source) => `--ask ${source} is left out, because ${plan.profile} does not support it`);
+  const previousProfile = findExistingProbe(input)?.profile;
+  if (previousProfile && previousProfile !== plan.profile) {
+    lines.push(
+      `the probe with profile ${previousProfile} was replaced; for a second probe in the pod see deploy/PROFILES.md`,
+    );
+  }
+  return lines;
+}
+
+function summarizeInjection(
+  set: StatefulSet,
+  { plan, namesPorts }: InjectionPlan,
+  detectedBy: string,
+): string {
+  const { placement, gate, hold, service, replicas, overrides, ask, healthPort } = plan;
+  const containers = listAppContainers(set).map(({ name }) => name);
+  const members = overrides.QUORUM_PROBE_MEMBERS?.replaceAll(',', ', ');
+  const domain = service === null ? 'the Service named in /etc/hosts' : `Service ${service}`;
+  return [
+    `added the probe beside ${containers.join(', ')} with profile ${plan.profile} (${detectedBy})`,
+    placement === 'native-sidecar' && 'It runs as a native sidecar',
+    gate ? "The pod's readiness depends on the quorum" : 'The probe only watches',
+    hold && 'Stopping the server waits until the other members can keep the quorum',
+    ask.length > 0 && `The probe queries: ${ask.join(', ')}`,
+    healthPort !== null && `The kubelet uses port ${healthPort}`,
+    overrides.QUORUM_PROBE_PORTS !== undefined &&
+      `The server's ports are ${overrides.QUORUM_PROBE_PORTS}`,
+    !namesPorts && "The manifest names no port, so the profile's default ports apply",
+    members === undefined
+      ? `The ensemble has ${replicas} ${replicas === 1 ? 'member' : 'members'} behind ${domain}`
+      : `The members are ${members}`,
+    'Changing replicas in one apply can lose writes, so follow "Resizing" in deploy/READINESS.md',
+  ]
+    .filter((sentence) => sentence !== false)
+    .join('. ');
+}

@@ -1,0 +1,132 @@
+import { isCollection, isMap, isPair, isSeq, type YAMLMap } from 'yaml';
+import * as z from 'zod';
+import { tryParseJson } from '../../kubernetes/objects.ts';
+import { createEditError, type LocatedSet, parseEditedDocument } from './documents.ts';
+import { formatMapEntry } from './format.ts';
+import { listAppContainers } from './manifest.ts';
+import { type FieldPath, POD_SPEC_PATH, PROBE_PATHS } from './sidecar.ts';
+import {
+  ANNOTATION_PATH,
+  formatFieldName,
+  readUndoRecord,
+  type UndoRecord,
+} from './undo-record.ts';
+import { restoreSharedNode } from './yaml/aliases.ts';
+import { type EditStep, runEditSteps } from './yaml/editor.ts';
+import { findEntry, findNode, type YamlSource } from './yaml/source.ts';
+import {
+  addEntry,
+  getColumn,
+  isBlockCollection,
+  removeEntry,
+  replaceNode,
+  restoreValue,
+  type TextEdit,
+} from './yaml/text-edits.ts';
+
+/**
+ * Fields that any release of `inject` may have set, but that the user may also own. They are only
+ * restored if the undo record lists them. Children come before their parents.
+ */
+const SHARED_FIELDS: readonly FieldPath[] = [
+  ['spec', 'podManagementPolicy'],
+  ['spec', 'minReadySeconds'],
+  ['spec', 'updateStrategy', 'rollingUpdate', 'partition'],
+  ['spec', 'updateStrategy', 'rollingUpdate'],
+  ['spec', 'updateStrategy', 'type'],
+  [...POD_SPEC_PATH, 'terminationGracePeriodSeconds'],
+];
+const SHARED_CONTAINER_FIELDS: readonly FieldPath[] = [
+  ['readinessProbe'],
+  ['lifecycle', 'preStop'],
+];
+
+interface Target extends LocatedSet {
+  readonly record: UndoRecord;
+}
+
+/** Removes from the StatefulSets of one document what this or an earlier release injected. */
+export function undoChanges(text: string, sets: readonly LocatedSet[]): string {
+  const targets = sets.flatMap((located): Target[] => {
+    const record = readUndoRecord(located.set);
+    return record === null ? [] : [{ ...located, record }];
+  });
+  const withoutProbes = runEditSteps(text, targets.map(listUndoSteps));
+  const copies = targets.flatMap(({ record }) => record.copies ?? []);
+  return runEditSteps(
+    withoutProbes,
+    copies.map((copy) => [(source) => restoreSharedNode(source, copy)]),
+  );
+}
+
+function listUndoSteps(target: Target): readonly EditStep[] {
+  const containerFields = listAppContainers(target.set).flatMap(({ name }) =>
+    SHARED_CONTAINER_FIELDS.map((field) => [...POD_SPEC_PATH, 'containers', name, ...field]),
+  );
+  const recorded = [...SHARED_FIELDS, ...containerFields].filter((path) =>
+    isRecorded(target.record, path),
+  );
+  return [...recorded, ...PROBE_PATHS, ANNOTATION_PATH].map(
+    (path) => (source) => undoField(source, target, path),
+  );
+}
+
+/** Whether `inject` created or replaced the field or one of its parents. */
+function isRecorded({ made = [], was = {} }: UndoRecord, path: FieldPath): boolean {
+  const name = `${formatFieldName(path)}.`;
+  return [...made, ...Object.keys(was)].some((recorded) => name.startsWith(`${recorded}.`));
+}
+
+function undoField(source: YamlSource, target: Target, path: FieldPath): readonly TextEdit[] {
+  const { record } = target;
+  const parentPath = path.slice(0, -1);
+  const parent = findNode(source, [...target.path, ...parentPath]);
+  const original = record.was?.[formatFieldName(path)];
+  if (original !== undefined && isMap(parent)) {
+    return restoreField(source, target, path, parent, original);
+  }
+  const entry = findEntry(source, parent, path.at(-1) ?? '');
+  if (entry === undefined || !isCollection(parent)) return [];
+  if (parent.items.length === 1) {
+    if (isRecorded(record, parentPath)) return undoField(source, target, parentPath);
+    if (isSeq(parent) && isBlockCollection(parent) && mayHaveExpandedEmptyList(record)) {
+      const was = { [formatFieldName(parentPath)]: '[]' };
+      return undoField(source, { ...target, record: { was } }, parentPath);
+    }
+  }
+  return [removeEntry(source.text, parent, entry)];
+}
+
+/**
+ * One earlier release turned `[]` into a block list without recording it. Only that release wrote
+ * empty `made` and `was` fields.
+ */
+function mayHaveExpandedEmptyList({ made, was }: UndoRecord): boolean {
+  return [made, was].some((field) => field !== undefined && Object.keys(field).length === 0);
+}
+
+/** Restores a replaced value, with its exact source unless another tool has reformatted the manifest. */
+function restoreField(
+  source: YamlSource,
+  target: Target,
+  path: FieldPath,
+  parent: YAMLMap,
+  original: string,
+): readonly TextEdit[] {
+  const { text } = source;
+  const key = path.at(-1) ?? '';
+  const { data: value } = z.json().safeParse(parseEditedDocument(original, [target]));
+  if (value === undefined) throw createEditError([target]);
+  const pair = findEntry(source, parent, key);
+  if (!isPair(pair)) {
+    // The API server drops `rollingUpdate: null`, so a manifest read from a cluster lacks the key.
+    return key === 'rollingUpdate' ? [addEntry(text, parent, formatMapEntry(key, value))] : [];
+  }
+  const layout = target.record.multiline?.[formatFieldName(path)];
+  if (layout?.column === getColumn(text, pair) && layout.flow === (parent.flow === true)) {
+    return [replaceNode(pair, layout.text)];
+  }
+  const needsJson =
+    parent.flow === true && tryParseJson(original) === null && tryParseJson(text) !== null;
+  return restoreValue(text, pair, needsJson ? JSON.stringify(value) : original);
+}

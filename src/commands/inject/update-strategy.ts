@@ -1,0 +1,79 @@
+import { UsageError } from '../../config/usage-error.ts';
+import type { StatefulSetObject } from '../../kubernetes/objects.ts';
+import type { AddProbeOptions } from './arguments.ts';
+import { formatObjectName, type StatefulSet } from './manifest.ts';
+import type { FieldChange } from './sidecar.ts';
+
+const STRATEGY_PATH = ['spec', 'updateStrategy'];
+
+/**
+ * The API server fills in `rollingUpdate` by default and rejects it together with OnDelete. The
+ * explicit `null` makes client-side apply and merge patches delete it. Server-side apply ignores it.
+ */
+const ON_DELETE = { type: 'OnDelete', rollingUpdate: null };
+
+export function isParallel({ spec }: StatefulSetObject): boolean {
+  return spec.podManagementPolicy === 'Parallel';
+}
+
+export function isOnDelete({ spec }: StatefulSetObject): boolean {
+  return spec.updateStrategy?.type === 'OnDelete';
+}
+
+/** Whether the controller replaces no pod after a template change. A partition counts from `ordinals.start`. */
+export function hasManualUpdates(set: StatefulSetObject): boolean {
+  const { updateStrategy, replicas } = set.spec;
+  return isOnDelete(set) || (updateStrategy?.rollingUpdate?.partition ?? 0) >= (replicas || 1);
+}
+
+/**
+ * Decides whether to switch a StatefulSet to OnDelete. A gated Parallel set needs that, because from
+ * Kubernetes 1.37 on its controller deletes all outdated pods that are not available at once.
+ */
+export function shouldSwitchToOnDelete(
+  set: StatefulSet,
+  options: AddProbeOptions,
+  isHelm: boolean,
+): boolean {
+  if (options.onDelete) return !isOnDelete(set);
+  if (!options.gate || !isParallel(set) || hasManualUpdates(set)) return false;
+  if (!isHelm) return true;
+  throw new UsageError(
+    `${formatObjectName(set)}: --gate: podManagementPolicy: Parallel requires updateStrategy: OnDelete, after which helm upgrade reports success without replacing any pod. Confirm that with --on-delete, and run ${formatRolloutCommand(set)} after every upgrade`,
+  );
+}
+
+/** Lists the changes that switch a StatefulSet to `updateStrategy: OnDelete`. */
+export function listOnDeleteChanges(): readonly FieldChange[] {
+  return Object.entries(ON_DELETE).map(([key, value]) => ({
+    path: [...STRATEGY_PATH, key],
+    value,
+  }));
+}
+
+function formatTarget({ metadata: { name, namespace } }: StatefulSetObject): string {
+  return namespace ? `statefulset/${name} -n ${namespace}` : `statefulset/${name}`;
+}
+
+export function formatRolloutCommand(set: StatefulSetObject): string {
+  return `quorum-probe rollout ${formatTarget(set)}`;
+}
+
+function formatPatchCommand(set: StatefulSetObject, updateStrategy: object): string {
+  const patch = JSON.stringify({ spec: { updateStrategy } });
+  return `kubectl patch ${formatTarget(set)} --type=merge -p '${patch}'`;
+}
+
+/** Explains how the pods get replaced, given the StatefulSet in the input and in the output. */
+export function adviseOnUpdateStrategy(before: StatefulSet, after: StatefulSet): readonly string[] {
+  return [
+    isOnDelete(after) &&
+      `updateStrategy is OnDelete, so Kubernetes replaces no pod by itself. After you apply this change, and after every later one, run: ${formatRolloutCommand(after)}`,
+    isOnDelete(after) &&
+      !isOnDelete(before) &&
+      `if the StatefulSet already exists and you use server-side apply (Helm 4 and Flux do), run this once first: ${formatPatchCommand(after, ON_DELETE)}`,
+    isOnDelete(before) &&
+      !isOnDelete(after) &&
+      `updateStrategy returns to RollingUpdate; add --on-delete to keep OnDelete. With server-side apply, run this once first: ${formatPatchCommand(after, { type: 'RollingUpdate' })}`,
+  ].filter((line) => line !== false);
+}

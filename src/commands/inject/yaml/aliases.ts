@@ -1,0 +1,92 @@
+/**
+ * YAML aliases and merge keys let several fields share one node. If the pod's labels share a node
+ * with the selector, adding a label would also change the selector, which is immutable. Shared nodes
+ * are therefore copied before an edit, and shared again when the edit is undone.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { isAlias, isMap, isNode, isPair, isSeq, visit } from 'yaml';
+import {
+  findEntry,
+  findMergedValue,
+  findNode,
+  formatFlowNode,
+  getKey,
+  getValue,
+  type YamlPath,
+  type YamlSource,
+} from './source.ts';
+import { addEntry, getStart, removeEntry, replaceNode, type TextEdit } from './text-edits.ts';
+
+/** A place where a shared node was replaced with a copy. */
+export interface NodeCopy {
+  readonly path: YamlPath;
+  /** The anchor that the replaced alias named, or `null` if the value came from a merge key. */
+  readonly anchor: string | null;
+}
+
+interface CopyEdit {
+  readonly copy: NodeCopy;
+  readonly edit: TextEdit;
+}
+
+/** Returns the edits that copy the first shared node on a path, or none if no node is shared. */
+export function copySharedNode(source: YamlSource, path: YamlPath): readonly CopyEdit[] {
+  let node: unknown = source.document.contents;
+  for (const [depth, step] of path.entries()) {
+    const entry = findEntry(source, node, step);
+    if (entry === undefined) {
+      if (!isMap(node)) return [];
+      const merged = findMergedValue(source, node, String(step));
+      if (merged === undefined) return [];
+      const line = `${step}: ${formatFlowNode(merged)}`;
+      const edit = addEntry(source.text, node, { block: [line], flow: [line], inline: line });
+      return [{ copy: { path: path.slice(0, depth + 1), anchor: null }, edit }];
+    }
+    node = getValue(entry);
+    const mayBeShared = isAlias(node) || (isNode(node) && node.anchor !== undefined);
+    const copies = mayBeShared ? expandAliases(source, node) : [];
+    if (copies.length > 0) return copies;
+  }
+  return [];
+}
+
+/** Expands `node` if it is an alias, and otherwise every alias that refers to it. */
+function expandAliases({ document, aliasTargets }: YamlSource, node: unknown): CopyEdit[] {
+  const copies: CopyEdit[] = [];
+  visit(document, {
+    Alias: (_, alias, ancestors) => {
+      const target = aliasTargets.get(alias);
+      if (alias !== node && target !== node) return;
+      const path = ancestors.flatMap((ancestor, index): YamlPath => {
+        if (isPair(ancestor)) return [getKey(ancestor) ?? ''];
+        return isSeq(ancestor) ? [ancestor.items.indexOf(ancestors[index + 1] ?? alias)] : [];
+      });
+      const edit = replaceNode(alias, formatFlowNode(target));
+      copies.push({ copy: { path, anchor: alias.source }, edit });
+    },
+  });
+  return copies;
+}
+
+/** Undoes a copy. The copy stays if the original node is gone or no longer has the same value. */
+export function restoreSharedNode(source: YamlSource, { path, anchor }: NodeCopy): TextEdit[] {
+  const { text, document } = source;
+  const copy = findNode(source, path);
+  if (!isNode(copy)) return [];
+  const equalsCopy = (original: unknown) =>
+    isNode(original) && isDeepStrictEqual(original.toJS(document), copy.toJS(document));
+  if (anchor === null) {
+    const parent = findNode(source, path.slice(0, -1));
+    const key = String(path.at(-1));
+    return isMap(parent) && equalsCopy(findMergedValue(source, parent, key))
+      ? [removeEntry(text, parent, findEntry(source, parent, key))]
+      : [];
+  }
+  let anchored: unknown;
+  visit(document, {
+    Value: (_, node) => {
+      if (node.anchor === anchor && getStart(node) < getStart(copy)) anchored = node;
+    },
+  });
+  return equalsCopy(anchored) ? [replaceNode(copy, `*${anchor}`)] : [];
+}

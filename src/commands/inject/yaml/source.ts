@@ -1,0 +1,116 @@
+import {
+  type Alias,
+  type Document,
+  isAlias,
+  isCollection,
+  isMap,
+  isPair,
+  isScalar,
+  isSeq,
+  type Node,
+  parseDocument,
+  visit,
+  type YAMLMap,
+  type YAMLSeq,
+} from 'yaml';
+
+/** A path through a YAML document. A list entry is addressed by its index or by its `name` field. */
+export type YamlPath = readonly (string | number)[];
+
+export type YamlCollection = YAMLMap | YAMLSeq;
+
+/** A YAML or JSON document together with the text that its nodes point into. */
+export interface YamlSource {
+  readonly text: string;
+  readonly document: Document;
+  /** The anchored node that each alias refers to. */
+  readonly aliasTargets: ReadonlyMap<Alias, Node>;
+}
+
+/** Parses one document. Like kubectl, it accepts merge keys (`<<`) and duplicate keys. */
+export function parseYamlSource(text: string): YamlSource {
+  const document = parseDocument(text, {
+    merge: true,
+    uniqueKeys: false,
+    // Pretty errors would count lines from the start of this document instead of the whole input.
+    prettyErrors: false,
+    logLevel: 'error',
+  });
+  const anchors = new Map<string, Node>();
+  const aliasTargets = new Map<Alias, Node>();
+  visit(document, {
+    Value: (_, node) => {
+      if (node.anchor !== undefined) anchors.set(node.anchor, node);
+    },
+    Alias: (_, alias) => {
+      const target = anchors.get(alias.source);
+      if (target !== undefined) aliasTargets.set(alias, target);
+    },
+  });
+  return { text, document, aliasTargets };
+}
+
+/** Returns the key of a mapping entry, or `undefined` for any other node. */
+export function getKey(entry: unknown): string | undefined {
+  return isPair(entry) && isScalar(entry.key) ? entry.key.source : undefined;
+}
+
+/** Returns the value of a mapping entry, or a list entry itself. */
+export function getValue(entry: unknown): unknown {
+  return isPair(entry) ? entry.value : entry;
+}
+
+/** Finds the entry that one path step addresses. Entries inherited through `<<` are not found. */
+export function findEntry(source: YamlSource, parent: unknown, step: string | number): unknown {
+  if (isMap(parent)) return parent.items.findLast((pair) => getKey(pair) === step);
+  if (!isSeq(parent)) return undefined;
+  if (typeof step === 'number') return parent.items[step];
+  return parent.items.find((item) => {
+    const name = lookUpKey(source, item, 'name');
+    return isScalar(name) && name.value === step;
+  });
+}
+
+/** Finds the node at a path, without following aliases. */
+export function findNode(source: YamlSource, path: YamlPath): unknown {
+  return path.reduce<unknown>(
+    (node, step) => getValue(findEntry(source, node, step)),
+    source.document.contents,
+  );
+}
+
+/** Finds the value that a mapping inherits for `key` through its merge keys. */
+export function findMergedValue(source: YamlSource, map: YAMLMap, key: string): unknown {
+  return map.items
+    .filter((pair) => getKey(pair) === '<<')
+    .flatMap(({ value }) => (isSeq(value) ? value.items : [value]))
+    .map((base) => lookUpKey(source, base, key))
+    .find((value) => value !== undefined);
+}
+
+function lookUpKey(source: YamlSource, node: unknown, key: string): unknown {
+  const map = resolveAlias(source, node);
+  if (!isMap(map)) return undefined;
+  const value = getValue(findEntry(source, map, key)) ?? findMergedValue(source, map, key);
+  return resolveAlias(source, value);
+}
+
+function resolveAlias({ aliasTargets }: YamlSource, node: unknown): unknown {
+  return isAlias(node) ? aliasTargets.get(node) : node;
+}
+
+/**
+ * Formats a node on one line, in flow style. Plain scalars keep their spelling, because kubectl
+ * follows YAML 1.1 and reads `0644` as an octal number and `yes` as a boolean.
+ */
+export function formatFlowNode(node: unknown): string {
+  if (isAlias(node)) return `*${node.source}`;
+  if (isPair(node)) return `${formatFlowNode(node.key)}: ${formatFlowNode(node.value)}`;
+  if (isCollection(node)) {
+    const entries = node.items.map(formatFlowNode).join(', ');
+    return isMap(node) ? `{${entries}}` : `[${entries}]`;
+  }
+  if (!isScalar(node)) return 'null';
+  const { type, source = '', value } = node;
+  return type === 'PLAIN' && /^[\w./<+-]+$/.test(source) ? source : JSON.stringify(value);
+}
