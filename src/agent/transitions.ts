@@ -1,7 +1,7 @@
 import type { Transition } from '../model/format.ts';
 import type { Report } from '../model/report.ts';
 
-/** One value that a report holds, such as the role, and what to say of its change. */
+/** A report value whose changes are tracked, with the text that describes a change to it. */
 interface Held {
   readonly kind: Transition['kind'];
   readonly value: string;
@@ -9,32 +9,31 @@ interface Held {
 }
 
 interface Known extends Held {
-  /** `null`: since before the first report. */
+  /** When the value was first seen, or `null` if it was already in the first report. */
   readonly sinceMs: number | null;
 }
 
-/** What was last known, and the newest transitions, oldest first; a plain value, kept by the caller. */
+/** The latest values and the recent transitions, oldest first. */
 interface TransitionMemory {
-  /** By kind, findings by code too; empty before the first report. */
+  /** Keyed by kind, and for findings also by code. Empty before the first report. */
   readonly known: ReadonlyMap<string, Known>;
   readonly recent: readonly Transition[];
 }
 
 export const NO_TRANSITIONS: TransitionMemory = { known: new Map(), recent: [] };
 
-/** Transitions kept, each of a few hundred bytes. */
+/** Limits the history. Each transition takes a few hundred bytes. */
 export const MAX_RECENT_TRANSITIONS = 256;
 
-/** The value while no stop was asked for. */
+/** The `stopping` value while no stop has been requested. */
 const NOT_STOPPING = 'none';
 
-/** The value of a finding that is not there. */
+/** The `from` value of a finding that appears, and the `to` value of one that clears. */
 export const NO_FINDING = 'none';
 
 /**
- * Adds the report to what is known. `fresh` is what changed since the report before, in the order
- * role, readiness, verdict, stop, mesh, findings; nothing for the first one. `nowMs` is of a clock that
- * never steps back.
+ * Compares a report with the previous one and returns the new transitions as `fresh`. The first report
+ * produces none. `nowMs` must come from a monotonic clock.
  */
 export function recordReport(
   memory: TransitionMemory,
@@ -49,11 +48,11 @@ export function recordReport(
     const before = memory.known.get(key);
     const same = before?.value === held.value;
     known.set(key, { ...held, sinceMs: first ? null : same ? before.sinceMs : nowMs });
-    if (!first && !same) fresh.push(transition(report.at, before, held, nowMs));
+    if (!first && !same) fresh.push(createTransition(report.at, before, held, nowMs));
   }
   for (const [key, before] of memory.known) {
     if (before.kind !== 'finding' || values.has(key)) continue;
-    fresh.push(transition(report.at, before, { ...before, value: NO_FINDING, detail: '' }, nowMs));
+    fresh.push(createTransition(report.at, before, { ...before, value: NO_FINDING, detail: '' }, nowMs));
   }
   const recent = fresh.length === 0 ? memory.recent : [...memory.recent, ...fresh];
   return { memory: { known, recent: recent.slice(-MAX_RECENT_TRANSITIONS) }, fresh };
@@ -70,7 +69,7 @@ function valuesOf(report: Report): ReadonlyMap<string, Held> {
     ['stopping', stoppingOf(report)],
     ['mesh', { kind: 'mesh', value: `${report.mesh.kind}/${report.mesh.inbound}`, detail: '' }],
   ]);
-  // Several findings of one code, as one for each peer, come and go as one.
+  // Findings that share a code are tracked as one value.
   for (const { code, summary } of report.findings) {
     const key = `finding ${code}`;
     if (!values.has(key)) values.set(key, { kind: 'finding', value: code, detail: summary });
@@ -83,7 +82,7 @@ function stoppingOf({ stopping }: Report): Held {
   return { kind: 'stopping', value: stopping?.state ?? NOT_STOPPING, detail };
 }
 
-function transition(at: string, before: Known | undefined, after: Held, nowMs: number): Transition {
+function createTransition(at: string, before: Known | undefined, after: Held, nowMs: number): Transition {
   const sinceMs = before?.sinceMs ?? null;
   return {
     at,
@@ -98,11 +97,11 @@ function transition(at: string, before: Known | undefined, after: Held, nowMs: n
 export interface TransitionHistory {
   /** The newest transitions, oldest first. */
   transitions(): readonly Transition[];
-  /** Calls back with each transition once; answers how to end that. */
+  /** Subscribes to transitions and returns a function that unsubscribes. */
   onTransition(listener: (transition: Transition) => void): () => void;
 }
 
-/** Keeps what changed from report to report, beginning with what the present one says. */
+/** Records the changes between the agent's reports, starting from its current report. */
 export function trackTransitions(
   agent: { report(): Report; onReport(listener: (report: Report) => void): unknown },
   clock: () => number,

@@ -1,8 +1,8 @@
 import type { Severity } from './vocabulary.ts';
 
 /**
- * The closed catalogue: every finding there is, with its severity. Reports list findings in this
- * order, so that the first one names the cause that the others follow from.
+ * The catalog of all findings and their severities. Reports list findings in this order, which puts
+ * causes before their symptoms.
  */
 export const FINDING_CODES = [
   { code: 'stale-scan', severity: 'critical' },
@@ -50,7 +50,8 @@ export const FINDING_CODES = [
 export type FindingCode = (typeof FINDING_CODES)[number]['code'];
 
 /**
- * Findings that are of a lesser severity where the quorum is not lost with them, and those that every start shows for a while.
+ * The lower severity that a finding has while its impact is limited: a partition that leaves the
+ * quorum intact, or a state that is normal during a startup or an election.
  */
 export const REDUCED_SEVERITIES: Readonly<Partial<Record<FindingCode, Severity>>> = {
   'partial-partition': 'warning',
@@ -59,7 +60,7 @@ export const REDUCED_SEVERITIES: Readonly<Partial<Record<FindingCode, Severity>>
   'peer-port-closed': 'info',
 };
 
-/** Each code with each severity that a finding of it may have. */
+/** Every combination of code and severity that a report can contain. */
 export const FINDING_SEVERITIES = FINDING_CODES.flatMap(
   ({ code, severity }): readonly { readonly code: FindingCode; readonly severity: Severity }[] => {
     const lesser = REDUCED_SEVERITIES[code];
@@ -67,7 +68,7 @@ export const FINDING_SEVERITIES = FINDING_CODES.flatMap(
   },
 );
 
-/** What another finding most likely explains, so that it is not the first to be read. */
+/** Findings that are usually symptoms of another finding. */
 export const SYMPTOM_CODES: ReadonlySet<string> = new Set<FindingCode>([
   'no-quorum',
   'leader-without-quorum',
@@ -80,7 +81,7 @@ export const SYMPTOM_CODES: ReadonlySet<string> = new Set<FindingCode>([
   'members-unresolved',
 ]);
 
-/** What stands before the findings that follow from the first one. */
+/** The heading above the symptoms of the primary finding. */
 export const SYMPTOMS_HEADING = 'Also seen, most likely for the same reason';
 
 interface ClassifiedFinding {
@@ -89,8 +90,8 @@ interface ClassifiedFinding {
 }
 
 /**
- * Findings as they are told, in their order: `first`, which a critical one is before others; what most likely
- * follows from it; `others` with causes of their own; and `notes`, which need no action.
+ * Splits findings into the primary finding (`first`), its likely symptoms (`following`), unrelated
+ * problems (`others`) and informational findings (`notes`).
  */
 export function groupFindingsByCause<Finding extends ClassifiedFinding>(
   findings: readonly Finding[],
@@ -111,7 +112,10 @@ export function groupFindingsByCause<Finding extends ClassifiedFinding>(
   };
 }
 
-/** The finding to read first, with its remedy, in one line; `null` where there is none above `info`. */
+/**
+ * Formats the primary finding and its remedy as one line. Returns `null` if all findings are
+ * `info`.
+ */
 export function formatPrimaryFinding(
   findings: readonly {
     readonly code: FindingCode;

@@ -15,7 +15,7 @@ import {
 import type { QuorumStatus } from '../quorum/quorum-status.ts';
 import { formatRolePorts } from './format.ts';
 
-/** How an expectation came out, and why. */
+/** A check's status and the reason for it. */
 type Result = readonly [CheckStatus, string];
 
 interface Expectation {
@@ -23,7 +23,7 @@ interface Expectation {
   readonly judge: (evaluation: Evaluation, findings: readonly Finding[]) => Result;
 }
 
-/** The closed list of checks for a profile: one for each port role, then what they come to. */
+/** Defines one check for each of the profile's port roles, followed by the general checks. */
 function expectationsOf({ ports, quorum }: Profile): readonly Expectation[] {
   return [
     ...ports.map((spec) => ({
@@ -38,7 +38,7 @@ function expectationsOf({ ports, quorum }: Profile): readonly Expectation[] {
   ];
 }
 
-/** The checks' names for a profile, in their order. */
+/** Lists the names of a profile's checks in report order. */
 export function listCheckNames(profile: Profile): string[] {
   return expectationsOf(profile).map(({ name }) => name);
 }
@@ -97,20 +97,20 @@ function scanCheck({ table, observation, settings }: Evaluation): Result {
   const malformed = Object.values(table.malformed).reduce((sum, rows) => sum + rows, 0);
   const ports = settings.profile.ports.flatMap((spec) => spec.ports);
   if (coverage.kind === 'truncated') {
-    return ['warn', 'more rows than the cap: peers may be missing (--scan-row-cap)'];
+    return ['warn', 'the socket table has more rows than --scan-row-cap, so peers may be missing'];
   }
   if (observation.scan.truncated) {
-    return ['warn', 'netstat may have cut long addresses short: use netstat -W'];
+    return ['warn', 'netstat may have truncated long addresses; use netstat -W'];
   }
   if (malformed > 0) {
     return ['warn', `${malformed} of ${rowsRead + malformed} rows could not be read`];
   }
   return ports.every((port) => coversListener(coverage, port) && coversConnections(coverage, port))
     ? ['pass', `${rowsRead} rows read`]
-    : ['warn', 'the listing shows only a part of the sockets: rows may be missing'];
+    : ['warn', 'the listing shows only some of the sockets, so rows may be missing'];
 }
 
-/** Whether the ports of a role are as this member needs them. */
+/** Checks that the server listens on the port if its role requires that. */
 function portCheck(evaluation: Evaluation, spec: PortSpec): Result {
   const ports = formatRolePorts(evaluation, spec.role);
   const listener = evaluation.sockets.listeners.find((candidate) => candidate.role === spec.role);
@@ -127,7 +127,7 @@ function portCheck(evaluation: Evaluation, spec: PortSpec): Result {
   if (getListenerState(evaluation.sockets, spec) === 'not-seen') {
     return [
       'unknown',
-      `whether port ${ports} is open: ${describeUnknownReason(getCoverageGapReason(evaluation.sockets))}`,
+      `cannot tell whether port ${ports} is open: ${describeUnknownReason(getCoverageGapReason(evaluation.sockets))}`,
     ];
   }
   if (spec.listens === 'leader') {
@@ -141,14 +141,14 @@ function portCheck(evaluation: Evaluation, spec: PortSpec): Result {
     : ['fail', `nothing listens on port ${ports}`];
 }
 
-/** What the links make of this member, with the reason where they were seen. */
+/** Passes if the connections alone, regardless of the server's status, show a quorum. */
 function byLinks({ inQuorumByLinks }: QuorumStatus, reason: string): Result {
   const { kind } = inQuorumByLinks;
   if (kind === 'unknown') return ['unknown', describeUnknownReason(inQuorumByLinks.reason)];
   return [kind === 'in' ? 'pass' : 'fail', reason];
 }
 
-/** Whether the links that the quorum rests on are there. */
+/** Checks the connections on the quorum port. */
 function quorumLinkCheck(evaluation: Evaluation): Result {
   const { quorumStatus, peers } = evaluation;
   switch (quorumStatus.role) {
@@ -176,11 +176,11 @@ function learnerCheck({ history }: Evaluation, link: Link): Result {
     return ['fail', `${to} is ${link.state}`];
   }
   return link.path === 'unattributed'
-    ? ['warn', `${to} is up to the local proxy; beyond that it is not visible`]
+    ? ['warn', `${to} reaches the local proxy, but the proxy's connection to the leader is not visible`]
     : ['pass', `${to} is ${link.state}`];
 }
 
-/** Whether this member is in the company of a majority. */
+/** Checks that this member is part of a majority of the voters. */
 function majorityCheck(
   { quorumStatus, majority, size }: Evaluation,
   findings: readonly Finding[],

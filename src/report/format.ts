@@ -8,7 +8,7 @@ export function formatEndpoint({ address, port }: Endpoint): string {
   return `${host}:${port === 0 ? '*' : port}`;
 }
 
-/** One row as an operator reads it in `netstat -ane`: state, both ends, owner, queues, retransmissions. */
+/** Formats a socket like `netstat -ane`: state, endpoints, owner, queues and retransmissions. */
 export function formatSocket(row: Socket): string {
   const parts = [row.state.toUpperCase(), formatEndpoint(row.local)];
   if (row.state !== 'listen') parts.push(formatEndpoint(row.remote));
@@ -24,19 +24,19 @@ export function formatSocket(row: Socket): string {
   return parts.join(' ');
 }
 
-/** A clause as a sentence of its own. */
+/** Capitalizes a clause and ends it with a period. */
 export function formatSentence(clause: string): string {
   return `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.`;
 }
 
 const EVIDENCE_ROWS = 8;
 
-/** Rows as evidence, a few of them, and how many more there are. */
+/** Formats the first few sockets as lines of evidence and counts the rest. */
 export function formatSockets(rows: readonly Socket[]): string[] {
   return fewOf(rows, EVIDENCE_ROWS, formatSocket);
 }
 
-/** The rows of links or listeners as evidence, or the words for none. */
+/** Formats the sockets of links or listeners. Returns the `none` text if there are none. */
 export function formatEvidence(
   found: readonly { readonly rows: readonly Socket[] }[],
   none: string | null = null,
@@ -46,20 +46,22 @@ export function formatEvidence(
     : formatSockets(found.flatMap(({ rows }) => rows));
 }
 
-/** A member's name for an address, with the address, or the address alone; `null` where a mesh hides it. */
+/**
+ * Formats a peer as `name (address)`, or as its address. `address` is `null` if a mesh hides it.
+ */
 export function formatPeer(evaluation: Evaluation, address: string | null): string {
   if (address === null) return 'a peer';
   const member = findMemberByAddress(evaluation.members, address);
   return member === undefined || member.literal ? address : `${member.name} (${address})`;
 }
 
-/** Ports of a role as operators write them: `2181` or `2181 and 2281`. */
+/** Formats the port numbers of a role, such as `2181` or `2181 or 2281`. */
 export function formatRolePorts(evaluation: Evaluation, role: string): string {
   const spec = evaluation.settings.profile.ports.find((candidate) => candidate.role === role);
   return spec === undefined ? role : spec.ports.join(' or ');
 }
 
-/** The rows of every link between members, or the words for none. */
+/** Formats the sockets of all peer connections as lines of evidence. */
 export function formatLinkEvidence(evaluation: Evaluation): string[] {
   return formatEvidence(
     evaluation.sockets.links,
@@ -67,15 +69,15 @@ export function formatLinkEvidence(evaluation: Evaluation): string[] {
   );
 }
 
-/** Names and addresses in one sentence; whoever opens connections makes as many as they like. */
+/** Lists are limited because anyone who can connect to the pod can add addresses to them. */
 const NAMES = 12;
 
-/** Names or addresses for a sentence, each once and a few of them, and how many more there are. */
+/** Joins names with commas, without duplicates. A long list ends with `and N more`. */
 export function formatNames(names: Iterable<string>): string {
   return truncateList([...new Set(names)]).join(', ');
 }
 
-/** Lines of evidence, a few of them, and how many more there are. */
+/** Keeps the first few lines and replaces the rest with `and N more`. */
 export function truncateList(lines: readonly string[]): string[] {
   return fewOf(lines, NAMES, (line) => line);
 }

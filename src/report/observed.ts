@@ -4,7 +4,7 @@ import type { AskedReport, Report } from '../model/report.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import { SCHEMA_VERSION } from '../model/vocabulary.ts';
 
-/** What a report says whether or not the sockets could be read. */
+/** The report fields that do not depend on the socket table. */
 type Observed = Pick<
   Report,
   | ('schemaVersion' | 'at' | 'profile' | 'profileBy' | 'stopping' | 'asked' | 'scan')
@@ -18,9 +18,9 @@ export function reportObservation(
   const { at, counters, interfaces, node, certificate, asked, scan } = observation;
   const { srvr, envoy, peers } = asked;
   return {
-    ...{ schemaVersion: SCHEMA_VERSION, at, counters, node, certificate, scan },
-    ...{ profile: profile.name, profileBy: profileBy ?? null, interfaces: [...interfaces] },
-    // Only the agent knows it, and adds it.
+    schemaVersion: SCHEMA_VERSION, at, counters, node, certificate, scan,
+    profile: profile.name, profileBy: profileBy ?? null, interfaces: [...interfaces],
+    // The agent fills in this field, because it tracks the stop requests.
     stopping: null,
     asked: {
       srvr: srvr === null ? null : server(srvr.answer),
@@ -47,8 +47,7 @@ function server(answer: SrvrResponse): NonNullable<AskedReport['srvr']> {
 
 function proxy(answer: EnvoyResponse): NonNullable<AskedReport['envoy']> {
   if (answer.kind === 'failed') {
-    const nothing = { version: null, ports: [], connectFailures: [] };
-    return { state: 'failed', detail: answer.reason, ...nothing };
+    return { state: 'failed', detail: answer.reason, version: null, ports: [], connectFailures: [] };
   }
   return {
     state: 'answered',

@@ -8,7 +8,7 @@ import { listCheckNames } from './checks.ts';
 import { type FindingDraft, finalizeFindings } from './findings/finding.ts';
 import { reportObservation } from './observed.ts';
 
-/** The report of a scan that saw nothing. */
+/** Builds the report for a scan that could not read the socket table. */
 export function buildUnobservableReport(
   observation: Observation,
   settings: EvaluationSettings,
@@ -21,8 +21,7 @@ export function buildUnobservableReport(
     ...reportObservation(observation, settings),
     member: { name: podName, addresses },
     quorum: {
-      ...{ size: countVoters(ensemble), majority: getMajoritySize(settings) },
-      ...{ votes: null, margin: null },
+      size: countVoters(ensemble), majority: getMajoritySize(settings), votes: null, margin: null,
     },
     checks: listCheckNames(profile).map((name) => ({
       name,
@@ -31,14 +30,7 @@ export function buildUnobservableReport(
     })),
     ports: profile.ports.flatMap(({ role, ports }) =>
       ports.map((port) => ({
-        ...{
-          port,
-          role,
-          listener: null,
-          unreadBytes: 0,
-          unackedBytes: 0,
-          states: createStateCounts(),
-        },
+        port, role, listener: null, unreadBytes: 0, unackedBytes: 0, states: createStateCounts(),
         links: { inbound: 0, outbound: 0, stalled: 0, connecting: 0, expected: null },
       })),
     ),
@@ -51,13 +43,13 @@ export function buildUnobservableReport(
   return { ...blank, ...withoutSight(blank, scan.error, null) };
 }
 
-/** A report that has become too old to be believed. */
+/** Replaces the conclusions of an outdated report with `unknown`. */
 export function markReportStale(report: Report, ageMs: number): Report {
   const error = `the newest scan is ${Math.round(ageMs / 1000)} s old`;
   return { ...report, ...withoutSight(report, error, report.at) };
 }
 
-/** What is judged of a member that is not seen: unknown, never healthy. Without an error the first scan has not ended yet. */
+/** Returns the fields that mark a member as unknown. `error` is `null` during the first scan. */
 function withoutSight(
   seen: Pick<Report, 'quorum' | 'peers' | 'checks'>,
   error: string | null,
@@ -84,7 +76,7 @@ function withoutSight(
     peers: seen.peers.map((peer) => ({ ...peer, status: 'unknown', vitals: null })),
     ensemble: createUnknownEnsemble(seen.quorum.size),
     checks: seen.checks.map(({ name }) => ({
-      ...{ name, reason },
+      name, reason,
       status: name === 'scan' && error !== null ? 'fail' : 'unknown',
     })),
     findings: finalizeFindings(error === null ? [] : [fault]),

@@ -9,7 +9,7 @@ import type { Finding, Report } from '../../model/report.ts';
 
 export type Log = Logger;
 
-/** Some fifty lines: what is new says more than what nobody read for long. */
+/** The buffer holds about fifty lines. A larger one would only preserve outdated lines. */
 const MOST_WAITING_BYTES = 16 * 1024;
 
 export interface AgentLog extends Pick<LogWriter, 'dropped' | 'flush'> {
@@ -17,8 +17,8 @@ export interface AgentLog extends Pick<LogWriter, 'dropped' | 'flush'> {
 }
 
 /**
- * JSON lines on standard output. Nothing waits for whoever reads them: lines that find no room are
- * dropped and counted, and the next line that does says how many were.
+ * Creates a logger that writes JSON lines to standard output and never blocks. If the buffer is
+ * full, it drops lines and later logs how many it dropped.
  */
 export function createLog(level: ServeCommand['logLevel']): AgentLog {
   const lines = createLogWriter(openLogOutput(), MOST_WAITING_BYTES, (dropped) =>
@@ -36,7 +36,7 @@ export function createLog(level: ServeCommand['logLevel']): AgentLog {
   return { log, dropped: lines.dropped, flush: lines.flush };
 }
 
-/** Warns of a trouble when its reason changes, not each time it happens. */
+/** Returns a function that logs a source's failure only if the reason has changed. */
 export function createChangeWarner(log: Log): (what: string, reason: string) => void {
   const said = new Map<string, string>();
   return (what, reason) => {
@@ -46,22 +46,24 @@ export function createChangeWarner(log: Log): (what: string, reason: string) => 
   };
 }
 
-/** The most that a pipe takes whole or not at all (`PIPE_BUF`, pipe(7)): lines of others never get into ours. */
+/** Pipe writes up to `PIPE_BUF` are atomic (pipe(7)), so other writers cannot split a line. */
 const WHOLE_BYTES = 4_096;
 
-/** Lines on their way to a descriptor, in a buffer that has a bound. */
+/** Writes log lines to a file descriptor through a bounded buffer. */
 export interface LogWriter {
-  /** Takes one line with its end; drops it where the buffer is full. Never waits, never throws. */
+  /**
+   * Queues a newline-terminated line, or drops it if the buffer is full. Never blocks or throws.
+   */
   write(line: string): void;
   /** Lines that were dropped since the start. */
   dropped(): number;
-  /** Resolves when all is written, at the latest after `limitMs`. */
+  /** Resolves when the buffer is empty, or after `limitMs`. */
   flush(limitMs: number): Promise<void>;
 }
 
 /**
- * Writes lines to `fd` by pino's own stream, but not by its `destination`, which at the exit waits for ever where a
- * pipe is full. `onRoom` is told how many lines were dropped, once lines can be written again.
+ * Uses SonicBoom directly, because `pino.destination` blocks forever at exit if the pipe is full.
+ * `onResume` receives the number of dropped lines when writing becomes possible again.
  */
 export function createLogWriter(
   fd: number,
@@ -83,7 +85,7 @@ export function createLogWriter(
     reported = dropped;
     if (since > 0) onRoom(since);
   });
-  // What could not be written is tried again with the next line: a named pipe may be opened again.
+  // A failed write is retried with the next line, because a named pipe can get a new reader.
   output.on('error', () => {});
   return {
     write: (line) => void output.write(line),
@@ -101,10 +103,10 @@ export function createLogWriter(
 }
 
 /**
- * A descriptor to standard output on which a write never waits. A pipe or terminal is opened anew: the
- * mode belongs to what all processes share that inherited it, any of which may set it back. Where that
- * is not possible (a socket, another user's pipe), Node's own stream switches the shared mode. Writes to
- * a regular file go on as they are, in a thread of the pool.
+ * Returns a non-blocking descriptor for standard output. A pipe or terminal is reopened, because
+ * any process that shares the inherited descriptor could clear O_NONBLOCK. If reopening is
+ * impossible (a socket, or another user's pipe), accessing `process.stdout` makes Node.js set the
+ * shared flag. Regular files are written from the thread pool and need no flag.
  */
 function openLogOutput(): number {
   try {
@@ -115,19 +117,19 @@ function openLogOutput(): number {
       return openSync('/proc/self/fd/1', O_WRONLY | O_NONBLOCK | O_NOCTTY);
     }
   } catch {
-    // Not ours to open, or without a reader; or there is no /proc.
+    // The output belongs to another user or has no reader, or /proc is not mounted.
   }
   process.stdout.on('error', () => {});
   return 1;
 }
 
-/** How many lines of one kind a minute may have: whoever makes something change all the time must not fill a disk. */
+/** Limits the lines of each kind, so that a flapping state cannot fill the disk. */
 const MOST_LINES = 10;
 const MINUTE_MS = 60_000;
 
 /**
- * Logs each change once, worse ones as warnings, and nothing while nothing changes. Of what changes all the time
- * the first changes of a minute are logged, and then how many more there were.
+ * Logs each state change, as a warning if the state got worse. Changes above the rate limit are
+ * summarized in one line at the end of the minute.
  */
 export function logTransitions(
   chronicle: Pick<TransitionHistory, 'onTransition'>,
@@ -135,7 +137,7 @@ export function logTransitions(
   log: Pick<Log, 'info' | 'warn'>,
   schedule: (work: () => void, afterMs: number) => void,
 ): void {
-  /** What has changed in the minute that its first change began. */
+  /** Counts the changes of each kind in the minute after its first change. */
   const changing = new Map<string, { lines: number; last: string }>();
 
   function isAllowed(kind: string, to: string): boolean {
@@ -158,7 +160,7 @@ export function logTransitions(
   chronicle.onTransition((transition) => {
     if (!isNotableTransition(transition)) return;
     const { kind, from, to, lastedMs, detail } = transition;
-    // Findings come and go by themselves: one that flickers must not silence the others.
+    // Each finding has its own limit, so that a flapping finding does not suppress the others.
     const what = kind === 'finding' ? `finding ${to === NO_FINDING ? from : to}` : kind;
     if (!isAllowed(what, to)) return;
     const { role, ready, verdict, findings } = report();

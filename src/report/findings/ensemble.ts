@@ -13,7 +13,7 @@ import type { Isolation } from '../../quorum/reachability.ts';
 import { formatNames, truncateList } from '../format.ts';
 import type { FindingDraft } from './finding.ts';
 
-/** What the members' reports say together and none of them alone, as far as they are of the same time. */
+/** Detects faults that show only when concurrent reports of several members are compared. */
 export function detectEnsembleFindings(
   view: EnsembleView,
   moments: ReportTimeline,
@@ -24,8 +24,8 @@ export function detectEnsembleFindings(
 }
 
 /**
- * Of two leaders one at most has a majority; the other is not yet aware that it lost its own. Both
- * claiming one means that they do not count the same members.
+ * Normally at most one of two leaders has a majority, and the other has not stepped down yet. If both
+ * have a majority, their voter lists differ and the ensemble has a split brain.
  */
 function duplicateLeader(
   { members }: EnsembleView,
@@ -41,14 +41,14 @@ function duplicateLeader(
   return {
     code: 'duplicate-leader',
     certainty: withMajority.length > 1 ? 'confirmed' : 'suspected',
-    summary: `Leading at the same time: ${formatNames(leading.map(({ name }) => name))}. With a majority: ${formatNames(withMajority.map(({ name }) => name)) || 'none of them'}.`,
+    summary: `${withMajority.length > 1 ? 'Split brain: several' : 'Several'} members act as the leader at the same time: ${formatNames(leading.map(({ name }) => name))}. Leaders with a majority: ${formatNames(withMajority.map(({ name }) => name)) || 'none of them'}.`,
     evidence: leading.map(
       ({ name, report }) =>
         `${name}: leader, ${report?.votes ?? '?'} of ${report?.size ?? '?'} voters, ${report?.inQuorum === true ? 'in quorum' : 'not in quorum'}`,
     ),
     cause:
-      'A leader that was cut off or suspended has not noticed yet that the others elected a new one. Or the members are configured with different ensembles, so that each part counts its own majority.',
-    remedy: `If both still lead after the time of one election, compare the members' lists of each other (${advice.memberList}), then restart the leader with fewer voters.`,
+      'A partitioned or paused leader has not yet noticed that the others elected a new one. Or the members have different voter lists, so each side counts its own majority.',
+    remedy: withMajority.length > 1 ? `Stop all client writes and back up the data of both sides before you restart anything, because one side will lose its recent writes. Then give all members the same voter list (${advice.memberList}). The runbook section QuorumTwoLeaders has the steps.` : `If a leader without a majority does not step down after its timeout, compare the members' voter lists (${advice.memberList}) and then restart that leader.`,
   };
 }
 
@@ -64,20 +64,20 @@ function memberListMismatch(
   return {
     code: 'member-list-mismatch',
     certainty: 'confirmed',
-    summary: `Configured with other members than this one: ${formatNames(mismatches.map(({ name }) => name))}.`,
+    summary: `These peers have a different member list from this member: ${formatNames(mismatches.map(({ name }) => name))}.`,
     evidence: truncateList(
       mismatches.map(
         ({ name, more, fewer }) =>
-          `${name} lists, and this member does not: ${formatNames(more) || 'nobody'}; the other way round: ${formatNames(fewer) || 'nobody'}`,
+          `listed only by ${name}: ${formatNames(more) || 'none'}; listed only by this member: ${formatNames(fewer) || 'none'}`,
       ),
     ),
     cause:
-      'The probes, and most likely the servers, were started with different lists of members: a scaling or reconfiguration has not reached all of them.',
+      'A resize or reconfiguration has not reached all pods, so the probes and probably the servers have different member lists.',
     remedy: `Give all servers the same members (${memberList}), and all probes the same --members${memberListChanges === null ? '' : `; ${memberListChanges}`}.`,
   };
 }
 
-/** This member hears of no majority any more, before its own sockets notice. */
+/** Detects a network partition from unanswered requests to peer probes, before TCP notices it. */
 export function isolated(evaluation: Evaluation): FindingDraft | null {
   const { observation, settings, quorumStatus } = evaluation;
   return buildIsolationFinding(quorumStatus.isolation, observation.nowMs, settings.profile.advice);
@@ -92,14 +92,14 @@ export function buildIsolationFinding(
   return {
     code: 'isolated',
     certainty: 'suspected',
-    summary: `This member is cut off: no packets arrive from ${formatNames(isolation.silent)}.`,
+    summary: `A network partition isolates this member: no packets arrive from ${formatNames(isolation.silent)}.`,
     evidence: truncateList(
       isolation.silent.map(
         (name) =>
           `${name}: its probe answered within the last 30 s, and now every request times out`,
       ),
     ),
-    cause: `The network between this pod and a majority of its peers has dropped packets for ${((nowMs - isolation.sinceMs) / 1000).toFixed(1)} s: otherwise a refusal or an error would have come back.`,
+    cause: `The network between this pod and a majority of its peers has dropped packets for ${((nowMs - isolation.sinceMs) / 1000).toFixed(1)} s. A reachable peer would have refused the connection or returned an error.`,
     remedy: `Check this pod's node and its network links, its routes, and the network policies on both sides${givesUp === null ? '' : `; the server itself gives up only ${givesUp}`}.`,
   };
 }
@@ -119,11 +119,11 @@ export function buildPartitionFindings(
   return [
     {
       code: 'partial-partition',
-      ...(isHeld ? { weight: 'lesser' as const } : {}),
+      hasReducedSeverity: isHeld,
       certainty: partition.certainty,
       summary: `${describePartition(partition, short)}.`,
       evidence: truncateList(
-        seen.map(({ from, to, reach }) => `${short(from)} on ${short(to)}: ${reach}`),
+        seen.map(({ from, to, reach }) => `${short(from)} to ${short(to)}: ${reach}`),
       ),
       cause: explainPartition(partition, profile, isHeld),
       remedy: PARTITION_REMEDY,
@@ -131,16 +131,16 @@ export function buildPartitionFindings(
   ];
 }
 
-/** What is lost between members, and what that means for the quorum. */
+/** Describes the likely causes of a partial partition and its effect on the quorum. */
 export function explainPartition(
   { hubs }: PartialPartition,
   { title }: Pick<Profile, 'title'>,
   isHeld: boolean,
 ): string {
   const quorum = isHeld
-    ? 'A quorum is seen all the same; which members are in it may change with the next election.'
-    : `No member is seen in a quorum: ${title} elects by what the members hear of each other, and enough of them are heard only by: ${formatNames(hubs)}.`;
-  return `Packets between these members are dropped, and those with others arrive: a switch or a link between some of the nodes, a node that lost a route, a network policy, or a firewall. ${quorum}`;
+    ? 'The ensemble still has a quorum, but the next election may change which members are in it.'
+    : `No member reports a quorum. ${title} cannot elect a leader, although these members still reach both sides: ${formatNames(hubs)}.`;
+  return `The network drops packets between these members only. Common reasons are a failed switch or link, a missing route, a network policy and a firewall. ${quorum}`;
 }
 
 export const PARTITION_REMEDY =

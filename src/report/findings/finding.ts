@@ -2,13 +2,12 @@ import { FINDING_CODES, type FindingCode, REDUCED_SEVERITIES } from '../../model
 import type { Finding } from '../../model/report.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 
-/** A diagnosed cause before its severity is added. */
+/** A finding as a detector returns it, before the catalog assigns its severity. */
 export interface FindingDraft {
   readonly code: FindingCode;
-  /** Which of the severities that the catalogue has for the code; left out where it has one. */
-  readonly weight?: 'lesser';
+  /** Selects the code's entry in `REDUCED_SEVERITIES`. */
+  readonly hasReducedSeverity?: boolean;
   readonly certainty: Finding['certainty'];
-  /** Names stand in lists, so that one sentence is right for one and for many. */
   readonly summary: string;
   readonly evidence: readonly string[];
   readonly cause: string;
@@ -18,9 +17,9 @@ export interface FindingDraft {
 export type Explanation = Pick<FindingDraft, 'cause' | 'remedy'>;
 
 /**
- * How certain it is that what was not read is not there. A listing is taken to show the watched ports
- * where nothing contradicts it, and that is an assumption. A listener of another owner than the server's
- * may be the server all the same, come back as another user.
+ * Returns the certainty of a finding that is based on a missing socket. It is only suspected if a
+ * pasted listing may be incomplete, or if another user listens on a watched port, because the
+ * server may have restarted as that user.
  */
 export function getAbsenceCertainty({ sockets }: Evaluation): FindingDraft['certainty'] {
   const { coverage, foreign } = sockets;
@@ -29,27 +28,29 @@ export function getAbsenceCertainty({ sockets }: Evaluation): FindingDraft['cert
   return isAssumed || othersListen ? 'suspected' : 'confirmed';
 }
 
-/** Looks for one cause; `null` where the scene does not show it. */
+/** Checks an evaluation for one kind of fault. Returns `null` or an empty list if it is absent. */
 export type Detector = (evaluation: Evaluation) => FindingDraft | readonly FindingDraft[] | null;
 
-/** Diagnoses as findings of the report, in the catalogue's order. */
-export function finalizeFindings(diagnoses: readonly FindingDraft[]): Finding[] {
+/** Assigns severities and sorts the findings in catalog order. */
+export function finalizeFindings(drafts: readonly FindingDraft[]): Finding[] {
   return FINDING_CODES.flatMap(({ code, severity }) =>
-    diagnoses
-      .filter((diagnosis) => diagnosis.code === code)
-      .map(({ weight, certainty, summary, evidence, cause, remedy }) => ({
-        ...{ code, certainty, summary },
-        severity: weight === 'lesser' ? (REDUCED_SEVERITIES[code] ?? severity) : severity,
+    drafts
+      .filter((draft) => draft.code === code)
+      .map(({ hasReducedSeverity, certainty, summary, evidence, cause, remedy }) => ({
+        code,
+        certainty,
+        summary,
+        severity: hasReducedSeverity ? (REDUCED_SEVERITIES[code] ?? severity) : severity,
         evidence: [...evidence],
-        ...{ cause, remedy },
+        cause,
+        remedy,
       })),
   );
 }
 
-/** What to do where this member's own server stands still. */
 export const HUNG_SERVER_REMEDY =
-  'Check this process, not the network: CPU limit and throttling, garbage-collection log, disk latency, a thread dump (kill -QUIT for a JVM). Restart it if it does not recover.';
+  'Check this process for CPU throttling, garbage collection pauses and disk latency, and take a thread dump (kill -QUIT for a JVM). Restart it if it does not recover.';
 
-/** What to do where a peer is silent, and nothing shows whether it or the way to it is the reason. */
+/** The remedy if the probe cannot tell whether a silent peer or the network is at fault. */
 export const SILENT_PEER_REMEDY =
-  "Check the peer's pod first (whether it runs, CPU throttling, garbage collection, disk), then its node and whatever filters packets between the two (network policy, security group, CNI).";
+  'Check the peer\'s pod first: whether it is running, CPU throttling, garbage collection and disk latency. Then check both nodes and any packet filter between them (NetworkPolicy, security group, CNI).';

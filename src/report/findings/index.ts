@@ -32,7 +32,7 @@ export function detectFindings(
   const found = [...FINDS.flatMap((find) => find(evaluation) ?? []), ...together];
   const findings = finalizeFindings(
     found.map((one): FindingDraft => {
-      if (isPassing && PASSING.has(one.code)) return { ...one, weight: 'lesser' };
+      if (isPassing && PASSING.has(one.code)) return { ...one, hasReducedSeverity: true };
       return SLOWNESS.has(one.code) ? { ...one, summary: `${one.summary}${shortage}` } : one;
     }),
   );

@@ -37,7 +37,7 @@ import { lostNames } from './members.ts';
 import { swallows } from './network.ts';
 import { mayRefuse } from './quorum.ts';
 
-/** Links with other members that stall, fall silent, never open, are missing, or only idled out. */
+/** Detects peer connections that are stalled, silent, missing or closed while idle. */
 export const linkFindings: readonly Detector[] = [
   stalledLink,
   silentPeer,
@@ -71,34 +71,34 @@ function stalledLink(evaluation: Evaluation): FindingDraft | null {
   if (rows.every((row) => detectStall(row) === 'zero-window')) {
     return {
       ...found,
-      summary: `Not reading any more: ${names}. A closed window holds back ${bytes} bytes.`,
-      cause: "The peer's process is hung or overloaded, while its kernel still answers.",
+      summary: `The server at ${names} has stopped reading. ${bytes} bytes are waiting because its TCP receive window is zero.`,
+      cause: 'The peer\'s kernel still responds, but its process is hung or overloaded.',
       remedy: "Check the peer's process (garbage collection, disk, CPU limits).",
     };
   }
   const moved = rows.flatMap(
     ({ remote }) => findFormerMember(named, members, remote.address)?.member.name ?? [],
   );
-  // Seen on a real cluster after a cut: a server writes on to the address of a pod that was replaced meanwhile.
+  // After a network partition, a server can keep writing to the address of a replaced pod.
   const mustRestart = moved.length === rows.length && quorumStatus.inQuorum.kind !== 'in';
   return {
     ...found,
-    summary: `Not answering on an open connection: ${names}. ${bytes === 0 ? 'Keepalive probes' : `${bytes} bytes of data`} are sent again and again.`,
+    summary: `Established connections get no response from ${names}. ${bytes === 0 ? 'Keepalive probes' : `${bytes} bytes of data`} are being retransmitted.`,
     cause:
-      'Packets between the pods are lost silently: the peer, its node or the network is gone, and no reset was sent. Without a time-out of its own the server waits for the kernel, which gives up after some 15 minutes (net.ipv4.tcp_retries2).',
+      'Packets between the pods are dropped without a reset, because of a network partition or because the peer or its node has failed. A server without its own timeout waits about 15 minutes for the kernel to give up (net.ipv4.tcp_retries2).',
     remedy: mustRestart
-      ? `Delete this member's own pod, which is in no quorum: its server still writes to the old address of ${formatNames(moved)}, whose pod was replaced, and connects anew only after a restart or when the kernel gives up.`
+      ? `Delete this member's own pod, which is already out of the quorum. Its server still writes to the old address of ${formatNames(moved)}, whose pod was replaced, and reconnects only after a restart or a kernel timeout.`
       : SILENT_PEER_REMEDY,
   };
 }
 
-/** Peers that were heard at each heartbeat and are heard no more. */
+/** Detects peers whose regular heartbeats have stopped. */
 function silentPeer(evaluation: Evaluation): FindingDraft | null {
   const { history, sockets, silences: all, settings, quorumStatus } = evaluation;
   const role = history.quorumRole ?? '';
   const rows = groupRoleRowsByPeer(sockets, role);
   const rowsOf = (peer: Address): readonly Socket[] => rows.get(peer) ?? [];
-  // Where the kernel has seen that the peer does not answer, `stalled-link` says it already.
+  // Connections that the kernel sees as stalled are already reported as `stalled-link`.
   const silences = all.filter(
     ({ peers }) => !peers.some((peer) => rowsOf(peer).some((row) => detectStall(row) !== null)),
   );
@@ -107,7 +107,7 @@ function silentPeer(evaluation: Evaluation): FindingDraft | null {
   const peers = silences.flatMap((silence) => silence.peers);
   const leastMs = Math.min(...silences.map(({ silentMs }) => silentMs));
   const { title, advice } = settings.profile;
-  // A leader that sends nothing either may be the silent one.
+  // Followers only reply to pings. If the leader has sent none, the leader is at fault.
   const isOwn =
     quorumStatus.role === 'leader' &&
     peers.every((peer) =>
@@ -118,27 +118,22 @@ function silentPeer(evaluation: Evaluation): FindingDraft | null {
     certainty: silences.some(({ corroboration: second }) => second !== null)
       ? 'confirmed'
       : 'suspected',
-    summary: `Silent for ${seconds(leastMs)} on port ${formatRolePorts(evaluation, role)}, where something comes at least every ${seconds(first.thresholds.everyMs)} in health: ${formatNames(peers.map((peer) => formatPeer(evaluation, peer)))}.`,
-    evidence: truncateList([...formatSockets(peers.flatMap(rowsOf)), ...silences.map(silenceText)]),
+    summary: `No heartbeat has arrived from ${formatNames(peers.map((peer) => formatPeer(evaluation, peer)))} on port ${formatRolePorts(evaluation, role)} for ${seconds(leastMs)}. A healthy peer sends one every ${seconds(first.thresholds.everyMs)}.`,
+    evidence: truncateList([...formatSockets(peers.flatMap(rowsOf)), ...silences.map(describeSilence)]),
     cause: isOwn
-      ? `${title} in this pod has sent these peers nothing in that time, and they only answer: this member's own process is hung.`
-      : `The peer or the path to it is gone and no reset was sent, or its process is hung: the connection alone does not show which.${advice.givesUp === null ? '' : ` ${title} itself gives up ${advice.givesUp}.`}`,
+      ? `This member's own process is hung. The peers only reply to heartbeats, and ${title} in this pod has not sent any.`
+      : `Either a network partition separates the pods, or the peer's process is hung. The connection alone does not show which.${advice.givesUp === null ? '' : ` ${title} itself gives up ${advice.givesUp}.`}`,
     remedy: isOwn ? HUNG_SERVER_REMEDY : SILENT_PEER_REMEDY,
   };
 }
 
-function silenceText({
-  silentMs,
-  thresholds: patience,
-  corroboration: second,
-  hasTimedOut: withdraws,
-}: PeerSilence): string {
-  const signs = {
-    unacknowledged: ', and data to it is being retransmitted too',
-    'probe-silent': ', and its probe does not answer either',
+function describeSilence({ silentMs, thresholds, corroboration, hasTimedOut }: PeerSilence): string {
+  const details = {
+    unacknowledged: ', and data to the peer is being retransmitted',
+    'probe-silent': ", and the peer's probe does not respond",
   };
-  const until = withdraws ? '' : ` after ${seconds(patience.timeoutMs)}, sooner with a second sign`;
-  return `last heard ${seconds(silentMs)} ago${second === null ? '' : signs[second]}: the link counts as broken${until}`;
+  const deadline = hasTimedOut ? '' : ` after at most ${seconds(thresholds.timeoutMs)}`;
+  return `data last arrived ${seconds(silentMs)} ago${corroboration === null ? '' : details[corroboration]}; the link counts as broken${deadline}`;
 }
 
 function seconds(ms: number): string {
@@ -167,7 +162,10 @@ function peerConnecting(evaluation: Evaluation): FindingDraft | null {
   };
 }
 
-/** Only a peer that this role needs: a learner needs its leader alone. Without a quorum that alone is told. */
+/**
+ * Reports missing peers on members that connect to all peers, which excludes followers. If the
+ * quorum is lost, `no-quorum` names the missing peers instead.
+ */
 function peerMissing(evaluation: Evaluation): FindingDraft | null {
   const { quorumStatus, members, settings } = evaluation;
   const { role, inQuorum } = quorumStatus;
@@ -175,26 +173,26 @@ function peerMissing(evaluation: Evaluation): FindingDraft | null {
   if (missing === null || inQuorum.kind === 'out') return null;
   if (role !== 'leader' && role !== 'member') return null;
   const leftover = settings.profile.ports.some(dialsBothWays)
-    ? ' An inbound link alone may be left over from a connection that the other end closed long ago.'
+    ? ' A remaining inbound connection can be a leftover that the peer closed long ago.'
     : '';
   return {
     code: 'peer-missing',
     certainty: getAbsenceCertainty(evaluation),
-    summary: `Not linked with this member: ${missing}.`,
+    summary: `This member is not connected to ${missing}.`,
     evidence: formatLinkEvidence(evaluation),
-    cause: `${mayRefuse(evaluation) ? 'Refused by the mesh (a pod without a sidecar, for one), down' : 'Down'}, still starting, cut off from this member, or not configured with it.${leftover}`,
-    remedy: `Check the pods first (kubectl get pod, kubectl logs). If they run, check their own probes and the network policies between them and this pod.${members.length > 0 ? '' : ' With --members, or --service and --replicas, this probe names who is missing.'}`,
+    cause: `A missing peer is down, still starting, separated by a network partition, or has a different member list.${mayRefuse(evaluation) ? ' The mesh may also reject it, for example if its pod has no sidecar.' : ''}${leftover}`,
+    remedy: `Check the pods first (kubectl get pod, kubectl logs). If they are running, read their own probes' findings and check the network policies between the pods.${members.length > 0 ? '' : ' Set --members, or --service and --replicas, to see the names of the missing peers.'}`,
   };
 }
 
 /**
- * One that has been dialled in vain for long is missing too, whether or not an attempt is under way just now; in a single scan,
- * only if none is.
+ * Names the peers that have been disconnected for a while. In a one-shot scan, a peer with a
+ * pending connection attempt does not count as missing.
  */
 function missingByName(evaluation: Evaluation): string | null {
   const { history, sockets, peers } = evaluation;
   const attempts = new Set(sockets.links.filter(isPendingConnect).map(({ peer }) => peer));
-  // Names that nobody ever had are told by themselves.
+  // Names that never resolved are reported as `members-unresolved`.
   const lost = new Set(lostNames(evaluation).map(({ name }) => name));
   const missing = peers.filter(({ name, addresses, status }) => {
     if (status === 'linked' || status === 'unknown') return false;
@@ -208,22 +206,21 @@ function missingByName(evaluation: Evaluation): string | null {
   return names.length === 0 ? null : formatNames(names);
 }
 
-/** Where only the size of the ensemble is known, that one is missing shows, but not which. */
+/** Counts the missing peers if only the size of the ensemble is configured. */
 function missingByNumber(evaluation: Evaluation): string | null {
   const { settings, history, size } = evaluation;
   const { profile, ensemble } = settings;
   const missing = countMissingVoters(evaluation, evaluation.quorumStatus);
   if (missing === 0 || !holdsFor(history, 'voters missing', history.persistMs)) return null;
-  // By numbers alone an observer that is gone looks like a voter.
+  // A count cannot distinguish a missing observer from a missing voter.
   return countObservers(ensemble) > 0 || profile.quorum.kind === 'gossip'
     ? `${missing} of the other members`
     : `${missing} of the ${(size ?? 1) - 1} other voters`;
 }
 
-/** Connections between members that came and went from which on it is worth a line. */
+/** The number of recently closed or failed peer connections that counts as churn. */
 const CHURN = 10;
 
-/** Connections between members that end soon after they began. */
 function connectionChurn({
   counterSamples: samples,
   observation,
@@ -235,7 +232,7 @@ function connectionChurn({
   const failuresIn = ({ attemptFails, estabResets }: Counters): number =>
     (attemptFails ?? 0) + (estabResets ?? 0);
   const failed = failuresIn(counters) - failuresIn(before);
-  // Without the ports where each connection ends soon in health.
+  // Short-lived connections are normal on some ports.
   const brief = settings.profile.ports.flatMap(({ links, ports }) =>
     links.kind === 'short-lived' ? ports : [],
   );
@@ -252,13 +249,13 @@ function connectionChurn({
       `AttemptFails ${counters.attemptFails ?? 'unknown'}, EstabResets ${counters.estabResets ?? 'unknown'} since the pod started`,
     ],
     cause:
-      'Members that retry an election, probes that open the peer ports, or a proxy that accepts and then cannot deliver.',
+      'Members are retrying an election, a health check connects to the peer ports, or a proxy accepts connections that it cannot forward.',
     remedy:
-      'None needed by itself. If the quorum is lost, follow the other findings. Do not point tcpSocket probes at peer ports.',
+      'No action is needed while there is a quorum. Otherwise, follow the other findings. Do not point tcpSocket probes at peer ports.',
   };
 }
 
-/** Election links carry nothing between elections: whoever closes silent connections closes them. */
+/** Election connections are idle between elections, so proxies and firewalls often close them. */
 function idleElectionLinks(evaluation: Evaluation): FindingDraft | null {
   const { quorumStatus, settings, sockets, size } = evaluation;
   const spec = settings.profile.ports.find(
@@ -276,7 +273,7 @@ function idleElectionLinks(evaluation: Evaluation): FindingDraft | null {
     evidence: formatEvidence(open, `no connection on port ${port}`),
     cause:
       'A member has left since the last election, or a proxy closed idle links (Envoy does after one hour).',
-    remedy: 'None needed: these links serve only elections, and are opened again for each.',
+    remedy: 'No action is needed if all members are running. The servers reopen these connections for each election.',
   };
 }
 

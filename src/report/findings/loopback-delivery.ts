@@ -15,13 +15,16 @@ import {
 import type { Explanation, FindingDraft } from './finding.ts';
 import { adviseExcludingPorts } from './mesh-remedies.ts';
 
-/** Failed attempts, and their share of all attempts, from which one look at a namespace's totals tells. */
+/** A one-shot scan needs at least this number and share of failed connection attempts. */
 const FAILED_ATTEMPTS = 3;
 const FAILED_SHARE = 0.2;
-/** Closed attempts from which rows alone tell: an election in a healthy mesh leaves one or two of a pair. */
+/** A healthy election leaves one or two closed connections per pair, so more are required. */
 const CLOSED_ATTEMPTS = 3;
 
-/** What the proxy's admin interface says; `null` where it was not asked or did not answer. */
+/**
+ * Returns the data from Envoy's admin interface, or `null` if it was not queried or did not
+ * respond.
+ */
 export function proxyAdmin({
   observation,
 }: Evaluation): Extract<EnvoyResponse, { kind: 'answered' }> | null {
@@ -30,9 +33,9 @@ export function proxyAdmin({
 }
 
 /**
- * The proxy hands peer traffic to 127.0.0.1 while the server listens on the pod address alone
- * (as Istiod before 1.10 has it, or a later one that is set back to that way). Each attempt of a peer then ends in this pod's own
- * kernel: the proxy's connect fails (AttemptFails) by a reset that the kernel itself sends (OutRsts).
+ * Detects a proxy that forwards peer traffic to 127.0.0.1 while the server listens only on the pod
+ * address. Istio did this by default before 1.10. The pod's own kernel then resets each of the
+ * proxy's connection attempts, which raises both AttemptFails and OutRsts.
  */
 export function loopbackDelivery(evaluation: Evaluation): FindingDraft | null {
   const { mesh, listeners } = evaluation.sockets;
@@ -47,12 +50,12 @@ export function loopbackDelivery(evaluation: Evaluation): FindingDraft | null {
   const said = own.flatMap(({ port }) => proxyAdmin(evaluation)?.ports.get(port)?.delivery ?? []);
   if (said.every(({ kind }) => kind === 'unknown')) {
     if (signs === null) return null;
-    // One look at the sockets cannot tell it from peers whose proxies run while their servers are down.
+    // The sockets look the same if the peers' proxies are running but their servers are down.
     return diagnosis(own, {
       certainty: 'suspected',
       evidence: signs,
       cause: OLD_WAYS,
-      remedy: `${anyRemedy(evaluation)} To prove it first, ask the proxy (quorum-probe diagnose does, and the probe with --ask envoy), or: kubectl exec POD -c istio-proxy -- pilot-agent request GET clusters | grep "^inbound", which shows 127.0.0.1 or the pod's address.`,
+      remedy: `${anyRemedy(evaluation)} To confirm the cause first, run quorum-probe diagnose, set --ask envoy, or look for 127.0.0.1 in the output of: kubectl exec POD -c istio-proxy -- pilot-agent request GET clusters | grep "^inbound"`,
     });
   }
   const looped = own.filter(({ port }) => {
@@ -62,7 +65,7 @@ export function loopbackDelivery(evaluation: Evaluation): FindingDraft | null {
   return looped.length === 0 ? null : diagnosis(looped, byAdmin(evaluation, looped, signs));
 }
 
-/** Whether a delivery to loopback finds a listener after all: on all addresses, or on loopback. */
+/** Returns true if a loopback or wildcard listener exists on the port. */
 export function isListenedOn({ table }: Evaluation, port: number): boolean {
   return table.listeners.some(
     ({ local }) => local.port === port && (isLoopback(local.address) || isWildcard(local.address)),
@@ -89,8 +92,9 @@ function diagnosis(listeners: readonly Listener[], grounds: Grounds): FindingDra
 }
 
 /**
- * Confirmed only where the proxy would also have said that the redirection leaves the port out, or the
- * kernel's resets agree; never beside a connection that came past the proxy.
+ * The proxy's configuration has no effect on a port that is excluded from redirection. The finding
+ * is therefore confirmed only if the proxy reports its exclusions or the kernel's counters agree,
+ * and no connection has bypassed the proxy.
  */
 function byAdmin(
   evaluation: Evaluation,
@@ -106,13 +110,15 @@ function byAdmin(
     evidence: [
       ...(signs ?? []),
       "the proxy's admin interface: inbound clusters of these ports are STATIC, 127.0.0.1",
-      ...past.map((row) => `but this bypassed the proxy, so that the port may be excluded: ${row}`),
+      ...past.map((row) => `this connection bypassed the proxy, so the port may be excluded: ${row}`),
     ],
     ...howLoopedBy(evaluation),
   };
 }
 
-/** Connections to these ports with a peer's own source address, which the proxy did not dial. */
+/**
+ * Lists inbound connections that bypassed the proxy and therefore have the peer's source address.
+ */
 export function pastTheProxy(evaluation: Evaluation, ports: readonly number[]): Socket[] {
   return evaluation.sockets.links
     .filter(
@@ -122,7 +128,7 @@ export function pastTheProxy(evaluation: Evaluation, ports: readonly number[]): 
     .flatMap(({ rows }) => rows);
 }
 
-/** Which settings lead to the delivery, and what undoes them, as far as the proxy's admin narrows it. */
+/** Names the mesh settings that cause loopback delivery and explains how to revert them. */
 export function howLoopedBy(evaluation: Evaluation): Explanation {
   const ways = listPeerPorts(evaluation.settings.profile).flatMap((number) => {
     const { causes = [], sidecar = null } = proxyAdmin(evaluation)?.ports.get(number) ?? {};
@@ -134,7 +140,6 @@ export function howLoopedBy(evaluation: Evaluation): Explanation {
   return { cause: formatSentence([...causes].join(', or ')), remedy: [...remedies].join(' Or: ') };
 }
 
-/** In which releases of Istio each is possible stands with `loopbackCauses`. */
 const WAYS: Readonly<Record<LoopbackCause, (sidecar: ResourceName | null) => Explanation>> = {
   'istio-before-1.10': () => ({
     cause: 'Istiod is older than Istio 1.10',
@@ -161,16 +166,19 @@ function anyRemedy({ settings: { profile } }: Evaluation): string {
   return `Upgrade Istiod to Istio 1.10 or later and remove the setting that restores the old delivery. Or let the server listen on all addresses (${profile.advice.listenEverywhere}). Or ${adviseExcludingPorts(listPeerPorts(profile))}.`;
 }
 
-/** What speaks for it beside the listeners, or `null` where nothing does. */
+/**
+ * Returns evidence that the proxy's connection attempts are being reset, or `null` if there is
+ * none.
+ */
 function resetsOfOwnKernel(evaluation: Evaluation): string[] | null {
   const { counters } = evaluation.observation;
   const { nowMs, persistMs } = evaluation.history;
-  // Every start fails in some attempts: only those count that go on while nobody is found.
+  // Some attempts fail during every startup, so the failures must persist.
   const { sinceMs } = holdsRole(evaluation.history, evaluation.quorumStatus.role);
   if (persistMs > 0 && nowMs - sinceMs < persistMs) return null;
   if (counters.attemptFails === null || counters.outRsts === null) {
-    // A listing without counters: a person who names the mesh makes it worth suspecting, or links that were
-    // opened as far as the proxy and closed again, as it does when the peer's side refuses.
+    // Pasted listings have no counters. The fault is then suspected if the proxy closed the
+    // server's connections, or if the user passed --mesh.
     const closed = closedAgain(evaluation);
     if (closed.length > 0) return ['no counters in this input', ...closed];
     return evaluation.settings.mesh === 'auto' ? null : ['no counters in this input'];
@@ -186,7 +194,7 @@ function resetsOfOwnKernel(evaluation: Evaluation): string[] | null {
   ];
 }
 
-/** Attempts with a peer that were opened as far as a proxy and closed again, while none lasts. */
+/** Returns evidence that the proxy accepted and then closed every connection to a peer. */
 function closedAgain(evaluation: Evaluation): string[] {
   const links = evaluation.sockets.links;
   if (links.some(({ state }) => state === 'up')) return [];
@@ -195,7 +203,7 @@ function closedAgain(evaluation: Evaluation): string[] {
     ...links.flatMap((link) => (link.direction === 'outbound' ? link.rows : [])),
     ...evaluation.table.timeWaits.filter(({ remote }) => ports.includes(remote.port)),
   ].filter(({ state }) => state === 'close_wait' || state === 'time_wait');
-  // Where the proxy closed first, its own end is what is left: of connections that the server opened.
+  // If the proxy closed a connection first, only its own socket remains, in TIME_WAIT.
   const byProxy = evaluation.table.ports.get(OUTBOUND_CAPTURE)?.states.time_wait ?? 0;
   const open = rows.some(({ state }) => state === 'close_wait');
   if (!open && rows.length + byProxy < CLOSED_ATTEMPTS) return [];
@@ -204,7 +212,7 @@ function closedAgain(evaluation: Evaluation): string[] {
     : [...formatSockets(rows), `${byProxy} connections of this pod that its own proxy has closed`];
 }
 
-/** Where Istio's proxy takes in the connections of its pod. */
+/** The port to which Istio redirects the pod's outbound connections. */
 const OUTBOUND_CAPTURE = 15_001;
 
 function risen(

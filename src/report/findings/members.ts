@@ -19,7 +19,7 @@ import { findUnpublishedSelf } from '../../quorum/readiness.ts';
 import { formatEvidence, formatNames, formatRolePorts, truncateList } from '../format.ts';
 import type { Detector, FindingDraft } from './finding.ts';
 
-/** Members, or a service, that were named wrong, whose names lead nowhere, or who have other addresses than known. */
+/** Detects problems with the configured member list and with the members' DNS names. */
 export const memberFindings: readonly Detector[] = [
   serviceMismatch,
   notAMember,
@@ -30,13 +30,14 @@ export const memberFindings: readonly Detector[] = [
   membersUnmatched,
 ];
 
-/** How long names that never resolved are taken for those of members that are still to come. */
+/** A name may stay unresolved for this long, because its pod may not have been created yet. */
 const UNRESOLVED_MS = 120_000;
-/** How long a name may be without an address: a pod that is replaced gets its own back much sooner. */
+/** A name that used to resolve may be missing for this long. A replaced pod returns much sooner. */
 const GONE_MS = 120_000;
-/** Two rounds of calm lookups: names had the time to follow a pod that moved. */
+/** Two regular DNS refreshes, which is enough to learn the new address of a replaced pod. */
 const STALE_MS = 60_000;
-/** Members with what their names resolve to, as evidence. */
+
+/** Formats each member's latest DNS result as a line of evidence. */
 function resolved(members: readonly Member[]): string[] {
   return truncateList(
     members.map(({ name, addresses, answer, literal }) => {
@@ -57,23 +58,22 @@ function serviceMismatch({ settings: { service, identity } }: Evaluation): Findi
     summary: `The probe is configured with the service ${service.name}, but this pod belongs to ${identity.service} in the namespace ${identity.namespace}.`,
     evidence: [`/etc/hosts: ${formatPodFqdn(identity)}`, `--service: ${service.name}`],
     cause:
-      "The members' names are built from a service under which DNS never publishes them: --service is not the StatefulSet's serviceName.",
-    remedy: `Set --service=${identity.service}, or leave it out: with --replicas alone the probe takes it from /etc/hosts. If ${identity.service} is not the headless service that you mean, correct the StatefulSet's serviceName.`,
+      '--service is not the StatefulSet\'s serviceName, so DNS does not publish the members under the names that the probe looks up.',
+    remedy: `Set --service=${identity.service}, or omit it: with only --replicas, the probe reads the Service name from /etc/hosts. If ${identity.service} is not the intended headless Service, correct the StatefulSet's serviceName.`,
   };
 }
 
-/** Whether a name has no address now and never had one. */
+/** Returns true if the name has been looked up but has never resolved. */
 function isUnresolved({ literal, addresses, answer }: Member): boolean {
   return !literal && addresses.length === 0 && answer !== null && answer.kind !== 'published';
 }
 
-/** None of the members is this pod, all of them being asked for or given by address. */
 function notAMember({ members, sockets, settings, history }: Evaluation): FindingDraft | null {
   const isStranger =
     members.length > 0 &&
     sockets.podAddresses.length > 0 &&
     members.every(({ self, literal, answer }) => !self && (literal || answer !== null));
-  // A member without an address yet may be this one.
+  // A name that does not resolve yet could be this pod's.
   const isUnsure = members.some(isUnresolved);
   const neededMs = isUnsure ? UNRESOLVED_MS : history.persistMs;
   if (!isStranger || !holdsFor(history, 'not a member', neededMs)) return null;
@@ -83,13 +83,13 @@ function notAMember({ members, sockets, settings, history }: Evaluation): Findin
     summary: `This pod, ${formatPodFqdn(settings.identity) ?? settings.podName} (${formatNames(sockets.podAddresses)}), is not in its own list of members.`,
     evidence: resolved(members),
     cause:
-      'The list of members belongs to another ensemble, is out of date, or has this pod under a name or address that it does not have.',
+      'The member list is out of date (for example after scaling up), belongs to another ensemble, or has a wrong name or address for this pod.',
     remedy:
-      "List the whole ensemble, this pod included, in --members or --members-file. If the list is right, set --pod-name (the pod's name in the list) or --pod-ip.",
+      'List the whole ensemble, including this pod, in --replicas, --members or --members-file. If the list is correct, set --pod-name to this pod\'s name in the list, or set --pod-ip.',
   };
 }
 
-/** The members whose names never resolved, for too long to be still on their way. */
+/** Lists the members whose names still have not resolved after the grace period. */
 export function lostNames({ members, history }: Evaluation): Member[] {
   return members.filter(
     (member) =>
@@ -105,21 +105,21 @@ function membersUnresolved(evaluation: Evaluation): FindingDraft | null {
   return {
     code: 'members-unresolved',
     certainty: isOneShot(evaluation.history) || isSilent ? 'suspected' : 'confirmed',
-    summary: `Not resolved to an address since the probe started: ${formatNames(lost.map(({ name }) => name))}.`,
+    summary: `These member names have not resolved since the probe started: ${formatNames(lost.map(({ name }) => name))}.`,
     evidence: resolved(lost),
     cause: isSilent
-      ? 'DNS does not answer for these names, so it is not known whether these members exist.'
+      ? 'DNS lookups of these names fail, so the probe cannot tell whether the members exist.'
       : '--members, --members-file, --service or --replicas is wrong, the pods were never created, or the headless service does not publish them.',
     remedy: `Compare with kubectl get pod -o wide and kubectl get service: a pod's DNS name is POD.SERVICE, where SERVICE is the StatefulSet's serviceName${full === null ? '' : `; this pod's own full name is ${full}`}. Correct the list, or create the pods and the Service that it names.`,
   };
 }
 
-/** Readiness that waits for peers which name resolution hides until they are ready. */
+/** Detects the deadlock in which DNS hides unready pods, but pods need DNS to become ready. */
 function hiddenUntilReady(evaluation: Evaluation): FindingDraft | null {
   const { readiness, members, quorumStatus, settings, sockets } = evaluation;
   const bootstrap = getReadinessOverride(readiness)?.by === 'bootstrap';
   const { identity, profile } = settings;
-  // Being ready publishes the name: the rule goes on, and so does what it says.
+  // The bootstrap rule makes the pod ready, which publishes its name. The finding must stay.
   const self = bootstrap
     ? members.find((member) => member.self)
     : findUnpublishedSelf(members, identity);
@@ -127,24 +127,24 @@ function hiddenUntilReady(evaluation: Evaluation): FindingDraft | null {
   const hidden = members.filter(({ answer }) => answer?.kind === 'unpublished');
   const required = listRequiredPorts(profile, members);
   const closed = required.find(({ role }) => !isListening(sockets, role));
-  // A server that waits for its own name before it listens for the others.
+  // Some servers cannot bind their peer port until their own name resolves.
   const cannotBind =
     closed === undefined || bootstrap
       ? ''
-      : ` Nothing listens on port ${formatRolePorts(evaluation, closed.role)}, so the bootstrap rule does not apply: a server that binds to its own name cannot do so while that name is not published. If the service must stay as it is, use the members' full names (${formatPodFqdn(identity) ?? "the pod's stands in its /etc/hosts"}), or set ${profile.advice.listenEverywhere}.`;
+      : ` Nothing listens on port ${formatRolePorts(evaluation, closed.role)}, so the bootstrap rule does not apply. A server cannot bind to its own name until that name resolves. If you cannot change the Service, use the members' full names (${formatPodFqdn(identity) ?? "see the pod's /etc/hosts"}), or set ${profile.advice.listenEverywhere}.`;
   return {
     code: 'bootstrap-unpublished',
     certainty: bootstrap ? 'confirmed' : 'suspected',
     summary: bootstrap
-      ? `This member is reported as ready without a settled quorum (bootstrap): its own name ${self.name} was not published, so the members could not find each other otherwise.`
-      : `This pod's DNS name ${self.name} does not resolve: its peers cannot find it while it is not ready.`,
+      ? `The bootstrap rule reports this member as ready without a stable quorum, because DNS did not publish its name ${self.name} and its peers could not find it otherwise.`
+      : `This pod's DNS name ${self.name} does not resolve, so its peers cannot find it while it is not ready.`,
     evidence: resolved(hidden.length === 0 ? [self] : hidden),
-    cause: `The headless service publishes only ready pods, and no pod can become ready before it finds the others. Or there is no Service of that name: DNS answers the same${identity.kind === 'unknown' ? '' : ` (the StatefulSet's serviceName is ${identity.service})`}.`,
+    cause: `The headless Service publishes only ready pods, but no pod can become ready before it finds the others. DNS also returns NXDOMAIN if the Service does not exist${identity.kind === 'unknown' ? '' : ` (the StatefulSet's serviceName is ${identity.service})`}.`,
     remedy: `Set publishNotReadyAddresses: true on the headless service that gives the members their names, and make sure that it exists (kubectl get service).${cannotBind}`,
   };
 }
 
-/** Members that are linked, and whose names lead nowhere any more. */
+/** Detects connected members whose names no longer resolve. */
 function namesGone({
   members,
   peers,
@@ -160,16 +160,16 @@ function namesGone({
   return {
     code: 'quorum-at-risk',
     certainty: 'confirmed',
-    summary: `The next restart or election may not find these members, which are linked now and whose names no longer resolve: ${formatNames(gone.map(({ name }) => name))}.`,
+    summary: `The names of these connected members no longer resolve, so reconnecting after a restart or an election may fail: ${formatNames(gone.map(({ name }) => name))}.`,
     evidence: resolved(gone),
     cause:
-      'The headless Service was deleted, selects other labels than these pods have, or hides pods that are not ready.',
+      'The headless Service was deleted, its selector no longer matches these pods, or it does not publish unready pods.',
     remedy:
       'Compare the selector of the headless Service with the labels of the pods (kubectl get endpointslices), and set publishNotReadyAddresses: true on it.',
   };
 }
 
-/** Links that go out to addresses that no member has any more, all of them being known. */
+/** Detects outbound connections to addresses that no longer belong to any member. */
 function staleAddresses(evaluation: Evaluation): FindingDraft | null {
   const { members, sockets, addressHistory: named, history, settings } = evaluation;
   const { resolvesNames, staleAddress } = settings.profile.advice;
@@ -200,14 +200,16 @@ function staleAddresses(evaluation: Evaluation): FindingDraft | null {
   };
 }
 
-/** What two lookups say of a member is sure; an address of which nothing was known must last longer. */
+/**
+ * An address is stale once two lookups confirm that its member has moved, or after a grace period.
+ */
 function isStale(link: Link, former: FormerMember | null, history: LinkHistory): boolean {
   if (holdsFor(history, `stranger ${link.key}`, STALE_MS)) return true;
   const answer = former?.member.answer;
   return answer?.kind === 'published' && answer.atMs >= (former?.leftMs ?? 0) + DNS_CONFIRMATION_MS;
 }
 
-/** Peers come from other addresses than the list of members has. */
+/** Detects votes that are counted for connections whose source address matches no member. */
 function membersUnmatched(evaluation: Evaluation): FindingDraft | null {
   const { history, sockets, members, peers } = evaluation;
   const port = getQuorumPort(evaluation.settings.profile);
@@ -221,10 +223,10 @@ function membersUnmatched(evaluation: Evaluation): FindingDraft | null {
   return {
     code: 'members-unmatched',
     certainty: 'suspected',
-    summary: `Votes by links from addresses that no known member has: ${formatNames(links.flatMap(({ peer }) => peer ?? []))}. The probe counts them for the members without a link: ${formatNames(unlinked)}.`,
+    summary: `Peers connect from addresses that match no configured member: ${formatNames(links.flatMap(({ peer }) => peer ?? []))}. The probe assumes that they are these members and counts their votes: ${formatNames(unlinked)}.`,
     evidence: [...formatEvidence(links), ...resolved(missing)],
     cause:
-      "The members' names resolve to addresses that differ from those in the peers' packets: a service with a ClusterIP for each pod, NAT between the pods, the other address family, or a wrong name.",
+      'The members\' names do not resolve to the source addresses of their packets. Common reasons are one ClusterIP Service per pod, NAT between the pods, dual-stack addresses and a wrong name.',
     remedy:
       "Configure names that resolve to each member's own pod address (the headless service of the StatefulSet), or the pod addresses themselves.",
   };

@@ -11,27 +11,30 @@ import {
   adviseFasterElections,
 } from './mesh-remedies.ts';
 
-/** A setting of the mesh that harms the members' next connections, as this member's own proxy shows it. */
+/**
+ * A mesh setting that breaks new peer connections and is visible in the local proxy's
+ * configuration.
+ */
 interface Mistake {
   readonly isMade: (port: EnvoyPort, number: number, evaluation: Evaluation) => boolean;
-  /** Its finding while there is a quorum, and without one; `null` where another finding tells it then. */
+  /** The finding codes with and without a quorum. `null` means that another detector reports it. */
   readonly codes: readonly [FindingCode, FindingCode | null];
-  /** What it does; `ports` is such as `ports 2888 and 3888`. */
+  /** Describes the fault as a clause. `ports` is a phrase such as `ports 2888 and 3888`. */
   readonly does: (ports: string) => string;
-  /** What comes of it while there is a quorum. */
+  /** What will happen to an ensemble that still has a quorum. */
   readonly ends: string;
-  /** What the proxy's admin shows. */
+  /** How the fault appears in Envoy's admin interface. */
   readonly shown: string;
   readonly why: (port: EnvoyPort, ports: readonly number[], evaluation: Evaluation) => Explanation;
 }
 
 /**
- * A proxy closes the connections of a listener that was changed after its drain time (Istio's `drain_time`, 45 s). A
- * change of clusters alone closes none. `test/fixtures/istio` has each of these from a real Istio, before and after the outage.
+ * Envoy closes the connections of a changed listener after the drain time, which is 45 s in Istio.
+ * Changing only a cluster closes no connections. `test/fixtures/istio` has captures of both cases.
  */
 const WITH_THE_LISTENER =
-  'Within a minute of that change the proxies close the old connections, and the quorum is lost';
-const WITH_THE_NEXT = 'The old connections go on, but the next election or restart finds no quorum';
+  'The proxies close the existing connections within a minute of that change, and the quorum is then lost';
+const WITH_THE_NEXT = 'The quorum will be lost at the next election or restart';
 
 const MISTAKES: readonly Mistake[] = [
   {
@@ -46,13 +49,13 @@ const MISTAKES: readonly Mistake[] = [
   {
     isMade: ({ protocol }) => protocol === 'http',
     codes: ['quorum-at-risk', 'mesh-refuses-peers'],
-    does: (ports) => `the mesh takes ${ports} for HTTP, and answers the members with an error`,
+    does: (ports) => `the mesh treats traffic on ${ports} as HTTP and responds to the members with an error`,
     ends: WITH_THE_LISTENER,
-    shown: 'inbound chains hold an http_connection_manager in place of a tcp_proxy',
+    shown: 'the inbound filter chains have an http_connection_manager instead of a tcp_proxy',
     why: (_, ports) => ({
       cause:
-        'The name or the appProtocol of these Service ports says HTTP (http-…, http2-…, grpc-…), and Istio goes by it.',
-      remedy: `Name ports ${ports.join(', ')} tcp-… in the headless Service, and in every other Service of these pods that has them, without an appProtocol of HTTP.`,
+        'The name or the appProtocol of these Service ports indicates HTTP (http-…, http2-…, grpc-…), and Istio selects the protocol from it.',
+      remedy: `Name ports ${ports.join(', ')} tcp-… and remove any HTTP appProtocol, in the headless Service and in every other Service that exposes these ports.`,
     }),
   },
   {
@@ -62,7 +65,7 @@ const MISTAKES: readonly Mistake[] = [
     does: (ports) =>
       `the members send each other plain text on ${ports}, and their proxies accept only mutual TLS`,
     ends: WITH_THE_NEXT,
-    shown: 'inbound chains demand mutual TLS, and what goes out to the same port has none',
+    shown: 'the inbound filter chains require mutual TLS, but outbound traffic is plain text',
     why: whyPlain,
   },
   {
@@ -73,7 +76,7 @@ const MISTAKES: readonly Mistake[] = [
     does: (ports) =>
       `the members' proxies send mutual TLS on ${ports}, where the others expect plain text`,
     ends: WITH_THE_NEXT,
-    shown: 'the outbound cluster has mutual TLS, and nothing ends it inbound',
+    shown: 'the outbound cluster uses mutual TLS, but no inbound listener terminates it',
     why: ({ mtls }, ports) =>
       mtls === 'disable'
         ? {
@@ -88,11 +91,11 @@ const MISTAKES: readonly Mistake[] = [
           },
   },
   {
-    // The members' proxies have no listener for such a port either, and pass it on in plain text.
+    // The peers' proxies have no listener for such a port, so they forward it as plain text.
     isMade: isInNoService,
     codes: ['quorum-at-risk', 'port-in-no-service'],
     does: (ports) =>
-      `no Service has the peer ${ports}, so that the other members send plain text there, but this pod's proxy accepts only mutual TLS`,
+      `no Service lists the peer ${ports}, so the other members send plain text, but this pod's proxy accepts only mutual TLS`,
     ends: WITH_THE_NEXT,
     shown: 'there is no inbound cluster, and the catch-all is STRICT',
     why: (_, ports) => ({
@@ -102,22 +105,25 @@ const MISTAKES: readonly Mistake[] = [
     }),
   },
   {
-    // Without a mesh a follower that dials its new leader too early is refused, and tries again at once.
+    // Without a mesh, a follower that connects to its new leader too early is refused and retries
+    // immediately.
     isMade: isOpenedTooLate,
     codes: ['slow-elections', 'slow-elections'],
     does: (ports) =>
-      `the mesh proxy takes connections to ${ports} before the new leader listens there, and closes them again`,
-    ends: 'An election takes 20 to 60 s instead of one, since the leader waits for its followers in vain',
+      `the mesh proxy accepts connections to ${ports} before the new leader listens, and then closes them`,
+    ends: 'A leader election can take 20 to 60 s instead of 1 s',
     shown: 'no backoff_options in the inbound tcp_proxy',
     why: (_, ports, evaluation) => ({
       cause:
-        'The follower takes the connection for its leader, and looks for another one when the proxy closes it.',
+        'When the proxy closes the connection, the follower assumes that the leader has failed and starts another election, while the leader keeps waiting for it.',
       remedy: adviseFasterElections(ports, proxyAdmin(evaluation)?.istioVersion ?? null),
     }),
   },
 ];
 
-/** The mistakes of the mesh's configuration: faults without a quorum, and a risk while there still is one. */
+/**
+ * Reports each mesh misconfiguration as a risk while there is a quorum, and as a fault otherwise.
+ */
 export function meshMistakes(evaluation: Evaluation): FindingDraft[] {
   const admin = proxyAdmin(evaluation);
   const { inQuorum } = evaluation.quorumStatus;
@@ -149,13 +155,15 @@ export function meshMistakes(evaluation: Evaluation): FindingDraft[] {
 }
 
 function summaryOf(code: FindingCode, does: string, ends: string): string {
-  if (code === 'slow-elections') return `${ends}: ${does}.`;
+  if (code === 'slow-elections') return `${ends} because ${does}.`;
   return code === 'quorum-at-risk'
-    ? `The quorum stands only on old connections: ${does}. ${ends}.`
-    : `Members cannot connect: ${does}.`;
+    ? `The quorum works, but new connections fail because ${does}. ${ends}.`
+    : `Members cannot connect because ${does}.`;
 }
 
-/** Whether the server listens on this port, and not where the proxy delivers to. */
+/**
+ * Returns true if the proxy forwards to loopback but the server listens only on the pod address.
+ */
 function isDeliveredToNobody(
   { delivery }: EnvoyPort,
   number: number,
@@ -170,7 +178,9 @@ function isDeliveredToNobody(
   );
 }
 
-/** A Sidecar with an ingress leaves ports to the catch-all too, which Services may name all the same. */
+/**
+ * A Sidecar resource with an ingress also sends Service ports to the catch-all, so it is ruled out.
+ */
 function isInNoService(
   { delivery, mtls }: EnvoyPort,
   number: number,
@@ -184,7 +194,9 @@ function isInNoService(
   );
 }
 
-/** Whether only a leader opens this port, and the proxies neither try again until then nor leave it alone. */
+/**
+ * Returns true if the proxy intercepts a leader-only port and does not retry refused connections.
+ */
 function isOpenedTooLate(
   { triesAgain, mtls, sending }: EnvoyPort,
   number: number,
@@ -199,16 +211,15 @@ function isOpenedTooLate(
 }
 
 const LEFT_OUT =
-  'Istio then leaves mutual TLS out for all members of the headless Service, and STRICT refuses plain text.';
+  'Istio then disables mutual TLS for the whole headless Service, and STRICT mode rejects plain text.';
 
-/** Why members send plain text to proxies that want mutual TLS. */
+/** Explains why members send plain text to proxies that require mutual TLS. */
 function whyPlain(
   { sending }: EnvoyPort,
   ports: readonly number[],
   { observation }: Evaluation,
 ): Explanation {
   const { kind, rule } = sending;
-  // Members whose own probes say that there is no mesh in their pods.
   const bare = [...(observation.asked.peers?.answer.answers ?? [])].flatMap(([name, answer]) =>
     answer.kind === 'answered' && answer.report.mesh === 'none' ? [name] : [],
   );
@@ -220,13 +231,13 @@ function whyPlain(
   }
   if (bare.length > 0) {
     return {
-      cause: `No sidecar in ${formatNames(bare)}. ${LEFT_OUT}`,
+      cause: `There is no sidecar in ${formatNames(bare)}. ${LEFT_OUT}`,
       remedy: adviseAddingSidecar(`the pod without a sidecar (${formatNames(bare)})`),
     };
   }
   if (rule === null) {
     return {
-      cause: `A member has no sidecar: its pod was made before the injection, or is left out of it. ${LEFT_OUT}`,
+      cause: `A member has no sidecar because its pod was created before injection was enabled or has opted out. ${LEFT_OUT}`,
       remedy: adviseAddingSidecar(
         'the pod without a sidecar (kubectl get pods shows it with one container less)',
       ),

@@ -1,33 +1,35 @@
 import { formatSentence } from '../format.ts';
 
 /**
- * How ports are taken out of the mesh, as a clause. The annotations are lists that may hold other ports: the probe's own, for
- * one.
+ * Returns a clause that explains how to exclude ports from the mesh. The annotations may already
+ * list other ports, such as the probe's own.
  */
 export function adviseExcludingPorts(ports: readonly number[]): string {
-  return `take the ports between members out of the mesh on all members, in both directions: add ${ports.join(',')} to the pods' annotations traffic.sidecar.istio.io/excludeInboundPorts and traffic.sidecar.istio.io/excludeOutboundPorts, beside the ports that these hold already`;
+  return `exclude the peer ports from the mesh on all members and in both directions: add ${ports.join(',')} to the pods' annotations traffic.sidecar.istio.io/excludeInboundPorts and traffic.sidecar.istio.io/excludeOutboundPorts, and keep the ports that they already list`;
 }
 
-/** How a pod gets the sidecar that the others have, without a restart of theirs. */
+/** Explains how to give one pod a mesh sidecar without restarting the other members. */
 export function adviseAddingSidecar(pod: string): string {
-  return `Delete ${pod}: it gets a sidecar when it is made again, if its namespace has the label istio-injection=enabled or istio.io/rev. Restart no other member before that.`;
+  return `Delete ${pod}. Its replacement gets a sidecar if the namespace has the label istio-injection=enabled or istio.io/rev. Do not restart any other member until then.`;
 }
 
-/** The first minor of Istio 1 whose proxy (Envoy 1.34) knows `backoff_options`. */
+/** Istio 1.26 (Envoy 1.34) is the first release that supports `backoff_options`. */
 const KNOWS_BACKOFF = 26;
 
-/** How elections become as quick as without a mesh, for the proxy's version; `null` where it is not known. */
+/**
+ * Explains how to speed up elections in a mesh. An unknown Istio version is assumed to be recent.
+ */
 export function adviseFasterElections(
   ports: readonly number[],
   istioVersion: string | null,
 ): string {
   const minor = /^1\.(\d+)/.exec(istioVersion ?? '')?.[1] ?? KNOWS_BACKOFF;
   return Number(minor) < KNOWS_BACKOFF
-    ? `${formatSentence(adviseExcludingPorts(ports))} They are then in plain text. Where mutual TLS is STRICT, let them take plain text before that, or the roll-out stops at its first pod.`
-    : `Let the proxies try again until the leader listens (Istio 1.${KNOWS_BACKOFF} and later), at the price of one short election: kubectl apply this in the members' namespace. ${JSON.stringify(buildConnectRetryFilter(ports))}`;
+    ? `${formatSentence(adviseExcludingPorts(ports))} Their traffic is then unencrypted. If mutual TLS is STRICT, allow plain text on these ports first, or the rollout stops at its first pod.`
+    : `Make the proxies retry until the leader listens (Istio 1.${KNOWS_BACKOFF} and later). The change causes one short election. Apply this EnvoyFilter in the members' namespace: ${JSON.stringify(buildConnectRetryFilter(ports))}`;
 }
 
-/** The StatefulSet for whose pods a filter is made. */
+/** The StatefulSet whose pods an EnvoyFilter selects. */
 export interface FilterTarget {
   readonly name: string;
   readonly namespace: string | null;
@@ -35,9 +37,9 @@ export interface FilterTarget {
 }
 
 /**
- * The EnvoyFilter by which proxies hold a connection to these ports and try again for about 5 s where nobody listens yet. Both
- * settings are needed: without a pause all attempts are over within 20 ms. Without a set it is for the whole namespace, where
- * it changes only ports of these numbers.
+ * Builds an EnvoyFilter that makes the proxies retry refused inbound connections for about 5 s. The
+ * backoff is required, because all attempts would otherwise be over within 20 ms. Without a target,
+ * the filter applies to these port numbers in the whole namespace.
  */
 export function buildConnectRetryFilter(
   ports: readonly number[],

@@ -18,7 +18,7 @@ import { loopbackDelivery, proxyAdmin } from './loopback-delivery.ts';
 import { meshMistakes } from './mesh-config.ts';
 import { adviseAddingSidecar, adviseExcludingPorts } from './mesh-remedies.ts';
 
-/** What the mesh's proxies do to the members' connections. */
+/** Detects faults that a service mesh causes. */
 export const meshFindings: readonly Detector[] = [
   outsideOfIt,
   loopbackDelivery,
@@ -28,7 +28,7 @@ export const meshFindings: readonly Detector[] = [
   exhaustedPorts,
 ];
 
-/** Kinds of a mesh in which a pod may have no proxy of its own. */
+/** Mesh kinds that do not imply a sidecar proxy in the pod. */
 const WITHOUT_PROXY: ReadonlySet<MeshKind> = new Set(['none', 'unknown', 'istio-ambient']);
 
 /** Whether this member is in no quorum and has no link with another one. */
@@ -37,7 +37,7 @@ function isAlone(evaluation: Evaluation): boolean {
   return evaluation.quorumStatus.inQuorum.kind === 'out' && !isLinked;
 }
 
-/** This pod has no proxy, and those of the others may refuse what it sends. */
+/** Detects a pod without a sidecar whose peers have one and may reject its plain text. */
 function outsideOfIt(evaluation: Evaluation): FindingDraft | null {
   const answers = [...(evaluation.observation.asked.peers?.answer.answers ?? [])];
   const inMesh = answers.flatMap(([name, answer]) =>
@@ -48,20 +48,20 @@ function outsideOfIt(evaluation: Evaluation): FindingDraft | null {
   return {
     code: 'mesh-refuses-peers',
     certainty: 'suspected',
-    summary: `This pod has no mesh sidecar, and these members have one: ${formatNames(inMesh)}. Where mutual TLS is STRICT they refuse this one.`,
+    summary: `This pod has no mesh sidecar, but these members have one: ${formatNames(inMesh)}. They reject its connections if mutual TLS is STRICT.`,
     evidence: formatLinkEvidence(evaluation),
-    cause: 'The pod was made before the injection was switched on, or is left out of it.',
+    cause: 'The pod was created before sidecar injection was enabled, or has opted out of it.',
     remedy: adviseAddingSidecar('this pod'),
   };
 }
 
-/** So many closed connections of one kind are no election's. */
+/** A normal election closes fewer connections than this. */
 const CLOSED = 3;
 
 /**
- * Peers reach the server past the proxy, and all that they open ends at once: by the rows alone that is a port which is
- * excluded inbound, while the peers' own proxies still speak the mesh's TLS to it. The proxy does not tell of ports that the
- * whole mesh excludes.
+ * Detects peer connections that bypass the local proxy and close immediately. This suggests a port
+ * that is excluded inbound only, so that the peers' proxies still send mutual TLS to it. The admin
+ * interface does not show mesh-wide exclusions, so the sockets are the only evidence.
  */
 function takenInPastTheProxy(evaluation: Evaluation): FindingDraft | null {
   const { table, sockets, settings, history } = evaluation;
@@ -83,7 +83,7 @@ function takenInPastTheProxy(evaluation: Evaluation): FindingDraft | null {
   return {
     code: 'mesh-refuses-peers',
     certainty: 'suspected',
-    summary: `Members reach port ${found.join(', ')} of this server past its mesh proxy, and each of their connections was closed again.`,
+    summary: `Peer connections to port ${found.join(', ')} bypass this pod's mesh proxy and are closed immediately.`,
     evidence: formatSockets(closed),
     cause:
       "The port is excluded from redirection inbound, but perhaps not outbound: then the other members' proxies send the mesh's TLS to a server that expects plain text.",
@@ -91,7 +91,7 @@ function takenInPastTheProxy(evaluation: Evaluation): FindingDraft | null {
   };
 }
 
-/** The application's socket is open, but only as far as the proxy in its own pod. */
+/** Detects outbound connections that the local proxy has accepted but not forwarded. */
 function missingUpstream(evaluation: Evaluation): FindingDraft | null {
   const { history } = evaluation;
   const links = evaluation.sockets.links.filter(
@@ -127,13 +127,13 @@ function missingUpstream(evaluation: Evaluation): FindingDraft | null {
 }
 
 /**
- * Source ports that the proxy has for one passthrough address, `net.ipv4.ip_local_port_range` left at
- * 32768 to 60999, and the share of them from which new connections begin to fail.
+ * The size of the default `net.ipv4.ip_local_port_range` (32768 to 60999). New connections start to
+ * fail when about 90 % of it is in use.
  */
 const SOURCE_PORTS = 28_232;
 const EXHAUSTED_SHARE = 0.9;
 
-/** Istio dials the application from the one address 127.0.0.6: its source ports can run out. */
+/** Istio connects to the server from the single address 127.0.0.6, so source ports can run out. */
 function exhaustedPorts({ settings, table }: Evaluation): FindingDraft | null {
   const used = settings.profile.ports
     .flatMap(({ ports }) => ports)
@@ -147,13 +147,13 @@ function exhaustedPorts({ settings, table }: Evaluation): FindingDraft | null {
   return {
     code: 'exhausted-passthrough-ports',
     certainty: 'suspected',
-    summary: `New connections will fail: ${open + timeWait} of ${SOURCE_PORTS} source ports of 127.0.0.6, from which the proxy connects to this pod's server, are in use, ${timeWait} of them by closed connections in TIME_WAIT.`,
+    summary: `The mesh proxy is running out of source ports for its connections to the server. ${open + timeWait} of ${SOURCE_PORTS} source ports of 127.0.0.6 are in use, ${timeWait} of them by closed connections in TIME_WAIT.`,
     evidence: used.map(
       (port) =>
         `port ${port.port}: ${port.open} open connections from 127.0.0.6, ${port.timeWait} in TIME_WAIT`,
     ),
     cause:
-      'Every inbound connection takes one source port of 127.0.0.6, and a closed one keeps it for another minute: many clients, or some that connect and disconnect at a high rate.',
+      'There are too many clients, or they reconnect too often. Each inbound connection uses one source port of 127.0.0.6 until a minute after it closes.',
     remedy:
       'Find the clients that open a connection for each request (health checks, clients without a pool) and let them reuse connections, widen net.ipv4.ip_local_port_range in the pod, or exclude the client port from the mesh (traffic.sidecar.istio.io/excludeInboundPorts).',
   };

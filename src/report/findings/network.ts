@@ -15,7 +15,7 @@ import {
 import { formatEndpoint, formatNames, formatPeer, formatSockets, truncateList } from '../format.ts';
 import type { Detector, FindingDraft } from './finding.ts';
 
-/** What the kernel's figures say of the way to a peer, of the peer's reading, and of connections that end at once. */
+/** Detects network faults and slow peers from the kernel's per-connection TCP statistics. */
 export const pathFindings: readonly Detector[] = [
   mtuBlackHole,
   lossyLink,
@@ -23,12 +23,14 @@ export const pathFindings: readonly Detector[] = [
   handshakeFails,
 ];
 
-/** Data that came this much later than a stall began came during it. */
+/**
+ * Data must arrive at least this long after a stall began to count as arriving during the stall.
+ */
 const MEANWHILE_MS = 1_000;
 
 /**
- * What shows that a stalled connection waits for a segment of full size while small ones pass: later ones, which were smaller,
- * were acknowledged (`sacked`), or the peer's own data still comes (`heard`). `null` where the row shows neither.
+ * Evidence that small packets get through while a full-size segment is stuck. Either the peer
+ * acknowledged later segments (`sacked`), or its own data still arrives (`heard`).
  */
 type SmallOnesPass = 'sacked' | 'heard' | null;
 
@@ -42,8 +44,9 @@ function smallOnesPass(row: Socket, stalledMs: number): SmallOnesPass {
 }
 
 /**
- * Whether the large segment was sent again since small ones pass, and lost again: after a cut that is healed it waits for
- * its next turn, which may take half a minute. One scan alone suspects it at once.
+ * Returns the evidence if a full-size segment was lost again after small packets started to get
+ * through. The second loss matters because a segment can wait 30 s for its next retransmission
+ * after a partition heals. A one-shot scan cannot wait for it.
  */
 export function swallows({ history }: Evaluation, row: Socket): SmallOnesPass {
   const { held, nowMs } = history;
@@ -71,8 +74,8 @@ function mtuBlackHole(evaluation: Evaluation): FindingDraft | null {
       swallowed.flatMap(({ row, passes }) => [...formatSockets([row]), sizes(row, passes)]),
     ),
     cause:
-      'A part of the path carries only smaller packets than this end assumes, and the message that says so (ICMP "fragmentation needed" or "packet too big") does not come back: a tunnel or VPN, an overlay network whose MTU is set too high, or a firewall that drops ICMP.',
-    remedy: `Set the MTU of the pod network to what the whole path carries (a CNI setting), or let ICMP through. To check: ping -M do -s ${Math.max(0, (vitals.pathMtuBytes ?? 1_500) - 28)} from this pod to the peer.`,
+      'The path MTU is smaller than this pod\'s MTU, and the ICMP error ("fragmentation needed" or "packet too big") does not come back. Common reasons are a tunnel or VPN, an overlay network whose MTU is too high, and a firewall that drops ICMP.',
+    remedy: `Lower the MTU of the pod network to the path MTU (a CNI setting), or allow ICMP. To confirm the fault, run ping -M do -s ${Math.max(0, (vitals.pathMtuBytes ?? 1_500) - 28)} from this pod to the peer.`,
   };
 }
 
@@ -80,18 +83,20 @@ function sizes({ vitals }: Socket, passes: SmallOnesPass): string {
   const meanwhile =
     passes === 'sacked'
       ? `${vitals?.sackedSegments ?? 0} later and smaller segments were acknowledged`
-      : 'data from the peer came meanwhile';
+      : 'data from the peer arrived during the stall';
   return `segments of ${vitals?.segmentBytes ?? '?'} bytes, packets of ${vitals?.pathMtuBytes ?? '?'}: ${meanwhile}`;
 }
 
-/** One peer with its rows on the ports between members, and what was exchanged with it lately. */
+/** A peer's sockets and its recent traffic counters. */
 interface Exchange {
   readonly name: string;
   readonly rows: readonly Socket[];
   readonly exchanged: RecentTraffic;
 }
 
-/** The exchanges of the last `withinMs`, without those of peers whose links stall altogether. */
+/**
+ * Measures each peer's traffic in the last `withinMs`. Peers with stalled connections are skipped.
+ */
 function exchangesOf(evaluation: Evaluation, withinMs: number): readonly Exchange[] {
   const { members, history, traffic, sockets } = evaluation;
   return [...groupRowsByPeer(sockets)].flatMap(([peer, rows]) => {
@@ -102,12 +107,12 @@ function exchangesOf(evaluation: Evaluation, withinMs: number): readonly Exchang
   });
 }
 
-/** The window over which loss is judged, and what it must show at the least. */
+/** The time window and the minimum values for reporting packet loss. */
 const LOSS_MS = 60_000;
 const LOSS_SEGMENTS = 100;
 const LOSS_RETRANSMISSIONS = 5;
 const LOSS_SHARE = 0.02;
-/** One short break makes many retransmissions at once; a lossy way makes them again and again. */
+/** A short outage causes one burst of retransmissions, but packet loss causes them repeatedly. */
 const LOSS_INTERVALS = 3;
 
 function isLossy({ exchanged }: Exchange): boolean {
@@ -138,13 +143,13 @@ function lossyLink(evaluation: Evaluation): FindingDraft | null {
       ),
     ),
     cause:
-      'Packets or acknowledgements are lost on the path: a full queue or a faulty port of a switch, a network card or its driver, a rate limit, or a node that has no CPU left for its network.',
+      'The network drops packets or acknowledgements. Common reasons are a congested or faulty switch, a faulty network card or driver, a rate limit, and an overloaded node.',
     remedy:
-      "Compare the members' reports: if all name one peer, it is that peer's node; if this member names all peers, it is this node. Check the drops of its interfaces (ip -s link, ethtool -S), rate limits of the pod or the machine, and the load of the node.",
+      'Compare the members\' reports. If all of them name the same peer, suspect that peer\'s node. If this member names all peers, suspect this node. Check that node for interface drops (ip -s link, ethtool -S), rate limits and high load.',
   };
 }
 
-/** The window over which a slow reader is judged, and for how much of it data must have waited. */
+/** A peer is slow if its receive window was full for at least half of a 10 to 20 s period. */
 const SLOW_MS = 20_000;
 const SLOW_LEAST_MS = 10_000;
 const SLOW_SHARE = 0.5;
@@ -158,7 +163,7 @@ function slowPeer(evaluation: Evaluation): FindingDraft | null {
   return {
     code: 'slow-peer',
     certainty: 'confirmed',
-    summary: `Reading more slowly than this member sends, so that data waits for space in the receive window: ${formatNames(found.map(({ name }) => name))}.`,
+    summary: `These peers read more slowly than this member sends, so their TCP receive windows are full: ${formatNames(found.map(({ name }) => name))}.`,
     evidence: truncateList(
       found.flatMap(({ name, rows, exchanged: { windowLimitedMs, elapsedMs } }) => [
         ...formatSockets(rows.filter(({ txQueueBytes }) => txQueueBytes > 0)),
@@ -168,7 +173,7 @@ function slowPeer(evaluation: Evaluation): FindingDraft | null {
     cause:
       "The peer's process reads data more slowly than it arrives: it lacks CPU or is throttled, collects garbage, or waits for its disk. The network is not the limit, because the peer's kernel acknowledges the data.",
     remedy:
-      "Check the peer's pod: CPU throttling, garbage-collection log, disk latency, memory; and its receive buffer only if the round-trip time is long.",
+      'Check the peer\'s pod for CPU throttling, garbage collection pauses, disk latency and memory pressure. If the round-trip time is long, also check the size of its receive buffer.',
   };
 }
 

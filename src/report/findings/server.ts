@@ -22,7 +22,7 @@ import {
   HUNG_SERVER_REMEDY,
 } from './finding.ts';
 
-/** What this member's own server shows: its ports, its queues, its owner, its word and its certificate. */
+/** Detects problems with the local server's listeners, socket owners and certificate. */
 export const serverFindings: readonly Detector[] = [
   nothingListens,
   clientPortClosed,
@@ -44,12 +44,12 @@ function checkServer({ role }: PortSpec): string {
   return `Check the server container's log and restarts (kubectl logs, kubectl describe pod). If it uses other ports, set --ports ${role}=PORT.`;
 }
 
-/** No port that the server must open is open: whatever else listens here may be another process's. */
+/** Detects a server that has none of its required ports open. */
 function nothingListens(evaluation: Evaluation): FindingDraft | null {
   const { profile } = evaluation.settings;
   const required = listRequiredPorts(profile, evaluation.members);
   const forClients = required.find((spec) => !isPeerPort(spec));
-  // A member without a vote may have no port that it must open.
+  // A non-voting member may have no required ports.
   const closed = required.length > 0 ? required : profile.ports;
   const spec = forClients ?? closed[0];
   if (evaluation.quorumStatus.role !== 'absent' || spec === undefined) return null;
@@ -66,7 +66,7 @@ function nothingListens(evaluation: Evaluation): FindingDraft | null {
     certainty: getAbsenceCertainty(evaluation),
     summary: `${profile.title} is not listening on any of its ports: ${ports}.`,
     evidence: listenerEvidence(evaluation),
-    cause: `The server process is not running, has not started yet, or uses other ports.${open === '' ? '' : ` Whoever listens here (${open}) is another process, or a member without a vote (--observers).`}`,
+    cause: `The server process is not running, has not started yet, or uses other ports.${open === '' ? '' : ` The listener on ${open} belongs to another process or to a non-voting member (--observers).`}`,
     remedy: checkServer(spec),
   };
 }
@@ -118,11 +118,11 @@ function loopbackOnly({ sockets, settings, quorumStatus }: Evaluation): FindingD
   );
   return {
     code: 'loopback-only-listener',
-    // What hides rows may hide a listener on another address.
+    // An incomplete table may omit a listener on another address.
     certainty: shut.every(({ port }) => coversListener(sockets.coverage, port))
       ? 'confirmed'
       : 'suspected',
-    summary: `Listening only on loopback, where no other pod can connect: ${formatNames(shut.map(({ role, port }) => `${role} port ${port}`))}.`,
+    summary: `The server listens only on loopback, so other pods cannot connect to its ${formatNames(shut.map(({ role, port }) => `${role} port ${port}`))}.`,
     evidence: formatEvidence(shut),
     cause: isDefault
       ? `${title} listens on loopback by default.`
@@ -146,7 +146,7 @@ function acceptQueueBacklog({ sockets, history }: Evaluation): FindingDraft | nu
     summary: `Connections are waiting to be accepted: ${where.join(', ')}.`,
     evidence: formatEvidence(waiting),
     cause:
-      "The server's accept thread is not running: the process is stopped, starved of CPU, or in a long garbage collection. Once a queue is full, the kernel drops new connections.",
+      'The server does not accept connections because it is hung, starved of CPU, in a long garbage collection pause, or out of file descriptors. Once the queue is full, the kernel drops new connections.',
     remedy: HUNG_SERVER_REMEDY,
   };
 }
@@ -164,14 +164,14 @@ function unreadBytes(evaluation: Evaluation): FindingDraft | null {
     summary: `The server has not read ${bytes} bytes that ${formatNames(peers)} sent.`,
     evidence: formatEvidence(links),
     cause:
-      'The process is stopped, starved of CPU, in a long garbage collection, or blocked on its disk.',
+      'The server is hung, starved of CPU, in a long garbage collection pause, or blocked on its disk.',
     remedy: HUNG_SERVER_REMEDY,
   };
 }
 
 /**
- * The listeners' owner holds no connection while somebody else holds some with members, or several owners hold a part of the
- * ports each.
+ * Detects that the listeners and the peer connections belong to different users, or that the
+ * listeners are split between users.
  */
 function mixedOwners({ sockets: { owner, listeners, links } }: Evaluation): FindingDraft | null {
   if (owner.kind !== 'unproven') return null;
@@ -186,9 +186,9 @@ function mixedOwners({ sockets: { owner, listeners, links } }: Evaluation): Find
     summary: `The server's ports and its connections have several owners, perhaps different servers. Listening: ${formatNames(names)}.${others.size === 0 ? '' : ` Connected with other members: ${formatNames(others)}.`}`,
     evidence: formatSockets([...listeners.flatMap(({ rows }) => rows), ...connected]),
     cause:
-      'A server that binds its ports as root and then runs as another user; another container of this pod that connects to the members; or another program that took a port which the server has not opened.',
+      'The server binds its ports as root and then switches users, another container in this pod connects to the members, or another program listens on one of the server\'s ports.',
     remedy:
-      "Compare with the users of the containers (kubectl exec POD -c CONTAINER -- id -u), and set --server-uid to the server's uid, or to several with commas. Give any other program another port.",
+      'Find the server\'s uid (kubectl exec POD -c CONTAINER -- id -u) and set --server-uid, with commas between several uids. Move any other program to a different port.',
   };
 }
 
@@ -199,16 +199,16 @@ function foreignSockets({ sockets: { owner, foreign } }: Evaluation): FindingDra
   return {
     code: 'foreign-sockets',
     certainty: 'confirmed',
-    summary: `Ignored on the watched ports, since they are not the server's (${formatNames(owner.names)}): sockets of ${formatNames(names)}.`,
+    summary: `The probe ignores sockets of ${formatNames(names)} on the watched ports because they do not belong to the server (${formatNames(owner.names)}).`,
     evidence: formatSockets(foreign),
     cause:
-      'Another container of this pod uses the same ports: a client, a script, a debugging session.',
+      'Another process in this pod uses the same ports, such as a client, a script or a debug container.',
     remedy:
-      "None needed if you know these sockets. If they are the server's own, list every uid that it runs as in --server-uid.",
+      'No action is needed if you recognize these sockets. If they belong to the server, list every uid that it runs as in --server-uid.',
   };
 }
 
-/** How long server and sockets may say different things: elections and syncs take their time. */
+/** The server's status and its sockets can disagree for this long during an election or a sync. */
 const DISAGREEMENT_MS = 15_000;
 
 function serverDisagrees(evaluation: Evaluation): FindingDraft | null {
@@ -228,7 +228,7 @@ function serverDisagrees(evaluation: Evaluation): FindingDraft | null {
   };
 }
 
-/** What the server says that contradicts its sockets, as a clause; `null` where nothing does. */
+/** Returns a clause that describes how the `srvr` response contradicts the sockets, or `null`. */
 function contradiction({ observation, quorumStatus, settings }: Evaluation): string | null {
   const answer = observation.asked.srvr?.answer;
   const { role } = quorumStatus;
@@ -246,14 +246,15 @@ function contradiction({ observation, quorumStatus, settings }: Evaluation): str
 }
 
 function fits(mode: ServerMode, role: MemberRole, inQuorum: boolean): boolean {
-  // `readonlymode.enabled`: what a server without a quorum may still do.
+  // With `readonlymode.enabled`, a server without a quorum keeps serving reads.
   if (mode === 'read-only') return !inQuorum;
   return mode === 'follower' || mode === 'observer' ? role === 'learner' : mode === role;
 }
 
 const DAY_MS = 86_400_000;
-/** Soon enough to renew by hand, and not so soon that a certificate of a few hours is always about to expire. */
-const AHEAD = { mostMs: 14 * DAY_MS, shareOfLife: 0.2 };
+/** The warning starts 14 days before expiry, or in the last fifth of a shorter lifetime. */
+const MAX_EXPIRY_WARNING_MS = 14 * DAY_MS;
+const EXPIRY_WARNING_FRACTION = 0.2;
 
 function certificateExpiring({
   observation: { certificate, at },
@@ -262,17 +263,17 @@ function certificateExpiring({
   const { subject, notBefore, notAfter } = certificate;
   const leftMs = Date.parse(notAfter) - Date.parse(at);
   const lifeMs = Date.parse(notAfter) - Date.parse(notBefore);
-  if (leftMs > Math.min(AHEAD.mostMs, lifeMs * AHEAD.shareOfLife)) return null;
+  if (leftMs > Math.min(MAX_EXPIRY_WARNING_MS, lifeMs * EXPIRY_WARNING_FRACTION)) return null;
   const when =
     leftMs > 0 ? `expires in ${formatDuration(leftMs)}` : `expired ${formatDuration(-leftMs)} ago`;
   return {
     code: 'certificate-expiring',
     certainty: 'confirmed',
-    summary: `The certificate of ${subject || 'the server, without a subject,'} ${when}, on ${notAfter}.`,
+    summary: `The certificate of ${subject || 'the server'} ${when}, on ${notAfter}.`,
     evidence: [`valid from ${notBefore} to ${notAfter}`],
     cause:
-      'It was not renewed in time, or the renewed file has not reached this pod. Open links keep working, but none can be opened with an expired certificate.',
+      'The certificate was not renewed in time, or the renewed file has not reached this pod. After it expires, existing connections keep working but new connections fail.',
     remedy:
-      'Renew it now; with cert-manager, kubectl describe certificate says what prevents that. Then check that each server has loaded the new one: many read it only when they start, so restart them one at a time while the ensemble can spare a member.',
+      'Renew the certificate now. With cert-manager, kubectl describe certificate shows why the renewal fails. Many servers load a certificate only at startup, so restart them one at a time afterwards (quorum-probe rollout --restart).',
   };
 }
