@@ -2,13 +2,13 @@ import type { Transition } from '../model/format.ts';
 import type { Report } from '../model/report.ts';
 
 /** A report value whose changes are tracked, with the text that describes a change to it. */
-interface Held {
+interface TrackedValue {
   readonly kind: Transition['kind'];
   readonly value: string;
   readonly detail: string;
 }
 
-interface Known extends Held {
+interface TimedValue extends TrackedValue {
   /** When the value was first seen, or `null` if it was already in the first report. */
   readonly sinceMs: number | null;
 }
@@ -16,7 +16,7 @@ interface Known extends Held {
 /** The latest values and the recent transitions, oldest first. */
 interface TransitionMemory {
   /** Keyed by kind, and for findings also by code. Empty before the first report. */
-  readonly known: ReadonlyMap<string, Known>;
+  readonly known: ReadonlyMap<string, TimedValue>;
   readonly recent: readonly Transition[];
 }
 
@@ -41,32 +41,34 @@ export function recordReport(
   nowMs: number,
 ): { readonly memory: TransitionMemory; readonly fresh: readonly Transition[] } {
   const first = memory.known.size === 0;
-  const values = valuesOf(report);
-  const known = new Map<string, Known>();
+  const values = extractValues(report);
+  const known = new Map<string, TimedValue>();
   const fresh: Transition[] = [];
-  for (const [key, held] of values) {
+  for (const [key, current] of values) {
     const before = memory.known.get(key);
-    const same = before?.value === held.value;
-    known.set(key, { ...held, sinceMs: first ? null : same ? before.sinceMs : nowMs });
-    if (!first && !same) fresh.push(createTransition(report.at, before, held, nowMs));
+    const same = before?.value === current.value;
+    known.set(key, { ...current, sinceMs: first ? null : same ? before.sinceMs : nowMs });
+    if (!first && !same) fresh.push(createTransition(report.at, before, current, nowMs));
   }
   for (const [key, before] of memory.known) {
     if (before.kind !== 'finding' || values.has(key)) continue;
-    fresh.push(createTransition(report.at, before, { ...before, value: NO_FINDING, detail: '' }, nowMs));
+    fresh.push(
+      createTransition(report.at, before, { ...before, value: NO_FINDING, detail: '' }, nowMs),
+    );
   }
   const recent = fresh.length === 0 ? memory.recent : [...memory.recent, ...fresh];
   return { memory: { known, recent: recent.slice(-MAX_RECENT_TRANSITIONS) }, fresh };
 }
 
-function valuesOf(report: Report): ReadonlyMap<string, Held> {
+function extractValues(report: Report): ReadonlyMap<string, TrackedValue> {
   const failing = report.checks.find(({ status }) => status === 'fail');
   const failed = failing === undefined ? '' : `${failing.name}: ${failing.reason}`;
   const why = report.bootstrap ? report.readiness.reason : failed;
-  const values = new Map<string, Held>([
+  const values = new Map<string, TrackedValue>([
     ['role', { kind: 'role', value: report.role, detail: '' }],
     ['ready', { kind: 'ready', value: report.ready ? 'ready' : 'not-ready', detail: why }],
     ['verdict', { kind: 'verdict', value: report.verdict, detail: why }],
-    ['stopping', stoppingOf(report)],
+    ['stopping', extractStopping(report)],
     ['mesh', { kind: 'mesh', value: `${report.mesh.kind}/${report.mesh.inbound}`, detail: '' }],
   ]);
   // Findings that share a code are tracked as one value.
@@ -77,12 +79,17 @@ function valuesOf(report: Report): ReadonlyMap<string, Held> {
   return values;
 }
 
-function stoppingOf({ stopping }: Report): Held {
+function extractStopping({ stopping }: Report): TrackedValue {
   const detail = stopping === null ? '' : `stop ${stopping.state}: ${stopping.reason}`;
   return { kind: 'stopping', value: stopping?.state ?? NOT_STOPPING, detail };
 }
 
-function createTransition(at: string, before: Known | undefined, after: Held, nowMs: number): Transition {
+function createTransition(
+  at: string,
+  before: TimedValue | undefined,
+  after: TrackedValue,
+  nowMs: number,
+): Transition {
   const sinceMs = before?.sinceMs ?? null;
   return {
     at,
@@ -113,9 +120,9 @@ export function trackTransitions(
   );
   const listeners = new Set<(transition: Transition) => void>();
   agent.onReport((report) => {
-    const noted = recordReport(memory, report, clock());
-    memory = noted.memory;
-    for (const transition of noted.fresh) for (const listener of listeners) listener(transition);
+    const recorded = recordReport(memory, report, clock());
+    memory = recorded.memory;
+    for (const transition of recorded.fresh) for (const listener of listeners) listener(transition);
   });
   return {
     transitions: () => memory.recent,

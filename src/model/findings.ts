@@ -63,8 +63,8 @@ export const REDUCED_SEVERITIES: Readonly<Partial<Record<FindingCode, Severity>>
 /** Every combination of code and severity that a report can contain. */
 export const FINDING_SEVERITIES = FINDING_CODES.flatMap(
   ({ code, severity }): readonly { readonly code: FindingCode; readonly severity: Severity }[] => {
-    const lesser = REDUCED_SEVERITIES[code];
-    return [{ code, severity }, ...(lesser === undefined ? [] : [{ code, severity: lesser }])];
+    const reduced = REDUCED_SEVERITIES[code];
+    return [{ code, severity }, ...(reduced === undefined ? [] : [{ code, severity: reduced }])];
   },
 );
 
@@ -96,18 +96,18 @@ interface ClassifiedFinding {
 export function groupFindingsByCause<Finding extends ClassifiedFinding>(
   findings: readonly Finding[],
 ) {
-  const grave = findings.filter(({ severity }) => severity !== 'info');
-  const first = grave.find(({ severity }) => severity === 'critical') ?? grave[0];
+  const problems = findings.filter(({ severity }) => severity !== 'info');
+  const first = problems.find(({ severity }) => severity === 'critical') ?? problems[0];
   const isLost = first?.code === 'no-quorum';
-  const follows = (one: Finding): boolean =>
-    one !== first &&
+  const isSymptom = (finding: Finding): boolean =>
+    finding !== first &&
     first?.severity === 'critical' &&
     // Some servers open their client port only in a quorum.
-    (SYMPTOM_CODES.has(one.code) || (isLost && one.code === 'client-port-closed'));
+    (SYMPTOM_CODES.has(finding.code) || (isLost && finding.code === 'client-port-closed'));
   return {
     first: first ?? null,
-    following: grave.filter(follows),
-    others: grave.filter((one) => one !== first && !follows(one)),
+    following: problems.filter(isSymptom),
+    others: problems.filter((finding) => finding !== first && !isSymptom(finding)),
     notes: findings.filter(({ severity }) => severity === 'info'),
   };
 }

@@ -18,39 +18,39 @@ import { formatRolePorts } from './format.ts';
 /** A check's status and the reason for it. */
 type Result = readonly [CheckStatus, string];
 
-interface Expectation {
+interface CheckDefinition {
   readonly name: string;
-  readonly judge: (evaluation: Evaluation, findings: readonly Finding[]) => Result;
+  readonly run: (evaluation: Evaluation, findings: readonly Finding[]) => Result;
 }
 
 /** Defines one check for each of the profile's port roles, followed by the general checks. */
-function expectationsOf({ ports, quorum }: Profile): readonly Expectation[] {
+function defineChecks({ ports, quorum }: Profile): readonly CheckDefinition[] {
   return [
     ...ports.map((spec) => ({
       name: `${spec.role}-port`,
-      judge: (evaluation: Evaluation) => portCheck(evaluation, spec),
+      judge: (evaluation: Evaluation) => checkPort(evaluation, spec),
     })),
-    ...(quorum.kind !== 'none' ? [{ name: 'quorum-link', judge: quorumLinkCheck }] : []),
-    ...(needsMajority(quorum) ? [{ name: 'majority', judge: majorityCheck }] : []),
-    { name: 'peers', judge: peersCheck },
-    { name: 'queues', judge: queuesCheck },
-    { name: 'scan', judge: scanCheck },
+    ...(quorum.kind !== 'none' ? [{ name: 'quorum-link', judge: checkQuorumLink }] : []),
+    ...(needsMajority(quorum) ? [{ name: 'majority', judge: checkMajority }] : []),
+    { name: 'peers', run: checkPeers },
+    { name: 'queues', run: checkQueues },
+    { name: 'scan', run: checkScan },
   ];
 }
 
 /** Lists the names of a profile's checks in report order. */
 export function listCheckNames(profile: Profile): string[] {
-  return expectationsOf(profile).map(({ name }) => name);
+  return defineChecks(profile).map(({ name }) => name);
 }
 
 export function runChecks(evaluation: Evaluation, findings: readonly Finding[]): Check[] {
-  return expectationsOf(evaluation.settings.profile).map(({ name, judge }) => {
-    const [status, reason] = judge(evaluation, findings);
+  return defineChecks(evaluation.settings.profile).map(({ name, run }) => {
+    const [status, reason] = run(evaluation, findings);
     return { name, status, reason };
   });
 }
 
-const PEER_TROUBLE: ReadonlySet<string> = new Set([
+const PEER_FINDINGS: ReadonlySet<string> = new Set([
   'members-unresolved',
   'peer-missing',
   'stalled-link',
@@ -58,12 +58,12 @@ const PEER_TROUBLE: ReadonlySet<string> = new Set([
   'peer-connecting',
 ]);
 
-function peersCheck(evaluation: Evaluation, findings: readonly Finding[]): Result {
+function checkPeers(evaluation: Evaluation, findings: readonly Finding[]): Result {
   const { sockets, settings, peers, members, quorumStatus } = evaluation;
-  const trouble = findings.find(({ code }) => PEER_TROUBLE.has(code));
-  if (trouble !== undefined) return ['warn', trouble.summary];
-  const between = settings.profile.ports.filter(isPeerPort);
-  if (!between.every((spec) => coversAllConnections(sockets, spec))) {
+  const finding = findings.find(({ code }) => PEER_FINDINGS.has(code));
+  if (finding !== undefined) return ['warn', finding.summary];
+  const peerPorts = settings.profile.ports.filter(isPeerPort);
+  if (!peerPorts.every((spec) => coversAllConnections(sockets, spec))) {
     return ['unknown', describeUnknownReason(getCoverageGapReason(sockets))];
   }
   const needed = peers.filter(({ status }) => status !== 'unknown').length;
@@ -80,7 +80,7 @@ function peersCheck(evaluation: Evaluation, findings: readonly Finding[]): Resul
     : ['pass', 'every peer that this role needs is linked'];
 }
 
-function queuesCheck({ observation }: Evaluation, findings: readonly Finding[]): Result {
+function checkQueues({ observation }: Evaluation, findings: readonly Finding[]): Result {
   const waiting = findings.find(
     ({ code }) => code === 'accept-queue-backlog' || code === 'unread-bytes',
   );
@@ -92,7 +92,7 @@ function queuesCheck({ observation }: Evaluation, findings: readonly Finding[]):
   ];
 }
 
-function scanCheck({ table, observation, settings }: Evaluation): Result {
+function checkScan({ table, observation, settings }: Evaluation): Result {
   const { coverage, rowsRead } = table;
   const malformed = Object.values(table.malformed).reduce((sum, rows) => sum + rows, 0);
   const ports = settings.profile.ports.flatMap((spec) => spec.ports);
@@ -111,12 +111,13 @@ function scanCheck({ table, observation, settings }: Evaluation): Result {
 }
 
 /** Checks that the server listens on the port if its role requires that. */
-function portCheck(evaluation: Evaluation, spec: PortSpec): Result {
+function checkPort(evaluation: Evaluation, spec: PortSpec): Result {
   const ports = formatRolePorts(evaluation, spec.role);
   const listener = evaluation.sockets.listeners.find((candidate) => candidate.role === spec.role);
   if (listener !== undefined) {
-    const shut = listener.reach === 'loopback' && evaluation.sockets.mesh.inbound !== 'loopback';
-    return shut && isPeerPort(spec)
+    const isUnreachable =
+      listener.reach === 'loopback' && evaluation.sockets.mesh.inbound !== 'loopback';
+    return isUnreachable && isPeerPort(spec)
       ? ['fail', `port ${listener.port} listens only on loopback`]
       : ['pass', `port ${listener.port} listens (${listener.reach})`];
   }
@@ -142,32 +143,32 @@ function portCheck(evaluation: Evaluation, spec: PortSpec): Result {
 }
 
 /** Passes if the connections alone, regardless of the server's status, show a quorum. */
-function byLinks({ inQuorumByLinks }: QuorumStatus, reason: string): Result {
+function checkMembership({ inQuorumByLinks }: QuorumStatus, reason: string): Result {
   const { kind } = inQuorumByLinks;
   if (kind === 'unknown') return ['unknown', describeUnknownReason(inQuorumByLinks.reason)];
   return [kind === 'in' ? 'pass' : 'fail', reason];
 }
 
 /** Checks the connections on the quorum port. */
-function quorumLinkCheck(evaluation: Evaluation): Result {
+function checkQuorumLink(evaluation: Evaluation): Result {
   const { quorumStatus, peers } = evaluation;
   switch (quorumStatus.role) {
     case 'leader':
     case 'member': {
       const linked = peers.filter(({ status }) => status === 'linked').length;
       const others = quorumStatus.votes === null ? linked : Math.max(0, quorumStatus.votes - 1);
-      return byLinks(quorumStatus, `other members linked: ${others}`);
+      return checkMembership(quorumStatus, `other members linked: ${others}`);
     }
     case 'learner':
-      return learnerCheck(evaluation, quorumStatus.leader);
+      return checkLeaderLink(evaluation, quorumStatus.leader);
     case 'standalone':
       return ['pass', 'an ensemble of one needs no link'];
     default:
-      return byLinks(quorumStatus, `no link to a leader (${quorumStatus.role})`);
+      return checkMembership(quorumStatus, `no link to a leader (${quorumStatus.role})`);
   }
 }
 
-function learnerCheck({ history }: Evaluation, link: Link): Result {
+function checkLeaderLink({ history }: Evaluation, link: Link): Result {
   const to = `link to ${link.peer ?? 'the leader'}:${link.port}`;
   if (hasHeartbeatTimedOut(link, history)) {
     return ['fail', `${to} is ${link.state}, and nothing arrives on it any more`];
@@ -176,12 +177,15 @@ function learnerCheck({ history }: Evaluation, link: Link): Result {
     return ['fail', `${to} is ${link.state}`];
   }
   return link.path === 'unattributed'
-    ? ['warn', `${to} reaches the local proxy, but the proxy's connection to the leader is not visible`]
+    ? [
+        'warn',
+        `${to} reaches the local proxy, but the proxy's connection to the leader is not visible`,
+      ]
     : ['pass', `${to} is ${link.state}`];
 }
 
 /** Checks that this member is part of a majority of the voters. */
-function majorityCheck(
+function checkMajority(
   { quorumStatus, majority, size }: Evaluation,
   findings: readonly Finding[],
 ): Result {
@@ -189,7 +193,7 @@ function majorityCheck(
   if (isolated !== undefined) return ['fail', isolated.summary];
   const { role, inQuorumByLinks } = quorumStatus;
   const votes = getVotes(quorumStatus);
-  return byLinks(
+  return checkMembership(
     quorumStatus,
     votes === null || majority === null
       ? `${inQuorumByLinks.kind === 'in' ? '' : 'not '}linked with a majority (${role})`

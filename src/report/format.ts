@@ -29,11 +29,11 @@ export function formatSentence(clause: string): string {
   return `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.`;
 }
 
-const EVIDENCE_ROWS = 8;
+const MAX_EVIDENCE_ROWS = 8;
 
 /** Formats the first few sockets as lines of evidence and counts the rest. */
 export function formatSockets(rows: readonly Socket[]): string[] {
-  return fewOf(rows, EVIDENCE_ROWS, formatSocket);
+  return formatFirstItems(rows, MAX_EVIDENCE_ROWS, formatSocket);
 }
 
 /** Formats the sockets of links or listeners. Returns the `none` text if there are none. */
@@ -70,7 +70,7 @@ export function formatLinkEvidence(evaluation: Evaluation): string[] {
 }
 
 /** Lists are limited because anyone who can connect to the pod can add addresses to them. */
-const NAMES = 12;
+const MAX_LISTED_ITEMS = 12;
 
 /** Joins names with commas, without duplicates. A long list ends with `and N more`. */
 export function formatNames(names: Iterable<string>): string {
@@ -79,11 +79,15 @@ export function formatNames(names: Iterable<string>): string {
 
 /** Keeps the first few lines and replaces the rest with `and N more`. */
 export function truncateList(lines: readonly string[]): string[] {
-  return fewOf(lines, NAMES, (line) => line);
+  return formatFirstItems(lines, MAX_LISTED_ITEMS, (line) => line);
 }
 
-function fewOf<Item>(items: readonly Item[], most: number, text: (item: Item) => string): string[] {
-  const shown = items.slice(0, most).map(text);
+function formatFirstItems<Item>(
+  items: readonly Item[],
+  limit: number,
+  format: (item: Item) => string,
+): string[] {
+  const shown = items.slice(0, limit).map(format);
   const more = items.length - shown.length;
   return more > 0 ? [...shown, `and ${more} more`] : shown;
 }

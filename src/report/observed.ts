@@ -18,36 +18,51 @@ export function reportObservation(
   const { at, counters, interfaces, node, certificate, asked, scan } = observation;
   const { srvr, envoy, peers } = asked;
   return {
-    schemaVersion: SCHEMA_VERSION, at, counters, node, certificate, scan,
-    profile: profile.name, profileBy: profileBy ?? null, interfaces: [...interfaces],
+    schemaVersion: SCHEMA_VERSION,
+    at,
+    counters,
+    node,
+    certificate,
+    scan,
+    profile: profile.name,
+    profileBy: profileBy ?? null,
+    interfaces: [...interfaces],
     // The agent fills in this field, because it tracks the stop requests.
     stopping: null,
     asked: {
-      srvr: srvr === null ? null : server(srvr.answer),
-      envoy: envoy === null ? null : proxy(envoy.answer),
+      srvr: srvr === null ? null : reportSrvr(srvr.answer),
+      envoy: envoy === null ? null : reportEnvoy(envoy.answer),
       peers:
-        peers === null ? null : [...peers.answer.answers].map(([name, one]) => peer(name, one)),
+        peers === null
+          ? null
+          : [...peers.answer.answers].map(([name, response]) => reportPeer(name, response)),
     },
   };
 }
 
-function server(answer: SrvrResponse): NonNullable<AskedReport['srvr']> {
-  const said = answer.kind === 'serving' ? answer : null;
+function reportSrvr(answer: SrvrResponse): NonNullable<AskedReport['srvr']> {
+  const serving = answer.kind === 'serving' ? answer : null;
   return {
     state: answer.kind,
     detail: answer.kind === 'failed' ? `${answer.reason}: ${answer.detail}` : '',
-    mode: said?.mode ?? null,
-    version: said?.version ?? null,
-    zxid: said?.zxid ?? null,
-    outstanding: said?.outstanding ?? null,
-    connections: said?.connections ?? null,
-    latencyMs: said?.latencyMs ?? null,
+    mode: serving?.mode ?? null,
+    version: serving?.version ?? null,
+    zxid: serving?.zxid ?? null,
+    outstanding: serving?.outstanding ?? null,
+    connections: serving?.connections ?? null,
+    latencyMs: serving?.latencyMs ?? null,
   };
 }
 
-function proxy(answer: EnvoyResponse): NonNullable<AskedReport['envoy']> {
+function reportEnvoy(answer: EnvoyResponse): NonNullable<AskedReport['envoy']> {
   if (answer.kind === 'failed') {
-    return { state: 'failed', detail: answer.reason, version: null, ports: [], connectFailures: [] };
+    return {
+      state: 'failed',
+      detail: answer.reason,
+      version: null,
+      ports: [],
+      connectFailures: [],
+    };
   }
   return {
     state: 'answered',
@@ -64,7 +79,7 @@ function proxy(answer: EnvoyResponse): NonNullable<AskedReport['envoy']> {
   };
 }
 
-function peer(name: string, answer: PeerResponse): NonNullable<AskedReport['peers']>[number] {
+function reportPeer(name: string, answer: PeerResponse): NonNullable<AskedReport['peers']>[number] {
   const report = answer.kind === 'answered' ? answer.report : null;
   return {
     name,

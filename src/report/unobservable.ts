@@ -16,12 +16,15 @@ export function buildUnobservableReport(
   const { ensemble, podName, profile } = settings;
   const { names, scan } = observation;
   const addresses = [...(observation.podAddresses ?? [])];
-  const unseen = { status: 'unknown', reach: 'unknown', vitals: null } as const;
+  const unknownPeer = { status: 'unknown', reach: 'unknown', vitals: null } as const;
   const blank = {
     ...reportObservation(observation, settings),
     member: { name: podName, addresses },
     quorum: {
-      size: countVoters(ensemble), majority: getMajoritySize(settings), votes: null, margin: null,
+      size: countVoters(ensemble),
+      majority: getMajoritySize(settings),
+      votes: null,
+      margin: null,
     },
     checks: listCheckNames(profile).map((name) => ({
       name,
@@ -30,27 +33,32 @@ export function buildUnobservableReport(
     })),
     ports: profile.ports.flatMap(({ role, ports }) =>
       ports.map((port) => ({
-        port, role, listener: null, unreadBytes: 0, unackedBytes: 0, states: createStateCounts(),
+        port,
+        role,
+        listener: null,
+        unreadBytes: 0,
+        unackedBytes: 0,
+        states: createStateCounts(),
         links: { inbound: 0, outbound: 0, stalled: 0, connecting: 0, expected: null },
       })),
     ),
     links: [],
     peers: resolveMembers(ensemble, names, podName, addresses)
       .filter(({ self }) => !self)
-      .map((member) => ({ name: member.name, addresses: [...member.addresses], ...unseen })),
+      .map((member) => ({ name: member.name, addresses: [...member.addresses], ...unknownPeer })),
     mesh: { kind: 'unknown', inbound: 'unknown' } as const,
   };
-  return { ...blank, ...withoutSight(blank, scan.error, null) };
+  return { ...blank, ...buildUnknownFields(blank, scan.error, null) };
 }
 
 /** Replaces the conclusions of an outdated report with `unknown`. */
 export function markReportStale(report: Report, ageMs: number): Report {
   const error = `the newest scan is ${Math.round(ageMs / 1000)} s old`;
-  return { ...report, ...withoutSight(report, error, report.at) };
+  return { ...report, ...buildUnknownFields(report, error, report.at) };
 }
 
 /** Returns the fields that mark a member as unknown. `error` is `null` during the first scan. */
-function withoutSight(
+function buildUnknownFields(
   seen: Pick<Report, 'quorum' | 'peers' | 'checks'>,
   error: string | null,
   since: string | null,
@@ -76,7 +84,8 @@ function withoutSight(
     peers: seen.peers.map((peer) => ({ ...peer, status: 'unknown', vitals: null })),
     ensemble: createUnknownEnsemble(seen.quorum.size),
     checks: seen.checks.map(({ name }) => ({
-      name, reason,
+      name,
+      reason,
       status: name === 'scan' && error !== null ? 'fail' : 'unknown',
     })),
     findings: finalizeFindings(error === null ? [] : [fault]),

@@ -10,7 +10,7 @@ import type { Finding, Report } from '../../model/report.ts';
 export type Log = Logger;
 
 /** The buffer holds about fifty lines. A larger one would only preserve outdated lines. */
-const MOST_WAITING_BYTES = 16 * 1024;
+const MAX_BUFFERED_BYTES = 16 * 1024;
 
 export interface AgentLog extends Pick<LogWriter, 'dropped' | 'flush'> {
   readonly log: Log;
@@ -21,7 +21,7 @@ export interface AgentLog extends Pick<LogWriter, 'dropped' | 'flush'> {
  * full, it drops lines and later logs how many it dropped.
  */
 export function createLog(level: ServeCommand['logLevel']): AgentLog {
-  const lines = createLogWriter(openLogOutput(), MOST_WAITING_BYTES, (dropped) =>
+  const lines = createLogWriter(openLogOutput(), MAX_BUFFERED_BYTES, (dropped) =>
     log.warn({ dropped }, 'log lines were dropped: standard output was not read, or had no room'),
   );
   const log = pino(
@@ -38,16 +38,16 @@ export function createLog(level: ServeCommand['logLevel']): AgentLog {
 
 /** Returns a function that logs a source's failure only if the reason has changed. */
 export function createChangeWarner(log: Log): (what: string, reason: string) => void {
-  const said = new Map<string, string>();
+  const lastReasons = new Map<string, string>();
   return (what, reason) => {
-    if (said.get(what) === reason) return;
-    said.set(what, reason);
+    if (lastReasons.get(what) === reason) return;
+    lastReasons.set(what, reason);
     log.warn({ what, reason }, 'trouble');
   };
 }
 
 /** Pipe writes up to `PIPE_BUF` are atomic (pipe(7)), so other writers cannot split a line. */
-const WHOLE_BYTES = 4_096;
+const ATOMIC_WRITE_BYTES = 4_096;
 
 /** Writes log lines to a file descriptor through a bounded buffer. */
 export interface LogWriter {
@@ -67,14 +67,14 @@ export interface LogWriter {
  */
 export function createLogWriter(
   fd: number,
-  mostBytes: number,
-  onRoom: (dropped: number) => void,
+  maxBytes: number,
+  onResume: (dropped: number) => void,
 ): LogWriter {
   const output = new sonic.SonicBoom({
     fd,
     sync: false,
-    maxLength: mostBytes,
-    maxWrite: WHOLE_BYTES,
+    maxLength: maxBytes,
+    maxWrite: ATOMIC_WRITE_BYTES,
   });
   let [dropped, reported] = [0, 0];
   output.on('drop', () => {
@@ -83,7 +83,7 @@ export function createLogWriter(
   output.on('drain', () => {
     const since = dropped - reported;
     reported = dropped;
-    if (since > 0) onRoom(since);
+    if (since > 0) onResume(since);
   });
   // A failed write is retried with the next line, because a named pipe can get a new reader.
   output.on('error', () => {});
@@ -124,7 +124,7 @@ function openLogOutput(): number {
 }
 
 /** Limits the lines of each kind, so that a flapping state cannot fill the disk. */
-const MOST_LINES = 10;
+const MAX_LINES_PER_MINUTE = 10;
 const MINUTE_MS = 60_000;
 
 /**
@@ -132,7 +132,7 @@ const MINUTE_MS = 60_000;
  * summarized in one line at the end of the minute.
  */
 export function logTransitions(
-  chronicle: Pick<TransitionHistory, 'onTransition'>,
+  history: Pick<TransitionHistory, 'onTransition'>,
   report: () => Pick<Report, 'role' | 'ready' | 'verdict' | 'findings'>,
   log: Pick<Log, 'info' | 'warn'>,
   schedule: (work: () => void, afterMs: number) => void,
@@ -140,29 +140,29 @@ export function logTransitions(
   /** Counts the changes of each kind in the minute after its first change. */
   const changing = new Map<string, { lines: number; last: string }>();
 
-  function isAllowed(kind: string, to: string): boolean {
+  function admitLine(kind: string, to: string): boolean {
     const minute = changing.get(kind) ?? { lines: 0, last: to };
     if (minute.lines === 0) schedule(() => endMinute(kind), MINUTE_MS);
     changing.set(kind, { lines: minute.lines + 1, last: to });
-    return minute.lines < MOST_LINES;
+    return minute.lines < MAX_LINES_PER_MINUTE;
   }
 
   function endMinute(kind: string): void {
     const { lines = 0, last = '' } = changing.get(kind) ?? {};
     changing.delete(kind);
-    const leftOut = lines - MOST_LINES;
+    const leftOut = lines - MAX_LINES_PER_MINUTE;
     if (leftOut <= 0) return;
     const { role, ready, verdict } = report();
     const text = `${kind}: changed ${leftOut} more times within a minute, most recently to ${last}`;
     log.warn({ kind, leftOut, to: last, role, ready, verdict }, text);
   }
 
-  chronicle.onTransition((transition) => {
+  history.onTransition((transition) => {
     if (!isNotableTransition(transition)) return;
     const { kind, from, to, lastedMs, detail } = transition;
     // Each finding has its own limit, so that a flapping finding does not suppress the others.
     const what = kind === 'finding' ? `finding ${to === NO_FINDING ? from : to}` : kind;
-    if (!isAllowed(what, to)) return;
+    if (!admitLine(what, to)) return;
     const { role, ready, verdict, findings } = report();
     const fields = { kind, from, to, lastedMs, role, ready, verdict };
     const { first, following } = groupFindingsByCause(findings);
@@ -170,13 +170,13 @@ export function logTransitions(
       log.info({ ...fields, follows: first?.code }, `${SYMPTOMS_HEADING}: ${detail}`);
       return;
     }
-    const text = detail === '' ? changeWords(transition) : detail;
+    const text = detail === '' ? describeChange(transition) : detail;
     if (isWorse(transition, findings)) log.warn(fields, text);
     else log.info(fields, text);
   });
 }
 
-function changeWords({ kind, from, to }: Transition): string {
+function describeChange({ kind, from, to }: Transition): string {
   const now = formatTransitionValue(kind, to);
   return kind === 'ready' ? now : `${kind}: ${formatTransitionValue(kind, from)} to ${now}`;
 }

@@ -16,10 +16,13 @@ import type { FindingDraft } from './finding.ts';
 /** Detects faults that show only when concurrent reports of several members are compared. */
 export function detectEnsembleFindings(
   view: EnsembleView,
-  moments: ReportTimeline,
+  timeline: ReportTimeline,
   advice: Advice,
 ): FindingDraft[] {
-  const found = [duplicateLeader(view, moments, advice), memberListMismatch(view, moments, advice)];
+  const found = [
+    detectDuplicateLeader(view, timeline, advice),
+    detectMemberListMismatch(view, timeline, advice),
+  ];
   return found.filter((one) => one !== null);
 }
 
@@ -27,15 +30,15 @@ export function detectEnsembleFindings(
  * Normally at most one of two leaders has a majority, and the other has not stepped down yet. If both
  * have a majority, their voter lists differ and the ensemble has a split brain.
  */
-function duplicateLeader(
+function detectDuplicateLeader(
   { members }: EnsembleView,
-  moments: ReportTimeline,
+  timeline: ReportTimeline,
   advice: Advice,
 ): FindingDraft | null {
   const claiming = members.filter(
     ({ report }) => report?.role === 'leader' && report.schema === 'same',
   );
-  const leading = findConcurrentLeaders(claiming, moments);
+  const leading = findConcurrentLeaders(claiming, timeline);
   if (leading.length === 0) return null;
   const withMajority = leading.filter(({ report }) => report?.inQuorum === true);
   return {
@@ -48,17 +51,20 @@ function duplicateLeader(
     ),
     cause:
       'A partitioned or paused leader has not yet noticed that the others elected a new one. Or the members have different voter lists, so each side counts its own majority.',
-    remedy: withMajority.length > 1 ? `Stop all client writes and back up the data of both sides before you restart anything, because one side will lose its recent writes. Then give all members the same voter list (${advice.memberList}). The runbook section QuorumTwoLeaders has the steps.` : `If a leader without a majority does not step down after its timeout, compare the members' voter lists (${advice.memberList}) and then restart that leader.`,
+    remedy:
+      withMajority.length > 1
+        ? `Stop all client writes and back up the data of both sides before you restart anything, because one side will lose its recent writes. Then give all members the same voter list (${advice.memberList}). The runbook section QuorumTwoLeaders has the steps.`
+        : `If a leader without a majority does not step down after its timeout, compare the members' voter lists (${advice.memberList}) and then restart that leader.`,
   };
 }
 
-function memberListMismatch(
+function detectMemberListMismatch(
   view: EnsembleView,
-  moments: ReportTimeline,
+  timeline: ReportTimeline,
   { memberList, memberListChanges }: Advice,
 ): FindingDraft | null {
   const mismatches = view.mismatches.filter(({ name }) =>
-    isReportNewerThan(moments, name, moments.listSinceMs),
+    isReportNewerThan(timeline, name, timeline.listSinceMs),
   );
   if (mismatches.length === 0) return null;
   return {
@@ -78,7 +84,7 @@ function memberListMismatch(
 }
 
 /** Detects a network partition from unanswered requests to peer probes, before TCP notices it. */
-export function isolated(evaluation: Evaluation): FindingDraft | null {
+export function detectIsolatedMember(evaluation: Evaluation): FindingDraft | null {
   const { observation, settings, quorumStatus } = evaluation;
   return buildIsolationFinding(quorumStatus.isolation, observation.nowMs, settings.profile.advice);
 }
@@ -111,21 +117,21 @@ export function buildPartitionFindings(
   profile: Pick<Profile, 'title'>,
 ): FindingDraft[] {
   if (partition === null) return [];
-  const short = createNameShortener(view.members);
-  const isHeld = view.members.some(reportsQuorum);
+  const shorten = createNameShortener(view.members);
+  const hasQuorum = view.members.some(reportsQuorum);
   const seen = view.reaches.filter(({ from, to }) =>
     partition.pairs.some(({ between }) => between.includes(from) && between.includes(to)),
   );
   return [
     {
       code: 'partial-partition',
-      hasReducedSeverity: isHeld,
+      hasReducedSeverity: hasQuorum,
       certainty: partition.certainty,
-      summary: `${describePartition(partition, short)}.`,
+      summary: `${describePartition(partition, shorten)}.`,
       evidence: truncateList(
-        seen.map(({ from, to, reach }) => `${short(from)} to ${short(to)}: ${reach}`),
+        seen.map(({ from, to, reach }) => `${shorten(from)} to ${shorten(to)}: ${reach}`),
       ),
-      cause: explainPartition(partition, profile, isHeld),
+      cause: explainPartition(partition, profile, hasQuorum),
       remedy: PARTITION_REMEDY,
     },
   ];
@@ -135,9 +141,9 @@ export function buildPartitionFindings(
 export function explainPartition(
   { hubs }: PartialPartition,
   { title }: Pick<Profile, 'title'>,
-  isHeld: boolean,
+  hasQuorum: boolean,
 ): string {
-  const quorum = isHeld
+  const quorum = hasQuorum
     ? 'The ensemble still has a quorum, but the next election may change which members are in it.'
     : `No member reports a quorum. ${title} cannot elect a leader, although these members still reach both sides: ${formatNames(hubs)}.`;
   return `The network drops packets between these members only. Common reasons are a failed switch or link, a missing route, a network policy and a firewall. ${quorum}`;

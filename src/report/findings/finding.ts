@@ -53,4 +53,4 @@ export const HUNG_SERVER_REMEDY =
 
 /** The remedy if the probe cannot tell whether a silent peer or the network is at fault. */
 export const SILENT_PEER_REMEDY =
-  'Check the peer\'s pod first: whether it is running, CPU throttling, garbage collection and disk latency. Then check both nodes and any packet filter between them (NetworkPolicy, security group, CNI).';
+  "Check the peer's pod first: whether it is running, CPU throttling, garbage collection and disk latency. Then check both nodes and any packet filter between them (NetworkPolicy, security group, CNI).";

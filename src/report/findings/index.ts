@@ -2,24 +2,24 @@ import type { FindingCode } from '../../model/findings.ts';
 import type { Finding, NodeLoad } from '../../model/report.ts';
 import { holdsFor } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { isolated } from './ensemble.ts';
+import { detectIsolatedMember } from './ensemble.ts';
 import { type Detector, type FindingDraft, finalizeFindings } from './finding.ts';
-import { linkFindings } from './links.ts';
-import { memberFindings } from './members.ts';
-import { meshFindings } from './mesh.ts';
-import { pathFindings } from './network.ts';
+import { LINK_DETECTORS } from './links.ts';
+import { MEMBER_DETECTORS } from './members.ts';
+import { MESH_DETECTORS } from './mesh.ts';
+import { NETWORK_DETECTORS } from './network.ts';
 import { countLinksUp, quorumFindings } from './quorum.ts';
-import { serverFindings } from './server.ts';
+import { SERVER_DETECTORS } from './server.ts';
 
 /** Every cause that is looked for. The order in reports is the catalogue's. */
 const FINDS: readonly Detector[] = [
   ...quorumFindings,
-  ...serverFindings,
-  ...linkFindings,
-  ...pathFindings,
-  ...memberFindings,
-  ...meshFindings,
-  isolated,
+  ...SERVER_DETECTORS,
+  ...LINK_DETECTORS,
+  ...NETWORK_DETECTORS,
+  ...MEMBER_DETECTORS,
+  ...MESH_DETECTORS,
+  detectIsolatedMember,
 ];
 
 /** Every cause that the scene, and the members together, show; the one to read first in front. */

@@ -33,23 +33,23 @@ import {
   HUNG_SERVER_REMEDY,
   SILENT_PEER_REMEDY,
 } from './finding.ts';
-import { lostNames } from './members.ts';
-import { swallows } from './network.ts';
-import { mayRefuse } from './quorum.ts';
+import { listUnresolvedMembers } from './members.ts';
+import { confirmMtuEvidence } from './network.ts';
+import { isMeshUnverified } from './quorum.ts';
 
 /** Detects peer connections that are stalled, silent, missing or closed while idle. */
-export const linkFindings: readonly Detector[] = [
-  stalledLink,
-  silentPeer,
+export const LINK_DETECTORS: readonly Detector[] = [
+  detectStalledLink,
+  detectSilentPeer,
   peerConnecting,
-  peerMissing,
-  connectionChurn,
-  idleElectionLinks,
-  keepaliveOff,
+  detectMissingPeers,
+  detectConnectionChurn,
+  detectIdleElectionLinks,
+  detectKeepaliveOff,
 ];
 
-function stalledLink(evaluation: Evaluation): FindingDraft | null {
-  const { history, sockets, addressHistory: named, members, quorumStatus } = evaluation;
+function detectStalledLink(evaluation: Evaluation): FindingDraft | null {
+  const { history, sockets, addressHistory: addressHistory, members, quorumStatus } = evaluation;
   const links = evaluation.sockets.links.filter(
     (link) => link.state === 'stalled' && !isUsable(link, history),
   );
@@ -59,7 +59,7 @@ function stalledLink(evaluation: Evaluation): FindingDraft | null {
   const rows = [
     ...links.flatMap((link) => link.rows.filter((row) => detectStall(row) !== null)),
     ...captured,
-  ].filter((row) => swallows(evaluation, row) === null);
+  ].filter((row) => confirmMtuEvidence(evaluation, row) === null);
   if (rows.length === 0) return null;
   const names = formatNames(rows.map(({ remote }) => formatPeer(evaluation, remote.address)));
   const bytes = rows.reduce((sum, row) => sum + row.txQueueBytes, 0);
@@ -72,12 +72,12 @@ function stalledLink(evaluation: Evaluation): FindingDraft | null {
     return {
       ...found,
       summary: `The server at ${names} has stopped reading. ${bytes} bytes are waiting because its TCP receive window is zero.`,
-      cause: 'The peer\'s kernel still responds, but its process is hung or overloaded.',
+      cause: "The peer's kernel still responds, but its process is hung or overloaded.",
       remedy: "Check the peer's process (garbage collection, disk, CPU limits).",
     };
   }
   const moved = rows.flatMap(
-    ({ remote }) => findFormerMember(named, members, remote.address)?.member.name ?? [],
+    ({ remote }) => findFormerMember(addressHistory, members, remote.address)?.member.name ?? [],
   );
   // After a network partition, a server can keep writing to the address of a replaced pod.
   const mustRestart = moved.length === rows.length && quorumStatus.inQuorum.kind !== 'in';
@@ -93,50 +93,60 @@ function stalledLink(evaluation: Evaluation): FindingDraft | null {
 }
 
 /** Detects peers whose regular heartbeats have stopped. */
-function silentPeer(evaluation: Evaluation): FindingDraft | null {
+function detectSilentPeer(evaluation: Evaluation): FindingDraft | null {
   const { history, sockets, silences: all, settings, quorumStatus } = evaluation;
   const role = history.quorumRole ?? '';
   const rows = groupRoleRowsByPeer(sockets, role);
-  const rowsOf = (peer: Address): readonly Socket[] => rows.get(peer) ?? [];
+  const getRows = (peer: Address): readonly Socket[] => rows.get(peer) ?? [];
   // Connections that the kernel sees as stalled are already reported as `stalled-link`.
   const silences = all.filter(
-    ({ peers }) => !peers.some((peer) => rowsOf(peer).some((row) => detectStall(row) !== null)),
+    ({ peers }) => !peers.some((peer) => getRows(peer).some((row) => detectStall(row) !== null)),
   );
   const [first] = silences;
   if (first === undefined) return null;
   const peers = silences.flatMap((silence) => silence.peers);
-  const leastMs = Math.min(...silences.map(({ silentMs }) => silentMs));
+  const minSilenceMs = Math.min(...silences.map(({ silentMs }) => silentMs));
   const { title, advice } = settings.profile;
   // Followers only reply to pings. If the leader has sent none, the leader is at fault.
-  const isOwn =
+  const isLocalFault =
     quorumStatus.role === 'leader' &&
     peers.every((peer) =>
-      rowsOf(peer).every(({ vitals }) => (vitals?.lastSentMs ?? 0) >= first.thresholds.warnAfterMs),
+      getRows(peer).every(
+        ({ vitals }) => (vitals?.lastSentMs ?? 0) >= first.thresholds.warnAfterMs,
+      ),
     );
   return {
     code: 'silent-peer',
-    certainty: silences.some(({ corroboration: second }) => second !== null)
+    certainty: silences.some(({ corroboration: corroboration }) => corroboration !== null)
       ? 'confirmed'
       : 'suspected',
-    summary: `No heartbeat has arrived from ${formatNames(peers.map((peer) => formatPeer(evaluation, peer)))} on port ${formatRolePorts(evaluation, role)} for ${seconds(leastMs)}. A healthy peer sends one every ${seconds(first.thresholds.everyMs)}.`,
-    evidence: truncateList([...formatSockets(peers.flatMap(rowsOf)), ...silences.map(describeSilence)]),
-    cause: isOwn
+    summary: `No heartbeat has arrived from ${formatNames(peers.map((peer) => formatPeer(evaluation, peer)))} on port ${formatRolePorts(evaluation, role)} for ${formatSeconds(minSilenceMs)}. A healthy peer sends one every ${formatSeconds(first.thresholds.everyMs)}.`,
+    evidence: truncateList([
+      ...formatSockets(peers.flatMap(getRows)),
+      ...silences.map(describeSilence),
+    ]),
+    cause: isLocalFault
       ? `This member's own process is hung. The peers only reply to heartbeats, and ${title} in this pod has not sent any.`
       : `Either a network partition separates the pods, or the peer's process is hung. The connection alone does not show which.${advice.givesUp === null ? '' : ` ${title} itself gives up ${advice.givesUp}.`}`,
-    remedy: isOwn ? HUNG_SERVER_REMEDY : SILENT_PEER_REMEDY,
+    remedy: isLocalFault ? HUNG_SERVER_REMEDY : SILENT_PEER_REMEDY,
   };
 }
 
-function describeSilence({ silentMs, thresholds, corroboration, hasTimedOut }: PeerSilence): string {
+function describeSilence({
+  silentMs,
+  thresholds,
+  corroboration,
+  hasTimedOut,
+}: PeerSilence): string {
   const details = {
     unacknowledged: ', and data to the peer is being retransmitted',
     'probe-silent': ", and the peer's probe does not respond",
   };
-  const deadline = hasTimedOut ? '' : ` after at most ${seconds(thresholds.timeoutMs)}`;
-  return `data last arrived ${seconds(silentMs)} ago${corroboration === null ? '' : details[corroboration]}; the link counts as broken${deadline}`;
+  const deadline = hasTimedOut ? '' : ` after at most ${formatSeconds(thresholds.timeoutMs)}`;
+  return `data last arrived ${formatSeconds(silentMs)} ago${corroboration === null ? '' : details[corroboration]}; the link counts as broken${deadline}`;
 }
 
-function seconds(ms: number): string {
+function formatSeconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
 }
 
@@ -166,10 +176,11 @@ function peerConnecting(evaluation: Evaluation): FindingDraft | null {
  * Reports missing peers on members that connect to all peers, which excludes followers. If the
  * quorum is lost, `no-quorum` names the missing peers instead.
  */
-function peerMissing(evaluation: Evaluation): FindingDraft | null {
+function detectMissingPeers(evaluation: Evaluation): FindingDraft | null {
   const { quorumStatus, members, settings } = evaluation;
   const { role, inQuorum } = quorumStatus;
-  const missing = members.length > 0 ? missingByName(evaluation) : missingByNumber(evaluation);
+  const missing =
+    members.length > 0 ? nameMissingPeers(evaluation) : describeMissingCount(evaluation);
   if (missing === null || inQuorum.kind === 'out') return null;
   if (role !== 'leader' && role !== 'member') return null;
   const leftover = settings.profile.ports.some(dialsBothWays)
@@ -180,7 +191,7 @@ function peerMissing(evaluation: Evaluation): FindingDraft | null {
     certainty: getAbsenceCertainty(evaluation),
     summary: `This member is not connected to ${missing}.`,
     evidence: formatLinkEvidence(evaluation),
-    cause: `A missing peer is down, still starting, separated by a network partition, or has a different member list.${mayRefuse(evaluation) ? ' The mesh may also reject it, for example if its pod has no sidecar.' : ''}${leftover}`,
+    cause: `A missing peer is down, still starting, separated by a network partition, or has a different member list.${isMeshUnverified(evaluation) ? ' The mesh may also reject it, for example if its pod has no sidecar.' : ''}${leftover}`,
     remedy: `Check the pods first (kubectl get pod, kubectl logs). If they are running, read their own probes' findings and check the network policies between the pods.${members.length > 0 ? '' : ' Set --members, or --service and --replicas, to see the names of the missing peers.'}`,
   };
 }
@@ -189,16 +200,16 @@ function peerMissing(evaluation: Evaluation): FindingDraft | null {
  * Names the peers that have been disconnected for a while. In a one-shot scan, a peer with a
  * pending connection attempt does not count as missing.
  */
-function missingByName(evaluation: Evaluation): string | null {
+function nameMissingPeers(evaluation: Evaluation): string | null {
   const { history, sockets, peers } = evaluation;
   const attempts = new Set(sockets.links.filter(isPendingConnect).map(({ peer }) => peer));
   // Names that never resolved are reported as `members-unresolved`.
-  const lost = new Set(lostNames(evaluation).map(({ name }) => name));
+  const unresolved = new Set(listUnresolvedMembers(evaluation).map(({ name }) => name));
   const missing = peers.filter(({ name, addresses, status }) => {
     if (status === 'linked' || status === 'unknown') return false;
     if (!holdsFor(history, `not linked ${name}`, history.persistMs)) return false;
-    const isTried = addresses.some((address) => attempts.has(address));
-    return status !== 'stalled' && !lost.has(name) && !(isTried && isOneShot(history));
+    const isConnecting = addresses.some((address) => attempts.has(address));
+    return status !== 'stalled' && !unresolved.has(name) && !(isConnecting && isOneShot(history));
   });
   const names = missing.map(({ name, addresses }) =>
     addresses.length === 0 || addresses.includes(name) ? name : `${name} (${addresses.join(', ')})`,
@@ -207,7 +218,7 @@ function missingByName(evaluation: Evaluation): string | null {
 }
 
 /** Counts the missing peers if only the size of the ensemble is configured. */
-function missingByNumber(evaluation: Evaluation): string | null {
+function describeMissingCount(evaluation: Evaluation): string | null {
   const { settings, history, size } = evaluation;
   const { profile, ensemble } = settings;
   const missing = countMissingVoters(evaluation, evaluation.quorumStatus);
@@ -219,27 +230,28 @@ function missingByNumber(evaluation: Evaluation): string | null {
 }
 
 /** The number of recently closed or failed peer connections that counts as churn. */
-const CHURN = 10;
+const MIN_CHURN_CONNECTIONS = 10;
 
-function connectionChurn({
-  counterSamples: samples,
+function detectConnectionChurn({
+  counterSamples: counterSamples,
   observation,
   settings,
   table,
 }: Evaluation): FindingDraft | null {
   const { counters } = observation;
-  const before = samples[0]?.counters ?? counters;
-  const failuresIn = ({ attemptFails, estabResets }: Counters): number =>
+  const before = counterSamples[0]?.counters ?? counters;
+  const countFailures = ({ attemptFails, estabResets }: Counters): number =>
     (attemptFails ?? 0) + (estabResets ?? 0);
-  const failed = failuresIn(counters) - failuresIn(before);
+  const failed = countFailures(counters) - countFailures(before);
   // Short-lived connections are normal on some ports.
-  const brief = settings.profile.ports.flatMap(({ links, ports }) =>
+  const shortLivedPorts = settings.profile.ports.flatMap(({ links, ports }) =>
     links.kind === 'short-lived' ? ports : [],
   );
   const closed = table.timeWaits.filter(
-    ({ local, remote }) => !brief.includes(local.port) && !brief.includes(remote.port),
+    ({ local, remote }) =>
+      !shortLivedPorts.includes(local.port) && !shortLivedPorts.includes(remote.port),
   ).length;
-  if (failed < CHURN && closed < CHURN) return null;
+  if (failed < MIN_CHURN_CONNECTIONS && closed < MIN_CHURN_CONNECTIONS) return null;
   return {
     code: 'connection-churn',
     certainty: 'confirmed',
@@ -256,7 +268,7 @@ function connectionChurn({
 }
 
 /** Election connections are idle between elections, so proxies and firewalls often close them. */
-function idleElectionLinks(evaluation: Evaluation): FindingDraft | null {
+function detectIdleElectionLinks(evaluation: Evaluation): FindingDraft | null {
   const { quorumStatus, settings, sockets, size } = evaluation;
   const spec = settings.profile.ports.find(
     ({ mayBeIdleCut, links }) => mayBeIdleCut && links.kind === 'pairwise' && !links.bothWays,
@@ -273,11 +285,12 @@ function idleElectionLinks(evaluation: Evaluation): FindingDraft | null {
     evidence: formatEvidence(open, `no connection on port ${port}`),
     cause:
       'A member has left since the last election, or a proxy closed idle links (Envoy does after one hour).',
-    remedy: 'No action is needed if all members are running. The servers reopen these connections for each election.',
+    remedy:
+      'No action is needed if all members are running. The servers reopen these connections for each election.',
   };
 }
 
-function keepaliveOff(evaluation: Evaluation): FindingDraft | null {
+function detectKeepaliveOff(evaluation: Evaluation): FindingDraft | null {
   const { ports, title, advice } = evaluation.settings.profile;
   if (evaluation.sockets.mesh.kind !== 'none' || advice.keepalive === null) return null;
   const roles = ports

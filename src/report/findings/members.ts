@@ -20,25 +20,25 @@ import { formatEvidence, formatNames, formatRolePorts, truncateList } from '../f
 import type { Detector, FindingDraft } from './finding.ts';
 
 /** Detects problems with the configured member list and with the members' DNS names. */
-export const memberFindings: readonly Detector[] = [
-  serviceMismatch,
-  notAMember,
-  membersUnresolved,
-  hiddenUntilReady,
-  namesGone,
-  staleAddresses,
-  membersUnmatched,
+export const MEMBER_DETECTORS: readonly Detector[] = [
+  detectServiceMismatch,
+  detectUnlistedPod,
+  detectUnresolvedMembers,
+  detectUnpublishedPod,
+  detectRemovedNames,
+  detectStaleAddresses,
+  detectUnmatchedMembers,
 ];
 
 /** A name may stay unresolved for this long, because its pod may not have been created yet. */
-const UNRESOLVED_MS = 120_000;
+const UNRESOLVED_GRACE_MS = 120_000;
 /** A name that used to resolve may be missing for this long. A replaced pod returns much sooner. */
-const GONE_MS = 120_000;
+const REMOVED_NAME_GRACE_MS = 120_000;
 /** Two regular DNS refreshes, which is enough to learn the new address of a replaced pod. */
-const STALE_MS = 60_000;
+const STALE_ADDRESS_GRACE_MS = 60_000;
 
 /** Formats each member's latest DNS result as a line of evidence. */
-function resolved(members: readonly Member[]): string[] {
+function formatDnsResults(members: readonly Member[]): string[] {
   return truncateList(
     members.map(({ name, addresses, answer, literal }) => {
       if (literal) return name;
@@ -49,7 +49,9 @@ function resolved(members: readonly Member[]): string[] {
   );
 }
 
-function serviceMismatch({ settings: { service, identity } }: Evaluation): FindingDraft | null {
+function detectServiceMismatch({
+  settings: { service, identity },
+}: Evaluation): FindingDraft | null {
   if (service.from !== 'option' || identity.kind === 'unknown') return null;
   if (isOwnService(service.name, identity)) return null;
   return {
@@ -58,7 +60,7 @@ function serviceMismatch({ settings: { service, identity } }: Evaluation): Findi
     summary: `The probe is configured with the service ${service.name}, but this pod belongs to ${identity.service} in the namespace ${identity.namespace}.`,
     evidence: [`/etc/hosts: ${formatPodFqdn(identity)}`, `--service: ${service.name}`],
     cause:
-      '--service is not the StatefulSet\'s serviceName, so DNS does not publish the members under the names that the probe looks up.',
+      "--service is not the StatefulSet's serviceName, so DNS does not publish the members under the names that the probe looks up.",
     remedy: `Set --service=${identity.service}, or omit it: with only --replicas, the probe reads the Service name from /etc/hosts. If ${identity.service} is not the intended headless Service, correct the StatefulSet's serviceName.`,
   };
 }
@@ -68,46 +70,52 @@ function isUnresolved({ literal, addresses, answer }: Member): boolean {
   return !literal && addresses.length === 0 && answer !== null && answer.kind !== 'published';
 }
 
-function notAMember({ members, sockets, settings, history }: Evaluation): FindingDraft | null {
+function detectUnlistedPod({
+  members,
+  sockets,
+  settings,
+  history,
+}: Evaluation): FindingDraft | null {
   const isStranger =
     members.length > 0 &&
     sockets.podAddresses.length > 0 &&
     members.every(({ self, literal, answer }) => !self && (literal || answer !== null));
   // A name that does not resolve yet could be this pod's.
   const isUnsure = members.some(isUnresolved);
-  const neededMs = isUnsure ? UNRESOLVED_MS : history.persistMs;
+  const neededMs = isUnsure ? UNRESOLVED_GRACE_MS : history.persistMs;
   if (!isStranger || !holdsFor(history, 'not a member', neededMs)) return null;
   return {
     code: 'not-a-member',
     certainty: isUnsure ? 'suspected' : 'confirmed',
     summary: `This pod, ${formatPodFqdn(settings.identity) ?? settings.podName} (${formatNames(sockets.podAddresses)}), is not in its own list of members.`,
-    evidence: resolved(members),
+    evidence: formatDnsResults(members),
     cause:
       'The member list is out of date (for example after scaling up), belongs to another ensemble, or has a wrong name or address for this pod.',
     remedy:
-      'List the whole ensemble, including this pod, in --replicas, --members or --members-file. If the list is correct, set --pod-name to this pod\'s name in the list, or set --pod-ip.',
+      "List the whole ensemble, including this pod, in --replicas, --members or --members-file. If the list is correct, set --pod-name to this pod's name in the list, or set --pod-ip.",
   };
 }
 
 /** Lists the members whose names still have not resolved after the grace period. */
-export function lostNames({ members, history }: Evaluation): Member[] {
+export function listUnresolvedMembers({ members, history }: Evaluation): Member[] {
   return members.filter(
     (member) =>
-      isUnresolved(member) && holdsFor(history, `never resolved ${member.name}`, UNRESOLVED_MS),
+      isUnresolved(member) &&
+      holdsFor(history, `never resolved ${member.name}`, UNRESOLVED_GRACE_MS),
   );
 }
 
-function membersUnresolved(evaluation: Evaluation): FindingDraft | null {
-  const lost = lostNames(evaluation);
-  if (lost.length === 0) return null;
-  const isSilent = lost.every(({ answer }) => answer?.kind === 'failed');
+function detectUnresolvedMembers(evaluation: Evaluation): FindingDraft | null {
+  const unresolved = listUnresolvedMembers(evaluation);
+  if (unresolved.length === 0) return null;
+  const isDnsFailing = unresolved.every(({ answer }) => answer?.kind === 'failed');
   const full = formatPodFqdn(evaluation.settings.identity);
   return {
     code: 'members-unresolved',
-    certainty: isOneShot(evaluation.history) || isSilent ? 'suspected' : 'confirmed',
-    summary: `These member names have not resolved since the probe started: ${formatNames(lost.map(({ name }) => name))}.`,
-    evidence: resolved(lost),
-    cause: isSilent
+    certainty: isOneShot(evaluation.history) || isDnsFailing ? 'suspected' : 'confirmed',
+    summary: `These member names have not resolved since the probe started: ${formatNames(unresolved.map(({ name }) => name))}.`,
+    evidence: formatDnsResults(unresolved),
+    cause: isDnsFailing
       ? 'DNS lookups of these names fail, so the probe cannot tell whether the members exist.'
       : '--members, --members-file, --service or --replicas is wrong, the pods were never created, or the headless service does not publish them.',
     remedy: `Compare with kubectl get pod -o wide and kubectl get service: a pod's DNS name is POD.SERVICE, where SERVICE is the StatefulSet's serviceName${full === null ? '' : `; this pod's own full name is ${full}`}. Correct the list, or create the pods and the Service that it names.`,
@@ -115,7 +123,7 @@ function membersUnresolved(evaluation: Evaluation): FindingDraft | null {
 }
 
 /** Detects the deadlock in which DNS hides unready pods, but pods need DNS to become ready. */
-function hiddenUntilReady(evaluation: Evaluation): FindingDraft | null {
+function detectUnpublishedPod(evaluation: Evaluation): FindingDraft | null {
   const { readiness, members, quorumStatus, settings, sockets } = evaluation;
   const bootstrap = getReadinessOverride(readiness)?.by === 'bootstrap';
   const { identity, profile } = settings;
@@ -138,14 +146,14 @@ function hiddenUntilReady(evaluation: Evaluation): FindingDraft | null {
     summary: bootstrap
       ? `The bootstrap rule reports this member as ready without a stable quorum, because DNS did not publish its name ${self.name} and its peers could not find it otherwise.`
       : `This pod's DNS name ${self.name} does not resolve, so its peers cannot find it while it is not ready.`,
-    evidence: resolved(hidden.length === 0 ? [self] : hidden),
+    evidence: formatDnsResults(hidden.length === 0 ? [self] : hidden),
     cause: `The headless Service publishes only ready pods, but no pod can become ready before it finds the others. DNS also returns NXDOMAIN if the Service does not exist${identity.kind === 'unknown' ? '' : ` (the StatefulSet's serviceName is ${identity.service})`}.`,
     remedy: `Set publishNotReadyAddresses: true on the headless service that gives the members their names, and make sure that it exists (kubectl get service).${cannotBind}`,
   };
 }
 
 /** Detects connected members whose names no longer resolve. */
-function namesGone({
+function detectRemovedNames({
   members,
   peers,
   quorumStatus,
@@ -154,14 +162,16 @@ function namesGone({
   const linked = peers.flatMap(({ name, status }) => (status === 'linked' ? [name] : []));
   const gone = members.filter(
     ({ name, answer }) =>
-      answer?.kind === 'unpublished' && nowMs - answer.sinceMs >= GONE_MS && linked.includes(name),
+      answer?.kind === 'unpublished' &&
+      nowMs - answer.sinceMs >= REMOVED_NAME_GRACE_MS &&
+      linked.includes(name),
   );
   if (gone.length === 0 || quorumStatus.inQuorum.kind !== 'in') return null;
   return {
     code: 'quorum-at-risk',
     certainty: 'confirmed',
     summary: `The names of these connected members no longer resolve, so reconnecting after a restart or an election may fail: ${formatNames(gone.map(({ name }) => name))}.`,
-    evidence: resolved(gone),
+    evidence: formatDnsResults(gone),
     cause:
       'The headless Service was deleted, its selector no longer matches these pods, or it does not publish unready pods.',
     remedy:
@@ -170,8 +180,8 @@ function namesGone({
 }
 
 /** Detects outbound connections to addresses that no longer belong to any member. */
-function staleAddresses(evaluation: Evaluation): FindingDraft | null {
-  const { members, sockets, addressHistory: named, history, settings } = evaluation;
+function detectStaleAddresses(evaluation: Evaluation): FindingDraft | null {
+  const { members, sockets, addressHistory: addressHistory, history, settings } = evaluation;
   const { resolvesNames, staleAddress } = settings.profile.advice;
   const allKnown = members.every(
     ({ literal, self, answer }) => literal || self || answer?.kind === 'published',
@@ -181,7 +191,7 @@ function staleAddresses(evaluation: Evaluation): FindingDraft | null {
     const { direction, peer: address } = link;
     if (direction === 'inbound' || address === null) return [];
     if (sockets.podAddresses.includes(address) || findMemberByAddress(members, address)) return [];
-    const former = findFormerMember(named, members, address);
+    const former = findFormerMember(addressHistory, members, address);
     if (!isStale(link, former, history) || !isLinkSeenTwice(link, history)) return [];
     const now =
       former === null
@@ -194,7 +204,7 @@ function staleAddresses(evaluation: Evaluation): FindingDraft | null {
     code: 'stale-peer-address',
     certainty: 'confirmed',
     summary: `This member is connected, or connecting, to addresses that no member has: ${formatNames(stale.map(({ text }) => text))}.`,
-    evidence: [...formatEvidence(stale), ...resolved(members)],
+    evidence: [...formatEvidence(stale), ...formatDnsResults(members)],
     cause: `The peer's pod was replaced and got another address, and this server still uses the one it resolved before${stale.every(({ former }) => former !== null) ? '' : "; or the probe's list of members is out of date"}.`,
     remedy: `Compare with kubectl get pod -o wide; restart this member's server if it keeps using an old address${resolvesNames === null ? '' : ` (${resolvesNames})`}, or correct --members.${staleAddress === null ? '' : ` ${staleAddress}`}`,
   };
@@ -204,13 +214,13 @@ function staleAddresses(evaluation: Evaluation): FindingDraft | null {
  * An address is stale once two lookups confirm that its member has moved, or after a grace period.
  */
 function isStale(link: Link, former: FormerMember | null, history: LinkHistory): boolean {
-  if (holdsFor(history, `stranger ${link.key}`, STALE_MS)) return true;
+  if (holdsFor(history, `stranger ${link.key}`, STALE_ADDRESS_GRACE_MS)) return true;
   const answer = former?.member.answer;
   return answer?.kind === 'published' && answer.atMs >= (former?.leftMs ?? 0) + DNS_CONFIRMATION_MS;
 }
 
 /** Detects votes that are counted for connections whose source address matches no member. */
-function membersUnmatched(evaluation: Evaluation): FindingDraft | null {
+function detectUnmatchedMembers(evaluation: Evaluation): FindingDraft | null {
   const { history, sockets, members, peers } = evaluation;
   const port = getQuorumPort(evaluation.settings.profile);
   if (countUnmatchedVotes(evaluation.quorumStatus) === 0 || port === null) return null;
@@ -224,9 +234,9 @@ function membersUnmatched(evaluation: Evaluation): FindingDraft | null {
     code: 'members-unmatched',
     certainty: 'suspected',
     summary: `Peers connect from addresses that match no configured member: ${formatNames(links.flatMap(({ peer }) => peer ?? []))}. The probe assumes that they are these members and counts their votes: ${formatNames(unlinked)}.`,
-    evidence: [...formatEvidence(links), ...resolved(missing)],
+    evidence: [...formatEvidence(links), ...formatDnsResults(missing)],
     cause:
-      'The members\' names do not resolve to the source addresses of their packets. Common reasons are one ClusterIP Service per pod, NAT between the pods, dual-stack addresses and a wrong name.',
+      "The members' names do not resolve to the source addresses of their packets. Common reasons are one ClusterIP Service per pod, NAT between the pods, dual-stack addresses and a wrong name.",
     remedy:
       "Configure names that resolve to each member's own pod address (the headless service of the StatefulSet), or the pod addresses themselves.",
   };

@@ -4,7 +4,12 @@ import { listPeerPorts } from '../../model/profile.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { formatNames, formatSentence } from '../format.ts';
 import type { Explanation, FindingDraft } from './finding.ts';
-import { howLoopedBy, isListenedOn, pastTheProxy, proxyAdmin } from './loopback-delivery.ts';
+import {
+  acceptsOnLoopback,
+  explainLoopbackDelivery,
+  getEnvoyStatus,
+  listBypassingSockets,
+} from './loopback-delivery.ts';
 import {
   adviseAddingSidecar,
   adviseExcludingPorts,
@@ -15,69 +20,74 @@ import {
  * A mesh setting that breaks new peer connections and is visible in the local proxy's
  * configuration.
  */
-interface Mistake {
-  readonly isMade: (port: EnvoyPort, number: number, evaluation: Evaluation) => boolean;
+interface Misconfiguration {
+  readonly applies: (port: EnvoyPort, number: number, evaluation: Evaluation) => boolean;
   /** The finding codes with and without a quorum. `null` means that another detector reports it. */
   readonly codes: readonly [FindingCode, FindingCode | null];
   /** Describes the fault as a clause. `ports` is a phrase such as `ports 2888 and 3888`. */
-  readonly does: (ports: string) => string;
+  readonly describe: (ports: string) => string;
   /** What will happen to an ensemble that still has a quorum. */
-  readonly ends: string;
+  readonly impact: string;
   /** How the fault appears in Envoy's admin interface. */
-  readonly shown: string;
-  readonly why: (port: EnvoyPort, ports: readonly number[], evaluation: Evaluation) => Explanation;
+  readonly evidence: string;
+  readonly explain: (
+    port: EnvoyPort,
+    ports: readonly number[],
+    evaluation: Evaluation,
+  ) => Explanation;
 }
 
 /**
  * Envoy closes the connections of a changed listener after the drain time, which is 45 s in Istio.
  * Changing only a cluster closes no connections. `test/fixtures/istio` has captures of both cases.
  */
-const WITH_THE_LISTENER =
+const LOST_AFTER_DRAIN =
   'The proxies close the existing connections within a minute of that change, and the quorum is then lost';
-const WITH_THE_NEXT = 'The quorum will be lost at the next election or restart';
+const LOST_AT_RECONNECT = 'The quorum will be lost at the next election or restart';
 
-const MISTAKES: readonly Mistake[] = [
+const MISCONFIGURATIONS: readonly Misconfiguration[] = [
   {
-    isMade: isDeliveredToNobody,
+    applies: isForwardedToClosedPort,
     codes: ['quorum-at-risk', null],
-    does: (ports) =>
+    describe: (ports) =>
       `the mesh proxy delivers new connections to ${ports} to 127.0.0.1, where nothing listens`,
-    ends: WITH_THE_LISTENER,
-    shown: 'inbound clusters are STATIC, 127.0.0.1',
-    why: (_, __, evaluation) => howLoopedBy(evaluation),
+    impact: LOST_AFTER_DRAIN,
+    evidence: 'inbound clusters are STATIC, 127.0.0.1',
+    explain: (_, __, evaluation) => explainLoopbackDelivery(evaluation),
   },
   {
-    isMade: ({ protocol }) => protocol === 'http',
+    applies: ({ protocol }) => protocol === 'http',
     codes: ['quorum-at-risk', 'mesh-refuses-peers'],
-    does: (ports) => `the mesh treats traffic on ${ports} as HTTP and responds to the members with an error`,
-    ends: WITH_THE_LISTENER,
-    shown: 'the inbound filter chains have an http_connection_manager instead of a tcp_proxy',
-    why: (_, ports) => ({
+    describe: (ports) =>
+      `the mesh treats traffic on ${ports} as HTTP and responds to the members with an error`,
+    impact: LOST_AFTER_DRAIN,
+    evidence: 'the inbound filter chains have an http_connection_manager instead of a tcp_proxy',
+    explain: (_, ports) => ({
       cause:
         'The name or the appProtocol of these Service ports indicates HTTP (http-…, http2-…, grpc-…), and Istio selects the protocol from it.',
       remedy: `Name ports ${ports.join(', ')} tcp-… and remove any HTTP appProtocol, in the headless Service and in every other Service that exposes these ports.`,
     }),
   },
   {
-    isMade: ({ sending, mtls }) =>
+    applies: ({ sending, mtls }) =>
       (sending.kind === 'plain' || sending.kind === 'past') && mtls === 'strict',
     codes: ['quorum-at-risk', 'mesh-refuses-peers'],
-    does: (ports) =>
+    describe: (ports) =>
       `the members send each other plain text on ${ports}, and their proxies accept only mutual TLS`,
-    ends: WITH_THE_NEXT,
-    shown: 'the inbound filter chains require mutual TLS, but outbound traffic is plain text',
-    why: whyPlain,
+    impact: LOST_AT_RECONNECT,
+    evidence: 'the inbound filter chains require mutual TLS, but outbound traffic is plain text',
+    explain: explainPlainText,
   },
   {
-    isMade: ({ sending, mtls, sidecar }) =>
+    applies: ({ sending, mtls, sidecar }) =>
       sending.kind === 'tls' &&
       (mtls === 'not-captured' || (mtls === 'disable' && sidecar === null)),
     codes: ['quorum-at-risk', 'mesh-refuses-peers'],
-    does: (ports) =>
+    describe: (ports) =>
       `the members' proxies send mutual TLS on ${ports}, where the others expect plain text`,
-    ends: WITH_THE_NEXT,
-    shown: 'the outbound cluster uses mutual TLS, but no inbound listener terminates it',
-    why: ({ mtls }, ports) =>
+    impact: LOST_AT_RECONNECT,
+    evidence: 'the outbound cluster uses mutual TLS, but no inbound listener terminates it',
+    explain: ({ mtls }, ports) =>
       mtls === 'disable'
         ? {
             cause:
@@ -92,13 +102,13 @@ const MISTAKES: readonly Mistake[] = [
   },
   {
     // The peers' proxies have no listener for such a port, so they forward it as plain text.
-    isMade: isInNoService,
+    applies: isInNoService,
     codes: ['quorum-at-risk', 'port-in-no-service'],
-    does: (ports) =>
+    describe: (ports) =>
       `no Service lists the peer ${ports}, so the other members send plain text, but this pod's proxy accepts only mutual TLS`,
-    ends: WITH_THE_NEXT,
-    shown: 'there is no inbound cluster, and the catch-all is STRICT',
-    why: (_, ports) => ({
+    impact: LOST_AT_RECONNECT,
+    evidence: 'there is no inbound cluster, and the catch-all is STRICT',
+    explain: (_, ports) => ({
       cause:
         "The headless Service does not list these ports, or lists them under other numbers than the server's, so that the other members' proxies have no listener for them.",
       remedy: `Add ports ${ports.join(', ')} to the headless Service, with targetPort equal to port. Or ${adviseExcludingPorts(ports)}.`,
@@ -107,16 +117,16 @@ const MISTAKES: readonly Mistake[] = [
   {
     // Without a mesh, a follower that connects to its new leader too early is refused and retries
     // immediately.
-    isMade: isOpenedTooLate,
+    applies: lacksConnectRetry,
     codes: ['slow-elections', 'slow-elections'],
-    does: (ports) =>
+    describe: (ports) =>
       `the mesh proxy accepts connections to ${ports} before the new leader listens, and then closes them`,
-    ends: 'A leader election can take 20 to 60 s instead of 1 s',
-    shown: 'no backoff_options in the inbound tcp_proxy',
-    why: (_, ports, evaluation) => ({
+    impact: 'A leader election can take 20 to 60 s instead of 1 s',
+    evidence: 'no backoff_options in the inbound tcp_proxy',
+    explain: (_, ports, evaluation) => ({
       cause:
         'When the proxy closes the connection, the follower assumes that the leader has failed and starts another election, while the leader keeps waiting for it.',
-      remedy: adviseFasterElections(ports, proxyAdmin(evaluation)?.istioVersion ?? null),
+      remedy: adviseFasterElections(ports, getEnvoyStatus(evaluation)?.istioVersion ?? null),
     }),
   },
 ];
@@ -124,47 +134,45 @@ const MISTAKES: readonly Mistake[] = [
 /**
  * Reports each mesh misconfiguration as a risk while there is a quorum, and as a fault otherwise.
  */
-export function meshMistakes(evaluation: Evaluation): FindingDraft[] {
-  const admin = proxyAdmin(evaluation);
+export function detectMeshMisconfigurations(evaluation: Evaluation): FindingDraft[] {
+  const admin = getEnvoyStatus(evaluation);
   const { inQuorum } = evaluation.quorumStatus;
   if (admin === null || inQuorum.kind === 'unknown') return [];
   const isIn = inQuorum.kind === 'in';
-  return MISTAKES.flatMap((mistake): FindingDraft[] => {
-    const made = listPeerPorts(evaluation.settings.profile).flatMap((number) => {
+  return MISCONFIGURATIONS.flatMap((rule): FindingDraft[] => {
+    const affected = listPeerPorts(evaluation.settings.profile).flatMap((number) => {
       const port = admin.ports.get(number);
-      return port !== undefined && mistake.isMade(port, number, evaluation)
-        ? [{ number, port }]
-        : [];
+      return port !== undefined && rule.applies(port, number, evaluation) ? [{ number, port }] : [];
     });
-    const [first] = made;
-    const code = mistake.codes[isIn ? 0 : 1];
+    const [first] = affected;
+    const code = rule.codes[isIn ? 0 : 1];
     if (first === undefined || code === null) return [];
-    const numbers = made.map(({ number }) => number);
+    const numbers = affected.map(({ number }) => number);
     const ports = `port${numbers.length === 1 ? '' : 's'} ${numbers.join(' and ')}`;
-    const does = mistake.does(ports);
+    const description = rule.describe(ports);
     return [
       {
         code,
         certainty: code === 'port-in-no-service' ? 'suspected' : 'confirmed',
-        summary: summaryOf(code, does, mistake.ends),
-        evidence: [`the proxy's admin interface, ${ports}: ${mistake.shown}`],
-        ...mistake.why(first.port, numbers, evaluation),
+        summary: formatSummary(code, description, rule.impact),
+        evidence: [`the proxy's admin interface, ${ports}: ${rule.evidence}`],
+        ...rule.explain(first.port, numbers, evaluation),
       },
     ];
   });
 }
 
-function summaryOf(code: FindingCode, does: string, ends: string): string {
-  if (code === 'slow-elections') return `${ends} because ${does}.`;
+function formatSummary(code: FindingCode, description: string, impact: string): string {
+  if (code === 'slow-elections') return `${impact} because ${description}.`;
   return code === 'quorum-at-risk'
-    ? `The quorum works, but new connections fail because ${does}. ${ends}.`
-    : `Members cannot connect because ${does}.`;
+    ? `The quorum works, but new connections fail because ${description}. ${impact}.`
+    : `Members cannot connect because ${description}.`;
 }
 
 /**
  * Returns true if the proxy forwards to loopback but the server listens only on the pod address.
  */
-function isDeliveredToNobody(
+function isForwardedToClosedPort(
   { delivery }: EnvoyPort,
   number: number,
   evaluation: Evaluation,
@@ -173,8 +181,8 @@ function isDeliveredToNobody(
   return (
     delivery.kind === 'loopback' &&
     listener?.reach === 'pod' &&
-    !isListenedOn(evaluation, delivery.port) &&
-    pastTheProxy(evaluation, [number]).length === 0
+    !acceptsOnLoopback(evaluation, delivery.port) &&
+    listBypassingSockets(evaluation, [number]).length === 0
   );
 }
 
@@ -189,7 +197,9 @@ function isInNoService(
   return (
     delivery.kind === 'catch-all' &&
     mtls === 'strict' &&
-    [...(proxyAdmin(evaluation)?.ports.values() ?? [])].every(({ sidecar }) => sidecar === null) &&
+    [...(getEnvoyStatus(evaluation)?.ports.values() ?? [])].every(
+      ({ sidecar }) => sidecar === null,
+    ) &&
     !evaluation.sockets.links.some(({ port, state }) => port === number && state === 'up')
   );
 }
@@ -197,7 +207,7 @@ function isInNoService(
 /**
  * Returns true if the proxy intercepts a leader-only port and does not retry refused connections.
  */
-function isOpenedTooLate(
+function lacksConnectRetry(
   { triesAgain, mtls, sending }: EnvoyPort,
   number: number,
   { settings: { profile } }: Evaluation,
@@ -210,18 +220,18 @@ function isOpenedTooLate(
   );
 }
 
-const LEFT_OUT =
+const MISSING_SIDECAR_EFFECT =
   'Istio then disables mutual TLS for the whole headless Service, and STRICT mode rejects plain text.';
 
 /** Explains why members send plain text to proxies that require mutual TLS. */
-function whyPlain(
+function explainPlainText(
   { sending }: EnvoyPort,
   ports: readonly number[],
   { observation }: Evaluation,
 ): Explanation {
   const { kind, rule } = sending;
-  const bare = [...(observation.asked.peers?.answer.answers ?? [])].flatMap(([name, answer]) =>
-    answer.kind === 'answered' && answer.report.mesh === 'none' ? [name] : [],
+  const withoutSidecar = [...(observation.asked.peers?.answer.answers ?? [])].flatMap(
+    ([name, answer]) => (answer.kind === 'answered' && answer.report.mesh === 'none' ? [name] : []),
   );
   if (kind === 'past') {
     return {
@@ -229,15 +239,15 @@ function whyPlain(
       remedy: formatSentence(adviseExcludingPorts(ports)),
     };
   }
-  if (bare.length > 0) {
+  if (withoutSidecar.length > 0) {
     return {
-      cause: `There is no sidecar in ${formatNames(bare)}. ${LEFT_OUT}`,
-      remedy: adviseAddingSidecar(`the pod without a sidecar (${formatNames(bare)})`),
+      cause: `There is no sidecar in ${formatNames(withoutSidecar)}. ${MISSING_SIDECAR_EFFECT}`,
+      remedy: adviseAddingSidecar(`the pod without a sidecar (${formatNames(withoutSidecar)})`),
     };
   }
   if (rule === null) {
     return {
-      cause: `A member has no sidecar because its pod was created before injection was enabled or has opted out. ${LEFT_OUT}`,
+      cause: `A member has no sidecar because its pod was created before injection was enabled or has opted out. ${MISSING_SIDECAR_EFFECT}`,
       remedy: adviseAddingSidecar(
         'the pod without a sidecar (kubectl get pods shows it with one container less)',
       ),

@@ -14,7 +14,7 @@ export function adviseAddingSidecar(pod: string): string {
 }
 
 /** Istio 1.26 (Envoy 1.34) is the first release that supports `backoff_options`. */
-const KNOWS_BACKOFF = 26;
+const MIN_ISTIO_MINOR_WITH_BACKOFF = 26;
 
 /**
  * Explains how to speed up elections in a mesh. An unknown Istio version is assumed to be recent.
@@ -23,10 +23,10 @@ export function adviseFasterElections(
   ports: readonly number[],
   istioVersion: string | null,
 ): string {
-  const minor = /^1\.(\d+)/.exec(istioVersion ?? '')?.[1] ?? KNOWS_BACKOFF;
-  return Number(minor) < KNOWS_BACKOFF
+  const minor = /^1\.(\d+)/.exec(istioVersion ?? '')?.[1] ?? MIN_ISTIO_MINOR_WITH_BACKOFF;
+  return Number(minor) < MIN_ISTIO_MINOR_WITH_BACKOFF
     ? `${formatSentence(adviseExcludingPorts(ports))} Their traffic is then unencrypted. If mutual TLS is STRICT, allow plain text on these ports first, or the rollout stops at its first pod.`
-    : `Make the proxies retry until the leader listens (Istio 1.${KNOWS_BACKOFF} and later). The change causes one short election. Apply this EnvoyFilter in the members' namespace: ${JSON.stringify(buildConnectRetryFilter(ports))}`;
+    : `Make the proxies retry until the leader listens (Istio 1.${MIN_ISTIO_MINOR_WITH_BACKOFF} and later). The change causes one short election. Apply this EnvoyFilter in the members' namespace: ${JSON.stringify(buildConnectRetryFilter(ports))}`;
 }
 
 /** The StatefulSet whose pods an EnvoyFilter selects. */

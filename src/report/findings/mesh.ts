@@ -14,18 +14,18 @@ import {
   truncateList,
 } from '../format.ts';
 import type { Detector, FindingDraft } from './finding.ts';
-import { loopbackDelivery, proxyAdmin } from './loopback-delivery.ts';
-import { meshMistakes } from './mesh-config.ts';
+import { detectLoopbackDelivery, getEnvoyStatus } from './loopback-delivery.ts';
+import { detectMeshMisconfigurations } from './mesh-config.ts';
 import { adviseAddingSidecar, adviseExcludingPorts } from './mesh-remedies.ts';
 
 /** Detects faults that a service mesh causes. */
-export const meshFindings: readonly Detector[] = [
-  outsideOfIt,
-  loopbackDelivery,
-  meshMistakes,
-  takenInPastTheProxy,
-  missingUpstream,
-  exhaustedPorts,
+export const MESH_DETECTORS: readonly Detector[] = [
+  detectMissingSidecar,
+  detectLoopbackDelivery,
+  detectMeshMisconfigurations,
+  detectInboundOnlyExclusion,
+  detectMissingUpstream,
+  detectExhaustedPorts,
 ];
 
 /** Mesh kinds that do not imply a sidecar proxy in the pod. */
@@ -38,7 +38,7 @@ function isAlone(evaluation: Evaluation): boolean {
 }
 
 /** Detects a pod without a sidecar whose peers have one and may reject its plain text. */
-function outsideOfIt(evaluation: Evaluation): FindingDraft | null {
+function detectMissingSidecar(evaluation: Evaluation): FindingDraft | null {
   const answers = [...(evaluation.observation.asked.peers?.answer.answers ?? [])];
   const inMesh = answers.flatMap(([name, answer]) =>
     answer.kind === 'answered' && !WITHOUT_PROXY.has(answer.report.mesh ?? 'none') ? [name] : [],
@@ -56,14 +56,14 @@ function outsideOfIt(evaluation: Evaluation): FindingDraft | null {
 }
 
 /** A normal election closes fewer connections than this. */
-const CLOSED = 3;
+const MIN_CLOSED_CONNECTIONS = 3;
 
 /**
  * Detects peer connections that bypass the local proxy and close immediately. This suggests a port
  * that is excluded inbound only, so that the peers' proxies still send mutual TLS to it. The admin
  * interface does not show mesh-wide exclusions, so the sockets are the only evidence.
  */
-function takenInPastTheProxy(evaluation: Evaluation): FindingDraft | null {
+function detectInboundOnlyExclusion(evaluation: Evaluation): FindingDraft | null {
   const { table, sockets, settings, history } = evaluation;
   if (sockets.mesh.inbound !== 'unknown' || !isAlone(evaluation)) return null;
   const ports = listPeerPorts(settings.profile);
@@ -74,11 +74,14 @@ function takenInPastTheProxy(evaluation: Evaluation): FindingDraft | null {
       !sockets.podAddresses.includes(remote.address),
   );
   const found = [...new Set(closed.map(({ local }) => local.port))];
-  const admin = proxyAdmin(evaluation);
-  const isOutside =
+  const admin = getEnvoyStatus(evaluation);
+  const isExcludedOutbound =
     admin !== null && found.every((port) => admin.ports.get(port)?.sending.kind === 'past');
-  const isNamed = meshMistakes(evaluation).some(({ code }) => code === 'mesh-refuses-peers');
-  if (closed.length < CLOSED || isOutside || isNamed) return null;
+  const isAlreadyReported = detectMeshMisconfigurations(evaluation).some(
+    ({ code }) => code === 'mesh-refuses-peers',
+  );
+  if (closed.length < MIN_CLOSED_CONNECTIONS || isExcludedOutbound || isAlreadyReported)
+    return null;
   if (!holdsFor(history, 'closed past the proxy', history.persistMs)) return null;
   return {
     code: 'mesh-refuses-peers',
@@ -92,7 +95,7 @@ function takenInPastTheProxy(evaluation: Evaluation): FindingDraft | null {
 }
 
 /** Detects outbound connections that the local proxy has accepted but not forwarded. */
-function missingUpstream(evaluation: Evaluation): FindingDraft | null {
+function detectMissingUpstream(evaluation: Evaluation): FindingDraft | null {
   const { history } = evaluation;
   const links = evaluation.sockets.links.filter(
     (link) =>
@@ -103,7 +106,7 @@ function missingUpstream(evaluation: Evaluation): FindingDraft | null {
   );
   if (links.length === 0) return null;
   const peers = links.map(({ peer, port }) => `${formatPeer(evaluation, peer)} port ${port}`);
-  const failures = (proxyAdmin(evaluation)?.connectFailures ?? []).filter(
+  const failures = (getEnvoyStatus(evaluation)?.connectFailures ?? []).filter(
     (one) =>
       one.failures > 0 && links.some(({ peer, port }) => peer === one.address && port === one.port),
   );
@@ -134,7 +137,7 @@ const SOURCE_PORTS = 28_232;
 const EXHAUSTED_SHARE = 0.9;
 
 /** Istio connects to the server from the single address 127.0.0.6, so source ports can run out. */
-function exhaustedPorts({ settings, table }: Evaluation): FindingDraft | null {
+function detectExhaustedPorts({ settings, table }: Evaluation): FindingDraft | null {
   const used = settings.profile.ports
     .flatMap(({ ports }) => ports)
     .flatMap((port) => {

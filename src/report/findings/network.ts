@@ -16,31 +16,31 @@ import { formatEndpoint, formatNames, formatPeer, formatSockets, truncateList } 
 import type { Detector, FindingDraft } from './finding.ts';
 
 /** Detects network faults and slow peers from the kernel's per-connection TCP statistics. */
-export const pathFindings: readonly Detector[] = [
-  mtuBlackHole,
-  lossyLink,
-  slowPeer,
+export const NETWORK_DETECTORS: readonly Detector[] = [
+  detectMtuBlackHole,
+  detectLossyLink,
+  detectSlowPeer,
   handshakeFails,
 ];
 
 /**
  * Data must arrive at least this long after a stall began to count as arriving during the stall.
  */
-const MEANWHILE_MS = 1_000;
+const STALL_MARGIN_MS = 1_000;
 
 /**
  * Evidence that small packets get through while a full-size segment is stuck. Either the peer
  * acknowledged later segments (`sacked`), or its own data still arrives (`heard`).
  */
-type SmallOnesPass = 'sacked' | 'heard' | null;
+type MtuEvidence = 'sacked' | 'heard' | null;
 
-function smallOnesPass(row: Socket, stalledMs: number): SmallOnesPass {
+function findMtuEvidence(row: Socket, stalledMs: number): MtuEvidence {
   const { vitals } = row;
   if (vitals === undefined || detectStall(row) !== 'retransmission') return null;
   const { segmentBytes, sackedSegments, lastHeardMs } = vitals;
   if (segmentBytes === null || row.txQueueBytes < segmentBytes) return null;
   if ((sackedSegments ?? 0) > 0) return 'sacked';
-  return lastHeardMs !== null && lastHeardMs + MEANWHILE_MS < stalledMs ? 'heard' : null;
+  return lastHeardMs !== null && lastHeardMs + STALL_MARGIN_MS < stalledMs ? 'heard' : null;
 }
 
 /**
@@ -48,30 +48,35 @@ function smallOnesPass(row: Socket, stalledMs: number): SmallOnesPass {
  * through. The second loss matters because a segment can wait 30 s for its next retransmission
  * after a partition heals. A one-shot scan cannot wait for it.
  */
-export function swallows({ history }: Evaluation, row: Socket): SmallOnesPass {
+export function confirmMtuEvidence({ history }: Evaluation, row: Socket): MtuEvidence {
   const { held, nowMs } = history;
-  const passes = smallOnesPass(row, nowMs - (held.get(rowStalled(row))?.sinceMs ?? nowMs));
-  if (passes === null || isOneShot(history)) return passes;
+  const evidence = findMtuEvidence(row, nowMs - (held.get(rowStalled(row))?.sinceMs ?? nowMs));
+  if (evidence === null || isOneShot(history)) return evidence;
   const name = `small ones pass ${formatFourTuple(row)}`;
   const { sinceMs } = noteHeld(history, name);
-  return noteHeld(history, `${name} ${row.retransmits}`).sinceMs > sinceMs ? passes : null;
+  return noteHeld(history, `${name} ${row.retransmits}`).sinceMs > sinceMs ? evidence : null;
 }
 
-function mtuBlackHole(evaluation: Evaluation): FindingDraft | null {
-  const swallowed = [...groupRowsByPeer(evaluation.sockets)].flatMap(([peer, rows]) =>
+function detectMtuBlackHole(evaluation: Evaluation): FindingDraft | null {
+  const stuck = [...groupRowsByPeer(evaluation.sockets)].flatMap(([peer, rows]) =>
     rows.flatMap((row) => {
-      const passes = swallows(evaluation, row);
-      return passes === null ? [] : [{ peer, row, passes }];
+      const evidence = confirmMtuEvidence(evaluation, row);
+      return evidence === null ? [] : [{ peer, row, passes: evidence }];
     }),
   );
-  const vitals = swallowed[0]?.row.vitals;
+  const vitals = stuck[0]?.row.vitals;
   if (vitals === undefined) return null;
   return {
     code: 'mtu-black-hole',
-    certainty: swallowed.some(({ passes }) => passes === 'sacked') ? 'confirmed' : 'suspected',
-    summary: `Full-size packets to ${formatNames(swallowed.map(({ peer }) => formatPeer(evaluation, peer)))} are lost, while small ones get through: the first ${vitals.segmentBytes ?? 0} waiting bytes keep being retransmitted.`,
+    certainty: stuck.some(({ passes: evidence }) => evidence === 'sacked')
+      ? 'confirmed'
+      : 'suspected',
+    summary: `Full-size packets to ${formatNames(stuck.map(({ peer }) => formatPeer(evaluation, peer)))} are lost, while small ones get through: the first ${vitals.segmentBytes ?? 0} waiting bytes keep being retransmitted.`,
     evidence: truncateList(
-      swallowed.flatMap(({ row, passes }) => [...formatSockets([row]), sizes(row, passes)]),
+      stuck.flatMap(({ row, passes: evidence }) => [
+        ...formatSockets([row]),
+        formatSegmentSizes(row, evidence),
+      ]),
     ),
     cause:
       'The path MTU is smaller than this pod\'s MTU, and the ICMP error ("fragmentation needed" or "packet too big") does not come back. Common reasons are a tunnel or VPN, an overlay network whose MTU is too high, and a firewall that drops ICMP.',
@@ -79,85 +84,85 @@ function mtuBlackHole(evaluation: Evaluation): FindingDraft | null {
   };
 }
 
-function sizes({ vitals }: Socket, passes: SmallOnesPass): string {
-  const meanwhile =
-    passes === 'sacked'
+function formatSegmentSizes({ vitals }: Socket, evidence: MtuEvidence): string {
+  const detail =
+    evidence === 'sacked'
       ? `${vitals?.sackedSegments ?? 0} later and smaller segments were acknowledged`
       : 'data from the peer arrived during the stall';
-  return `segments of ${vitals?.segmentBytes ?? '?'} bytes, packets of ${vitals?.pathMtuBytes ?? '?'}: ${meanwhile}`;
+  return `segments of ${vitals?.segmentBytes ?? '?'} bytes, packets of ${vitals?.pathMtuBytes ?? '?'}: ${detail}`;
 }
 
 /** A peer's sockets and its recent traffic counters. */
-interface Exchange {
+interface PeerActivity {
   readonly name: string;
   readonly rows: readonly Socket[];
-  readonly exchanged: RecentTraffic;
+  readonly recent: RecentTraffic;
 }
 
 /**
  * Measures each peer's traffic in the last `withinMs`. Peers with stalled connections are skipped.
  */
-function exchangesOf(evaluation: Evaluation, withinMs: number): readonly Exchange[] {
+function measurePeerActivity(evaluation: Evaluation, withinMs: number): readonly PeerActivity[] {
   const { members, history, traffic, sockets } = evaluation;
   return [...groupRowsByPeer(sockets)].flatMap(([peer, rows]) => {
     const known = traffic.get(getTrafficKey(members, peer));
     if (known === undefined || rows.some((row) => detectStall(row) === 'retransmission')) return [];
-    const exchanged = measureRecentTraffic(known, withinMs, history.nowMs);
-    return [{ name: formatPeer(evaluation, peer), rows, exchanged }];
+    const recent = measureRecentTraffic(known, withinMs, history.nowMs);
+    return [{ name: formatPeer(evaluation, peer), rows, exchanged: recent }];
   });
 }
 
 /** The time window and the minimum values for reporting packet loss. */
-const LOSS_MS = 60_000;
-const LOSS_SEGMENTS = 100;
-const LOSS_RETRANSMISSIONS = 5;
-const LOSS_SHARE = 0.02;
+const LOSS_WINDOW_MS = 60_000;
+const MIN_SENT_SEGMENTS = 100;
+const MIN_RETRANSMISSIONS = 5;
+const MIN_LOSS_RATIO = 0.02;
 /** A short outage causes one burst of retransmissions, but packet loss causes them repeatedly. */
-const LOSS_INTERVALS = 3;
+const MIN_LOSSY_INTERVALS = 3;
 
-function isLossy({ exchanged }: Exchange): boolean {
+function isLossy({ recent }: PeerActivity): boolean {
   return (
-    exchanged.sentSegments >= LOSS_SEGMENTS &&
-    exchanged.retransmittedSegments >= LOSS_RETRANSMISSIONS &&
-    exchanged.lossyIntervals >= LOSS_INTERVALS &&
-    lossShare(exchanged) >= LOSS_SHARE
+    recent.sentSegments >= MIN_SENT_SEGMENTS &&
+    recent.retransmittedSegments >= MIN_RETRANSMISSIONS &&
+    recent.lossyIntervals >= MIN_LOSSY_INTERVALS &&
+    getLossRatio(recent) >= MIN_LOSS_RATIO
   );
 }
 
-function lossShare({ sentBytes, retransmittedBytes }: RecentTraffic): number {
+function getLossRatio({ sentBytes, retransmittedBytes }: RecentTraffic): number {
   return sentBytes === 0 ? 0 : retransmittedBytes / sentBytes;
 }
 
-function lossyLink(evaluation: Evaluation): FindingDraft | null {
-  const found = exchangesOf(evaluation, LOSS_MS).filter(isLossy);
+function detectLossyLink(evaluation: Evaluation): FindingDraft | null {
+  const found = measurePeerActivity(evaluation, LOSS_WINDOW_MS).filter(isLossy);
   if (found.length === 0) return null;
-  const worst = Math.max(...found.map(({ exchanged }) => lossShare(exchanged)));
+  const worst = Math.max(...found.map(({ recent }) => getLossRatio(recent)));
   return {
     code: 'lossy-link',
     certainty: 'confirmed',
     summary: `The path to ${formatNames(found.map(({ name }) => name))} loses packets: ${(worst * 100).toFixed(1)} % of the bytes sent in the last minute were retransmitted.`,
     evidence: truncateList(
       found.map(
-        ({ name, exchanged: { elapsedMs, ...sent } }) =>
+        ({ name, recent: { elapsedMs, ...sent } }) =>
           `${name}: ${sent.retransmittedSegments} of ${sent.sentSegments} segments and ${sent.retransmittedBytes} of ${sent.sentBytes} bytes retransmitted in ${Math.round(elapsedMs / 1000)} s`,
       ),
     ),
     cause:
       'The network drops packets or acknowledgements. Common reasons are a congested or faulty switch, a faulty network card or driver, a rate limit, and an overloaded node.',
     remedy:
-      'Compare the members\' reports. If all of them name the same peer, suspect that peer\'s node. If this member names all peers, suspect this node. Check that node for interface drops (ip -s link, ethtool -S), rate limits and high load.',
+      "Compare the members' reports. If all of them name the same peer, suspect that peer's node. If this member names all peers, suspect this node. Check that node for interface drops (ip -s link, ethtool -S), rate limits and high load.",
   };
 }
 
 /** A peer is slow if its receive window was full for at least half of a 10 to 20 s period. */
-const SLOW_MS = 20_000;
-const SLOW_LEAST_MS = 10_000;
-const SLOW_SHARE = 0.5;
+const SLOW_WINDOW_MS = 20_000;
+const MIN_SLOW_WINDOW_MS = 10_000;
+const MIN_BLOCKED_RATIO = 0.5;
 
-function slowPeer(evaluation: Evaluation): FindingDraft | null {
-  const found = exchangesOf(evaluation, SLOW_MS).filter(
-    ({ exchanged: { elapsedMs, windowLimitedMs } }) =>
-      elapsedMs >= SLOW_LEAST_MS && windowLimitedMs >= SLOW_SHARE * elapsedMs,
+function detectSlowPeer(evaluation: Evaluation): FindingDraft | null {
+  const found = measurePeerActivity(evaluation, SLOW_WINDOW_MS).filter(
+    ({ recent: { elapsedMs, windowLimitedMs } }) =>
+      elapsedMs >= MIN_SLOW_WINDOW_MS && windowLimitedMs >= MIN_BLOCKED_RATIO * elapsedMs,
   );
   if (found.length === 0) return null;
   return {
@@ -165,7 +170,7 @@ function slowPeer(evaluation: Evaluation): FindingDraft | null {
     certainty: 'confirmed',
     summary: `These peers read more slowly than this member sends, so their TCP receive windows are full: ${formatNames(found.map(({ name }) => name))}.`,
     evidence: truncateList(
-      found.flatMap(({ name, rows, exchanged: { windowLimitedMs, elapsedMs } }) => [
+      found.flatMap(({ name, rows, recent: { windowLimitedMs, elapsedMs } }) => [
         ...formatSockets(rows.filter(({ txQueueBytes }) => txQueueBytes > 0)),
         `${name}: data waited for window space for ${(windowLimitedMs / 1000).toFixed(1)} s of the last ${Math.round(elapsedMs / 1000)} s`,
       ]),
@@ -173,7 +178,7 @@ function slowPeer(evaluation: Evaluation): FindingDraft | null {
     cause:
       "The peer's process reads data more slowly than it arrives: it lacks CPU or is throttled, collects garbage, or waits for its disk. The network is not the limit, because the peer's kernel acknowledges the data.",
     remedy:
-      'Check the peer\'s pod for CPU throttling, garbage collection pauses, disk latency and memory pressure. If the round-trip time is long, also check the size of its receive buffer.',
+      "Check the peer's pod for CPU throttling, garbage collection pauses, disk latency and memory pressure. If the round-trip time is long, also check the size of its receive buffer.",
   };
 }
 

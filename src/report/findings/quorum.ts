@@ -270,12 +270,12 @@ function closedByOthers(evaluation: Evaluation): Explanation | null {
  * Whether a mesh is there and says nothing. Its proxies take connections in place of the members, so that rows do not tell a
  * member that is down from a refusal.
  */
-export function mayRefuse({ sockets, observation }: Evaluation): boolean {
+export function isMeshUnverified({ sockets, observation }: Evaluation): boolean {
   return sockets.mesh.kind !== 'none' && observation.asked.envoy?.answer.kind !== 'answered';
 }
 
 function refusedByMesh(evaluation: Evaluation): Explanation | null {
-  if (!mayRefuse(evaluation)) return null;
+  if (!isMeshUnverified(evaluation)) return null;
   return {
     cause: `Not linked: ${formatNames(unlinkedPeers(evaluation))}. The mesh may be the reason: it delivers to loopback, takes a port for HTTP, or has mutual TLS at one end only (a DestinationRule, a member without a sidecar, a port excluded in one direction). Only if it is not: out of reach, or down.`,
     remedy: `Ask the mesh proxies first: quorum-probe diagnose does it for all members, and the probe with --ask envoy. ${remedyForPeers(evaluation)}`,

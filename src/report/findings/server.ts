@@ -23,29 +23,29 @@ import {
 } from './finding.ts';
 
 /** Detects problems with the local server's listeners, socket owners and certificate. */
-export const serverFindings: readonly Detector[] = [
-  nothingListens,
-  clientPortClosed,
-  peerPortsClosed,
-  loopbackOnly,
-  acceptQueueBacklog,
-  unreadBytes,
-  mixedOwners,
-  foreignSockets,
-  serverDisagrees,
-  certificateExpiring,
+export const SERVER_DETECTORS: readonly Detector[] = [
+  detectAbsentServer,
+  detectClosedClientPort,
+  detectClosedPeerPorts,
+  detectLoopbackListeners,
+  detectAcceptQueueBacklog,
+  detectUnreadBytes,
+  detectMixedOwners,
+  detectForeignSockets,
+  detectSrvrDisagreement,
+  detectExpiringCertificate,
 ];
 
-function listenerEvidence({ sockets }: Evaluation): string[] {
+function formatListeners({ sockets }: Evaluation): string[] {
   return formatEvidence(sockets.listeners, 'no LISTEN row on any watched port');
 }
 
-function checkServer({ role }: PortSpec): string {
+function adviseCheckingServer({ role }: PortSpec): string {
   return `Check the server container's log and restarts (kubectl logs, kubectl describe pod). If it uses other ports, set --ports ${role}=PORT.`;
 }
 
 /** Detects a server that has none of its required ports open. */
-function nothingListens(evaluation: Evaluation): FindingDraft | null {
+function detectAbsentServer(evaluation: Evaluation): FindingDraft | null {
   const { profile } = evaluation.settings;
   const required = listRequiredPorts(profile, evaluation.members);
   const forClients = required.find((spec) => !isPeerPort(spec));
@@ -65,13 +65,13 @@ function nothingListens(evaluation: Evaluation): FindingDraft | null {
         : 'peer-port-closed',
     certainty: getAbsenceCertainty(evaluation),
     summary: `${profile.title} is not listening on any of its ports: ${ports}.`,
-    evidence: listenerEvidence(evaluation),
+    evidence: formatListeners(evaluation),
     cause: `The server process is not running, has not started yet, or uses other ports.${open === '' ? '' : ` The listener on ${open} belongs to another process or to a non-voting member (--observers).`}`,
-    remedy: checkServer(spec),
+    remedy: adviseCheckingServer(spec),
   };
 }
 
-function clientPortClosed(evaluation: Evaluation): FindingDraft | null {
+function detectClosedClientPort(evaluation: Evaluation): FindingDraft | null {
   const { profile } = evaluation.settings;
   const spec = listRequiredPorts(profile, evaluation.members).find((port) => !isPeerPort(port));
   if (evaluation.quorumStatus.role === 'absent' || spec === undefined) return null;
@@ -80,13 +80,13 @@ function clientPortClosed(evaluation: Evaluation): FindingDraft | null {
     code: 'client-port-closed',
     certainty: getAbsenceCertainty(evaluation),
     summary: `${profile.title} is not listening on its ${spec.title} ${formatRolePorts(evaluation, spec.role)}.`,
-    evidence: listenerEvidence(evaluation),
+    evidence: formatListeners(evaluation),
     cause: 'The server is starting, uses another port number, or opens this port only in a quorum.',
-    remedy: checkServer(spec),
+    remedy: adviseCheckingServer(spec),
   };
 }
 
-function peerPortsClosed(evaluation: Evaluation): FindingDraft[] {
+function detectClosedPeerPorts(evaluation: Evaluation): FindingDraft[] {
   const { quorumStatus, settings, sockets, size } = evaluation;
   if (quorumStatus.role === 'absent' || size === 1) return [];
   const closed = listRequiredPorts(settings.profile, evaluation.members).filter(
@@ -99,31 +99,36 @@ function peerPortsClosed(evaluation: Evaluation): FindingDraft[] {
     summary: isIn
       ? `This member is in the quorum by old connections, and may not come back after the next election: it no longer listens on its ${spec.title} ${formatRolePorts(evaluation, spec.role)}.`
       : `This server is not listening on its ${spec.title} ${formatRolePorts(evaluation, spec.role)}: no other member can reach it there.`,
-    evidence: listenerEvidence(evaluation),
+    evidence: formatListeners(evaluation),
     cause: `${spec.closedWhile === undefined ? '' : `${spec.closedWhile} Otherwise: `}The server ${sockets.listeners.length > 0 ? '' : 'does not run, '}runs alone (its configuration lacks the other members), could not bind the port, or uses another port number.`,
     remedy: `Check that the configuration lists every member (${settings.profile.advice.memberList}), and look for a failed bind in the server's log. If it uses another port, set --ports ${spec.role}=PORT.`,
   }));
 }
 
-function loopbackOnly({ sockets, settings, quorumStatus }: Evaluation): FindingDraft | null {
+function detectLoopbackListeners({
+  sockets,
+  settings,
+  quorumStatus,
+}: Evaluation): FindingDraft | null {
   const { ports, title, advice } = settings.profile;
-  const between = ports.filter(isPeerPort);
-  const shut = sockets.listeners.filter(
-    ({ reach, role }) => reach === 'loopback' && between.some((spec) => spec.role === role),
+  const peerPorts = ports.filter(isPeerPort);
+  const unreachable = sockets.listeners.filter(
+    ({ reach, role }) => reach === 'loopback' && peerPorts.some((spec) => spec.role === role),
   );
   if (quorumStatus.role === 'absent' || sockets.mesh.inbound === 'loopback') return null;
-  if (shut.length === 0) return null;
-  const isDefault = between.some(
-    ({ role, defaultBind }) => defaultBind === 'loopback' && shut.some((one) => one.role === role),
+  if (unreachable.length === 0) return null;
+  const isDefault = peerPorts.some(
+    ({ role, defaultBind }) =>
+      defaultBind === 'loopback' && unreachable.some((one) => one.role === role),
   );
   return {
     code: 'loopback-only-listener',
     // An incomplete table may omit a listener on another address.
-    certainty: shut.every(({ port }) => coversListener(sockets.coverage, port))
+    certainty: unreachable.every(({ port }) => coversListener(sockets.coverage, port))
       ? 'confirmed'
       : 'suspected',
-    summary: `The server listens only on loopback, so other pods cannot connect to its ${formatNames(shut.map(({ role, port }) => `${role} port ${port}`))}.`,
-    evidence: formatEvidence(shut),
+    summary: `The server listens only on loopback, so other pods cannot connect to its ${formatNames(unreachable.map(({ role, port }) => `${role} port ${port}`))}.`,
+    evidence: formatEvidence(unreachable),
     cause: isDefault
       ? `${title} listens on loopback by default.`
       : 'The server is bound to localhost, most often because its own host name resolves to a loopback address in the pod.',
@@ -131,7 +136,7 @@ function loopbackOnly({ sockets, settings, quorumStatus }: Evaluation): FindingD
   };
 }
 
-function acceptQueueBacklog({ sockets, history }: Evaluation): FindingDraft | null {
+function detectAcceptQueueBacklog({ sockets, history }: Evaluation): FindingDraft | null {
   const waiting = sockets.listeners.filter(({ port }) =>
     isQueueStuck(history, getAcceptQueueKey(port)),
   );
@@ -151,7 +156,7 @@ function acceptQueueBacklog({ sockets, history }: Evaluation): FindingDraft | nu
   };
 }
 
-function unreadBytes(evaluation: Evaluation): FindingDraft | null {
+function detectUnreadBytes(evaluation: Evaluation): FindingDraft | null {
   const links = evaluation.sockets.links.filter((link) =>
     isQueueStuck(evaluation.history, getReceiveQueueKey(link)),
   );
@@ -173,7 +178,9 @@ function unreadBytes(evaluation: Evaluation): FindingDraft | null {
  * Detects that the listeners and the peer connections belong to different users, or that the
  * listeners are split between users.
  */
-function mixedOwners({ sockets: { owner, listeners, links } }: Evaluation): FindingDraft | null {
+function detectMixedOwners({
+  sockets: { owner, listeners, links },
+}: Evaluation): FindingDraft | null {
   if (owner.kind !== 'unproven') return null;
   const { names, others, trusted } = owner;
   if (others.size === 0 && (trusted || names.size < 2)) return null;
@@ -186,14 +193,14 @@ function mixedOwners({ sockets: { owner, listeners, links } }: Evaluation): Find
     summary: `The server's ports and its connections have several owners, perhaps different servers. Listening: ${formatNames(names)}.${others.size === 0 ? '' : ` Connected with other members: ${formatNames(others)}.`}`,
     evidence: formatSockets([...listeners.flatMap(({ rows }) => rows), ...connected]),
     cause:
-      'The server binds its ports as root and then switches users, another container in this pod connects to the members, or another program listens on one of the server\'s ports.',
+      "The server binds its ports as root and then switches users, another container in this pod connects to the members, or another program listens on one of the server's ports.",
     remedy:
-      'Find the server\'s uid (kubectl exec POD -c CONTAINER -- id -u) and set --server-uid, with commas between several uids. Move any other program to a different port.',
+      "Find the server's uid (kubectl exec POD -c CONTAINER -- id -u) and set --server-uid, with commas between several uids. Move any other program to a different port.",
   };
 }
 
 /** Sockets that another process of the pod holds on the watched ports. */
-function foreignSockets({ sockets: { owner, foreign } }: Evaluation): FindingDraft | null {
+function detectForeignSockets({ sockets: { owner, foreign } }: Evaluation): FindingDraft | null {
   if (foreign.length === 0 || owner.kind === 'unnamed') return null;
   const names = foreign.flatMap((row) => formatOwner(row.owner) ?? []);
   return {
@@ -211,16 +218,16 @@ function foreignSockets({ sockets: { owner, foreign } }: Evaluation): FindingDra
 /** The server's status and its sockets can disagree for this long during an election or a sync. */
 const DISAGREEMENT_MS = 15_000;
 
-function serverDisagrees(evaluation: Evaluation): FindingDraft | null {
-  const said = contradiction(evaluation);
-  if (said === null || !holdsFor(evaluation.history, 'server disagrees', DISAGREEMENT_MS))
+function detectSrvrDisagreement(evaluation: Evaluation): FindingDraft | null {
+  const claim = findContradiction(evaluation);
+  if (claim === null || !holdsFor(evaluation.history, 'server disagrees', DISAGREEMENT_MS))
     return null;
   const { role, inQuorum } = evaluation.quorumStatus;
   return {
     code: 'srvr-disagrees',
     certainty: 'confirmed',
-    summary: `The sockets show a ${role} that is ${inQuorum.kind === 'in' ? '' : 'not '}in a quorum, but the server ${said}.`,
-    evidence: [`srvr: the server ${said}`, ...formatEvidence(evaluation.sockets.links)],
+    summary: `The sockets show a ${role} that is ${inQuorum.kind === 'in' ? '' : 'not '}in a quorum, but the server ${claim}.`,
+    evidence: [`srvr: the server ${claim}`, ...formatEvidence(evaluation.sockets.links)],
     cause:
       'The server is still syncing with its leader, is hung, or serves on ports that the probe does not watch.',
     remedy:
@@ -229,13 +236,13 @@ function serverDisagrees(evaluation: Evaluation): FindingDraft | null {
 }
 
 /** Returns a clause that describes how the `srvr` response contradicts the sockets, or `null`. */
-function contradiction({ observation, quorumStatus, settings }: Evaluation): string | null {
+function findContradiction({ observation, quorumStatus, settings }: Evaluation): string | null {
   const answer = observation.asked.srvr?.answer;
   const { role } = quorumStatus;
   const inQuorum = toInQuorumFlag(quorumStatus.inQuorum);
   if (answer === undefined || inQuorum === null) return null;
   if (answer.kind === 'serving') {
-    return fits(answer.mode, role, inQuorum) ? null : `reports itself as ${answer.mode}`;
+    return matchesRole(answer.mode, role, inQuorum) ? null : `reports itself as ${answer.mode}`;
   }
   if (!inQuorum) return null;
   if (answer.kind === 'failed') {
@@ -245,7 +252,7 @@ function contradiction({ observation, quorumStatus, settings }: Evaluation): str
   return answer.kind === 'not-serving' && !mayRefuse ? 'says that it serves no requests' : null;
 }
 
-function fits(mode: ServerMode, role: MemberRole, inQuorum: boolean): boolean {
+function matchesRole(mode: ServerMode, role: MemberRole, inQuorum: boolean): boolean {
   // With `readonlymode.enabled`, a server without a quorum keeps serving reads.
   if (mode === 'read-only') return !inQuorum;
   return mode === 'follower' || mode === 'observer' ? role === 'learner' : mode === role;
@@ -256,7 +263,7 @@ const DAY_MS = 86_400_000;
 const MAX_EXPIRY_WARNING_MS = 14 * DAY_MS;
 const EXPIRY_WARNING_FRACTION = 0.2;
 
-function certificateExpiring({
+function detectExpiringCertificate({
   observation: { certificate, at },
 }: Evaluation): FindingDraft | null {
   if (certificate === null) return null;
