@@ -1,4 +1,5 @@
 import type { Transition } from '../model/format.ts';
+import type { Severity } from '../model/vocabulary.ts';
 import type { Report } from '../model/report.ts';
 
 /** A report value whose changes are tracked, with the text that describes a change to it. */
@@ -6,6 +7,8 @@ interface TrackedValue {
   readonly kind: Transition['kind'];
   readonly value: string;
   readonly detail: string;
+  /** Set for findings. A change of severity is a transition from a code to the same code. */
+  readonly severity?: Severity;
 }
 
 interface TimedValue extends TrackedValue {
@@ -47,8 +50,9 @@ export function recordReport(
   for (const [key, current] of values) {
     const before = memory.known.get(key);
     const same = before?.value === current.value;
+const hasChanged = !same || before.severity !== current.severity;
     known.set(key, { ...current, sinceMs: first ? null : same ? before.sinceMs : nowMs });
-    if (!first && !same) fresh.push(createTransition(report.at, before, current, nowMs));
+    if (!first && hasChanged) fresh.push(createTransition(report.at, before, current, nowMs));
   }
   for (const [key, before] of memory.known) {
     if (before.kind !== 'finding' || values.has(key)) continue;
@@ -72,9 +76,9 @@ function extractValues(report: Report): ReadonlyMap<string, TrackedValue> {
     ['mesh', { kind: 'mesh', value: `${report.mesh.kind}/${report.mesh.inbound}`, detail: '' }],
   ]);
   // Findings that share a code are tracked as one value.
-  for (const { code, summary } of report.findings) {
+  for (const { code, severity, summary } of report.findings) {
     const key = `finding ${code}`;
-    if (!values.has(key)) values.set(key, { kind: 'finding', value: code, detail: summary });
+    if (!values.has(key)) values.set(key, { kind: 'finding', value: code, severity, detail: summary });
   }
   return values;
 }
@@ -97,7 +101,7 @@ function createTransition(
     from: before?.value ?? NO_FINDING,
     to: after.value,
     lastedMs: sinceMs === null ? null : Math.round(nowMs - sinceMs),
-    detail: after.detail,
+    detail: before?.value === after.value ? `Severity changed to ${after.severity}: ${after.detail}` : after.detail,
   };
 }
 

@@ -24,7 +24,8 @@ export const FINDING_CODES = [
   { code: 'bootstrap-unpublished', severity: 'warning' },
   { code: 'mtu-black-hole', severity: 'warning' },
   { code: 'handshake-fails', severity: 'warning' },
-  { code: 'stalled-link', severity: 'warning' },
+  { code: 'cannot-join-leader', severity: 'warning' },
+{ code: 'stalled-link', severity: 'warning' },
   { code: 'silent-peer', severity: 'warning' },
   { code: 'peer-connecting', severity: 'warning' },
   { code: 'peer-missing', severity: 'warning' },
@@ -32,7 +33,8 @@ export const FINDING_CODES = [
   { code: 'proxy-missing-upstream', severity: 'warning' },
   { code: 'lossy-link', severity: 'warning' },
   { code: 'slow-peer', severity: 'warning' },
-  { code: 'accept-queue-backlog', severity: 'warning' },
+  { code: 'file-descriptors-exhausted', severity: 'warning' },
+{ code: 'accept-queue-backlog', severity: 'warning' },
   { code: 'unread-bytes', severity: 'warning' },
   { code: 'srvr-disagrees', severity: 'warning' },
   { code: 'mixed-owners', severity: 'warning' },
@@ -72,7 +74,7 @@ export const FINDING_SEVERITIES = FINDING_CODES.flatMap(
 export const SYMPTOM_CODES: ReadonlySet<string> = new Set<FindingCode>([
   'no-quorum',
   'leader-without-quorum',
-  'peer-missing',
+  'cannot-join-leader', 'peer-missing',
   'stalled-link',
   'peer-connecting',
   'accept-queue-backlog',
@@ -97,11 +99,11 @@ export function groupFindingsByCause<Finding extends ClassifiedFinding>(
   findings: readonly Finding[],
 ) {
   const problems = findings.filter(({ severity }) => severity !== 'info');
-  const first = problems.find(({ severity }) => severity === 'critical') ?? problems[0];
-  const isLost = first?.code === 'no-quorum';
-  const isSymptom = (finding: Finding): boolean =>
-    finding !== first &&
-    first?.severity === 'critical' &&
+  const critical = problems.find(({ severity }) => severity === 'critical');
+  // A report lists a warning before a critical symptom only if the warning is its cause.
+  const first = critical === undefined || SYMPTOM_CODES.has(critical.code) ? problems[0] : critical;
+  const isLost = critical?.code === 'no-quorum';
+  const isSymptom = (finding: Finding): boolean => finding !== first && critical !== undefined &&
     // Some servers open their client port only in a quorum.
     (SYMPTOM_CODES.has(finding.code) || (isLost && finding.code === 'client-port-closed'));
   return {

@@ -1,19 +1,14 @@
-import type { Link } from '../model/link.ts';
-import { isPeerPort, needsMajority, type PortSpec, type Profile } from '../model/profile.ts';
-import { type Check, type CheckStatus, type Finding, NOT_APPLICABLE } from '../model/report.ts';
-import { coversConnections, coversListener } from '../model/socket.ts';
+import { type CheckStatus, type Finding, type Check, NOT_APPLICABLE } from '../model/report.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
-import { hasHeartbeatTimedOut } from '../quorum/links.ts';
-import { mustListen } from '../quorum/members.ts';
-import {
-  coversAllConnections,
-  describeUnknownReason,
-  getCoverageGapReason,
-  getListenerState,
-  getVotes,
-} from '../quorum/membership.ts';
-import type { QuorumStatus } from '../quorum/quorum-status.ts';
+import { type Profile, needsMajority, isPeerPort, type PortSpec } from '../model/profile.ts';
+import { coversAllConnections, describeUnknownReason, getCoverageGapReason, getVotes, getListenerState } from '../quorum/membership.ts';
+import { countPeersWithOpenLinks } from './findings/peer-facts.ts';
+import { coversListener, coversConnections } from '../model/socket.ts';
 import { formatRolePorts } from './format.ts';
+import { mustListen } from '../quorum/members.ts';
+import type { QuorumStatus } from '../quorum/quorum-status.ts';
+import type { Link } from '../model/link.ts';
+import { hasHeartbeatTimedOut } from '../quorum/links.ts';
 
 /** A check's status and the reason for it. */
 type Result = readonly [CheckStatus, string];
@@ -55,29 +50,32 @@ const PEER_FINDINGS: ReadonlySet<string> = new Set([
   'peer-missing',
   'stalled-link',
   'silent-peer',
-  'peer-connecting',
+  'peer-connecting', 'handshake-fails',
 ]);
 
 function checkPeers(evaluation: Evaluation, findings: readonly Finding[]): Result {
-  const { sockets, settings, peers, members, quorumStatus } = evaluation;
+  const { sockets, settings, peers, size, quorumStatus } = evaluation;
   const finding = findings.find(({ code }) => PEER_FINDINGS.has(code));
   if (finding !== undefined) return ['warn', finding.summary];
   const peerPorts = settings.profile.ports.filter(isPeerPort);
   if (!peerPorts.every((spec) => coversAllConnections(sockets, spec))) {
     return ['unknown', describeUnknownReason(getCoverageGapReason(sockets))];
   }
-  const needed = peers.filter(({ status }) => status !== 'unknown').length;
-  if (quorumStatus.role === 'absent' || (needed === 0 && members.length > 0)) {
+  const { role, inQuorum } = quorumStatus;
+  if (role === 'absent' || role === 'standalone' || settings.profile.quorum.kind === 'none') {
     return ['pass', `${NOT_APPLICABLE}: no link with a peer is required in this state`];
   }
-  // Without a quorum that alone is a finding, and not each peer that is missing from it.
-  const linked = peers.filter(({ status }) => status === 'linked').length;
-  if (quorumStatus.inQuorum.kind === 'out' && linked < needed) {
-    return ['warn', `${linked} of ${needed} are linked`];
-  }
-  return members.length === 0
-    ? ['pass', 'no problem with any peer; members are not configured by name']
-    : ['pass', 'every peer that this role needs is linked'];
+  if (role === 'learner' && inQuorum.kind === 'in') return ['pass', 'the leader is connected'];
+  const expected = peers.length || (size === null ? null : size - 1);
+  const isIdentified = peers.length > 0 && peers.every(({ status }) => status !== 'unknown');
+  const connected = isIdentified
+    ? peers.filter(({ status }) => status === 'linked').length
+    : Math.min((getVotes(quorumStatus) ?? countPeersWithOpenLinks(evaluation, sockets.links) + 1) - 1, expected ?? Number.POSITIVE_INFINITY);
+  const reason = expected === null ? `connected peers: ${connected}` : `${connected} of ${expected} peers are connected`;
+  if (connected >= (expected ?? 1)) return ['pass', reason];
+  if (inQuorum.kind === 'out') return ['warn', reason];
+  // While there is a quorum, a missing peer becomes a warning only after it has become a finding.
+  return [connected === 0 ? 'unknown' : 'pass', reason];
 }
 
 function checkQueues({ observation }: Evaluation, findings: readonly Finding[]): Result {

@@ -1,6 +1,7 @@
 import type { Endpoint, Socket } from '../model/socket.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import { findMemberByAddress } from '../quorum/members.ts';
+import { isPeerPort } from '../model/profile.ts';
 
 /** An endpoint as `ss` prints it: IPv6 addresses in brackets. */
 export function formatEndpoint({ address, port }: Endpoint): string {
@@ -90,4 +91,9 @@ function formatFirstItems<Item>(
   const shown = items.slice(0, limit).map(format);
   const more = items.length - shown.length;
   return more > 0 ? [...shown, `and ${more} more`] : shown;
+}
+
+/** Formats the ports between members, such as `quorum port 2888 and election port 3888`. */
+export function formatPeerPorts({ settings }: Evaluation): string {
+  return settings.profile.ports.filter(isPeerPort).map(({ role, ports }) => `${role} port ${ports.join(' or ')}`).join(' and ');
 }

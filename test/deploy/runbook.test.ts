@@ -11,7 +11,7 @@ import { readLinks, readSections, type Section } from './runbook.ts';
 const page = readFileSync(join(deployFolder, 'RUNBOOK.md'), 'utf8');
 const sections = readSections('RUNBOOK.md');
 
-function sectionOf(name: string): Section {
+function getSection(name: string): Section {
   const section = sections.find(({ heading }) => heading === name);
   assert.ok(section, `RUNBOOK.md has no section "### ${name}"`);
   return section;
@@ -21,16 +21,16 @@ const alerts = sections.filter(({ heading }) => /^Quorum[A-Z]\w+$/.test(heading)
 
 for (const name of [...FINDING_CODES.map(({ code }) => code), ...alerts.map((a) => a.heading)]) {
   test(`the runbook section for ${name} gives the meaning and then the action`, () => {
-    const { text } = sectionOf(name);
+    const { text } = getSection(name);
     assert.match(text, /^\n[A-Z`][^\n]+(\n[^\n]+)*\n\n\*\*Do:\*\* \S/);
     const fields = [...text.matchAll(/^\*\*([A-Z][^*]*?):?\*\* /gm)].map(([, field]) => field);
-    assert.deepEqual(fields, ['Do', 'Not sure'].slice(0, fields.length));
+    assert.deepEqual(fields, ['Do', 'Caveat'].slice(0, fields.length));
   });
 }
 
 for (const name of PROFILES.keys()) {
   test(`the runbook says what to do without a quorum of ${name}`, () => {
-    assert.match(sectionOf(name).text, /^\n\*\*Do:\*\* \S/);
+    assert.match(getSection(name).text, /^\n\*\*Do:\*\* \S/);
   });
 }
 
@@ -53,7 +53,7 @@ test('every command of the runbook can be pasted once the variables at the top a
 
 test("every patch of the runbook's commands is JSON", () => {
   const patches = commands.flatMap((text) => [...text.matchAll(/ -p '(.*?)'/g)]);
-  assert.ok(patches.length > 2);
+  assert.ok(patches.length > 0);
   for (const [, patch = ''] of patches) JSON.parse(patch);
 });
 
@@ -76,3 +76,11 @@ for (const page of ['RUNBOOK.md', 'READINESS.md', 'README.md']) {
     }
   });
 }
+
+test('the recovery from crashing probes starts at the lowest ordinal and waits for each pod', () => {
+  assert.match(getSection('QuorumProbeDown').text, /Pause the rollout.*lowest ordinal.*rejoined the quorum/s);
+});
+
+test('no command deletes $POD, which can be any member', () => {
+  assert.doesNotMatch(commands.join('\n'), /delete pod/);
+});

@@ -164,31 +164,35 @@ export function logTransitions(
     const what = kind === 'finding' ? `finding ${to === NO_FINDING ? from : to}` : kind;
     if (!admitLine(what, to)) return;
     const { role, ready, verdict, findings } = report();
-    const fields = { kind, from, to, lastedMs, role, ready, verdict };
+    const severity = kind === 'finding' ? findings.find(({ code }) => code === to)?.severity : undefined;
+const fields = { kind, from, to, severity, lastedMs, role, ready, verdict };
     const { first, following } = groupFindingsByCause(findings);
     if (kind === 'finding' && following.some(({ code }) => code === to)) {
-      log.info({ ...fields, follows: first?.code }, `${SYMPTOMS_HEADING}: ${detail}`);
+      const level = severity === 'critical' ? 'warn' : 'info';
+log[level]({ ...fields, follows: first?.code }, `${SYMPTOMS_HEADING}: ${detail}`);
       return;
     }
     const text = detail === '' ? describeChange(transition) : detail;
-    if (isWorse(transition, findings)) log.warn(fields, text);
+    if (isWorse(transition, severity)) log.warn(fields, text);
     else log.info(fields, text);
   });
 }
 
 function describeChange({ kind, from, to }: Transition): string {
-  const now = formatTransitionValue(kind, to);
+  // The message uses the same role names as the `from` and `to` fields.
+if (kind === 'role') return `role: ${from} to ${to}${to === 'learner' ? ' (follower or observer)' : ''}`;
+const now = formatTransitionValue(kind, to);
   return kind === 'ready' ? now : `${kind}: ${formatTransitionValue(kind, from)} to ${now}`;
 }
 
-function isWorse({ kind, to }: Transition, findings: readonly Finding[]): boolean {
+function isWorse({ kind, to }: Transition, severity: Finding['severity'] | undefined): boolean {
   switch (kind) {
     case 'ready':
       return to === 'not-ready';
     case 'verdict':
       return to === 'broken' || to === 'unknown';
     case 'finding':
-      return to !== NO_FINDING && findings.find(({ code }) => code === to)?.severity !== 'info';
+      return to !== NO_FINDING && severity !== 'info';
     default:
       return false;
   }

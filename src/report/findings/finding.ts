@@ -1,4 +1,4 @@
-import { FINDING_CODES, type FindingCode, REDUCED_SEVERITIES } from '../../model/findings.ts';
+import { type FindingCode, FINDING_CODES, REDUCED_SEVERITIES } from '../../model/findings.ts';
 import type { Finding } from '../../model/report.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 
@@ -12,9 +12,11 @@ export interface FindingDraft {
   readonly evidence: readonly string[];
   readonly cause: string;
   readonly remedy: string;
+  /** Findings that name the cause more precisely. The first one that is present is listed before this one. */
+  readonly explainedBy?: readonly FindingCode[];
 }
 
-export type Explanation = Pick<FindingDraft, 'cause' | 'remedy'>;
+export type Explanation = Pick<FindingDraft, 'cause' | 'remedy' | 'explainedBy'>;
 
 /**
  * Returns the certainty of a finding that is based on a missing socket. It is only suspected if a
@@ -54,3 +56,6 @@ export const HUNG_SERVER_REMEDY =
 /** The remedy if the probe cannot tell whether a silent peer or the network is at fault. */
 export const SILENT_PEER_REMEDY =
   "Check the peer's pod first: whether it is running, CPU throttling, garbage collection and disk latency. Then check both nodes and any packet filter between them (NetworkPolicy, security group, CNI).";
+
+/** The remedy if none of the peers responds. */
+export const ISOLATED_POD_REMEDY = "Check this pod's own node, network interface and network policies first, because no peer responds. Then check whether the other members still have a quorum.";

@@ -1,101 +1,49 @@
-import type { FindingCode } from '../../model/findings.ts';
-import type { Finding, NodeLoad } from '../../model/report.ts';
-import { holdsFor } from '../../quorum/conditions.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { detectIsolatedMember } from './ensemble.ts';
 import { type Detector, type FindingDraft, finalizeFindings } from './finding.ts';
-import { LINK_DETECTORS } from './links.ts';
-import { MEMBER_DETECTORS } from './members.ts';
-import { MESH_DETECTORS } from './mesh.ts';
-import { NETWORK_DETECTORS } from './network.ts';
-import { countLinksUp, quorumFindings } from './quorum.ts';
+import { QUORUM_DETECTORS } from './quorum.ts';
+import { JOIN_DETECTORS } from './join.ts';
 import { SERVER_DETECTORS } from './server.ts';
+import { SERVER_STATUS_DETECTORS, listServerStatusConditions } from './server-status.ts';
+import { CAPACITY_DETECTORS } from './capacity.ts';
+import { LINK_DETECTORS, listLinkConditions } from './links.ts';
+import { NETWORK_DETECTORS, listNetworkConditions } from './network.ts';
+import { MEMBER_DETECTORS, listMemberConditions } from './members.ts';
+import { MESH_DETECTORS, listMeshConditions } from './mesh.ts';
+import { detectIsolatedMember } from './ensemble.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { type Condition, isOneShot } from '../../quorum/conditions.ts';
+import { listGraceConditions, isInGracePeriod } from './grace-period.ts';
+import type { Finding } from '../../model/report.ts';
+import { REDUCED_SEVERITIES, type FindingCode } from '../../model/findings.ts';
+import { addNodePressure } from './node-pressure.ts';
 
-/** Every cause that is looked for. The order in reports is the catalogue's. */
-const FINDS: readonly Detector[] = [
-  ...quorumFindings,
-  ...SERVER_DETECTORS,
-  ...LINK_DETECTORS,
-  ...NETWORK_DETECTORS,
-  ...MEMBER_DETECTORS,
-  ...MESH_DETECTORS,
-  detectIsolatedMember,
+const DETECTORS: readonly Detector[] = [
+  ...QUORUM_DETECTORS, ...JOIN_DETECTORS, ...SERVER_DETECTORS, ...SERVER_STATUS_DETECTORS, ...CAPACITY_DETECTORS, ...LINK_DETECTORS, ...NETWORK_DETECTORS, ...MEMBER_DETECTORS, ...MESH_DETECTORS, detectIsolatedMember,
 ];
 
-/** Every cause that the scene, and the members together, show; the one to read first in front. */
-export function detectFindings(
-  evaluation: Evaluation,
-  together: readonly FindingDraft[],
-): Finding[] {
-  const shortage = shortageOf(evaluation.observation.node);
-  const isPassing = isStarting(evaluation) || isElecting(evaluation);
-  const found = [...FINDS.flatMap((find) => find(evaluation) ?? []), ...together];
-  const findings = finalizeFindings(
-    found.map((one): FindingDraft => {
-      if (isPassing && PASSING.has(one.code)) return { ...one, hasReducedSeverity: true };
-      return SLOWNESS.has(one.code) ? { ...one, summary: `${one.summary}${shortage}` } : one;
-    }),
+/** Lists the active conditions whose duration the detectors read. `assess` passes them to the tracker. */
+export function listFindingConditions(evaluation: Evaluation): Condition[] {
+  return [listGraceConditions, listServerStatusConditions, listLinkConditions, listNetworkConditions, listMemberConditions, listMeshConditions].flatMap((list) => list(evaluation));
+}
+
+/** Runs all detectors and returns their findings, with the most likely root cause first. */
+export function detectFindings(evaluation: Evaluation, ensembleFindings: readonly FindingDraft[]): Finding[] {
+  const isTransient = isInGracePeriod(evaluation);
+  const drafts = [...DETECTORS.flatMap((detect) => detect(evaluation) ?? []), ...ensembleFindings].map((draft) =>
+    isTransient && REDUCED_SEVERITIES[draft.code] === 'info' ? { ...draft, hasReducedSeverity: true } : addNodePressure(draft, evaluation.observation.node),
   );
-  // Some servers open their client port only in a quorum: what keeps them out of it comes first then.
-  const cause = findings.find(({ code }) => code === 'no-quorum');
-  const isConsequence =
-    evaluation.quorumStatus.role === 'member' && findings[0]?.code === 'client-port-closed';
-  return cause !== undefined && isConsequence
-    ? [cause, ...findings.filter((finding) => finding !== cause)]
-    : findings;
+  let findings = finalizeFindings(drafts);
+  // Some leaderless systems open their client port only after they have joined a quorum.
+  if (evaluation.quorumStatus.role === 'member') findings = moveCauseForward(findings, 'client-port-closed', ['no-quorum']);
+  // A single scan cannot tell a lasting cause from a momentary state, so the symptom stays first.
+  if (isOneShot(evaluation.history)) return findings;
+  for (const { code, explainedBy = [] } of drafts) findings = moveCauseForward(findings, code, explainedBy);
+  return findings;
 }
 
-/** What every start and every election shows for a while: then it is a state of the ensemble, and no fault yet. */
-const PASSING: ReadonlySet<FindingCode> = new Set([
-  'no-quorum',
-  'leader-without-quorum',
-  'peer-port-closed',
-]);
-
-/** As long as a server may look for the others after its start. */
-const START_MS = 30_000;
-/** Elections are over within this, also where a member that is gone must first be given up. */
-const ELECTION_MS = 10_000;
-
-function isStarting({ quorumStatus, history }: Evaluation): boolean {
-  return quorumStatus.role !== 'absent' && !holdsFor(history, 'server runs', START_MS);
-}
-
-/** Whether a majority is together and elects. */
-function isElecting(evaluation: Evaluation): boolean {
-  const { quorumStatus, majority } = evaluation;
-  const { role } = quorumStatus;
-  if (role !== 'looking' && role !== 'leader') return false;
-  const isTogether =
-    majority === null || countLinksUp(evaluation, evaluation.sockets.links) + 1 >= majority;
-  return isTogether && !holdsFor(evaluation.history, `role ${role}`, ELECTION_MS);
-}
-
-/** Findings of silence, hangs and slow peers, which a node that is short of CPU or memory explains too. */
-const SLOWNESS: ReadonlySet<FindingCode> = new Set([
-  'silent-peer',
-  'stalled-link',
-  'slow-peer',
-  'accept-queue-backlog',
-  'unread-bytes',
-]);
-
-/** From here on tasks wait for a CPU as long as they run. */
-const CROWDED_TASKS_PER_CPU = 2;
-/** Below this much of its memory a node is busy finding some; the kubelet evicts pods below 100 MiB. */
-const SCARCE_SHARE = 0.03;
-const MEBIBYTE = 1024 * 1024;
-const SCARCE_BYTES = 100 * MEBIBYTE;
-
-/** What the node of this pod lacks, as a sentence; empty where it lacks nothing. */
-function shortageOf(node: NodeLoad | null): string {
-  if (node === null) return '';
-  const { load, cpus, availableBytes, memoryBytes } = node;
-  const mebibytes = (bytes: number): number => Math.round(bytes / MEBIBYTE);
-  const lacks: string[] = [];
-  if (load >= CROWDED_TASKS_PER_CPU * cpus) lacks.push(`CPU (load ${load.toFixed(1)} on ${cpus})`);
-  if (availableBytes < Math.max(SCARCE_BYTES, SCARCE_SHARE * memoryBytes)) {
-    lacks.push(`memory (${mebibytes(availableBytes)} of ${mebibytes(memoryBytes)} MiB left)`);
-  }
-  return lacks.length === 0 ? '' : ` The node of this pod is short of ${lacks.join(' and ')}.`;
+/** Moves the first of `causes` that is present in front of `symptom`. */
+function moveCauseForward(findings: Finding[], symptom: FindingCode, causes: readonly FindingCode[]): Finding[] {
+  const position = findings.findIndex(({ code }) => code === symptom);
+  const [cause] = causes.flatMap((wanted) => findings.filter(({ code }) => code === wanted));
+  if (cause === undefined || position < 0 || findings.indexOf(cause) < position) return findings;
+  return findings.filter((finding) => finding !== cause).toSpliced(position, 0, cause);
 }

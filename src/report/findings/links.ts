@@ -1,55 +1,41 @@
-import { detectStall } from '../../links/stall.ts';
-import { isOpen } from '../../model/link.ts';
-import { dialsBothWays, isPeerPort } from '../../model/profile.ts';
-import type { Counters } from '../../model/report.ts';
-import type { Address, Socket } from '../../model/socket.ts';
-import { holdsFor, isOneShot } from '../../quorum/conditions.ts';
+import { type Detector, type FindingDraft, ISOLATED_POD_REMEDY, SILENT_PEER_REMEDY, HUNG_SERVER_REMEDY, getAbsenceCertainty } from './finding.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import type { PeerSilence } from '../../quorum/heartbeat.ts';
-import {
-  getLinksByRole,
-  groupRoleRowsByPeer,
-  isLinkSeenTwice,
-  isPendingConnect,
-  isSeenTwice,
-  isUsable,
-} from '../../quorum/links.ts';
-import { countObservers, findFormerMember } from '../../quorum/members.ts';
-import { coversAllConnections } from '../../quorum/membership.ts';
-import { countMissingVoters } from '../../quorum/quorum-status.ts';
-import {
-  formatEvidence,
-  formatLinkEvidence,
-  formatNames,
-  formatPeer,
-  formatRolePorts,
-  formatSockets,
-  truncateList,
-} from '../format.ts';
-import {
-  type Detector,
-  type FindingDraft,
-  getAbsenceCertainty,
-  HUNG_SERVER_REMEDY,
-  SILENT_PEER_REMEDY,
-} from './finding.ts';
-import { listUnresolvedMembers } from './members.ts';
+import { type Condition, isOneShot, hasLasted } from '../../quorum/conditions.ts';
+import { countMissingVoters, type ConfiguredPeer } from '../../quorum/quorum-status.ts';
+import { isUsable, groupRoleRowsByPeer, isPendingConnect, getLinksByRole, isSeenTwice } from '../../quorum/links.ts';
+import { detectStall } from '../../links/stall.ts';
 import { confirmMtuEvidence } from './network.ts';
-import { isMeshUnverified } from './quorum.ts';
+import { formatNames, formatPeer, formatSockets, formatRolePorts, truncateList, formatLinkEvidence, formatEvidence } from '../format.ts';
+import { findFormerMember, countObservers } from '../../quorum/members.ts';
+import { areAllPeersUnreachable, describeMissingPeers, isMeshUnverified } from './peer-facts.ts';
+import type { Address, Socket } from '../../model/socket.ts';
+import type { PeerSilence } from '../../quorum/heartbeat.ts';
+import { dialsBothWays, isPeerPort } from '../../model/profile.ts';
+import { listUnresolvedMembers } from './members.ts';
+import type { Counters } from '../../model/report.ts';
+import { isOpen } from '../../model/link.ts';
+import { getPeerReport } from '../../quorum/connect-failures.ts';
+import { coversAllConnections } from '../../quorum/membership.ts';
 
 /** Detects peer connections that are stalled, silent, missing or closed while idle. */
 export const LINK_DETECTORS: readonly Detector[] = [
   detectStalledLink,
   detectSilentPeer,
-  peerConnecting,
+  
   detectMissingPeers,
   detectConnectionChurn,
   detectIdleElectionLinks,
   detectKeepaliveOff,
 ];
 
+export function listLinkConditions(evaluation: Evaluation): Condition[] {
+  const { members, peers, quorumStatus } = evaluation;
+  if (members.length > 0) return peers.filter(lacksWorkingLink).map(({ name }): Condition => `finding peer-missing ${name}`);
+  return countMissingVoters(evaluation, quorumStatus) > 0 ? ['finding peer-missing by-count'] : [];
+}
+
 function detectStalledLink(evaluation: Evaluation): FindingDraft | null {
-  const { history, sockets, addressHistory: addressHistory, members, quorumStatus } = evaluation;
+  const { history, sockets, addressHistory, members, quorumStatus } = evaluation;
   const links = evaluation.sockets.links.filter(
     (link) => link.state === 'stalled' && !isUsable(link, history),
   );
@@ -81,14 +67,14 @@ function detectStalledLink(evaluation: Evaluation): FindingDraft | null {
   );
   // After a network partition, a server can keep writing to the address of a replaced pod.
   const mustRestart = moved.length === rows.length && quorumStatus.inQuorum.kind !== 'in';
+const remedy = areAllPeersUnreachable(evaluation) ? ISOLATED_POD_REMEDY : SILENT_PEER_REMEDY;
   return {
     ...found,
     summary: `Established connections get no response from ${names}. ${bytes === 0 ? 'Keepalive probes' : `${bytes} bytes of data`} are being retransmitted.`,
     cause:
       'Packets between the pods are dropped without a reset, because of a network partition or because the peer or its node has failed. A server without its own timeout waits about 15 minutes for the kernel to give up (net.ipv4.tcp_retries2).',
     remedy: mustRestart
-      ? `Delete this member's own pod, which is already out of the quorum. Its server still writes to the old address of ${formatNames(moved)}, whose pod was replaced, and reconnects only after a restart or a kernel timeout.`
-      : SILENT_PEER_REMEDY,
+      ? `Delete this member's own pod, which is already out of the quorum. Its server still writes to the old address of ${formatNames(moved)}, whose pod was replaced, and reconnects only after a restart or a kernel timeout.` : remedy,
   };
 }
 
@@ -117,7 +103,7 @@ function detectSilentPeer(evaluation: Evaluation): FindingDraft | null {
     );
   return {
     code: 'silent-peer',
-    certainty: silences.some(({ corroboration: corroboration }) => corroboration !== null)
+    certainty: silences.some(({ corroboration }) => corroboration !== null)
       ? 'confirmed'
       : 'suspected',
     summary: `No heartbeat has arrived from ${formatNames(peers.map((peer) => formatPeer(evaluation, peer)))} on port ${formatRolePorts(evaluation, role)} for ${formatSeconds(minSilenceMs)}. A healthy peer sends one every ${formatSeconds(first.thresholds.everyMs)}.`,
@@ -150,27 +136,6 @@ function formatSeconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
 }
 
-function peerConnecting(evaluation: Evaluation): FindingDraft | null {
-  const links = evaluation.sockets.links.filter(
-    (link) => isPendingConnect(link) && isLinkSeenTwice(link, evaluation.history),
-  );
-  if (links.length === 0) return null;
-  const rows = links.flatMap((link) => link.rows);
-  const waiting = rows.filter(({ state }) => state === 'syn_sent');
-  const peers = links.flatMap(({ peer, port }) =>
-    peer === null ? [] : `${formatPeer(evaluation, peer)} on port ${port}`,
-  );
-  return {
-    code: 'peer-connecting',
-    certainty: 'confirmed',
-    summary: `Connections get no answer: ${formatNames(peers)}.${links.some(({ path }) => path === 'through-proxy') ? ' The server sees them as open, because the local proxy answered in place of the peer.' : ''}`,
-    evidence: formatSockets(waiting.length > 0 ? waiting : rows),
-    cause:
-      'The address no longer exists, its node is down, or something on the way drops packets: a refusal would have ended the attempt at once.',
-    remedy:
-      "Compare the address with the peer's current one (kubectl get pod -o wide), then check network policies and the node.",
-  };
-}
 
 /**
  * Reports missing peers on members that connect to all peers, which excludes followers. If the
@@ -179,9 +144,9 @@ function peerConnecting(evaluation: Evaluation): FindingDraft | null {
 function detectMissingPeers(evaluation: Evaluation): FindingDraft | null {
   const { quorumStatus, members, settings } = evaluation;
   const { role, inQuorum } = quorumStatus;
-  const missing =
-    members.length > 0 ? nameMissingPeers(evaluation) : describeMissingCount(evaluation);
-  if (missing === null || inQuorum.kind === 'out') return null;
+  const peers = listMissingPeers(evaluation);
+const missing = members.length > 0 ? formatNames(peers.map(formatConfiguredPeer)) : describeMissingCount(evaluation);
+  if (!missing || inQuorum.kind === 'out') return null;
   if (role !== 'leader' && role !== 'member') return null;
   const leftover = settings.profile.ports.some(dialsBothWays)
     ? ' A remaining inbound connection can be a leftover that the peer closed long ago.'
@@ -189,32 +154,31 @@ function detectMissingPeers(evaluation: Evaluation): FindingDraft | null {
   return {
     code: 'peer-missing',
     certainty: getAbsenceCertainty(evaluation),
-    summary: `This member is not connected to ${missing}.`,
+    summary: `These peers are missing: ${missing}.`,
     evidence: formatLinkEvidence(evaluation),
-    cause: `A missing peer is down, still starting, separated by a network partition, or has a different member list.${isMeshUnverified(evaluation) ? ' The mesh may also reject it, for example if its pod has no sidecar.' : ''}${leftover}`,
+    cause: `${describeMissingPeers(evaluation, peers)}${isMeshUnverified(evaluation) ? ' The mesh may also reject a peer, for example if its pod has no sidecar.' : ''}${leftover}`,
     remedy: `Check the pods first (kubectl get pod, kubectl logs). If they are running, read their own probes' findings and check the network policies between the pods.${members.length > 0 ? '' : ' Set --members, or --service and --replicas, to see the names of the missing peers.'}`,
   };
 }
 
-/**
- * Names the peers that have been disconnected for a while. In a one-shot scan, a peer with a
- * pending connection attempt does not count as missing.
- */
-function nameMissingPeers(evaluation: Evaluation): string | null {
+/** In a one-shot scan, a peer with a pending connection attempt does not count as missing. */
+function listMissingPeers(evaluation: Evaluation): ConfiguredPeer[] {
   const { history, sockets, peers } = evaluation;
   const attempts = new Set(sockets.links.filter(isPendingConnect).map(({ peer }) => peer));
   // Names that never resolved are reported as `members-unresolved`.
   const unresolved = new Set(listUnresolvedMembers(evaluation).map(({ name }) => name));
-  const missing = peers.filter(({ name, addresses, status }) => {
-    if (status === 'linked' || status === 'unknown') return false;
-    if (!holdsFor(history, `not linked ${name}`, history.persistMs)) return false;
-    const isConnecting = addresses.some((address) => attempts.has(address));
-    return status !== 'stalled' && !unresolved.has(name) && !(isConnecting && isOneShot(history));
+  return peers.filter(lacksWorkingLink).filter(({ name, addresses, status }) => {
+    if (status === 'stalled' || unresolved.has(name)) return false;
+    return isOneShot(history) ? !addresses.some((address) => attempts.has(address)) : hasLasted(history, `finding peer-missing ${name}`, history.persistMs);
   });
-  const names = missing.map(({ name, addresses }) =>
-    addresses.length === 0 || addresses.includes(name) ? name : `${name} (${addresses.join(', ')})`,
-  );
-  return names.length === 0 ? null : formatNames(names);
+}
+
+function lacksWorkingLink({ status }: ConfiguredPeer): boolean {
+  return status !== 'linked' && status !== 'unknown';
+}
+
+function formatConfiguredPeer({ name, addresses }: ConfiguredPeer): string {
+  return addresses.length === 0 || addresses.includes(name) ? name : `${name} (${addresses.join(', ')})`;
 }
 
 /** Counts the missing peers if only the size of the ensemble is configured. */
@@ -222,7 +186,7 @@ function describeMissingCount(evaluation: Evaluation): string | null {
   const { settings, history, size } = evaluation;
   const { profile, ensemble } = settings;
   const missing = countMissingVoters(evaluation, evaluation.quorumStatus);
-  if (missing === 0 || !holdsFor(history, 'voters missing', history.persistMs)) return null;
+  if (missing === 0 || !hasLasted(history, 'finding peer-missing by-count', history.persistMs)) return null;
   // A count cannot distinguish a missing observer from a missing voter.
   return countObservers(ensemble) > 0 || profile.quorum.kind === 'gossip'
     ? `${missing} of the other members`
@@ -233,7 +197,7 @@ function describeMissingCount(evaluation: Evaluation): string | null {
 const MIN_CHURN_CONNECTIONS = 10;
 
 function detectConnectionChurn({
-  counterSamples: counterSamples,
+  counterSamples,
   observation,
   settings,
   table,
@@ -255,7 +219,7 @@ function detectConnectionChurn({
   return {
     code: 'connection-churn',
     certainty: 'confirmed',
-    summary: `Connections on the peer ports keep opening and closing: ${closed} closed in the last minute, ${failed} attempts failed or were reset recently.`,
+    summary: `Connections on the peer ports keep opening and closing: ${closed} closed in the last minute, and ${failed} recently failed or ended with a reset.`,
     evidence: [
       `${closed} TIME_WAIT rows on peer ports`,
       `AttemptFails ${counters.attemptFails ?? 'unknown'}, EstabResets ${counters.estabResets ?? 'unknown'} since the pod started`,
@@ -275,13 +239,15 @@ function detectIdleElectionLinks(evaluation: Evaluation): FindingDraft | null {
   );
   if (spec === undefined || quorumStatus.inQuorum.kind !== 'in' || size === null) return null;
   const open = getLinksByRole(sockets, spec.role).filter(isOpen);
-  const wanted = size - 1;
+  // The connection to a peer that is down was not closed for being idle.
+const stopped = evaluation.peers.filter(({ name }) => getPeerReport(evaluation.observation, name)?.role === 'absent');
+const wanted = size - 1 - Math.max(stopped.length, countMissingVoters(evaluation, quorumStatus));
   if (open.length >= wanted || !coversAllConnections(sockets, spec)) return null;
   const port = formatRolePorts(evaluation, spec.role);
   return {
     code: 'idle-election-links',
     certainty: 'confirmed',
-    summary: `${open.length} of ${wanted} links on the ${spec.title} ${port} are open; they are opened again for the next election.`,
+    summary: `${open.length} of ${wanted} links on the ${spec.title} ${port} are open. The other peers have stopped, or their idle connections were closed.`,
     evidence: formatEvidence(open, `no connection on port ${port}`),
     cause:
       'A member has left since the last election, or a proxy closed idle links (Envoy does after one hour).',

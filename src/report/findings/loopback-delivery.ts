@@ -1,19 +1,13 @@
-import type { EnvoyResponse, LoopbackCause, ResourceName } from '../../model/evidence.ts';
-import type { Listener } from '../../model/link.ts';
-import { listPeerPorts } from '../../model/profile.ts';
-import type { Counters } from '../../model/report.ts';
-import { isLoopback, isWildcard, type Socket } from '../../model/socket.ts';
-import { holdsRole } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import {
-  formatEndpoint,
-  formatEvidence,
-  formatNames,
-  formatSentence,
-  formatSockets,
-} from '../format.ts';
-import type { Explanation, FindingDraft } from './finding.ts';
+import type { EnvoyResponse, LoopbackCause, ResourceName } from '../../model/evidence.ts';
+import type { FindingDraft, Explanation } from './finding.ts';
+import { listPeerPorts } from '../../model/profile.ts';
+import { isLoopback, isWildcard, type Socket } from '../../model/socket.ts';
+import type { Listener } from '../../model/link.ts';
+import { formatEndpoint, formatNames, formatEvidence, formatSockets, formatSentence } from '../format.ts';
 import { adviseExcludingPorts } from './mesh-remedies.ts';
+import { getConditionAge } from '../../quorum/conditions.ts';
+import type { Counters } from '../../model/report.ts';
 
 /** A one-shot scan needs at least this number and share of failed connection attempts. */
 const MIN_FAILED_ATTEMPTS = 3;
@@ -182,7 +176,7 @@ function findResetEvidence(evaluation: Evaluation): string[] | null {
   const { counters } = evaluation.observation;
   const { nowMs, persistMs } = evaluation.history;
   // Some attempts fail during every startup, so the failures must persist.
-  const { sinceMs } = holdsRole(evaluation.history, evaluation.quorumStatus.role);
+  const { sinceMs } = getConditionAge(evaluation.history, `role ${evaluation.quorumStatus.role}`);
   if (persistMs > 0 && nowMs - sinceMs < persistMs) return null;
   if (counters.attemptFails === null || counters.outRsts === null) {
     // Pasted listings have no counters. The fault is then suspected if the proxy closed the
@@ -225,7 +219,7 @@ function findClosedAttempts(evaluation: Evaluation): string[] {
 const OUTBOUND_CAPTURE_PORT = 15_001;
 
 function findRisingCounters(
-  { counterSamples: counterSamples, observation }: Evaluation,
+  { counterSamples, observation }: Evaluation,
   now: Counters,
   sinceMs: number,
 ): string[] | null {

@@ -1,23 +1,17 @@
-import type { Link } from '../../model/link.ts';
-import { formatPodFqdn, isOwnService } from '../../model/names.ts';
-import { getQuorumPort } from '../../model/profile.ts';
-import { getReadinessOverride } from '../../model/readiness.ts';
-import { holdsFor, isOneShot } from '../../quorum/conditions.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import type { LinkHistory } from '../../quorum/input.ts';
-import { getLinksByRole, isLinkSeenTwice } from '../../quorum/links.ts';
-import {
-  DNS_CONFIRMATION_MS,
-  type FormerMember,
-  findFormerMember,
-  findMemberByAddress,
-  listRequiredPorts,
-  type Member,
-} from '../../quorum/members.ts';
-import { countUnmatchedVotes, isListening } from '../../quorum/membership.ts';
-import { findUnpublishedSelf } from '../../quorum/readiness.ts';
-import { formatEvidence, formatNames, formatRolePorts, truncateList } from '../format.ts';
 import type { Detector, FindingDraft } from './finding.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { type Condition, hasLasted, isOneShot } from '../../quorum/conditions.ts';
+import { countUnmatchedVotes, isListening } from '../../quorum/membership.ts';
+import { type Member, listRequiredPorts, findMemberByAddress, findFormerMember, type FormerMember, DNS_CONFIRMATION_MS } from '../../quorum/members.ts';
+import { truncateList, formatNames, formatRolePorts, formatEvidence } from '../format.ts';
+import { isOwnService, formatPodFqdn } from '../../model/names.ts';
+import { getReadinessOverride } from '../../model/readiness.ts';
+import { findUnpublishedSelf } from '../../quorum/readiness.ts';
+import type { Link } from '../../model/link.ts';
+import type { Address } from '../../model/socket.ts';
+import { isLinkSeenTwice, getLinksByRole } from '../../quorum/links.ts';
+import type { LinkHistory } from '../../quorum/input.ts';
+import { getQuorumPort } from '../../model/profile.ts';
 
 /** Detects problems with the configured member list and with the members' DNS names. */
 export const MEMBER_DETECTORS: readonly Detector[] = [
@@ -36,6 +30,15 @@ const UNRESOLVED_GRACE_MS = 120_000;
 const REMOVED_NAME_GRACE_MS = 120_000;
 /** Two regular DNS refreshes, which is enough to learn the new address of a replaced pod. */
 const STALE_ADDRESS_GRACE_MS = 60_000;
+
+export function listMemberConditions(evaluation: Evaluation): Condition[] {
+  const conditions: Condition[] = [];
+  for (const { name } of evaluation.members.filter(isUnresolved)) conditions.push(`finding members-unresolved ${name}`);
+  for (const { link } of listLinksToNonMembers(evaluation)) conditions.push(`finding stale-peer-address ${link.key}`);
+  if (isPodUnlisted(evaluation)) conditions.push('finding not-a-member self');
+  if (countUnmatchedVotes(evaluation.quorumStatus) > 0) conditions.push('finding members-unmatched votes');
+  return conditions;
+}
 
 /** Formats each member's latest DNS result as a line of evidence. */
 function formatDnsResults(members: readonly Member[]): string[] {
@@ -70,20 +73,16 @@ function isUnresolved({ literal, addresses, answer }: Member): boolean {
   return !literal && addresses.length === 0 && answer !== null && answer.kind !== 'published';
 }
 
-function detectUnlistedPod({
-  members,
-  sockets,
-  settings,
-  history,
-}: Evaluation): FindingDraft | null {
-  const isStranger =
-    members.length > 0 &&
-    sockets.podAddresses.length > 0 &&
-    members.every(({ self, literal, answer }) => !self && (literal || answer !== null));
+function isPodUnlisted({ members, sockets }: Evaluation): boolean {
+  return members.length > 0 && sockets.podAddresses.length > 0 && members.every(({ self, literal, answer }) => !self && (literal || answer !== null));
+}
+
+function detectUnlistedPod(evaluation: Evaluation): FindingDraft | null {
+  const { members, sockets, settings, history } = evaluation;
   // A name that does not resolve yet could be this pod's.
   const isUnsure = members.some(isUnresolved);
   const neededMs = isUnsure ? UNRESOLVED_GRACE_MS : history.persistMs;
-  if (!isStranger || !holdsFor(history, 'not a member', neededMs)) return null;
+  if (!isPodUnlisted(evaluation) || !hasLasted(history, 'finding not-a-member self', neededMs)) return null;
   return {
     code: 'not-a-member',
     certainty: isUnsure ? 'suspected' : 'confirmed',
@@ -101,7 +100,7 @@ export function listUnresolvedMembers({ members, history }: Evaluation): Member[
   return members.filter(
     (member) =>
       isUnresolved(member) &&
-      holdsFor(history, `never resolved ${member.name}`, UNRESOLVED_GRACE_MS),
+      hasLasted(history, `finding members-unresolved ${member.name}`, UNRESOLVED_GRACE_MS),
   );
 }
 
@@ -179,18 +178,23 @@ function detectRemovedNames({
   };
 }
 
-/** Detects outbound connections to addresses that no longer belong to any member. */
-function detectStaleAddresses(evaluation: Evaluation): FindingDraft | null {
-  const { members, sockets, addressHistory: addressHistory, history, settings } = evaluation;
-  const { resolvesNames, staleAddress } = settings.profile.advice;
-  const allKnown = members.every(
-    ({ literal, self, answer }) => literal || self || answer?.kind === 'published',
-  );
-  if (members.length === 0 || !allKnown) return null;
-  const stale = sockets.links.flatMap((link) => {
+/** Returns nothing while any name is unresolved, because that member could have any address. */
+function listLinksToNonMembers({ members, sockets }: Evaluation): { link: Link; address: Address }[] {
+  const allKnown = members.every(({ literal, self, answer }) => literal || self || answer?.kind === 'published');
+  if (members.length === 0 || !allKnown) return [];
+  return sockets.links.flatMap((link) => {
     const { direction, peer: address } = link;
     if (direction === 'inbound' || address === null) return [];
     if (sockets.podAddresses.includes(address) || findMemberByAddress(members, address)) return [];
+    return { link, address };
+  });
+}
+
+/** Detects outbound connections to addresses that no longer belong to any member. */
+function detectStaleAddresses(evaluation: Evaluation): FindingDraft | null {
+  const { members, addressHistory, history, settings } = evaluation;
+  const { resolvesNames, staleAddress } = settings.profile.advice;
+  const stale = listLinksToNonMembers(evaluation).flatMap(({ link, address }) => {
     const former = findFormerMember(addressHistory, members, address);
     if (!isStale(link, former, history) || !isLinkSeenTwice(link, history)) return [];
     const now =
@@ -214,7 +218,9 @@ function detectStaleAddresses(evaluation: Evaluation): FindingDraft | null {
  * An address is stale once two lookups confirm that its member has moved, or after a grace period.
  */
 function isStale(link: Link, former: FormerMember | null, history: LinkHistory): boolean {
-  if (holdsFor(history, `stranger ${link.key}`, STALE_ADDRESS_GRACE_MS)) return true;
+  // A working connection to an address that no member ever had goes through a ClusterIP, NAT or a mesh.
+if (former === null && link.state === 'up') return false;
+if (hasLasted(history, `finding stale-peer-address ${link.key}`, STALE_ADDRESS_GRACE_MS)) return true;
   const answer = former?.member.answer;
   return answer?.kind === 'published' && answer.atMs >= (former?.leftMs ?? 0) + DNS_CONFIRMATION_MS;
 }
@@ -224,7 +230,7 @@ function detectUnmatchedMembers(evaluation: Evaluation): FindingDraft | null {
   const { history, sockets, members, peers } = evaluation;
   const port = getQuorumPort(evaluation.settings.profile);
   if (countUnmatchedVotes(evaluation.quorumStatus) === 0 || port === null) return null;
-  if (!holdsFor(history, 'members unmatched', history.persistMs)) return null;
+  if (!hasLasted(history, 'finding members-unmatched votes', history.persistMs)) return null;
   const links = getLinksByRole(sockets, port.role).filter(
     ({ peer }) => peer !== null && findMemberByAddress(members, peer) === undefined,
   );

@@ -1,22 +1,14 @@
-import type { MeshKind } from '../../model/link.ts';
-import { listPeerPorts } from '../../model/profile.ts';
-import { isLoopback } from '../../model/socket.ts';
-import { holdsFor } from '../../quorum/conditions.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { isLinkSeenTwice } from '../../quorum/links.ts';
-import {
-  formatEvidence,
-  formatLinkEvidence,
-  formatNames,
-  formatPeer,
-  formatSentence,
-  formatSockets,
-  truncateList,
-} from '../format.ts';
 import type { Detector, FindingDraft } from './finding.ts';
 import { detectLoopbackDelivery, getEnvoyStatus } from './loopback-delivery.ts';
 import { detectMeshMisconfigurations } from './mesh-config.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { type Condition, hasLasted } from '../../quorum/conditions.ts';
+import type { MeshKind } from '../../model/link.ts';
+import { formatNames, formatLinkEvidence, formatSockets, formatSentence, formatPeer, formatEvidence, truncateList } from '../format.ts';
 import { adviseAddingSidecar, adviseExcludingPorts } from './mesh-remedies.ts';
+import { listPeerPorts } from '../../model/profile.ts';
+import { isLoopback } from '../../model/socket.ts';
+import { isLinkSeenTwice } from '../../quorum/links.ts';
 
 /** Detects faults that a service mesh causes. */
 export const MESH_DETECTORS: readonly Detector[] = [
@@ -27,6 +19,12 @@ export const MESH_DETECTORS: readonly Detector[] = [
   detectMissingUpstream,
   detectExhaustedPorts,
 ];
+
+export function listMeshConditions(evaluation: Evaluation): Condition[] {
+  const conditions = evaluation.sockets.links.filter(({ path }) => path === 'unattributed').map(({ key }): Condition => `finding proxy-missing-upstream ${key}`);
+  if (findInboundOnlyExclusion(evaluation) !== null) conditions.push('finding mesh-refuses-peers exclusion');
+  return conditions;
+}
 
 /** Mesh kinds that do not imply a sidecar proxy in the pod. */
 const WITHOUT_PROXY: ReadonlySet<MeshKind> = new Set(['none', 'unknown', 'istio-ambient']);
@@ -63,8 +61,8 @@ const MIN_CLOSED_CONNECTIONS = 3;
  * that is excluded inbound only, so that the peers' proxies still send mutual TLS to it. The admin
  * interface does not show mesh-wide exclusions, so the sockets are the only evidence.
  */
-function detectInboundOnlyExclusion(evaluation: Evaluation): FindingDraft | null {
-  const { table, sockets, settings, history } = evaluation;
+function findInboundOnlyExclusion(evaluation: Evaluation): FindingDraft | null {
+  const { table, sockets, settings } = evaluation;
   if (sockets.mesh.inbound !== 'unknown' || !isAlone(evaluation)) return null;
   const ports = listPeerPorts(settings.profile);
   const closed = table.timeWaits.filter(
@@ -82,7 +80,6 @@ function detectInboundOnlyExclusion(evaluation: Evaluation): FindingDraft | null
   );
   if (closed.length < MIN_CLOSED_CONNECTIONS || isExcludedOutbound || isAlreadyReported)
     return null;
-  if (!holdsFor(history, 'closed past the proxy', history.persistMs)) return null;
   return {
     code: 'mesh-refuses-peers',
     certainty: 'suspected',
@@ -94,13 +91,18 @@ function detectInboundOnlyExclusion(evaluation: Evaluation): FindingDraft | null
   };
 }
 
+function detectInboundOnlyExclusion(evaluation: Evaluation): FindingDraft | null {
+  const { history } = evaluation;
+  return hasLasted(history, 'finding mesh-refuses-peers exclusion', history.persistMs) ? findInboundOnlyExclusion(evaluation) : null;
+}
+
 /** Detects outbound connections that the local proxy has accepted but not forwarded. */
 function detectMissingUpstream(evaluation: Evaluation): FindingDraft | null {
   const { history } = evaluation;
   const links = evaluation.sockets.links.filter(
     (link) =>
       link.path === 'unattributed' &&
-      holdsFor(history, `unattributed ${link.key}`, history.persistMs) &&
+      hasLasted(history, `finding proxy-missing-upstream ${link.key}`, history.persistMs) &&
       link.state === 'up' &&
       isLinkSeenTwice(link, history),
   );

@@ -1,26 +1,18 @@
-import { detectStall } from '../../links/stall.ts';
-import { formatFourTuple, type Socket } from '../../model/socket.ts';
-import { isOneShot, noteHeld } from '../../quorum/conditions.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { getLinksByRole, groupRowsByPeer, rowStalled } from '../../quorum/links.ts';
-import { findMemberByAddress } from '../../quorum/members.ts';
-import { type ConfiguredPeer, getRelevantPort } from '../../quorum/quorum-status.ts';
-import { evaluateReachability } from '../../quorum/reachability.ts';
-import {
-  getTrafficKey,
-  MIN_STABLE_LINK_MS,
-  measureRecentTraffic,
-  type RecentTraffic,
-} from '../../quorum/traffic.ts';
-import { formatEndpoint, formatNames, formatPeer, formatSockets, truncateList } from '../format.ts';
 import type { Detector, FindingDraft } from './finding.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { type Socket, formatFourTuple } from '../../model/socket.ts';
+import { detectStall } from '../../links/stall.ts';
+import { getStallStartMs, groupRowsByPeer } from '../../quorum/links.ts';
+import { isOneShot, getConditionAge, type Condition } from '../../quorum/conditions.ts';
+import { formatNames, formatPeer, truncateList, formatSockets } from '../format.ts';
+import { type RecentTraffic, getTrafficKey, measureRecentTraffic } from '../../quorum/traffic.ts';
 
 /** Detects network faults and slow peers from the kernel's per-connection TCP statistics. */
 export const NETWORK_DETECTORS: readonly Detector[] = [
   detectMtuBlackHole,
   detectLossyLink,
   detectSlowPeer,
-  handshakeFails,
+  
 ];
 
 /**
@@ -34,13 +26,14 @@ const STALL_MARGIN_MS = 1_000;
  */
 type MtuEvidence = 'sacked' | 'heard' | null;
 
-function findMtuEvidence(row: Socket, stalledMs: number): MtuEvidence {
+function findMtuEvidence({ history }: Evaluation, row: Socket): MtuEvidence {
   const { vitals } = row;
   if (vitals === undefined || detectStall(row) !== 'retransmission') return null;
   const { segmentBytes, sackedSegments, lastHeardMs } = vitals;
   if (segmentBytes === null || row.txQueueBytes < segmentBytes) return null;
   if ((sackedSegments ?? 0) > 0) return 'sacked';
-  return lastHeardMs !== null && lastHeardMs + STALL_MARGIN_MS < stalledMs ? 'heard' : null;
+  const stalledMs = history.nowMs - getStallStartMs(history, row);
+return lastHeardMs !== null && lastHeardMs + STALL_MARGIN_MS < stalledMs ? 'heard' : null;
 }
 
 /**
@@ -48,13 +41,23 @@ function findMtuEvidence(row: Socket, stalledMs: number): MtuEvidence {
  * through. The second loss matters because a segment can wait 30 s for its next retransmission
  * after a partition heals. A one-shot scan cannot wait for it.
  */
-export function confirmMtuEvidence({ history }: Evaluation, row: Socket): MtuEvidence {
-  const { held, nowMs } = history;
-  const evidence = findMtuEvidence(row, nowMs - (held.get(rowStalled(row))?.sinceMs ?? nowMs));
+export function confirmMtuEvidence(evaluation: Evaluation, row: Socket): MtuEvidence {
+  const { history } = evaluation;
+  const evidence = findMtuEvidence(evaluation, row);
   if (evidence === null || isOneShot(history)) return evidence;
-  const name = `small ones pass ${formatFourTuple(row)}`;
-  const { sinceMs } = noteHeld(history, name);
-  return noteHeld(history, `${name} ${row.retransmits}`).sinceMs > sinceMs ? evidence : null;
+  const [suspected, retransmitted] = getMtuConditions(row);
+  const isLostAgain = getConditionAge(history, retransmitted).sinceMs > getConditionAge(history, suspected).sinceMs;
+  return isLostAgain ? evidence : null;
+}
+
+/** The second condition includes the retransmission count, so it restarts at each retransmission. */
+function getMtuConditions(row: Socket): [Condition, Condition] {
+  const suspected = `finding mtu-black-hole ${formatFourTuple(row)}` as const;
+  return [suspected, `${suspected} ${row.retransmits}`];
+}
+
+export function listNetworkConditions(evaluation: Evaluation): Condition[] {
+  return [...groupRowsByPeer(evaluation.sockets).values()].flat().filter((row) => findMtuEvidence(evaluation, row) !== null).flatMap(getMtuConditions);
 }
 
 function detectMtuBlackHole(evaluation: Evaluation): FindingDraft | null {
@@ -182,57 +185,3 @@ function detectSlowPeer(evaluation: Evaluation): FindingDraft | null {
   };
 }
 
-/** So many brief connections in a row, within this time, and none that lived. */
-const IN_A_ROW = 5;
-const WITHIN_MS = 60_000;
-
-/**
- * Peers that are needed and not linked, with whom connections open, carry something and end at once. An election
- * leaves one link of each pair, a peer that is down refuses, and a cut answers nothing: none of these comes here.
- * Behind a mesh the server's own connection ends at the proxy, whatever the reason, so nothing is said.
- */
-function handshakeFails(evaluation: Evaluation): FindingDraft | null {
-  const { sockets, settings, quorumStatus, table, peers, members, history } = evaluation;
-  const port = getRelevantPort(settings.profile, quorumStatus);
-  if (sockets.mesh.kind !== 'none' || port === null || table.brief === undefined) return null;
-  const { ports, role } = port;
-  const brief = table.brief.filter(
-    ({ local, remote, goneMs }) =>
-      history.nowMs - goneMs < WITHIN_MS &&
-      (ports.includes(local.port) || ports.includes(remote.port)),
-  );
-  const failing = peers.flatMap((peer) => {
-    const own = brief.filter(
-      ({ remote }) => findMemberByAddress(members, remote.address)?.name === peer.name,
-    );
-    const [first] = own;
-    if (first === undefined || own.length < IN_A_ROW || !isNeeded(evaluation, role, peer))
-      return [];
-    const name = formatPeer(evaluation, first.remote.address);
-    const example = `${formatEndpoint(first.local)} ${formatEndpoint(first.remote)}`;
-    const line = `${name}: connections that ended between two readings of the table: ${own.length}, such as ${example}`;
-    return [{ name, line }];
-  });
-  if (failing.length === 0) return null;
-  return {
-    code: 'handshake-fails',
-    certainty: 'suspected',
-    summary: `Connections with ${formatNames(failing.map(({ name }) => name))} open, carry some data and end within ${MIN_STABLE_LINK_MS / 1_000} s, and none has stayed open in the last ${WITHIN_MS / 1_000} s.`,
-    evidence: truncateList(failing.map(({ line }) => line)),
-    cause:
-      'The two ends reach each other, but do not accept each other: a certificate that has expired, is not valid yet, or was issued for other names or by a CA that the other end does not trust; TLS on only one end; another secret, cookie, user or password; or another cluster name or release.',
-    remedy: `Read the logs of ${settings.profile.title} on both ends at the time of these connections: the end that closes says why. Compare the certificates (dates, names, issuer) and the settings of TLS and authentication between members on both ends.`,
-  };
-}
-
-/** Whether this role needs the peer and has no link with it that may live, and nothing shows that the way to it is cut. */
-function isNeeded(evaluation: Evaluation, role: string, peer: ConfiguredPeer): boolean {
-  if (peer.status !== 'missing' && peer.status !== 'connecting') return false;
-  const isUp = getLinksByRole(evaluation.sockets, role).some(
-    (link) => link.state === 'up' && peer.addresses.includes(link.peer ?? ''),
-  );
-  const livedMs = evaluation.lastStableLinks.get(peer.name) ?? Number.NEGATIVE_INFINITY;
-  if (isUp || evaluation.history.nowMs - livedMs < WITHIN_MS) return false;
-  const reach = evaluateReachability(evaluation, peer);
-  return reach === 'answered' || reach === 'unknown';
-}

@@ -1,26 +1,11 @@
-import type { ServerMode } from '../../model/evidence.ts';
-import { formatDuration } from '../../model/format.ts';
-import { isPeerPort, type PortSpec } from '../../model/profile.ts';
-import type { MemberRole } from '../../model/report.ts';
-import { coversListener, formatOwner } from '../../model/socket.ts';
-import { holdsFor } from '../../quorum/conditions.ts';
+import { type Detector, type FindingDraft, getAbsenceCertainty } from './finding.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { doesLeaderServeClients, listRequiredPorts } from '../../quorum/members.ts';
-import { getListenerState, toInQuorumFlag } from '../../quorum/membership.ts';
-import { getAcceptQueueKey, getReceiveQueueKey, isQueueStuck } from '../../quorum/queues.ts';
-import {
-  formatEvidence,
-  formatNames,
-  formatPeer,
-  formatRolePorts,
-  formatSockets,
-} from '../format.ts';
-import {
-  type Detector,
-  type FindingDraft,
-  getAbsenceCertainty,
-  HUNG_SERVER_REMEDY,
-} from './finding.ts';
+import { formatEvidence, formatRolePorts, formatNames, formatSockets } from '../format.ts';
+import { type PortSpec, isPeerPort } from '../../model/profile.ts';
+import { listRequiredPorts } from '../../quorum/members.ts';
+import { getListenerState } from '../../quorum/membership.ts';
+import { coversListener, formatOwner } from '../../model/socket.ts';
+import { formatDuration } from '../../model/format.ts';
 
 /** Detects problems with the local server's listeners, socket owners and certificate. */
 export const SERVER_DETECTORS: readonly Detector[] = [
@@ -28,11 +13,8 @@ export const SERVER_DETECTORS: readonly Detector[] = [
   detectClosedClientPort,
   detectClosedPeerPorts,
   detectLoopbackListeners,
-  detectAcceptQueueBacklog,
-  detectUnreadBytes,
   detectMixedOwners,
   detectForeignSockets,
-  detectSrvrDisagreement,
   detectExpiringCertificate,
 ];
 
@@ -93,16 +75,22 @@ function detectClosedPeerPorts(evaluation: Evaluation): FindingDraft[] {
     (spec) => isPeerPort(spec) && getListenerState(sockets, spec) === 'closed',
   );
   const isIn = quorumStatus.inQuorum.kind === 'in';
-  return closed.map((spec) => ({
-    code: isIn ? 'quorum-at-risk' : 'peer-port-closed',
-    certainty: getAbsenceCertainty(evaluation),
-    summary: isIn
-      ? `This member is in the quorum by old connections, and may not come back after the next election: it no longer listens on its ${spec.title} ${formatRolePorts(evaluation, spec.role)}.`
-      : `This server is not listening on its ${spec.title} ${formatRolePorts(evaluation, spec.role)}: no other member can reach it there.`,
-    evidence: formatListeners(evaluation),
-    cause: `${spec.closedWhile === undefined ? '' : `${spec.closedWhile} Otherwise: `}The server ${sockets.listeners.length > 0 ? '' : 'does not run, '}runs alone (its configuration lacks the other members), could not bind the port, or uses another port number.`,
-    remedy: `Check that the configuration lists every member (${settings.profile.advice.memberList}), and look for a failed bind in the server's log. If it uses another port, set --ports ${spec.role}=PORT.`,
-  }));
+  return closed.flatMap((spec): FindingDraft[] => {
+    const port = `${spec.title} ${formatRolePorts(evaluation, spec.role)}`;
+    const cause = isIn
+      ? 'The server closed the port after an error, could not bind it, or uses another port number.'
+      : `The server ${sockets.listeners.length > 0 ? '' : 'is not running, '}runs standalone because its configuration lists no other members, could not bind the port, or uses another port number.`;
+    const finding: FindingDraft = {
+      code: 'peer-port-closed',
+      certainty: getAbsenceCertainty(evaluation),
+      summary: `This server is not listening on its ${port}, so other members cannot connect to it.`,
+      evidence: formatListeners(evaluation),
+      cause: spec.closedWhile === undefined ? cause : `${spec.closedWhile} Otherwise: ${cause}`,
+      remedy: `Check that the configuration lists every member (${settings.profile.advice.memberList}), and look for a failed bind in the server's log. If it uses another port, set --ports ${spec.role}=PORT.`,
+    };
+    const risk = `This member is still in the quorum, but it may not rejoin after the next election because its ${port} is closed.`;
+    return isIn ? [finding, { ...finding, code: 'quorum-at-risk', summary: risk }] : [finding];
+  });
 }
 
 function detectLoopbackListeners({
@@ -136,43 +124,7 @@ function detectLoopbackListeners({
   };
 }
 
-function detectAcceptQueueBacklog({ sockets, history }: Evaluation): FindingDraft | null {
-  const waiting = sockets.listeners.filter(({ port }) =>
-    isQueueStuck(history, getAcceptQueueKey(port)),
-  );
-  if (waiting.length === 0) return null;
-  const where = waiting.map(
-    ({ acceptQueue, acceptQueueLimit: limit, role, port }) =>
-      `${acceptQueue}${limit === null ? '' : ` of at most ${limit}`} on the ${role} port ${port}`,
-  );
-  return {
-    code: 'accept-queue-backlog',
-    certainty: 'confirmed',
-    summary: `Connections are waiting to be accepted: ${where.join(', ')}.`,
-    evidence: formatEvidence(waiting),
-    cause:
-      'The server does not accept connections because it is hung, starved of CPU, in a long garbage collection pause, or out of file descriptors. Once the queue is full, the kernel drops new connections.',
-    remedy: HUNG_SERVER_REMEDY,
-  };
-}
 
-function detectUnreadBytes(evaluation: Evaluation): FindingDraft | null {
-  const links = evaluation.sockets.links.filter((link) =>
-    isQueueStuck(evaluation.history, getReceiveQueueKey(link)),
-  );
-  if (links.length === 0) return null;
-  const bytes = links.reduce((sum, link) => sum + link.unreadBytes, 0);
-  const peers = links.map(({ peer }) => formatPeer(evaluation, peer));
-  return {
-    code: 'unread-bytes',
-    certainty: 'confirmed',
-    summary: `The server has not read ${bytes} bytes that ${formatNames(peers)} sent.`,
-    evidence: formatEvidence(links),
-    cause:
-      'The server is hung, starved of CPU, in a long garbage collection pause, or blocked on its disk.',
-    remedy: HUNG_SERVER_REMEDY,
-  };
-}
 
 /**
  * Detects that the listeners and the peer connections belong to different users, or that the
@@ -215,48 +167,9 @@ function detectForeignSockets({ sockets: { owner, foreign } }: Evaluation): Find
   };
 }
 
-/** The server's status and its sockets can disagree for this long during an election or a sync. */
-const DISAGREEMENT_MS = 15_000;
 
-function detectSrvrDisagreement(evaluation: Evaluation): FindingDraft | null {
-  const claim = findContradiction(evaluation);
-  if (claim === null || !holdsFor(evaluation.history, 'server disagrees', DISAGREEMENT_MS))
-    return null;
-  const { role, inQuorum } = evaluation.quorumStatus;
-  return {
-    code: 'srvr-disagrees',
-    certainty: 'confirmed',
-    summary: `The sockets show a ${role} that is ${inQuorum.kind === 'in' ? '' : 'not '}in a quorum, but the server ${claim}.`,
-    evidence: [`srvr: the server ${claim}`, ...formatEvidence(evaluation.sockets.links)],
-    cause:
-      'The server is still syncing with its leader, is hung, or serves on ports that the probe does not watch.',
-    remedy:
-      "Check the server's log, latency and outstanding requests: a long sync shows there. If its ports differ, set --ports.",
-  };
-}
 
-/** Returns a clause that describes how the `srvr` response contradicts the sockets, or `null`. */
-function findContradiction({ observation, quorumStatus, settings }: Evaluation): string | null {
-  const answer = observation.asked.srvr?.answer;
-  const { role } = quorumStatus;
-  const inQuorum = toInQuorumFlag(quorumStatus.inQuorum);
-  if (answer === undefined || inQuorum === null) return null;
-  if (answer.kind === 'serving') {
-    return matchesRole(answer.mode, role, inQuorum) ? null : `reports itself as ${answer.mode}`;
-  }
-  if (!inQuorum) return null;
-  if (answer.kind === 'failed') {
-    return answer.reason === 'timeout' ? 'accepts connections without answering' : null;
-  }
-  const mayRefuse = role === 'leader' && !doesLeaderServeClients(settings);
-  return answer.kind === 'not-serving' && !mayRefuse ? 'says that it serves no requests' : null;
-}
 
-function matchesRole(mode: ServerMode, role: MemberRole, inQuorum: boolean): boolean {
-  // With `readonlymode.enabled`, a server without a quorum keeps serving reads.
-  if (mode === 'read-only') return !inQuorum;
-  return mode === 'follower' || mode === 'observer' ? role === 'learner' : mode === role;
-}
 
 const DAY_MS = 86_400_000;
 /** The warning starts 14 days before expiry, or in the last fifth of a shorter lifetime. */

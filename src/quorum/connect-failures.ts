@@ -1,0 +1,153 @@
+import type { Address, SocketTable, Endpoint, Socket } from '../model/socket.ts';
+import type { RuleInput } from './peers.ts';
+import { type QuorumStatus, type ConfiguredPeer, getRelevantPort } from './quorum-status.ts';
+import type { LastStableLinks } from './traffic.ts';
+import { isPendingConnect, isConnectUnanswered, getRowAge } from './links.ts';
+import { hasLasted, getConditionAge } from './conditions.ts';
+import { evaluateReachability } from './reachability.ts';
+import type { Link } from '../model/link.ts';
+import type { Observation } from '../model/observation.ts';
+import type { MemberReport } from '../model/evidence.ts';
+
+/** A recent failure to connect to a peer. */
+export interface ConnectFailure {
+  /** `timeout`: a SYN got no response. `handshake`: connections open and then close immediately. */
+  readonly kind: 'timeout' | 'handshake';
+  readonly address: Address;
+  readonly port: number;
+  readonly lastSeenMs: number;
+}
+
+type FailureInput = RuleInput & {
+  readonly table: SocketTable;
+  readonly quorumStatus: QuorumStatus;
+  readonly peers: readonly ConfiguredPeer[];
+  readonly lastStableLinks: LastStableLinks;
+};
+
+/**
+ * Servers back off for up to a minute between attempts. A refused attempt leaves no socket, so two
+ * missed intervals are the only evidence that the earlier failure is over.
+ */
+const RETENTION_MS = 150_000;
+const MAX_FAILURES = 256;
+
+/** Elections and peer restarts close a few connections too, so a handshake failure needs more. */
+const MIN_CLOSED_CONNECTIONS = 5;
+const MIN_CLOSED_WITH_HEALTHY_PEER = 3;
+const CLOSED_WINDOW_MS = 60_000;
+/** Peers on a JVM can keep connecting to a restarted member's old address for this long. */
+const REJOIN_MS = 30_000;
+/** A TLS or SASL handshake can take this long on a busy node. */
+const MAX_HANDSHAKE_MS = 5_000;
+
+/**
+ * Adds the failures of this scan to the earlier ones that nothing contradicts. The socket table shows a
+ * failure only during an attempt, which can be as little as five seconds per minute.
+ */
+export function updateConnectFailures(previous: readonly ConnectFailure[], input: FailureInput): readonly ConnectFailure[] {
+  const retained = previous.filter((failure) => isStillValid(failure, input));
+  const failures = [...retained, ...findHandshakeFailures(retained, input), ...findTimeouts(input)];
+  const latest = new Map(failures.map((failure) => [`${failure.address} ${failure.port}`, failure]));
+  return [...latest.values()].slice(-MAX_FAILURES);
+}
+
+function findTimeouts({ sockets, history }: FailureInput): ConnectFailure[] {
+  return sockets.links.flatMap((link) =>
+    link.peer !== null && isPendingConnect(link) && isConnectUnanswered(link, history)
+      ? { kind: 'timeout', address: link.peer, port: link.port, lastSeenMs: history.nowMs }
+      : [],
+  );
+}
+
+function findHandshakeFailures(retained: readonly ConnectFailure[], input: FailureInput): ConnectFailure[] {
+  const { sockets, settings, quorumStatus, peers, history } = input;
+  const spec = getRelevantPort(settings.profile, quorumStatus);
+  // A mesh proxy accepts and then closes a connection for any reason, even if the peer is down.
+  if (sockets.mesh.kind !== 'none' || spec === null) return [];
+  const known = new Set(retained.filter(({ kind }) => kind === 'handshake').map(({ address }) => address));
+  return peers
+    .filter((peer) => isDisconnected(peer) && mayBeReachable(input, peer))
+    .flatMap((peer) =>
+      peer.addresses.flatMap((address) =>
+        spec.ports.flatMap((port): ConnectFailure[] => {
+          const target = { address, port };
+          const isFailing = known.has(address) ? countClosedConnections(input, target) > 0 : keepsClosing(input, peer, target);
+          return isFailing && !hasOpenLink(input, target, 0) ? [{ kind: 'handshake', address, port, lastSeenMs: history.nowMs }] : [];
+        }),
+      ),
+    );
+}
+
+/** Returns true if more connections have closed than an election or a restart of the peer explains. */
+function keepsClosing(input: FailureInput, { name }: ConfiguredPeer, target: Endpoint): boolean {
+  const { history, quorumStatus, lastStableLinks, observation } = input;
+  const isStuck = quorumStatus.inQuorum.kind === 'out' && hasLasted(history, `role ${quorumStatus.role}`, REJOIN_MS);
+  if (isStuck && getPeerReport(observation, name)?.inQuorum === true) {
+    return countClosedConnections(input, target) >= MIN_CLOSED_WITH_HEALTHY_PEER;
+  }
+  const lastStableMs = lastStableLinks.get(name) ?? Number.NEGATIVE_INFINITY;
+  const hasRestartedSince = isStuck && lastStableMs < getConditionAge(history, 'server-running').sinceMs;
+  const windowStartMs = history.nowMs - CLOSED_WINDOW_MS;
+  return (hasRestartedSince || lastStableMs <= windowStartMs) && countShortLived(input.table, target, windowStartMs) >= MIN_CLOSED_CONNECTIONS;
+}
+
+function isStillValid(failure: ConnectFailure, input: FailureInput): boolean {
+  const { history, quorumStatus, peers, table, observation } = input;
+  if (quorumStatus.role === 'absent' || history.nowMs - failure.lastSeenMs > RETENTION_MS) return false;
+  const peer = peers.find(({ addresses }) => addresses.includes(failure.address));
+  const hasMoved = peer === undefined && peers.length > 0;
+  if (hasMoved || getPeerReport(observation, peer?.name ?? '')?.role === 'absent') return false;
+  const isOut = quorumStatus.inQuorum.kind === 'out';
+  if (failure.kind === 'timeout') {
+    // An inbound connection proves nothing, because a firewall can block one direction only.
+    const hasConnected = input.sockets.links.some((link) => link.direction === 'outbound' && isOpenTo(link, failure));
+    const isSuperseded = hasConnected || (peer?.status === 'linked' && hasOpenLink(input, failure, 0));
+    return isOut && !isSuperseded && countShortLived(table, failure, failure.lastSeenMs) === 0;
+  }
+  return peer !== undefined && (isOut || isDisconnected(peer)) && mayBeReachable(input, peer) && !hasOpenLink(input, failure, MAX_HANDSHAKE_MS);
+}
+
+function isDisconnected({ status }: ConfiguredPeer): boolean {
+  return status === 'missing' || status === 'connecting';
+}
+
+function mayBeReachable(input: FailureInput, peer: ConfiguredPeer): boolean {
+  const reach = evaluateReachability(input, peer);
+  return reach === 'answered' || reach === 'unknown';
+}
+
+function isOpenTo({ peer, port, state }: Link, target: Endpoint): boolean {
+  return state === 'up' && peer === target.address && port === target.port;
+}
+
+function hasOpenLink({ sockets, history }: FailureInput, target: Endpoint, minAgeMs: number): boolean {
+  return sockets.links.some(
+    (link) => isOpenTo(link, target) && link.rows.every((row) => history.nowMs - getRowAge(history, row).sinceMs >= minAgeMs),
+  );
+}
+
+/**
+ * Returns a lower bound on the connections with a peer that closed in the last minute. TIME_WAIT rows
+ * exist only on the side that closed first, and only netlink reports short-lived connections.
+ */
+export function countClosedConnections({ table, history }: Pick<FailureInput, 'table' | 'history'>, target: Endpoint): number {
+  return Math.max(
+    table.timeWaits.filter((row) => matchesTarget(row, target)).length,
+    countShortLived(table, target, history.nowMs - CLOSED_WINDOW_MS),
+  );
+}
+
+function countShortLived({ brief = [] }: SocketTable, target: Endpoint, afterMs: number): number {
+  return brief.filter((row) => row.goneMs > afterMs && matchesTarget(row, target)).length;
+}
+
+function matchesTarget({ local, remote }: Pick<Socket, 'local' | 'remote'>, { address, port }: Endpoint): boolean {
+  return remote.address === address && (local.port === port || remote.port === port);
+}
+
+/** Returns the latest report of a peer's probe, or `null` if there is none in a known format. */
+export function getPeerReport({ asked }: Observation, name: string): MemberReport | null {
+  const response = asked.peers?.answer.answers.get(name);
+  return response?.kind === 'answered' && response.report.schema === 'same' ? response.report : null;
+}

@@ -1,0 +1,48 @@
+import { type Condition, hasLasted } from '../../quorum/conditions.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { countPeersWithOpenLinks } from './peer-facts.ts';
+
+/** The time that a server may need to find its peers after it starts. */
+const STARTUP_GRACE_MS = 30_000;
+/** The time that an election may take, including the timeout for a member that is gone. */
+const ELECTION_GRACE_MS = 10_000;
+
+const STARTING: Condition = 'finding no-quorum starting';
+const OUTAGE: Condition = 'finding no-quorum outage';
+
+export function listGraceConditions(evaluation: Evaluation): Condition[] {
+  if (evaluation.quorumStatus.role === 'absent') return [STARTING];
+  if (hasRecovered(evaluation)) return [];
+  return isStarting(evaluation) ? [STARTING, OUTAGE] : [OUTAGE];
+}
+
+/** A member in a rejoin loop is in the quorum for moments, but never long enough to become ready. */
+export function hasRecovered({ quorumStatus, readiness }: Evaluation): boolean {
+  return quorumStatus.inQuorum.kind === 'in' && readiness.kind === 'ready';
+}
+
+/** Returns true while a startup or an election explains why this member has no quorum. */
+export function isInGracePeriod(evaluation: Evaluation): boolean {
+  return evaluation.quorumStatus.inQuorum.kind !== 'in' && (isStarting(evaluation) || isElecting(evaluation));
+}
+
+/** Returns true if the member has been out for longer than a startup or an election takes. */
+export function isOutageLasting(evaluation: Evaluation): boolean {
+  return !isStarting(evaluation) && hasLasted(evaluation.history, OUTAGE, ELECTION_GRACE_MS);
+}
+
+/**
+ * The probe must have seen the server start. A server that was already running at the first scan may
+ * have been without a quorum for hours.
+ */
+function isStarting({ quorumStatus, history }: Evaluation): boolean {
+  return quorumStatus.role !== 'absent' && history.conditions.has(STARTING) && !hasLasted(history, 'server-running', STARTUP_GRACE_MS);
+}
+
+/** An election can succeed only if a majority is connected. */
+function isElecting(evaluation: Evaluation): boolean {
+  const { quorumStatus, majority, sockets } = evaluation;
+  if (quorumStatus.role !== 'looking' && quorumStatus.role !== 'leader') return false;
+  const connected = countPeersWithOpenLinks(evaluation, sockets.links) + 1;
+  return connected >= (majority ?? 2) && !isOutageLasting(evaluation);
+}

@@ -1,0 +1,28 @@
+import type { FindingCode } from '../../model/findings.ts';
+import type { FindingDraft } from './finding.ts';
+import type { NodeLoad } from '../../model/report.ts';
+
+/** Findings that an overloaded node can cause. */
+const SLOWNESS_CODES: ReadonlySet<FindingCode> = new Set(['silent-peer', 'stalled-link', 'slow-peer', 'accept-queue-backlog', 'unread-bytes']);
+
+/** At this load, tasks spend as much time waiting for a CPU as running. */
+const MAX_LOAD_PER_CPU = 2;
+/** Below this share of available memory, the kernel spends much of its time reclaiming pages. */
+const MIN_AVAILABLE_RATIO = 0.03;
+const MEBIBYTE = 1024 * 1024;
+/** The kubelet's default eviction threshold. */
+const MIN_AVAILABLE_BYTES = 100 * MEBIBYTE;
+
+/** Mentions the node's CPU or memory pressure in the summary of a finding that it could explain. */
+export function addNodePressure(draft: FindingDraft, node: NodeLoad | null): FindingDraft {
+  if (node === null || !SLOWNESS_CODES.has(draft.code)) return draft;
+  const { load, cpus, availableBytes, memoryBytes } = node;
+  const toMebibytes = (bytes: number): number => Math.round(bytes / MEBIBYTE);
+  const shortages: string[] = [];
+  if (load >= MAX_LOAD_PER_CPU * cpus) shortages.push(`CPU (load ${load.toFixed(1)}, CPU count ${cpus})`);
+  if (availableBytes < Math.max(MIN_AVAILABLE_BYTES, MIN_AVAILABLE_RATIO * memoryBytes)) {
+    shortages.push(`memory (${toMebibytes(availableBytes)} of ${toMebibytes(memoryBytes)} MiB left)`);
+  }
+  if (shortages.length === 0) return draft;
+  return { ...draft, summary: `${draft.summary} This pod's node is short of ${shortages.join(' and ')}.` };
+}

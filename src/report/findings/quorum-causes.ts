@@ -1,0 +1,218 @@
+import type { FindingCode } from '../../model/findings.ts';
+import { type Explanation, HUNG_SERVER_REMEDY, ISOLATED_POD_REMEDY, SILENT_PEER_REMEDY } from './finding.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { describeMissingPeers, listUnlinkedPeers, areAllPeersUnreachable, countElectionPeers, findWorkingLeader, isMeshUnverified } from './peer-facts.ts';
+import { formatEndpoint, formatPeerPorts, formatNames, formatPeer } from '../format.ts';
+import { adviseExcludingPorts } from './mesh-remedies.ts';
+import { listPeerPorts, getElectionPort, dialsBothWays } from '../../model/profile.ts';
+import { type Socket, isPassthroughSource, type Endpoint, isLoopback, coversListener } from '../../model/socket.ts';
+import { isPendingConnect, isLinkSeenTwice } from '../../quorum/links.ts';
+import { listTargets, listFailures, explainDroppedPackets, formatTargets, HANDSHAKE_FAILURE, describeJoinFailure } from './join.ts';
+import { getPeerReport } from '../../quorum/connect-failures.ts';
+import { CAPTURE_PORTS } from '../../links/mesh.ts';
+
+/** Findings that explain a broken connection, the most specific first. */
+export const NETWORK_CAUSES: readonly FindingCode[] = ['mtu-black-hole', 'stalled-link', 'silent-peer', 'peer-connecting'];
+
+/** Findings that explain why there is no connection at all. */
+const CONFIGURATION_CAUSES: readonly FindingCode[] = ['bootstrap-unpublished', 'port-in-no-service', 'stale-peer-address'];
+
+export const HUNG_SERVER: Explanation = {
+  cause: "This server's own process is hung or still starting. It does not read its peers' data or accept their connections.",
+  remedy: HUNG_SERVER_REMEDY,
+  explainedBy: ['unread-bytes', 'accept-queue-backlog'],
+};
+
+/** The possible explanations, ordered by the strength of their evidence. */
+const EXPLAINERS: readonly ((evaluation: Evaluation) => Explanation | null)[] = [
+  explainIsolation, explainHungServer, explainProxyAsPeer, explainTimeouts, explainHandshakes, explainJoinFailure, explainElection,
+  explainDiscoveryTimeouts, explainOneWayLinks, explainFromPeerProbes, explainMesh, explainClosedConnections,
+];
+
+/** Explains why this member is connected to too few peers, or to no leader. */
+export function explainMissingQuorum(evaluation: Evaluation): Explanation {
+  for (const explain of EXPLAINERS) {
+    const explanation = explain(evaluation);
+    if (explanation !== null) return explanation;
+  }
+  return explainMissingPeers(evaluation);
+}
+
+function explainMissingPeers(evaluation: Evaluation): Explanation {
+  return {
+    cause: `${describeMissingPeers(evaluation, listUnlinkedPeers(evaluation))}${describeHiddenMesh(evaluation)}`,
+    remedy: adviseCheckingPeers(evaluation),
+    explainedBy: [...NETWORK_CAUSES, ...CONFIGURATION_CAUSES],
+  };
+}
+
+function explainIsolation(evaluation: Evaluation): Explanation | null {
+  if (!areAllPeersUnreachable(evaluation)) return null;
+  return {
+    cause: 'None of the other members responds. A network partition that isolates this pod is more likely than a failure of all of them at once.',
+    remedy: ISOLATED_POD_REMEDY,
+    explainedBy: NETWORK_CAUSES,
+  };
+}
+
+function explainHungServer({ history }: Evaluation): Explanation | null {
+  return history.isServerHung ? HUNG_SERVER : null;
+}
+
+/** A server that learns peer addresses from inbound connections mistakes the proxy for a peer. */
+function explainProxyAsPeer(evaluation: Evaluation): Explanation | null {
+  const [connection] = listConnectionsToProxy(evaluation);
+  if (connection === undefined) return null;
+  const { profile } = evaluation.settings;
+  return {
+    cause: `This member connects to ${formatEndpoint(connection.remote)}, which is the address of the mesh proxy in its own pod. The server mistook the source address of a proxied connection for a peer's address.`,
+    remedy: `Configure every server to announce its own address. Or ${adviseExcludingPorts(listPeerPorts(profile))}. Then correct the server's member list (${profile.advice.memberList}).`,
+  };
+}
+
+/** Lists the server's connections to a peer port on the proxy's source address, 127.0.0.6. */
+export function listConnectionsToProxy({ table, sockets, settings }: Evaluation): Socket[] {
+  if (sockets.mesh.kind === 'none') return [];
+  const peerPorts = listPeerPorts(settings.profile);
+  const serverPorts = settings.profile.ports.flatMap(({ ports }) => ports);
+  return table.connections.filter(({ local, remote }) => isPassthroughSource(remote.address) && peerPorts.includes(remote.port) && !serverPorts.includes(local.port));
+}
+
+function hasElectionMajority(evaluation: Evaluation): boolean {
+  const { quorumStatus, majority } = evaluation;
+  return quorumStatus.role === 'looking' && majority !== null && countElectionPeers(evaluation) + 1 >= majority;
+}
+
+/** Keeps the failed connections that this member needs. One dead peer does not explain a failed election. */
+function selectBlocking(evaluation: Evaluation, targets: readonly Endpoint[]): readonly Endpoint[] {
+  const leader = findWorkingLeader(evaluation);
+  if (leader !== undefined) return targets.filter(({ address }) => leader.addresses.includes(address));
+  if (!hasElectionMajority(evaluation)) return targets;
+  const electionPorts = getElectionPort(evaluation.settings.profile)?.ports ?? [];
+  return targets.filter(({ port }) => !electionPorts.includes(port));
+}
+
+function explainTimeouts(evaluation: Evaluation): Explanation | null {
+  const { sockets, history } = evaluation;
+  const pending = sockets.links.filter((link) => isPendingConnect(link) && isLinkSeenTwice(link, history));
+  const targets = selectBlocking(evaluation, [...listTargets(pending), ...listFailures(evaluation, 'timeout')]);
+  if (targets.length === 0) return null;
+  const { cause, remedy } = explainDroppedPackets(evaluation, targets);
+  return {
+    cause: `Connection attempts get no response from ${formatTargets(evaluation, targets)}. ${cause}`,
+    remedy,
+    explainedBy: ['stale-peer-address', 'peer-connecting'],
+  };
+}
+
+function explainHandshakes(evaluation: Evaluation): Explanation | null {
+  const failures = selectBlocking(evaluation, listFailures(evaluation, 'handshake'));
+  return failures.length === 0 ? null : { ...HANDSHAKE_FAILURE, explainedBy: ['handshake-fails'] };
+}
+
+function explainJoinFailure(evaluation: Evaluation): Explanation | null {
+  const failure = describeJoinFailure(evaluation);
+  if (failure === null) return null;
+  const stalled = listTargets(evaluation.sockets.links.filter(({ state }) => state === 'stalled'));
+  if (selectBlocking(evaluation, stalled).length > 0) {
+    return { cause: 'A leader exists, but the connection to it has stalled.', remedy: SILENT_PEER_REMEDY, explainedBy: NETWORK_CAUSES };
+  }
+  return { cause: failure.cause, remedy: failure.remedy, explainedBy: [...CONFIGURATION_CAUSES, failure.code] };
+}
+
+function explainElection(evaluation: Evaluation): Explanation | null {
+  const { quorumStatus, majority } = evaluation;
+  if (quorumStatus.role !== 'looking' || countElectionPeers(evaluation) === 0) return null;
+  if (hasElectionMajority(evaluation)) {
+    return {
+      cause: 'Enough members are connected for a majority. Either an election is in progress, or this member cannot complete it, for example because a disk is full or stalled.',
+      remedy: `An election normally takes a few seconds. If this lasts longer, read the servers' logs, check their disks, and check that the members reach each other on the ${formatPeerPorts(evaluation)}.`,
+    };
+  }
+  const missing = explainMissingPeers(evaluation);
+  const election = majority === null ? 'An election is in progress, or too few members are connected for a majority.' : `An election needs a majority of ${majority} connected members, including this one.`;
+  return { ...missing, cause: `${election} ${missing.cause}` };
+}
+
+/** Some servers discover their peers through a client port. */
+function explainDiscoveryTimeouts(evaluation: Evaluation): Explanation | null {
+  const attempts = listDiscoveryAttempts(evaluation);
+  if (attempts.length === 0) return null;
+  const targets = formatNames(attempts.map(({ remote }) => formatEndpoint(remote)));
+  return {
+    cause: `No peer is connected, and connection attempts get no response from ${targets}. This server discovers its peers through ${evaluation.settings.profile.advice.memberList}.`,
+    remedy: `Check the server at ${targets} and the network policies between the pods (kubectl get networkpolicy).`,
+  };
+}
+
+/** Lists the pending connections to client ports, if this member has no peer connection at all. */
+export function listDiscoveryAttempts({ sockets, table }: Evaluation): readonly Socket[] {
+  return sockets.links.length === 0 ? table.attempts : [];
+}
+
+/** In some systems, each pair of members needs one connection in each direction. */
+function explainOneWayLinks(evaluation: Evaluation): Explanation | null {
+  const { ports, advice } = evaluation.settings.profile;
+  const roles = ports.filter(dialsBothWays).map(({ role }) => role);
+  const missing = evaluation.peers.flatMap(({ status, addresses }) => (status === 'missing' ? addresses : []));
+  const links = evaluation.sockets.links.filter(({ role, peer, state }) => roles.includes(role) && state === 'up' && missing.includes(peer ?? ''));
+  if (links.length === 0) return null;
+  const isOutbound = links.some(({ direction }) => direction === 'outbound');
+  return {
+    cause: `This member has only ${isOutbound ? 'outbound' : 'inbound'} connections with ${formatNames(links.map(({ peer }) => formatPeer(evaluation, peer)))}, but each pair needs both directions.`,
+    remedy: `Check the member list on both sides (${advice.memberList}), and look for network policies that block traffic ${isOutbound ? 'into' : 'out of'} this pod on the ${formatPeerPorts(evaluation)}.`,
+  };
+}
+
+/** If the missing peers' probes report that their servers are stopped, no guess is needed. */
+function explainFromPeerProbes(evaluation: Evaluation): Explanation | null {
+  const peers = listUnlinkedPeers(evaluation);
+  const areStopped = peers.length > 0 && peers.every(({ name }) => getPeerReport(evaluation.observation, name)?.role === 'absent');
+  if (!areStopped) return null;
+  return {
+    cause: describeMissingPeers(evaluation, peers),
+    remedy: 'Find out why those servers are down (kubectl describe pod, kubectl logs --previous, or quorum-probe diagnose), and start them on their existing volumes.',
+  };
+}
+
+function explainMesh(evaluation: Evaluation): Explanation | null {
+  if (!isMeshUnverified(evaluation)) return null;
+  const missing = explainMissingPeers(evaluation);
+  return {
+    ...missing,
+    cause: `The mesh may be the reason. It can forward to loopback, treat a peer port as HTTP, or use mutual TLS on one side only (a DestinationRule, a member without a sidecar, or a port that is excluded in one direction). If the mesh is configured correctly, look at the peers. ${missing.cause}`,
+    remedy: `Check the mesh configuration first, with quorum-probe diagnose or --ask envoy. ${missing.remedy}`,
+  };
+}
+
+/** A connection that was closed must have opened first, so the network path works. */
+function explainClosedConnections(evaluation: Evaluation): Explanation | null {
+  const { sockets, table, settings } = evaluation;
+  const ports = listPeerPorts(settings.profile);
+  const linked = new Set(sockets.links.filter(({ state }) => state !== 'closing').map(({ peer }) => peer));
+  const closed = [
+    ...listTargets(sockets.links.filter(({ rows }) => rows.some(({ state }) => state === 'close_wait'))),
+    ...table.timeWaits.map(({ remote }) => remote).filter(({ port }) => ports.includes(port)),
+  ].filter(({ address }) => !linked.has(address) && !isLoopback(address) && !sockets.podAddresses.includes(address));
+  if (closed.length === 0) return null;
+  const missing = explainMissingPeers(evaluation);
+  return {
+    ...missing,
+    cause: `Connections with ${formatTargets(evaluation, closed)} opened and were closed again. If that keeps happening, the handshake fails because of a TLS certificate, SASL credentials or a wrong server ID. ${missing.cause}`,
+  };
+}
+
+/** Mentions a mesh only if the input could omit a proxy's listeners, as a filtered listing does. */
+function describeHiddenMesh({ sockets, settings }: Evaluation): string {
+  const showsProxyPorts = [...CAPTURE_PORTS].every((port) => coversListener(sockets.coverage, port));
+  if (sockets.mesh.kind !== 'none' || settings.mesh !== 'auto' || showsProxyPorts) return '';
+  const ports = listPeerPorts(settings.profile);
+  const listeners = sockets.listeners.filter(({ port }) => ports.includes(port));
+  return listeners.length > 0 && listeners.every(({ reach }) => reach === 'pod')
+    ? ' This listing does not show whether the pod has a mesh proxy. A proxy that delivers peer traffic to loopback cannot reach this server, which listens only on the pod address. Scan with --mesh to check that.'
+    : '';
+}
+
+export function adviseCheckingPeers(evaluation: Evaluation): string {
+  return `Check that the other members are running (kubectl get pod -o wide, kubectl logs) and read their probes' findings. Then check DNS and the network policies for the ${formatPeerPorts(evaluation)}.`;
+}
