@@ -9,7 +9,7 @@ import type { Transition } from '../../src/model/format.ts';
 import type { Report } from '../../src/model/report.ts';
 import { createLeaderReport, createLookingReport } from '../http/sample-report.ts';
 
-/** Notes reports a second apart and gives the transitions of each. */
+/** Records reports one second apart and returns the transitions of each. */
 function note(...reports: readonly Report[]): (readonly Transition[])[] {
   let memory = NO_TRANSITIONS;
   return reports.map((report, second) => {
@@ -22,7 +22,7 @@ function note(...reports: readonly Report[]): (readonly Transition[])[] {
 const brief = ({ kind, from, to, lastedMs }: Transition): string =>
   `${kind} ${from} > ${to} after ${lastedMs}`;
 
-test('the first report is no change, and neither is the same one again', () => {
+test('the first report and an identical report produce no transition', () => {
   assert.deepEqual(note(createLeaderReport(), createLeaderReport()), [[], []]);
 });
 
@@ -38,7 +38,7 @@ test('losing the quorum changes role, readiness and verdict and brings findings'
   assert.equal(lost[1]?.detail, 'quorum-link: no link to a leader on port 2888');
 });
 
-test('what began under our eyes tells how long it lasted', () => {
+test('a transition has a duration if the start of the previous state was observed', () => {
   const reports = [
     createLeaderReport(),
     createLookingReport(),
@@ -54,7 +54,7 @@ test('what began under our eyes tells how long it lasted', () => {
   ]);
 });
 
-test('another summary of the same finding, or one more of its code, is no change', () => {
+test('a changed summary or a second finding with the same code is not a transition', () => {
   const looking = createLookingReport();
   const [finding] = looking.findings;
   assert.ok(finding);

@@ -1,59 +1,24 @@
-import assert from 'node:assert/strict';
-import { readdirSync } from 'node:fs';
-import { test } from 'node:test';
-import type { EnvoyPort, LoopbackCause } from '../../src/model/evidence.ts';
-import { FINDING_CODES, type FindingCode } from '../../src/model/findings.ts';
-import type { Report } from '../../src/model/report.ts';
 import type { Socket, TcpInfo } from '../../src/model/socket.ts';
+import { type Step, getLastReport, ONE_SHOT, startScans, listByAddress, repeatScan, listCodes, scanCapture, runScans, AGENT } from '../quorum/scans.ts';
+import type { Report } from '../../src/model/report.ts';
+import { capturedReports, answered, PODS } from './captured-ensemble.ts';
+import { istioSidecar, listens, POD, row, PROXY, PEERS, buildTable, unanswered, member } from '../links/rows.ts';
+import { LEADER, PEER, LOOKING, LEARNER, passthroughClients, endsAtProxy, OTHER } from '../quorum/zookeeper-rows.ts';
+import { peers, silent, createEnvoyEvidence, admin, srvr, SERVING } from '../quorum/asked-evidence.ts';
+import type { Reach } from '../../src/model/vocabulary.ts';
+import { withVitals } from '../links/vitals.ts';
+import { momentsOf, tableOfMember } from './istio-captures.ts';
+import type { EnvoyPort, LoopbackCause } from '../../src/model/evidence.ts';
+import { type FindingCode, FINDING_CODES } from '../../src/model/findings.ts';
+import { CAPTURES } from '../support/captures.ts';
 import { elasticsearch } from '../../src/profiles/elasticsearch.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
 import { redisCluster } from '../../src/profiles/redis-cluster.ts';
 import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
-import {
-  buildTable,
-  istioSidecar,
-  listens,
-  member,
-  PEERS,
-  POD,
-  PROXY,
-  row,
-  unanswered,
-} from '../links/rows.ts';
-import { withVitals } from '../links/vitals.ts';
-import {
-  admin,
-  createEnvoyEvidence,
-  peers,
-  SERVING,
-  silent,
-  srvr,
-} from '../quorum/asked-evidence.ts';
 import { counters } from '../quorum/observation.ts';
-import {
-  AGENT,
-  getLastReport,
-  listByAddress,
-  listCodes,
-  ONE_SHOT,
-  repeatScan,
-  runScans,
-  type Step,
-  scanCapture,
-  startScans,
-} from '../quorum/scans.ts';
-import {
-  endsAtProxy,
-  LEADER,
-  LEARNER,
-  LOOKING,
-  OTHER,
-  PEER,
-  passthroughClients,
-} from '../quorum/zookeeper-rows.ts';
-import { CAPTURES } from '../support/captures.ts';
-import { answered, capturedReports, PODS } from './captured-ensemble.ts';
-import { momentsOf, tableOfMember } from './istio-captures.ts';
+import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import { test } from 'node:test';
 
 const once = (rows: readonly Socket[], step: Partial<Step> = {}): Report =>
   getLastReport([{ rows, ...step }], ONE_SHOT);
@@ -79,18 +44,17 @@ function secondLeader(): Step {
 }
 
 /** Both peers reach this member, and neither reaches the other. */
-function cutPair(): Step {
+function partitionPeers(): Step {
   const answers = new Map(
     PEERS.map((name, at) => {
-      const reach = (other: string) => (PEERS[1 - at] === other ? 'probe-unanswered' : 'answered');
+      const reach = (other: string): Reach => (PEERS[1 - at] === other ? 'probe-unanswered' : 'answered');
       const other = {
         ...once(LOOKING),
         member: { name, addresses: [name] },
         peers: [POD, ...PEERS]
           .filter((one) => one !== name)
           .map((one) => ({
-            ...{ name: one, addresses: [one], status: 'unknown' as const },
-            ...({ reach: reach(one), vitals: null } as const),
+            name: one, addresses: [one], status: 'unknown' as const, reach: reach(one), vitals: null,
           })),
       };
       return [name, answered(other)] as const;
@@ -151,38 +115,38 @@ function unreadable(): Report {
   return once(LOOKING, { table: null, scan: { ...scan, error } });
 }
 
-/** A leader that pinged each second, and is heard no more. */
+/** A leader whose heartbeats stop after ten seconds. */
 function silentLeader(): Report {
   const scans = startScans();
-  const look = (nowMs: number, heardMs: number): Report => {
+  const scanWith = (nowMs: number, heardMs: number): Report => {
     const table = withVitals(buildTable(LEARNER), () => ({ lastHeardMs: nowMs - heardMs }));
     return scans.scan(nowMs, LEARNER, { table });
   };
-  for (let nowMs = 0; nowMs < 10_000; nowMs += 500) look(nowMs, nowMs);
-  look(12_600, 10_000);
-  return look(12_800, 10_000);
+  for (let nowMs = 0; nowMs < 10_000; nowMs += 500) scanWith(nowMs, nowMs);
+  scanWith(12_600, 10_000);
+  return scanWith(12_800, 10_000);
 }
 
-/** A leader that sends 20 segments a second, with these figures besides. */
+/** A leader that sends 20 segments per second, with the given TCP statistics. */
 function exchanging(figures: (at: { readonly second: number }) => Partial<TcpInfo>): Report {
   const scans = startScans();
-  const look = (second: number): Report => {
+  const scanWith = (second: number): Report => {
     const sent = { sentSegments: second * 20, sentBytes: second * 20 * 1_448 };
     const table = withVitals(buildTable(LEADER), () => ({ ...sent, ...figures({ second }) }));
     return scans.scan(second * 1_000, LEADER, { table });
   };
-  for (let second = 0; second < 40; second += 1) look(second);
-  return look(40);
+  for (let second = 0; second < 40; second += 1) scanWith(second);
+  return scanWith(40);
 }
 
-/** Ninety days long, of which one is left at the time of these scans. */
+/** A 90-day certificate that expires one day after these scans. */
 const SOON = {
   subject: 'CN=zk-0',
   notBefore: '2025-10-04T00:00:00.000Z',
   notAfter: '2026-01-02T00:00:00.000Z',
 };
 
-/** What the rows of a captured member in a real Istio say. */
+/** Evaluates a member's sockets that were captured in a real Istio mesh. */
 function istio(situation: string, pod: number): Report {
   const [moment] = momentsOf(situation);
   const one = moment?.members[pod];
@@ -191,17 +155,17 @@ function istio(situation: string, pod: number): Report {
   return once([], { table, podAddresses: [one.address] });
 }
 
-/** A proxy that sends plain text to ports where it takes only mutual TLS itself, and does not try again. */
+/** A proxy that sends plain text, accepts only mutual TLS and does not retry connections. */
 function plainUnderStrict() {
   const port: EnvoyPort = {
     delivery: { kind: 'original-destination', source: '127.0.0.6' },
-    ...{ mtls: 'strict', causes: [], sidecar: null, protocol: 'tcp', triesAgain: false },
+    mtls: 'strict', causes: [], sidecar: null, protocol: 'tcp', triesAgain: false,
     sending: { kind: 'plain', rule: null },
   };
   return createEnvoyEvidence(new Map([2888, 3888].map((number) => [number, port])));
 }
 
-/** What brings each finding about; rows of a real pod where there are any of it. */
+/** A scenario that triggers each finding. Real captures are used if they exist. */
 const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'stale-scan': unreadable,
   'client-port-closed': () => captured('none-basic/follower-down-3s', 0),
@@ -211,7 +175,7 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'loopback-only-listener': () => once([listens('*:2181'), listens('127.0.0.1:3888')]),
   'exhausted-passthrough-ports': () => once([...MESHED, ...passthroughClients(25_500)]),
   isolated: () => once(LEARNER, { asked: peers([silent(0, 2), silent(0, 2)]) }),
-  'partial-partition': () => getLastReport([cutPair()], ONE_SHOT),
+  'partial-partition': () => getLastReport([partitionPeers()], ONE_SHOT),
   'handshake-fails': () => failingHandshakes(),
   'duplicate-leader': () => getLastReport([secondLeader()], ONE_SHOT),
   'leader-without-quorum': () =>
@@ -230,6 +194,11 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'bootstrap-unpublished': unpublished,
   'stalled-link': () => captured('none-cut-follower/cut-4', 2),
   'silent-peer': silentLeader,
+'cannot-join-leader': () => once(LOOKING, { asked: secondLeader().asked ?? {} }),
+'file-descriptors-exhausted': () => {
+  const rows = [listens('*:2181', 1001, 51), ...LEARNER.slice(1)];
+  return getLastReport(repeatScan(rows, 11, { table: withVitals(buildTable(rows), () => ({})) }));
+},
   'mtu-black-hole': () => {
     const rows = [...LOOKING, unanswered(row(`${POD}:40000`, `${PEER}:2888`), 4, 5_000)];
     return once(rows, { table: withVitals(buildTable(rows), () => ({ sackedSegments: 1 })) });
@@ -249,7 +218,7 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'unread-bytes': () => captured('none-hung/stopped-6', 0),
   'srvr-disagrees': () => once(LEARNER, { asked: srvr({ ...SERVING, mode: 'leader' }, 0) }),
   'member-list-mismatch': () => getLastReport([otherList()], ONE_SHOT),
-  'stale-peer-address': () => once([...LEARNER, row(`${POD}:40001`, '10.96.9.9:3888')]),
+  'stale-peer-address': () => once([...LEARNER, row(`${POD}:40001`, '10.96.9.9:3888', 1001, { state: 'syn_sent' })]),
   'certificate-expiring': () => once(LEARNER, { certificate: SOON }),
   'members-unmatched': () =>
     once([
@@ -272,7 +241,7 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
 };
 
 for (const { code, severity } of FINDING_CODES) {
-  test(`${code} is found where it is, ${severity}, with all that a finding tells`, async () => {
+  test(`${code} is reported as ${severity} with evidence, a cause and a remedy`, async () => {
     const report = await CASES[code]();
     const finding = report.findings.find((one) => one.code === code);
     assert.ok(finding, listCodes(report).join());
@@ -292,7 +261,7 @@ const moments = readdirSync(ZOOKEEPER)
   .flatMap((name) => readdirSync(`${ZOOKEEPER}${name}`).map((moment) => `${name}/${moment}`))
   .filter((moment) => HEALTHY.test(moment));
 
-test('no captured moment of health shows more than what is good to know', async () => {
+test('healthy ZooKeeper captures have only informational findings', async () => {
   assert.ok(moments.length >= 9, moments.join());
   for (const moment of moments) {
     for (const report of await capturedReports(moment)) assertQuiet(report, moment);
@@ -300,7 +269,7 @@ test('no captured moment of health shows more than what is good to know', async 
 });
 
 for (const profile of [elasticsearch, etcd, redisCluster, redisSentinel]) {
-  test(`no healthy ${profile.title} shows more than that either`, async () => {
+  test(`healthy ${profile.title} captures have only informational findings`, async () => {
     for (const [pod, address] of PODS.entries()) {
       const root = `${CAPTURES}/others/${profile.name}/healthy/${pod}`;
       assertQuiet(await scanCapture(root, address, { profile }), address);
@@ -343,7 +312,7 @@ for (const [cause, way, remedy] of [
   ['inbound-traffic-policy-localhost', /LOCALHOST/, /inboundTrafficPolicy\.mode to PASSTHROUGH/],
   ['sidecar-default-endpoint', /defaultEndpoint/, /Remove defaultEndpoint/],
 ] as const satisfies readonly (readonly [LoopbackCause, RegExp, RegExp])[]) {
-  test(`the proxy's admin confirms it, counters or not, and names the way: ${cause}`, () => {
+  test(`Envoy's admin interface confirms loopback delivery caused by ${cause}`, () => {
     const asked = admin(toLoopback, [cause]);
     for (const report of [looped({ asked }), once(LOOPED, { asked })]) {
       const finding = report.findings.find(({ code }) => code === 'mesh-loopback-delivery');
@@ -354,7 +323,7 @@ for (const [cause, way, remedy] of [
   });
 }
 
-test('the admin naming the original destination, or none, withdraws it', () => {
+test('loopback delivery is not reported if Envoy forwards to the original destination', () => {
   for (const delivery of [
     { kind: 'original-destination', source: '127.0.0.6' },
     { kind: 'catch-all' },
@@ -363,7 +332,7 @@ test('the admin naming the original destination, or none, withdraws it', () => {
   }
 });
 
-test('an admin that knows nothing, or failed, leaves it to the counters', () => {
+test('the counters decide if Envoy gives no usable response', () => {
   const failed = { envoy: { answer: { kind: 'failed', reason: 'refused' }, atMs: 0 } } as const;
   for (const asked of [admin({ kind: 'unknown' }), failed]) {
     const finding = looped({ asked }).findings.find(
@@ -373,8 +342,8 @@ test('an admin that knows nothing, or failed, leaves it to the counters', () => 
   }
 });
 
-test('a link to an address that no member has is stale after a minute, whatever was known before', () => {
-  const rows = [...LEARNER, row(`${POD}:40001`, '10.96.9.9:3888')];
+test('connecting to an unknown address for a minute is reported as a stale address', () => {
+  const rows = [...LEARNER, row(`${POD}:40001`, '10.96.9.9:3888', 1001, { state: 'syn_sent' })];
   const all = runScans(repeatScan(rows, 61), AGENT);
   assert.equal(
     all.findIndex((report) => listCodes(report).includes('stale-peer-address')),
@@ -384,8 +353,8 @@ test('a link to an address that no member has is stale after a minute, whatever 
   assert.match(finding?.summary ?? '', /10\.96\.9\.9/);
 });
 
-test('while a name is not published its member may be anywhere: no address is stale', () => {
-  const rows = [...LEARNER, row(`${POD}:40001`, '10.96.9.9:3888')];
+test('no address is stale while a member name is unpublished', () => {
+  const rows = [...LEARNER, row(`${POD}:40001`, '10.96.9.9:3888', 1001, { state: 'syn_sent' })];
   const names = new Map([
     ['zk-1', { kind: 'published', addresses: [PEER], atMs: 0 } as const],
     [
@@ -409,7 +378,7 @@ test('while a name is not published its member may be anywhere: no address is st
   assert.ok(all.every((report) => !listCodes(report).includes('stale-peer-address')));
 });
 
-test('a way that ends at the local proxy is suspected after its time, and confirmed by connect failures', () => {
+test('a missing upstream is suspected after 10 s and confirmed by connect failures', () => {
   const all = runScans(repeatScan(endsAtProxy(), 12), AGENT);
   const first = all.findIndex((report) => listCodes(report).includes('proxy-missing-upstream'));
   assert.equal(first, 10);
@@ -419,7 +388,7 @@ test('a way that ends at the local proxy is suspected after its time, and confir
   assert.ok(confirmed.evidence.includes(`proxy: 7 failed connects to ${PEER}:2888`));
 });
 
-test("passthrough's source ports are no concern before nine tenths of them are used", () => {
+test('moderate use of passthrough source ports is not reported', () => {
   const some = once([...MESHED, ...passthroughClients(2_000)]);
   assert.equal(some.mesh.inbound, 'passthrough');
   assert.ok(!listCodes(some).includes('exhausted-passthrough-ports'));

@@ -7,7 +7,7 @@ const DAY_MS = 86_400_000;
 /** When these scans are made. */
 const NOW_MS = Date.UTC(2026, 0, 1);
 
-/** A certificate of so many days, of which some are left. */
+/** Creates a certificate that is valid for `days` and expires in `left` days. */
 function certificate(days: number, left: number) {
   return {
     subject: 'CN=zk-0',
@@ -32,7 +32,7 @@ for (const [days, left, isFound] of [
   });
 }
 
-test('the finding says how long is left, or how long it is over', () => {
+test('the finding gives the time until or since expiry', () => {
   const summary = (days: number, left: number): string =>
     getFinding(
       scanOnce(LEARNER, {}, { certificate: certificate(days, left) }),
@@ -46,7 +46,7 @@ test('the finding says how long is left, or how long it is over', () => {
   assert.match(summary(90, -2.5), /expired 2 days ago/);
 });
 
-test('without a file nothing is said of certificates', () => {
+test('no certificate is reported without --certificate', () => {
   const report = scanOnce(LEARNER);
   assert.ok(!listCodes(report).includes('certificate-expiring'));
   assert.equal(report.certificate, null);

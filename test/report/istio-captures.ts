@@ -15,7 +15,7 @@ import {
 
 export type { TestCleanup };
 
-/** Three members of ZooKeeper in a real Istio 1.31, and what the admins of their proxies answered. */
+/** Socket tables and Envoy admin responses of three ZooKeeper members in Istio 1.31. */
 const FIXTURES = new URL('../fixtures/istio/', import.meta.url);
 
 export const SITUATIONS: readonly string[] = readdirSync(FIXTURES).map((file) =>
@@ -41,7 +41,7 @@ export interface Moment {
   readonly members: readonly CapturedMember[];
 }
 
-/** The moments of a situation in their order; most have one. */
+/** Reads the captures of a scenario in chronological order. Most scenarios have one. */
 export function momentsOf(situation: string): readonly Moment[] {
   const text = readFileSync(new URL(`${situation}.json`, FIXTURES), 'utf8');
   const seconds: Record<string, Record<string, Recorded>> = JSON.parse(text);
@@ -51,7 +51,9 @@ export function momentsOf(situation: string): readonly Moment[] {
   }));
 }
 
-/** What the admin of the member's proxy answers; `excluded` are the ports that its pod's annotations name. */
+/**
+ * Builds the member's Envoy admin responses. `excluded` lists the ports in its pod's annotations.
+ */
 export function adminOfMember(
   { name, address, listeners = [], clusters = [], statuses = [] }: CapturedMember,
   excluded: { readonly inbound?: string; readonly outbound?: string } = {},
@@ -81,7 +83,7 @@ function namespaceOf(clusters: readonly unknown[]): string {
   return /zookeeper-headless\.([a-z-]+)\.svc/.exec(JSON.stringify(clusters))?.[1] ?? 'mesh';
 }
 
-/** Asks that admin as the probe and `diagnose` do. */
+/** Serves these responses and queries them with the real Envoy collector. */
 export async function askedOf(t: TestCleanup, ...given: Parameters<typeof adminOfMember>) {
   const port = await startFakeAdmin(t, adminOfMember(...given));
   const watchedPorts = zookeeper.ports.flatMap((spec) => spec.ports);

@@ -20,7 +20,7 @@ function looped(step: Partial<Step> = {}): Report {
   return once(LOOPED, { counters: counters(FAILING), ...step });
 }
 
-test('the Sidecar to change is named where the admin names it', () => {
+test('the remedy names the Sidecar resource that Envoy reports', () => {
   const sidecar = { namespace: 'lab', name: 'zk' };
   const asked = admin(toLoopback, ['sidecar-default-endpoint'], { sidecar });
   const finding = loopbackFinding(looped({ asked }));
@@ -28,13 +28,13 @@ test('the Sidecar to change is named where the admin names it', () => {
   assert.match(finding?.remedy ?? '', /defaultEndpoint from Sidecar lab\/zk/);
 });
 
-test('an admin that does not name the annotations confirms it only beside the counters', () => {
+test('confirmation needs the counters if Envoy does not report excluded ports', () => {
   const asked = admin(toLoopback, [], { redirection: 'not-told' });
   assert.equal(loopbackFinding(looped({ asked }))?.certainty, 'confirmed');
   assert.equal(loopbackFinding(once(LOOPED, { asked }))?.certainty, 'suspected');
 });
 
-test("a connection from a peer's own address makes what the admin says a suspicion", () => {
+test('a connection that bypasses the proxy lowers the certainty', () => {
   const asked = admin(toLoopback);
   const rows = [...LOOPED, row(`${POD}:3888`, `${PEER}:41000`)];
   const finding = loopbackFinding(once(rows, { asked, counters: counters(FAILING) }));
@@ -42,7 +42,7 @@ test("a connection from a peer's own address makes what the admin says a suspici
   assert.ok(finding.evidence.some((text) => text.includes(`${PEER}:41000`)));
 });
 
-test('ports that the redirection leaves out are never said to be delivered to loopback', () => {
+test('excluded ports are never reported as delivered to loopback', () => {
   const more = { ...DEFAULT_ENVOY_PORT, causes: [], sidecar: null };
   const said: EnvoyPort = { ...more, delivery: toLoopback, mtls: 'strict' };
   const past: EnvoyPort = { ...said, delivery: { kind: 'not-captured' }, mtls: 'not-captured' };
@@ -61,7 +61,7 @@ test('ports that the redirection leaves out are never said to be delivered to lo
   }
 });
 
-test('a delivery to loopback that finds a listener there is none that fails', () => {
+test('loopback delivery is not a fault if the server listens on loopback', () => {
   const asked = admin({ kind: 'loopback', address: '127.0.0.1', port: 13_888 });
   const rows = [...LOOPED, listens('127.0.0.1:13888')];
   assert.equal(loopbackFinding(once(rows, { asked })), undefined);

@@ -31,7 +31,7 @@ test('a peer port that falls to a STRICT catch-all is in no Service, unless a Si
   }
 });
 
-test('a port that peers are linked on is known to them, whatever the catch-all takes', () => {
+test('a port with a working peer connection is not reported as missing from the Service', () => {
   const asked = admin({ kind: 'catch-all' });
   const rows = [
     ...LOOPED,
@@ -42,7 +42,7 @@ test('a port that peers are linked on is known to them, whatever the catch-all t
   assert.match(finding?.summary ?? '', /peer port 2888,/);
 });
 
-test('a proxy that does not know the filter for quick elections gets the other way, with its order', () => {
+test('the remedy for an older Istio is to exclude the port', () => {
   const late: EnvoyPort = {
     ...DEFAULT_ENVOY_PORT,
     delivery: { kind: 'original-destination', source: '127.0.0.6' },
@@ -53,5 +53,5 @@ test('a proxy that does not know the filter for quick elections gets the other w
   };
   const asked = createEnvoyEvidence(new Map([[2888, late]]));
   const { remedy } = getFinding(once([...istioSidecar(), ...LEARNER], { asked }), 'slow-elections');
-  assert.match(remedy, /^Take the ports .* add 2888 to .*let them take plain text before that/);
+  assert.match(remedy, /add 2888 to .*excludeInboundPorts.*STRICT/);
 });

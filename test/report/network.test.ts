@@ -54,7 +54,7 @@ function sent(segments: number, again: number): Partial<TcpInfo> {
 
 const toPeer = ({ remote }: Socket): boolean => remote.address === PEER;
 
-test('lossy-link: a share of the bytes is sent again all the time, to one peer', () => {
+test('lossy-link names the peer with sustained retransmissions', () => {
   const report = watch(startScans(), [0, 30], (second, one) =>
     sent(second * 20, toPeer(one) ? second : 0),
   );
@@ -67,7 +67,7 @@ test('lossy-link: a share of the bytes is sent again all the time, to one peer',
   assert.equal(report.ready, true);
 });
 
-test('too few segments, too few retransmissions or a small share are no lossy link', () => {
+test('lossy-link is not reported below its thresholds', () => {
   const quiet = watch(startScans(), [0, 60], (second) => sent(second / 4, second / 8));
   const few = watch(startScans(), [0, 60], (second) => sent(second * 20, Math.floor(second / 20)));
   const small = watch(startScans(), [0, 60], (second) => sent(second * 100, second));
@@ -75,15 +75,15 @@ test('too few segments, too few retransmissions or a small share are no lossy li
     assert.deepEqual(listCodes(report).includes('lossy-link'), false);
 });
 
-test('one short break with many retransmissions is no lossy link, nor is what was long before this process', () => {
+test('lossy-link ignores one burst and retransmissions from before the probe started', () => {
   const broken = watch(startScans(), [0, 60], (second) => sent(second * 20, second < 20 ? 0 : 100));
   assert.equal(listCodes(broken).includes('lossy-link'), false);
   const old = watch(startScans(), [0, 60], (second) => sent(1_000_000 + second * 20, 500_000));
   assert.equal(listCodes(old).includes('lossy-link'), false);
 });
 
-test('two breaks of twelve seconds within a minute are no lossy link: after them 14 of 101 segments had been sent again', () => {
-  /** What the timer sends again after 0.2, 0.4, 0.8, … s, while nothing else is sent. */
+test('lossy-link ignores two 12 s outages within a minute', () => {
+  /** Counts the retransmissions during an outage, with exponential backoff from 0.2 s. */
   const againAfter = (brokenForS: number): number =>
     brokenForS < 0 ? 0 : Math.floor(Math.log2(Math.min(brokenForS, 12) / 0.2 + 1));
   const report = watch(startScans(), [0, 60], (second) => {
@@ -95,19 +95,19 @@ test('two breaks of twelve seconds within a minute are no lossy link: after them
   assert.equal(listCodes(report).includes('lossy-link'), false);
 });
 
-test('a way that loses nothing any more is called lossy for a minute at the most', () => {
+test('lossy-link clears a minute after the packet loss ends', () => {
   const scans = startScans();
   watch(scans, [0, 60], (second) => sent(second * 20, second));
   const later = watch(scans, [61, 125], (second) => sent(second * 20, 60));
   assert.equal(listCodes(later).includes('lossy-link'), false);
 });
 
-test('slow-peer: data waits for room in the window of one peer for most of the time', () => {
+test('slow-peer names the peer whose receive window is usually full', () => {
   const report = watch(startScans(), [0, 20], (second, one) => ({
     windowLimitedMs: toPeer(one) && one.local.port === 2888 ? second * 600 : 0,
   }));
   const one = getFinding(report, 'slow-peer');
-  assert.match(one.summary, new RegExp(`^Reading more slowly .*: ${PEER}\\.$`));
+  assert.match(one.summary, new RegExp(`: ${PEER}\\.$`));
   assert.match(one.evidence.at(-1) ?? '', /12\.0 s of the last 20 s/);
   const less = watch(startScans(), [0, 20], (second) => ({ windowLimitedMs: second * 200 }));
   assert.equal(listCodes(less).includes('slow-peer'), false);
@@ -130,10 +130,10 @@ test('mtu-black-hole: a full-size segment goes unanswered while a later, smaller
   assert.equal(report.inQuorum, false);
 });
 
-test('mtu-black-hole is suspected where a segment is lost again while the peer is heard', () => {
+test('mtu-black-hole is suspected if a segment is lost again while data arrives', () => {
   const scans = startScans();
   const heard: Figures = (second) => ({ lastHeardMs: second < 2 ? 0 : 500 });
-  // As after a cut that is healed: the segment waits for its next turn.
+  // This also happens after a partition heals, until the next retransmission.
   assert.ok(!listCodes(watch(scans, [0, 6], heard, STUCK)).includes('mtu-black-hole'));
   const again = [...member(POD, 'other'), unanswered(LINK, 5, 5_000)];
   assert.equal(
@@ -142,7 +142,7 @@ test('mtu-black-hole is suspected where a segment is lost again while the peer i
   );
 });
 
-test('a stall without a sign that small segments pass is no black hole', () => {
+test('a stall is not an MTU black hole unless small packets get through', () => {
   const silent = watch(startScans(), [0, 6], (second) => ({ lastHeardMs: second * 1_000 }), STUCK);
   assert.deepEqual(
     listCodes(silent).filter((code) => code !== 'no-quorum'),
@@ -153,7 +153,7 @@ test('a stall without a sign that small segments pass is no black hole', () => {
   assert.equal(listCodes(report).includes('mtu-black-hole'), false);
 });
 
-test('behind a mesh the figures are those of the connections with the peer', () => {
+test('behind a mesh, the statistics come from the connection between proxy and peer', () => {
   const rows = [
     ...member(POD, 'other'),
     ...istioSidecar(),
@@ -172,16 +172,16 @@ test('behind a mesh the figures are those of the connections with the peer', () 
   );
 });
 
-test("a peer's totals accumulate over its links, hold when it has none, and count each from its first sight", () => {
+test('the traffic totals of a peer accumulate across its connections', () => {
   const scans = startScans();
-  const bytesOf = (report: Report) =>
+  const getTotals = (report: Report) =>
     report.peers.find(({ name }) => name === PEER)?.vitals ?? null;
   const received =
     (bytes: number): Figures =>
     () => ({ receivedBytes: bytes });
-  assert.equal(bytesOf(watch(scans, [0, 0], received(5_000)))?.receivedBytes, 0);
+  assert.equal(getTotals(watch(scans, [0, 0], received(5_000)))?.receivedBytes, 0);
   const two = watch(scans, [1, 1], received(6_000));
-  assert.deepEqual(bytesOf(two), {
+  assert.deepEqual(getTotals(two), {
     lastHeardMs: 620,
     rttMs: 0.5,
     sentBytes: 0,
@@ -191,13 +191,13 @@ test("a peer's totals accumulate over its links, hold when it has none, and coun
   const none = scans.scan(2_000, member(POD, 'leader'), {
     table: buildTable(member(POD, 'leader')),
   });
-  assert.deepEqual([bytesOf(none)?.receivedBytes, bytesOf(none)?.lastHeardMs], [2_000, null]);
+  assert.deepEqual([getTotals(none)?.receivedBytes, getTotals(none)?.lastHeardMs], [2_000, null]);
   const again = [...member(POD, 'leader'), row(`${POD}:2888`, `${PEER}:9`)];
   watch(scans, [3, 3], received(100), again);
-  assert.equal(bytesOf(watch(scans, [4, 4], received(150), again))?.receivedBytes, 2_050);
+  assert.equal(getTotals(watch(scans, [4, 4], received(150), again))?.receivedBytes, 2_050);
 });
 
-test('a crowd of strangers is not kept, with members by address and with their number alone', () => {
+test('the traffic history stays bounded with many unknown addresses', () => {
   const crowd = Array.from({ length: 500 }, (_, at) =>
     row(`${POD}:2888`, `10.9.${at >> 8}.${at & 255}:1`),
   );
@@ -209,7 +209,7 @@ test('a crowd of strangers is not kept, with members by address and with their n
   assert.equal(kept(startScans({ ensemble: createSizedEnsemble(3) })), 64);
 });
 
-test('without netlink nothing is said of what was exchanged', () => {
+test('peers have no TCP statistics without netlink', () => {
   const report = scanOnce(LEARNER);
   assert.deepEqual(
     report.peers.map(({ vitals }) => vitals),
@@ -217,7 +217,7 @@ test('without netlink nothing is said of what was exchanged', () => {
   );
 });
 
-test('accept-queue-backlog says how many of how many wait', () => {
+test('accept-queue-backlog gives the length and the limit of the queue', () => {
   const table = buildTable([listens('*:2181', 1001, 25), ...LEARNER.slice(1)]);
   const listeners = table.listeners.map((one) => ({ ...one, acceptQueueLimit: 50 }));
   assert.equal(

@@ -13,7 +13,7 @@ import { createSizedEnsemble, getFinding, listCodes, scanOnce } from '../quorum/
 
 const [FIRST, SECOND] = PEERS;
 
-function look(
+function scanWith(
   profile: Profile,
   rows: readonly Socket[],
   changes: Partial<EvaluationSettings> = {},
@@ -21,7 +21,7 @@ function look(
   return scanOnce(rows, { ...changes, profile });
 }
 
-function checkOf({ checks }: Report, name: string): Check {
+function getCheck({ checks }: Report, name: string): Check {
   return checks.find((check) => check.name === name) ?? assert.fail(`no check ${name}`);
 }
 
@@ -31,77 +31,77 @@ const bothWays = (port: number): Socket[] =>
     row(`${POD}:${port}`, `${peer}:${51_000 + index}`),
   ]);
 
-test('without a quorum the check of peers does not call them linked', () => {
-  const alone = look(redisCluster, [listens('*:6379'), listens('*:16379')]);
-  assert.deepEqual(checkOf(alone, 'peers'), {
+test('the peers check warns if no peer is connected', () => {
+  const alone = scanWith(redisCluster, [listens('*:6379'), listens('*:16379')]);
+  assert.deepEqual(getCheck(alone, 'peers'), {
     name: 'peers',
     status: 'warn',
-    reason: '0 of 2 are linked',
+    reason: '0 of 2 peers are connected',
   });
-  assert.equal(checkOf(look(redisCluster, []), 'peers').status, 'pass');
+  assert.equal(getCheck(scanWith(redisCluster, []), 'peers').status, 'pass');
   assert.equal(
-    checkOf(look(redisCluster, []), 'peers').reason,
+    getCheck(scanWith(redisCluster, []), 'peers').reason,
     'not applicable: no link with a peer is required in this state',
   );
 });
 
 test('a closed client port takes the member out of the quorum, and no link is blamed for it', () => {
-  const joining = look(cassandra, [listens(`${POD}:7000`), ...bothWays(7000)]);
+  const joining = scanWith(cassandra, [listens(`${POD}:7000`), ...bothWays(7000)]);
   assert.equal(joining.inQuorum, false);
-  assert.deepEqual(checkOf(joining, 'quorum-link').status, 'pass');
-  const learner = look(zookeeper, [
+  assert.deepEqual(getCheck(joining, 'quorum-link').status, 'pass');
+  const learner = scanWith(zookeeper, [
     listens(`${POD}:3888`),
     row(`${POD}:41000`, `${SECOND}:2888`),
     ...PEERS.map((peer, index) => row(`${POD}:${42_000 + index}`, `${peer}:3888`)),
   ]);
   assert.equal(learner.inQuorum, false);
-  assert.equal(checkOf(learner, 'majority').status, 'pass');
+  assert.equal(getCheck(learner, 'majority').status, 'pass');
 });
 
 test('a leader with a closed client port is in no quorum, whatever the size of the ensemble', () => {
   const rows = [listens(`${POD}:2888`), listens(`${POD}:3888`), row(`${POD}:2888`, `${FIRST}:5`)];
-  const unknown = look(zookeeper, rows, { ensemble: { kind: 'unset' } });
+  const unknown = scanWith(zookeeper, rows, { ensemble: { kind: 'unset' } });
   assert.deepEqual([unknown.inQuorum, unknown.verdict], [false, 'broken']);
 });
 
-test('a member that no other can reach is not ready, also where no majority is asked for', () => {
+test('a member that listens only on loopback is not ready, even if it needs no majority', () => {
   const local = (ports: readonly number[]): Socket[] =>
     ports.map((port) => listens(`127.0.0.1:${port}`));
   for (const [profile, ports] of [
     [cassandra, [9042, 7000]],
     [nifi, [8443, 11_443]],
   ] as const) {
-    const report = look(profile, local(ports));
+    const report = scanWith(profile, local(ports));
     assert.equal(report.ready, false);
     assert.ok(listCodes(report).includes('loopback-only-listener'));
-    assert.equal(look(profile, local(ports), { ensemble: createSizedEnsemble(1) }).ready, true);
+    assert.equal(scanWith(profile, local(ports), { ensemble: createSizedEnsemble(1) }).ready, true);
   }
 });
 
-test('links of one direction alone are told as such, and nobody is called down', () => {
+test('no-quorum explains connections that exist in only one direction', () => {
   const listening = [listens('*:6379'), listens('*:16379')];
   const [out = [], into = []] = [0, 1].map((way) =>
     bothWays(16_379).filter((_, index) => index % 2 === way),
   );
-  const comes = getFinding(look(redisCluster, [...listening, ...into]), 'no-quorum');
+  const comes = getFinding(scanWith(redisCluster, [...listening, ...into]), 'no-quorum');
   assert.match(
     comes.cause,
-    /^Only links that the other end opened are up with: 10\.96\.6\.11, 10\.96\.7\.10\./,
+    /only inbound .*10\.96\.6\.11, 10\.96\.7\.10/,
   );
-  const goes = getFinding(look(redisCluster, [...listening, ...out]), 'no-quorum');
+  const goes = getFinding(scanWith(redisCluster, [...listening, ...out]), 'no-quorum');
   assert.match(
     goes.cause,
-    /^Only links that this member opened are up with: 10\.96\.6\.11, 10\.96\.7\.10\./,
+    /only outbound .*10\.96\.6\.11, 10\.96\.7\.10/,
   );
 });
 
-test('where more are linked than the ensemble has, it is not known who votes', () => {
+test('the quorum is unknown if more peers are connected than the ensemble has', () => {
   const listening = [listens('*:6379'), listens('*:16379')];
-  const report = look(redisCluster, [...listening, ...bothWays(16_379)], {
+  const report = scanWith(redisCluster, [...listening, ...bothWays(16_379)], {
     ensemble: createSizedEnsemble(2),
   });
   assert.deepEqual([report.ready, report.inQuorum, report.verdict], [false, null, 'unknown']);
-  assert.equal(checkOf(report, 'majority').status, 'unknown');
-  assert.match(checkOf(report, 'majority').reason, /--observers$/);
+  assert.equal(getCheck(report, 'majority').status, 'unknown');
+  assert.match(getCheck(report, 'majority').reason, /--observers$/);
   assert.deepEqual([report.quorum.votes, report.quorum.margin], [null, null]);
 });

@@ -18,10 +18,12 @@ import {
 import { detectEnsembleFindings } from '../../src/report/findings/ensemble.ts';
 import { buildDocument, capturedReports, PODS } from './captured-ensemble.ts';
 
-/** Asked a second apart: the peers' second reports were certainly made after this member's own standing. */
+/**
+ * Two polls a second apart, which proves that the peers' reports are newer than this member's role.
+ */
 const ASKED_MS = 60_000;
 
-/** As the probe that asks would take a peer's answer. */
+/** Parses a peer's response as the querying probe does. */
 function answerWith(value: unknown): PeerResponse {
   const read = readMemberReport(value);
   if (read.kind === 'report') return { kind: 'answered', rttMs: 1, report: read.report };
@@ -29,8 +31,8 @@ function answerWith(value: unknown): PeerResponse {
   return { kind: 'not-understood', rttMs: 1, reason: 'another release' };
 }
 
-/** The view and the findings of a member whose peers gave these reports, young enough to count. */
-function together(own: Report, peers: ReadonlyMap<string, unknown>) {
+/** Builds the ensemble view and findings from fresh peer reports. */
+function evaluateWithPeers(own: Report, peers: ReadonlyMap<string, unknown>) {
   const at = (second: number) =>
     new Map(
       [...peers].map(([name, value]) => [
@@ -63,16 +65,16 @@ const peersOf = (reports: readonly unknown[]) =>
   new Map(reports.map((report, index) => [PODS[index + 1] ?? '', report]));
 const sightsOf = (view: EnsembleView) => view.links.map(({ role, sight }) => `${role} ${sight}`);
 
-test('peers of the release before are seen as those of this one', async () => {
+test('reports of the previous release give the same view', async () => {
   const [own, ...now] = await capturedReports('none-basic/healthy');
   assert.ok(own);
-  const before = together(own, peersOf(older().slice(1)));
-  const same = together(own, peersOf(now));
+  const before = evaluateWithPeers(own, peersOf(older().slice(1)));
+  const same = evaluateWithPeers(own, peersOf(now));
   assert.deepEqual(before.codes, []);
   assert.deepEqual(before.view, same.view);
 });
 
-test('a peer of a newer release is read as far as it is understood, and what it leaves out is unknown', async () => {
+test('unknown values in a report of a newer release are treated as unknown', async () => {
   const [own, learner, leader] = await capturedReports('none-basic/healthy');
   assert.ok(own && learner && leader);
   const newer = {
@@ -81,7 +83,7 @@ test('a peer of a newer release is read as far as it is understood, and what it 
     links: [],
     peers: [{ name: 'somebody', weight: 2 }],
   };
-  const { view, codes } = together(own, peersOf([newer, leader]));
+  const { view, codes } = evaluateWithPeers(own, peersOf([newer, leader]));
   assert.deepEqual(codes, []);
   assert.deepEqual(view.mismatches, []);
   assert.deepEqual(view.leaders, ['10.96.7.10']);
@@ -100,35 +102,35 @@ test('a peer of a newer release is read as far as it is understood, and what it 
   assert.match(text, /^10\.96\.6\.11: its probe is of another release; /m);
 });
 
-test('a leader in the words of another release is no second one', async () => {
+test('a leader with another schema version is not a duplicate leader', async () => {
   const [, learner, own] = await capturedReports('none-basic/healthy');
   assert.ok(own && learner);
   const leading = { ...learner, role: 'leader', inQuorum: true } as const;
   const peers = (schemaVersion: number) => new Map([['10.96.6.11', { ...leading, schemaVersion }]]);
-  assert.deepEqual(together(own, peers(1)).codes, ['duplicate-leader']);
-  const { view, codes } = together(own, peers(2));
+  assert.deepEqual(evaluateWithPeers(own, peers(1)).codes, ['duplicate-leader']);
+  const { view, codes } = evaluateWithPeers(own, peers(2));
   assert.deepEqual(codes, []);
   assert.deepEqual(view.leaders, ['pod']);
 });
 
-test('a leader in the words of another release is one where nobody else leads', async () => {
+test('a leader with another schema version counts if there is no other leader', async () => {
   const [own, , leader] = await capturedReports('none-basic/healthy');
   assert.ok(own && leader);
-  const { view } = together(own, new Map([['10.96.7.10', { ...leader, schemaVersion: 2 }]]));
+  const { view } = evaluateWithPeers(own, new Map([['10.96.7.10', { ...leader, schemaVersion: 2 }]]));
   assert.deepEqual(view.leaders, ['10.96.7.10']);
 });
 
-test('without the time of its report, a peer contradicts nothing', async () => {
+test('a peer report without a timestamp causes no finding', async () => {
   const [, learner, own] = await capturedReports('none-basic/healthy');
   assert.ok(own && learner);
   const { at: _, ...timeless } = { ...learner, role: 'leader', inQuorum: true };
-  assert.deepEqual(together(own, new Map([['10.96.6.11', timeless]])).codes, []);
+  assert.deepEqual(evaluateWithPeers(own, new Map([['10.96.6.11', timeless]])).codes, []);
 });
 
-test('a report of which nothing is understood proves the network, and nothing else', async () => {
+test('an unparseable report proves only that the network works', async () => {
   const [own] = await capturedReports('none-basic/healthy');
   assert.ok(own);
-  const { view, codes } = together(own, new Map([['10.96.7.10', { schemaVersion: 7 }]]));
+  const { view, codes } = evaluateWithPeers(own, new Map([['10.96.7.10', { schemaVersion: 7 }]]));
   assert.deepEqual(codes, []);
   const member = view.members.find(({ name }) => name === '10.96.7.10');
   assert.deepEqual([member?.probe, member?.rttMs, member?.report], ['not-understood', 1, null]);
@@ -146,7 +148,7 @@ test('a report of which nothing is understood proves the network, and nothing el
   assert.equal(after(answer, timeout, timeout), 'isolated');
 });
 
-test('whatever a peer of another schema version reports, no finding rests on it', async () => {
+test('a report with another schema version never causes a finding', async () => {
   const [, learner, own] = await capturedReports('none-basic/healthy');
   assert.ok(own && learner);
   const changes = fc.dictionary(
@@ -156,7 +158,7 @@ test('whatever a peer of another schema version reports, no finding rests on it'
   fc.assert(
     fc.property(changes, fc.integer({ min: 2, max: 9 }), (changed, schemaVersion) => {
       const report = { ...learner, ...changed, at: learner.at, schemaVersion };
-      const { view, codes } = together(own, new Map([['10.96.6.11', report]]));
+      const { view, codes } = evaluateWithPeers(own, new Map([['10.96.6.11', report]]));
       assert.deepEqual(codes, []);
       assert.deepEqual(view.mismatches, []);
       assert.deepEqual(view.leaders, ['pod']);

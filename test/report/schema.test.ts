@@ -40,11 +40,11 @@ test('the report of every capture is valid by the JSON Schema', async () => {
   }
 });
 
-test('the report of a look that saw nothing is valid by the JSON Schema', () => {
+test('the report of a failed scan matches the JSON Schema', () => {
   assertValid(buildUnobservableReport(observe([]), AGENT), 'before the first look');
 });
 
-test('the published schema lets pass what a later release adds, and no more', () => {
+test('the published schema accepts additions of later releases', () => {
   const published = new Ajv2020({ formats: { 'date-time': isInstant } }).compile(
     Object(toPublishedJsonSchema(reportSchema)),
   );

@@ -27,21 +27,21 @@ const [PEER, OTHER] = PEERS;
 const ALONE = member(POD, 'other');
 const LEARNER = [...ALONE, row(`${POD}:40000`, `${PEER}:2888`)];
 
-test('in quorum and nothing to say but information: healthy', () => {
+test('a member in a quorum with only informational findings is healthy', () => {
   assert.equal(scanOnce(LEARNER).verdict, 'healthy');
 });
 
-test('not in quorum: broken', () => {
+test('a member outside the quorum is broken', () => {
   assert.equal(scanOnce(ALONE).verdict, 'broken');
 });
 
-test('in quorum with a finding of warning: degraded', () => {
+test('a warning finding makes a member degraded', () => {
   const stalled = unanswered(row(`${POD}:3888`, `${OTHER}:9`), 4);
   const report = scanOnce([...LEARNER, stalled]);
   assert.deepEqual([report.verdict, report.ready], ['degraded', true]);
 });
 
-test('in quorum with a check on warn and no finding: degraded', () => {
+test('a check that warns makes a member degraded', () => {
   const report = scanOnce([
     ...istioSidecar(),
     ...LEARNER,
@@ -50,20 +50,20 @@ test('in quorum with a check on warn and no finding: degraded', () => {
   assert.deepEqual([report.verdict, getCheckStatus(report, 'quorum-link')], ['degraded', 'warn']);
 });
 
-test('rows that could not be read are a check on warn', () => {
+test('the scan check warns about malformed rows', () => {
   const table = { ...buildTable(LEARNER), malformed: { short: 2 } };
   const report = scanOnce(table);
   assert.deepEqual([report.verdict, getCheckStatus(report, 'scan')], ['degraded', 'warn']);
 });
 
-test('a leader of an ensemble of unknown size: unknown, with checks that say so', () => {
+test('the verdict of a leader is unknown if the ensemble size is unknown', () => {
   const report = scanOnce(member(POD, 'leader'), { ensemble: { kind: 'unset' } });
   assert.deepEqual([report.verdict, report.inQuorum, report.ready], ['unknown', null, false]);
   assert.equal(getCheckStatus(report, 'majority'), 'unknown');
   assert.equal(getCheckStatus(report, 'quorum-link'), 'unknown');
 });
 
-test('a table that cannot be read: unknown, with the reason, and nothing forgotten', () => {
+test('an unreadable table gives an unknown verdict and preserves the state', () => {
   const zk = startScans();
   zk.scan(0, LEARNER);
   zk.scan(1_000, LEARNER);
@@ -79,7 +79,7 @@ test('a table that cannot be read: unknown, with the reason, and nothing forgott
   assert.equal(blind.state, memory);
 });
 
-test('a report too old is unknown in every check', () => {
+test('all checks of an outdated report are unknown', () => {
   const old = markReportStale(scanOnce(LEARNER), 31_400);
   assert.deepEqual(
     [old.verdict, old.ready, old.inQuorum, old.role],
@@ -89,7 +89,7 @@ test('a report too old is unknown in every check', () => {
   assert.match(old.findings[0]?.summary ?? '', /31 s old/);
 });
 
-test('checks are the closed list of the profile, whatever is seen', () => {
+test('every report has the same list of checks', () => {
   const names = [
     'client-port',
     'quorum-port',
@@ -118,7 +118,7 @@ test('expected links follow the role', () => {
   assert.equal(expected(LEARNER, 2181), null);
 });
 
-test('the memory of a look holds what the look saw, and nothing of what went', () => {
+test('the state forgets sockets that have closed', () => {
   const zk = startScans();
   const crowd = Array.from({ length: 500 }, (_, index) =>
     row(`${POD}:3888`, `10.97.0.1:${index + 1}`),
@@ -131,7 +131,7 @@ test('the memory of a look holds what the look saw, and nothing of what went', (
   assert.ok(zk.last().state.counterSamples.length <= 61);
 });
 
-test('links on the peer ports are listed with the troubled ones first, up to a cap', () => {
+test('the list of links is capped and has unhealthy links first', () => {
   const crowd = Array.from({ length: 300 }, (_, index) =>
     row(`${POD}:3888`, `10.97.0.1:${index + 1}`),
   );
@@ -140,7 +140,7 @@ test('links on the peer ports are listed with the troubled ones first, up to a c
   assert.equal(report.links[0]?.state, 'stalled');
 });
 
-test('an unknown pod with one listener elsewhere is not this pod', () => {
+test('a listener on an address of another host is ignored', () => {
   assert.equal(scanOnce([listens('10.1.2.3:2181')]).role, 'absent');
   assert.equal(assess(observe([]), INITIAL_STATE, AGENT).report.role, 'absent');
 });

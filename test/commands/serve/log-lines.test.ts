@@ -11,7 +11,7 @@ const LINE = `${'x'.repeat(99)}\n`;
 interface Logging {
   readonly pipe: Pipe;
   readonly lines: LogWriter;
-  /** What was said of dropped lines, in order. */
+  /** The reported counts of dropped lines, in order. */
   readonly told: readonly number[];
 }
 
@@ -41,7 +41,7 @@ test('lines arrive whole and in order', async (t) => {
   assert.equal(lines.dropped(), 0);
 });
 
-test('a pipe that nobody reads: what does not fit is dropped and counted, and said once there is room', async (t) => {
+test('lines for a full pipe are dropped, counted and reported later', async (t) => {
   const { pipe, lines, told } = logging(t, 10 * LINE.length);
   pipe.fill();
   for (let index = 0; index < 25; index += 1) lines.write(LINE);
@@ -58,7 +58,7 @@ test('a pipe that nobody reads: what does not fit is dropped and counted, and sa
   assert.deepEqual([told, lines.dropped()], [[15], 15]);
 });
 
-test('a line that comes while some were dropped waits its turn behind those kept', async (t) => {
+test('lines keep their order after some were dropped', async (t) => {
   const { pipe, lines } = logging(t, 3 * LINE.length);
   pipe.fill();
   for (const line of ['1\n', LINE, LINE, LINE, '2\n']) lines.write(line);
@@ -70,7 +70,7 @@ test('a line that comes while some were dropped waits its turn behind those kept
   assert.equal(read.slice(read.indexOf('1\n')), `1\n${LINE}${LINE}2\n`);
 });
 
-test('the last lines wait for a reader no longer than they may', async (t) => {
+test('flushing stops at its timeout', async (t) => {
   const { pipe, lines } = logging(t, 1024);
   pipe.fill();
   lines.write(LINE);
@@ -83,7 +83,7 @@ test('the last lines wait for a reader no longer than they may', async (t) => {
   assert.equal(pipe.read(), LINE);
 });
 
-test('lines for a reader who went are dropped and counted once there are more than fit', async (t) => {
+test('lines are dropped and counted after the reader closes the pipe', async (t) => {
   const { pipe, lines } = logging(t, 10 * LINE.length);
   pipe.closeReader();
   for (let index = 0; index < 30; index += 1) lines.write(LINE);
@@ -91,8 +91,9 @@ test('lines for a reader who went are dropped and counted once there are more th
   assert.equal(lines.dropped(), 20);
 });
 
-test('a disk without room keeps what fits the buffer, and counts the rest', async () => {
-  // Stays open: the lines are tried again while the process lives, and the number may be another file's then.
+test('lines are buffered and then dropped if the disk is full', async () => {
+  // The descriptor stays open, because retried writes could otherwise reach a file that reuses its
+  // number.
   const fd = openSync('/dev/full', 'w');
   const lines = createLogWriter(fd, 10 * LINE.length, () => assert.fail());
   for (let index = 0; index < 12; index += 1) lines.write(LINE);

@@ -5,7 +5,7 @@ import type { Transition } from '../../../src/model/format.ts';
 import { createFakeClock } from '../../agent/fakes.ts';
 import { createLeaderReport } from '../../http/sample-report.ts';
 
-/** What is logged of transitions that a test makes. */
+/** Captures the log lines for transitions that the test emits. */
 function logging() {
   const time = createFakeClock();
   const lines: string[] = [];
@@ -36,7 +36,7 @@ function logging() {
   };
 }
 
-test('each change is one line, and a worse one a warning', () => {
+test('each transition is one line, and a deterioration is a warning', () => {
   const { lines, changes } = logging();
   changes('ready', 'ready', 'not-ready');
   changes('ready', 'not-ready', 'ready');
@@ -44,7 +44,7 @@ test('each change is one line, and a worse one a warning', () => {
   assert.deepEqual(lines, ['warn not ready', 'info ready', 'warn finding: none to stalled-link']);
 });
 
-test('a finding that a neighbour lets come and go all the time has ten lines a minute, and one that says the rest', async () => {
+test('a flapping finding is limited to ten lines and a summary per minute', async () => {
   const { lines, changes, time } = logging();
   for (let change = 0; change < 240; change += 1) {
     const comes = change % 2 === 0;
@@ -59,7 +59,7 @@ test('a finding that a neighbour lets come and go all the time has ten lines a m
   );
 });
 
-test('what flickers silences nothing else, and is heard again in the next minute', async () => {
+test('the rate limit applies per kind and resets after a minute', async () => {
   const { lines, changes, time } = logging();
   for (let change = 0; change < 30; change += 1) changes('finding', 'none', 'mixed-owners');
   changes('finding', 'none', 'stalled-link');
@@ -71,9 +71,21 @@ test('what flickers silences nothing else, and is heard again in the next minute
   assert.deepEqual(lines.slice(before), ['warn finding: none to mixed-owners']);
 });
 
-test('ten changes in a minute are all said, and nothing is added', async () => {
+test('ten changes in a minute are logged without a summary', async () => {
   const { lines, changes, time } = logging();
   for (let change = 0; change < 10; change += 1) changes('role', 'leader', 'learner');
   await time.pass(120_000);
   assert.equal(lines.length, 10);
+});
+
+test('a finding that escalates to critical is logged as a warning', () => {
+  const { lines, changes } = logging();
+  changes('finding', 'no-quorum', 'no-quorum');
+  assert.match(lines.join(), /^warn /);
+});
+
+test('a role change uses the role names of the log fields', () => {
+  const { lines, changes } = logging();
+  changes('role', 'unknown', 'learner');
+  assert.match(lines.join(), /unknown to learner/);
 });
