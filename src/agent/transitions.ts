@@ -1,6 +1,6 @@
 import type { Transition } from '../model/format.ts';
-import type { Severity } from '../model/vocabulary.ts';
 import type { Report } from '../model/report.ts';
+import type { Severity } from '../model/vocabulary.ts';
 
 /** A report value whose changes are tracked, with the text that describes a change to it. */
 interface TrackedValue {
@@ -50,7 +50,7 @@ export function recordReport(
   for (const [key, current] of values) {
     const before = memory.known.get(key);
     const same = before?.value === current.value;
-const hasChanged = !same || before.severity !== current.severity;
+    const hasChanged = !same || before.severity !== current.severity;
     known.set(key, { ...current, sinceMs: first ? null : same ? before.sinceMs : nowMs });
     if (!first && hasChanged) fresh.push(createTransition(report.at, before, current, nowMs));
   }
@@ -78,7 +78,8 @@ function extractValues(report: Report): ReadonlyMap<string, TrackedValue> {
   // Findings that share a code are tracked as one value.
   for (const { code, severity, summary } of report.findings) {
     const key = `finding ${code}`;
-    if (!values.has(key)) values.set(key, { kind: 'finding', value: code, severity, detail: summary });
+    if (!values.has(key))
+      values.set(key, { kind: 'finding', value: code, severity, detail: summary });
   }
   return values;
 }
@@ -101,7 +102,10 @@ function createTransition(
     from: before?.value ?? NO_FINDING,
     to: after.value,
     lastedMs: sinceMs === null ? null : Math.round(nowMs - sinceMs),
-    detail: before?.value === after.value ? `Severity changed to ${after.severity}: ${after.detail}` : after.detail,
+    detail:
+      before?.value === after.value
+        ? `Severity changed to ${after.severity}: ${after.detail}`
+        : after.detail,
   };
 }
 

@@ -25,7 +25,7 @@ export const FINDING_CODES = [
   { code: 'mtu-black-hole', severity: 'warning' },
   { code: 'handshake-fails', severity: 'warning' },
   { code: 'cannot-join-leader', severity: 'warning' },
-{ code: 'stalled-link', severity: 'warning' },
+  { code: 'stalled-link', severity: 'warning' },
   { code: 'silent-peer', severity: 'warning' },
   { code: 'peer-connecting', severity: 'warning' },
   { code: 'peer-missing', severity: 'warning' },
@@ -34,7 +34,7 @@ export const FINDING_CODES = [
   { code: 'lossy-link', severity: 'warning' },
   { code: 'slow-peer', severity: 'warning' },
   { code: 'file-descriptors-exhausted', severity: 'warning' },
-{ code: 'accept-queue-backlog', severity: 'warning' },
+  { code: 'accept-queue-backlog', severity: 'warning' },
   { code: 'unread-bytes', severity: 'warning' },
   { code: 'srvr-disagrees', severity: 'warning' },
   { code: 'mixed-owners', severity: 'warning' },
@@ -74,7 +74,8 @@ export const FINDING_SEVERITIES = FINDING_CODES.flatMap(
 export const SYMPTOM_CODES: ReadonlySet<string> = new Set<FindingCode>([
   'no-quorum',
   'leader-without-quorum',
-  'cannot-join-leader', 'peer-missing',
+  'cannot-join-leader',
+  'peer-missing',
   'stalled-link',
   'peer-connecting',
   'accept-queue-backlog',
@@ -103,7 +104,9 @@ export function groupFindingsByCause<Finding extends ClassifiedFinding>(
   // A report lists a warning before a critical symptom only if the warning is its cause.
   const first = critical === undefined || SYMPTOM_CODES.has(critical.code) ? problems[0] : critical;
   const isLost = critical?.code === 'no-quorum';
-  const isSymptom = (finding: Finding): boolean => finding !== first && critical !== undefined &&
+  const isSymptom = (finding: Finding): boolean =>
+    finding !== first &&
+    critical !== undefined &&
     // Some servers open their client port only in a quorum.
     (SYMPTOM_CODES.has(finding.code) || (isLost && finding.code === 'client-port-closed'));
   return {

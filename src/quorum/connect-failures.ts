@@ -1,13 +1,13 @@
-import type { Address, SocketTable, Endpoint, Socket } from '../model/socket.ts';
-import type { RuleInput } from './peers.ts';
-import { type QuorumStatus, type ConfiguredPeer, getRelevantPort } from './quorum-status.ts';
-import type { LastStableLinks } from './traffic.ts';
-import { isPendingConnect, isConnectUnanswered, getRowAge } from './links.ts';
-import { hasLasted, getConditionAge } from './conditions.ts';
-import { evaluateReachability } from './reachability.ts';
+import type { MemberReport } from '../model/evidence.ts';
 import type { Link } from '../model/link.ts';
 import type { Observation } from '../model/observation.ts';
-import type { MemberReport } from '../model/evidence.ts';
+import type { Address, Endpoint, Socket, SocketTable } from '../model/socket.ts';
+import { getConditionAge, hasLasted } from './conditions.ts';
+import { getRowAge, isConnectUnanswered, isPendingConnect } from './links.ts';
+import type { RuleInput } from './peers.ts';
+import { type ConfiguredPeer, getRelevantPort, type QuorumStatus } from './quorum-status.ts';
+import { evaluateReachability } from './reachability.ts';
+import type { LastStableLinks } from './traffic.ts';
 
 /** A recent failure to connect to a peer. */
 export interface ConnectFailure {
@@ -45,10 +45,15 @@ const MAX_HANDSHAKE_MS = 5_000;
  * Adds the failures of this scan to the earlier ones that nothing contradicts. The socket table shows a
  * failure only during an attempt, which can be as little as five seconds per minute.
  */
-export function updateConnectFailures(previous: readonly ConnectFailure[], input: FailureInput): readonly ConnectFailure[] {
+export function updateConnectFailures(
+  previous: readonly ConnectFailure[],
+  input: FailureInput,
+): readonly ConnectFailure[] {
   const retained = previous.filter((failure) => isStillValid(failure, input));
   const failures = [...retained, ...findHandshakeFailures(retained, input), ...findTimeouts(input)];
-  const latest = new Map(failures.map((failure) => [`${failure.address} ${failure.port}`, failure]));
+  const latest = new Map(
+    failures.map((failure) => [`${failure.address} ${failure.port}`, failure]),
+  );
   return [...latest.values()].slice(-MAX_FAILURES);
 }
 
@@ -60,20 +65,29 @@ function findTimeouts({ sockets, history }: FailureInput): ConnectFailure[] {
   );
 }
 
-function findHandshakeFailures(retained: readonly ConnectFailure[], input: FailureInput): ConnectFailure[] {
+function findHandshakeFailures(
+  retained: readonly ConnectFailure[],
+  input: FailureInput,
+): ConnectFailure[] {
   const { sockets, settings, quorumStatus, peers, history } = input;
   const spec = getRelevantPort(settings.profile, quorumStatus);
   // A mesh proxy accepts and then closes a connection for any reason, even if the peer is down.
   if (sockets.mesh.kind !== 'none' || spec === null) return [];
-  const known = new Set(retained.filter(({ kind }) => kind === 'handshake').map(({ address }) => address));
+  const known = new Set(
+    retained.filter(({ kind }) => kind === 'handshake').map(({ address }) => address),
+  );
   return peers
     .filter((peer) => isDisconnected(peer) && mayBeReachable(input, peer))
     .flatMap((peer) =>
       peer.addresses.flatMap((address) =>
         spec.ports.flatMap((port): ConnectFailure[] => {
           const target = { address, port };
-          const isFailing = known.has(address) ? countClosedConnections(input, target) > 0 : keepsClosing(input, peer, target);
-          return isFailing && !hasOpenLink(input, target, 0) ? [{ kind: 'handshake', address, port, lastSeenMs: history.nowMs }] : [];
+          const isFailing = known.has(address)
+            ? countClosedConnections(input, target) > 0
+            : keepsClosing(input, peer, target);
+          return isFailing && !hasOpenLink(input, target, 0)
+            ? [{ kind: 'handshake', address, port, lastSeenMs: history.nowMs }]
+            : [];
         }),
       ),
     );
@@ -82,30 +96,45 @@ function findHandshakeFailures(retained: readonly ConnectFailure[], input: Failu
 /** Returns true if more connections have closed than an election or a restart of the peer explains. */
 function keepsClosing(input: FailureInput, { name }: ConfiguredPeer, target: Endpoint): boolean {
   const { history, quorumStatus, lastStableLinks, observation } = input;
-  const isStuck = quorumStatus.inQuorum.kind === 'out' && hasLasted(history, `role ${quorumStatus.role}`, REJOIN_MS);
+  const isStuck =
+    quorumStatus.inQuorum.kind === 'out' &&
+    hasLasted(history, `role ${quorumStatus.role}`, REJOIN_MS);
   if (isStuck && getPeerReport(observation, name)?.inQuorum === true) {
     return countClosedConnections(input, target) >= MIN_CLOSED_WITH_HEALTHY_PEER;
   }
   const lastStableMs = lastStableLinks.get(name) ?? Number.NEGATIVE_INFINITY;
-  const hasRestartedSince = isStuck && lastStableMs < getConditionAge(history, 'server-running').sinceMs;
+  const hasRestartedSince =
+    isStuck && lastStableMs < getConditionAge(history, 'server-running').sinceMs;
   const windowStartMs = history.nowMs - CLOSED_WINDOW_MS;
-  return (hasRestartedSince || lastStableMs <= windowStartMs) && countShortLived(input.table, target, windowStartMs) >= MIN_CLOSED_CONNECTIONS;
+  return (
+    (hasRestartedSince || lastStableMs <= windowStartMs) &&
+    countShortLived(input.table, target, windowStartMs) >= MIN_CLOSED_CONNECTIONS
+  );
 }
 
 function isStillValid(failure: ConnectFailure, input: FailureInput): boolean {
   const { history, quorumStatus, peers, table, observation } = input;
-  if (quorumStatus.role === 'absent' || history.nowMs - failure.lastSeenMs > RETENTION_MS) return false;
+  if (quorumStatus.role === 'absent' || history.nowMs - failure.lastSeenMs > RETENTION_MS)
+    return false;
   const peer = peers.find(({ addresses }) => addresses.includes(failure.address));
   const hasMoved = peer === undefined && peers.length > 0;
   if (hasMoved || getPeerReport(observation, peer?.name ?? '')?.role === 'absent') return false;
   const isOut = quorumStatus.inQuorum.kind === 'out';
   if (failure.kind === 'timeout') {
     // An inbound connection proves nothing, because a firewall can block one direction only.
-    const hasConnected = input.sockets.links.some((link) => link.direction === 'outbound' && isOpenTo(link, failure));
-    const isSuperseded = hasConnected || (peer?.status === 'linked' && hasOpenLink(input, failure, 0));
+    const hasConnected = input.sockets.links.some(
+      (link) => link.direction === 'outbound' && isOpenTo(link, failure),
+    );
+    const isSuperseded =
+      hasConnected || (peer?.status === 'linked' && hasOpenLink(input, failure, 0));
     return isOut && !isSuperseded && countShortLived(table, failure, failure.lastSeenMs) === 0;
   }
-  return peer !== undefined && (isOut || isDisconnected(peer)) && mayBeReachable(input, peer) && !hasOpenLink(input, failure, MAX_HANDSHAKE_MS);
+  return (
+    peer !== undefined &&
+    (isOut || isDisconnected(peer)) &&
+    mayBeReachable(input, peer) &&
+    !hasOpenLink(input, failure, MAX_HANDSHAKE_MS)
+  );
 }
 
 function isDisconnected({ status }: ConfiguredPeer): boolean {
@@ -121,9 +150,15 @@ function isOpenTo({ peer, port, state }: Link, target: Endpoint): boolean {
   return state === 'up' && peer === target.address && port === target.port;
 }
 
-function hasOpenLink({ sockets, history }: FailureInput, target: Endpoint, minAgeMs: number): boolean {
+function hasOpenLink(
+  { sockets, history }: FailureInput,
+  target: Endpoint,
+  minAgeMs: number,
+): boolean {
   return sockets.links.some(
-    (link) => isOpenTo(link, target) && link.rows.every((row) => history.nowMs - getRowAge(history, row).sinceMs >= minAgeMs),
+    (link) =>
+      isOpenTo(link, target) &&
+      link.rows.every((row) => history.nowMs - getRowAge(history, row).sinceMs >= minAgeMs),
   );
 }
 
@@ -131,7 +166,10 @@ function hasOpenLink({ sockets, history }: FailureInput, target: Endpoint, minAg
  * Returns a lower bound on the connections with a peer that closed in the last minute. TIME_WAIT rows
  * exist only on the side that closed first, and only netlink reports short-lived connections.
  */
-export function countClosedConnections({ table, history }: Pick<FailureInput, 'table' | 'history'>, target: Endpoint): number {
+export function countClosedConnections(
+  { table, history }: Pick<FailureInput, 'table' | 'history'>,
+  target: Endpoint,
+): number {
   return Math.max(
     table.timeWaits.filter((row) => matchesTarget(row, target)).length,
     countShortLived(table, target, history.nowMs - CLOSED_WINDOW_MS),
@@ -142,12 +180,17 @@ function countShortLived({ brief = [] }: SocketTable, target: Endpoint, afterMs:
   return brief.filter((row) => row.goneMs > afterMs && matchesTarget(row, target)).length;
 }
 
-function matchesTarget({ local, remote }: Pick<Socket, 'local' | 'remote'>, { address, port }: Endpoint): boolean {
+function matchesTarget(
+  { local, remote }: Pick<Socket, 'local' | 'remote'>,
+  { address, port }: Endpoint,
+): boolean {
   return remote.address === address && (local.port === port || remote.port === port);
 }
 
 /** Returns the latest report of a peer's probe, or `null` if there is none in a known format. */
 export function getPeerReport({ asked }: Observation, name: string): MemberReport | null {
   const response = asked.peers?.answer.answers.get(name);
-  return response?.kind === 'answered' && response.report.schema === 'same' ? response.report : null;
+  return response?.kind === 'answered' && response.report.schema === 'same'
+    ? response.report
+    : null;
 }

@@ -4,6 +4,7 @@ import { getQuorumPort } from '../model/profile.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import type { SocketTable } from '../model/socket.ts';
 import { type ConditionTracker, isOneShot } from './conditions.ts';
+import { updateConnectFailures } from './connect-failures.ts';
 import type { Evaluation } from './evaluation.ts';
 import { findSilentPeers, type PeerSilence, updateHeartbeats } from './heartbeat.ts';
 import type { EvaluationInput, LinkHistory } from './input.ts';
@@ -67,7 +68,11 @@ export function evaluate(
     traffic: updateTraffic(previous.traffic, input),
     lastStableLinks: updateLastStableLinks(previous.lastStableLinks, input),
   };
-  return { ...result, ...evaluateReadiness(result, previous) };
+  return {
+    ...result,
+    connectFailures: updateConnectFailures(previous.connectFailures, result),
+    ...evaluateReadiness(result, previous),
+  };
 }
 
 function buildLinkHistory(

@@ -1,6 +1,7 @@
 import type { Readiness } from '../model/readiness.ts';
 import type { Counters } from '../model/report.ts';
 import type { SocketTable } from '../model/socket.ts';
+import type { ConnectFailure } from './connect-failures.ts';
 import type { HeartbeatsByPeer, PeerSilence } from './heartbeat.ts';
 import type { AddressHistory } from './members.ts';
 import type { MissingPodState } from './missing-pod.ts';
@@ -42,6 +43,7 @@ export type Bootstrap =
 
 /** The result of evaluating one scan, together with its input. The report only explains this result. */
 export interface Evaluation extends ReadinessInput {
+  readonly connectFailures: readonly ConnectFailure[];
   readonly readiness: Readiness;
   readonly bootstrap: Bootstrap;
   readonly missingPods: MissingPodState;

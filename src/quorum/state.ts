@@ -5,6 +5,7 @@ import type { Readiness } from '../model/readiness.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import { type Address, formatOwner, isPassthroughSource, type RowFilter } from '../model/socket.ts';
 import { type Condition, type ConditionAges, updateConditions } from './conditions.ts';
+import type { ConnectFailure } from './connect-failures.ts';
 import type { CounterSample, Evaluation, PeerRecords } from './evaluation.ts';
 import { isKeyOfPresentSocket, isUsable, listSocketConditions } from './links.ts';
 import { listMemberAddresses, type Member, resolveMembers } from './members.ts';
@@ -17,6 +18,7 @@ import type { ReadinessState } from './readiness.ts';
 export interface EvaluatorState extends ReadinessState, PeerRecords {
   readonly conditions: ConditionAges;
   readonly queues: QueueStates;
+  readonly connectFailures: readonly ConnectFailure[];
   /** True if a link to another member has worked since the probe started. */
   readonly everLinked: boolean;
   /** True if votes were counted from addresses that no member's name resolves to. */
@@ -39,6 +41,7 @@ export const INITIAL_STATE: EvaluatorState = {
   heartbeats: new Map(),
   traffic: new Map(),
   lastStableLinks: new Map(),
+  connectFailures: [],
   counterSamples: [],
   everInQuorum: false,
   bootstrap: { kind: 'waiting' },
@@ -67,6 +70,7 @@ export function buildNextState(
     heartbeats: evaluation.heartbeats,
     traffic: evaluation.traffic,
     lastStableLinks: evaluation.lastStableLinks,
+    connectFailures: evaluation.connectFailures,
     addressHistory: evaluation.addressHistory,
     readiness,
     bootstrap: evaluation.bootstrap,

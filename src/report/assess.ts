@@ -5,6 +5,7 @@ import { evaluate } from '../quorum/evaluate.ts';
 import { type FollowUp, NO_FOLLOW_UP, planFollowUp } from '../quorum/follow-up.ts';
 import { buildNextState, type EvaluatorState } from '../quorum/state.ts';
 import { buildReport } from './build-report.ts';
+import { listFindingConditions } from './findings/index.ts';
 import { buildUnobservableReport } from './unobservable.ts';
 
 export interface Assessment extends FollowUp {
@@ -28,5 +29,9 @@ export function assess(
   }
   const evaluation = evaluate(table, observation, state, settings);
   const report = buildReport(evaluation);
-  return { ...planFollowUp(evaluation), report, state: buildNextState(state, evaluation, []) };
+  return {
+    ...planFollowUp(evaluation),
+    report,
+    state: buildNextState(state, evaluation, listFindingConditions(evaluation)),
+  };
 }

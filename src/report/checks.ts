@@ -1,14 +1,20 @@
-import { type CheckStatus, type Finding, type Check, NOT_APPLICABLE } from '../model/report.ts';
-import type { Evaluation } from '../quorum/evaluation.ts';
-import { type Profile, needsMajority, isPeerPort, type PortSpec } from '../model/profile.ts';
-import { coversAllConnections, describeUnknownReason, getCoverageGapReason, getVotes, getListenerState } from '../quorum/membership.ts';
-import { countPeersWithOpenLinks } from './findings/peer-facts.ts';
-import { coversListener, coversConnections } from '../model/socket.ts';
-import { formatRolePorts } from './format.ts';
-import { mustListen } from '../quorum/members.ts';
-import type { QuorumStatus } from '../quorum/quorum-status.ts';
 import type { Link } from '../model/link.ts';
+import { isPeerPort, needsMajority, type PortSpec, type Profile } from '../model/profile.ts';
+import { type Check, type CheckStatus, type Finding, NOT_APPLICABLE } from '../model/report.ts';
+import { coversConnections, coversListener } from '../model/socket.ts';
+import type { Evaluation } from '../quorum/evaluation.ts';
 import { hasHeartbeatTimedOut } from '../quorum/links.ts';
+import { mustListen } from '../quorum/members.ts';
+import {
+  coversAllConnections,
+  describeUnknownReason,
+  getCoverageGapReason,
+  getListenerState,
+  getVotes,
+} from '../quorum/membership.ts';
+import type { QuorumStatus } from '../quorum/quorum-status.ts';
+import { countPeersWithOpenLinks } from './findings/peer-facts.ts';
+import { formatRolePorts } from './format.ts';
 
 /** A check's status and the reason for it. */
 type Result = readonly [CheckStatus, string];
@@ -23,10 +29,10 @@ function defineChecks({ ports, quorum }: Profile): readonly CheckDefinition[] {
   return [
     ...ports.map((spec) => ({
       name: `${spec.role}-port`,
-      judge: (evaluation: Evaluation) => checkPort(evaluation, spec),
+      run: (evaluation: Evaluation) => checkPort(evaluation, spec),
     })),
-    ...(quorum.kind !== 'none' ? [{ name: 'quorum-link', judge: checkQuorumLink }] : []),
-    ...(needsMajority(quorum) ? [{ name: 'majority', judge: checkMajority }] : []),
+    ...(quorum.kind !== 'none' ? [{ name: 'quorum-link', run: checkQuorumLink }] : []),
+    ...(needsMajority(quorum) ? [{ name: 'majority', run: checkMajority }] : []),
     { name: 'peers', run: checkPeers },
     { name: 'queues', run: checkQueues },
     { name: 'scan', run: checkScan },
@@ -50,7 +56,8 @@ const PEER_FINDINGS: ReadonlySet<string> = new Set([
   'peer-missing',
   'stalled-link',
   'silent-peer',
-  'peer-connecting', 'handshake-fails',
+  'peer-connecting',
+  'handshake-fails',
 ]);
 
 function checkPeers(evaluation: Evaluation, findings: readonly Finding[]): Result {
@@ -70,8 +77,14 @@ function checkPeers(evaluation: Evaluation, findings: readonly Finding[]): Resul
   const isIdentified = peers.length > 0 && peers.every(({ status }) => status !== 'unknown');
   const connected = isIdentified
     ? peers.filter(({ status }) => status === 'linked').length
-    : Math.min((getVotes(quorumStatus) ?? countPeersWithOpenLinks(evaluation, sockets.links) + 1) - 1, expected ?? Number.POSITIVE_INFINITY);
-  const reason = expected === null ? `connected peers: ${connected}` : `${connected} of ${expected} peers are connected`;
+    : Math.min(
+        (getVotes(quorumStatus) ?? countPeersWithOpenLinks(evaluation, sockets.links) + 1) - 1,
+        expected ?? Number.POSITIVE_INFINITY,
+      );
+  const reason =
+    expected === null
+      ? `connected peers: ${connected}`
+      : `${connected} of ${expected} peers are connected`;
   if (connected >= (expected ?? 1)) return ['pass', reason];
   if (inQuorum.kind === 'out') return ['warn', reason];
   // While there is a quorum, a missing peer becomes a warning only after it has become a finding.

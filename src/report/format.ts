@@ -1,7 +1,7 @@
+import { isPeerPort } from '../model/profile.ts';
 import type { Endpoint, Socket } from '../model/socket.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import { findMemberByAddress } from '../quorum/members.ts';
-import { isPeerPort } from '../model/profile.ts';
 
 /** An endpoint as `ss` prints it: IPv6 addresses in brackets. */
 export function formatEndpoint({ address, port }: Endpoint): string {
@@ -95,5 +95,8 @@ function formatFirstItems<Item>(
 
 /** Formats the ports between members, such as `quorum port 2888 and election port 3888`. */
 export function formatPeerPorts({ settings }: Evaluation): string {
-  return settings.profile.ports.filter(isPeerPort).map(({ role, ports }) => `${role} port ${ports.join(' or ')}`).join(' and ');
+  return settings.profile.ports
+    .filter(isPeerPort)
+    .map(({ role, ports }) => `${role} port ${ports.join(' or ')}`)
+    .join(' and ');
 }

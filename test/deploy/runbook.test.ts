@@ -78,7 +78,10 @@ for (const page of ['RUNBOOK.md', 'READINESS.md', 'README.md']) {
 }
 
 test('the recovery from crashing probes starts at the lowest ordinal and waits for each pod', () => {
-  assert.match(getSection('QuorumProbeDown').text, /Pause the rollout.*lowest ordinal.*rejoined the quorum/s);
+  assert.match(
+    getSection('QuorumProbeDown').text,
+    /Pause the rollout.*lowest ordinal.*rejoined the quorum/s,
+  );
 });
 
 test('no command deletes $POD, which can be any member', () => {

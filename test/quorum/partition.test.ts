@@ -117,7 +117,7 @@ test('the hub of five that are linked through it alone names itself and the six 
     finding?.summary,
     'zk-2 and zk-3, zk-2 and zk-4, zk-2 and zk-5, zk-3 and zk-4, zk-3 and zk-5, zk-4 and zk-5 cannot reach each other, but zk-1 can reach them.',
   );
-  assert.equal(finding.weight, undefined, 'no quorum is seen: critical');
+  assert.equal(finding.hasReducedSeverity, false, 'no quorum is seen: critical');
   assert.ok(finding.evidence.includes('zk-2 on zk-3: probe-unanswered'));
 });
 
@@ -125,7 +125,7 @@ test('where the quorum holds, the finding is of the lesser severity', () => {
   const names = ALL.slice(0, 3);
   const view = viewOf(cutBetween([2, 3]), { names, inQuorum: (name) => name !== 'zk-2' });
   const [finding] = buildPartitionFindings(once(view), view, zookeeper);
-  assert.equal(finding?.weight, 'lesser');
+  assert.equal(finding?.hasReducedSeverity, true);
   assert.equal(finding.summary, 'zk-2 and zk-3 cannot reach each other, but zk-1 can reach them.');
 });
 

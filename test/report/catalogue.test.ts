@@ -1,24 +1,60 @@
-import type { Socket, TcpInfo } from '../../src/model/socket.ts';
-import { type Step, getLastReport, ONE_SHOT, startScans, listByAddress, repeatScan, listCodes, scanCapture, runScans, AGENT } from '../quorum/scans.ts';
-import type { Report } from '../../src/model/report.ts';
-import { capturedReports, answered, PODS } from './captured-ensemble.ts';
-import { istioSidecar, listens, POD, row, PROXY, PEERS, buildTable, unanswered, member } from '../links/rows.ts';
-import { LEADER, PEER, LOOKING, LEARNER, passthroughClients, endsAtProxy, OTHER } from '../quorum/zookeeper-rows.ts';
-import { peers, silent, createEnvoyEvidence, admin, srvr, SERVING } from '../quorum/asked-evidence.ts';
-import type { Reach } from '../../src/model/vocabulary.ts';
-import { withVitals } from '../links/vitals.ts';
-import { momentsOf, tableOfMember } from './istio-captures.ts';
+import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import { test } from 'node:test';
 import type { EnvoyPort, LoopbackCause } from '../../src/model/evidence.ts';
-import { type FindingCode, FINDING_CODES } from '../../src/model/findings.ts';
-import { CAPTURES } from '../support/captures.ts';
+import { FINDING_CODES, type FindingCode } from '../../src/model/findings.ts';
+import type { Report } from '../../src/model/report.ts';
+import type { Socket, TcpInfo } from '../../src/model/socket.ts';
+import type { Reach } from '../../src/model/vocabulary.ts';
 import { elasticsearch } from '../../src/profiles/elasticsearch.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
 import { redisCluster } from '../../src/profiles/redis-cluster.ts';
 import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
+import {
+  buildTable,
+  istioSidecar,
+  listens,
+  member,
+  PEERS,
+  POD,
+  PROXY,
+  row,
+  unanswered,
+} from '../links/rows.ts';
+import { withVitals } from '../links/vitals.ts';
+import {
+  admin,
+  createEnvoyEvidence,
+  peers,
+  SERVING,
+  silent,
+  srvr,
+} from '../quorum/asked-evidence.ts';
 import { counters } from '../quorum/observation.ts';
-import assert from 'node:assert/strict';
-import { readdirSync } from 'node:fs';
-import { test } from 'node:test';
+import {
+  AGENT,
+  getLastReport,
+  listByAddress,
+  listCodes,
+  ONE_SHOT,
+  repeatScan,
+  runScans,
+  type Step,
+  scanCapture,
+  startScans,
+} from '../quorum/scans.ts';
+import {
+  endsAtProxy,
+  LEADER,
+  LEARNER,
+  LOOKING,
+  OTHER,
+  PEER,
+  passthroughClients,
+} from '../quorum/zookeeper-rows.ts';
+import { CAPTURES } from '../support/captures.ts';
+import { answered, capturedReports, PODS } from './captured-ensemble.ts';
+import { momentsOf, tableOfMember } from './istio-captures.ts';
 
 const once = (rows: readonly Socket[], step: Partial<Step> = {}): Report =>
   getLastReport([{ rows, ...step }], ONE_SHOT);
@@ -47,14 +83,19 @@ function secondLeader(): Step {
 function partitionPeers(): Step {
   const answers = new Map(
     PEERS.map((name, at) => {
-      const reach = (other: string): Reach => (PEERS[1 - at] === other ? 'probe-unanswered' : 'answered');
+      const reach = (other: string): Reach =>
+        PEERS[1 - at] === other ? 'probe-unanswered' : 'answered';
       const other = {
         ...once(LOOKING),
         member: { name, addresses: [name] },
         peers: [POD, ...PEERS]
           .filter((one) => one !== name)
           .map((one) => ({
-            name: one, addresses: [one], status: 'unknown' as const, reach: reach(one), vitals: null,
+            name: one,
+            addresses: [one],
+            status: 'unknown' as const,
+            reach: reach(one),
+            vitals: null,
           })),
       };
       return [name, answered(other)] as const;
@@ -159,7 +200,11 @@ function istio(situation: string, pod: number): Report {
 function plainUnderStrict() {
   const port: EnvoyPort = {
     delivery: { kind: 'original-destination', source: '127.0.0.6' },
-    mtls: 'strict', causes: [], sidecar: null, protocol: 'tcp', triesAgain: false,
+    mtls: 'strict',
+    causes: [],
+    sidecar: null,
+    protocol: 'tcp',
+    triesAgain: false,
     sending: { kind: 'plain', rule: null },
   };
   return createEnvoyEvidence(new Map([2888, 3888].map((number) => [number, port])));
@@ -194,11 +239,11 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'bootstrap-unpublished': unpublished,
   'stalled-link': () => captured('none-cut-follower/cut-4', 2),
   'silent-peer': silentLeader,
-'cannot-join-leader': () => once(LOOKING, { asked: secondLeader().asked ?? {} }),
-'file-descriptors-exhausted': () => {
-  const rows = [listens('*:2181', 1001, 51), ...LEARNER.slice(1)];
-  return getLastReport(repeatScan(rows, 11, { table: withVitals(buildTable(rows), () => ({})) }));
-},
+  'cannot-join-leader': () => once(LOOKING, { asked: secondLeader().asked ?? {} }),
+  'file-descriptors-exhausted': () => {
+    const rows = [listens('*:2181', 1001, 51), ...LEARNER.slice(1)];
+    return getLastReport(repeatScan(rows, 11, { table: withVitals(buildTable(rows), () => ({})) }));
+  },
   'mtu-black-hole': () => {
     const rows = [...LOOKING, unanswered(row(`${POD}:40000`, `${PEER}:2888`), 4, 5_000)];
     return once(rows, { table: withVitals(buildTable(rows), () => ({ sackedSegments: 1 })) });
@@ -218,7 +263,8 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'unread-bytes': () => captured('none-hung/stopped-6', 0),
   'srvr-disagrees': () => once(LEARNER, { asked: srvr({ ...SERVING, mode: 'leader' }, 0) }),
   'member-list-mismatch': () => getLastReport([otherList()], ONE_SHOT),
-  'stale-peer-address': () => once([...LEARNER, row(`${POD}:40001`, '10.96.9.9:3888', 1001, { state: 'syn_sent' })]),
+  'stale-peer-address': () =>
+    once([...LEARNER, row(`${POD}:40001`, '10.96.9.9:3888', 1001, { state: 'syn_sent' })]),
   'certificate-expiring': () => once(LEARNER, { certificate: SOON }),
   'members-unmatched': () =>
     once([

@@ -1,15 +1,28 @@
-import { LEARNER, PEER, LOOKING, LEADER, OTHER } from '../quorum/zookeeper-rows.ts';
-import { row, POD, APP, PEERS, orphan, listens, member, buildTable } from '../links/rows.ts';
-import type { Report } from '../../src/model/report.ts';
-import { groupFindingsByCause } from '../../src/model/findings.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { scanOnce, type Step, runScans, AGENT, getFinding, startScans, listCodes, getLastReport, repeatScan, createSizedEnsemble, listByName, getCheckStatus } from '../quorum/scans.ts';
-import { answered } from './captured-ensemble.ts';
-import { peers, silent } from '../quorum/asked-evidence.ts';
-import { recordReport, NO_TRANSITIONS } from '../../src/agent/transitions.ts';
-import { withVitals } from '../links/vitals.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { NO_TRANSITIONS, recordReport } from '../../src/agent/transitions.ts';
+import { groupFindingsByCause } from '../../src/model/findings.ts';
+import type { Report } from '../../src/model/report.ts';
+import type { Socket } from '../../src/model/socket.ts';
+import { APP, buildTable, listens, member, orphan, PEERS, POD, row } from '../links/rows.ts';
+import { withVitals } from '../links/vitals.ts';
+import { peers, silent } from '../quorum/asked-evidence.ts';
+import {
+  AGENT,
+  createSizedEnsemble,
+  getCheckStatus,
+  getFinding,
+  getLastReport,
+  listByName,
+  listCodes,
+  repeatScan,
+  runScans,
+  type Step,
+  scanOnce,
+  startScans,
+} from '../quorum/scans.ts';
+import { LEADER, LEARNER, LOOKING, OTHER, PEER } from '../quorum/zookeeper-rows.ts';
+import { answered } from './captured-ensemble.ts';
 
 const ELECTING = LEARNER.filter(({ remote }) => remote.port !== 2888);
 const SYN = row(`${POD}:40000`, `${PEER}:3888`, APP, { state: 'syn_sent', retransmits: 2 });
@@ -22,48 +35,93 @@ function getFirstCode({ findings }: Report): string | undefined {
 function queryPeers(...tables: (readonly Socket[])[]) {
   const responses = PEERS.map((name, index) => {
     const report = scanOnce(tables[index] ?? []);
-    const others = report.peers.map((peer) => (peer.name === name ? { ...peer, name: POD, addresses: [POD] } : peer));
-    return [name, answered({ ...report, member: { name, addresses: [name] }, peers: others })] as const;
+    const others = report.peers.map((peer) =>
+      peer.name === name ? { ...peer, name: POD, addresses: [POD] } : peer,
+    );
+    return [
+      name,
+      answered({ ...report, member: { name, addresses: [name] }, peers: others }),
+    ] as const;
   });
   return { asked: peers([silent(0, 0), silent(0, 0)], new Map(responses)) };
 }
 
 function createClosedSockets(count: number, port: number): Socket[] {
-  return Array.from({ length: count }, (_, index) => orphan(row(`${POD}:${41_000 + index}`, `${PEER}:${port}`), 'time_wait'));
+  return Array.from({ length: count }, (_, index) =>
+    orphan(row(`${POD}:${41_000 + index}`, `${PEER}:${port}`), 'time_wait'),
+  );
 }
 
 /** Scans once per second. Each phase is a duration in seconds and the sockets during that time. */
-function runPhases(phases: readonly (readonly [number, readonly Socket[]])[], overrides: Partial<Step> = {}): Report[] {
+function runPhases(
+  phases: readonly (readonly [number, readonly Socket[]])[],
+  overrides: Partial<Step> = {},
+): Report[] {
   const tables = phases.flatMap(([seconds, rows]) => Array.from({ length: seconds }, () => rows));
   return runScans(tables.map((rows, second) => ({ rows, atMs: second * 1_000, ...overrides })));
 }
 
 test('no-quorum is critical at once if the probe starts next to a server without peers', () => {
   for (const ensemble of [AGENT.ensemble, { kind: 'unset' } as const]) {
-    assert.equal(getFinding(startScans({ ensemble }).scan(0, LOOKING), 'no-quorum').severity, 'critical');
+    assert.equal(
+      getFinding(startScans({ ensemble }).scan(0, LOOKING), 'no-quorum').severity,
+      'critical',
+    );
   }
   assert.equal(getFirstCode(startScans().scan(0, [listens('*:2181')])), 'peer-port-closed');
 });
 
 test('the startup grace period ends after 30 s, and the escalation is a transition', () => {
-  const [before, after] = runPhases([[1, []], [31, LOOKING]]).slice(-2);
+  const [before, after] = runPhases([
+    [1, []],
+    [31, LOOKING],
+  ]).slice(-2);
   assert.ok(before && after);
-  assert.deepEqual([before, after].map((report) => getFinding(report, 'no-quorum').severity), ['info', 'critical']);
+  assert.deepEqual(
+    [before, after].map((report) => getFinding(report, 'no-quorum').severity),
+    ['info', 'critical'],
+  );
   const { fresh } = recordReport(recordReport(NO_TRANSITIONS, before, 0).memory, after, 1_000);
-  assert.deepEqual(fresh.map(({ from, to }) => [from, to]), [['no-quorum', 'no-quorum']]);
+  assert.deepEqual(
+    fresh.map(({ from, to }) => [from, to]),
+    [['no-quorum', 'no-quorum']],
+  );
 });
 
 test('the startup grace period ends when the member has joined', () => {
-  assert.equal(runPhases([[1, []], [10, LEARNER], [1, LOOKING]]).map(getFirstCode).at(-1), 'no-quorum');
+  assert.equal(
+    runPhases([
+      [1, []],
+      [10, LEARNER],
+      [1, LOOKING],
+    ])
+      .map(getFirstCode)
+      .at(-1),
+    'no-quorum',
+  );
 });
 
 test('brief role changes do not restart the election grace period', () => {
-  assert.equal(runPhases([[8, ELECTING], [2, LEARNER], [3, ELECTING]]).map(getFirstCode).at(-1), 'no-quorum');
+  assert.equal(
+    runPhases([
+      [8, ELECTING],
+      [2, LEARNER],
+      [3, ELECTING],
+    ])
+      .map(getFirstCode)
+      .at(-1),
+    'no-quorum',
+  );
 });
 
 test('a connection timeout stays the first finding while the server backs off', () => {
-  const minute = [[5, [...LOOKING, SYN]], [60, LOOKING]] as const;
-  const codes = runPhases([...minute, ...minute, ...minute]).slice(1).map(getFirstCode);
+  const minute = [
+    [5, [...LOOKING, SYN]],
+    [60, LOOKING],
+  ] as const;
+  const codes = runPhases([...minute, ...minute, ...minute])
+    .slice(1)
+    .map(getFirstCode);
   assert.deepEqual(new Set(codes), new Set(['peer-connecting']));
 });
 
@@ -74,14 +132,28 @@ for (const [event, seconds, rows] of [
   ['later attempts do not time out', 152, LOOKING],
 ] as const) {
   test(`a connection timeout clears if ${event}`, () => {
-    const codes = runPhases([[5, [...LOOKING, SYN]], [seconds, rows]]).map(listCodes);
-    assert.deepEqual([codes[4], codes.at(-1)].map((list) => list?.includes('peer-connecting')), [true, false]);
+    const codes = runPhases([
+      [5, [...LOOKING, SYN]],
+      [seconds, rows],
+    ]).map(listCodes);
+    assert.deepEqual(
+      [codes[4], codes.at(-1)].map((list) => list?.includes('peer-connecting')),
+      [true, false],
+    );
   });
 }
 
 test('a failing handshake stays the first finding while the server backs off', () => {
   const closing = (count: number) => [...LOOKING, ...createClosedSockets(count, 3888)];
-  const codes = runPhases([[60, closing(5)], [200, closing(1)], [20, LOOKING], [3, LEARNER]], queryPeers(LEADER, LEARNER)).map(getFirstCode);
+  const codes = runPhases(
+    [
+      [60, closing(5)],
+      [200, closing(1)],
+      [20, LOOKING],
+      [3, LEARNER],
+    ],
+    queryPeers(LEADER, LEARNER),
+  ).map(getFirstCode);
   assert.deepEqual(new Set(codes.slice(30, 280)), new Set(['handshake-fails']));
   assert.equal(codes.at(-1), undefined);
 });
@@ -89,18 +161,25 @@ test('a failing handshake stays the first finding while the server backs off', (
 test('a member that reaches a working leader is told to check its own disk', () => {
   const report = getLastReport(repeatScan(ELECTING, 11, queryPeers(LEADER, LEARNER)));
   const { first, following } = groupFindingsByCause(report.findings);
-  assert.deepEqual([first?.code, following.map(({ code }) => code)], ['cannot-join-leader', ['no-quorum']]);
+  assert.deepEqual(
+    [first?.code, following.map(({ code }) => code)],
+    ['cannot-join-leader', ['no-quorum']],
+  );
   assert.match(first?.cause ?? '', /disk/);
   assert.match(getFinding(report, 'no-quorum').summary, /cannot join the leader/);
 });
 
 test('a dead follower does not explain why this member cannot join the leader', () => {
   const rows = [...LOOKING, SYN, row(`${POD}:3888`, `${OTHER}:2`)];
-  assert.equal(getFirstCode(getLastReport(repeatScan(rows, 11, queryPeers([], LEADER)))), 'cannot-join-leader');
+  assert.equal(
+    getFirstCode(getLastReport(repeatScan(rows, 11, queryPeers([], LEADER)))),
+    'cannot-join-leader',
+  );
 });
 
 test('a rejoin loop is recognized without querying the peers', () => {
-  const scanAfter = (attempts: number) => getLastReport(repeatScan([...ELECTING, ...createClosedSockets(attempts, 2888)], 11));
+  const scanAfter = (attempts: number) =>
+    getLastReport(repeatScan([...ELECTING, ...createClosedSockets(attempts, 2888)], 11));
   assert.deepEqual([2, 200].map(scanAfter).map(getFirstCode), ['no-quorum', 'cannot-join-leader']);
 });
 
@@ -127,7 +206,11 @@ test('no finding suggests a mesh if the full table shows none', () => {
 });
 
 test('the peers check does not pass without a connected peer', () => {
-  for (const ensemble of [createSizedEnsemble(3), listByName('pod', 'zk-1', 'zk-2'), AGENT.ensemble]) {
+  for (const ensemble of [
+    createSizedEnsemble(3),
+    listByName('pod', 'zk-1', 'zk-2'),
+    AGENT.ensemble,
+  ]) {
     for (const rows of [LOOKING, member(POD, 'leader'), [listens('*:2181')]]) {
       assert.notEqual(getCheckStatus(startScans({ ensemble }).scan(0, rows), 'peers'), 'pass');
     }
@@ -136,6 +219,12 @@ test('the peers check does not pass without a connected peer', () => {
 
 test('a stuck accept queue means exhausted descriptors only while the server still sends', () => {
   const rows = [listens('*:2181', APP, 51), ...LEARNER.slice(1)];
-  const scanWith = (lastSentMs: number) => getLastReport(repeatScan(rows, 11, { table: withVitals(buildTable(rows), () => ({ lastSentMs })) }));
-  assert.deepEqual([500, 11_000].map(scanWith).map(getFirstCode), ['file-descriptors-exhausted', 'accept-queue-backlog']);
+  const scanWith = (lastSentMs: number) =>
+    getLastReport(
+      repeatScan(rows, 11, { table: withVitals(buildTable(rows), () => ({ lastSentMs })) }),
+    );
+  assert.deepEqual([500, 11_000].map(scanWith).map(getFirstCode), [
+    'file-descriptors-exhausted',
+    'accept-queue-backlog',
+  ]);
 });

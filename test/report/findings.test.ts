@@ -140,10 +140,7 @@ test('leader-without-quorum names the votes and the members that are missing', (
 
 test('peer-missing is reported after a voter has been missing for 10 s', () => {
   const rows = [...member(POD, 'leader'), row(`${POD}:2888`, `${PEER}:1`), ...ELECTION];
-  assert.match(
-    getFinding(scanOnce(rows), 'peer-missing').summary,
-    new RegExp(`${OTHER}`),
-  );
+  assert.match(getFinding(scanOnce(rows), 'peer-missing').summary, new RegExp(`${OTHER}`));
   assert.equal(scanRepeatedly(rows, 5_000).verdict, 'healthy');
   const late = scanRepeatedly(rows, 12_000);
   assert.deepEqual([listCodes(late), late.verdict], [['peer-missing'], 'degraded']);

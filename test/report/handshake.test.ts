@@ -39,7 +39,8 @@ function scanAfterClosing(
   });
 }
 
-const hasHandshakeFinding = (report: Report): boolean => listCodes(report).includes('handshake-fails');
+const hasHandshakeFinding = (report: Report): boolean =>
+  listCodes(report).includes('handshake-fails');
 
 test('five short-lived connections with one peer are a failing handshake', () => {
   const report = scanAfterClosing(to(every(5)));
@@ -53,7 +54,10 @@ test('five short-lived connections with one peer are a failing handshake', () =>
 test('fewer than five short-lived connections per peer and minute are ignored', () => {
   assert.ok(!hasHandshakeFinding(scanAfterClosing(to(every(4)))));
   assert.ok(!hasHandshakeFinding(scanAfterClosing([...to(every(3)), ...to(every(2), OTHER)])));
-  assert.ok(!hasHandshakeFinding(scanAfterClosing(to(every(5)), LOOKING, 62_000)), 'the first two are older');
+  assert.ok(
+    !hasHandshakeFinding(scanAfterClosing(to(every(5)), LOOKING, 62_000)),
+    'the first two are older',
+  );
 });
 
 test('a source without short-lived connections gives no finding', () => {

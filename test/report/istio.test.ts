@@ -60,7 +60,7 @@ for (const [situation, cause, remedy] of [
     for (const [member, report] of await evaluateCapture(situation, t)) {
       if (member.listeners === undefined) continue;
       const risk = getFinding(report, 'quorum-at-risk');
-      
+
       assert.match(risk.cause, cause);
       assert.match(risk.remedy, remedy);
       assert.equal(risk.severity, 'warning');
@@ -110,10 +110,7 @@ test('without responses from the proxies, the mesh is suspected before the peers
   for (const situation of ['ports-named-http', 'destinationrule-disable']) {
     for (const [, report] of await evaluateCapture(situation)) {
       assert.deepEqual(listProblems(report), ['no-quorum']);
-      assert.match(
-        getFinding(report, 'no-quorum').cause,
-        /^The mesh may be the reason/,
-      );
+      assert.match(getFinding(report, 'no-quorum').cause, /^The mesh may be the reason/);
     }
   }
   for (const [situation, code] of [
@@ -188,8 +185,8 @@ for (const situation of ['starting', 'electing', 'after-cut-healed']) {
         for (const member of members) {
           const scans = runs.get(member.name) ?? startScans({ ensemble, mesh });
           // The startup grace period applies only if the probe has seen the server start.
-if (!runs.has(member.name) && situation === 'starting') scans.scan(atMs - 1, []);
-runs.set(member.name, scans);
+          if (!runs.has(member.name) && situation === 'starting') scans.scan(atMs - 1, []);
+          runs.set(member.name, scans);
           const seen = { asked, podAddresses: [member.address], counters: known };
           const report = scans.scan(atMs, tableOfMember(member), seen);
           const blamed = listProblems(report).filter((code) => !STATES.includes(code));

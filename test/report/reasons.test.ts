@@ -84,15 +84,9 @@ test('no-quorum explains connections that exist in only one direction', () => {
     bothWays(16_379).filter((_, index) => index % 2 === way),
   );
   const comes = getFinding(scanWith(redisCluster, [...listening, ...into]), 'no-quorum');
-  assert.match(
-    comes.cause,
-    /only inbound .*10\.96\.6\.11, 10\.96\.7\.10/,
-  );
+  assert.match(comes.cause, /only inbound .*10\.96\.6\.11, 10\.96\.7\.10/);
   const goes = getFinding(scanWith(redisCluster, [...listening, ...out]), 'no-quorum');
-  assert.match(
-    goes.cause,
-    /only outbound .*10\.96\.6\.11, 10\.96\.7\.10/,
-  );
+  assert.match(goes.cause, /only outbound .*10\.96\.6\.11, 10\.96\.7\.10/);
 });
 
 test('the quorum is unknown if more peers are connected than the ensemble has', () => {

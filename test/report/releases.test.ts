@@ -116,7 +116,10 @@ test('a leader with another schema version is not a duplicate leader', async () 
 test('a leader with another schema version counts if there is no other leader', async () => {
   const [own, , leader] = await capturedReports('none-basic/healthy');
   assert.ok(own && leader);
-  const { view } = evaluateWithPeers(own, new Map([['10.96.7.10', { ...leader, schemaVersion: 2 }]]));
+  const { view } = evaluateWithPeers(
+    own,
+    new Map([['10.96.7.10', { ...leader, schemaVersion: 2 }]]),
+  );
   assert.deepEqual(view.leaders, ['10.96.7.10']);
 });
 

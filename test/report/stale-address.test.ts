@@ -98,7 +98,6 @@ test('a working connection to an address that no member ever had is not stale', 
     const report = scans.scan(second * 1_000, rows, { names: names(second * 1_000, OTHER) });
     assert.ok(!listCodes(report).includes('stale-peer-address'));
   }
-  
 });
 
 function member(name: string, ...addresses: string[]): Member {

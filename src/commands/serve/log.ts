@@ -164,12 +164,13 @@ export function logTransitions(
     const what = kind === 'finding' ? `finding ${to === NO_FINDING ? from : to}` : kind;
     if (!admitLine(what, to)) return;
     const { role, ready, verdict, findings } = report();
-    const severity = kind === 'finding' ? findings.find(({ code }) => code === to)?.severity : undefined;
-const fields = { kind, from, to, severity, lastedMs, role, ready, verdict };
+    const severity =
+      kind === 'finding' ? findings.find(({ code }) => code === to)?.severity : undefined;
+    const fields = { kind, from, to, severity, lastedMs, role, ready, verdict };
     const { first, following } = groupFindingsByCause(findings);
     if (kind === 'finding' && following.some(({ code }) => code === to)) {
       const level = severity === 'critical' ? 'warn' : 'info';
-log[level]({ ...fields, follows: first?.code }, `${SYMPTOMS_HEADING}: ${detail}`);
+      log[level]({ ...fields, follows: first?.code }, `${SYMPTOMS_HEADING}: ${detail}`);
       return;
     }
     const text = detail === '' ? describeChange(transition) : detail;
@@ -180,8 +181,9 @@ log[level]({ ...fields, follows: first?.code }, `${SYMPTOMS_HEADING}: ${detail}`
 
 function describeChange({ kind, from, to }: Transition): string {
   // The message uses the same role names as the `from` and `to` fields.
-if (kind === 'role') return `role: ${from} to ${to}${to === 'learner' ? ' (follower or observer)' : ''}`;
-const now = formatTransitionValue(kind, to);
+  if (kind === 'role')
+    return `role: ${from} to ${to}${to === 'learner' ? ' (follower or observer)' : ''}`;
+  const now = formatTransitionValue(kind, to);
   return kind === 'ready' ? now : `${kind}: ${formatTransitionValue(kind, from)} to ${now}`;
 }
 

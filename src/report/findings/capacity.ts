@@ -1,22 +1,26 @@
-import { type Detector, type FindingDraft, HUNG_SERVER_REMEDY } from './finding.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { Listener } from '../../model/link.ts';
-import { isQueueStuck, getAcceptQueueKey, getReceiveQueueKey } from '../../quorum/queues.ts';
-import { formatEvidence, formatNames, formatPeer } from '../format.ts';
-import { isOneShot, type ConditionTracker } from '../../quorum/conditions.ts';
 import type { Socket } from '../../model/socket.ts';
+import { type ConditionTracker, isOneShot } from '../../quorum/conditions.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getRowAge } from '../../quorum/links.ts';
+import { getAcceptQueueKey, getReceiveQueueKey, isQueueStuck } from '../../quorum/queues.ts';
+import { formatEvidence, formatNames, formatPeer } from '../format.ts';
+import { type Detector, type FindingDraft, HUNG_SERVER_REMEDY } from './finding.ts';
 
 /** Detects a local server that is hung, or that cannot take more connections. */
-export const CAPACITY_DETECTORS: readonly Detector[] = [detectAcceptQueueBacklog, detectExhaustedDescriptors, detectUnreadBytes];
+export const CAPACITY_DETECTORS: readonly Detector[] = [
+  detectAcceptQueueBacklog,
+  detectExhaustedDescriptors,
+  detectUnreadBytes,
+];
 
 function listStuckListeners({ sockets, history }: Evaluation): Listener[] {
   return sockets.listeners.filter(({ port }) => isQueueStuck(history, getAcceptQueueKey(port)));
 }
 
 function detectAcceptQueueBacklog(evaluation: Evaluation): FindingDraft | null {
-const waiting = listStuckListeners(evaluation);
-if (waiting.length === 0) return null;
+  const waiting = listStuckListeners(evaluation);
+  if (waiting.length === 0) return null;
   const where = waiting.map(
     ({ acceptQueue, acceptQueueLimit: limit, role, port }) =>
       `${acceptQueue}${limit === null ? '' : ` of at most ${limit}`} on the ${role} port ${port}`,
@@ -39,7 +43,8 @@ const RECENT_SEND_MS = 3_000;
 function detectExhaustedDescriptors(evaluation: Evaluation): FindingDraft | null {
   const { sockets, history, quorumStatus } = evaluation;
   const listeners = listStuckListeners(evaluation);
-  if (listeners.length === 0 || isOneShot(history) || quorumStatus.inQuorumByLinks.kind !== 'in') return null;
+  if (listeners.length === 0 || isOneShot(history) || quorumStatus.inQuorumByLinks.kind !== 'in')
+    return null;
   const active = sockets.links.filter(
     ({ state, rows }) => state === 'up' && rows.every((row) => isSendingOnOldSocket(history, row)),
   );
@@ -49,7 +54,8 @@ function detectExhaustedDescriptors(evaluation: Evaluation): FindingDraft | null
     certainty: 'suspected',
     summary: `The server appears to be out of file descriptors. It still exchanges data with its peers but accepts no new connections on port ${formatNames(listeners.map(({ port }) => String(port)))}.`,
     evidence: formatEvidence([...listeners, ...active]),
-    cause: 'The server has reached its limit of open file descriptors, usually because clients leak connections. Less often, only its accept thread is stuck.',
+    cause:
+      'The server has reached its limit of open file descriptors, usually because clients leak connections. Less often, only its accept thread is stuck.',
     remedy: `Look for "Too many open files" in the server's log, and compare the number of entries in /proc/PID/fd with /proc/PID/limits. Stop the client that leaks connections, or raise the limit (ulimit -n).`,
   };
 }
@@ -57,7 +63,9 @@ function detectExhaustedDescriptors(evaluation: Evaluation): FindingDraft | null
 /** A new socket reports its own age as the time since the last send, so it proves nothing. */
 function isSendingOnOldSocket(history: ConditionTracker, row: Socket): boolean {
   const lastSentMs = row.vitals?.lastSentMs ?? Number.POSITIVE_INFINITY;
-  return lastSentMs < RECENT_SEND_MS && history.nowMs - getRowAge(history, row).sinceMs > RECENT_SEND_MS;
+  return (
+    lastSentMs < RECENT_SEND_MS && history.nowMs - getRowAge(history, row).sinceMs > RECENT_SEND_MS
+  );
 }
 
 function detectUnreadBytes(evaluation: Evaluation): FindingDraft | null {
@@ -77,4 +85,3 @@ function detectUnreadBytes(evaluation: Evaluation): FindingDraft | null {
     remedy: HUNG_SERVER_REMEDY,
   };
 }
-

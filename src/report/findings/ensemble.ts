@@ -1,13 +1,17 @@
 import type { EnsembleView } from '../../model/ensemble.ts';
-import { type ReportTimeline, findConcurrentLeaders, isReportNewerThan } from '../../quorum/ensemble/report-timing.ts';
+import { createNameShortener } from '../../model/format.ts';
 import type { Advice, Profile } from '../../model/profile.ts';
-import type { FindingDraft } from './finding.ts';
-import { formatNames, truncateList } from '../format.ts';
+import { describePartition, type PartialPartition } from '../../quorum/ensemble/partition.ts';
+import {
+  findConcurrentLeaders,
+  isReportNewerThan,
+  type ReportTimeline,
+} from '../../quorum/ensemble/report-timing.ts';
+import { reportsQuorum } from '../../quorum/ensemble/summary.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { Isolation } from '../../quorum/reachability.ts';
-import { type PartialPartition, describePartition } from '../../quorum/ensemble/partition.ts';
-import { createNameShortener } from '../../model/format.ts';
-import { reportsQuorum } from '../../quorum/ensemble/summary.ts';
+import { formatNames, truncateList } from '../format.ts';
+import type { FindingDraft } from './finding.ts';
 
 /** Detects faults that show only when concurrent reports of several members are compared. */
 export function detectEnsembleFindings(

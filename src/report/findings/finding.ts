@@ -1,4 +1,4 @@
-import { type FindingCode, FINDING_CODES, REDUCED_SEVERITIES } from '../../model/findings.ts';
+import { FINDING_CODES, type FindingCode, REDUCED_SEVERITIES } from '../../model/findings.ts';
 import type { Finding } from '../../model/report.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 
@@ -58,4 +58,5 @@ export const SILENT_PEER_REMEDY =
   "Check the peer's pod first: whether it is running, CPU throttling, garbage collection and disk latency. Then check both nodes and any packet filter between them (NetworkPolicy, security group, CNI).";
 
 /** The remedy if none of the peers responds. */
-export const ISOLATED_POD_REMEDY = "Check this pod's own node, network interface and network policies first, because no peer responds. Then check whether the other members still have a quorum.";
+export const ISOLATED_POD_REMEDY =
+  "Check this pod's own node, network interface and network policies first, because no peer responds. Then check whether the other members still have a quorum.";

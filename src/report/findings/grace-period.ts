@@ -23,7 +23,10 @@ export function hasRecovered({ quorumStatus, readiness }: Evaluation): boolean {
 
 /** Returns true while a startup or an election explains why this member has no quorum. */
 export function isInGracePeriod(evaluation: Evaluation): boolean {
-  return evaluation.quorumStatus.inQuorum.kind !== 'in' && (isStarting(evaluation) || isElecting(evaluation));
+  return (
+    evaluation.quorumStatus.inQuorum.kind !== 'in' &&
+    (isStarting(evaluation) || isElecting(evaluation))
+  );
 }
 
 /** Returns true if the member has been out for longer than a startup or an election takes. */
@@ -36,7 +39,11 @@ export function isOutageLasting(evaluation: Evaluation): boolean {
  * have been without a quorum for hours.
  */
 function isStarting({ quorumStatus, history }: Evaluation): boolean {
-  return quorumStatus.role !== 'absent' && history.conditions.has(STARTING) && !hasLasted(history, 'server-running', STARTUP_GRACE_MS);
+  return (
+    quorumStatus.role !== 'absent' &&
+    history.conditions.has(STARTING) &&
+    !hasLasted(history, 'server-running', STARTUP_GRACE_MS)
+  );
 }
 
 /** An election can succeed only if a majority is connected. */

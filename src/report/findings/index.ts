@@ -1,47 +1,77 @@
-import { type Detector, type FindingDraft, finalizeFindings } from './finding.ts';
-import { QUORUM_DETECTORS } from './quorum.ts';
-import { JOIN_DETECTORS } from './join.ts';
-import { SERVER_DETECTORS } from './server.ts';
-import { SERVER_STATUS_DETECTORS, listServerStatusConditions } from './server-status.ts';
-import { CAPACITY_DETECTORS } from './capacity.ts';
-import { LINK_DETECTORS, listLinkConditions } from './links.ts';
-import { NETWORK_DETECTORS, listNetworkConditions } from './network.ts';
-import { MEMBER_DETECTORS, listMemberConditions } from './members.ts';
-import { MESH_DETECTORS, listMeshConditions } from './mesh.ts';
-import { detectIsolatedMember } from './ensemble.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { type Condition, isOneShot } from '../../quorum/conditions.ts';
-import { listGraceConditions, isInGracePeriod } from './grace-period.ts';
+import { type FindingCode, REDUCED_SEVERITIES } from '../../model/findings.ts';
 import type { Finding } from '../../model/report.ts';
-import { REDUCED_SEVERITIES, type FindingCode } from '../../model/findings.ts';
+import { type Condition, isOneShot } from '../../quorum/conditions.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { CAPACITY_DETECTORS } from './capacity.ts';
+import { detectIsolatedMember } from './ensemble.ts';
+import { type Detector, type FindingDraft, finalizeFindings } from './finding.ts';
+import { isInGracePeriod, listGraceConditions } from './grace-period.ts';
+import { JOIN_DETECTORS } from './join.ts';
+import { LINK_DETECTORS, listLinkConditions } from './links.ts';
+import { listMemberConditions, MEMBER_DETECTORS } from './members.ts';
+import { listMeshConditions, MESH_DETECTORS } from './mesh.ts';
+import { listNetworkConditions, NETWORK_DETECTORS } from './network.ts';
 import { addNodePressure } from './node-pressure.ts';
+import { QUORUM_DETECTORS } from './quorum.ts';
+import { SERVER_DETECTORS } from './server.ts';
+import { listServerStatusConditions, SERVER_STATUS_DETECTORS } from './server-status.ts';
 
 const DETECTORS: readonly Detector[] = [
-  ...QUORUM_DETECTORS, ...JOIN_DETECTORS, ...SERVER_DETECTORS, ...SERVER_STATUS_DETECTORS, ...CAPACITY_DETECTORS, ...LINK_DETECTORS, ...NETWORK_DETECTORS, ...MEMBER_DETECTORS, ...MESH_DETECTORS, detectIsolatedMember,
+  ...QUORUM_DETECTORS,
+  ...JOIN_DETECTORS,
+  ...SERVER_DETECTORS,
+  ...SERVER_STATUS_DETECTORS,
+  ...CAPACITY_DETECTORS,
+  ...LINK_DETECTORS,
+  ...NETWORK_DETECTORS,
+  ...MEMBER_DETECTORS,
+  ...MESH_DETECTORS,
+  detectIsolatedMember,
 ];
 
 /** Lists the active conditions whose duration the detectors read. `assess` passes them to the tracker. */
 export function listFindingConditions(evaluation: Evaluation): Condition[] {
-  return [listGraceConditions, listServerStatusConditions, listLinkConditions, listNetworkConditions, listMemberConditions, listMeshConditions].flatMap((list) => list(evaluation));
+  return [
+    listGraceConditions,
+    listServerStatusConditions,
+    listLinkConditions,
+    listNetworkConditions,
+    listMemberConditions,
+    listMeshConditions,
+  ].flatMap((list) => list(evaluation));
 }
 
 /** Runs all detectors and returns their findings, with the most likely root cause first. */
-export function detectFindings(evaluation: Evaluation, ensembleFindings: readonly FindingDraft[]): Finding[] {
+export function detectFindings(
+  evaluation: Evaluation,
+  ensembleFindings: readonly FindingDraft[],
+): Finding[] {
   const isTransient = isInGracePeriod(evaluation);
-  const drafts = [...DETECTORS.flatMap((detect) => detect(evaluation) ?? []), ...ensembleFindings].map((draft) =>
-    isTransient && REDUCED_SEVERITIES[draft.code] === 'info' ? { ...draft, hasReducedSeverity: true } : addNodePressure(draft, evaluation.observation.node),
+  const drafts = [
+    ...DETECTORS.flatMap((detect) => detect(evaluation) ?? []),
+    ...ensembleFindings,
+  ].map((draft) =>
+    isTransient && REDUCED_SEVERITIES[draft.code] === 'info'
+      ? { ...draft, hasReducedSeverity: true }
+      : addNodePressure(draft, evaluation.observation.node),
   );
   let findings = finalizeFindings(drafts);
   // Some leaderless systems open their client port only after they have joined a quorum.
-  if (evaluation.quorumStatus.role === 'member') findings = moveCauseForward(findings, 'client-port-closed', ['no-quorum']);
+  if (evaluation.quorumStatus.role === 'member')
+    findings = moveCauseForward(findings, 'client-port-closed', ['no-quorum']);
   // A single scan cannot tell a lasting cause from a momentary state, so the symptom stays first.
   if (isOneShot(evaluation.history)) return findings;
-  for (const { code, explainedBy = [] } of drafts) findings = moveCauseForward(findings, code, explainedBy);
+  for (const { code, explainedBy = [] } of drafts)
+    findings = moveCauseForward(findings, code, explainedBy);
   return findings;
 }
 
 /** Moves the first of `causes` that is present in front of `symptom`. */
-function moveCauseForward(findings: Finding[], symptom: FindingCode, causes: readonly FindingCode[]): Finding[] {
+function moveCauseForward(
+  findings: Finding[],
+  symptom: FindingCode,
+  causes: readonly FindingCode[],
+): Finding[] {
   const position = findings.findIndex(({ code }) => code === symptom);
   const [cause] = causes.flatMap((wanted) => findings.filter(({ code }) => code === wanted));
   if (cause === undefined || position < 0 || findings.indexOf(cause) < position) return findings;

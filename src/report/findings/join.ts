@@ -1,24 +1,41 @@
-import type { Detector, Explanation, FindingDraft } from './finding.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { type ConnectFailure, getPeerReport, countClosedConnections } from '../../quorum/connect-failures.ts';
 import type { Link } from '../../model/link.ts';
-import type { Endpoint } from '../../model/socket.ts';
-import { formatNames, formatPeer, formatSockets, truncateList, formatEndpoint, formatPeerPorts, formatLinkEvidence } from '../format.ts';
-import { isPendingConnect, isLinkSeenTwice } from '../../quorum/links.ts';
-import { findMemberByAddress } from '../../quorum/members.ts';
 import { getQuorumPort } from '../../model/profile.ts';
+import type { Endpoint } from '../../model/socket.ts';
 import { isOneShot } from '../../quorum/conditions.ts';
+import {
+  type ConnectFailure,
+  countClosedConnections,
+  getPeerReport,
+} from '../../quorum/connect-failures.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { isLinkSeenTwice, isPendingConnect } from '../../quorum/links.ts';
+import { findMemberByAddress } from '../../quorum/members.ts';
+import {
+  formatEndpoint,
+  formatLinkEvidence,
+  formatNames,
+  formatPeer,
+  formatPeerPorts,
+  formatSockets,
+  truncateList,
+} from '../format.ts';
+import type { Detector, Explanation, FindingDraft } from './finding.ts';
 import { findWorkingLeader, isMeshUnverified } from './peer-facts.ts';
 
 /** Detects failed attempts to connect to peers. */
 export const JOIN_DETECTORS: readonly Detector[] = [detectConnectTimeouts, detectFailingHandshakes];
 
 export const HANDSHAKE_FAILURE: Explanation = {
-  cause: 'The members reach each other, but one side rejects the handshake. Common reasons are a TLS certificate that is expired, untrusted or issued for another name, TLS on one side only, different SASL credentials or shared secrets, a wrong or duplicate server ID (such as myid), and a different cluster name or version. The peer may also be unable to connect back because it has an old address for this pod.',
-  remedy: 'Read the server logs on both sides, because the side that closes the connection logs the reason. Compare the certificates (dates, names, issuer), the TLS and SASL settings, and the server IDs.',
+  cause:
+    'The members reach each other, but one side rejects the handshake. Common reasons are a TLS certificate that is expired, untrusted or issued for another name, TLS on one side only, different SASL credentials or shared secrets, a wrong or duplicate server ID (such as myid), and a different cluster name or version. The peer may also be unable to connect back because it has an old address for this pod.',
+  remedy:
+    'Read the server logs on both sides, because the side that closes the connection logs the reason. Compare the certificates (dates, names, issuer), the TLS and SASL settings, and the server IDs.',
 };
 
-export function listFailures({ connectFailures }: Evaluation, kind: ConnectFailure['kind']): ConnectFailure[] {
+export function listFailures(
+  { connectFailures }: Evaluation,
+  kind: ConnectFailure['kind'],
+): ConnectFailure[] {
   return connectFailures.filter((failure) => failure.kind === kind);
 }
 
@@ -28,39 +45,63 @@ export function listTargets(links: readonly Link[]): Endpoint[] {
 }
 
 export function formatTargets(evaluation: Evaluation, targets: readonly Endpoint[]): string {
-  return formatNames(targets.map(({ address, port }) => `${formatPeer(evaluation, address)} on port ${port}`));
+  return formatNames(
+    targets.map(({ address, port }) => `${formatPeer(evaluation, address)} on port ${port}`),
+  );
 }
 
 function detectConnectTimeouts(evaluation: Evaluation): FindingDraft | null {
   const { sockets, history } = evaluation;
-  const links = sockets.links.filter((link) => isPendingConnect(link) && isLinkSeenTwice(link, history));
-  const earlier = listFailures(evaluation, 'timeout').filter(({ lastSeenMs }) => lastSeenMs < history.nowMs);
+  const links = sockets.links.filter(
+    (link) => isPendingConnect(link) && isLinkSeenTwice(link, history),
+  );
+  const earlier = listFailures(evaluation, 'timeout').filter(
+    ({ lastSeenMs }) => lastSeenMs < history.nowMs,
+  );
   if (links.length === 0 && earlier.length === 0) return null;
   const targets = [...listTargets(links), ...earlier];
   const rows = links.flatMap((link) => link.rows);
   const waiting = rows.filter(({ state }) => state === 'syn_sent');
-  const proxyNote = links.some(({ path }) => path === 'through-proxy') ? ' The server sees them as open because the local proxy accepted them.' : '';
+  const proxyNote = links.some(({ path }) => path === 'through-proxy')
+    ? ' The server sees them as open because the local proxy accepted them.'
+    : '';
   return {
     code: 'peer-connecting',
     certainty: 'confirmed',
     summary: `Connection attempts get no response from ${formatTargets(evaluation, targets)}.${proxyNote}`,
     evidence: [
       ...formatSockets(waiting.length > 0 ? waiting : rows),
-      ...truncateList(earlier.map((failure) => `the latest attempt to connect to ${formatEndpoint(failure)} got no response`)),
+      ...truncateList(
+        earlier.map(
+          (failure) =>
+            `the latest attempt to connect to ${formatEndpoint(failure)} got no response`,
+        ),
+      ),
     ],
     ...explainDroppedPackets(evaluation, targets),
   };
 }
 
 /** Explains connection timeouts. If the peers' probes respond, only the peer ports can be blocked. */
-export function explainDroppedPackets(evaluation: Evaluation, targets: readonly Endpoint[]): Explanation {
+export function explainDroppedPackets(
+  evaluation: Evaluation,
+  targets: readonly Endpoint[],
+): Explanation {
   const { members, observation } = evaluation;
-  const areProbesReachable = targets.every(({ address }) => getPeerReport(observation, findMemberByAddress(members, address)?.name ?? '') !== null);
+  const areProbesReachable = targets.every(
+    ({ address }) =>
+      getPeerReport(observation, findMemberByAddress(members, address)?.name ?? '') !== null,
+  );
   const remedy = `Check the network policies for the ${formatPeerPorts(evaluation)} (kubectl get networkpolicy).`;
   return areProbesReachable
-    ? { cause: "The peers' probes respond, so a network policy or firewall drops packets to these ports only, or the peer's accept queue is full.", remedy }
+    ? {
+        cause:
+          "The peers' probes respond, so a network policy or firewall drops packets to these ports only, or the peer's accept queue is full.",
+        remedy,
+      }
     : {
-        cause: 'A network policy, a firewall or a network partition drops the packets, or the address or its node no longer exists. A pod whose server is stopped would refuse the connection immediately.',
+        cause:
+          'A network policy, a firewall or a network partition drops the packets, or the address or its node no longer exists. A pod whose server is stopped would refuse the connection immediately.',
         remedy: `${remedy} Then compare the addresses with the pods' current ones (kubectl get pod -o wide) and check the nodes.`,
       };
 }
@@ -88,11 +129,18 @@ const MIN_REJOIN_ATTEMPTS = 10;
 function findRejoinLoop(evaluation: Evaluation): Endpoint | undefined {
   const { settings, sockets, table, history } = evaluation;
   const spec = getQuorumPort(settings.profile);
-  if (spec?.listens !== 'leader' || sockets.mesh.kind !== 'none' || isOneShot(history)) return undefined;
+  if (spec?.listens !== 'leader' || sockets.mesh.kind !== 'none' || isOneShot(history))
+    return undefined;
   // The closed connections remain visible for a minute after that peer has gone.
-  const connected = new Set(sockets.links.filter(({ state }) => state === 'up').map(({ peer }) => peer));
-  const latest = [...table.timeWaits, ...(table.brief ?? [])].findLast(({ remote }) => spec.ports.includes(remote.port) && connected.has(remote.address))?.remote;
-  return latest !== undefined && countClosedConnections(evaluation, latest) >= MIN_REJOIN_ATTEMPTS ? latest : undefined;
+  const connected = new Set(
+    sockets.links.filter(({ state }) => state === 'up').map(({ peer }) => peer),
+  );
+  const latest = [...table.timeWaits, ...(table.brief ?? [])].findLast(
+    ({ remote }) => spec.ports.includes(remote.port) && connected.has(remote.address),
+  )?.remote;
+  return latest !== undefined && countClosedConnections(evaluation, latest) >= MIN_REJOIN_ATTEMPTS
+    ? latest
+    : undefined;
 }
 
 /** Describes a member that stays out of the quorum although a leader exists. Returns `null` if none is known. */

@@ -1,27 +1,48 @@
-import { type Detector, type FindingDraft, ISOLATED_POD_REMEDY, SILENT_PEER_REMEDY, HUNG_SERVER_REMEDY, getAbsenceCertainty } from './finding.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { type Condition, isOneShot, hasLasted } from '../../quorum/conditions.ts';
-import { countMissingVoters, type ConfiguredPeer } from '../../quorum/quorum-status.ts';
-import { isUsable, groupRoleRowsByPeer, isPendingConnect, getLinksByRole, isSeenTwice } from '../../quorum/links.ts';
 import { detectStall } from '../../links/stall.ts';
-import { confirmMtuEvidence } from './network.ts';
-import { formatNames, formatPeer, formatSockets, formatRolePorts, truncateList, formatLinkEvidence, formatEvidence } from '../format.ts';
-import { findFormerMember, countObservers } from '../../quorum/members.ts';
-import { areAllPeersUnreachable, describeMissingPeers, isMeshUnverified } from './peer-facts.ts';
-import type { Address, Socket } from '../../model/socket.ts';
-import type { PeerSilence } from '../../quorum/heartbeat.ts';
-import { dialsBothWays, isPeerPort } from '../../model/profile.ts';
-import { listUnresolvedMembers } from './members.ts';
-import type { Counters } from '../../model/report.ts';
 import { isOpen } from '../../model/link.ts';
+import { dialsBothWays, isPeerPort } from '../../model/profile.ts';
+import type { Counters } from '../../model/report.ts';
+import type { Address, Socket } from '../../model/socket.ts';
+import { type Condition, hasLasted, isOneShot } from '../../quorum/conditions.ts';
 import { getPeerReport } from '../../quorum/connect-failures.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import type { PeerSilence } from '../../quorum/heartbeat.ts';
+import {
+  getLinksByRole,
+  groupRoleRowsByPeer,
+  isPendingConnect,
+  isSeenTwice,
+  isUsable,
+} from '../../quorum/links.ts';
+import { countObservers, findFormerMember } from '../../quorum/members.ts';
 import { coversAllConnections } from '../../quorum/membership.ts';
+import { type ConfiguredPeer, countMissingVoters } from '../../quorum/quorum-status.ts';
+import {
+  formatEvidence,
+  formatLinkEvidence,
+  formatNames,
+  formatPeer,
+  formatRolePorts,
+  formatSockets,
+  truncateList,
+} from '../format.ts';
+import {
+  type Detector,
+  type FindingDraft,
+  getAbsenceCertainty,
+  HUNG_SERVER_REMEDY,
+  ISOLATED_POD_REMEDY,
+  SILENT_PEER_REMEDY,
+} from './finding.ts';
+import { listUnresolvedMembers } from './members.ts';
+import { confirmMtuEvidence } from './network.ts';
+import { areAllPeersUnreachable, describeMissingPeers, isMeshUnverified } from './peer-facts.ts';
 
 /** Detects peer connections that are stalled, silent, missing or closed while idle. */
 export const LINK_DETECTORS: readonly Detector[] = [
   detectStalledLink,
   detectSilentPeer,
-  
+
   detectMissingPeers,
   detectConnectionChurn,
   detectIdleElectionLinks,
@@ -30,7 +51,10 @@ export const LINK_DETECTORS: readonly Detector[] = [
 
 export function listLinkConditions(evaluation: Evaluation): Condition[] {
   const { members, peers, quorumStatus } = evaluation;
-  if (members.length > 0) return peers.filter(lacksWorkingLink).map(({ name }): Condition => `finding peer-missing ${name}`);
+  if (members.length > 0)
+    return peers
+      .filter(lacksWorkingLink)
+      .map(({ name }): Condition => `finding peer-missing ${name}`);
   return countMissingVoters(evaluation, quorumStatus) > 0 ? ['finding peer-missing by-count'] : [];
 }
 
@@ -67,14 +91,15 @@ function detectStalledLink(evaluation: Evaluation): FindingDraft | null {
   );
   // After a network partition, a server can keep writing to the address of a replaced pod.
   const mustRestart = moved.length === rows.length && quorumStatus.inQuorum.kind !== 'in';
-const remedy = areAllPeersUnreachable(evaluation) ? ISOLATED_POD_REMEDY : SILENT_PEER_REMEDY;
+  const remedy = areAllPeersUnreachable(evaluation) ? ISOLATED_POD_REMEDY : SILENT_PEER_REMEDY;
   return {
     ...found,
     summary: `Established connections get no response from ${names}. ${bytes === 0 ? 'Keepalive probes' : `${bytes} bytes of data`} are being retransmitted.`,
     cause:
       'Packets between the pods are dropped without a reset, because of a network partition or because the peer or its node has failed. A server without its own timeout waits about 15 minutes for the kernel to give up (net.ipv4.tcp_retries2).',
     remedy: mustRestart
-      ? `Delete this member's own pod, which is already out of the quorum. Its server still writes to the old address of ${formatNames(moved)}, whose pod was replaced, and reconnects only after a restart or a kernel timeout.` : remedy,
+      ? `Delete this member's own pod, which is already out of the quorum. Its server still writes to the old address of ${formatNames(moved)}, whose pod was replaced, and reconnects only after a restart or a kernel timeout.`
+      : remedy,
   };
 }
 
@@ -136,7 +161,6 @@ function formatSeconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
 }
 
-
 /**
  * Reports missing peers on members that connect to all peers, which excludes followers. If the
  * quorum is lost, `no-quorum` names the missing peers instead.
@@ -145,7 +169,10 @@ function detectMissingPeers(evaluation: Evaluation): FindingDraft | null {
   const { quorumStatus, members, settings } = evaluation;
   const { role, inQuorum } = quorumStatus;
   const peers = listMissingPeers(evaluation);
-const missing = members.length > 0 ? formatNames(peers.map(formatConfiguredPeer)) : describeMissingCount(evaluation);
+  const missing =
+    members.length > 0
+      ? formatNames(peers.map(formatConfiguredPeer))
+      : describeMissingCount(evaluation);
   if (!missing || inQuorum.kind === 'out') return null;
   if (role !== 'leader' && role !== 'member') return null;
   const leftover = settings.profile.ports.some(dialsBothWays)
@@ -169,7 +196,9 @@ function listMissingPeers(evaluation: Evaluation): ConfiguredPeer[] {
   const unresolved = new Set(listUnresolvedMembers(evaluation).map(({ name }) => name));
   return peers.filter(lacksWorkingLink).filter(({ name, addresses, status }) => {
     if (status === 'stalled' || unresolved.has(name)) return false;
-    return isOneShot(history) ? !addresses.some((address) => attempts.has(address)) : hasLasted(history, `finding peer-missing ${name}`, history.persistMs);
+    return isOneShot(history)
+      ? !addresses.some((address) => attempts.has(address))
+      : hasLasted(history, `finding peer-missing ${name}`, history.persistMs);
   });
 }
 
@@ -178,7 +207,9 @@ function lacksWorkingLink({ status }: ConfiguredPeer): boolean {
 }
 
 function formatConfiguredPeer({ name, addresses }: ConfiguredPeer): string {
-  return addresses.length === 0 || addresses.includes(name) ? name : `${name} (${addresses.join(', ')})`;
+  return addresses.length === 0 || addresses.includes(name)
+    ? name
+    : `${name} (${addresses.join(', ')})`;
 }
 
 /** Counts the missing peers if only the size of the ensemble is configured. */
@@ -186,7 +217,8 @@ function describeMissingCount(evaluation: Evaluation): string | null {
   const { settings, history, size } = evaluation;
   const { profile, ensemble } = settings;
   const missing = countMissingVoters(evaluation, evaluation.quorumStatus);
-  if (missing === 0 || !hasLasted(history, 'finding peer-missing by-count', history.persistMs)) return null;
+  if (missing === 0 || !hasLasted(history, 'finding peer-missing by-count', history.persistMs))
+    return null;
   // A count cannot distinguish a missing observer from a missing voter.
   return countObservers(ensemble) > 0 || profile.quorum.kind === 'gossip'
     ? `${missing} of the other members`
@@ -240,8 +272,10 @@ function detectIdleElectionLinks(evaluation: Evaluation): FindingDraft | null {
   if (spec === undefined || quorumStatus.inQuorum.kind !== 'in' || size === null) return null;
   const open = getLinksByRole(sockets, spec.role).filter(isOpen);
   // The connection to a peer that is down was not closed for being idle.
-const stopped = evaluation.peers.filter(({ name }) => getPeerReport(evaluation.observation, name)?.role === 'absent');
-const wanted = size - 1 - Math.max(stopped.length, countMissingVoters(evaluation, quorumStatus));
+  const stopped = evaluation.peers.filter(
+    ({ name }) => getPeerReport(evaluation.observation, name)?.role === 'absent',
+  );
+  const wanted = size - 1 - Math.max(stopped.length, countMissingVoters(evaluation, quorumStatus));
   if (open.length >= wanted || !coversAllConnections(sockets, spec)) return null;
   const port = formatRolePorts(evaluation, spec.role);
   return {

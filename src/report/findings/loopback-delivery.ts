@@ -1,13 +1,19 @@
-import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { EnvoyResponse, LoopbackCause, ResourceName } from '../../model/evidence.ts';
-import type { FindingDraft, Explanation } from './finding.ts';
-import { listPeerPorts } from '../../model/profile.ts';
-import { isLoopback, isWildcard, type Socket } from '../../model/socket.ts';
 import type { Listener } from '../../model/link.ts';
-import { formatEndpoint, formatNames, formatEvidence, formatSockets, formatSentence } from '../format.ts';
-import { adviseExcludingPorts } from './mesh-remedies.ts';
-import { getConditionAge } from '../../quorum/conditions.ts';
+import { listPeerPorts } from '../../model/profile.ts';
 import type { Counters } from '../../model/report.ts';
+import { isLoopback, isWildcard, type Socket } from '../../model/socket.ts';
+import { getConditionAge } from '../../quorum/conditions.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import {
+  formatEndpoint,
+  formatEvidence,
+  formatNames,
+  formatSentence,
+  formatSockets,
+} from '../format.ts';
+import type { Explanation, FindingDraft } from './finding.ts';
+import { adviseExcludingPorts } from './mesh-remedies.ts';
 
 /** A one-shot scan needs at least this number and share of failed connection attempts. */
 const MIN_FAILED_ATTEMPTS = 3;

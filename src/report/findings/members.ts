@@ -1,17 +1,24 @@
-import type { Detector, FindingDraft } from './finding.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { type Condition, hasLasted, isOneShot } from '../../quorum/conditions.ts';
-import { countUnmatchedVotes, isListening } from '../../quorum/membership.ts';
-import { type Member, listRequiredPorts, findMemberByAddress, findFormerMember, type FormerMember, DNS_CONFIRMATION_MS } from '../../quorum/members.ts';
-import { truncateList, formatNames, formatRolePorts, formatEvidence } from '../format.ts';
-import { isOwnService, formatPodFqdn } from '../../model/names.ts';
-import { getReadinessOverride } from '../../model/readiness.ts';
-import { findUnpublishedSelf } from '../../quorum/readiness.ts';
 import type { Link } from '../../model/link.ts';
-import type { Address } from '../../model/socket.ts';
-import { isLinkSeenTwice, getLinksByRole } from '../../quorum/links.ts';
-import type { LinkHistory } from '../../quorum/input.ts';
+import { formatPodFqdn, isOwnService } from '../../model/names.ts';
 import { getQuorumPort } from '../../model/profile.ts';
+import { getReadinessOverride } from '../../model/readiness.ts';
+import type { Address } from '../../model/socket.ts';
+import { type Condition, hasLasted, isOneShot } from '../../quorum/conditions.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import type { LinkHistory } from '../../quorum/input.ts';
+import { getLinksByRole, isLinkSeenTwice } from '../../quorum/links.ts';
+import {
+  DNS_CONFIRMATION_MS,
+  type FormerMember,
+  findFormerMember,
+  findMemberByAddress,
+  listRequiredPorts,
+  type Member,
+} from '../../quorum/members.ts';
+import { countUnmatchedVotes, isListening } from '../../quorum/membership.ts';
+import { findUnpublishedSelf } from '../../quorum/readiness.ts';
+import { formatEvidence, formatNames, formatRolePorts, truncateList } from '../format.ts';
+import type { Detector, FindingDraft } from './finding.ts';
 
 /** Detects problems with the configured member list and with the members' DNS names. */
 export const MEMBER_DETECTORS: readonly Detector[] = [
@@ -33,10 +40,13 @@ const STALE_ADDRESS_GRACE_MS = 60_000;
 
 export function listMemberConditions(evaluation: Evaluation): Condition[] {
   const conditions: Condition[] = [];
-  for (const { name } of evaluation.members.filter(isUnresolved)) conditions.push(`finding members-unresolved ${name}`);
-  for (const { link } of listLinksToNonMembers(evaluation)) conditions.push(`finding stale-peer-address ${link.key}`);
+  for (const { name } of evaluation.members.filter(isUnresolved))
+    conditions.push(`finding members-unresolved ${name}`);
+  for (const { link } of listLinksToNonMembers(evaluation))
+    conditions.push(`finding stale-peer-address ${link.key}`);
   if (isPodUnlisted(evaluation)) conditions.push('finding not-a-member self');
-  if (countUnmatchedVotes(evaluation.quorumStatus) > 0) conditions.push('finding members-unmatched votes');
+  if (countUnmatchedVotes(evaluation.quorumStatus) > 0)
+    conditions.push('finding members-unmatched votes');
   return conditions;
 }
 
@@ -74,7 +84,11 @@ function isUnresolved({ literal, addresses, answer }: Member): boolean {
 }
 
 function isPodUnlisted({ members, sockets }: Evaluation): boolean {
-  return members.length > 0 && sockets.podAddresses.length > 0 && members.every(({ self, literal, answer }) => !self && (literal || answer !== null));
+  return (
+    members.length > 0 &&
+    sockets.podAddresses.length > 0 &&
+    members.every(({ self, literal, answer }) => !self && (literal || answer !== null))
+  );
 }
 
 function detectUnlistedPod(evaluation: Evaluation): FindingDraft | null {
@@ -82,7 +96,8 @@ function detectUnlistedPod(evaluation: Evaluation): FindingDraft | null {
   // A name that does not resolve yet could be this pod's.
   const isUnsure = members.some(isUnresolved);
   const neededMs = isUnsure ? UNRESOLVED_GRACE_MS : history.persistMs;
-  if (!isPodUnlisted(evaluation) || !hasLasted(history, 'finding not-a-member self', neededMs)) return null;
+  if (!isPodUnlisted(evaluation) || !hasLasted(history, 'finding not-a-member self', neededMs))
+    return null;
   return {
     code: 'not-a-member',
     certainty: isUnsure ? 'suspected' : 'confirmed',
@@ -179,8 +194,13 @@ function detectRemovedNames({
 }
 
 /** Returns nothing while any name is unresolved, because that member could have any address. */
-function listLinksToNonMembers({ members, sockets }: Evaluation): { link: Link; address: Address }[] {
-  const allKnown = members.every(({ literal, self, answer }) => literal || self || answer?.kind === 'published');
+function listLinksToNonMembers({
+  members,
+  sockets,
+}: Evaluation): { link: Link; address: Address }[] {
+  const allKnown = members.every(
+    ({ literal, self, answer }) => literal || self || answer?.kind === 'published',
+  );
   if (members.length === 0 || !allKnown) return [];
   return sockets.links.flatMap((link) => {
     const { direction, peer: address } = link;
@@ -219,8 +239,9 @@ function detectStaleAddresses(evaluation: Evaluation): FindingDraft | null {
  */
 function isStale(link: Link, former: FormerMember | null, history: LinkHistory): boolean {
   // A working connection to an address that no member ever had goes through a ClusterIP, NAT or a mesh.
-if (former === null && link.state === 'up') return false;
-if (hasLasted(history, `finding stale-peer-address ${link.key}`, STALE_ADDRESS_GRACE_MS)) return true;
+  if (former === null && link.state === 'up') return false;
+  if (hasLasted(history, `finding stale-peer-address ${link.key}`, STALE_ADDRESS_GRACE_MS))
+    return true;
   const answer = former?.member.answer;
   return answer?.kind === 'published' && answer.atMs >= (former?.leftMs ?? 0) + DNS_CONFIRMATION_MS;
 }

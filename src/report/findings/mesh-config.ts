@@ -1,18 +1,27 @@
 import type { EnvoyPort } from '../../model/evidence.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { FindingCode } from '../../model/findings.ts';
-import type { Explanation, FindingDraft } from './finding.ts';
-import { explainLoopbackDelivery, getEnvoyStatus, acceptsOnLoopback, listBypassingSockets } from './loopback-delivery.ts';
-import { formatSentence, formatNames } from '../format.ts';
-import { adviseExcludingPorts, adviseFasterElections, adviseAddingSidecar } from './mesh-remedies.ts';
 import { listPeerPorts } from '../../model/profile.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { formatNames, formatSentence } from '../format.ts';
+import type { Explanation, FindingDraft } from './finding.ts';
+import {
+  acceptsOnLoopback,
+  explainLoopbackDelivery,
+  getEnvoyStatus,
+  listBypassingSockets,
+} from './loopback-delivery.ts';
+import {
+  adviseAddingSidecar,
+  adviseExcludingPorts,
+  adviseFasterElections,
+} from './mesh-remedies.ts';
 
 /**
  * A mesh setting that breaks new peer connections and is visible in the local proxy's
  * configuration.
  */
 interface Misconfiguration {
-  readonly applies: (port: EnvoyPort, number, evaluation: Evaluation) => boolean;
+  readonly applies: (port: EnvoyPort, number: number, evaluation: Evaluation) => boolean;
   /** The finding codes with and without a quorum. `null` means that another detector reports it. */
   readonly codes: readonly [FindingCode, FindingCode | null];
   /** Describes the fault as a clause. `ports` is a phrase such as `ports 2888 and 3888`. */
@@ -165,7 +174,7 @@ function formatSummary(code: FindingCode, description: string, impact: string): 
  */
 function isForwardedToClosedPort(
   { delivery }: EnvoyPort,
-  number,
+  number: number,
   evaluation: Evaluation,
 ): boolean {
   const listener = evaluation.sockets.listeners.find(({ port }) => port === number);
@@ -182,7 +191,7 @@ function isForwardedToClosedPort(
  */
 function isInNoService(
   { delivery, mtls }: EnvoyPort,
-  number,
+  number: number,
   evaluation: Evaluation,
 ): boolean {
   return (
@@ -200,7 +209,7 @@ function isInNoService(
  */
 function lacksConnectRetry(
   { triesAgain, mtls, sending }: EnvoyPort,
-  number,
+  number: number,
   { settings: { profile } }: Evaluation,
 ): boolean {
   return (

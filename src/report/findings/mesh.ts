@@ -1,14 +1,22 @@
+import type { MeshKind } from '../../model/link.ts';
+import { listPeerPorts } from '../../model/profile.ts';
+import { isLoopback } from '../../model/socket.ts';
+import { type Condition, hasLasted } from '../../quorum/conditions.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { isLinkSeenTwice } from '../../quorum/links.ts';
+import {
+  formatEvidence,
+  formatLinkEvidence,
+  formatNames,
+  formatPeer,
+  formatSentence,
+  formatSockets,
+  truncateList,
+} from '../format.ts';
 import type { Detector, FindingDraft } from './finding.ts';
 import { detectLoopbackDelivery, getEnvoyStatus } from './loopback-delivery.ts';
 import { detectMeshMisconfigurations } from './mesh-config.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { type Condition, hasLasted } from '../../quorum/conditions.ts';
-import type { MeshKind } from '../../model/link.ts';
-import { formatNames, formatLinkEvidence, formatSockets, formatSentence, formatPeer, formatEvidence, truncateList } from '../format.ts';
 import { adviseAddingSidecar, adviseExcludingPorts } from './mesh-remedies.ts';
-import { listPeerPorts } from '../../model/profile.ts';
-import { isLoopback } from '../../model/socket.ts';
-import { isLinkSeenTwice } from '../../quorum/links.ts';
 
 /** Detects faults that a service mesh causes. */
 export const MESH_DETECTORS: readonly Detector[] = [
@@ -21,8 +29,11 @@ export const MESH_DETECTORS: readonly Detector[] = [
 ];
 
 export function listMeshConditions(evaluation: Evaluation): Condition[] {
-  const conditions = evaluation.sockets.links.filter(({ path }) => path === 'unattributed').map(({ key }): Condition => `finding proxy-missing-upstream ${key}`);
-  if (findInboundOnlyExclusion(evaluation) !== null) conditions.push('finding mesh-refuses-peers exclusion');
+  const conditions = evaluation.sockets.links
+    .filter(({ path }) => path === 'unattributed')
+    .map(({ key }): Condition => `finding proxy-missing-upstream ${key}`);
+  if (findInboundOnlyExclusion(evaluation) !== null)
+    conditions.push('finding mesh-refuses-peers exclusion');
   return conditions;
 }
 
@@ -93,7 +104,9 @@ function findInboundOnlyExclusion(evaluation: Evaluation): FindingDraft | null {
 
 function detectInboundOnlyExclusion(evaluation: Evaluation): FindingDraft | null {
   const { history } = evaluation;
-  return hasLasted(history, 'finding mesh-refuses-peers exclusion', history.persistMs) ? findInboundOnlyExclusion(evaluation) : null;
+  return hasLasted(history, 'finding mesh-refuses-peers exclusion', history.persistMs)
+    ? findInboundOnlyExclusion(evaluation)
+    : null;
 }
 
 /** Detects outbound connections that the local proxy has accepted but not forwarded. */

@@ -1,18 +1,17 @@
-import type { Detector, FindingDraft } from './finding.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { type Socket, formatFourTuple } from '../../model/socket.ts';
 import { detectStall } from '../../links/stall.ts';
+import { formatFourTuple, type Socket } from '../../model/socket.ts';
+import { type Condition, getConditionAge, isOneShot } from '../../quorum/conditions.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getStallStartMs, groupRowsByPeer } from '../../quorum/links.ts';
-import { isOneShot, getConditionAge, type Condition } from '../../quorum/conditions.ts';
-import { formatNames, formatPeer, truncateList, formatSockets } from '../format.ts';
-import { type RecentTraffic, getTrafficKey, measureRecentTraffic } from '../../quorum/traffic.ts';
+import { getTrafficKey, measureRecentTraffic, type RecentTraffic } from '../../quorum/traffic.ts';
+import { formatNames, formatPeer, formatSockets, truncateList } from '../format.ts';
+import type { Detector, FindingDraft } from './finding.ts';
 
 /** Detects network faults and slow peers from the kernel's per-connection TCP statistics. */
 export const NETWORK_DETECTORS: readonly Detector[] = [
   detectMtuBlackHole,
   detectLossyLink,
   detectSlowPeer,
-  
 ];
 
 /**
@@ -33,7 +32,7 @@ function findMtuEvidence({ history }: Evaluation, row: Socket): MtuEvidence {
   if (segmentBytes === null || row.txQueueBytes < segmentBytes) return null;
   if ((sackedSegments ?? 0) > 0) return 'sacked';
   const stalledMs = history.nowMs - getStallStartMs(history, row);
-return lastHeardMs !== null && lastHeardMs + STALL_MARGIN_MS < stalledMs ? 'heard' : null;
+  return lastHeardMs !== null && lastHeardMs + STALL_MARGIN_MS < stalledMs ? 'heard' : null;
 }
 
 /**
@@ -46,7 +45,8 @@ export function confirmMtuEvidence(evaluation: Evaluation, row: Socket): MtuEvid
   const evidence = findMtuEvidence(evaluation, row);
   if (evidence === null || isOneShot(history)) return evidence;
   const [suspected, retransmitted] = getMtuConditions(row);
-  const isLostAgain = getConditionAge(history, retransmitted).sinceMs > getConditionAge(history, suspected).sinceMs;
+  const isLostAgain =
+    getConditionAge(history, retransmitted).sinceMs > getConditionAge(history, suspected).sinceMs;
   return isLostAgain ? evidence : null;
 }
 
@@ -57,7 +57,10 @@ function getMtuConditions(row: Socket): [Condition, Condition] {
 }
 
 export function listNetworkConditions(evaluation: Evaluation): Condition[] {
-  return [...groupRowsByPeer(evaluation.sockets).values()].flat().filter((row) => findMtuEvidence(evaluation, row) !== null).flatMap(getMtuConditions);
+  return [...groupRowsByPeer(evaluation.sockets).values()]
+    .flat()
+    .filter((row) => findMtuEvidence(evaluation, row) !== null)
+    .flatMap(getMtuConditions);
 }
 
 function detectMtuBlackHole(evaluation: Evaluation): FindingDraft | null {
@@ -111,7 +114,7 @@ function measurePeerActivity(evaluation: Evaluation, withinMs: number): readonly
     const known = traffic.get(getTrafficKey(members, peer));
     if (known === undefined || rows.some((row) => detectStall(row) === 'retransmission')) return [];
     const recent = measureRecentTraffic(known, withinMs, history.nowMs);
-    return [{ name: formatPeer(evaluation, peer), rows, exchanged: recent }];
+    return [{ name: formatPeer(evaluation, peer), rows, recent }];
   });
 }
 
@@ -184,4 +187,3 @@ function detectSlowPeer(evaluation: Evaluation): FindingDraft | null {
       "Check the peer's pod for CPU throttling, garbage collection pauses, disk latency and memory pressure. If the round-trip time is long, also check the size of its receive buffer.",
   };
 }
-

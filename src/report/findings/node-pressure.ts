@@ -1,9 +1,15 @@
 import type { FindingCode } from '../../model/findings.ts';
-import type { FindingDraft } from './finding.ts';
 import type { NodeLoad } from '../../model/report.ts';
+import type { FindingDraft } from './finding.ts';
 
 /** Findings that an overloaded node can cause. */
-const SLOWNESS_CODES: ReadonlySet<FindingCode> = new Set(['silent-peer', 'stalled-link', 'slow-peer', 'accept-queue-backlog', 'unread-bytes']);
+const SLOWNESS_CODES: ReadonlySet<FindingCode> = new Set([
+  'silent-peer',
+  'stalled-link',
+  'slow-peer',
+  'accept-queue-backlog',
+  'unread-bytes',
+]);
 
 /** At this load, tasks spend as much time waiting for a CPU as running. */
 const MAX_LOAD_PER_CPU = 2;
@@ -19,10 +25,16 @@ export function addNodePressure(draft: FindingDraft, node: NodeLoad | null): Fin
   const { load, cpus, availableBytes, memoryBytes } = node;
   const toMebibytes = (bytes: number): number => Math.round(bytes / MEBIBYTE);
   const shortages: string[] = [];
-  if (load >= MAX_LOAD_PER_CPU * cpus) shortages.push(`CPU (load ${load.toFixed(1)}, CPU count ${cpus})`);
+  if (load >= MAX_LOAD_PER_CPU * cpus)
+    shortages.push(`CPU (load ${load.toFixed(1)}, CPU count ${cpus})`);
   if (availableBytes < Math.max(MIN_AVAILABLE_BYTES, MIN_AVAILABLE_RATIO * memoryBytes)) {
-    shortages.push(`memory (${toMebibytes(availableBytes)} of ${toMebibytes(memoryBytes)} MiB left)`);
+    shortages.push(
+      `memory (${toMebibytes(availableBytes)} of ${toMebibytes(memoryBytes)} MiB left)`,
+    );
   }
   if (shortages.length === 0) return draft;
-  return { ...draft, summary: `${draft.summary} This pod's node is short of ${shortages.join(' and ')}.` };
+  return {
+    ...draft,
+    summary: `${draft.summary} This pod's node is short of ${shortages.join(' and ')}.`,
+  };
 }

@@ -1,16 +1,19 @@
-import type { Evaluation } from '../../quorum/evaluation.ts';
+import { groupBy } from '../../model/collections.ts';
 import type { Link } from '../../model/link.ts';
 import { getElectionPort } from '../../model/profile.ts';
+import { getPeerReport } from '../../quorum/connect-failures.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getLinksByRole } from '../../quorum/links.ts';
 import type { ConfiguredPeer } from '../../quorum/quorum-status.ts';
-import { getPeerReport } from '../../quorum/connect-failures.ts';
-import { groupBy } from '../../model/collections.ts';
 import { formatNames } from '../format.ts';
 
 /** Facts about the peers that several findings share. */
 
 /** Counts the peers that have an open link. Each link whose peer a proxy hides counts as one. */
-export function countPeersWithOpenLinks({ quorumPeers }: Evaluation, links: readonly Link[]): number {
+export function countPeersWithOpenLinks(
+  { quorumPeers }: Evaluation,
+  links: readonly Link[],
+): number {
   const clients = new Set(quorumPeers.clientLinks);
   const open = links.filter((link) => link.state === 'up' && !clients.has(link));
   return new Set(open.map((link) => link.peer ?? link)).size;
@@ -18,7 +21,9 @@ export function countPeersWithOpenLinks({ quorumPeers }: Evaluation, links: read
 
 export function countElectionPeers(evaluation: Evaluation): number {
   const port = getElectionPort(evaluation.settings.profile);
-  return port === null ? 0 : countPeersWithOpenLinks(evaluation, getLinksByRole(evaluation.sockets, port.role));
+  return port === null
+    ? 0
+    : countPeersWithOpenLinks(evaluation, getLinksByRole(evaluation.sockets, port.role));
 }
 
 /** Returns the peer whose own probe reports that it leads a quorum. */
@@ -39,9 +44,14 @@ export function isMeshUnverified({ sockets, observation }: Evaluation): boolean 
 
 /** Returns true if established connections have stalled and packets to every peer are lost. */
 export function areAllPeersUnreachable({ sockets: { links }, peers, size }: Evaluation): boolean {
-  const silent = new Set(links.filter(({ rows }) => rows.some((row) => row.retransmits > 0)).map(({ peer }) => peer));
+  const silent = new Set(
+    links.filter(({ rows }) => rows.some((row) => row.retransmits > 0)).map(({ peer }) => peer),
+  );
   // Without a member list, the links are the only source of peer addresses.
-  const others = peers.length > 0 ? peers.map(({ addresses }) => addresses) : [...new Set(links.map(({ peer }) => peer))].map((peer) => [peer ?? '']);
+  const others =
+    peers.length > 0
+      ? peers.map(({ addresses }) => addresses)
+      : [...new Set(links.map(({ peer }) => peer))].map((peer) => [peer ?? '']);
   return (
     others.length > 1 &&
     others.length + 1 >= (size ?? 0) &&
@@ -55,7 +65,10 @@ export function listUnlinkedPeers({ peers }: Evaluation): ConfiguredPeer[] {
 }
 
 /** Explains why peers are missing. A peer whose probe reports a running server is never called down. */
-export function describeMissingPeers(evaluation: Evaluation, peers: readonly ConfiguredPeer[]): string {
+export function describeMissingPeers(
+  evaluation: Evaluation,
+  peers: readonly ConfiguredPeer[],
+): string {
   const { observation, settings } = evaluation;
   const groups = groupBy(peers, ({ name }) => {
     const report = getPeerReport(observation, name);
@@ -69,10 +82,14 @@ export function describeMissingPeers(evaluation: Evaluation, peers: readonly Con
   const sentences: string[] = [];
   if (stopped) sentences.push(`The server is not running on ${stopped}.`);
   if (running) {
-    sentences.push(`The server is running on ${running} and the probe there responds. Suspect the TLS or SASL settings, the server ID (such as myid), the member list (${memberList}), a disk fault, or a firewall on the peer ports.`);
+    sentences.push(
+      `The server is running on ${running} and the probe there responds. Suspect the TLS or SASL settings, the server ID (such as myid), the member list (${memberList}), a disk fault, or a firewall on the peer ports.`,
+    );
   }
   if (unknown || peers.length === 0) {
-    sentences.push(`This member has no working connection to ${unknown || 'some of its peers'}. Such a peer is down, still starting, unreachable, or missing from the member list (${memberList}).`);
+    sentences.push(
+      `This member has no working connection to ${unknown || 'some of its peers'}. Such a peer is down, still starting, unreachable, or missing from the member list (${memberList}).`,
+    );
   }
   return sentences.join(' ');
 }

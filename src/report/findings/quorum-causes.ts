@@ -1,32 +1,77 @@
-import type { FindingCode } from '../../model/findings.ts';
-import { type Explanation, HUNG_SERVER_REMEDY, ISOLATED_POD_REMEDY, SILENT_PEER_REMEDY } from './finding.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { describeMissingPeers, listUnlinkedPeers, areAllPeersUnreachable, countElectionPeers, findWorkingLeader, isMeshUnverified } from './peer-facts.ts';
-import { formatEndpoint, formatPeerPorts, formatNames, formatPeer } from '../format.ts';
-import { adviseExcludingPorts } from './mesh-remedies.ts';
-import { listPeerPorts, getElectionPort, dialsBothWays } from '../../model/profile.ts';
-import { type Socket, isPassthroughSource, type Endpoint, isLoopback, coversListener } from '../../model/socket.ts';
-import { isPendingConnect, isLinkSeenTwice } from '../../quorum/links.ts';
-import { listTargets, listFailures, explainDroppedPackets, formatTargets, HANDSHAKE_FAILURE, describeJoinFailure } from './join.ts';
-import { getPeerReport } from '../../quorum/connect-failures.ts';
 import { CAPTURE_PORTS } from '../../links/mesh.ts';
+import type { FindingCode } from '../../model/findings.ts';
+import { dialsBothWays, getElectionPort, listPeerPorts } from '../../model/profile.ts';
+import {
+  coversListener,
+  type Endpoint,
+  isLoopback,
+  isPassthroughSource,
+  type Socket,
+} from '../../model/socket.ts';
+import { getPeerReport } from '../../quorum/connect-failures.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { isLinkSeenTwice, isPendingConnect } from '../../quorum/links.ts';
+import { formatEndpoint, formatNames, formatPeer, formatPeerPorts } from '../format.ts';
+import {
+  type Explanation,
+  HUNG_SERVER_REMEDY,
+  ISOLATED_POD_REMEDY,
+  SILENT_PEER_REMEDY,
+} from './finding.ts';
+import {
+  describeJoinFailure,
+  explainDroppedPackets,
+  formatTargets,
+  HANDSHAKE_FAILURE,
+  listFailures,
+  listTargets,
+} from './join.ts';
+import { adviseExcludingPorts } from './mesh-remedies.ts';
+import {
+  areAllPeersUnreachable,
+  countElectionPeers,
+  describeMissingPeers,
+  findWorkingLeader,
+  isMeshUnverified,
+  listUnlinkedPeers,
+} from './peer-facts.ts';
 
 /** Findings that explain a broken connection, the most specific first. */
-export const NETWORK_CAUSES: readonly FindingCode[] = ['mtu-black-hole', 'stalled-link', 'silent-peer', 'peer-connecting'];
+export const NETWORK_CAUSES: readonly FindingCode[] = [
+  'mtu-black-hole',
+  'stalled-link',
+  'silent-peer',
+  'peer-connecting',
+];
 
 /** Findings that explain why there is no connection at all. */
-const CONFIGURATION_CAUSES: readonly FindingCode[] = ['bootstrap-unpublished', 'port-in-no-service', 'stale-peer-address'];
+const CONFIGURATION_CAUSES: readonly FindingCode[] = [
+  'bootstrap-unpublished',
+  'port-in-no-service',
+  'stale-peer-address',
+];
 
 export const HUNG_SERVER: Explanation = {
-  cause: "This server's own process is hung or still starting. It does not read its peers' data or accept their connections.",
+  cause:
+    "This server's own process is hung or still starting. It does not read its peers' data or accept their connections.",
   remedy: HUNG_SERVER_REMEDY,
   explainedBy: ['unread-bytes', 'accept-queue-backlog'],
 };
 
 /** The possible explanations, ordered by the strength of their evidence. */
 const EXPLAINERS: readonly ((evaluation: Evaluation) => Explanation | null)[] = [
-  explainIsolation, explainHungServer, explainProxyAsPeer, explainTimeouts, explainHandshakes, explainJoinFailure, explainElection,
-  explainDiscoveryTimeouts, explainOneWayLinks, explainFromPeerProbes, explainMesh, explainClosedConnections,
+  explainIsolation,
+  explainHungServer,
+  explainProxyAsPeer,
+  explainTimeouts,
+  explainHandshakes,
+  explainJoinFailure,
+  explainElection,
+  explainDiscoveryTimeouts,
+  explainOneWayLinks,
+  explainFromPeerProbes,
+  explainMesh,
+  explainClosedConnections,
 ];
 
 /** Explains why this member is connected to too few peers, or to no leader. */
@@ -49,7 +94,8 @@ function explainMissingPeers(evaluation: Evaluation): Explanation {
 function explainIsolation(evaluation: Evaluation): Explanation | null {
   if (!areAllPeersUnreachable(evaluation)) return null;
   return {
-    cause: 'None of the other members responds. A network partition that isolates this pod is more likely than a failure of all of them at once.',
+    cause:
+      'None of the other members responds. A network partition that isolates this pod is more likely than a failure of all of them at once.',
     remedy: ISOLATED_POD_REMEDY,
     explainedBy: NETWORK_CAUSES,
   };
@@ -75,18 +121,28 @@ export function listConnectionsToProxy({ table, sockets, settings }: Evaluation)
   if (sockets.mesh.kind === 'none') return [];
   const peerPorts = listPeerPorts(settings.profile);
   const serverPorts = settings.profile.ports.flatMap(({ ports }) => ports);
-  return table.connections.filter(({ local, remote }) => isPassthroughSource(remote.address) && peerPorts.includes(remote.port) && !serverPorts.includes(local.port));
+  return table.connections.filter(
+    ({ local, remote }) =>
+      isPassthroughSource(remote.address) &&
+      peerPorts.includes(remote.port) &&
+      !serverPorts.includes(local.port),
+  );
 }
 
 function hasElectionMajority(evaluation: Evaluation): boolean {
   const { quorumStatus, majority } = evaluation;
-  return quorumStatus.role === 'looking' && majority !== null && countElectionPeers(evaluation) + 1 >= majority;
+  return (
+    quorumStatus.role === 'looking' &&
+    majority !== null &&
+    countElectionPeers(evaluation) + 1 >= majority
+  );
 }
 
 /** Keeps the failed connections that this member needs. One dead peer does not explain a failed election. */
 function selectBlocking(evaluation: Evaluation, targets: readonly Endpoint[]): readonly Endpoint[] {
   const leader = findWorkingLeader(evaluation);
-  if (leader !== undefined) return targets.filter(({ address }) => leader.addresses.includes(address));
+  if (leader !== undefined)
+    return targets.filter(({ address }) => leader.addresses.includes(address));
   if (!hasElectionMajority(evaluation)) return targets;
   const electionPorts = getElectionPort(evaluation.settings.profile)?.ports ?? [];
   return targets.filter(({ port }) => !electionPorts.includes(port));
@@ -94,8 +150,13 @@ function selectBlocking(evaluation: Evaluation, targets: readonly Endpoint[]): r
 
 function explainTimeouts(evaluation: Evaluation): Explanation | null {
   const { sockets, history } = evaluation;
-  const pending = sockets.links.filter((link) => isPendingConnect(link) && isLinkSeenTwice(link, history));
-  const targets = selectBlocking(evaluation, [...listTargets(pending), ...listFailures(evaluation, 'timeout')]);
+  const pending = sockets.links.filter(
+    (link) => isPendingConnect(link) && isLinkSeenTwice(link, history),
+  );
+  const targets = selectBlocking(evaluation, [
+    ...listTargets(pending),
+    ...listFailures(evaluation, 'timeout'),
+  ]);
   if (targets.length === 0) return null;
   const { cause, remedy } = explainDroppedPackets(evaluation, targets);
   return {
@@ -115,9 +176,17 @@ function explainJoinFailure(evaluation: Evaluation): Explanation | null {
   if (failure === null) return null;
   const stalled = listTargets(evaluation.sockets.links.filter(({ state }) => state === 'stalled'));
   if (selectBlocking(evaluation, stalled).length > 0) {
-    return { cause: 'A leader exists, but the connection to it has stalled.', remedy: SILENT_PEER_REMEDY, explainedBy: NETWORK_CAUSES };
+    return {
+      cause: 'A leader exists, but the connection to it has stalled.',
+      remedy: SILENT_PEER_REMEDY,
+      explainedBy: NETWORK_CAUSES,
+    };
   }
-  return { cause: failure.cause, remedy: failure.remedy, explainedBy: [...CONFIGURATION_CAUSES, failure.code] };
+  return {
+    cause: failure.cause,
+    remedy: failure.remedy,
+    explainedBy: [...CONFIGURATION_CAUSES, failure.code],
+  };
 }
 
 function explainElection(evaluation: Evaluation): Explanation | null {
@@ -125,12 +194,16 @@ function explainElection(evaluation: Evaluation): Explanation | null {
   if (quorumStatus.role !== 'looking' || countElectionPeers(evaluation) === 0) return null;
   if (hasElectionMajority(evaluation)) {
     return {
-      cause: 'Enough members are connected for a majority. Either an election is in progress, or this member cannot complete it, for example because a disk is full or stalled.',
+      cause:
+        'Enough members are connected for a majority. Either an election is in progress, or this member cannot complete it, for example because a disk is full or stalled.',
       remedy: `An election normally takes a few seconds. If this lasts longer, read the servers' logs, check their disks, and check that the members reach each other on the ${formatPeerPorts(evaluation)}.`,
     };
   }
   const missing = explainMissingPeers(evaluation);
-  const election = majority === null ? 'An election is in progress, or too few members are connected for a majority.' : `An election needs a majority of ${majority} connected members, including this one.`;
+  const election =
+    majority === null
+      ? 'An election is in progress, or too few members are connected for a majority.'
+      : `An election needs a majority of ${majority} connected members, including this one.`;
   return { ...missing, cause: `${election} ${missing.cause}` };
 }
 
@@ -154,8 +227,13 @@ export function listDiscoveryAttempts({ sockets, table }: Evaluation): readonly 
 function explainOneWayLinks(evaluation: Evaluation): Explanation | null {
   const { ports, advice } = evaluation.settings.profile;
   const roles = ports.filter(dialsBothWays).map(({ role }) => role);
-  const missing = evaluation.peers.flatMap(({ status, addresses }) => (status === 'missing' ? addresses : []));
-  const links = evaluation.sockets.links.filter(({ role, peer, state }) => roles.includes(role) && state === 'up' && missing.includes(peer ?? ''));
+  const missing = evaluation.peers.flatMap(({ status, addresses }) =>
+    status === 'missing' ? addresses : [],
+  );
+  const links = evaluation.sockets.links.filter(
+    ({ role, peer, state }) =>
+      roles.includes(role) && state === 'up' && missing.includes(peer ?? ''),
+  );
   if (links.length === 0) return null;
   const isOutbound = links.some(({ direction }) => direction === 'outbound');
   return {
@@ -167,11 +245,14 @@ function explainOneWayLinks(evaluation: Evaluation): Explanation | null {
 /** If the missing peers' probes report that their servers are stopped, no guess is needed. */
 function explainFromPeerProbes(evaluation: Evaluation): Explanation | null {
   const peers = listUnlinkedPeers(evaluation);
-  const areStopped = peers.length > 0 && peers.every(({ name }) => getPeerReport(evaluation.observation, name)?.role === 'absent');
+  const areStopped =
+    peers.length > 0 &&
+    peers.every(({ name }) => getPeerReport(evaluation.observation, name)?.role === 'absent');
   if (!areStopped) return null;
   return {
     cause: describeMissingPeers(evaluation, peers),
-    remedy: 'Find out why those servers are down (kubectl describe pod, kubectl logs --previous, or quorum-probe diagnose), and start them on their existing volumes.',
+    remedy:
+      'Find out why those servers are down (kubectl describe pod, kubectl logs --previous, or quorum-probe diagnose), and start them on their existing volumes.',
   };
 }
 
@@ -189,11 +270,18 @@ function explainMesh(evaluation: Evaluation): Explanation | null {
 function explainClosedConnections(evaluation: Evaluation): Explanation | null {
   const { sockets, table, settings } = evaluation;
   const ports = listPeerPorts(settings.profile);
-  const linked = new Set(sockets.links.filter(({ state }) => state !== 'closing').map(({ peer }) => peer));
+  const linked = new Set(
+    sockets.links.filter(({ state }) => state !== 'closing').map(({ peer }) => peer),
+  );
   const closed = [
-    ...listTargets(sockets.links.filter(({ rows }) => rows.some(({ state }) => state === 'close_wait'))),
+    ...listTargets(
+      sockets.links.filter(({ rows }) => rows.some(({ state }) => state === 'close_wait')),
+    ),
     ...table.timeWaits.map(({ remote }) => remote).filter(({ port }) => ports.includes(port)),
-  ].filter(({ address }) => !linked.has(address) && !isLoopback(address) && !sockets.podAddresses.includes(address));
+  ].filter(
+    ({ address }) =>
+      !linked.has(address) && !isLoopback(address) && !sockets.podAddresses.includes(address),
+  );
   if (closed.length === 0) return null;
   const missing = explainMissingPeers(evaluation);
   return {
@@ -204,7 +292,9 @@ function explainClosedConnections(evaluation: Evaluation): Explanation | null {
 
 /** Mentions a mesh only if the input could omit a proxy's listeners, as a filtered listing does. */
 function describeHiddenMesh({ sockets, settings }: Evaluation): string {
-  const showsProxyPorts = [...CAPTURE_PORTS].every((port) => coversListener(sockets.coverage, port));
+  const showsProxyPorts = [...CAPTURE_PORTS].every((port) =>
+    coversListener(sockets.coverage, port),
+  );
   if (sockets.mesh.kind !== 'none' || settings.mesh !== 'auto' || showsProxyPorts) return '';
   const ports = listPeerPorts(settings.profile);
   const listeners = sockets.listeners.filter(({ port }) => ports.includes(port));

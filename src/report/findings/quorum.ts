@@ -1,15 +1,38 @@
-import { type Detector, type FindingDraft, getAbsenceCertainty, type Explanation } from './finding.ts';
+import type { Link } from '../../model/link.ts';
+import type { QuorumRule } from '../../model/profile.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { formatEvidence, formatLinkEvidence, formatSockets, formatRolePorts, formatPeer } from '../format.ts';
-import { listConnectionsToProxy, listDiscoveryAttempts, explainMissingQuorum, NETWORK_CAUSES, HUNG_SERVER, adviseCheckingPeers } from './quorum-causes.ts';
+import { hasHeartbeatTimedOut } from '../../quorum/links.ts';
+import { getVotes } from '../../quorum/membership.ts';
+import { getReceiveQueueKey, isQueueStuck } from '../../quorum/queues.ts';
+import {
+  formatEvidence,
+  formatLinkEvidence,
+  formatPeer,
+  formatRolePorts,
+  formatSockets,
+} from '../format.ts';
+import {
+  type Detector,
+  type Explanation,
+  type FindingDraft,
+  getAbsenceCertainty,
+} from './finding.ts';
 import { isOutageLasting } from './grace-period.ts';
 import { describeJoinFailure } from './join.ts';
-import type { QuorumRule } from '../../model/profile.ts';
-import { findWorkingLeader, countElectionPeers, describeMissingPeers, listUnlinkedPeers } from './peer-facts.ts';
-import { getVotes } from '../../quorum/membership.ts';
-import type { Link } from '../../model/link.ts';
-import { hasHeartbeatTimedOut } from '../../quorum/links.ts';
-import { isQueueStuck, getReceiveQueueKey } from '../../quorum/queues.ts';
+import {
+  countElectionPeers,
+  describeMissingPeers,
+  findWorkingLeader,
+  listUnlinkedPeers,
+} from './peer-facts.ts';
+import {
+  adviseCheckingPeers,
+  explainMissingQuorum,
+  HUNG_SERVER,
+  listConnectionsToProxy,
+  listDiscoveryAttempts,
+  NETWORK_CAUSES,
+} from './quorum-causes.ts';
 
 /** Detects that this member has no quorum. */
 export const QUORUM_DETECTORS: readonly Detector[] = [detectNoQuorum, detectLeaderWithoutQuorum];
@@ -21,7 +44,10 @@ function detectNoQuorum(evaluation: Evaluation): FindingDraft[] {
   if (quorumStatus.role === 'learner') return [describeLostLeader(evaluation, quorumStatus.leader)];
   if (quorumStatus.role !== 'looking' && quorumStatus.role !== 'member') return [];
   const listeners = quorumStatus.role === 'looking' ? formatEvidence(sockets.listeners) : [];
-  const otherSockets = [...listConnectionsToProxy(evaluation), ...listDiscoveryAttempts(evaluation)];
+  const otherSockets = [
+    ...listConnectionsToProxy(evaluation),
+    ...listDiscoveryAttempts(evaluation),
+  ];
   const finding: FindingDraft = {
     code: 'no-quorum',
     certainty: getAbsenceCertainty(evaluation),
@@ -29,7 +55,8 @@ function detectNoQuorum(evaluation: Evaluation): FindingDraft[] {
     evidence: [...listeners, ...formatLinkEvidence(evaluation), ...formatSockets(otherSockets)],
     ...explainMissingQuorum(evaluation),
   };
-  const isJoinFailing = finding.explainedBy?.includes('cannot-join-leader') && isOutageLasting(evaluation);
+  const isJoinFailing =
+    finding.explainedBy?.includes('cannot-join-leader') && isOutageLasting(evaluation);
   const joinFailure = isJoinFailing ? describeJoinFailure(evaluation) : null;
   return joinFailure === null ? [finding] : [finding, joinFailure];
 }
@@ -40,9 +67,10 @@ function summarize(evaluation: Evaluation, rule: Exclude<QuorumRule, { kind: 'no
   if (quorumStatus.role === 'looking') {
     const others = peers.length || (size ?? 1) - 1;
     const leader = findWorkingLeader(evaluation);
-    const state = leader === undefined
-      ? `This member is looking for a leader and has no connection to one on port ${port}.`
-      : `This member cannot join the leader, ${leader.name}, on port ${port}.`;
+    const state =
+      leader === undefined
+        ? `This member is looking for a leader and has no connection to one on port ${port}.`
+        : `This member cannot join the leader, ${leader.name}, on port ${port}.`;
     return `${state} Peers connected for the election: ${countElectionPeers(evaluation)}${others === 0 ? '' : ` of ${others}`}.`;
   }
   return rule.kind === 'gossip'
@@ -58,7 +86,10 @@ function describeLostLeader(evaluation: Evaluation, link: Link): FindingDraft {
     ? `receives no heartbeats from it on port ${link.port}`
     : `the link on port ${link.port} is ${link.state === 'up' ? 'not working' : link.state}`;
   const isClosed = link.state === 'closing';
-  const isHung = history.isServerHung || isQueueStuck(history, getReceiveQueueKey(link)) || (isClosed && link.unreadBytes > 0);
+  const isHung =
+    history.isServerHung ||
+    isQueueStuck(history, getReceiveQueueKey(link)) ||
+    (isClosed && link.unreadBytes > 0);
   const lostConnection: Explanation = {
     cause: isClosed
       ? 'The leader closed the connection because it stepped down, was stopped, or dropped this member.'
@@ -79,7 +110,10 @@ function detectLeaderWithoutQuorum(evaluation: Evaluation): FindingDraft | null 
   const { quorumStatus, majority, size, history } = evaluation;
   if (quorumStatus.role !== 'leader' || quorumStatus.inQuorum.kind !== 'out') return null;
   const { votes } = quorumStatus;
-  const hasTooFewVotes = majority === null ? quorumStatus.inQuorumByLinks.kind === 'out' : votes !== null && votes < majority;
+  const hasTooFewVotes =
+    majority === null
+      ? quorumStatus.inQuorumByLinks.kind === 'out'
+      : votes !== null && votes < majority;
   if (!hasTooFewVotes) return null;
   const lostFollowers: Explanation = {
     cause: describeMissingPeers(evaluation, listUnlinkedPeers(evaluation)),

@@ -1,11 +1,11 @@
-import type { Detector, FindingDraft } from './finding.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { type Condition, hasLasted } from '../../quorum/conditions.ts';
-import { formatEvidence } from '../format.ts';
-import { toInQuorumFlag } from '../../quorum/membership.ts';
-import { doesLeaderServeClients } from '../../quorum/members.ts';
 import type { ServerMode } from '../../model/evidence.ts';
 import type { MemberRole } from '../../model/vocabulary.ts';
+import { type Condition, hasLasted } from '../../quorum/conditions.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { doesLeaderServeClients } from '../../quorum/members.ts';
+import { toInQuorumFlag } from '../../quorum/membership.ts';
+import { formatEvidence } from '../format.ts';
+import type { Detector, FindingDraft } from './finding.ts';
 
 /** Detects problems that the local server reports about itself. */
 export const SERVER_STATUS_DETECTORS: readonly Detector[] = [detectSrvrDisagreement];
@@ -19,7 +19,10 @@ const DISAGREEMENT_MS = 15_000;
 
 function detectSrvrDisagreement(evaluation: Evaluation): FindingDraft | null {
   const claim = findContradiction(evaluation);
-  if (claim === null || !hasLasted(evaluation.history, 'finding srvr-disagrees role', DISAGREEMENT_MS))
+  if (
+    claim === null ||
+    !hasLasted(evaluation.history, 'finding srvr-disagrees role', DISAGREEMENT_MS)
+  )
     return null;
   const { role, inQuorum } = evaluation.quorumStatus;
   return {
@@ -56,4 +59,3 @@ function matchesRole(mode: ServerMode, role: MemberRole, inQuorum: boolean): boo
   if (mode === 'read-only') return !inQuorum;
   return mode === 'follower' || mode === 'observer' ? role === 'learner' : mode === role;
 }
-

@@ -1,11 +1,11 @@
-import { type Detector, type FindingDraft, getAbsenceCertainty } from './finding.ts';
+import { formatDuration } from '../../model/format.ts';
+import { isPeerPort, type PortSpec } from '../../model/profile.ts';
+import { coversListener, formatOwner } from '../../model/socket.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { formatEvidence, formatRolePorts, formatNames, formatSockets } from '../format.ts';
-import { type PortSpec, isPeerPort } from '../../model/profile.ts';
 import { listRequiredPorts } from '../../quorum/members.ts';
 import { getListenerState } from '../../quorum/membership.ts';
-import { coversListener, formatOwner } from '../../model/socket.ts';
-import { formatDuration } from '../../model/format.ts';
+import { formatEvidence, formatNames, formatRolePorts, formatSockets } from '../format.ts';
+import { type Detector, type FindingDraft, getAbsenceCertainty } from './finding.ts';
 
 /** Detects problems with the local server's listeners, socket owners and certificate. */
 export const SERVER_DETECTORS: readonly Detector[] = [
@@ -124,8 +124,6 @@ function detectLoopbackListeners({
   };
 }
 
-
-
 /**
  * Detects that the listeners and the peer connections belong to different users, or that the
  * listeners are split between users.
@@ -166,10 +164,6 @@ function detectForeignSockets({ sockets: { owner, foreign } }: Evaluation): Find
       'No action is needed if you recognize these sockets. If they belong to the server, list every uid that it runs as in --server-uid.',
   };
 }
-
-
-
-
 
 const DAY_MS = 86_400_000;
 /** The warning starts 14 days before expiry, or in the last fifth of a shorter lifetime. */

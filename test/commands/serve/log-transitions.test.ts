@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { logTransitions } from '../../../src/commands/serve/log.ts';
 import type { Transition } from '../../../src/model/format.ts';
 import { createFakeClock } from '../../agent/fakes.ts';
-import { createLeaderReport } from '../../http/sample-report.ts';
+import { createLookingReport } from '../../http/sample-report.ts';
 
 /** Captures the log lines for transitions that the test emits. */
 function logging() {
@@ -23,7 +23,7 @@ function logging() {
         return () => {};
       },
     },
-    () => createLeaderReport(),
+    () => createLookingReport(),
     { info: line('info'), warn: line('warn') },
     time.schedule,
   );
