@@ -64,7 +64,7 @@ export function createEnsembleApiRouter(sources: EnsembleApiSources): Router {
   router.get('/api/v1/events', (request, response) => {
     const wantsStream = request.accepts(['json', 'text/event-stream']) === 'text/event-stream';
     if (wantsStream && request.method === 'GET')
-      streams.open(request, response, ': transitions follow\n\n');
+      streams.open(request, response, () => ': transitions follow\n\n');
     else response.json({ transitions: sources.transitions() });
   });
   router.get('/api/v1/ensemble', (_request, response) => {

@@ -2,7 +2,7 @@ import type { Request, Response } from 'express';
 import { keepOpen } from './server.ts';
 
 /** A client is disconnected if more than this many bytes are buffered for it. */
-const MAX_BUFFERED_BYTES = 64 * 1024;
+const MAX_BUFFERED_BYTES = 256 * 1024;
 
 interface StreamOptions {
   readonly maxStreams: number;
@@ -19,21 +19,23 @@ export function createEventStreams({ maxStreams, heartbeatMs, createHeartbeat }:
   const readers = new Set<Response>();
   let isClosed = false;
 
-  function send(reader: Response, event: string): void {
+  function send(reader: Response, event: string | Buffer): void {
+    if (reader.writableEnded) return;
     if (reader.writableLength > MAX_BUFFERED_BYTES) reader.destroy();
     else reader.write(event);
   }
 
   return {
     /**
-     * Opens a stream and sends the event `first`. Responds with 503 if the stream limit is reached.
+     * Opens a stream and sends its first events. Responds with 503 if the stream limit is reached.
      */
-    open(request: Request, response: Response, first: string): void {
+    open(request: Request, response: Response, createFirst: () => string): void {
       if (isClosed || readers.size >= maxStreams) {
         response.status(503).set('Retry-After', '10').type('text/plain');
         response.send(isClosed ? 'stopping\n' : `already ${readers.size} open streams\n`);
         return;
       }
+      const first = createFirst();
       keepOpen(request);
       response.set('Content-Type', 'text/event-stream').flushHeaders();
       readers.add(response);
@@ -45,12 +47,19 @@ export function createEventStreams({ maxStreams, heartbeatMs, createHeartbeat }:
       response.write(first);
     },
     sendAll(event: string): void {
-      for (const reader of readers) send(reader, event);
+      // All clients share one buffer, so slow clients do not multiply the memory use.
+      const bytes = Buffer.from(event);
+      for (const reader of readers) send(reader, bytes);
+    },
+    hasClients: () => readers.size > 0,
+    disconnectAll(): void {
+      for (const reader of readers) reader.destroy();
     },
     /** Ends all open streams and rejects new ones. */
     close(): void {
       isClosed = true;
       for (const reader of readers) reader.end();
+      readers.clear();
     },
   };
 }

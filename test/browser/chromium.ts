@@ -2,7 +2,7 @@ import axe from 'axe-core';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { skipWithout, toolPath } from '../support/tools.ts';
 
-/** Why browser tests are skipped; `false` where they run. */
+/** The reason for skipping the browser tests, or `false` if Chromium is installed. */
 export const skip = skipWithout('chromium');
 
 export function launch(): Promise<Browser> {
@@ -23,24 +23,24 @@ export function launch(): Promise<Browser> {
 
 export interface OpenPage {
   readonly page: Page;
-  /** Console errors, uncaught exceptions and violations of the page's policy, as they come. */
-  readonly complaints: readonly string[];
+  /** Collects console errors, uncaught exceptions and content security policy violations. */
+  readonly errors: readonly string[];
 }
 
-/** Opens the page and waits until it is live, or loaded where scripts are off. */
+/** Opens the page and, if JavaScript is enabled, waits for its first live update. */
 export async function openPage(
   browser: Browser,
   url: string,
   options: BrowserContextOptions = {},
 ): Promise<OpenPage> {
   const page = await browser.newPage(options);
-  const complaints: string[] = [];
+  const errors: string[] = [];
   page.on('console', (message) => {
-    if (message.type() === 'error') complaints.push(message.text());
+    if (message.type() === 'error') errors.push(message.text());
   });
-  page.on('pageerror', (error) => complaints.push(String(error)));
+  page.on('pageerror', (error) => errors.push(String(error)));
   page.on('dialog', (dialog) => {
-    complaints.push(`dialog: ${dialog.message()}`);
+    errors.push(`dialog: ${dialog.message()}`);
     void dialog.dismiss();
   });
   if (options.javaScriptEnabled !== false) {
@@ -50,10 +50,10 @@ export async function openPage(
   }
   await page.goto(url, { waitUntil: 'load' });
   if (options.javaScriptEnabled !== false) await page.locator('html[data-stream=live]').waitFor();
-  return { page, complaints };
+  return { page, errors };
 }
 
-/** What axe-core finds wrong with the page, one line each. */
+/** Runs axe-core and returns one line per violation. */
 export async function findAccessibilityViolations(page: Page): Promise<unknown> {
   await page.evaluate(axe.source);
   return page.evaluate(

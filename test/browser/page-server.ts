@@ -2,30 +2,31 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { Socket } from 'node:net';
 import express from 'express';
-import { createPageRouter, STREAM_LIMITS, type StreamLimits } from '../../src/http/page/router.ts';
+import { createPageRouter } from '../../src/http/page/router.ts';
+import { STREAM_LIMITS, type StreamLimits } from '../../src/http/page/stream.ts';
 import type { PageState } from '../../src/http/page/view.ts';
 import { createFakePageView, type FakeView } from '../http/page/fake-view.ts';
 import { NOW_MS } from '../http/page/states.ts';
 
 export interface PageServer extends FakeView {
   readonly url: string;
-  /** Cuts every connection and refuses new ones until `heal`. */
-  cut(): void;
-  heal(): void;
+  /** Closes all connections and rejects new ones until `goOnline` is called. */
+  goOffline(): void;
+  goOnline(): void;
   close(): Promise<void>;
 }
 
-/** A clock that goes on from the moment that the states are of. */
-function goingOn(): () => number {
+/** Creates a clock that starts at the time of the sample states. */
+function createClock(): () => number {
   const beganMs = performance.now();
   return () => NOW_MS + Math.round(performance.now() - beganMs);
 }
 
-/** The page's router behind a real server that the test can make unreachable. */
+/** Serves the page from a real HTTP server that the test can take offline. */
 export async function servePage(
   state: PageState,
   limits: Partial<StreamLimits> = {},
-  nowMs: () => number = goingOn(),
+  nowMs: () => number = createClock(),
 ): Promise<PageServer> {
   const fake = createFakePageView(state);
   const app = express().use(
@@ -33,9 +34,9 @@ export async function servePage(
   );
   const server = createServer(app);
   const sockets = new Set<Socket>();
-  let isCut = false;
+  let isOffline = false;
   server.on('connection', (socket) => {
-    if (isCut) socket.destroy();
+    if (isOffline) socket.destroy();
     sockets.add(socket);
     socket.on('close', () => sockets.delete(socket));
   });
@@ -46,12 +47,12 @@ export async function servePage(
   return {
     ...fake,
     url: `http://127.0.0.1:${port}`,
-    cut() {
-      isCut = true;
+    goOffline() {
+      isOffline = true;
       for (const socket of sockets) socket.destroy();
     },
-    heal() {
-      isCut = false;
+    goOnline() {
+      isOffline = false;
     },
     async close() {
       for (const socket of sockets) socket.destroy();

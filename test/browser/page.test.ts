@@ -7,14 +7,14 @@ import { createLeaderState, longNames, NOW_MS, STATES } from '../http/page/state
 import { findAccessibilityViolations, launch, openPage, skip } from './chromium.ts';
 import { type PageServer, servePage } from './page-server.ts';
 
-/** Texts that leave the box around them, and pairs of texts that lie on each other; lists that scroll are left out. */
+/** Finds text that overflows its box or overlaps other text. Scrollable areas are ignored. */
 const MISPLACED = `(() => {
   const texts = [];
   const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
   while (walker.nextNode()) {
     const node = walker.currentNode;
     const parent = node.parentElement;
-    if (node.textContent.trim() === '' || parent.closest('.unseen, .rows, script')) continue;
+    if (node.textContent.trim() === '' || parent.closest('.sr-only, .scroll, script')) continue;
     if (!parent.checkVisibility()) continue;
     const range = document.createRange();
     range.selectNodeContents(node);
@@ -55,23 +55,23 @@ describe('the status page in a real browser', () => {
     await server.close();
   });
 
-  /** What the reader of a state must find in its verdict and in its picture. */
+  /** The expected title and visible texts of each state. */
   const SHOWN: readonly (readonly [keyof typeof STATES, string, readonly string[]])[] = [
-    ['leader', '✓ healthy · zk-0', ['Leading the quorum', 'quorum 2888', 'follower · linked']],
+    ['leader', '✓ healthy · zk-0', ['Leading the quorum', 'quorum 2888', 'follower · connected']],
     [
       'learner',
       '✓ healthy · zk-0',
-      ['Following in the quorum', 'leader · linked', 'idle, not needed'],
+      ['Following in the quorum', 'leader · connected', 'no connection needed'],
     ],
     ['looking', '✗ broken · zk-0', ['looking for a leader', 'connecting', 'missing', 'no-quorum']],
     ['stalled', '⚠ degraded · zk-0', ['stalled 12 s · 468 B', 'Cause', 'Remedy', 'stalled-link']],
     ['mesh', '✓ healthy · zk-0', ['istio-sidecar proxy', 'seen at the proxy', 'mTLS']],
-    ['hung', '⚠ degraded · zk-0', ['51 not accepted', '8.4 KiB unread', 'accept-queue-backlog']],
-    ['unknown', '? unknown · zk-0', ['cannot see the sockets', 'permission denied']],
+    ['hung', '⚠ degraded · zk-0', ['8.4 KiB', 'accept-queue-backlog']],
+    ['unknown', '? unknown · zk-0', ['cannot read the sockets', 'permission denied']],
     ['asked', '✓ healthy · zk-0', ['Ensemble degraded', 'this member', 'zk-1 – zk-2']],
     ['settling', '◔ settling · zk-0', ['Settling, ready in']],
     ['starting', '◔ starting · zk-0', ['The first scan is under way']],
-    ['electing', '◔ electing · zk-0', ['Electing a leader', 'Nothing is wrong so far']],
+    ['electing', '✗ broken · zk-0', ['looking for a leader', 'A remedy']],
   ];
   const SCHEMES = [
     { colorScheme: 'light', viewport: { width: 1100, height: 900 } },
@@ -81,9 +81,9 @@ describe('the status page in a real browser', () => {
   for (const [name, title, texts] of SHOWN) {
     for (const options of SCHEMES) {
       const where = `${options.colorScheme}, ${options.viewport.width} px`;
-      test(`${name} is told, in order and accessible (${where})`, { skip }, async () => {
+      test(`the ${name} state is complete and accessible (${where})`, { skip }, async () => {
         server.show(STATES[name]);
-        const { page, complaints } = await openPage(browser, server.url, options);
+        const { page, errors } = await openPage(browser, server.url, options);
         assert.equal(await page.title(), title);
         for (const text of texts) {
           await page.getByText(text).filter({ visible: true }).first().waitFor();
@@ -91,7 +91,7 @@ describe('the status page in a real browser', () => {
         assert.deepEqual(await findAccessibilityViolations(page), []);
         const width = await page.evaluate('document.documentElement.scrollWidth');
         assert.equal(width, options.viewport.width, 'no sideways scrolling');
-        assert.deepEqual(complaints, []);
+        assert.deepEqual(errors, []);
         await page.close();
       });
     }
@@ -100,14 +100,14 @@ describe('the status page in a real browser', () => {
   const WIDTHS = [400, 768, 1_300, 1_900];
   const CROWDED: readonly (readonly [string, PageState])[] = [
     ['five members with long names and IPv6', longNames],
-    ['a crowd', createLeaderState(9)],
+    ['nine members', createLeaderState(9)],
     ['all kinds of links', STATES.asked],
-    ['what is broken', STATES.broken],
-    ['what is stalled', STATES.stalled],
+    ['a broken member', STATES.broken],
+    ['a stalled connection', STATES.stalled],
     ['a mesh', STATES.mesh],
   ];
   for (const [what, state] of CROWDED) {
-    test(`with ${what} no text leaves its box or lies on another`, { skip }, async () => {
+    test(`no text overflows or overlaps with ${what}`, { skip }, async () => {
       server.show(state);
       const { page } = await openPage(browser, server.url);
       await page.locator('html[data-stream=live]').waitFor();
@@ -124,7 +124,7 @@ describe('the status page in a real browser', () => {
     });
   }
 
-  test('dark is dark', { skip }, async () => {
+  test('the page follows the dark colour scheme', { skip }, async () => {
     const { page } = await openPage(browser, server.url, { colorScheme: 'dark' });
     const colour = await page.evaluate(
       'getComputedStyle(document.documentElement).backgroundColor',
@@ -133,22 +133,22 @@ describe('the status page in a real browser', () => {
     await page.close();
   });
 
-  test('a change shows without reload and keeps what the reader opened, focused and marked', {
+  test('a live update preserves open details, the focus and selected text', {
     skip,
   }, async () => {
     const { findings } = STATES.looking.report;
     const notes = findings.filter(({ severity }) => severity === 'info');
-    const [calm, troubled] = [STATES.learner, STATES.stalled].map((state) => ({
+    const [healthy, degraded] = [STATES.learner, STATES.stalled].map((state) => ({
       ...state,
       report: { ...state.report, findings: [...state.report.findings, ...notes] },
     }));
-    assert.ok(calm && troubled);
-    server.show(calm);
-    const { page, complaints } = await openPage(browser, server.url);
+    assert.ok(healthy && degraded);
+    server.show(healthy);
+    const { page, errors } = await openPage(browser, server.url);
     await page.evaluate('window.sameDocument = true');
     await page.locator('#notes summary').click();
-    server.show(troubled);
-    await page.getByRole('heading', { name: 'has not answered for 12 s' }).waitFor();
+    server.show(degraded);
+    await page.getByText('has not answered for 12 s').waitFor();
     assert.equal(await page.title(), '⚠ degraded · zk-0');
     await page.locator('#spoken', { hasText: /^degraded, ready/ }).waitFor({ state: 'attached' });
     assert.equal(await page.evaluate('window.sameDocument'), true);
@@ -156,30 +156,30 @@ describe('the status page in a real browser', () => {
     assert.equal(await page.evaluate('document.activeElement.tagName'), 'SUMMARY');
     const headline = page.getByRole('heading', { name: 'Leading the quorum' });
     await headline.dblclick({ position: { x: 20, y: 15 } });
-    server.show(calm);
+    server.show(healthy);
     await page.locator('html[data-verdict=healthy]').waitFor();
     assert.equal(await page.evaluate('getSelection().toString().trim()'), 'Leading');
-    assert.deepEqual(complaints, []);
+    assert.deepEqual(errors, []);
     await page.close();
   });
 
-  test('a lost stream is said, and the page goes on by itself when it is back', {
+  test('the page reports a lost connection and reconnects', {
     skip,
   }, async () => {
     server.show(STATES.leader);
     const { page } = await openPage(browser, server.url);
-    server.cut();
+    server.goOffline();
     await page.locator('html[data-stream=lost]').waitFor();
-    await page.locator('#stream', { hasText: /^Stream lost, trying again/ }).waitFor();
+    await page.locator('#stream', { hasText: /^Connection lost/ }).waitFor();
     await page.getByRole('heading', { name: 'Leading the quorum' }).waitFor();
     server.show(STATES.broken);
-    server.heal();
+    server.goOnline();
     await page.locator('html[data-stream=live][data-verdict=broken]').waitFor();
     await page.getByText('Live', { exact: true }).waitFor();
     await page.close();
   });
 
-  test('a stream that falls silent without an error counts as lost', { skip }, async () => {
+  test('missing heartbeats count as a lost connection', { skip }, async () => {
     const quiet = await servePage(STATES.leader, { heartbeatMs: 3_600_000 });
     const page = await browser.newPage();
     await page.clock.install();
@@ -193,7 +193,7 @@ describe('the status page in a real browser', () => {
     await quiet.close();
   });
 
-  test('more pages than streams say so and wait', { skip }, async () => {
+  test('a page above the stream limit retries until a stream is free', { skip }, async () => {
     const small = await servePage(STATES.leader, { maxStreams: 1 });
     const first = await openPage(browser, small.url);
     const second = await browser.newPage();
@@ -205,48 +205,33 @@ describe('the status page in a real browser', () => {
     await small.close();
   });
 
-  test('without JavaScript the page says all of it, and from when it is', { skip }, async () => {
+  test('without JavaScript, the page is complete and shows its timestamp', { skip }, async () => {
     server.show(STATES.broken);
     const { page } = await openPage(browser, server.url, { javaScriptEnabled: false });
     await page.getByRole('heading', { name: 'looking for a leader' }).waitFor();
     await page.getByText('quorumListenOnAllIPs=true').waitFor();
-    await page.locator('#stream', { hasText: /State of \d\d:\d\d:\d\d UTC · reload/ }).waitFor();
+    await page.locator('#stream', { hasText: /As of \d\d:\d\d:\d\d UTC · reload/ }).waitFor();
     await page.getByText('missing', { exact: true }).first().waitFor();
     await page.close();
   });
 
-  test('every interactive part is reached by the keyboard, in order', { skip }, async () => {
+  test('the Tab key reaches every control in document order', { skip }, async () => {
     server.show(STATES.looking);
     const { page } = await openPage(browser, server.url);
-    const reached: unknown[] = [];
-    const texts = `(() => {
-      const { id, textContent } = document.activeElement;
-      return id || textContent.trim().slice(0, 12);
-    })()`;
-    for (let i = 0; i < 8; i += 1) {
-      await page.keyboard.press('Tab');
-      reached.push(await page.evaluate(texts));
-    }
-    assert.deepEqual(reached, [
-      'SYN-SENT  0 ',
-      'no-quorum',
-      '1 informatio',
-      '03:13:04 UTC',
-      '03:13:03 UTC',
-      'report',
-      'metrics',
-      'readyz',
-    ]);
+    const controls = await page.locator('a, summary, button, :checked, [tabindex]').filter({ visible: true }).all();
+assert.ok(controls.length > 10);
+for (const control of controls) { await page.keyboard.press('Tab'); assert.equal(await control.and(page.locator(':focus')).count(), 1); }
     await page.close();
   });
 
-  test('a link to a moment marks it in the timeline, and an event by itself without scripts', {
+  test('a permalink marks its time in the selected range and highlights its change', {
     skip,
   }, async () => {
     const still = await servePage(STATES.learner, {}, () => NOW_MS);
     const twentyAgo = new Date(NOW_MS - 20 * 60_000).toISOString();
-    const { page, complaints } = await openPage(browser, `${still.url}#at=${twentyAgo}`);
-    // In one step, since the mark is set anew each time that the page is.
+    const { page, errors } = await openPage(browser, `${still.url}#at=${twentyAgo}`);
+    await page.getByText('30 min', { exact: true }).click();
+// Both elements are measured in one call, because every update recreates the marker.
     const share = await page.evaluate(`(() => {
       const track = document.querySelector('.track').getBoundingClientRect();
       const mark = document.querySelector('.moment').getBoundingClientRect();
@@ -256,17 +241,35 @@ describe('the status page in a real browser', () => {
     still.show({ ...STATES.learner, timeline: STATES.looking.timeline });
     await page.locator('.track path.out').first().waitFor({ state: 'attached' });
     assert.equal(await page.locator('.moment').count(), 1);
-    assert.deepEqual(complaints, []);
+assert.ok(await page.locator('.track .range-30').isVisible());
+    assert.deepEqual(errors, []);
     const plain = await browser.newPage({ javaScriptEnabled: false });
     await plain.goto(still.url);
-    await plain.locator('.transitions a').first().click();
-    assert.equal(await plain.locator('.transitions li:target').count(), 1);
+    await plain.locator('.changes a').first().click();
+    assert.equal(await plain.locator('.changes :target').count(), 1);
     await plain.close();
     await page.close();
     await still.close();
   });
 
-  test('on paper nothing is cut', { skip }, async () => {
+  test('the copy buttons copy commands and a permalink, also in the runbook', { skip }, async () => {
+server.show(STATES.asked);
+const { page, errors } = await openPage(browser, server.url, { permissions: ['clipboard-read', 'clipboard-write'] });
+async function copy(selector: string): Promise<string> {
+await page.locator(selector).first().click();
+await page.locator(`${selector}[data-copied]`).waitFor();
+return String(await page.evaluate('navigator.clipboard.readText()'));
+}
+assert.equal(await copy('#pages button'), 'kubectl port-forward -n prod pod/zk-1 :4888');
+assert.match(await copy('#timeline button'), /^http:.*#at=2026-03-01T/);
+await page.goto(`${server.url}/runbook/no-quorum`);
+assert.match(await copy('#start-here button'), /^POD=zk-0 /m);
+assert.deepEqual(await findAccessibilityViolations(page), []);
+assert.deepEqual(errors, []);
+await page.close();
+});
+
+test('the printed page does not overflow', { skip }, async () => {
     server.show(STATES.asked);
     const { page } = await openPage(browser, server.url, { viewport: { width: 700, height: 900 } });
     await page.emulateMedia({ media: 'print' });
@@ -275,26 +278,26 @@ describe('the status page in a real browser', () => {
     await page.close();
   });
 
-  test('hostile text shows as text, at once and live', { skip }, async () => {
+  test('hostile text stays text in the first response and in live updates', { skip }, async () => {
     server.show(hostileState);
-    const { page, complaints } = await openPage(browser, server.url);
+    const { page, errors } = await openPage(browser, server.url);
     const harmless: PageState = STATES.leader;
     server.show(harmless);
-    await titleWith(page, 'zk-0');
+    await waitForTitle(page, 'zk-0');
     server.show(hostileState);
-    await titleWith(page, HOSTILE.slice(0, 20));
+    await waitForTitle(page, HOSTILE.slice(0, 20));
     await page.getByText('onerror=alert(1)').filter({ visible: true }).first().waitFor();
     assert.equal(await page.locator('img').count(), 0);
     assert.equal(await page.locator('script').count(), 1);
     assert.ok((await page.title()).includes(HOSTILE.slice(0, 20)));
-    assert.deepEqual(complaints, []);
+    assert.deepEqual(errors, []);
     await page.close();
   });
 });
 
-/** Waits until the page's title has this text: two states may share every other sign. */
-async function titleWith(page: Page, text: string): Promise<void> {
-  for (let asked = 0; asked < 600 && !(await page.title()).includes(text); asked += 1) {
+/** Waits until the page's title contains the text. */
+async function waitForTitle(page: Page, text: string): Promise<void> {
+  for (let attempt = 0; attempt < 600 && !(await page.title()).includes(text); attempt += 1) {
     await page.waitForTimeout(50);
   }
 }

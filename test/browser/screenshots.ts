@@ -5,7 +5,7 @@
 import { mkdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { Browser } from 'playwright-core';
-import { NO_TIMELINE } from '../../src/http/page/timeline.ts';
+import { EMPTY_TIMELINE } from '../../src/http/page/timeline.ts';
 import type { PageState } from '../../src/http/page/view.ts';
 import type { Report } from '../../src/model/report.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
@@ -68,7 +68,7 @@ async function stateOf(moment: string, pod: number, asks: boolean): Promise<Page
     nowMs: NOW_MS,
     report: { ...own, ensemble: judged, scan: { ...own.scan, at: NOW } },
     profile: zookeeper,
-    timeline: NO_TIMELINE,
+    timeline: EMPTY_TIMELINE,
     transitions: [],
     ensemble,
     probePort: 4888,

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { createMetricsRenderer, METRICS } from '../../src/http/metrics.ts';
 import { renderPage } from '../../src/http/page/render.ts';
-import { NO_TIMELINE } from '../../src/http/page/timeline.ts';
+import { EMPTY_TIMELINE } from '../../src/http/page/timeline.ts';
 import type { PeerResponse, SrvrResponse } from '../../src/model/evidence.ts';
 import type { DnsAnswer } from '../../src/model/names.ts';
 import type { Profile } from '../../src/model/profile.ts';
@@ -172,13 +172,12 @@ function assertPage({ report, profile }: Campaign): void {
       nowMs: NOW_MS,
       report,
       profile,
-      timeline: NO_TIMELINE,
+      timeline: EMPTY_TIMELINE,
       probePort: 4888,
       transitions: [],
       ensemble: buildEnsembleView({ own: report, answers: null, profile, observers: new Set() }),
       runbookUrl: null,
     },
-    '',
   );
   assert.ok(!page.includes('<img'), 'markup came through');
   for (const control of ['\0', '\u202e'])

@@ -1,147 +1,164 @@
-/**
- * The status page's live part, run by browsers. It fetches the page again when the agent's stream says that it has
- * changed, and with each heartbeat, as its times go on; it says when the stream is lost, and opens it again. Without
- * it the page is a still one.
- */
+/** Runs in the browser. It applies the probe's live updates and implements the copy buttons. */
 
-/** Three missed heartbeats: a dead tunnel raises no error by itself. */
-const SILENCE_MS = 15_000;
+/** A dead port forward raises no error, so three missed heartbeats count as a lost connection. */
+const HEARTBEAT_TIMEOUT_MS = 15_000;
 const RETRY_MS = 2_000;
-const FOCUSABLE = 'a, summary, [tabindex]';
-/** How far back the timeline goes. */
-const TIMELINE_MS = 30 * 60_000;
 
 const root = document.documentElement;
 /** @type {EventSource | undefined} */
 let source;
-/** @type {number | undefined} */
-let retry;
-/** @type {number | undefined} */
-let silence;
+/** @type {number | undefined} The pending heartbeat timeout or reconnection. */
+let timer;
+/** @type {Map<string, string>} Section updates that have not been applied yet. */
+const pendingSections = new Map();
 
-/** @param {string} id */
-function byId(id) {
+/** Returns the probe's time at the last event. The browser's clock may differ. */
+function getProbeTime() {
+  return new Date(Number(root.dataset['now']));
+}
+
+/** @param {string} id @param {string} text */
+function setText(id, text) {
   const element = document.getElementById(id);
-  if (!element) throw new Error(`The page has no element "${id}".`);
-  return element;
+  if (element && element.textContent !== text) element.textContent = text;
 }
 
-/** @param {string} id @param {string} words */
-function say(id, words) {
-  const element = byId(id);
-  if (element.textContent !== words) element.textContent = words;
+/** @param {() => void} callback @param {number} delayMs */
+function resetTimer(callback, delayMs) {
+  clearTimeout(timer);
+  timer = setTimeout(callback, delayMs);
 }
 
-function open() {
+function connect() {
   source?.close();
   source = new EventSource('api/v1/stream');
-  source.addEventListener('changed', hear);
-  source.addEventListener('alive', hear);
-  source.addEventListener('error', lose);
-  listen();
+  source.addEventListener('page', ({ data }) => {
+    const { nowMs, title, verdict, icon, spoken, sections } = JSON.parse(data);
+    document.title = title;
+    root.dataset['verdict'] = verdict;
+    document.getElementById('icon')?.setAttribute('href', icon);
+    setText('spoken', spoken);
+    for (const [id, html] of Object.entries(sections)) pendingSections.set(id, html);
+    refresh(nowMs);
+  });
+  source.addEventListener('beat', ({ data }) => refresh(JSON.parse(data).nowMs));
+  source.addEventListener('error', handleDisconnect);
+  resetTimer(handleDisconnect, HEARTBEAT_TIMEOUT_MS);
 }
 
-function hear() {
-  listen();
-  renew().then(() => {
-    root.dataset['stream'] = 'live';
-    say('stream-words', 'Live');
-  }, lose);
-}
-
-function listen() {
-  clearTimeout(silence);
-  silence = setTimeout(lose, SILENCE_MS);
-}
-
-function lose() {
-  clearTimeout(silence);
+function handleDisconnect() {
   source?.close();
   root.dataset['stream'] = 'lost';
-  say('stream-words', `Stream lost, trying again. State of ${root.dataset['at']}.`);
-  clearTimeout(retry);
-  retry = setTimeout(open, RETRY_MS);
+  const time = getProbeTime().toISOString().slice(11, 19);
+  setText('stream', `Connection lost, retrying. Last update: ${time} UTC.`);
+  resetTimer(connect, RETRY_MS);
 }
 
-/** @type {Promise<void> | undefined} */
-let renewing;
-let isOld = false;
-
-/** Shows the page of now. Changes that come meanwhile are shown together afterwards. */
-function renew() {
-  isOld = true;
-  renewing ??= (async () => {
-    while (isOld) {
-      isOld = false;
-      const answer = await fetch('', { cache: 'no-store' });
-      if (!answer.ok) throw new Error(`The agent answered ${answer.status}.`);
-      show(new DOMParser().parseFromString(await answer.text(), 'text/html'));
-    }
-  })().finally(() => {
-    renewing = undefined;
-  });
-  return renewing;
-}
-
-/** What was last put into each part of the page, by its id. */
-const shown = new Map();
-
-/** @param {Document} page the page of now */
-function show(page) {
-  document.title = page.title;
-  const { verdict, at, now } = page.documentElement.dataset;
-  Object.assign(root.dataset, { verdict, at, now });
-  for (const { id, innerHTML } of page.querySelectorAll('section')) {
-    const place = byId(id);
-    // What is marked, as to be copied, stays until it is let go.
-    const isMarked = getSelection()?.type === 'Range' && getSelection()?.containsNode(place, true);
-    if (shown.get(id) === innerHTML || isMarked) continue;
-    replace(place, innerHTML);
-    shown.set(id, innerHTML);
+/** @param {number} nowMs */
+function refresh(nowMs) {
+  Object.assign(root.dataset, { stream: 'live', now: nowMs });
+  setText('stream', 'Live');
+  resetTimer(handleDisconnect, HEARTBEAT_TIMEOUT_MS);
+  const selection = getSelection();
+  for (const [id, html] of pendingSections) {
+    const section = document.getElementById(id);
+    // A section does not change while the user has selected text in it.
+    if (!section || (selection?.type === 'Range' && selection.containsNode(section, true)))
+      continue;
+    const template = document.createElement('template');
+    template.innerHTML = html;
+    patchChildren(section, template.content);
+    pendingSections.delete(id);
   }
-  say('spoken', page.getElementById('spoken')?.textContent ?? '');
-  markMoment();
+  markLinkedTime();
 }
 
 /**
- * Puts new content into a part of the page and keeps what its reader did there.
- * @param {HTMLElement} place
- * @param {string} html escaped by the agent
+ * Updates the children of `target` in place. Unlike `innerHTML`, this preserves the focus, scroll
+ * positions, radio buttons and clicks in progress.
+ * @param {Element} target
+ * @param {Node} desired
  */
-function replace(place, html) {
-  const opened = Array.from(place.querySelectorAll('details[open]'), ({ id }) => id);
-  const focused = place.querySelector(':focus')?.textContent;
-  place.innerHTML = html;
-  for (const id of opened) document.getElementById(id)?.setAttribute('open', '');
-  const next = Array.from(place.querySelectorAll(FOCUSABLE)).find(
-    ({ textContent }) => textContent === focused,
-  );
-  if (next instanceof HTMLElement) next.focus({ preventScroll: true });
+function patchChildren(target, desired) {
+  const getKey = (/** @type {Node} */ node) => (node instanceof Element ? node.id : '');
+  const remaining = [...target.childNodes];
+  for (const child of [...desired.childNodes]) {
+    const key = getKey(child);
+    const index = key === '' ? 0 : remaining.findIndex((node) => getKey(node) === key);
+    const match = remaining[index];
+    if (match?.nodeName === child.nodeName && getKey(match) === key) {
+      for (const skipped of remaining.splice(0, index + 1).slice(0, -1)) skipped.remove();
+      patchNode(match, child);
+    } else {
+      target.insertBefore(child, remaining[0] ?? null);
+    }
+  }
+  for (const node of remaining) node.remove();
 }
 
-/** Marks the moment that the address names after `#at=` in every row of the timeline. */
-function markMoment() {
-  for (const old of document.querySelectorAll('.moment')) old.remove();
-  const agoMs = Number(root.dataset['now']) - Date.parse(location.hash.replace('#at=', ''));
-  if (!(agoMs >= 0 && agoMs <= TIMELINE_MS)) return;
+/** @param {Node} target @param {Node} desired */
+function patchNode(target, desired) {
+  if (target.isEqualNode(desired)) return;
+  if (!(target instanceof Element && desired instanceof Element)) {
+    target.nodeValue = desired.nodeValue;
+    return;
+  }
+  for (const name of new Set([...target.getAttributeNames(), ...desired.getAttributeNames()])) {
+    const value = desired.getAttribute(name);
+    if (name === 'open' || name === 'data-copied' || value === target.getAttribute(name)) continue;
+    if (value === null) target.removeAttribute(name);
+    else target.setAttribute(name, value);
+  }
+  patchChildren(target, desired);
+}
+
+/** Marks the time in the URL's `#at=` fragment in every row of the timeline. */
+function markLinkedTime() {
+  for (const marker of document.querySelectorAll('.moment')) marker.remove();
+  const rangeSeconds = Number(document.querySelector('.ranges :checked')?.getAttribute('value'));
+  const ageMs = getProbeTime().getTime() - Date.parse(location.hash.replace('#at=', ''));
+  const position = 1 - ageMs / 1_000 / rangeSeconds;
+  if (!(position >= 0 && position <= 1)) return;
   for (const track of document.querySelectorAll('.track')) {
-    const mark = document.createElement('span');
-    mark.className = 'moment';
-    mark.style.left = `${100 * (1 - agoMs / TIMELINE_MS)}%`;
-    track.append(mark);
+    const marker = document.createElement('span');
+    marker.className = 'moment';
+    marker.style.left = `${100 * position}%`;
+    track.append(marker);
   }
 }
 
-function goToMoment() {
-  markMoment();
-  const isEvent = document.getElementById(location.hash.slice(1)) !== null;
-  if (!isEvent && document.querySelector('.moment')) byId('timeline').scrollIntoView();
+function scrollToLinkedTime() {
+  markLinkedTime();
+  const hasAnchor = document.getElementById(location.hash.slice(1)) !== null;
+  if (!hasAnchor) document.querySelector('.moment')?.closest('section')?.scrollIntoView();
 }
 
-addEventListener('hashchange', goToMoment);
-addEventListener('pagehide', () => source?.close());
-addEventListener('pageshow', ({ persisted }) => {
-  if (persisted) open();
+/** @param {HTMLButtonElement} button */
+async function copyToClipboard(button) {
+  const text = button.hasAttribute('data-copy-moment')
+    ? new URL(`#at=${getProbeTime().toISOString()}`, location.href).href
+    : (button.previousElementSibling?.textContent?.trim() ?? '');
+  try {
+    await navigator.clipboard.writeText(text);
+    button.toggleAttribute('data-copied', true);
+    setTimeout(() => button.removeAttribute('data-copied'), 2_000);
+  } catch {
+    // Browsers provide the clipboard only over HTTPS and on localhost.
+    prompt('Copy this text:', text);
+  }
+}
+
+root.classList.add('scripted');
+addEventListener('click', ({ target }) => {
+  if (target instanceof HTMLButtonElement) void copyToClipboard(target);
 });
-goToMoment();
-open();
+
+// Runbook pages use the copy buttons but have no stream.
+if (root.hasAttribute('data-stream')) {
+  addEventListener('change', markLinkedTime);
+  addEventListener('hashchange', scrollToLinkedTime);
+  addEventListener('pagehide', () => source?.close());
+  addEventListener('pageshow', ({ persisted }) => persisted && connect());
+  scrollToLinkedTime();
+  connect();
+}

@@ -1,24 +1,40 @@
-import { groupFindingsByCause } from '../../model/findings.ts';
-import { createNameShortener, type NameShortener } from '../../model/format.ts';
+import type { LinkStatus } from '../../model/ensemble.ts';
+import { groupFindingsByCause, REDUCED_SEVERITIES } from '../../model/findings.ts';
+
 import type { Profile } from '../../model/profile.ts';
 import { describeReadiness } from '../../model/readiness.ts';
-import type { CheckStatus, MemberRole, Report } from '../../model/report.ts';
-import type { Tone } from './markup.ts';
-import type { PageState } from './view.ts';
+import type { CheckStatus, Finding, MemberRole, Report } from '../../model/report.ts';
+import type { Tone } from './icons.ts';
 
-/** A size for people, in binary units. */
+export const LINK_STATUS_LABELS: Readonly<Record<LinkStatus, string>> = {
+  linked: 'connected',
+  'one-sided': 'seen by one end',
+  troubled: 'stalled, opening or closing',
+  missing: 'missing',
+  'not-needed': 'not needed',
+  unknown: 'unknown',
+};
+
+/** Ordered from worst to least severe. */
+export const FAULTY_LINK_STATUSES: readonly LinkStatus[] = ['missing', 'one-sided', 'troubled'];
+
+export function formatRtt(ms: number): string {
+  return `${ms.toFixed(ms < 10 ? 1 : 0)} ms`;
+}
+
+/** Formats a size in binary units. */
 export function formatBytes(bytes: number): string {
   if (bytes < 1024) return `${bytes} B`;
   const kib = bytes / 1024;
   return kib < 1024 ? `${kib.toFixed(kib < 10 ? 1 : 0)} KiB` : `${(kib / 1024).toFixed(1)} MiB`;
 }
 
-/** A count with its noun: `1 link`, `2 links`. */
+/** Formats a count with its noun, such as `1 row` or `2 rows`. */
 export function formatCount(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
-/** The time of day in UTC, as an operator finds it in logs. */
+/** Formats the time of day in UTC, to match the timestamps in logs. */
 export function formatClockTime(iso: string): string {
   const time = /T(\d\d:\d\d:\d\d)/.exec(iso)?.[1];
   return time ? `${time} UTC` : iso;
@@ -32,67 +48,65 @@ const IN_QUORUM: Readonly<Partial<Record<MemberRole, string>>> = {
 
 const OUT_OF_QUORUM: Readonly<Partial<Record<MemberRole, string>>> = {
   leader: 'Leading without a majority',
-  learner: 'Following, but the link with the leader does not work',
+  learner: 'Following, but the connection to the leader does not work',
   looking: 'Not in the quorum: looking for a leader',
   standalone: 'Running alone, outside its quorum',
-  absent: 'Not running: it listens on none of its ports',
+  absent: 'Not running: the server listens on none of its ports',
 };
 
-/** Whether the last scan showed the sockets; what they do not answer may still be unknown. */
+/** Returns whether the last scan of the socket table succeeded. */
 export function canReadSockets({ checks }: Report): boolean {
   return checks.some(({ name, status }) => name === 'scan' && ['pass', 'warn'].includes(status));
 }
 
-/** What passes by itself: nothing was looked at yet, the members elect, or their quorum has yet to hold. */
-export type TransientPhase = 'starting' | 'electing' | 'settling';
+/** A state that ends without intervention: before the first scan, or while a new quorum settles. */
+export type TransientPhase = 'starting' | 'settling';
 
-export function getPhase({
-  scan,
-  role,
-  findings,
-  verdict,
-  readiness,
-}: Report): TransientPhase | null {
+export function getPhase({ scan, verdict, readiness }: Report): TransientPhase | null {
   if (scan.at === null && scan.error === null) return 'starting';
-  const isElecting = findings.some(
-    ({ code, severity }) => code === 'no-quorum' && severity === 'info',
-  );
-  if (role === 'looking' && isElecting) return 'electing';
-  const isOnItsWay = readiness.state === 'settling' || readiness.state === 'awaiting-server';
-  return verdict === 'healthy' && isOnItsWay ? 'settling' : null;
+
+  const isAlmostReady = readiness.state === 'settling' || readiness.state === 'awaiting-server';
+  return verdict === 'healthy' && isAlmostReady ? 'settling' : null;
 }
 
 export function getTone(report: Report): Tone {
   return getPhase(report) === null ? report.verdict : 'settling';
 }
 
-/** The verdict as one line. */
+/** Describes this member's verdict in one line. */
 export function formatHeadline(report: Report): string {
-  const phase = getPhase(report);
-  if (phase === 'starting') return 'Starting';
-  if (phase === 'electing') return 'Electing a leader';
+  if (getPhase(report) === 'starting') return 'Starting';
   if (report.verdict === 'unknown') {
     return canReadSockets(report)
       ? 'Unknown: the sockets do not show whether there is a quorum'
-      : 'Unknown: the probe cannot see the sockets';
+      : 'Unknown: the probe cannot read the sockets';
   }
-  if (report.bootstrap) return 'Ready without a quorum, by the bootstrap rule';
+  if (report.bootstrap) return 'Ready without a quorum, so that the other pods can start';
   if (report.verdict === 'broken' || report.inQuorum === false) {
     return OUT_OF_QUORUM[report.role] ?? 'Not in the quorum';
   }
   return IN_QUORUM[report.role] ?? 'In the quorum';
 }
 
-/** Why the verdict is what it is: the worst finding, the first failing check, or what holds. */
+/**
+ * Returns the finding that explains the verdict. During startup and elections, some findings are
+ * reduced to `info` so that they raise no alert, but they still explain why a member is unhealthy.
+ */
+export function findMainFinding({ findings, verdict }: Report): Finding | null {
+  const { first, notes } = groupFindingsByCause(findings);
+  if (first !== null || verdict === 'healthy') return first;
+  return notes.find(({ code }) => code in REDUCED_SEVERITIES) ?? null;
+}
+
+/** Explains the verdict with the main finding, the first failed check, or the reason for readiness. */
 export function explainVerdict(report: Report, profile: Profile, nowMs: number): string {
   return formatSentence(findReason(report, profile, nowMs));
 }
 
 function findReason(report: Report, profile: Profile, nowMs: number): string {
+  const finding = findMainFinding(report);
+  if (finding) return finding.summary;
   if (report.verdict === 'unknown' && report.scan.error) return report.scan.error;
-  const worst = groupFindingsByCause(report.findings).first;
-  if (worst) return worst.summary;
-  if (getPhase(report) === 'electing') return report.readiness.reason;
   const bad = findCheck(report, 'fail') ?? findCheck(report, 'warn');
   const open = report.verdict === 'unknown' ? findCheck(report, 'unknown') : undefined;
   const first = bad ?? open;
@@ -106,13 +120,26 @@ function findCheck({ checks }: Report, wanted: CheckStatus) {
   return checks.find(({ status }) => status === wanted);
 }
 
-/** Names and paths keep their first letter as it is. */
+/** Adds a full stop and capitalizes the first word, unless that word is a host name or a path. */
 function formatSentence(text: string): string {
-  const begun = /^[a-z]+,? /.test(text) ? text.charAt(0).toUpperCase() + text.slice(1) : text;
-  return /[.!?]$/.test(begun) ? begun : `${begun}.`;
+  const capitalized = /^[a-z]+,? /.test(text) ? text.charAt(0).toUpperCase() + text.slice(1) : text;
+  return /[.!?]$/.test(capitalized) ? capitalized : `${capitalized}.`;
 }
 
-/** What a member is called on the page: its pod, where that tells it from the others. */
-export function createNameFormatter({ report, ensemble }: PageState): NameShortener {
-  return createNameShortener([...report.peers, report.member, ...ensemble.members]);
+interface Badge {
+  readonly label: string;
+  readonly tone: Tone;
+}
+
+const READINESS_BADGES: Readonly<Record<Report['readiness']['state'], Badge>> = {
+  ready: { label: 'ready', tone: 'healthy' },
+  settling: { label: 'settling', tone: 'settling' },
+  'awaiting-server': { label: 'waiting for the server', tone: 'settling' },
+  unknown: { label: 'readiness unknown', tone: 'unknown' },
+  out: { label: 'not ready', tone: 'broken' },
+};
+
+export function getReadinessBadge(report: Report): Badge {
+  if (getPhase(report) === 'starting') return { label: 'not ready yet', tone: 'settling' };
+  return READINESS_BADGES[report.readiness.state];
 }

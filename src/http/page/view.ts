@@ -5,60 +5,65 @@ import type { Transition } from '../../model/format.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { Report } from '../../model/report.ts';
 import { buildEnsembleView } from '../../quorum/ensemble/view.ts';
-import { NO_TIMELINE, rememberStandings, standingsIn, type Timeline } from './timeline.ts';
+import { EMPTY_TIMELINE, recordSamples, sampleMembers, type Timeline } from './timeline.ts';
 
-/** Everything the status page shows, at one moment. */
+/** The data from which the status page is rendered. */
 export interface PageState {
   readonly nowMs: number;
   readonly report: Report;
   readonly profile: Profile;
-  /** How the members stood over the last half hour. */
+
   readonly timeline: Timeline;
   /** Oldest first. */
   readonly transitions: readonly Transition[];
-  /** What the members say together; of this member alone where the others' probes are not asked. */
+  /** The combined reports of all members. Without `--ask peers`, only this member has a report. */
   readonly ensemble: EnsembleView;
-  /** Address of the runbook, whose sections bear the findings' codes; `null` where none is known. */
+  /** The value of `--runbook-url`. If it is `null`, findings link to the probe's own copy. */
   readonly runbookUrl: string | null;
   /** The port that the members' probes listen on. */
   readonly probePort: number;
 }
 
-/** What the status page reads of the agent. */
+/** The status page's read-only interface to the agent. */
 export interface PageView extends Pick<PageSources, 'onReport' | 'stopSignal'> {
   report(): Report;
-  /** All that the page shows at this time of the wall clock. */
+  /** Collects the page's data at the wall-clock time `nowMs`. */
   state(nowMs: number): PageState;
 }
 
-/** Where the page takes its content from. */
+/** The parts of the agent that supply the page's data. */
 export interface PageSources {
   readonly view: AgentView;
-  /** Calls back after each new report; the returned function ends it. */
+  /** Subscribes to new reports. Returns a function that unsubscribes. */
   readonly onReport: (listener: (report: Report) => void) => () => void;
   /** Aborted when the agent stops. */
   readonly stopSignal: AbortSignal;
   readonly profile: Profile;
   readonly transitions: () => readonly Transition[];
   readonly asked: () => QueryResults;
-  /** Names of the members without a vote. */
+  /** Returns the names of the non-voting members. */
   readonly observers: () => ReadonlySet<string>;
   readonly runbookUrl: string | null;
   readonly probePort: () => number;
 }
 
-/** The agent as the status page reads it, with the timeline of the last half hour. */
+/** Creates the page's view of the agent and starts recording the timeline. */
 export function createPageView(sources: PageSources): PageView {
-  let timeline = NO_TIMELINE;
+  let timeline = EMPTY_TIMELINE;
   sources.onReport((report) => {
     const answers = sources.asked().peers?.answer.answers ?? null;
-    timeline = rememberStandings(timeline, standingsIn(report, answers), Date.parse(report.at));
+    timeline = recordSamples(timeline, sampleMembers(report, answers), Date.parse(report.at));
   });
   const { view, profile, runbookUrl, probePort, transitions, onReport, stopSignal } = sources;
   return {
-    ...{ report: view.report, onReport, stopSignal },
+    report: view.report,
+    onReport,
+    stopSignal,
     state: (nowMs) => ({
-      ...{ nowMs, profile, runbookUrl, timeline },
+      nowMs,
+      profile,
+      runbookUrl,
+      timeline,
       probePort: probePort(),
       report: view.report(),
       transitions: transitions(),
@@ -67,7 +72,7 @@ export function createPageView(sources: PageSources): PageView {
   };
 }
 
-/** What the members say together; of the others' probes, where they are asked. */
+/** Combines this member's report with the latest responses of the peers' probes. */
 export function readEnsembleView({
   view,
   asked,

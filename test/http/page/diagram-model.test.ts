@@ -1,76 +1,76 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { buildDiagramPeers } from '../../../src/http/page/diagram-model.ts';
+import { buildDiagramPeers } from '../../../src/http/page/sections/diagram-model.ts';
 import type { PageState } from '../../../src/http/page/view.ts';
-import { createPageState, createPeer, link, renderSection, STATES } from './states.ts';
+import { createPageState, createPeer, createLink, renderSection, STATES } from './states.ts';
 
-/** The picture as lines of text: peer, status, role, then each of its lines. */
-function drawn(state: PageState): readonly string[] {
-  return buildDiagramPeers(state).map(({ name, status, role, lines: lanes }) => {
-    const lines = lanes.map((lane) => `${lane.label} ${lane.direction ?? '-'} ${lane.state}`);
-    return `${name.split('.')[0]} ${status} ${role}: ${lines.join(', ')}`;
+/** Formats each peer as its name, status, role and lines. */
+function describePeers(state: PageState): readonly string[] {
+  return buildDiagramPeers(state).map(({ name, status, role, lines }) => {
+    const labels = lines.map((line) => `${line.label} ${line.direction ?? '-'} ${line.state}`);
+    return `${name.split('.')[0]} ${status} ${role || '-'}: ${labels.join(', ')}`;
   });
 }
 
-test('a leader shows its learners with the links of both ports', () => {
-  assert.deepEqual(drawn(STATES.leader), [
-    'zk-1 linked learner: quorum 2888 inbound up, election 3888 inbound up',
-    'zk-2 linked learner: quorum 2888 inbound up, election 3888 outbound up',
+test('a leader shows its followers with their connections on both ports', () => {
+  assert.deepEqual(describePeers(STATES.leader), [
+    'zk-1 linked follower: quorum 2888 inbound up, election 3888 inbound up',
+    'zk-2 linked follower: quorum 2888 inbound up, election 3888 outbound up',
   ]);
 });
 
-test('a learner shows its leader, and an idle-cut election link as nothing to worry about', () => {
-  assert.deepEqual(drawn(STATES.learner), [
-    'zk-1 unknown unknown: election 3888 - idle',
+test('a follower shows its leader, and an absent election connection is idle', () => {
+  assert.deepEqual(describePeers(STATES.learner), [
+    'zk-1 unknown -: election 3888 - idle',
     'zk-2 linked leader: quorum 2888 outbound up, election 3888 inbound up',
   ]);
 });
 
-test('while it looks for a leader, an election link that is not there is missing', () => {
-  assert.deepEqual(drawn(STATES.looking), [
-    'zk-1 connecting unknown: election 3888 outbound connecting',
-    'zk-2 missing unknown: election 3888 - missing',
+test('an absent election connection is missing while the member looks for a leader', () => {
+  assert.deepEqual(describePeers(STATES.looking), [
+    'zk-1 connecting -: election 3888 outbound connecting',
+    'zk-2 missing -: election 3888 - missing',
   ]);
 });
 
-test('links that the mesh proxy hides are drawn as seen at the proxy', () => {
-  assert.deepEqual(drawn(STATES.mesh), [
-    'zk-1 linked unknown: election 3888 outbound up, quorum 2888 - hidden',
-    'zk-2 linked unknown: election 3888 outbound up, quorum 2888 - hidden',
+test('connections that the mesh proxy hides are marked as hidden', () => {
+  assert.deepEqual(describePeers(STATES.mesh), [
+    'zk-1 linked -: election 3888 outbound up, quorum 2888 - hidden',
+    'zk-2 linked -: election 3888 outbound up, quorum 2888 - hidden',
   ]);
 });
 
-test('a stalled link bears its time and its unacknowledged bytes', () => {
+test('a stalled connection shows its duration and unacknowledged bytes', () => {
   assert.match(renderSection(STATES.stalled, 'picture'), />stalled 12 s · 468 B</);
 });
 
-test('links of one kind become one line with a count', () => {
+test('identical connections share one line with a count', () => {
   const twice = createPageState({
-    links: [link('quorum', 'inbound', 1), link('quorum', 'inbound', 1)],
+    links: [createLink('quorum', 'inbound', 1), createLink('quorum', 'inbound', 1)],
   });
   assert.match(renderSection(twice, 'picture'), />quorum 2888 ×2</);
 });
 
-test('a link is its peer’s by name or by address', () => {
+test('a connection is matched to its peer by name or by address', () => {
   const byAddress = createPageState({
-    links: [{ ...link('quorum', 'inbound', 1), peer: createPeer(1).addresses[0] ?? null }],
+    links: [{ ...createLink('quorum', 'inbound', 1), peer: createPeer(1).addresses[0] ?? null }],
     peers: [createPeer(1)],
   });
-  assert.deepEqual(drawn(byAddress), [
-    'zk-1 linked learner: quorum 2888 inbound up, election 3888 - idle',
+  assert.deepEqual(describePeers(byAddress), [
+    'zk-1 linked follower: quorum 2888 inbound up, election 3888 - idle',
   ]);
 });
 
-test('an address of no member is a stranger where members are known, a peer where none are', () => {
-  const links = [{ ...link('election', 'inbound', 1), peer: '10.0.0.9' }];
-  assert.match(drawn(createPageState({ links })).at(-1) ?? '', /^10 stranger/);
-  assert.match(drawn(createPageState({ links, peers: [] })).at(-1) ?? '', /^10 linked/);
+test('an unknown address is unlisted only if a member list is configured', () => {
+  const links = [{ ...createLink('election', 'inbound', 1), peer: '10.0.0.9' }];
+  assert.match(describePeers(createPageState({ links })).at(-1) ?? '', /^10 unlisted/);
+  assert.match(describePeers(createPageState({ links, peers: [] })).at(-1) ?? '', /^10 linked/);
 });
 
-test('a peer that is known by its links alone is not called linked beside a link that has stalled', () => {
-  const statusWith = (...states: ReturnType<typeof link>['state'][]) => {
+test('an unconfigured peer is stalled if any of its connections is stalled', () => {
+  const statusWith = (...states: ReturnType<typeof createLink>['state'][]) => {
     const links = states.map((state) => ({
-      ...link('election', 'inbound', 1, { state }),
+      ...createLink('election', 'inbound', 1, { state }),
       peer: '10.0.0.9',
     }));
     return buildDiagramPeers(createPageState({ links, peers: [] }))[0]?.status;
@@ -81,21 +81,21 @@ test('a peer that is known by its links alone is not called linked beside a link
   assert.equal(statusWith('closing'), 'unknown');
 });
 
-test('a peer that this role needs no link with is not unknown because an election left one', () => {
+test('a leftover election connection to another follower is optional', () => {
   const links = [
-    link('quorum', 'outbound', 2),
-    link('election', 'outbound', 1),
-    link('election', 'inbound', 2),
+    createLink('quorum', 'outbound', 2),
+    createLink('election', 'outbound', 1),
+    createLink('election', 'inbound', 2),
   ];
   const state = createPageState({ ...STATES.learner.report, links });
   const [peerOne] = buildDiagramPeers(state);
   assert.ok(peerOne?.status === 'unknown' && peerOne.lines.some(({ state }) => state === 'up'));
-  assert.match(renderSection(state, 'picture'), /class="status">no link needed</);
+  assert.match(renderSection(state, 'picture'), /class="peer optional"/);
 });
 
-test('roles that the members told themselves go first', () => {
+test('the roles that peers report take precedence over inferred roles', () => {
   assert.deepEqual(
     buildDiagramPeers(STATES.asked).map(({ role }) => role),
-    ['learner', 'leader'],
+    ['follower', 'leader'],
   );
 });

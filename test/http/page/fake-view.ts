@@ -2,14 +2,13 @@ import type { PageState, PageView } from '../../../src/http/page/view.ts';
 
 export interface FakeView {
   readonly view: PageView;
-  /** Makes this the state that the page shows, as a new report would. */
+  /** Replaces the state and notifies the listeners, as a new report does. */
   show(state: PageState): void;
   stop(): void;
-  /** How many listeners wait for reports. */
-  listeners(): number;
+  
 }
 
-/** An agent that says what the test tells it to say. */
+/** Creates a page view whose state the test controls. */
 export function createFakePageView(first: PageState): FakeView {
   let state = first;
   const onReport = new Set<() => void>();
@@ -19,9 +18,9 @@ export function createFakePageView(first: PageState): FakeView {
       report: () => state.report,
       state: (nowMs) => ({ ...state, nowMs }),
       onReport(listener) {
-        const tell = () => listener(state.report);
-        onReport.add(tell);
-        return () => onReport.delete(tell);
+        const notify = () => listener(state.report);
+        onReport.add(notify);
+        return () => onReport.delete(notify);
       },
       stopSignal: stopping.signal,
     },
@@ -30,6 +29,6 @@ export function createFakePageView(first: PageState): FakeView {
       for (const listener of onReport) listener();
     },
     stop: () => stopping.abort(),
-    listeners: () => onReport.size,
+    
   };
 }

@@ -5,9 +5,9 @@ import {
   createFinding,
   createPageState,
   createQueryResults,
-  link,
+  createLink,
   NOW,
-  port,
+  createPort,
 } from './states.ts';
 
 /** Text that would break out of an element, an attribute, a style, a script or a line. */
@@ -28,10 +28,10 @@ export const hostileState: PageState = createPageState(
         remedy: HOSTILE,
       }),
     ],
-    ports: [{ ...port('client'), role: HOSTILE, states: { [HOSTILE]: 1 } }],
+    ports: [{ ...createPort('client'), role: HOSTILE, states: { [HOSTILE]: 1 } }],
     links: [
-      { ...link('quorum', 'inbound', 1), peer: HOSTILE },
-      { ...link('election', 'outbound', 1), role: HOSTILE },
+      { ...createLink('quorum', 'inbound', 1), peer: HOSTILE },
+      { ...createLink('election', 'outbound', 1), role: HOSTILE },
     ],
     peers: [
       {

@@ -10,16 +10,16 @@ test('strings are escaped and markup is kept', () => {
   assert.equal(markup`<p>${[inner, inner]}${3}</p>`.text, `<p>${inner.text}${inner.text}3</p>`);
 });
 
-test('characters that do not show are spelled out', () => {
+test('invisible characters are shown as escape sequences', () => {
   assert.equal(escapeMarkup('zk\u202e0\u0000\n\ud800'), 'zk\\u{202e}0\\u{0}\\u{a}\\u{d800}');
 });
 
-test('very long values are cut, and no manifest of a remedy is', () => {
+test('very long values are truncated, but a remedy with a manifest is not', () => {
   assert.ok(escapeMarkup('x'.repeat(1_000_000)).length < 3_000);
   assert.doesNotMatch(escapeMarkup(adviseFasterElections([2888, 3888], '1.31.0')), /…/);
 });
 
-test('no text can leave the place it was put in', () => {
+test('escaped text contains no markup or control characters', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => {
       assert.doesNotMatch(

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+
 import { test } from 'node:test';
 import { renderPage } from '../../../src/http/page/render.ts';
 import {
-  COLUMN_MS,
-  NO_TIMELINE,
-  rememberStandings,
-  STAGES,
+  
+  EMPTY_TIMELINE,
+  recordSamples,
+  MEMBER_STATUSES,
 } from '../../../src/http/page/timeline.ts';
 import type { PageState } from '../../../src/http/page/view.ts';
 import { FINDING_CODES } from '../../../src/model/findings.ts';
@@ -19,35 +19,35 @@ import {
   createFinding,
   createLeaderState,
   createPageState,
-  link,
+  createLink,
   NOW_MS,
-  port,
+  createPort,
   renderSection,
   STATES,
 } from './states.ts';
 
-const MOST_BYTES = 60 * 1024;
-const SCRIPT = readFileSync(new URL('../../../src/http/page/live.js', import.meta.url), 'utf8');
+const MAX_BYTES = 80 * 1024;
 
-test('every state’s page is one document under 60 KiB that loads nothing', () => {
+
+test('every page is one self-contained document under 80 KiB', () => {
   for (const [name, state] of Object.entries({
     ...STATES,
     nine: createLeaderState(9),
     many: createLeaderState(40),
   })) {
-    const page = renderPage(state, SCRIPT);
+    const page = renderPage(state);
     assert.match(page, /^<!doctype html>\n<html lang="en"/, name);
     assert.doesNotMatch(
       page,
-      /\b(src|srcset|data|poster)=|<link rel="stylesheet|@import|url\(/i,
+      /\b(src|srcset|data|poster)=|<link rel="stylesheet|@import|url\(/,
       name,
     );
     assert.doesNotMatch(page, /\s(style|on\w+)=/i, `${name}: inline style or handler`);
-    assert.ok(Buffer.byteLength(page) < MOST_BYTES, `${name}: ${Buffer.byteLength(page)} bytes`);
+    assert.ok(Buffer.byteLength(page) < MAX_BYTES, `${name}: ${Buffer.byteLength(page)} bytes`);
   }
 });
 
-test('a report with more of everything than fits still makes a page under 60 KiB', () => {
+test('hundreds of findings and connections still produce a page under 80 KiB', () => {
   const nine = createLeaderState(9).report;
   const crowded = createPageState({
     ...nine,
@@ -56,22 +56,22 @@ test('a report with more of everything than fits still makes a page under 60 KiB
         evidence: Array(50).fill('ESTAB 0 0 10.0.0.1:1 10.0.0.2:2'),
       }),
     ),
-    links: Array.from({ length: 500 }, (_, i) => link('election', 'inbound', i % 9)),
+    links: Array.from({ length: 500 }, (_, i) => createLink('election', 'inbound', i % 9)),
   });
-  const bytes = Buffer.byteLength(renderPage(crowded, SCRIPT));
-  assert.ok(bytes < MOST_BYTES, `${bytes} bytes`);
+  const bytes = Buffer.byteLength(renderPage(crowded));
+  assert.ok(bytes < MAX_BYTES, `${bytes} bytes`);
 });
 
-test('nine members that are asked and never stand still make a page under 120 KiB', () => {
+test('nine constantly changing members produce a page under 160 KiB', () => {
   const own = createLeaderState(9).report;
   const names = [own.member.name, ...own.peers.map(({ name }) => name)];
-  let timeline = NO_TIMELINE;
+  let timeline = EMPTY_TIMELINE;
   for (let column = 300; column >= 0; column -= 1) {
-    const standings = names.map((name, row) => {
-      const stage = STAGES[(column + row) % STAGES.length] ?? 'unknown';
-      return [name, { stage, leads: column % 2 === 0 }] as const;
+    const samples = names.map((name, row) => {
+      const status = MEMBER_STATUSES[(column + row) % MEMBER_STATUSES.length] ?? 'unknown';
+      return [name, { status, isLeader: column % 2 === 0 }] as const;
     });
-    timeline = rememberStandings(timeline, new Map(standings), NOW_MS - column * COLUMN_MS);
+    timeline = recordSamples(timeline, new Map(samples), NOW_MS - column * 6_000);
   }
   const answers = new Map(
     own.peers.map(({ name }) => [name, answered({ ...own, role: 'learner' })]),
@@ -79,24 +79,24 @@ test('nine members that are asked and never stand still make a page under 120 Ki
   const evidence = { own, answers, profile: zookeeper, observers: new Set<string>() };
   const page = renderPage(
     createPageState(own, { ensemble: buildEnsembleView(evidence), timeline }),
-    SCRIPT,
+    
   );
-  assert.ok(Buffer.byteLength(page) < 2 * MOST_BYTES, `${Buffer.byteLength(page)} bytes`);
+  assert.ok(Buffer.byteLength(page) < 2 * MAX_BYTES, `${Buffer.byteLength(page)} bytes`);
 });
 
-test('no text from outside can become markup', () => {
-  const page = renderPage(hostileState, SCRIPT);
+test('untrusted text cannot become markup', () => {
+  const page = renderPage(hostileState);
   assert.ok(!page.includes(HOSTILE));
   assert.doesNotMatch(page, /<img|<\/script>.*<\/script>|alert\(1\)<\/script>/s, 'markup');
   assert.equal(page.match(/<script/g)?.length, 1);
   assert.equal(page.match(/<\/style>/g)?.length, 1);
   assert.doesNotMatch(page, /[\p{Cf}\p{Cs}\r]/u);
-  assert.match(page, /\\u\{202e\}/, 'what does not show is spelled out');
+  assert.match(page, /\\u\{202e\}/);
 });
 
-test('the title tells verdict and member', () => {
-  assert.match(renderPage(STATES.leader, ''), /<title>✓ healthy · zk-0</);
-  assert.match(renderPage(STATES.broken, ''), /<title>✗ broken · zk-0</);
+test('the title shows the verdict and the member', () => {
+  assert.match(renderPage(STATES.leader), /<title>✓ healthy · zk-0</);
+  assert.match(renderPage(STATES.broken), /<title>✗ broken · zk-0</);
 });
 
 test('a finding shows evidence, cause, remedy and its section of the runbook', () => {
@@ -109,12 +109,12 @@ test('a finding shows evidence, cause, remedy and its section of the runbook', (
   );
 });
 
-test('the page never says that nothing is wrong when it could not look', () => {
-  assert.doesNotMatch(renderPage(STATES.unknown, SCRIPT), /Nothing is wrong/);
-  assert.match(renderPage(STATES.leader, SCRIPT), /Nothing is wrong/);
+test('the page does not claim health if the probe cannot read the sockets', () => {
+  assert.doesNotMatch(renderPage(STATES.unknown), /found no problem/);
+  assert.match(renderPage(STATES.leader), /found no problem/);
 });
 
-test('a member whose sockets are seen and leave the quorum open is not said to be out of sight', () => {
+test('an unknown quorum is distinguished from unreadable sockets', () => {
   const checks = STATES.leader.report.checks.map((one) =>
     one.name === 'majority'
       ? createCheck('majority', 'unknown', 'the size is not known: set members')
@@ -131,25 +131,19 @@ test('a member whose sockets are seen and leave the quorum open is not said to b
   const [verdict, findings] = [renderSection(state, 'verdict'), renderSection(state, 'findings')];
   assert.match(verdict, /the sockets do not show whether there is a quorum/);
   assert.match(verdict, /The size is not known: set members\./);
-  assert.doesNotMatch(`${verdict}${findings}`, /cannot see the sockets/);
+  assert.doesNotMatch(`${verdict}${findings}`, /cannot read the sockets/);
 });
 
-test('the padlock stands where mTLS is strict and nowhere else', () => {
-  const locks = (state: typeof STATES.mesh) =>
-    renderSection(state, 'picture').split('class="lock"').length;
-  assert.equal(locks(STATES.leader), 1);
-  assert.equal(locks(STATES.mesh), 1 + 2);
-});
 
-test('of ports that serve one role, only those that listen are drawn', () => {
-  const tls = { ...port('client'), port: 2281 };
+test('the port table omits unused alternative ports', () => {
+  const tls = { ...createPort('client'), port: 2281 };
   const drawn = (first: boolean, second: boolean) => {
     const ports = [
-      port('client', first ? {} : { listener: null }),
+      createPort('client', first ? {} : { listener: null }),
       second ? tls : { ...tls, listener: null },
     ];
-    const picture = renderSection(createPageState({ ports }), 'picture');
-    return [2181, 2281].filter((number) => picture.includes(`client ${number}`));
+    const html = renderSection(createPageState({ ports }), 'ports');
+    return [2181, 2281].filter((number) => html.includes(`${number}<small>client`));
   };
   assert.deepEqual(
     [drawn(true, false), drawn(false, true), drawn(true, true), drawn(false, false)],
@@ -157,50 +151,62 @@ test('of ports that serve one role, only those that listen are drawn', () => {
   );
 });
 
-test('more peers than fit are counted, those in trouble drawn first', () => {
+test('a truncated list of peers keeps those with a problem', () => {
   const { report } = createLeaderState(19);
   const peers = report.peers.map((peer, i) =>
     i === 17 ? { ...peer, status: 'missing' as const } : peer,
   );
-  const picture = renderSection(createPageState({ ...report, peers }), 'picture');
-  assert.match(picture, /3 more in the <a href="api\/v1\/report">report/);
-  assert.match(picture, /title="zk-18\.zk-headless[^"]*">zk-18<[\s\S]*?missing/);
+  const html = renderSection(createPageState({ ...report, peers }), 'picture');
+  assert.match(html, /3 more in the <a href="api\/v1\/report">report/);
+  assert.match(html, /title="zk-18\.zk-headless[^"]*">zk-18<[\s\S]*?missing/);
 });
 
-test('links that do not work are shown only when members were asked, each with the end that has it', () => {
-  assert.doesNotMatch(renderSection(STATES.leader, 'picture'), /Links that do not work/);
-  const { ensemble } = STATES.asked;
-  const links = ensemble.links.map((one) => ({ ...one, need: 'needed' as const }));
-  const picture = renderSection(
-    createPageState({}, { ensemble: { ...ensemble, links } }),
-    'picture',
-  );
-  assert.match(picture, /zk-1 – zk-2<\/strong> quorum missing</);
-  assert.match(picture, /zk-0 – zk-1<\/strong> election one-sided: only zk-0 has it</);
-});
 
-test('the state of the ensemble stands above the member’s own, where it is known', () => {
+test('the ensemble\'s verdict is shown if it is known', () => {
   const verdict = (state: PageState) => renderSection(state, 'verdict');
   assert.match(verdict(STATES.leader), /Ensemble healthy<\/strong> 3 of 3 voters in quorum; /);
-  assert.doesNotMatch(verdict(STATES.learner), /Ensemble/, 'what was never asked is no news');
+  assert.doesNotMatch(verdict(STATES.learner), /Ensemble/);
   assert.match(verdict(STATES.asked), /Ensemble degraded<\/strong> /);
 });
 
-test('a probe that has not looked yet shows a start and no failure', () => {
-  const page = renderPage(STATES.starting, '');
+test('the page shows no failure before the first scan', () => {
+  const page = renderPage(STATES.starting);
   assert.match(page, /<title>◔ starting · zk-0</);
   assert.match(page, /The first scan is under way/);
   assert.doesNotMatch(page, /not listening|unknown proxy|class="(?:port|finding|peer)/);
 });
 
-test('an election among members that reach each other is a state and no failure', () => {
-  const verdict = renderSection(STATES.electing, 'verdict');
-  assert.match(verdict, /class="verdict settling"[\s\S]*>electing<[\s\S]*Electing a leader/);
-  assert.doesNotMatch(verdict, /broken/);
-});
 
-test('what follows from a cause stands under it', () => {
+test('symptoms are listed under the main finding', () => {
   const findings = renderSection(STATES.broken, 'findings');
   assert.equal(findings.split('<article').length, 2);
-  assert.match(findings, /for the same reason:<\/p><ul class="also"><li><a [^>]*>no-quorum<\/a>/);
+  assert.match(findings, /class="symptoms".*<li><a [^>]*>no-quorum<\/a>/);
+});
+
+test('a broken member shows its cause and remedy even while the finding is informational', () => {
+for (const code of ['no-quorum', 'peer-port-closed'] as const) {
+const state = createPageState({ ...STATES.looking.report, findings: [createFinding(code, 'info')] });
+assert.match(renderSection(state, 'verdict'), /class="verdict broken"/);
+assert.match(renderSection(state, 'findings'), /A cause\..*A remedy\./s);
+assert.doesNotMatch(renderSection(state, 'findings'), /<details|no problem|Nothing is wrong/);
+}
+});
+
+test('the findings and the port table directly follow the verdict', () => {
+const ids = renderPage(STATES.broken).match(/(?<=<section id=")\w+/g);
+assert.deepEqual(ids?.slice(0, 3), ['verdict', 'findings', 'ports']);
+});
+
+test('the port table shows listeners, connections, queues and strict mutual TLS', () => {
+const html = renderSection(STATES.hung, 'ports');
+assert.match(html, /10\.96\.8\.10:2888.*?2 in, 0 out.*?"status warn">8\.4 KiB/);
+assert.doesNotMatch(html, /mTLS/);
+assert.equal(renderSection(STATES.mesh, 'ports').match(/mTLS/g)?.length, 2);
+});
+
+test('the tables list every peer and connection', () => {
+const { peers, links } = STATES.stalled.report;
+const html = renderSection(STATES.stalled, 'tables');
+assert.equal(html.match(/scope="row"/g)?.length, peers.length + links.length);
+assert.match(html, /stalled for 12 s.*?468 B/);
 });

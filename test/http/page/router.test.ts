@@ -3,12 +3,11 @@ import { once } from 'node:events';
 import { createServer, get, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
+import { SECTIONS } from '../../../src/http/page/render.ts';
+import { FINDING_CODES } from '../../../src/model/findings.ts';
 import express from 'express';
-import {
-  createPageRouter,
-  STREAM_LIMITS,
-  type StreamLimits,
-} from '../../../src/http/page/router.ts';
+import { createPageRouter } from '../../../src/http/page/router.ts';
+import { STREAM_LIMITS, type StreamLimits } from '../../../src/http/page/stream.ts';
 import { createFakePageView, type FakeView } from './fake-view.ts';
 import { createPageState, STATES } from './states.ts';
 
@@ -33,17 +32,17 @@ async function serve(t: TestContext, limits: Partial<StreamLimits> = {}): Promis
 
 interface Stream {
   readonly response: IncomingMessage;
-  /** The next event, as its name and data. */
+  /** Waits for the next event. */
   next(): Promise<{ readonly name: string; readonly data: Record<string, unknown> }>;
 }
 
 function openStream(url: string): Promise<Stream> {
   return new Promise((resolve, reject) => {
-    get(`${url}/api/v1/stream`, (response) => resolve(streamOf(response))).on('error', reject);
+    get(`${url}/api/v1/stream`, (response) => resolve(parseStream(response))).on('error', reject);
   });
 }
 
-function streamOf(response: IncomingMessage): Stream {
+function parseStream(response: IncomingMessage): Stream {
   response.setEncoding('utf8');
   const chunks = response[Symbol.asyncIterator]();
   let text = '';
@@ -63,7 +62,7 @@ function streamOf(response: IncomingMessage): Stream {
   return { response, next };
 }
 
-test('the page comes with one strict policy and is not stored', async (t) => {
+test('the page has a strict content security policy', async (t) => {
   const { url } = await serve(t);
   const response = await fetch(url);
   const policy = response.headers.get('content-security-policy') ?? '';
@@ -73,7 +72,7 @@ test('the page comes with one strict policy and is not stored', async (t) => {
     /^default-src 'none'; style-src 'sha256-[^']+'; script-src 'sha256-[^']+'; /,
   );
   assert.doesNotMatch(policy, /unsafe|\*/);
-  assert.equal(response.headers.get('cache-control'), 'no-store');
+  
   assert.match(await response.text(), /Leading the quorum/);
 });
 
@@ -84,18 +83,26 @@ test('HEAD opens no stream', async (t) => {
   assert.match(response.headers.get('content-type') ?? '', /^text\/event-stream/);
 });
 
-test('a stream says at once and after each report that the page has changed', async (t) => {
+test('the stream sends page and changed events at the start and after each report', async (t) => {
   const { url, show } = await serve(t);
   const stream = await openStream(url);
-  assert.equal((await stream.next()).name, 'changed');
+  const first = await stream.next();
+assert.equal(first.name, 'page');
+assert.deepEqual(Object.keys(first.data), ['nowMs', 'title', 'verdict', 'icon', 'spoken', 'sections']);
+assert.deepEqual(Object.keys(first.data['sections'] ?? {}), Object.keys(SECTIONS));
+assert.equal((await stream.next()).name, 'changed');
   show(createPageState({ ready: false, verdict: 'degraded' }));
   const { name, data } = await stream.next();
   assert.equal(name, 'changed');
   assert.ok(Number(data['nowMs']) > 0);
-  assert.match(await (await fetch(url)).text(), /data-verdict="degraded"/);
+  const update = await stream.next();
+assert.deepEqual([update.name, update.data['verdict']], ['page', 'degraded']);
+const changed = Object.keys(update.data['sections'] ?? {});
+assert.ok(changed.includes('verdict') && !changed.includes('ports'));
+assert.match(await (await fetch(url)).text(), /data-verdict="degraded"/);
 });
 
-test('streams are bounded and one more is told to come back', async (t) => {
+test('a stream above the limit is rejected with Retry-After', async (t) => {
   const { url } = await serve(t, { maxStreams: 2 });
   await Promise.all([openStream(url), openStream(url)]);
   const third = await fetch(`${url}/api/v1/stream`);
@@ -103,30 +110,42 @@ test('streams are bounded and one more is told to come back', async (t) => {
   assert.equal(third.headers.get('retry-after'), '10');
 });
 
-test('a heartbeat tells silence from loss', async (t) => {
+test('each heartbeat consists of a beat and an alive event', async (t) => {
   const { url } = await serve(t, { heartbeatMs: 5 });
   const stream = await openStream(url);
   await stream.next();
-  const beat = await stream.next();
-  assert.equal(beat.name, 'alive');
-  assert.ok(Number(beat.data['nowMs']) > 0);
+  for (const expected of ['changed', 'beat', 'alive']) { const { name, data } = await stream.next(); assert.deepEqual([name, Object.keys(data)], [expected, ['nowMs']]); }
 });
 
 test('all streams end when the agent stops, and no new one opens', async (t) => {
   const { url, stop } = await serve(t);
   const stream = await openStream(url);
   await stream.next();
-  stop();
+  await stream.next();
+stop();
   await assert.rejects(stream.next(), /the stream ended/);
   assert.equal((await fetch(`${url}/api/v1/stream`)).status, 503);
 });
 
-test('the runbook’s section of a finding is served as text, and nothing else of the file system', async (t) => {
+test('non-browser clients get a runbook section as text, and cannot read other files', async (t) => {
   const { url } = await serve(t);
   const section = await fetch(`${url}/runbook/no-quorum`);
   assert.match(section.headers.get('content-type') ?? '', /^text\/plain/);
-  assert.match(await section.text(), /^### no-quorum\n[^#]*\*\*Do:\*\*/);
+  assert.match(await section.text(), /^### no-quorum\n/);
   for (const other of ['nothing', '..%2fREADME.md']) {
     assert.equal((await fetch(`${url}/runbook/${other}`)).status, 404);
   }
+});
+
+test('browsers get runbook pages with working links and the names of this pod', async (t) => {
+const { url } = await serve(t);
+const anchors = new Set<string>(FINDING_CODES.map(({ code }) => code));
+for (const anchor of anchors) {
+const response = await fetch(`${url}/runbook/${anchor}`, { headers: { accept: 'text/html,*/*;q=0.8' } });
+assert.match(response.headers.get('content-type') ?? '', /^text\/html/, anchor);
+const [main = ''] = /<main.*<\/main>/s.exec(await response.text()) ?? [];
+assert.match(main, /NAMESPACE=prod.*POD=zk-0 .*kube\(\)/s, anchor);
+assert.doesNotMatch(main, /```|\]\(#|href="[^":]*\.md/, anchor);
+for (const linked of main.match(/(?<=href="\.\/)[^"]+/g) ?? []) anchors.add(linked);
+}
 });

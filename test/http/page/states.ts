@@ -1,8 +1,8 @@
 import { SECTIONS } from '../../../src/http/page/render.ts';
 import {
-  NO_TIMELINE,
-  rememberStandings,
-  type Stage,
+  EMPTY_TIMELINE,
+  recordSamples,
+  type MemberStatus,
   type Timeline,
 } from '../../../src/http/page/timeline.ts';
 import type { PageState } from '../../../src/http/page/view.ts';
@@ -14,7 +14,7 @@ import { reportEnsemble } from '../../../src/quorum/ensemble/summary.ts';
 import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
 import { type ReportWithoutReadiness, withReadiness } from '../derived-fields.ts';
 
-/** A fixed moment, so that pictures and texts are the same in every run. */
+/** A fixed time, so that screenshots and texts are reproducible. */
 export const NOW_MS = Date.parse('2026-03-01T03:14:15.000Z');
 export const NOW = new Date(NOW_MS).toISOString();
 
@@ -30,7 +30,7 @@ export function createPeer(n: number, status: PeerReport['status'] = 'linked'): 
   };
 }
 
-export function link(
+export function createLink(
   role: 'quorum' | 'election',
   direction: Link['direction'],
   n: number | null,
@@ -49,7 +49,7 @@ export function link(
   };
 }
 
-export function port(
+export function createPort(
   role: 'client' | 'quorum' | 'election',
   more: Partial<PortReport> = {},
 ): PortReport {
@@ -85,7 +85,7 @@ export function createFinding(
     code,
     severity,
     certainty: 'confirmed',
-    summary: `Something is to be said of ${code}.`,
+    summary: `The summary of ${code}.`,
     evidence: ['ESTAB 0 0 10.96.8.10:48836 10.96.8.11:3888 uid:101'],
     cause: 'A cause.',
     remedy: 'A remedy.',
@@ -95,16 +95,14 @@ export function createFinding(
 
 type Server = NonNullable<Report['asked']['srvr']>;
 
-/** What the server says of itself, and the proxy of the ports on which it demands mutual TLS. */
+/** Creates the responses of the server and of a proxy that requires mutual TLS on the `strict` ports. */
 export function createQueryResults(
   server: Pick<Server, 'mode' | 'version'> | null,
   strict: readonly number[] = [],
 ): Report['asked'] {
   const rest = { zxid: null, outstanding: null, connections: null, latencyMs: null };
   const ports = strict.map((port) => ({
-    ...({ port, delivery: 'original-destination', mtls: 'strict', sidecar: null } as const),
-    causes: [],
-  }));
+    port, delivery: 'original-destination', mtls: 'strict', sidecar: null, causes: [] } as const));
   return {
     srvr: server && { state: 'serving', detail: '', ...server, ...rest },
     envoy: { state: 'answered', detail: '', version: null, ports, connectFailures: [] },
@@ -145,15 +143,15 @@ const leader: ReportWithoutReadiness = {
   ],
   findings: [],
   ports: [
-    port('client', { links: links(12, 0) }),
-    port('quorum', { links: links(2, 0) }),
-    port('election', { links: links(0, 2) }),
+    createPort('client', { links: links(12, 0) }),
+    createPort('quorum', { links: links(2, 0) }),
+    createPort('election', { links: links(0, 2) }),
   ],
   links: [
-    link('quorum', 'inbound', 1),
-    link('quorum', 'inbound', 2),
-    link('election', 'inbound', 1),
-    link('election', 'outbound', 2),
+    createLink('quorum', 'inbound', 1),
+    createLink('quorum', 'inbound', 2),
+    createLink('election', 'inbound', 1),
+    createLink('election', 'outbound', 2),
   ],
   peers: [createPeer(1), createPeer(2)],
   mesh: { kind: 'none', inbound: 'none' },
@@ -189,25 +187,25 @@ const leader: ReportWithoutReadiness = {
   },
 };
 
-/** How long ago a member began to stand as what; it leads where that is said. */
-type Steps = readonly (readonly [number, Stage, 'leads'?])[];
+/** Each step has the age in milliseconds at which a status began, the status, and a leader flag. */
+type Steps = readonly (readonly [number, MemberStatus, 'leads'?])[];
 
-/** The timeline of members, as reports every five seconds would have made it. */
+/** Records a timeline from one report every five seconds. */
 export function createTimeline(members: Readonly<Record<string, Steps>>): Timeline {
-  let timeline = NO_TIMELINE;
+  let timeline = EMPTY_TIMELINE;
   for (let agoMs = 30 * 60_000; agoMs >= 0; agoMs -= 5_000) {
-    const standings = new Map(
+    const samples = new Map(
       Object.entries(members).flatMap(([name, steps]) => {
         const last = steps.findLast(([beganMs]) => beganMs >= agoMs);
-        return last === undefined ? [] : [[name, { stage: last[1], leads: last[2] === 'leads' }]];
+        return last === undefined ? [] : [[name, { status: last[1], isLeader: last[2] === 'leads' }]];
       }),
     );
-    if (standings.size > 0) timeline = rememberStandings(timeline, standings, NOW_MS - agoMs);
+    if (samples.size > 0) timeline = recordSamples(timeline, samples, NOW_MS - agoMs);
   }
   return timeline;
 }
 
-/** A page's state around a report. */
+/** Creates the page state of a healthy leader, with overrides. */
 export function createPageState(report: Partial<Report>, more: Partial<PageState> = {}): PageState {
   const own = withReadiness({ ...leader, ...report });
   const seen = { own, answers: null, profile: zookeeper, observers: new Set<string>() };
@@ -237,11 +235,11 @@ const learnerReport: Partial<Report> = {
         : c,
   ),
   ports: [
-    port('client', { links: links(7, 0) }),
-    port('quorum', { listener: null, links: links(0, 1) }),
-    port('election', { links: links(1, 0) }),
+    createPort('client', { links: links(7, 0) }),
+    createPort('quorum', { listener: null, links: links(0, 1) }),
+    createPort('election', { links: links(1, 0) }),
   ],
-  links: [link('quorum', 'outbound', 2), link('election', 'inbound', 2)],
+  links: [createLink('quorum', 'outbound', 2), createLink('election', 'inbound', 2)],
   peers: [createPeer(1, 'unknown'), createPeer(2)],
 };
 
@@ -279,7 +277,7 @@ const loopbackDelivery = createFinding('mesh-loopback-delivery', 'critical', {
     'Upgrade to Istio 1.10 or newer, or set inboundTrafficPolicy to PASSTHROUGH; until then start ZooKeeper with quorumListenOnAllIPs=true.',
 });
 
-/** A member as its own probe has it, in the view of the members together. */
+/** Creates an entry of the ensemble view. */
 export function createEnsembleMember(
   name: string,
   probe: EnsembleMember['probe'],
@@ -288,7 +286,7 @@ export function createEnsembleMember(
 ): EnsembleMember {
   const known = { inQuorum: true, verdict: 'healthy', votes: null, size: 3 } as const;
   return {
-    ...{ name, self: probe === 'self', voter: true, pod: name.split('.')[0] ?? null, probe },
+name, self: probe === 'self', voter: true, pod: name.split('.')[0] ?? null, probe,
     rttMs: probe === 'answered' ? 2.4 : null,
     report: { schema: 'same', role, ready, ...known },
   };
@@ -327,7 +325,7 @@ const ensemble: EnsembleView = {
   mismatches: [],
 };
 
-/** A leader of an ensemble of this size with all its links. */
+/** Creates the state of a leader that is connected to all other members. */
 export function createLeaderState(members: number): PageState {
   const others = Array.from({ length: members - 1 }, (_, i) => i + 1);
   return createPageState({
@@ -338,16 +336,16 @@ export function createLeaderState(members: number): PageState {
       margin: Math.floor((members - 1) / 2),
     },
     peers: others.map((n) => createPeer(n)),
-    links: others.flatMap((n) => [link('quorum', 'inbound', n), link('election', 'outbound', n)]),
+    links: others.flatMap((n) => [createLink('quorum', 'inbound', n), createLink('election', 'outbound', n)]),
     ports: [
-      port('client', { links: links(40, 0) }),
-      port('quorum', { links: links(members - 1, 0) }),
-      port('election', { links: links(0, members - 1) }),
+      createPort('client', { links: links(40, 0) }),
+      createPort('quorum', { links: links(members - 1, 0) }),
+      createPort('election', { links: links(0, members - 1) }),
     ],
   });
 }
 
-/** The leader of five members whose names and addresses are as long as they get. */
+/** The leader of five members with very long names and IPv6 addresses. */
 export const longNames: PageState = (() => {
   const { report } = createLeaderState(5);
   const longer = (name: string) =>
@@ -358,10 +356,10 @@ export const longNames: PageState = (() => {
     addresses: [`2001:db8:85a3:8d${n}f:1319:8a2e:370:7348`, ...one.addresses],
   }));
   const vitals = {
-    ...{ rttMs: 123.4, lastHeardMs: 61_000 },
-    ...{ lastSentMs: null, receivedBytes: null, sentBytes: null, retransmittedBytes: null },
-    ...{ pathMtuBytes: null, lastAckMs: null, sentSegments: null, retransmittedSegments: null },
-    ...{ sackedSegments: null, segmentBytes: null, windowLimitedMs: null, bufferLimitedMs: null },
+rttMs: 123.4, lastHeardMs: 61_000,
+lastSentMs: null, receivedBytes: null, sentBytes: null, retransmittedBytes: null,
+pathMtuBytes: null, lastAckMs: null, sentSegments: null, retransmittedSegments: null,
+sackedSegments: null, segmentBytes: null, windowLimitedMs: null, bufferLimitedMs: null,
   };
   return createPageState({
     ...report,
@@ -375,7 +373,7 @@ export const longNames: PageState = (() => {
   });
 })();
 
-/** One state of the page for each thing that an operator may meet. */
+/** One page state for each situation that an operator can encounter. */
 export const STATES = {
   leader: createPageState({}, { timeline: recovered }),
   learner: createPageState(
@@ -446,11 +444,11 @@ export const STATES = {
         createFinding('idle-election-links', 'info'),
       ],
       ports: [
-        port('client', { links: links(0, 0) }),
-        port('quorum', { listener: null }),
-        port('election'),
+        createPort('client', { links: links(0, 0) }),
+        createPort('quorum', { listener: null }),
+        createPort('election'),
       ],
-      links: [link('election', 'outbound', 1, { state: 'connecting' })],
+      links: [createLink('election', 'outbound', 1, { state: 'connecting' })],
       peers: [createPeer(1, 'connecting'), createPeer(2, 'missing')],
     },
     {
@@ -502,15 +500,15 @@ export const STATES = {
         }),
       ],
       links: [
-        link('quorum', 'inbound', 1, { state: 'stalled', unackedBytes: 468, stalledMs: 12_300 }),
-        link('quorum', 'inbound', 2),
-        link('election', 'outbound', 2),
+        createLink('quorum', 'inbound', 1, { state: 'stalled', unackedBytes: 468, stalledMs: 12_300 }),
+        createLink('quorum', 'inbound', 2),
+        createLink('election', 'outbound', 2),
       ],
       peers: [createPeer(1, 'stalled'), createPeer(2)],
       ports: [
-        port('client', { links: links(12, 0) }),
-        port('quorum', { links: links(2, 0, 1) }),
-        port('election', { links: links(0, 1) }),
+        createPort('client', { links: links(12, 0) }),
+        createPort('quorum', { links: links(2, 0, 1) }),
+        createPort('election', { links: links(0, 1) }),
       ],
     },
     { timeline: recovered },
@@ -520,10 +518,10 @@ export const STATES = {
       mesh: { kind: 'istio-sidecar', inbound: 'passthrough' },
       asked: createQueryResults({ mode: 'leader', version: '3.9.3' }, [2888, 3888]),
       links: [
-        link('quorum', 'inbound', null),
-        link('quorum', 'inbound', null),
-        link('election', 'outbound', 1),
-        link('election', 'outbound', 2),
+        createLink('quorum', 'inbound', null),
+        createLink('quorum', 'inbound', null),
+        createLink('election', 'outbound', 1),
+        createLink('election', 'outbound', 2),
       ],
     },
     {
@@ -554,7 +552,7 @@ export const STATES = {
         createFinding('no-quorum', 'critical', { summary: 'This member is looking for a leader.' }),
         createFinding('peer-missing', 'warning', { summary: 'zk-1 and zk-2 are not linked.' }),
       ],
-      ports: [port('client'), port('quorum', { listener: null }), port('election')],
+      ports: [createPort('client'), createPort('quorum', { listener: null }), createPort('election')],
       links: [],
       peers: [createPeer(1, 'missing'), createPeer(2, 'missing')],
     },
@@ -606,12 +604,12 @@ export const STATES = {
       }),
     ],
     ports: [
-      port('client', {
+      createPort('client', {
         listener: { reach: 'wildcard', addresses: ['*'], acceptQueue: 51, acceptQueueLimit: null },
         links: links(51, 0),
       }),
-      port('quorum', { links: links(2, 0), unreadBytes: 8_600 }),
-      port('election', { links: links(1, 1) }),
+      createPort('quorum', { links: links(2, 0), unreadBytes: 8_600 }),
+      createPort('election', { links: links(1, 1) }),
     ],
   }),
   unknown: createPageState(
@@ -651,7 +649,7 @@ export const STATES = {
       mesh: { kind: 'unknown', inbound: 'unknown' },
       scan: { ...leader.scan, at: null, rows: 0, durationMs: 0, cpuMs: 0 },
     },
-    { timeline: NO_TIMELINE },
+    { timeline: EMPTY_TIMELINE },
   ),
   electing: createPageState(
     {
@@ -660,7 +658,7 @@ export const STATES = {
       ready: false,
       verdict: 'broken',
       readiness: {
-        ...{ state: 'out', by: null, since: at(3_000), until: null },
+state: 'out', by: null, since: at(3_000), until: null,
         reason: 'This member is looking for a leader; 2 of 2 peers are linked for the election.',
       },
       quorum: { size: 3, majority: 2, votes: null, margin: null },
@@ -668,14 +666,14 @@ export const STATES = {
         c.name === 'quorum-link' ? createCheck(c.name, 'fail', 'no link to a leader (looking)') : c,
       ),
       findings: [createFinding('no-quorum', 'info')],
-      ports: [port('client'), port('quorum', { listener: null }), port('election')],
-      links: [link('election', 'inbound', 1), link('election', 'outbound', 2)],
+      ports: [createPort('client'), createPort('quorum', { listener: null }), createPort('election')],
+      links: [createLink('election', 'inbound', 1), createLink('election', 'outbound', 2)],
     },
     { timeline: recovered },
   ),
 } as const satisfies Record<string, PageState>;
 
-/** The HTML of one part of a state's page. */
+/** Returns the HTML of one section of the page. */
 export function renderSection(state: PageState, id: keyof typeof SECTIONS): string {
-  return SECTIONS[id](state).text;
+  return SECTIONS[id].render(state).text;
 }

@@ -24,23 +24,23 @@ test('durations have at most two units', () => {
     [7_260_000, '2 h 1 min'],
     [200_000_000, '2 days'],
   ];
-  for (const [ms, words] of cases) assert.equal(formatDuration(ms), words);
+  for (const [ms, text] of cases) assert.equal(formatDuration(ms), text);
 });
 
-test('sizes are binary', () => {
+test('sizes use binary units', () => {
   assert.deepEqual(
     [formatBytes(0), formatBytes(1023), formatBytes(1536), formatBytes(2_097_152)],
     ['0 B', '1023 B', '1.5 KiB', '2.0 MiB'],
   );
 });
 
-test('a name loses its domain and an address keeps all its parts', () => {
+test('a host name is shortened to its first label, but an address is not', () => {
   assert.equal(getFirstDnsLabel('zk-0.zk-headless.prod.svc.cluster.local'), 'zk-0');
   assert.equal(getFirstDnsLabel('10.96.8.10'), '10.96.8.10');
   assert.equal(getFirstDnsLabel('fd00::1'), 'fd00::1');
 });
 
-test('a first label that two members share tells nobody apart', () => {
+test('names are not shortened if their first labels are equal', () => {
   const short = createNameShortener(
     ['zk-0.a.prod', 'zk-0.b.prod', 'zk-1.a.prod', '10.0.0.1', 'fd00::1'].map((name) => ({ name })),
   );
@@ -50,7 +50,7 @@ test('a first label that two members share tells nobody apart', () => {
   assert.equal(short('fd00::1'), 'fd00::1');
 });
 
-test('a member that is known by its address is called by its pod, where its probe names one of its own', () => {
+test('a member that is configured by address uses its pod name if that is unique', () => {
   const pods = ['zk-0', 'zk-1', 'zk-1', null];
   const short = createNameShortener(pods.map((pod, n) => ({ name: `10.0.0.${n}`, pod })));
   assert.deepEqual(
@@ -59,18 +59,18 @@ test('a member that is known by its address is called by its pod, where its prob
   );
 });
 
-test('a time that is none is shown as it is', () => {
+test('an invalid time is shown unchanged', () => {
   assert.equal(formatClockTime('2026-03-01T03:14:15.926Z'), '03:14:15 UTC');
   assert.equal(formatClockTime('later'), 'later');
 });
 
-test('every state has a headline and a reason of its own', () => {
-  const words = Object.entries(STATES).map(([name, { report, profile }]) => [
+test('every state has a headline and a reason', () => {
+  const text = Object.entries(STATES).map(([name, { report, profile }]) => [
     name,
     formatHeadline(report),
     explainVerdict(report, profile, Date.parse(report.at)),
   ]);
-  assert.deepEqual(words, [
+  assert.deepEqual(text, [
     ['leader', 'Leading the quorum', '2 learners are linked on 2888.'],
     ['learner', 'Following in the quorum', 'The link with the leader zk-2 on 2888 is up.'],
     [
@@ -96,7 +96,7 @@ test('every state has a headline and a reason of its own', () => {
     ],
     [
       'unknown',
-      'Unknown: the probe cannot see the sockets',
+      'Unknown: the probe cannot read the sockets',
       '/proc/net/tcp: permission denied; mount /proc readable for the probe’s user.',
     ],
     ['asked', 'Following in the quorum', 'The link with the leader zk-2 on 2888 is up.'],
@@ -104,8 +104,8 @@ test('every state has a headline and a reason of its own', () => {
     ['starting', 'Starting', 'The first scan is under way.'],
     [
       'electing',
-      'Electing a leader',
-      'This member is looking for a leader; 2 of 2 peers are linked for the election.',
+      'Not in the quorum: looking for a leader',
+      'The summary of no-quorum.',
     ],
   ]);
 });
@@ -115,7 +115,7 @@ test('a member that is healthy and not yet ready is settling', () => {
   assert.match(explainVerdict(report, profile, Date.parse(report.at)), /^Settling, ready in 3 s/);
 });
 
-test('a finding for information is no reason', () => {
+test('an informational finding does not explain a healthy verdict', () => {
   const { report, profile } = createPageState({
     findings: STATES.looking.report.findings.slice(1),
   });

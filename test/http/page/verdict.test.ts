@@ -5,29 +5,29 @@ import type { PageState } from '../../../src/http/page/view.ts';
 import type { Report } from '../../../src/model/report.ts';
 import { createCheck, createPageState, NOW_MS, renderSection, STATES } from './states.ts';
 
-function of(state: Report['readiness']['state'], more: Partial<Report> = {}): PageState {
+function createState(state: Report['readiness']['state'], more: Partial<Report> = {}): PageState {
   const since = new Date(NOW_MS - 252_000).toISOString();
   const readiness = { state, by: null, since, until: null, reason: 'some reason' };
   return createPageState({ ready: state === 'ready', readiness, ...more });
 }
 
-const verdictOf = (state: PageState): string => renderSection(state, 'verdict');
+const renderVerdict = (state: PageState): string => renderSection(state, 'verdict');
 
 test('a healthy member that is not ready yet is neither green nor red', () => {
   for (const state of ['settling', 'awaiting-server'] as const) {
-    const html = verdictOf(of(state)).split('</p>\n<div')[1] ?? '';
+    const html = renderVerdict(createState(state)).split('</p>\n<div')[1] ?? '';
     assert.match(html, /class="verdict settling"/);
-    assert.doesNotMatch(html, /\b(?:healthy|broken|yes|no)"/, 'no other colour');
-    assert.match(renderPage(of(state), ''), /<title>◔ settling · /);
-    assert.match(renderSection(of(state), 'picture'), /class="member settling"/);
+    assert.doesNotMatch(html, /\b(?:healthy|broken)"/, 'no other colour');
+    assert.match(renderPage(createState(state)), /<title>◔ settling · /);
+    assert.match(renderSection(createState(state), 'picture'), /class="box member settling"/);
   }
 });
 
-test('each state of readiness has words of its own', () => {
-  const words = (['ready', 'settling', 'awaiting-server', 'unknown', 'out'] as const).map(
-    (state) => />([^<]*)<\/strong><\/p>/.exec(verdictOf(of(state)))?.[1],
+test('each readiness state has its own label', () => {
+  const labels = (['ready', 'settling', 'awaiting-server', 'unknown', 'out'] as const).map(
+    (state) => />([^<]*)<\/strong><\/p>/.exec(renderVerdict(createState(state)))?.[1],
   );
-  assert.deepEqual(words, [
+  assert.deepEqual(labels, [
     'ready',
     'settling',
     'waiting for the server',
@@ -36,15 +36,15 @@ test('each state of readiness has words of its own', () => {
   ]);
 });
 
-test('the headline says since when it holds: by the last change, or by readiness', () => {
+test('the headline shows the time since the last change', () => {
   const since = (state: PageState) =>
-    /<small>(.*?)<\/small>/.exec(verdictOf(state))?.[1]?.replace(/<[^>]*>/g, '');
-  assert.equal(since(of('ready')), 'for 4 min 12 s');
+    /<small>(.*?)<\/small>/.exec(renderVerdict(state))?.[1]?.replace(/<[^>]*>/g, '');
+  assert.equal(since(createState('ready')), 'for 4 min 12 s');
   assert.equal(since(STATES.looking), 'for 1 min 12 s');
   assert.equal(since(STATES.leader), undefined, 'it has only begun');
 });
 
-test('a check that does not apply says so, and is no success', () => {
+test('a check that does not apply is not shown as passed', () => {
   const html = renderSection(
     createPageState({
       checks: [createCheck('peers', 'pass', 'not applicable: no link is required')],
@@ -53,7 +53,7 @@ test('a check that does not apply says so, and is no success', () => {
   );
   assert.match(
     html,
-    /<strong>peers<\/strong> <span class="status">not applicable<\/span><br>no link is required/,
+    /<strong>peers<\/strong> <span class="status skipped">not applicable.*no link is required/,
   );
   assert.doesNotMatch(html, /class="pass"|>pass</);
 });

@@ -1,0 +1,89 @@
+import type { EnsembleMember } from '../../model/ensemble.ts';
+import { createNameShortener, type NameShortener } from '../../model/format.ts';
+import type { PeerReport, Report } from '../../model/report.ts';
+import { formatRole } from '../../model/vocabulary.ts';
+import { getMemberStatus, type MemberStatus } from './timeline.ts';
+import type { PageState } from './view.ts';
+
+export const STATUS_LABELS: Readonly<Record<MemberStatus, string>> = {
+  ready: 'ready',
+  settling: 'settling',
+  unknown: 'unknown',
+  unreported: 'no report',
+  syncing: 'syncing',
+  out: 'not ready',
+  absent: 'absent',
+};
+
+/** A member of the ensemble, with the labels that all sections of the page use for it. */
+export interface DisplayedMember extends EnsembleMember {
+  readonly shortName: string;
+  readonly isLeader: boolean;
+  /** The member's role, or an empty string if it is unknown or the server is not running. */
+  readonly roleLabel: string;
+  /** Whether the member contributes to the quorum. The value is both a label and a CSS class. */
+  readonly state: string;
+  readonly isFaulty: boolean;
+}
+
+/**
+ * Lists the members by name. If there are more than `limit`, the list keeps this member, the leader
+ * and faulty members first.
+ */
+export function listMembers(
+  state: PageState,
+  limit = Number.POSITIVE_INFINITY,
+): readonly DisplayedMember[] {
+  const formatName = createNameFormatter(state);
+  const leaders = findLeaders(state);
+  const members = state.ensemble.members.map((member): DisplayedMember => {
+    const isLeader = leaders.includes(member.name);
+    const memberState = getMemberStatus(member, state.report.ensemble);
+    return {
+      ...member,
+      shortName: formatName(member.name),
+      isLeader,
+      roleLabel: isLeader ? 'leader' : describeRole(member),
+      state: memberState,
+      isFaulty: memberState === 'out' || memberState === 'absent' || memberState === 'syncing',
+    };
+  });
+  const rank = ({ self, isLeader, isFaulty }: DisplayedMember) =>
+    self || isLeader ? 2 : Number(isFaulty);
+  return members
+    .sort((a, b) => rank(b) - rank(a))
+    .slice(0, limit)
+    .sort((a, b) => compareNames(a.shortName, b.shortName));
+}
+
+function describeRole({ voter, report }: EnsembleMember): string {
+  if (!voter) return 'observer';
+  return report === null || report.role === 'unknown' || report.role === 'absent'
+    ? ''
+    : formatRole(report.role);
+}
+
+/** Returns the members that report that they lead, or else the member that this follower is connected to. */
+function findLeaders({ report, profile: { quorum }, ensemble }: PageState): readonly string[] {
+  if (ensemble.leaders.length > 0 || quorum.kind !== 'hub' || report.role !== 'learner')
+    return ensemble.leaders;
+  const link = report.links.find(
+    ({ role, direction }) => role === quorum.port && direction === 'outbound',
+  );
+  return report.peers.filter((peer) => link && connectsToPeer(peer, link)).map(({ name }) => name);
+}
+
+export function connectsToPeer(peer: PeerReport, link: Report['links'][number]): boolean {
+  return link.peer !== null && (link.peer === peer.name || peer.addresses.includes(link.peer));
+}
+
+/** Returns a function that shortens a member's name to its pod name, if that is unambiguous. */
+export function createNameFormatter({ report, ensemble }: PageState): NameShortener {
+  return createNameShortener([...report.peers, report.member, ...ensemble.members]);
+}
+
+/** Sorts `zk-2` before `zk-10`, without loading the ICU collation data that `localeCompare` needs. */
+export function compareNames(a: string, b: string): number {
+  const pad = (name: string) => name.replace(/\d+/g, (digits) => digits.padStart(5, '0'));
+  return Number(pad(a) > pad(b)) - Number(pad(a) < pad(b));
+}

@@ -1,0 +1,38 @@
+import type { EnsembleMember } from '../../model/ensemble.ts';
+import { renderCommand } from './components.ts';
+import { type Markup, markup } from './markup.ts';
+
+/** Users paste these commands into a shell, so only a valid Kubernetes name may appear in them. */
+const DNS_LABEL = /^(?=.*[a-z])[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?$/;
+
+/** Returns the pod name in `POD` or `POD.SERVICE…`, or `null` for an IP address or an invalid name. */
+export function parsePodName(host: string): string | null {
+  const [pod = ''] = host.split('.');
+  return DNS_LABEL.test(pod) ? pod : null;
+}
+
+/** Returns the namespace in `POD.SERVICE.NAMESPACE[.svc…]` or `SERVICE.NAMESPACE.svc…`, or `null`. */
+export function parseNamespace(host: string): string | null {
+  const labels = host.split('.');
+  const svcIndex = labels.indexOf('svc', 2);
+  const namespace = svcIndex === -1 && labels.length === 3 ? labels[2] : labels[svcIndex - 1];
+  return namespace !== undefined && DNS_LABEL.test(namespace) ? namespace : null;
+}
+
+/**
+ * Renders the commands that forward a free local port to each member's page. Links would not work,
+ * because users usually reach this page through a port forward too.
+ */
+export function renderPortForwards(
+  members: readonly EnsembleMember[],
+  port: number,
+): readonly Markup[] {
+  return members.flatMap(({ name, pod: reportedPod }) => {
+    // With a Service per pod, the configured name is not the pod's name.
+    const pod = parsePodName(reportedPod ?? '') ?? parsePodName(name);
+    if (pod === null) return [];
+    const namespace = parseNamespace(name);
+    const command = `kubectl port-forward ${namespace === null ? '' : `-n ${namespace} `}pod/${pod} :${port}`;
+    return [markup`<p class="command">${renderCommand(command)}</p>`];
+  });
+}

@@ -1,0 +1,84 @@
+import { Marked, Renderer } from 'marked';
+import { getFirstDnsLabel } from '../../model/format.ts';
+import type { Report } from '../../model/report.ts';
+import { COPY_BUTTON } from './components.ts';
+import { renderDocument } from './document.ts';
+import { EMPTY_MARKUP, type Markup, markup, trustMarkup } from './markup.ts';
+import { parseNamespace, parsePodName } from './pod-commands.ts';
+import { type RunbookSection, readRunbookSection } from './runbook.ts';
+
+const markdown = new Marked({
+  renderer: {
+    heading({ tokens, depth }) {
+      // The page renders the section's own heading, so only subheadings remain.
+      return depth <= 3 ? '' : `<h2>${this.parser.parseInline(tokens)}</h2>`;
+    },
+    link({ href, tokens }) {
+      const label = trustMarkup(this.parser.parseInline(tokens));
+      if (href.startsWith('#')) return markup`<a href="./${href.slice(1)}">${label}</a>`.text;
+      // Returning false selects the default rendering.
+      if (/^https?:/.test(href)) return false;
+      // The image does not contain the other manuals, so a link to them would be dead.
+      const [file = ''] = href.split('#');
+      return label.text.includes(file) ? label.text : markup`${label} (see ${file})`.text;
+    },
+    code({ text }) {
+      const lines = text.split('\n').map((line) => markup`${line}\n`);
+      return markup`<div class="command"><pre class="scroll" tabindex="0">${lines}</pre>${COPY_BUTTON}</div>`
+        .text;
+    },
+    table(token) {
+      return `<div class="scroll" tabindex="0">${Renderer.prototype.table.call(this, token)}</div>`;
+    },
+  },
+});
+
+/** Each section is converted only once, so that repeated requests cost little CPU. */
+const renderedSections = new WeakMap<RunbookSection, Markup>();
+
+/** Renders a runbook section, followed by the shell definitions that its commands use. */
+export async function renderRunbookPage(section: RunbookSection, report: Report): Promise<string> {
+  const setup = await readRunbookSection('start-here');
+  const links = section.subsections.map(
+    ({ anchor, title }) => markup`<li><a href="./${anchor}">${title}</a></li>`,
+  );
+  const hasSetup = setup !== null && setup !== section;
+  return renderDocument({
+    title: `${section.title} · quorum-probe runbook`,
+    iconUrl: 'data:,',
+    attributes: EMPTY_MARKUP,
+    body: markup`<header><p><strong>Runbook</strong> <span class="muted">quorum-probe</span></p>
+<nav><a href="../">Status of ${getFirstDnsLabel(report.member.name)}</a> <a href="./findings">Findings</a> <a href="./alerts">Alerts</a></nav></header>
+<main class="cards runbook"><section><h1>${section.title}</h1>
+${hasSetup ? markup`<p class="muted">The commands use the variables and shell functions in <a href="#start-here">Start here</a>.</p>` : EMPTY_MARKUP}
+${renderSection(section, report)}${links.length === 0 ? EMPTY_MARKUP : markup`<ul>${links}</ul>`}</section>
+${hasSetup ? markup`<section id="start-here"><h2>${setup.title}</h2>${renderSection(setup, report)}</section>` : EMPTY_MARKUP}</main>`,
+  });
+}
+
+function renderSection(section: RunbookSection, report: Report): Markup {
+  const html =
+    renderedSections.get(section) ??
+    trustMarkup(markdown.parse(section.markdown, { async: false }));
+  renderedSections.set(section, html);
+  return section.anchor === 'start-here' ? fillInVariables(html, report) : html;
+}
+
+/** Replaces the example values of the shell variables with this pod's validated names. */
+function fillInVariables({ text }: Markup, { member, peers }: Report): Markup {
+  const pod = parsePodName(member.name);
+  const [namespace, another] = new Set(
+    [member, ...peers].flatMap(({ name }) => parseNamespace(name) ?? []),
+  );
+  const values = new Map([
+    ['POD', pod],
+    ['ENSEMBLE', pod?.replace(/-\d+$/, '')],
+    ['NAMESPACE', another === undefined ? namespace : null],
+  ]);
+  return trustMarkup(
+    text.replace(/\b([A-Z]+)=[\w-]+ */g, (example, name: string) => {
+      const value = values.get(name);
+      return value ? `${name}=${value} `.padEnd(example.length) : example;
+    }),
+  );
+}

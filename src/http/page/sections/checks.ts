@@ -1,0 +1,20 @@
+import { type Check, isNotApplicable, NOT_APPLICABLE } from '../../../model/report.ts';
+import { renderStatus } from '../components.ts';
+import { renderIcon } from '../icons.ts';
+import { type Markup, markup } from '../markup.ts';
+import type { PageState } from '../view.ts';
+
+/** Renders every check with its reason. A check that does not apply is not shown as passed. */
+export function renderChecks({ report }: PageState): Markup {
+  return markup`<h2>Checks</h2><ul class="checks">${report.checks.map(renderCheck)}</ul>`;
+}
+
+function renderCheck(check: Check): Markup {
+  const isSkipped = isNotApplicable(check);
+  const tone = isSkipped ? 'skipped' : check.status;
+  const status = renderStatus(tone, isSkipped ? NOT_APPLICABLE : check.status);
+  const reason = isSkipped
+    ? check.reason.slice(NOT_APPLICABLE.length).replace(/^: /, '')
+    : check.reason;
+  return markup`<li>${renderIcon(tone)}<span><strong>${check.name}</strong> ${status} <span class="muted">${reason}</span></span></li>`;
+}

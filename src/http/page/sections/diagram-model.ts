@@ -1,0 +1,150 @@
+import { groupBy } from '../../../model/collections.ts';
+import type { PeerReport, Report } from '../../../model/report.ts';
+import { connectsToPeer, type DisplayedMember, listMembers } from '../members.ts';
+import type { PageState } from '../view.ts';
+
+type ReportLink = Report['links'][number];
+
+/**
+ * The state of a connection, or the reason why none is visible: it is required but `missing`, it is
+ * `idle` and not required now, it is `hidden` by the mesh proxy, or the reason is `unknown`.
+ */
+export type LineState = ReportLink['state'] | 'missing' | 'idle' | 'hidden' | 'unknown';
+
+/** One line of the diagram: the connections to a peer that share a port, direction and state. */
+export interface DiagramLine {
+  /** The port's role and number, if they are known. */
+  readonly label: string;
+  readonly direction: 'inbound' | 'outbound' | null;
+  readonly state: LineState;
+  /** Empty if the line represents an absent connection. */
+  readonly links: readonly ReportLink[];
+}
+
+/** A peer in the diagram. An `unlisted` peer is connected but is not in the member list. */
+export interface DiagramPeer {
+  readonly name: string;
+  readonly addresses: readonly string[];
+  readonly status: PeerReport['status'] | 'unlisted';
+  /** The role's label, or an empty string if it is unknown. */
+  readonly role: string;
+  readonly member: DisplayedMember | undefined;
+  readonly lines: readonly DiagramLine[];
+}
+
+/** Returns the configured peers, followed by the connected addresses that belong to no member. */
+export function buildDiagramPeers(state: PageState): readonly DiagramPeer[] {
+  const { links, peers } = state.report;
+  const membersByName = new Map(listMembers(state).map((member) => [member.name, member]));
+  const members = peers.map((peer): DiagramPeer => {
+    const member = membersByName.get(peer.name);
+    const own = links.filter((link) => connectsToPeer(peer, link));
+    const lines = [...groupIntoLines(own), ...buildAbsentLines(state, peer, own)];
+    return {
+      name: peer.name,
+      addresses: peer.addresses,
+      status: peer.status,
+      member,
+      role: member?.roleLabel || (isFollowingThisMember(state, own) ? 'follower' : ''),
+      lines: lines.length > 0 ? lines : [createAbsentLine('connection', getAbsentLineState(peer))],
+    };
+  });
+  const others = links.filter(
+    (link) => link.peer !== null && !peers.some((peer) => connectsToPeer(peer, link)),
+  );
+  const unlisted = [...groupBy(others, ({ peer }) => peer ?? '')].map(
+    ([name, own]): DiagramPeer => ({
+      name,
+      addresses: [],
+      role: '',
+      member: undefined,
+      lines: groupIntoLines(own),
+      status: peers.length > 0 ? 'unlisted' : inferPeerStatus(own),
+    }),
+  );
+  return [...members, ...unlisted];
+}
+
+/** Derives a status from the best of a peer's connections, unless one of them has stalled. */
+function inferPeerStatus(links: readonly ReportLink[]): PeerReport['status'] {
+  const states = new Set(links.map(({ state }) => state));
+  if (states.has('stalled')) return 'stalled';
+  if (states.has('up')) return 'linked';
+  return states.has('connecting') ? 'connecting' : 'unknown';
+}
+
+function groupIntoLines(links: readonly ReportLink[]): readonly DiagramLine[] {
+  const groups = groupBy(links, (link) =>
+    [link.role, link.port, link.direction, link.state].join(' '),
+  );
+  return [...groups.values()].flatMap((group) =>
+    group.slice(0, 1).map(({ role, port, direction, state }) => ({
+      label: `${role} ${port}`,
+      direction,
+      state,
+      links: group,
+    })),
+  );
+}
+
+/** Builds a line for each peer port on which this member has no connection to the peer. */
+function buildAbsentLines(
+  { report, profile, ensemble }: PageState,
+  peer: PeerReport,
+  links: readonly ReportLink[],
+): readonly DiagramLine[] {
+  const self = report.member.name;
+  return profile.ports.flatMap(({ role, ports, mayBeIdleCut }) => {
+    const pair = ensemble.links.find(
+      (one) => one.role === role && one.between.includes(self) && one.between.includes(peer.name),
+    );
+    if (pair === undefined || links.some((link) => link.role === role)) return [];
+    const isHidden = pair.sight[pair.between[0] === self ? 0 : 1] === 'unknown';
+    const port = report.ports.find((one) => one.role === role)?.port ?? ports[0] ?? '';
+    const createLine = (state: LineState) => [createAbsentLine(`${role} ${port}`, state)];
+    if (pair.need !== 'needed') return mayBeIdleCut && !isHidden ? createLine('idle') : [];
+    if (!isHidden) return createLine('missing');
+    return peer.status === 'linked' ? createLine('hidden') : [];
+  });
+}
+
+function getAbsentLineState({ status }: PeerReport): LineState {
+  if (status === 'missing') return 'missing';
+  return status === 'linked' ? 'hidden' : 'unknown';
+}
+
+function createAbsentLine(label: string, state: LineState): DiagramLine {
+  return { label, direction: null, state, links: [] };
+}
+
+function isFollowingThisMember(
+  { report, profile: { quorum } }: PageState,
+  links: readonly ReportLink[],
+): boolean {
+  return (
+    quorum.kind === 'hub' &&
+    report.role === 'leader' &&
+    links.some(({ role }) => role === quorum.port)
+  );
+}
+
+/** Truncates a long list of peers, keeping those with a problem. */
+export function limitPeers(peers: readonly DiagramPeer[], limit: number): readonly DiagramPeer[] {
+  if (peers.length <= limit) return peers;
+  const rank = ({ status, member }: DiagramPeer) =>
+    member?.isFaulty ? -1 : ['unlisted', 'unknown', 'linked'].indexOf(status);
+  return peers.toSorted((a, b) => rank(a) - rank(b)).slice(0, limit);
+}
+
+/** Returns whether this member needs no connection to the peer. One may remain from an election. */
+export function isOptionalPeer({ status, lines }: DiagramPeer): boolean {
+  return status === 'unknown' && lines.every(({ state }) => state === 'idle' || state === 'up');
+}
+
+export function describePeerStatus(peer: DiagramPeer): string {
+  if (peer.status === 'unlisted') return 'not a member';
+  if (peer.status === 'linked') return 'connected';
+  if (!isOptionalPeer(peer)) return peer.status;
+  if (peer.lines.some(({ state }) => state === 'up')) return 'connected';
+  return peer.member?.isFaulty ? 'not connected' : 'no connection needed';
+}

@@ -1,0 +1,99 @@
+import { formatDuration, type NameShortener } from '../../../model/format.ts';
+import { formatRole } from '../../../model/vocabulary.ts';
+import { renderOmitted } from '../components.ts';
+import { LEADER_ICON } from '../icons.ts';
+import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
+import { createNameFormatter } from '../members.ts';
+import { formatBytes, formatRtt, getTone } from '../text.ts';
+import { MAX_MEMBERS } from '../timeline.ts';
+import type { PageState } from '../view.ts';
+import {
+  buildDiagramPeers,
+  type DiagramLine,
+  type DiagramPeer,
+  describePeerStatus,
+  isOptionalPeer,
+  type LineState,
+  limitPeers,
+} from './diagram-model.ts';
+
+/**
+ * Renders this member, its peers and a line for each kind of connection between them. The diagram
+ * uses HTML instead of SVG, so that the browser wraps long names at any width.
+ */
+export function renderDiagram(state: PageState): Markup {
+  const { report } = state;
+  const peers = buildDiagramPeers(state);
+  const heading = markup`<h2>This member's connections</h2>`;
+  if (peers.length === 0)
+    return markup`${heading}<p class="muted">No peer is configured or connected.</p>`;
+  const formatName = createNameFormatter(state);
+  const { kind } = report.mesh;
+  return markup`${heading}<div class="diagram">
+<div class="box member ${getTone(report)}"><p class="address">this member</p>
+<p class="name">${report.role === 'leader' ? LEADER_ICON : EMPTY_MARKUP}${formatName(report.member.name)}</p>
+<p class="address">${report.member.addresses.join(', ')}</p><p class="status">${formatRole(report.role)}</p></div>
+${kind === 'none' || kind === 'unknown' ? EMPTY_MARKUP : markup`<p class="proxy">${kind} proxy</p>`}
+<ul class="peers">${limitPeers(peers, MAX_MEMBERS).map((peer) => drawPeer(peer, formatName))}</ul></div>
+${renderOmitted(peers.length - MAX_MEMBERS)}`;
+}
+
+function drawPeer(peer: DiagramPeer, formatName: NameShortener): Markup {
+  const { name, addresses, status, role, lines, member } = peer;
+  // A fault of the peer matters more than the status of the connections, which the lines show.
+  const fault = member?.isFaulty ? member.state : null;
+  const tone = fault ?? (isOptionalPeer(peer) ? 'optional' : status);
+  return markup`<li class="peer ${tone}"><ul>${lines.map(drawLine)}</ul>
+<div class="box"><p class="name" title="${name}">${role === 'leader' ? LEADER_ICON : EMPTY_MARKUP}${formatName(name)}</p>
+<p class="address">${addresses.filter((address) => address !== formatName(name)).join(', ')}</p>
+<p class="status">${role === '' ? '' : `${role} · `}${fault ?? describePeerStatus(peer)}</p></div></li>`;
+}
+
+/** These symbols appear in the middle of a line, so that colour is not the only cue. */
+const LINE_SYMBOLS: Partial<Record<LineState, string>> = {
+  stalled: '‖',
+  missing: '✕',
+  connecting: '…',
+  closing: '–',
+  unknown: '?',
+};
+
+function drawLine(line: DiagramLine): Markup {
+  const { label, direction, state, links } = line;
+  const symbol = LINE_SYMBOLS[state];
+  return markup`<li class="line ${state} ${direction ?? ''}"><span>${label}${links.length > 1 ? ` ×${links.length}` : ''}<span class="sr-only"> ${direction ?? ''} ${state}</span></span>
+<span class="wire" aria-hidden="true">${symbol === undefined ? EMPTY_MARKUP : markup`<b>${symbol}</b>`}</span>
+<span class="detail">${describeLine(line)}</span></li>`;
+}
+
+function describeLine({ state, links }: DiagramLine): string {
+  switch (state) {
+    case 'up': {
+      const rttMs = findMax(links.map(({ vitals }) => vitals?.rttMs));
+      const idleMs = findMax(links.map(({ vitals }) => vitals?.lastHeardMs));
+      return [
+        rttMs !== null && formatRtt(rttMs),
+        idleMs !== null && `data ${formatDuration(idleMs)} ago`,
+      ]
+        .filter(Boolean)
+        .join(' · ');
+    }
+    case 'stalled': {
+      const stalledMs = findMax(links.map((link) => link.stalledMs));
+      const bytes = links.reduce((sum, { unackedBytes }) => sum + unackedBytes, 0);
+      const duration = stalledMs === null ? '' : ` ${formatDuration(stalledMs)}`;
+      return `stalled${duration}${bytes > 0 ? ` · ${formatBytes(bytes)}` : ''}`;
+    }
+    case 'idle':
+      return 'not connected';
+    case 'hidden':
+      return 'seen at the proxy';
+    default:
+      return state;
+  }
+}
+
+function findMax(values: readonly (number | null | undefined)[]): number | null {
+  const known = values.filter((value) => typeof value === 'number');
+  return known.length === 0 ? null : Math.max(...known);
+}

@@ -1,0 +1,82 @@
+import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../../model/findings.ts';
+import type { Finding } from '../../../model/report.ts';
+import { renderOmitted, renderProse } from '../components.ts';
+import { renderIcon } from '../icons.ts';
+import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
+import { listMembers } from '../members.ts';
+import { renderPortForwards } from '../pod-commands.ts';
+import { canReadSockets, findMainFinding, formatCount } from '../text.ts';
+import { MAX_MEMBERS } from '../timeline.ts';
+import type { PageState } from '../view.ts';
+
+const MAX_FINDINGS = 12;
+const MAX_EVIDENCE_ROWS = 8;
+
+/**
+ * Renders the cause and remedy of the main finding, whose summary is in the verdict directly above.
+ * Unrelated findings follow, and informational findings are collapsed.
+ */
+export function renderFindings(state: PageState): Markup {
+  const { report, runbookUrl } = state;
+  const { following, others, notes } = groupFindingsByCause(report.findings);
+  const main = findMainFinding(report);
+  const remaining = [...others, ...notes].filter((finding) => finding !== main);
+  const visible = remaining.slice(0, MAX_FINDINGS - 1);
+  const renderCard = (finding: Finding) => markup`<article class="finding ${finding.severity}">
+<h3>${renderIcon(finding.severity)} ${renderProse(finding.summary)}</h3>${renderDetails(finding, runbookUrl)}</article>`;
+  const collapsed = visible.filter(({ severity }) => severity === 'info').map(renderCard);
+  return markup`<h2 class="sr-only">Findings</h2>
+${main === null ? renderNoFinding(state) : markup`<article class="finding">${renderDetails(main, runbookUrl)}${renderSymptoms(following, runbookUrl)}</article>`}
+${renderFaultyPeers(state, main)}
+${visible.filter(({ severity }) => severity !== 'info').map(renderCard)}
+${collapsed.length === 0 ? EMPTY_MARKUP : markup`<details id="notes"><summary>${formatCount(collapsed.length, 'informational finding')}</summary>${collapsed}</details>`}
+${renderOmitted(remaining.length - visible.length)}`;
+}
+
+function renderNoFinding({ report }: PageState): Markup {
+  if (report.verdict === 'healthy')
+    return markup`<p class="muted">The probe found no problem with this member.</p>`;
+  if (!canReadSockets(report))
+    return markup`<p>The probe cannot read the sockets, so it cannot identify a cause.</p>`;
+  return markup`<p>The probe has not identified a cause yet. The <a href="#checks">checks</a> show what it has observed.</p>`;
+}
+
+/** If the fault is in another member, that member's own page shows its cause. */
+function renderFaultyPeers(state: PageState, main: Finding | null): Markup {
+  if (main?.severity === 'critical') return EMPTY_MARKUP;
+  const faulty = listMembers(state, MAX_MEMBERS).filter(({ self, isFaulty }) => isFaulty && !self);
+  const commands = renderPortForwards(faulty, state.probePort);
+  if (commands.length === 0) return EMPTY_MARKUP;
+  const states = faulty.map((member) => `${member.shortName} is ${member.state}`).join(', ');
+  return markup`<div class="hint"><p><strong>${states}.</strong> To see the cause, open the member's own page:</p>${commands}</div>`;
+}
+
+function renderDetails(
+  { code, severity, certainty, evidence, cause, remedy }: Finding,
+  runbookUrl: string | null,
+): Markup {
+  return markup`<dl><dt>Cause</dt><dd>${renderProse(cause)}</dd>
+<dt>Remedy</dt><dd>${renderProse(remedy)}</dd>
+${evidence.length === 0 ? EMPTY_MARKUP : markup`<dt>Evidence</dt><dd>${renderEvidence(evidence)}</dd>`}
+<dt>Runbook</dt><dd>${renderRunbookLink(code, runbookUrl)} <span class="badge ${severity}">${severity}</span> <span class="muted">${certainty}</span></dd></dl>`;
+}
+
+function renderSymptoms(symptoms: readonly Finding[], runbookUrl: string | null): Markup {
+  if (symptoms.length === 0) return EMPTY_MARKUP;
+  const items = symptoms.map(
+    ({ code, summary }) =>
+      markup`<li>${renderRunbookLink(code, runbookUrl)}: ${renderProse(summary)}</li>`,
+  );
+  return markup`<div class="symptoms"><p>${SYMPTOMS_HEADING}:</p><ul>${items}</ul></div>`;
+}
+
+function renderEvidence(evidence: readonly string[]): Markup {
+  const rows = evidence.slice(0, MAX_EVIDENCE_ROWS).map((row) => markup`<li>${row}</li>`);
+  return markup`<ul class="evidence scroll" tabindex="0" aria-label="Evidence">${rows}</ul>${renderOmitted(evidence.length - rows.length)}`;
+}
+
+/** Links to the runbook at `--runbook-url`, or else to the copy that this probe serves. */
+function renderRunbookLink(code: string, runbookUrl: string | null): Markup {
+  const url = runbookUrl === null ? `runbook/${code}` : `${runbookUrl}#${code}`;
+  return markup`<a href="${url}" rel="noreferrer">${code}</a>`;
+}

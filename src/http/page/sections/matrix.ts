@@ -1,0 +1,74 @@
+import {
+  type EnsembleLink,
+  getCombinedLinkStatus,
+  getLinkStatus,
+  type LinkStatus,
+} from '../../../model/ensemble.ts';
+import type { NameShortener } from '../../../model/format.ts';
+import { renderOmitted, renderStatus, renderTable } from '../components.ts';
+import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
+import { createNameFormatter, listMembers } from '../members.ts';
+import { renderPortForwards } from '../pod-commands.ts';
+import { FAULTY_LINK_STATUSES, LINK_STATUS_LABELS } from '../text.ts';
+import { MAX_MEMBERS } from '../timeline.ts';
+import type { PageState } from '../view.ts';
+
+const SYMBOLS = new Map<LinkStatus, string>([
+  ['linked', '●'],
+  ['one-sided', '◐'],
+  ['troubled', '◌'],
+  ['missing', '✕'],
+  ['not-needed', '–'],
+  ['unknown', '?'],
+]);
+
+/** Renders how each member sees its connections to the others. This requires `--ask peers`. */
+export function renderMatrix(state: PageState): Markup {
+  const { ensemble, probePort } = state;
+  if (!ensemble.asked) return EMPTY_MARKUP;
+  const members = listMembers(state, MAX_MEMBERS);
+  const renderCell = (from: string, to: string) =>
+    ensemble.roles.map((role) => {
+      const status = getLinkStatus(ensemble, role, from, to);
+      return markup`<b class="${status}" role="img" title="${role}: ${LINK_STATUS_LABELS[status]}">${SYMBOLS.get(status) ?? ''}</b>`;
+    });
+  const rows = members.map((from) => [
+    from.shortName,
+    ...members.map((to) => (to === from ? '' : renderCell(from.name, to.name))),
+  ]);
+  const legend = [...SYMBOLS].map(
+    ([status, symbol]) =>
+      markup`<span>${renderStatus(status, symbol)} ${LINK_STATUS_LABELS[status]}</span> `,
+  );
+  const commands = renderPortForwards(
+    members.filter(({ self }) => !self),
+    probePort,
+  );
+  return markup`<h2>Who sees whom</h2>
+<div class="matrix">${renderTable('Connections between members', ['Seen by', ...members.map(({ shortName }) => shortName)], rows)}</div>
+<p class="legend">Each cell has one symbol per port: ${ensemble.roles.join(', ')}.<br>${legend}</p>
+${renderOmitted(ensemble.members.length - members.length)}
+${renderFaultyLinks(state)}
+${commands.length === 0 ? EMPTY_MARKUP : markup`<details id="pages" ${commands.length <= 4 ? 'open' : ''}><summary>Open another member's page</summary>${commands}</details>`}`;
+}
+
+function renderFaultyLinks(state: PageState): Markup {
+  const formatName = createNameFormatter(state);
+  const items = state.ensemble.links
+    .filter(
+      (link) =>
+        link.need !== 'not-needed' && FAULTY_LINK_STATUSES.includes(getCombinedLinkStatus(link)),
+    )
+    .slice(0, MAX_MEMBERS)
+    .map((link) => renderFaultyLink(link, formatName));
+  return items.length === 0 ? EMPTY_MARKUP : markup`<ul class="faulty-links">${items}</ul>`;
+}
+
+function renderFaultyLink(link: EnsembleLink, formatName: NameShortener): Markup {
+  const [a = '', b = ''] = link.between.map(formatName);
+  const status = getCombinedLinkStatus(link);
+  const problem = link.oneSided
+    ? `seen only by ${link.sight[0] === 'up' ? a : b}`
+    : LINK_STATUS_LABELS[status];
+  return markup`<li>${renderStatus(status, `${a} – ${b}`)}: the connection on the ${link.role} port is ${problem}.</li>`;
+}

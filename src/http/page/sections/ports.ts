@@ -1,0 +1,87 @@
+import type { PortReport, Report } from '../../../model/report.ts';
+import { renderStatus, renderTable } from '../components.ts';
+import { EMPTY_MARKUP, type Markup, type MarkupValue, markup } from '../markup.ts';
+import { canReadSockets, formatBytes } from '../text.ts';
+import type { PageState } from '../view.ts';
+
+const HEADERS = [
+  'Port',
+  'LISTEN',
+  'ESTABLISHED',
+  'Stalled',
+  'Accept queue',
+  'Unread',
+  'Unacknowledged',
+  'Other sockets',
+];
+
+/** Renders the listener, connections and queues of each monitored port. */
+export function renderPorts(state: PageState): Markup {
+  if (!canReadSockets(state.report)) return EMPTY_MARKUP;
+  const rows = selectActivePorts(state.report).map((port) => buildRow(state, port));
+  return markup`<h2>Ports</h2>${renderTable('Sockets by port', HEADERS, rows)}`;
+}
+
+/** If a role has alternative ports, selects those in use, or the first one if none is in use. */
+function selectActivePorts({ ports }: Report): readonly PortReport[] {
+  const isUsed = ({ listener, links }: PortReport) =>
+    listener !== null || links.inbound + links.outbound > 0;
+  return ports.filter((port) => {
+    const alternatives = ports.filter(({ role }) => role === port.role);
+    return isUsed(port) || (!alternatives.some(isUsed) && alternatives[0] === port);
+  });
+}
+
+function buildRow(state: PageState, port: PortReport): readonly MarkupValue[] {
+  const { report } = state;
+  const { listener, links, unreadBytes, unackedBytes } = port;
+  const isStrict = report.asked.envoy?.ports.some(
+    (proxied) => proxied.port === port.port && proxied.mtls === 'strict',
+  );
+  // A busy server always has short queues, so they are highlighted only if their check fails too.
+  const queueStatus = report.checks.find(({ name }) => name === 'queues')?.status ?? 'pass';
+  const renderQueue = (length: number, label: string | number) =>
+    length > 0 && queueStatus !== 'pass' ? renderStatus(queueStatus, label) : label;
+  const otherStates = Object.entries(port.states)
+    .filter(([name, count]) => count > 0 && name !== 'listen' && name !== 'established')
+    .map(([name, count]) => `${count} ${name.toUpperCase()}`);
+  return [
+    markup`${port.port}<small>${port.role}${isStrict ? ', mTLS' : ''}</small>`,
+    renderListener(state, port),
+    renderEstablished(port),
+    links.stalled > 0 ? renderStatus('stalled', links.stalled) : 0,
+    listener === null ? '–' : renderQueue(listener.acceptQueue, listener.acceptQueue),
+    renderQueue(unreadBytes, formatBytes(unreadBytes)),
+    formatBytes(unackedBytes),
+    otherStates.join(', ') || '–',
+  ];
+}
+
+const BINDINGS = {
+  wildcard: 'all addresses',
+  pod: 'pod address',
+  loopback: 'loopback only',
+} as const;
+
+function renderListener(
+  { report, profile }: PageState,
+  { listener, role, port }: PortReport,
+): Markup {
+  const status = report.checks.find(({ name }) => name === `${role}-port`)?.status ?? 'pass';
+  if (listener !== null) {
+    const endpoints = listener.addresses.map(
+      (address) => `${address.includes(':') ? `[${address}]` : address}:${port}`,
+    );
+    return markup`${renderStatus(status, endpoints.join(' '))}<small>${BINDINGS[listener.reach]}</small>`;
+  }
+  if (status === 'fail' || status === 'warn') return renderStatus(status, 'not listening');
+  const isLeaderOnly = profile.ports.some(
+    (spec) => spec.role === role && spec.listens === 'leader',
+  );
+  return markup`not listening${isLeaderOnly ? markup`<small>only the leader listens</small>` : EMPTY_MARKUP}`;
+}
+
+function renderEstablished({ links: { inbound, outbound, expected } }: PortReport): Markup {
+  const expectation = expected === null ? '' : ` of ${expected} expected`;
+  return markup`<strong>${inbound + outbound}</strong>${expectation}<small>${inbound} in, ${outbound} out</small>`;
+}

@@ -1,0 +1,32 @@
+import type { Report } from '../../../model/report.ts';
+import { type Markup, markup } from '../markup.ts';
+import { formatCount } from '../text.ts';
+import type { PageState } from '../view.ts';
+import { drawEnsembleGraph } from './graph.ts';
+
+/** Renders the state of each voter, the quorum's figures and the status of the local server. */
+export function renderQuorum(state: PageState): Markup {
+  const { report } = state;
+  const { size, inQuorum, spare } = report.ensemble;
+  const facts = {
+    Voters: size ?? 'unknown',
+    Working: inQuorum,
+    Majority: report.quorum.majority,
+    Tolerates: spare === null ? null : formatCount(spare, 'failure'),
+    'Server status': describeServer(report),
+    Mesh: describeMesh(report),
+  };
+  const items = Object.entries(facts).flatMap(([label, value]) =>
+    value === null ? [] : [markup`<div><dt>${label}</dt><dd>${value}</dd></div>`],
+  );
+  return markup`<h2>Quorum</h2>${drawEnsembleGraph(state)}<dl class="facts">${items}</dl>`;
+}
+
+function describeServer({ asked: { srvr } }: Report): string | null {
+  return srvr && [srvr.state, srvr.mode, srvr.version].filter(Boolean).join(', ');
+}
+
+function describeMesh({ mesh: { kind, inbound } }: Report): string | null {
+  if (kind === 'none' || kind === 'unknown') return null;
+  return inbound === 'unknown' ? kind : `${kind}, ${inbound} delivery`;
+}

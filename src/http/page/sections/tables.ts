@@ -1,0 +1,57 @@
+import { formatDuration } from '../../../model/format.ts';
+import { renderOmitted, renderStatus, renderTable } from '../components.ts';
+import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
+import { createNameFormatter } from '../members.ts';
+import { formatBytes, formatRtt } from '../text.ts';
+import type { PageState } from '../view.ts';
+import { buildDiagramPeers, describePeerStatus, limitPeers } from './diagram-model.ts';
+
+const MAX_PEERS = 32;
+const MAX_CONNECTIONS = 48;
+
+/** Renders the data of the connection diagram as tables, with full names and TCP statistics. */
+export function renderPeerTables(state: PageState): Markup {
+  return markup`${renderPeers(state)}${renderConnections(state)}`;
+}
+
+function renderPeers(state: PageState): Markup {
+  const peers = buildDiagramPeers(state);
+  if (peers.length === 0) return EMPTY_MARKUP;
+  const rows = limitPeers(peers, MAX_PEERS).map((peer) => {
+    const { name, addresses, status, role, member } = peer;
+    const probe = member?.rttMs == null ? member?.probe : formatRtt(member.rttMs);
+    return [
+      name,
+      member ? renderStatus(member.state) : '–',
+      role || '–',
+      renderStatus(status, describePeerStatus(peer)),
+      addresses.join(', ') || '–',
+      state.ensemble.asked ? (probe ?? '–') : 'not queried',
+    ];
+  });
+  const headers = ['Member', 'State', 'Role', 'Connection', 'Addresses', 'Probe response'];
+  return markup`<h2>Peers</h2>${renderTable('Peers', headers, rows)}${renderOmitted(peers.length - rows.length)}`;
+}
+
+function renderConnections(state: PageState): Markup {
+  const { links } = state.report;
+  if (links.length === 0) return EMPTY_MARKUP;
+  const formatName = createNameFormatter(state);
+  const rows = links
+    .toSorted((a, b) => Number(a.state === 'up') - Number(b.state === 'up'))
+    .slice(0, MAX_CONNECTIONS)
+    .map(({ vitals, stalledMs, ...link }) => [
+      `${link.port} ${link.role}`,
+      link.peer === null ? 'hidden by the proxy' : formatName(link.peer),
+      link.direction,
+      renderStatus(
+        link.state,
+        stalledMs === null ? link.state : `${link.state} for ${formatDuration(stalledMs)}`,
+      ),
+      formatBytes(link.unackedBytes),
+      vitals?.lastHeardMs == null ? '–' : `${formatDuration(vitals.lastHeardMs)} ago`,
+      vitals?.rttMs == null ? '–' : formatRtt(vitals.rttMs),
+    ]);
+  const headers = ['Port', 'Peer', 'Direction', 'State', 'Unacknowledged', 'Last received', 'RTT'];
+  return markup`<h2>Connections</h2>${renderTable('Connections', headers, rows)}${renderOmitted(links.length - rows.length)}`;
+}

@@ -1,0 +1,42 @@
+import { formatEnsembleLine } from '../../../model/ensemble.ts';
+import { formatDuration } from '../../../model/format.ts';
+import { renderProse } from '../components.ts';
+import { renderIcon } from '../icons.ts';
+import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
+import { explainVerdict, formatHeadline, getPhase, getReadinessBadge, getTone } from '../text.ts';
+import type { PageState } from '../view.ts';
+
+/** Renders the verdicts of the ensemble and of this member. */
+export function renderVerdict(state: PageState): Markup {
+  const { report, profile, nowMs } = state;
+  const tone = getTone(report);
+  const readiness = getReadinessBadge(report);
+  const verdict =
+    getPhase(report) === null
+      ? markup`<strong class="badge ${tone}">${report.verdict}</strong> `
+      : EMPTY_MARKUP;
+  return markup`${renderEnsembleVerdict(state)}
+<div class="verdict ${tone}">${renderIcon(tone)}<div>
+<p class="badges">${verdict}<strong class="badge ${readiness.tone}">${readiness.label}</strong></p>
+<h1>${formatHeadline(report)}${renderDuration(state)}</h1>
+<p class="reason">${renderProse(explainVerdict(report, profile, nowMs))}</p>
+</div></div>`;
+}
+
+/** Without `--ask peers`, a follower normally cannot evaluate the ensemble, so "unknown" is omitted. */
+function renderEnsembleVerdict({ report, ensemble: { asked }, nowMs }: PageState): Markup {
+  const { verdict } = report.ensemble;
+  if (getPhase(report) === 'starting' || (!asked && verdict === 'unknown')) return EMPTY_MARKUP;
+  return markup`<p class="ensemble-verdict ${verdict}">${renderIcon(verdict)}<span><strong>Ensemble ${verdict}</strong> ${formatEnsembleLine(report.ensemble, nowMs)}</span></p>`;
+}
+
+/** Renders the time since the role, readiness or verdict last changed. */
+function renderDuration({ report, transitions, nowMs }: PageState): Markup {
+  const last = transitions.findLast(
+    ({ kind }) => kind === 'role' || kind === 'ready' || kind === 'verdict',
+  );
+  const elapsedMs = nowMs - Date.parse(last?.at ?? report.readiness.since ?? '');
+  return elapsedMs >= 1_000
+    ? markup` <small>for ${formatDuration(elapsedMs)}</small>`
+    : EMPTY_MARKUP;
+}
