@@ -3,7 +3,7 @@
  * writes the schemas that the package exports.
  */
 import { spawnSync } from 'node:child_process';
-import { chmodSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -22,6 +22,7 @@ function runNode(...argv: readonly string[]): string {
 
 rmSync(dist, { recursive: true, force: true });
 runNode(tsc, '-p', join(root, 'tsconfig.build.json'), '--outDir', dist);
+copyFileSync(join(root, 'src/http/page/style.css'), join(dist, 'http/page/style.css'));
 // npm sets the executable bit only when it installs, so a rebuild would break a linked checkout.
 for (const command of ['main.js', 'kubectl-quorum.js']) chmodSync(join(dist, command), 0o755);
 writeFileSync(join(dist, 'report.schema.json'), runNode(program, 'schema'));

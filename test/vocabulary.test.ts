@@ -57,7 +57,7 @@ const ALLOWED = new Map<string, Allowed>([
   ['model/', CONTRACT],
   ['agent/', ASKED],
   ['http/metrics/collectors.ts', ASKED],
-  ['http/page/diagram.ts', ASKED],
+  ['http/page/sections/quorum.ts', ASKED],
   ['quorum/', ASKED],
   ['report/', ASKED],
   ['commands/', ASKED],

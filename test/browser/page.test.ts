@@ -218,9 +218,15 @@ describe('the status page in a real browser', () => {
   test('the Tab key reaches every control in document order', { skip }, async () => {
     server.show(STATES.looking);
     const { page } = await openPage(browser, server.url);
-    const controls = await page.locator('a, summary, button, :checked, [tabindex]').filter({ visible: true }).all();
-assert.ok(controls.length > 10);
-for (const control of controls) { await page.keyboard.press('Tab'); assert.equal(await control.and(page.locator(':focus')).count(), 1); }
+    const controls = await page
+      .locator('a, summary, button, :checked, [tabindex]')
+      .filter({ visible: true })
+      .all();
+    assert.ok(controls.length > 10);
+    for (const control of controls) {
+      await page.keyboard.press('Tab');
+      assert.equal(await control.and(page.locator(':focus')).count(), 1);
+    }
     await page.close();
   });
 
@@ -231,7 +237,7 @@ for (const control of controls) { await page.keyboard.press('Tab'); assert.equal
     const twentyAgo = new Date(NOW_MS - 20 * 60_000).toISOString();
     const { page, errors } = await openPage(browser, `${still.url}#at=${twentyAgo}`);
     await page.getByText('30 min', { exact: true }).click();
-// Both elements are measured in one call, because every update recreates the marker.
+    // Both elements are measured in one call, because every update recreates the marker.
     const share = await page.evaluate(`(() => {
       const track = document.querySelector('.track').getBoundingClientRect();
       const mark = document.querySelector('.moment').getBoundingClientRect();
@@ -241,7 +247,7 @@ for (const control of controls) { await page.keyboard.press('Tab'); assert.equal
     still.show({ ...STATES.learner, timeline: STATES.looking.timeline });
     await page.locator('.track path.out').first().waitFor({ state: 'attached' });
     assert.equal(await page.locator('.moment').count(), 1);
-assert.ok(await page.locator('.track .range-30').isVisible());
+    assert.ok(await page.locator('.track .range-30').isVisible());
     assert.deepEqual(errors, []);
     const plain = await browser.newPage({ javaScriptEnabled: false });
     await plain.goto(still.url);
@@ -252,24 +258,28 @@ assert.ok(await page.locator('.track .range-30').isVisible());
     await still.close();
   });
 
-  test('the copy buttons copy commands and a permalink, also in the runbook', { skip }, async () => {
-server.show(STATES.asked);
-const { page, errors } = await openPage(browser, server.url, { permissions: ['clipboard-read', 'clipboard-write'] });
-async function copy(selector: string): Promise<string> {
-await page.locator(selector).first().click();
-await page.locator(`${selector}[data-copied]`).waitFor();
-return String(await page.evaluate('navigator.clipboard.readText()'));
-}
-assert.equal(await copy('#pages button'), 'kubectl port-forward -n prod pod/zk-1 :4888');
-assert.match(await copy('#timeline button'), /^http:.*#at=2026-03-01T/);
-await page.goto(`${server.url}/runbook/no-quorum`);
-assert.match(await copy('#start-here button'), /^POD=zk-0 /m);
-assert.deepEqual(await findAccessibilityViolations(page), []);
-assert.deepEqual(errors, []);
-await page.close();
-});
+  test('the copy buttons copy commands and a permalink, also in the runbook', {
+    skip,
+  }, async () => {
+    server.show(STATES.asked);
+    const { page, errors } = await openPage(browser, server.url, {
+      permissions: ['clipboard-read', 'clipboard-write'],
+    });
+    async function copy(selector: string): Promise<string> {
+      await page.locator(selector).first().click();
+      await page.locator(`${selector}[data-copied]`).waitFor();
+      return String(await page.evaluate('navigator.clipboard.readText()'));
+    }
+    assert.equal(await copy('#pages button'), 'kubectl port-forward -n prod pod/zk-1 :4888');
+    assert.match(await copy('#timeline button'), /^http:.*#at=2026-03-01T/);
+    await page.goto(`${server.url}/runbook/no-quorum`);
+    assert.match(await copy('#start-here button'), /^POD=zk-0 /m);
+    assert.deepEqual(await findAccessibilityViolations(page), []);
+    assert.deepEqual(errors, []);
+    await page.close();
+  });
 
-test('the printed page does not overflow', { skip }, async () => {
+  test('the printed page does not overflow', { skip }, async () => {
     server.show(STATES.asked);
     const { page } = await openPage(browser, server.url, { viewport: { width: 700, height: 900 } });
     await page.emulateMedia({ media: 'print' });

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { get } from 'node:http';
 import { fileURLToPath } from 'node:url';
+import type { Report } from '../../src/model/report.ts';
 import { reportSchema } from '../../src/model/report-schema.ts';
 import { IMAGE_FLAGS } from '../support/image-flags.ts';
 import type { Ports } from './member.ts';
@@ -9,17 +9,11 @@ import type { Ports } from './member.ts';
 export { IMAGE_FLAGS };
 export const BUILT_PROGRAM = fileURLToPath(new URL('../../dist/main.js', import.meta.url));
 
-/** What the agent says at one moment. */
-export interface Observation {
-  readonly ready: boolean;
-  readonly role: string;
-}
-
 export interface Agent {
   readonly url: string;
-  /** Asks `/readyz` and the report; `null` while nothing answers, and where another report came between the two. */
-  observe(): Promise<Observation | null>;
-  /** Resolves to the exit code; `null` where a signal ended it. */
+  /** Resolves to `null` if the probe does not respond, or if `/readyz` and the report disagree. */
+  fetchReport(): Promise<Report | null>;
+  /** Resolves to the exit code, or to `null` if a signal ended the process. */
   readonly exited: Promise<number | null>;
   stop(): Promise<void>;
 }
@@ -27,18 +21,18 @@ export interface Agent {
 export interface AgentOptions {
   /** The agent's main file: built JavaScript, or its TypeScript source. */
   readonly program: string;
-  /** The members' addresses; the agent watches the first, unless told of another. */
+  /** The members' addresses. The agent watches the first member unless `watched` is set. */
   readonly addresses: readonly string[];
   readonly watched?: { readonly name: string; readonly address: string };
-  /** Whether it asks the other members' agents, which then listen on the same port. */
-  readonly asksPeers?: boolean;
+  /** The value of `--ask`. With `peers`, all agents must listen on the same port. */
+  readonly ask?: string;
   readonly ports: Ports;
   /** `[HOST:]PORT` */
   readonly listen: string;
   readonly settleMs: number;
 }
 
-/** What Node is started with to run the agent beside the stand-in, the image's flags first. */
+/** Builds the Node.js arguments that run an agent for a stand-in member with the image's flags. */
 export function buildAgentArguments(options: AgentOptions): string[] {
   const { program, addresses, ports, watched } = options;
   return [
@@ -53,28 +47,31 @@ export function buildAgentArguments(options: AgentOptions): string[] {
     `--ports=client=${ports.client},quorum=${ports.quorum},election=${ports.election}`,
     `--settle=${options.settleMs}ms`,
     `--listen=${options.listen}`,
-    ...(options.asksPeers === true ? ['--ask=peers'] : []),
+    ...(options.ask === undefined ? [] : [`--ask=${options.ask}`]),
     '--log-level=error',
   ];
 }
 
-/** Starts the agent as a process of its own; what it says on stderr is shown. */
+/** Starts the agent in a child process that inherits standard error. */
 export function startAgent(options: AgentOptions): Agent {
   const child = spawn(process.execPath, buildAgentArguments(options), {
     stdio: ['ignore', 'ignore', 'inherit'],
   });
-  const exited = exitOf(child);
+  const exited = waitForExit(child);
   const url = `http://${options.listen}/`;
   return {
     url,
     exited,
-    async observe() {
-      const readyz = await ask(`${url}readyz`);
-      const answer = await ask(`${url}api/v1/report`);
-      if (readyz === null || answer === null) return null;
-      const ready = readyz.status === 200;
-      const { role, ready: wasReady } = reportIn(answer.body) ?? { role: 'unknown', ready };
-      return ready === wasReady ? { ready, role } : null;
+    async fetchReport() {
+      try {
+        const signal = AbortSignal.timeout(2_000);
+        const readyz = await fetch(`${url}readyz`, { method: 'HEAD', signal });
+        const response = await fetch(`${url}api/v1/report`, { signal });
+        const report = reportSchema.parse(await response.json());
+        return report.ready === readyz.ok ? report : null;
+      } catch {
+        return null;
+      }
     },
     async stop() {
       child.kill('SIGTERM');
@@ -83,36 +80,7 @@ export function startAgent(options: AgentOptions): Agent {
   };
 }
 
-async function exitOf(child: ChildProcess): Promise<number | null> {
+async function waitForExit(child: ChildProcess): Promise<number | null> {
   const [code]: unknown[] = await once(child, 'exit');
   return typeof code === 'number' ? code : null;
-}
-
-interface Answer {
-  readonly status: number;
-  readonly body: string;
-}
-
-function ask(url: string): Promise<Answer | null> {
-  return new Promise((resolve) => {
-    const request = get(url, { agent: false, timeout: 2_000 }, (response) => {
-      let body = '';
-      response.setEncoding('utf8');
-      response.on('data', (text: string) => {
-        body += text;
-      });
-      response.on('end', () => resolve({ status: response.statusCode ?? 0, body }));
-      response.on('error', () => resolve(null));
-    });
-    request.on('timeout', () => request.destroy());
-    request.on('error', () => resolve(null));
-  });
-}
-
-function reportIn(body: string): Observation | null {
-  try {
-    return reportSchema.parse(JSON.parse(body));
-  } catch {
-    return null;
-  }
 }

@@ -1,8 +1,11 @@
-/** Stands in for an agent that sees nothing: ready whatever happens. The demo must not be content with it. */
+/** A fake probe that always reports a healthy ensemble. The demo must fail with it. */
 import { createServer } from 'node:http';
+import { STATES } from '../http/page/states.ts';
 
 const listen = process.argv.find((argument) => argument.startsWith('--listen=')) ?? '';
 const [, host, port] = /^--listen=(.*):(\d+)$/.exec(listen) ?? [];
-const server = createServer((_request, response) => response.end('ok\n'));
+const server = createServer((_request, response) =>
+  response.end(JSON.stringify(STATES.leader.report)),
+);
 server.listen(Number(port), host);
 process.on('SIGTERM', () => process.exit(0));

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
@@ -7,72 +7,123 @@ import { fileURLToPath } from 'node:url';
 import { buildProgram } from '../support/built-program.ts';
 import { pickRandomPorts } from './network.ts';
 
-function path(relative: string): string {
+function resolvePath(relative: string): string {
   return fileURLToPath(new URL(relative, import.meta.url));
 }
 
 interface Outcome {
   readonly code: unknown;
-  readonly told: string;
+  readonly output: string;
 }
 
-/** Runs the demo on ports of its own; `onLine` may stop it by what it says. */
+const UNSHARE_ARGS = [
+  '--map-root-user',
+  '--net',
+  'sh',
+  '-c',
+  'ip link set lo up && exec "$@"',
+  'sh',
+];
+const canUnshare = spawnSync('unshare', [...UNSHARE_ARGS, 'true']).status === 0;
+
+interface RunOptions {
+  /** Runs the demo in its own network namespace, so that other tests' probes do not see its proxy. */
+  readonly isIsolated?: boolean;
+  /** Each action runs once, in order, when the output matches its pattern. */
+  readonly actions?: readonly (readonly [RegExp, (child: ChildProcess) => unknown])[];
+}
+
+/** Runs the demo on random ports. */
 async function runDemo(
   args: readonly string[],
-  stopAfter?: RegExp,
-  stop = (child: ChildProcess): unknown => child.kill('SIGINT'),
+  { isIsolated = false, actions = [] }: RunOptions = {},
 ): Promise<Outcome> {
   const ports = pickRandomPorts();
-  const child = spawn(process.execPath, [
-    ...['--import', 'tsx', path('demo.ts'), ...args, `--listen-port=${ports.election + 1}`],
+  const argv = [
+    '--import',
+    'tsx',
+    resolvePath('demo.ts'),
+    ...args,
+    `--listen-port=${ports.election + 1}`,
     `--ports=client=${ports.client},quorum=${ports.quorum},election=${ports.election}`,
-  ]);
+  ];
+  const child = isIsolated
+    ? spawn('unshare', [...UNSHARE_ARGS, process.execPath, ...argv])
+    : spawn(process.execPath, argv);
+  const pending = [...actions];
   const exited = once(child, 'exit');
-  let told = '';
+  let output = '';
   child.stdout.setEncoding('utf8').on('data', (part: string) => {
-    told += part;
-    if (stopAfter?.test(told)) stop(child);
+    output += part;
+    if (pending[0]?.[0].test(output)) pending.shift()?.[1](child);
   });
-  const complaints = await text(child.stderr);
+  const stderr = await text(child.stderr);
   const [code] = await exited;
-  return { code, told: told + complaints };
+  return { code, output: output + stderr };
 }
 
-test('readiness is told as given, lost with the leader and given again', async () => {
-  const { code, told } = await runDemo(['--once', `--program=${buildProgram().path}`]);
-  assert.equal(code, 0, told);
-  assert.match(told, /Open http:\/\/127\.\S+:\d+\/, the page of zk-1/);
-  assert.match(
-    told,
-    /says ready.*zk-3 \S+, the leader, is lost.*says NOT ready.*zk-2 \S+ is elected.*says ready/s,
+const FAKE_PROBE = `--program=${resolvePath('always-ready.ts')}`;
+
+test('the real probe names the cause of each fault and recovers', {
+  skip: !canUnshare && process.env['CI'] !== 'true' && 'needs unshare and ip',
+}, async () => {
+  const { code, output } = await runDemo(['--once', `--program=${buildProgram().path}`], {
+    isIsolated: true,
+  });
+  assert.equal(code, 0, output);
+  assert.deepEqual(
+    output.match(/^[a-z-]+(?= \((?:critical|warning|info))/gm)?.slice(0, 3),
+    ['mesh-loopback-delivery', 'accept-queue-backlog', 'no-quorum'],
+    output,
   );
 });
 
-test('an agent that stays ready through the loss of the leader fails the demo', async () => {
-  const { code, told } = await runDemo(['--once', `--program=${path('always-ready.ts')}`]);
-  assert.equal(code, 1, told);
-  assert.match(told, /did not turn not ready/);
+test('the demo fails if the probe stays ready without a leader', async () => {
+  const { code, output } = await runDemo([
+    '--once',
+    '--scenario=leader',
+    '--timeout=8',
+    FAKE_PROBE,
+  ]);
+  assert.equal(code, 1, output);
+  assert.match(output, /did not report the expected state/);
 });
 
-test('the demo stops cleanly when told to', async () => {
-  const program = `--program=${path('always-ready.ts')}`;
-  const { code, told } = await runDemo([program], /says ready/);
-  assert.equal(code, 0, told);
+test('keys select a scenario and quit', async () => {
+  const { code, output } = await runDemo(['--scenario=healthy', FAKE_PROBE], {
+    actions: [
+      [/READY/, ({ stdin }) => stdin?.write('3')],
+      [/is frozen/, ({ stdin }) => stdin?.write('4')],
+      [/has crashed/, ({ stdin }) => stdin?.write('q')],
+    ],
+  });
+  assert.equal(code, 0, output);
+  assert.deepEqual(output.match(/(?<=── \[)\d/g), ['1', '3', '4']);
 });
 
-test('the demo ends with whoever reads it, and its probes with it', {
-  timeout: 60_000,
-}, async () => {
-  const program = `--program=${path('always-ready.ts')}`;
-  const { code, told } = await runDemo([program], /says ready/, ({ stdout }) => stdout?.destroy());
-  assert.equal(code, 0, told);
-  const [url = ''] = /http:\/\/\S+(?=,)/.exec(told) ?? [];
-  await assert.rejects(fetch(url), /fetch failed/);
-});
+for (const [event, stop] of [
+  ['SIGINT', (child: ChildProcess) => child.kill('SIGINT')],
+  [
+    'a closed output pipe',
+    ({ stdout, stdin }: ChildProcess) => {
+      stdout?.destroy();
+      stdin?.write('1');
+    },
+  ],
+] as const) {
+  test(`${event} stops the demo and its probes`, { timeout: 90_000 }, async () => {
+    const { code, output } = await runDemo(['--scenario=healthy', FAKE_PROBE], {
+      actions: [[/READY/, stop]],
+    });
+    assert.equal(code, 0, output);
+    const [url = ''] = /http:\/\/\S+/.exec(output) ?? [];
+    await assert.rejects(fetch(url), /fetch failed/);
+  });
+}
 
-test('an unknown option and a missing program are refused by name', async () => {
-  assert.deepEqual((await runDemo(['--twice'])).code, 2);
+test('an unknown scenario and a missing program are usage errors', async () => {
+  assert.deepEqual((await runDemo(['--scenario=fire'])).code, 2);
   const missing = await runDemo(['--program=nowhere.js']);
   assert.equal(missing.code, 2);
-  assert.match(missing.told, /no nowhere\.js: run "npm ci"/);
+  assert.match(missing.output, /no nowhere\.js: run "npm ci"/);
 });

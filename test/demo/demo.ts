@@ -1,41 +1,71 @@
 /**
- * `npm run demo`: a stand-in ensemble on loopback addresses, each member with its probe, and a leader that
- * is lost and replaced, so that readiness is seen to change.
+ * `npm run demo` starts a stand-in ensemble on loopback addresses with a real probe for each member,
+ * and then injects the faults in `scenarios.ts`.
  */
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
+import { getErrorMessage } from '../../src/model/format.ts';
 import { type Agent, startAgent } from './agent.ts';
 import type { Member } from './member.ts';
-import { type DemoNetwork, findDemoNetwork, findPort } from './network.ts';
+import { forkMember } from './member-process.ts';
+import { findDemoNetwork, findPort } from './network.ts';
 import { type DemoOptions, HELP, parseOptions } from './options.ts';
-import { type StandIn, startStandIn, ZOOKEEPER_PORTS } from './stand-in.ts';
-import { type Pace, type Stage, tellOnce } from './story.ts';
+import { createPlayer, DetectionError, type Player } from './player.ts';
+import { SCENARIOS } from './scenarios.ts';
+import { startStandIn, ZOOKEEPER_PORTS } from './stand-in.ts';
+import { listenForKeys, printIntroduction } from './terminal.ts';
 
-const SLOW: Pace = { healthyMs: 8_000, lookingMs: 6_000, recoveredMs: 4_000, settleMs: 3_000 };
-const QUICK: Pace = { healthyMs: 300, lookingMs: 300, recoveredMs: 0, settleMs: 1_000 };
+const SETTLE_MS = 2_000;
+/** A terminal in raw mode sends Ctrl-C as a character instead of a signal. */
+const QUIT_KEYS = ['q', '\u0003'];
 
-process.exitCode = await run(process.argv.slice(2));
+try {
+  const options = parseOptions(process.argv.slice(2));
+  if (options.help) process.stdout.write(`${HELP}\n`);
+  else await runDemo(options);
+} catch (error) {
+  process.stderr.write(`demo: ${getErrorMessage(error)}\n`);
+  process.exitCode = error instanceof DetectionError ? 1 : 2;
+}
 
-/** Resolves to the exit code: 0 as asked for, 1 the agent did not follow, 2 the demo cannot run. */
-async function run(args: readonly string[]): Promise<number> {
+async function runDemo(options: DemoOptions): Promise<void> {
+  checkRequirements(options.program);
+  const network = await findDemoNetwork(
+    options.ports ?? ZOOKEEPER_PORTS,
+    options.ports === null ? 'replace' : 'refuse',
+  );
+  const port = await findPort(options.listenPort, network.addresses);
+  const watched = forkMember(1, network.addresses[0] ?? '', network.ports);
+  const standIn = await startStandIn({ ...network, watched });
+  const startProbe = (member: Member) =>
+    startAgent({
+      ...network,
+      program: options.program,
+      watched: member,
+      // Only the watched stand-in responds to status requests.
+      ask: member === watched ? 'server,peers' : 'peers',
+      listen: `${member.address}:${port}`,
+      settleMs: SETTLE_MS,
+    });
+  const agent = startProbe(watched);
+  const agents = [agent, ...standIn.members.slice(1).map(startProbe)];
   try {
-    const options = parseOptions(args);
-    if (options.help) {
-      process.stdout.write(`${HELP}\n`);
-      return 0;
-    }
-    refuseWhereImpossible(options.program);
-    return await play(options);
-  } catch (error) {
-    process.stderr.write(`demo: ${error instanceof Error ? error.message : String(error)}\n`);
-    return 2;
+    const playing = playUntilQuit(
+      createPlayer({ standIn, watched }, agent, options),
+      agents,
+      options,
+    );
+    printIntroduction(standIn, agent.url);
+    await playing;
+  } finally {
+    await Promise.all(agents.map(({ stop }) => stop()));
+    await standIn.close();
   }
 }
 
-function refuseWhereImpossible(program: string): void {
+function checkRequirements(program: string): void {
   if (process.platform !== 'linux') {
     throw new Error(
-      `needs Linux, whose /proc/net/tcp the agent reads; this is ${process.platform}`,
+      `the probe reads the socket table of Linux, but this system is ${process.platform}`,
     );
   }
   if (!existsSync(program)) {
@@ -43,87 +73,29 @@ function refuseWhereImpossible(program: string): void {
   }
 }
 
-async function play(options: DemoOptions): Promise<number> {
-  const pace = options.once ? QUICK : SLOW;
-  const place = await placeFor(options);
-  const standIn = await startStandIn(place);
-  const port = await findPort(options.listenPort, place.addresses);
-  const agents = new Map(
-    standIn.members.map((member): [Member, Agent] => [
-      member,
-      startAgent({
-        program: options.program,
-        addresses: place.addresses,
-        watched: member,
-        asksPeers: true,
-        ports: place.ports,
-        listen: `${member.address}:${port}`,
-        settleMs: pace.settleMs,
-      }),
-    ]),
-  );
-  const agent = agents.get(standIn.watched);
-  if (agent === undefined) throw new Error('the watched member is not one of the ensemble');
-  const stop = new AbortController();
-  const stopped = once(stop.signal, 'abort');
-  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(name, () => stop.abort());
-  // Nobody reads on, as after `| head`: the probes must not outlive it.
-  process.stdout.on('error', () => stop.abort());
-
-  introduce(standIn, agent);
-  const stage = { standIn, agent, pace, say: speaker(), signal: stop.signal };
-  try {
-    return await Promise.race([
-      tell(stage, options.once),
-      stopped.then(() => (options.once ? 1 : 0)),
-      ...[...agents].map(async ([{ name }, { exited }]) => {
-        const code = await exited;
-        if (!stop.signal.aborted) stage.say(`the probe of ${name} ended: ${code ?? 'a signal'}`);
-        return 1;
-      }),
-    ]);
-  } finally {
-    stop.abort();
-    await Promise.all([...agents.values()].map((each) => each.stop()));
-    await standIn.close();
+/** Runs the player until it finishes, the user quits or a probe exits. */
+async function playUntilQuit(
+  player: Player,
+  agents: readonly Agent[],
+  { once }: DemoOptions,
+): Promise<void> {
+  const stopping = new AbortController();
+  stopping.signal.addEventListener('abort', player.stop);
+  const quit = () =>
+    stopping.abort(once ? new DetectionError('interrupted before the last scenario') : null);
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, quit);
+  // A closed pipe, as in `npm run demo | head`, must also stop the probes.
+  process.stdout.on('error', quit);
+  for (const { url, exited } of agents) {
+    void exited.then((code) =>
+      stopping.abort(new DetectionError(`the probe at ${url} exited (${code ?? 'signal'})`)),
+    );
   }
-}
-
-function placeFor(options: DemoOptions): Promise<DemoNetwork> {
-  if (options.ports === null) return findDemoNetwork(ZOOKEEPER_PORTS, 'replace');
-  return findDemoNetwork(options.ports, 'refuse');
-}
-
-/** Resolves to the exit code once told, or as soon as the agent does not follow. */
-async function tell(stage: Stage, justOnce: boolean): Promise<number> {
-  let followed: boolean;
-  do followed = await tellOnce(stage);
-  while (followed && !justOnce);
-  return followed ? 0 : 1;
-}
-
-function introduce(standIn: StandIn, agent: Agent): void {
-  const { client, quorum, election } = standIn.ports;
-  const rows = standIn.members.map((member) => {
-    const role = member === standIn.leader() ? 'leader' : 'follower';
-    return `  ${member.name}  ${member.address.padEnd(15)}  ${role}`;
+  const restoreTerminal = listenForKeys((key) => {
+    const scenario = SCENARIOS[Number(key) - 1];
+    if (QUIT_KEYS.includes(key)) quit();
+    else if (scenario !== undefined || key === 'a') player.select(scenario ?? null);
   });
-  const lines = [
-    'Three stand-in members with real sockets where ZooKeeper has them, and a probe beside each:',
-    ...rows,
-    `  ports: client ${client}, quorum ${quorum}, election ${election}`,
-    '',
-    `Open ${agent.url}, the page of ${standIn.watched.name}, and watch it change. Ctrl-C stops.`,
-    '',
-  ];
-  process.stdout.write(`${lines.join('\n')}\n`);
-}
-
-/** Writes lines with the seconds since now before them. */
-function speaker(): (line: string) => void {
-  const startedAt = performance.now();
-  return (line) => {
-    const seconds = ((performance.now() - startedAt) / 1_000).toFixed(1);
-    process.stdout.write(`${seconds.padStart(6)} s  ${line}\n`);
-  };
+  await player.run().finally(restoreTerminal);
+  if (stopping.signal.reason instanceof DetectionError) throw stopping.signal.reason;
 }

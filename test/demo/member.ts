@@ -8,22 +8,24 @@ export interface Ports {
 }
 type Role = keyof Ports;
 
-/** One stand-in server: real TCP sockets where a ZooKeeper server has them, and nothing else of it. */
+/** A stand-in server that opens the same TCP sockets as a ZooKeeper server but stores nothing. */
 export interface Member {
   readonly id: number;
   readonly name: string;
   readonly address: string;
   /** Opens the client and election ports, which every server holds open whatever its role. */
   start(): Promise<void>;
-  /** Opens the election link to a server of a smaller id; only the larger id dials. */
-  dialElection(peer: Member): Promise<void>;
+  /** Connects to a peer's election port. In ZooKeeper, only the server with the larger ID dials. */
+  dialElection(peer: Pick<Member, 'address'>): Promise<void>;
   /** Opens the quorum port, which only a leader has, and pings every learner that dials it. */
   lead(): Promise<void>;
-  /** Dials the leader's quorum port; when that link ends, the clients are dropped. */
-  follow(leader: Member): Promise<void>;
-  /** Resolves once the link to the leader that `follow` opened is gone. */
-  looking(): Promise<void>;
-  /** Closes every socket, as the death of the process would. */
+  /** Connects to the leader's quorum port. If that connection closes, the clients are disconnected. */
+  follow(leader: Pick<Member, 'address'>): Promise<void>;
+  /** Resolves when the connection that `follow` opened has closed. */
+  waitForLeaderLoss(): Promise<void>;
+  /** Closes all connections and stops leading. The client and election ports stay open. */
+  disconnect(): Promise<void>;
+  /** Closes every socket, as a crash would. */
   stop(): Promise<void>;
 }
 
@@ -31,22 +33,28 @@ export interface Member {
 const PING_INTERVAL_MS = 1_000;
 const PING = Buffer.alloc(20);
 
-export function createMember(id: number, address: string, ports: Ports, srvr?: string): Member {
+export function createMember(
+  id: number,
+  address: string,
+  ports: Ports,
+  getSrvrResponse?: (hasLeader: boolean) => string,
+): Member {
   const servers = new Map<Role, Server>();
   const sockets = new Map<Role, Set<Socket>>();
   let linkToLeader: Promise<unknown> = Promise.resolve();
 
-  function keep(role: Role, socket: Socket): void {
-    const kept = sockets.get(role) ?? new Set();
-    sockets.set(role, kept.add(socket));
+  function track(role: Role, socket: Socket): void {
+    const tracked = sockets.get(role) ?? new Set();
+    sockets.set(role, tracked.add(socket));
     socket.on('error', () => socket.destroy());
-    socket.on('close', () => kept.delete(socket));
+    socket.on('close', () => tracked.delete(socket));
     socket.resume();
   }
 
   async function listen(role: Role, onLink: (socket: Socket) => void): Promise<void> {
+    if (servers.has(role)) return;
     const server = createServer((socket) => {
-      keep(role, socket);
+      track(role, socket);
       onLink(socket);
     });
     server.listen(ports[role], address);
@@ -54,9 +62,9 @@ export function createMember(id: number, address: string, ports: Ports, srvr?: s
     servers.set(role, server);
   }
 
-  async function dial(role: Role, peer: Member): Promise<Socket> {
+  async function dial(role: Role, peer: Pick<Member, 'address'>): Promise<Socket> {
     const socket = connect({ host: peer.address, port: ports[role], localAddress: address });
-    keep(role, socket);
+    track(role, socket);
     await once(socket, 'connect');
     return socket;
   }
@@ -71,7 +79,10 @@ export function createMember(id: number, address: string, ports: Ports, srvr?: s
     address,
     async start() {
       await listen('client', (client) => {
-        if (srvr !== undefined) client.once('data', () => client.end(srvr));
+        if (getSrvrResponse === undefined) return;
+        client.once('data', () =>
+          client.end(getSrvrResponse(Boolean(sockets.get('quorum')?.size))),
+        );
       });
       await listen('election', () => {});
     },
@@ -88,10 +99,15 @@ export function createMember(id: number, address: string, ports: Ports, srvr?: s
       const link = await dial('quorum', leader);
       link.on('data', (ping) => link.write(ping));
       link.on('close', () => drop('client'));
-      linkToLeader = once(link, 'close');
+      linkToLeader = new Promise((resolve) => link.once('close', resolve));
     },
-    async looking() {
+    async waitForLeaderLoss() {
       await linkToLeader;
+    },
+    async disconnect() {
+      servers.get('quorum')?.close();
+      servers.delete('quorum');
+      for (const role of sockets.keys()) drop(role);
     },
     async stop() {
       const closed = [...servers.values()].map((server) => {

@@ -10,7 +10,7 @@ async function listenOn(port: number, address: string): Promise<Server> {
   return server;
 }
 
-test('free ports are taken on the usual addresses', async () => {
+test('the default addresses are used if the ports are free', async () => {
   const ports = pickRandomPorts();
   assert.deepEqual(await findDemoNetwork(ports, 'refuse'), {
     addresses: ['127.0.0.11', '127.0.0.12', '127.0.0.13'],
@@ -18,7 +18,7 @@ test('free ports are taken on the usual addresses', async () => {
   });
 });
 
-test('a port taken on one of the usual addresses moves the members to others', async () => {
+test('other addresses are used if a port is in use on a default address', async () => {
   const ports = pickRandomPorts();
   const holder = await listenOn(ports.quorum, '127.0.0.12');
   const place = await findDemoNetwork(ports, 'refuse');
@@ -28,7 +28,7 @@ test('a port taken on one of the usual addresses moves the members to others', a
   assert.ok(!place.addresses.includes('127.0.0.12'));
 });
 
-test('a port taken on all addresses is replaced, or refused by name where it was asked for', async () => {
+test('a port that is in use on all addresses is replaced, unless the user requested it', async () => {
   const ports = pickRandomPorts();
   const holder = await listenOn(ports.client, '0.0.0.0');
   const place = await findDemoNetwork(ports, 'replace');
@@ -38,7 +38,7 @@ test('a port taken on all addresses is replaced, or refused by name where it was
   assert.match(String(refusal), new RegExp(`ports ${ports.client}, .* are not free.*--ports`));
 });
 
-test('the wanted port is used while it is free on all addresses, else another', async () => {
+test('the preferred probe port is used only if it is free on all addresses', async () => {
   const { client } = pickRandomPorts();
   const addresses = ['127.0.0.11', '127.0.0.12'];
   assert.equal(await findPort(client, addresses), client);

@@ -2,32 +2,32 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { Ports } from './member.ts';
 
-/** Where the stand-in's members may listen: nothing else holds these ports there. */
+/** The addresses and ports on which the stand-in members can listen. */
 export interface DemoNetwork {
   readonly addresses: readonly string[];
   readonly ports: Ports;
 }
 
-const USUAL_ADDRESSES = ['127.0.0.11', '127.0.0.12', '127.0.0.13'];
-const TRIES = 20;
+const DEFAULT_ADDRESSES = ['127.0.0.11', '127.0.0.12', '127.0.0.13'];
+const MAX_ATTEMPTS = 20;
 
 /**
- * Finds three loopback addresses where the ports are free: the usual ones, else some at random;
- * else (a listener on all addresses holds a port) `replace` takes other ports, `refuse` throws.
+ * Finds three loopback addresses on which the ports are free, preferring the default addresses. If a
+ * wildcard listener holds one of the ports, `replace` selects other ports and `refuse` throws.
  */
 export async function findDemoNetwork(
   ports: Ports,
   whenTaken: 'replace' | 'refuse',
 ): Promise<DemoNetwork> {
-  const usual = { addresses: USUAL_ADDRESSES, ports };
+  const usual = { addresses: DEFAULT_ADDRESSES, ports };
   if (await isFree(usual)) return usual;
-  for (let tried = 0; tried < TRIES; tried += 1) {
-    const place = { addresses: someAddresses(), ports };
-    if (await isFree(place)) return place;
+  for (let tried = 0; tried < MAX_ATTEMPTS; tried += 1) {
+    const network = { addresses: pickRandomAddresses(), ports };
+    if (await isFree(network)) return network;
   }
-  for (let tried = 0; whenTaken === 'replace' && tried < TRIES; tried += 1) {
-    const place = { addresses: someAddresses(), ports: pickRandomPorts() };
-    if (await isFree(place)) return place;
+  for (let tried = 0; whenTaken === 'replace' && tried < MAX_ATTEMPTS; tried += 1) {
+    const network = { addresses: pickRandomAddresses(), ports: pickRandomPorts() };
+    if (await isFree(network)) return network;
   }
   const { client, quorum, election } = ports;
   throw new Error(
@@ -36,10 +36,10 @@ export async function findDemoNetwork(
   );
 }
 
-/** A port that nothing holds on any of the addresses: the wanted one, else another. */
+/** Returns a port that is free on all the addresses, preferring `wanted`. */
 export async function findPort(wanted: number, addresses: readonly string[]): Promise<number> {
-  for (let tried = 0; tried < TRIES; tried += 1) {
-    const port = tried === 0 ? wanted : between(10_000, 32_000);
+  for (let tried = 0; tried < MAX_ATTEMPTS; tried += 1) {
+    const port = tried === 0 ? wanted : pickInteger(10_000, 32_000);
     if (await isFreeOn(port, addresses)) return port;
   }
   return wanted;
@@ -67,19 +67,19 @@ async function isFreeOn(port: number, addresses: readonly string[]): Promise<boo
   return true;
 }
 
-/** Neighbours in 127.0.0.0/8, all of which is this machine on Linux; 127.0.0.0/24 is left to others. */
-function someAddresses(): string[] {
-  const net = `127.${between(1, 250)}.${between(1, 250)}`;
-  const first = between(1, 250);
+/** Picks three consecutive addresses in 127.0.0.0/8, all of which is loopback on Linux. */
+function pickRandomAddresses(): string[] {
+  const net = `127.${pickInteger(1, 250)}.${pickInteger(1, 250)}`;
+  const first = pickInteger(1, 250);
   return [0, 1, 2].map((step) => `${net}.${first + step}`);
 }
 
-/** Three ports below the kernel's usual range for outgoing connections, which starts at 32768. */
+/** Picks three ports below the kernel's default ephemeral range, which starts at 32768. */
 export function pickRandomPorts(): Ports {
-  const first = between(10_000, 32_000);
+  const first = pickInteger(10_000, 32_000);
   return { client: first, quorum: first + 1, election: first + 2 };
 }
 
-function between(low: number, high: number): number {
+function pickInteger(low: number, high: number): number {
   return low + Math.floor(Math.random() * (high - low + 1));
 }

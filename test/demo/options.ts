@@ -2,28 +2,41 @@ import { parseArgs } from 'node:util';
 import { BUILT_PROGRAM } from './agent.ts';
 import type { Ports } from './member.ts';
 
+import { SCENARIOS, type Scenario } from './scenarios.ts';
+
+const SCENARIO_NAMES = SCENARIOS.map(({ name }) => name).join(', ');
+
 export const HELP = `npm run demo -- [options]
-  --once               one leader loss and recovery; exit 0 if readiness changed as it must, else 1
-  --ports LIST         client=PORT,quorum=PORT,election=PORT instead of ZooKeeper's
-  --listen-port PORT   the probes' port on the members' addresses (4888, or another if that is taken)
-  --program FILE       the probe's main file (dist/main.js)
-  --help               this text`;
+  --scenario NAME      Show one scenario and stay there: ${SCENARIO_NAMES}.
+                       By default, the demo plays all of them in a loop.
+  --once               Play once without pauses. Exit with 0 if the probe detected every
+                       fault and recovery, and with 1 if it did not.
+  --timeout SECONDS    How long to wait for each detection (default 60).
+  --ports LIST         Use client=PORT,quorum=PORT,election=PORT instead of ZooKeeper's ports.
+  --listen-port PORT   The probes' port (default 4888, or a free port if that is in use).
+  --program FILE       The probe's main file (default dist/main.js).
+  --help               Show this help.`;
 
 export interface DemoOptions {
   readonly help: boolean;
   readonly once: boolean;
-  /** `null`: ZooKeeper's, or others where those are taken. */
+  /** `null` plays all scenarios. */
+  readonly scenario: Scenario | null;
+  readonly timeoutMs: number;
+  /** `null` selects ZooKeeper's ports, or free ports if those are in use. */
   readonly ports: Ports | null;
   readonly listenPort: number;
   readonly program: string;
 }
 
-/** Throws an error fit to be shown where an option is unknown or makes no sense. */
+/** Parses the command line. Throws an error for the user if an option is unknown or invalid. */
 export function parseOptions(args: readonly string[]): DemoOptions {
   const { values } = parseArgs({
     args: [...args],
     options: {
       once: { type: 'boolean', default: false },
+      scenario: { type: 'string' },
+      timeout: { type: 'string', default: '60' },
       ports: { type: 'string' },
       'listen-port': { type: 'string', default: '4888' },
       program: { type: 'string', default: BUILT_PROGRAM },
@@ -33,10 +46,24 @@ export function parseOptions(args: readonly string[]): DemoOptions {
   return {
     help: values.help,
     once: values.once,
+    scenario: values.scenario === undefined ? null : findScenario(values.scenario),
+    timeoutMs: parseTimeoutMs(values.timeout),
     ports: values.ports === undefined ? null : parsePorts(values.ports),
     listenPort: parsePort(values['listen-port']),
     program: values.program,
   };
+}
+
+function findScenario(name: string): Scenario {
+  const scenario = SCENARIOS.find((candidate) => candidate.name === name);
+  if (scenario === undefined)
+    throw new Error(`unknown scenario "${name}"; choose one of ${SCENARIO_NAMES}`);
+  return scenario;
+}
+
+function parseTimeoutMs(text: string): number {
+  if (!(Number(text) > 0)) throw new Error(`--timeout expects a number of seconds, not "${text}"`);
+  return Number(text) * 1_000;
 }
 
 function parsePorts(text: string): Ports {
@@ -50,7 +77,7 @@ function parsePorts(text: string): Ports {
     election === undefined ||
     new Set(given.values()).size !== 3
   ) {
-    throw new Error(`--ports wants client=PORT,quorum=PORT,election=PORT, not "${text}"`);
+    throw new Error(`--ports expects client=PORT,quorum=PORT,election=PORT, not "${text}"`);
   }
   return {
     client: parsePort(client),
@@ -67,7 +94,7 @@ function splitPair(part: string): [string, string] {
 function parsePort(text: string): number {
   const port = Number(text);
   if (!Number.isInteger(port) || port < 1 || port > 65_535) {
-    throw new Error(`"${text}" is no port: give a number from 1 to 65535`);
+    throw new Error(`"${text}" is not a port: give a number from 1 to 65535`);
   }
   return port;
 }

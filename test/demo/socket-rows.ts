@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 
-/** A row of this machine's `/proc/net/tcp`, `address:port`, states as the kernel numbers them. */
+/** A row of `/proc/net/tcp`, with endpoints as `address:port` and the kernel's state code. */
 export interface Row {
   readonly local: string;
   readonly remote: string;
@@ -21,7 +21,7 @@ export function readRows(): Row[] {
     });
 }
 
-/** `0B00007F:0885`, the address a native-endian word, is `127.0.0.11:2181`. */
+/** Converts `0B00007F:0885` to `127.0.0.11:2181`. The address is in native byte order. */
 function endpoint(text: string): string {
   const [word = '', port = ''] = text.split(':');
   const bytes = new DataView(Uint32Array.of(Number.parseInt(word, 16)).buffer);

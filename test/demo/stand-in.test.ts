@@ -33,7 +33,7 @@ function linksOn(standIn: StandIn, role: keyof Ports): string[] {
     .sort((a, b) => a.localeCompare(b));
 }
 
-test('every member listens for clients and elections, the leader alone for learners', async () => {
+test('every member listens on the client and election ports, and only the leader on the quorum port', async () => {
   const standIn = await startSomewhere();
   const { client, quorum, election } = standIn.ports;
   for (const member of standIn.members) {
@@ -44,21 +44,21 @@ test('every member listens for clients and elections, the leader alone for learn
   assert.equal(standIn.leader()?.id, 3);
 });
 
-test('the larger id dials on election, learners dial the leader, each member has a client', async () => {
+test('the larger ID dials the election port, followers dial the leader, and each member has a client', async () => {
   const standIn = await startSomewhere();
   assert.deepEqual(linksOn(standIn, 'election'), ['2>1', '3>1', '3>2']);
   assert.deepEqual(linksOn(standIn, 'quorum'), ['1>3', '2>3']);
   assert.deepEqual(linksOn(standIn, 'client'), ['?>1', '?>2', '?>3']);
 });
 
-test('the leader pings whoever dials its quorum port', async () => {
+test('the leader pings every connection on its quorum port', async () => {
   const standIn = await startSomewhere();
   const learner = connect(standIn.ports.quorum, standIn.leader()?.address);
   await once(learner, 'data', { signal: AbortSignal.timeout(5_000) });
   learner.destroy();
 });
 
-test('a lost leader leaves no listener or link behind, and the survivors look without clients', async () => {
+test('a lost leader leaves no socket, and the other members drop their clients', async () => {
   const standIn = await startSomewhere();
   const lost = await standIn.loseLeader();
   assert.equal(lost.id, 3);
@@ -70,7 +70,7 @@ test('a lost leader leaves no listener or link behind, and the survivors look wi
   assert.ok(listens(standIn.watched, standIn.ports.client));
 });
 
-test('the survivors elect another leader, and the lost one comes back as its learner', async () => {
+test('the remaining members elect a new leader, and the old leader returns as a follower', async () => {
   const standIn = await startSomewhere();
   await standIn.loseLeader();
   assert.equal((await standIn.elect()).id, 2);

@@ -4,21 +4,25 @@ import { createMember, type Member, type Ports } from './member.ts';
 
 export const ZOOKEEPER_PORTS: Ports = { client: 2181, quorum: 2888, election: 3888 };
 
-/** An ensemble in ZooKeeper's shape, to be looked at by its sockets; it stores and answers nothing. */
+/** An ensemble of stand-in members, which are connected like ZooKeeper servers. */
 export interface StandIn {
-  /** In the order of the addresses given; ids count from 1. */
+  /** The members in the order of their addresses. IDs start at 1. */
   readonly members: readonly Member[];
-  /** The smallest id: never elected while another is up, so it stays a learner throughout. */
+  /** The member with the smallest ID, which always remains a follower. */
   readonly watched: Member;
   readonly ports: Ports;
   /** The leading member, or `null` between its loss and the next election. */
   leader(): Member | null;
-  /** Ends the leader and resolves to it, once the survivors are looking. */
+  /** Stops the leader and resolves to it when the followers have noticed. */
   loseLeader(): Promise<Member>;
-  /** Makes the largest id that is up the leader; the others follow it and get a client. */
+  /** Makes the running member with the largest ID the leader, and connects a client to each member. */
   elect(): Promise<Member>;
   /** Starts the lost members again, as learners. */
   restore(): Promise<void>;
+  /** Closes all connections between the members, which keep running. */
+  disconnectAll(): Promise<void>;
+  /** Returns to a complete ensemble with a leader after any fault. */
+  repair(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -26,15 +30,20 @@ export interface StandInOptions {
   /** One loopback address for each member. */
   readonly addresses: readonly string[];
   readonly ports?: Ports;
-  /** What the client ports answer to `srvr`; nothing where it is left out. */
+  /** Replaces the first member, for example with one that runs in its own process. */
+  readonly watched?: Member;
+  /** The response to `srvr`. Without it, the client ports never respond. */
   readonly srvr?: string;
 }
 
 /** Starts all members, links every pair and elects the largest id. */
 export async function startStandIn(options: StandInOptions): Promise<StandIn> {
   const ports = options.ports ?? ZOOKEEPER_PORTS;
+  const { srvr } = options;
   const members = options.addresses.map((address, index) =>
-    createMember(index + 1, address, ports, options.srvr),
+    index === 0 && options.watched
+      ? options.watched
+      : createMember(index + 1, address, ports, srvr === undefined ? undefined : () => srvr),
   );
   const [watched] = members;
   if (watched === undefined) throw new Error('a stand-in needs at least one address');
@@ -78,10 +87,17 @@ export async function startStandIn(options: StandInOptions): Promise<StandIn> {
     return leader;
   }
 
+  async function restore(): Promise<void> {
+    for (const member of members.filter((each) => !up.has(each))) {
+      await bringUp(member);
+      if (leading !== null) await follow(member, leading);
+    }
+  }
+
   async function close(): Promise<void> {
     leading = null;
     for (const client of clients) client.destroy();
-    await Promise.all([...up].map((member) => member.stop()));
+    await Promise.all(members.map((member) => member.stop()));
     up.clear();
   }
 
@@ -106,14 +122,18 @@ export async function startStandIn(options: StandInOptions): Promise<StandIn> {
       leading = null;
       up.delete(lost);
       await lost.stop();
-      await Promise.all([...up].map((member) => member.looking()));
+      await Promise.all([...up].map((member) => member.waitForLeaderLoss()));
       return lost;
     },
-    async restore() {
-      for (const member of members.filter((each) => !up.has(each))) {
-        await bringUp(member);
-        if (leading !== null) await follow(member, leading);
-      }
+    restore,
+    async disconnectAll() {
+      leading = null;
+      for (const member of up) await member.disconnect();
+      up.clear();
+    },
+    async repair() {
+      await restore();
+      if (leading === null) await elect();
     },
   };
 }

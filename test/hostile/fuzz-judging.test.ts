@@ -167,18 +167,16 @@ function assertConsistent({ report }: Campaign): void {
 }
 
 function assertPage({ report, profile }: Campaign): void {
-  const page = renderPage(
-    {
-      nowMs: NOW_MS,
-      report,
-      profile,
-      timeline: EMPTY_TIMELINE,
-      probePort: 4888,
-      transitions: [],
-      ensemble: buildEnsembleView({ own: report, answers: null, profile, observers: new Set() }),
-      runbookUrl: null,
-    },
-  );
+  const page = renderPage({
+    nowMs: NOW_MS,
+    report,
+    profile,
+    timeline: EMPTY_TIMELINE,
+    probePort: 4888,
+    transitions: [],
+    ensemble: buildEnsembleView({ own: report, answers: null, profile, observers: new Set() }),
+    runbookUrl: null,
+  });
   assert.ok(!page.includes('<img'), 'markup came through');
   for (const control of ['\0', '\u202e'])
     assert.ok(!page.includes(control), 'controls came through');

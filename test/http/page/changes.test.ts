@@ -3,7 +3,14 @@ import { test } from 'node:test';
 import type { Transition } from '../../../src/model/format.ts';
 import { createPageState, NOW, renderSection } from './states.ts';
 
-const FINDING: Transition = { at: NOW, kind: 'finding', from: 'none', to: 'no-quorum', lastedMs: null, detail: 'A summary.' };
+const FINDING: Transition = {
+  at: NOW,
+  kind: 'finding',
+  from: 'none',
+  to: 'no-quorum',
+  lastedMs: null,
+  detail: 'A summary.',
+};
 
 function render(changes: readonly Partial<Transition>[]): string {
   const transitions = changes.map((change) => ({ ...FINDING, ...change }));
@@ -22,12 +29,20 @@ test('each notable change takes one line, newest first', () => {
     { from: 'no-quorum', to: 'none', lastedMs: 19_000 },
     { kind: 'role', from: 'looking', to: 'learner', lastedMs: 39_800 },
   ]);
-  assert.deepEqual(listLines(html), ['role: looking → follower after 39 s', 'no-quorum resolved after 19 s', 'no-quorum found', 'became not ready after 50 s']);
+  assert.deepEqual(listLines(html), [
+    'role: looking → follower after 39 s',
+    'no-quorum resolved after 19 s',
+    'no-quorum found',
+    'became not ready after 50 s',
+  ]);
 });
 
 test('older changes are collapsed', () => {
   const parts = render(Array(20).fill(FINDING)).split('<details');
-  assert.deepEqual(parts.map((part) => listLines(part).length), [8, 12]);
+  assert.deepEqual(
+    parts.map((part) => listLines(part).length),
+    [8, 12],
+  );
 });
 
 test('the section is empty if nothing has changed', () => {
@@ -35,5 +50,7 @@ test('the section is empty if nothing has changed', () => {
 });
 
 test('simultaneous changes share one permalink', () => {
-  assert.deepEqual(render([FINDING, FINDING]).match(/<a [^>]*>/g), [`<a id="at=${NOW}" href="#at=${NOW}">`]);
+  assert.deepEqual(render([FINDING, FINDING]).match(/<a [^>]*>/g), [
+    `<a id="at=${NOW}" href="#at=${NOW}">`,
+  ]);
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { buildDiagramPeers } from '../../../src/http/page/sections/diagram-model.ts';
 import type { PageState } from '../../../src/http/page/view.ts';
-import { createPageState, createPeer, createLink, renderSection, STATES } from './states.ts';
+import { createLink, createPageState, createPeer, renderSection, STATES } from './states.ts';
 
 /** Formats each peer as its name, status, role and lines. */
 function describePeers(state: PageState): readonly string[] {

@@ -4,7 +4,7 @@ import { renderPortForwards } from '../../../src/http/page/pod-commands.ts';
 import type { PageState } from '../../../src/http/page/view.ts';
 import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
 import { buildEvidence, capturedReports } from '../../report/captured-ensemble.ts';
-import { createPageState, createEnsembleMember, renderSection, STATES } from './states.ts';
+import { createEnsembleMember, createPageState, renderSection, STATES } from './states.ts';
 
 const renderDiagram = (state: PageState): string => renderSection(state, 'picture');
 
@@ -15,8 +15,6 @@ async function loadState(moment: string): Promise<PageState> {
   return createPageState(own, { ensemble: buildEnsembleView(buildEvidence([own, dead, leader])) });
 }
 
-
-
 test('the leader is still marked if its probe does not respond', async () => {
   const [other, own, leader] = await capturedReports('none-basic/healthy');
   assert.ok(other && own && leader);
@@ -26,49 +24,53 @@ test('the leader is still marked if its probe does not respond', async () => {
   const text = renderDiagram(
     createPageState(own, { ensemble: buildEnsembleView({ ...evidence, answers }) }),
   );
-  
+
   assert.equal(text.split('class="star"').length, 2);
   assert.match(text, /class="line up outbound"/);
 });
 
-
-
 test('the graph, matrix and diagram of a follower all show a dead voter', async () => {
-const state = await loadState('none-basic/follower-down-3s');
-assert.match(renderSection(state, 'graph'), /class="edge missing".*class="node absent"/s);
-assert.match(renderSection(state, 'ensemble'), /class="status missing">10\.96\.7\.10 – 10\.96\.8\.10</);
-assert.match(renderDiagram(state), /class="peer absent"/);
-assert.doesNotMatch(renderDiagram(state), /needed/);
+  const state = await loadState('none-basic/follower-down-3s');
+  assert.match(renderSection(state, 'graph'), /class="edge missing".*class="node absent"/s);
+  assert.match(
+    renderSection(state, 'ensemble'),
+    /class="status missing">10\.96\.7\.10 – 10\.96\.8\.10</,
+  );
+  assert.match(renderDiagram(state), /class="peer absent"/);
+  assert.doesNotMatch(renderDiagram(state), /needed/);
 });
 
 test('the graph of a healthy ensemble marks one leader and no fault', async () => {
-const state = await loadState('none-basic/healthy');
-const graph = renderSection(state, 'graph');
-assert.equal(graph.match(/★/g)?.length, 1);
-assert.deepEqual(graph.match(/(?<=class="edge )\w+/g)?.sort(), ['linked', 'linked', 'optional']);
-assert.doesNotMatch(renderSection(state, 'ensemble'), /faulty-links/);
+  const state = await loadState('none-basic/healthy');
+  const graph = renderSection(state, 'graph');
+  assert.equal(graph.match(/★/g)?.length, 1);
+  assert.deepEqual(graph.match(/(?<=class="edge )\w+/g)?.sort(), ['linked', 'linked', 'optional']);
+  assert.doesNotMatch(renderSection(state, 'ensemble'), /faulty-links/);
 });
 
 test('the matrix requires --ask peers and names the end that sees a one-sided connection', () => {
-assert.equal(renderSection(STATES.leader, 'ensemble'), '');
-const { ensemble } = STATES.asked;
-const links = ensemble.links.map((link) => ({ ...link, need: 'needed' as const }));
-const html = renderSection(createPageState({}, { ensemble: { ...ensemble, links } }), 'ensemble');
-assert.equal(html.match(/<b class/g)?.length, 3 * 2 * ensemble.roles.length);
-assert.match(html, /"status one-sided">zk-0 – zk-1<\/span>[^<]*only by zk-0/);
+  assert.equal(renderSection(STATES.leader, 'ensemble'), '');
+  const { ensemble } = STATES.asked;
+  const links = ensemble.links.map((link) => ({ ...link, need: 'needed' as const }));
+  const html = renderSection(createPageState({}, { ensemble: { ...ensemble, links } }), 'ensemble');
+  assert.equal(html.match(/<b class/g)?.length, 3 * 2 * ensemble.roles.length);
+  assert.match(html, /"status one-sided">zk-0 – zk-1<\/span>[^<]*only by zk-0/);
 });
 
 test('port-forward commands contain the real pod and namespace, and only valid names', () => {
-for (const [name, pod, expected] of [
-['zk-1.zk.prod.svc.cluster.local', null, '-n prod pod/zk-1'],
-['zk-1.zk.prod', null, '-n prod pod/zk-1'],
-['announce-1.prod.svc', 'redis-1', '-n prod pod/redis-1'],
-['zk-1.zk', null, 'pod/zk-1'],
-['10.0.0.1', 'zk-1', 'pod/zk-1'],
-['10.0.0.1', null, undefined],
-['10.0.0.1', 'zk; date', undefined],
-] as const) {
-const [command] = renderPortForwards([{ ...createEnsembleMember(name, 'answered', 'leader'), pod }], 4888);
-assert.equal(command?.text.match(/port-forward (.*) :4888/)?.[1], expected);
-}
+  for (const [name, pod, expected] of [
+    ['zk-1.zk.prod.svc.cluster.local', null, '-n prod pod/zk-1'],
+    ['zk-1.zk.prod', null, '-n prod pod/zk-1'],
+    ['announce-1.prod.svc', 'redis-1', '-n prod pod/redis-1'],
+    ['zk-1.zk', null, 'pod/zk-1'],
+    ['10.0.0.1', 'zk-1', 'pod/zk-1'],
+    ['10.0.0.1', null, undefined],
+    ['10.0.0.1', 'zk; date', undefined],
+  ] as const) {
+    const [command] = renderPortForwards(
+      [{ ...createEnsembleMember(name, 'answered', 'leader'), pod }],
+      4888,
+    );
+    assert.equal(command?.text.match(/port-forward (.*) :4888/)?.[1], expected);
+  }
 });

@@ -5,7 +5,6 @@ export interface FakeView {
   /** Replaces the state and notifies the listeners, as a new report does. */
   show(state: PageState): void;
   stop(): void;
-  
 }
 
 /** Creates a page view whose state the test controls. */
@@ -29,6 +28,5 @@ export function createFakePageView(first: PageState): FakeView {
       for (const listener of onReport) listener();
     },
     stop: () => stopping.abort(),
-    
   };
 }

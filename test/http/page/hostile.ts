@@ -3,11 +3,11 @@ import {
   createCheck,
   createEnsembleMember,
   createFinding,
-  createPageState,
-  createQueryResults,
   createLink,
-  NOW,
+  createPageState,
   createPort,
+  createQueryResults,
+  NOW,
 } from './states.ts';
 
 /** Text that would break out of an element, an attribute, a style, a script or a line. */

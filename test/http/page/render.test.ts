@@ -2,12 +2,7 @@ import assert from 'node:assert/strict';
 
 import { test } from 'node:test';
 import { renderPage } from '../../../src/http/page/render.ts';
-import {
-  
-  EMPTY_TIMELINE,
-  recordSamples,
-  MEMBER_STATUSES,
-} from '../../../src/http/page/timeline.ts';
+import { EMPTY_TIMELINE, MEMBER_STATUSES, recordSamples } from '../../../src/http/page/timeline.ts';
 import type { PageState } from '../../../src/http/page/view.ts';
 import { FINDING_CODES } from '../../../src/model/findings.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
@@ -18,16 +13,15 @@ import {
   createCheck,
   createFinding,
   createLeaderState,
-  createPageState,
   createLink,
-  NOW_MS,
+  createPageState,
   createPort,
+  NOW_MS,
   renderSection,
   STATES,
 } from './states.ts';
 
 const MAX_BYTES = 80 * 1024;
-
 
 test('every page is one self-contained document under 80 KiB', () => {
   for (const [name, state] of Object.entries({
@@ -79,7 +73,6 @@ test('nine constantly changing members produce a page under 160 KiB', () => {
   const evidence = { own, answers, profile: zookeeper, observers: new Set<string>() };
   const page = renderPage(
     createPageState(own, { ensemble: buildEnsembleView(evidence), timeline }),
-    
   );
   assert.ok(Buffer.byteLength(page) < 2 * MAX_BYTES, `${Buffer.byteLength(page)} bytes`);
 });
@@ -134,7 +127,6 @@ test('an unknown quorum is distinguished from unreadable sockets', () => {
   assert.doesNotMatch(`${verdict}${findings}`, /cannot read the sockets/);
 });
 
-
 test('the port table omits unused alternative ports', () => {
   const tls = { ...createPort('client'), port: 2281 };
   const drawn = (first: boolean, second: boolean) => {
@@ -161,8 +153,7 @@ test('a truncated list of peers keeps those with a problem', () => {
   assert.match(html, /title="zk-18\.zk-headless[^"]*">zk-18<[\s\S]*?missing/);
 });
 
-
-test('the ensemble\'s verdict is shown if it is known', () => {
+test("the ensemble's verdict is shown if it is known", () => {
   const verdict = (state: PageState) => renderSection(state, 'verdict');
   assert.match(verdict(STATES.leader), /Ensemble healthy<\/strong> 3 of 3 voters in quorum; /);
   assert.doesNotMatch(verdict(STATES.learner), /Ensemble/);
@@ -176,7 +167,6 @@ test('the page shows no failure before the first scan', () => {
   assert.doesNotMatch(page, /not listening|unknown proxy|class="(?:port|finding|peer)/);
 });
 
-
 test('symptoms are listed under the main finding', () => {
   const findings = renderSection(STATES.broken, 'findings');
   assert.equal(findings.split('<article').length, 2);
@@ -184,29 +174,32 @@ test('symptoms are listed under the main finding', () => {
 });
 
 test('a broken member shows its cause and remedy even while the finding is informational', () => {
-for (const code of ['no-quorum', 'peer-port-closed'] as const) {
-const state = createPageState({ ...STATES.looking.report, findings: [createFinding(code, 'info')] });
-assert.match(renderSection(state, 'verdict'), /class="verdict broken"/);
-assert.match(renderSection(state, 'findings'), /A cause\..*A remedy\./s);
-assert.doesNotMatch(renderSection(state, 'findings'), /<details|no problem|Nothing is wrong/);
-}
+  for (const code of ['no-quorum', 'peer-port-closed'] as const) {
+    const state = createPageState({
+      ...STATES.looking.report,
+      findings: [createFinding(code, 'info')],
+    });
+    assert.match(renderSection(state, 'verdict'), /class="verdict broken"/);
+    assert.match(renderSection(state, 'findings'), /A cause\..*A remedy\./s);
+    assert.doesNotMatch(renderSection(state, 'findings'), /<details|no problem|Nothing is wrong/);
+  }
 });
 
 test('the findings and the port table directly follow the verdict', () => {
-const ids = renderPage(STATES.broken).match(/(?<=<section id=")\w+/g);
-assert.deepEqual(ids?.slice(0, 3), ['verdict', 'findings', 'ports']);
+  const ids = renderPage(STATES.broken).match(/(?<=<section id=")\w+/g);
+  assert.deepEqual(ids?.slice(0, 3), ['verdict', 'findings', 'ports']);
 });
 
 test('the port table shows listeners, connections, queues and strict mutual TLS', () => {
-const html = renderSection(STATES.hung, 'ports');
-assert.match(html, /10\.96\.8\.10:2888.*?2 in, 0 out.*?"status warn">8\.4 KiB/);
-assert.doesNotMatch(html, /mTLS/);
-assert.equal(renderSection(STATES.mesh, 'ports').match(/mTLS/g)?.length, 2);
+  const html = renderSection(STATES.hung, 'ports');
+  assert.match(html, /10\.96\.8\.10:2888.*?2 in, 0 out.*?"status warn">8\.4 KiB/);
+  assert.doesNotMatch(html, /mTLS/);
+  assert.equal(renderSection(STATES.mesh, 'ports').match(/mTLS/g)?.length, 2);
 });
 
 test('the tables list every peer and connection', () => {
-const { peers, links } = STATES.stalled.report;
-const html = renderSection(STATES.stalled, 'tables');
-assert.equal(html.match(/scope="row"/g)?.length, peers.length + links.length);
-assert.match(html, /stalled for 12 s.*?468 B/);
+  const { peers, links } = STATES.stalled.report;
+  const html = renderSection(STATES.stalled, 'tables');
+  assert.equal(html.match(/scope="row"/g)?.length, peers.length + links.length);
+  assert.match(html, /stalled for 12 s.*?468 B/);
 });

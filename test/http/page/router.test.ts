@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { createServer, get, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { SECTIONS } from '../../../src/http/page/render.ts';
-import { FINDING_CODES } from '../../../src/model/findings.ts';
 import express from 'express';
+import { SECTIONS } from '../../../src/http/page/render.ts';
 import { createPageRouter } from '../../../src/http/page/router.ts';
 import { STREAM_LIMITS, type StreamLimits } from '../../../src/http/page/stream.ts';
+import { FINDING_CODES } from '../../../src/model/findings.ts';
 import { createFakePageView, type FakeView } from './fake-view.ts';
 import { createPageState, STATES } from './states.ts';
 
@@ -72,7 +72,7 @@ test('the page has a strict content security policy', async (t) => {
     /^default-src 'none'; style-src 'sha256-[^']+'; script-src 'sha256-[^']+'; /,
   );
   assert.doesNotMatch(policy, /unsafe|\*/);
-  
+
   assert.match(await response.text(), /Leading the quorum/);
 });
 
@@ -87,19 +87,26 @@ test('the stream sends page and changed events at the start and after each repor
   const { url, show } = await serve(t);
   const stream = await openStream(url);
   const first = await stream.next();
-assert.equal(first.name, 'page');
-assert.deepEqual(Object.keys(first.data), ['nowMs', 'title', 'verdict', 'icon', 'spoken', 'sections']);
-assert.deepEqual(Object.keys(first.data['sections'] ?? {}), Object.keys(SECTIONS));
-assert.equal((await stream.next()).name, 'changed');
+  assert.equal(first.name, 'page');
+  assert.deepEqual(Object.keys(first.data), [
+    'nowMs',
+    'title',
+    'verdict',
+    'icon',
+    'spoken',
+    'sections',
+  ]);
+  assert.deepEqual(Object.keys(first.data['sections'] ?? {}), Object.keys(SECTIONS));
+  assert.equal((await stream.next()).name, 'changed');
   show(createPageState({ ready: false, verdict: 'degraded' }));
   const { name, data } = await stream.next();
   assert.equal(name, 'changed');
   assert.ok(Number(data['nowMs']) > 0);
   const update = await stream.next();
-assert.deepEqual([update.name, update.data['verdict']], ['page', 'degraded']);
-const changed = Object.keys(update.data['sections'] ?? {});
-assert.ok(changed.includes('verdict') && !changed.includes('ports'));
-assert.match(await (await fetch(url)).text(), /data-verdict="degraded"/);
+  assert.deepEqual([update.name, update.data['verdict']], ['page', 'degraded']);
+  const changed = Object.keys(update.data['sections'] ?? {});
+  assert.ok(changed.includes('verdict') && !changed.includes('ports'));
+  assert.match(await (await fetch(url)).text(), /data-verdict="degraded"/);
 });
 
 test('a stream above the limit is rejected with Retry-After', async (t) => {
@@ -114,7 +121,10 @@ test('each heartbeat consists of a beat and an alive event', async (t) => {
   const { url } = await serve(t, { heartbeatMs: 5 });
   const stream = await openStream(url);
   await stream.next();
-  for (const expected of ['changed', 'beat', 'alive']) { const { name, data } = await stream.next(); assert.deepEqual([name, Object.keys(data)], [expected, ['nowMs']]); }
+  for (const expected of ['changed', 'beat', 'alive']) {
+    const { name, data } = await stream.next();
+    assert.deepEqual([name, Object.keys(data)], [expected, ['nowMs']]);
+  }
 });
 
 test('all streams end when the agent stops, and no new one opens', async (t) => {
@@ -122,7 +132,7 @@ test('all streams end when the agent stops, and no new one opens', async (t) => 
   const stream = await openStream(url);
   await stream.next();
   await stream.next();
-stop();
+  stop();
   await assert.rejects(stream.next(), /the stream ended/);
   assert.equal((await fetch(`${url}/api/v1/stream`)).status, 503);
 });
@@ -138,14 +148,16 @@ test('non-browser clients get a runbook section as text, and cannot read other f
 });
 
 test('browsers get runbook pages with working links and the names of this pod', async (t) => {
-const { url } = await serve(t);
-const anchors = new Set<string>(FINDING_CODES.map(({ code }) => code));
-for (const anchor of anchors) {
-const response = await fetch(`${url}/runbook/${anchor}`, { headers: { accept: 'text/html,*/*;q=0.8' } });
-assert.match(response.headers.get('content-type') ?? '', /^text\/html/, anchor);
-const [main = ''] = /<main.*<\/main>/s.exec(await response.text()) ?? [];
-assert.match(main, /NAMESPACE=prod.*POD=zk-0 .*kube\(\)/s, anchor);
-assert.doesNotMatch(main, /```|\]\(#|href="[^":]*\.md/, anchor);
-for (const linked of main.match(/(?<=href="\.\/)[^"]+/g) ?? []) anchors.add(linked);
-}
+  const { url } = await serve(t);
+  const anchors = new Set<string>(FINDING_CODES.map(({ code }) => code));
+  for (const anchor of anchors) {
+    const response = await fetch(`${url}/runbook/${anchor}`, {
+      headers: { accept: 'text/html,*/*;q=0.8' },
+    });
+    assert.match(response.headers.get('content-type') ?? '', /^text\/html/, anchor);
+    const [main = ''] = /<main.*<\/main>/s.exec(await response.text()) ?? [];
+    assert.match(main, /NAMESPACE=prod.*POD=zk-0 .*kube\(\)/s, anchor);
+    assert.doesNotMatch(main, /```|\]\(#|href="[^":]*\.md/, anchor);
+    for (const linked of main.match(/(?<=href="\.\/)[^"]+/g) ?? []) anchors.add(linked);
+  }
 });

@@ -1,8 +1,8 @@
 import { SECTIONS } from '../../../src/http/page/render.ts';
 import {
   EMPTY_TIMELINE,
-  recordSamples,
   type MemberStatus,
+  recordSamples,
   type Timeline,
 } from '../../../src/http/page/timeline.ts';
 import type { PageState } from '../../../src/http/page/view.ts';
@@ -101,8 +101,16 @@ export function createQueryResults(
   strict: readonly number[] = [],
 ): Report['asked'] {
   const rest = { zxid: null, outstanding: null, connections: null, latencyMs: null };
-  const ports = strict.map((port) => ({
-    port, delivery: 'original-destination', mtls: 'strict', sidecar: null, causes: [] } as const));
+  const ports = strict.map(
+    (port) =>
+      ({
+        port,
+        delivery: 'original-destination',
+        mtls: 'strict',
+        sidecar: null,
+        causes: [],
+      }) as const,
+  );
   return {
     srvr: server && { state: 'serving', detail: '', ...server, ...rest },
     envoy: { state: 'answered', detail: '', version: null, ports, connectFailures: [] },
@@ -197,7 +205,9 @@ export function createTimeline(members: Readonly<Record<string, Steps>>): Timeli
     const samples = new Map(
       Object.entries(members).flatMap(([name, steps]) => {
         const last = steps.findLast(([beganMs]) => beganMs >= agoMs);
-        return last === undefined ? [] : [[name, { status: last[1], isLeader: last[2] === 'leads' }]];
+        return last === undefined
+          ? []
+          : [[name, { status: last[1], isLeader: last[2] === 'leads' }]];
       }),
     );
     if (samples.size > 0) timeline = recordSamples(timeline, samples, NOW_MS - agoMs);
@@ -286,7 +296,11 @@ export function createEnsembleMember(
 ): EnsembleMember {
   const known = { inQuorum: true, verdict: 'healthy', votes: null, size: 3 } as const;
   return {
-name, self: probe === 'self', voter: true, pod: name.split('.')[0] ?? null, probe,
+    name,
+    self: probe === 'self',
+    voter: true,
+    pod: name.split('.')[0] ?? null,
+    probe,
     rttMs: probe === 'answered' ? 2.4 : null,
     report: { schema: 'same', role, ready, ...known },
   };
@@ -336,7 +350,10 @@ export function createLeaderState(members: number): PageState {
       margin: Math.floor((members - 1) / 2),
     },
     peers: others.map((n) => createPeer(n)),
-    links: others.flatMap((n) => [createLink('quorum', 'inbound', n), createLink('election', 'outbound', n)]),
+    links: others.flatMap((n) => [
+      createLink('quorum', 'inbound', n),
+      createLink('election', 'outbound', n),
+    ]),
     ports: [
       createPort('client', { links: links(40, 0) }),
       createPort('quorum', { links: links(members - 1, 0) }),
@@ -356,10 +373,20 @@ export const longNames: PageState = (() => {
     addresses: [`2001:db8:85a3:8d${n}f:1319:8a2e:370:7348`, ...one.addresses],
   }));
   const vitals = {
-rttMs: 123.4, lastHeardMs: 61_000,
-lastSentMs: null, receivedBytes: null, sentBytes: null, retransmittedBytes: null,
-pathMtuBytes: null, lastAckMs: null, sentSegments: null, retransmittedSegments: null,
-sackedSegments: null, segmentBytes: null, windowLimitedMs: null, bufferLimitedMs: null,
+    rttMs: 123.4,
+    lastHeardMs: 61_000,
+    lastSentMs: null,
+    receivedBytes: null,
+    sentBytes: null,
+    retransmittedBytes: null,
+    pathMtuBytes: null,
+    lastAckMs: null,
+    sentSegments: null,
+    retransmittedSegments: null,
+    sackedSegments: null,
+    segmentBytes: null,
+    windowLimitedMs: null,
+    bufferLimitedMs: null,
   };
   return createPageState({
     ...report,
@@ -500,7 +527,11 @@ export const STATES = {
         }),
       ],
       links: [
-        createLink('quorum', 'inbound', 1, { state: 'stalled', unackedBytes: 468, stalledMs: 12_300 }),
+        createLink('quorum', 'inbound', 1, {
+          state: 'stalled',
+          unackedBytes: 468,
+          stalledMs: 12_300,
+        }),
         createLink('quorum', 'inbound', 2),
         createLink('election', 'outbound', 2),
       ],
@@ -552,7 +583,11 @@ export const STATES = {
         createFinding('no-quorum', 'critical', { summary: 'This member is looking for a leader.' }),
         createFinding('peer-missing', 'warning', { summary: 'zk-1 and zk-2 are not linked.' }),
       ],
-      ports: [createPort('client'), createPort('quorum', { listener: null }), createPort('election')],
+      ports: [
+        createPort('client'),
+        createPort('quorum', { listener: null }),
+        createPort('election'),
+      ],
       links: [],
       peers: [createPeer(1, 'missing'), createPeer(2, 'missing')],
     },
@@ -658,7 +693,10 @@ export const STATES = {
       ready: false,
       verdict: 'broken',
       readiness: {
-state: 'out', by: null, since: at(3_000), until: null,
+        state: 'out',
+        by: null,
+        since: at(3_000),
+        until: null,
         reason: 'This member is looking for a leader; 2 of 2 peers are linked for the election.',
       },
       quorum: { size: 3, majority: 2, votes: null, margin: null },
@@ -666,7 +704,11 @@ state: 'out', by: null, since: at(3_000), until: null,
         c.name === 'quorum-link' ? createCheck(c.name, 'fail', 'no link to a leader (looking)') : c,
       ),
       findings: [createFinding('no-quorum', 'info')],
-      ports: [createPort('client'), createPort('quorum', { listener: null }), createPort('election')],
+      ports: [
+        createPort('client'),
+        createPort('quorum', { listener: null }),
+        createPort('election'),
+      ],
       links: [createLink('election', 'inbound', 1), createLink('election', 'outbound', 2)],
     },
     { timeline: recovered },

@@ -102,11 +102,7 @@ test('every state has a headline and a reason', () => {
     ['asked', 'Following in the quorum', 'The link with the leader zk-2 on 2888 is up.'],
     ['settling', 'Following in the quorum', 'Settling, ready in 3 s.'],
     ['starting', 'Starting', 'The first scan is under way.'],
-    [
-      'electing',
-      'Not in the quorum: looking for a leader',
-      'The summary of no-quorum.',
-    ],
+    ['electing', 'Not in the quorum: looking for a leader', 'The summary of no-quorum.'],
   ]);
 });
 

@@ -1,7 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { EMPTY_TIMELINE, MEMBER_STATUSES, type MemberStatus, RETENTION_SECONDS, recordSamples, sampleMembers, type Timeline } from '../../../src/http/page/timeline.ts';
+import {
+  EMPTY_TIMELINE,
+  MEMBER_STATUSES,
+  type MemberStatus,
+  RETENTION_SECONDS,
+  recordSamples,
+  sampleMembers,
+  type Timeline,
+} from '../../../src/http/page/timeline.ts';
 import type { PeerResponse } from '../../../src/model/evidence.ts';
 import { answered } from '../../report/captured-ensemble.ts';
 import { createLeaderReport, createLookingReport } from '../sample-report.ts';
@@ -9,13 +17,16 @@ import { createPageState, createTimeline, renderSection } from './states.ts';
 
 function record(...steps: readonly (readonly [seconds: number, MemberStatus])[]): Timeline {
   return steps.reduce<Timeline>(
-    (timeline, [seconds, status]) => recordSamples(timeline, new Map([['zk-0', { status, isLeader: false }]]), seconds * 1_000),
+    (timeline, [seconds, status]) =>
+      recordSamples(timeline, new Map([['zk-0', { status, isLeader: false }]]), seconds * 1_000),
     EMPTY_TIMELINE,
   );
 }
 
 function listPeriods(timeline: Timeline): readonly string[] {
-  return (timeline.get('zk-0') ?? []).map(({ status, startSeconds, endSeconds }) => `${status} ${startSeconds}-${endSeconds}`);
+  return (timeline.get('zk-0') ?? []).map(
+    ({ status, startSeconds, endSeconds }) => `${status} ${startSeconds}-${endSeconds}`,
+  );
 }
 
 function render(timeline: Timeline, seconds: number): string {
@@ -23,13 +34,22 @@ function render(timeline: Timeline, seconds: number): string {
 }
 
 test('an outage shorter than a second is visible and is not prolonged', () => {
-  const timeline = record([0, 'ready'], [8.1, 'out'], [8.4, 'settling'], [8.7, 'ready'], [19, 'ready']);
+  const timeline = record(
+    [0, 'ready'],
+    [8.1, 'out'],
+    [8.4, 'settling'],
+    [8.7, 'ready'],
+    [19, 'ready'],
+  );
   assert.deepEqual(listPeriods(timeline), ['ready 0-8', 'out 8-9', 'ready 8-20']);
   assert.match(render(timeline, 19), />ready for 19 s, not ready for 1\.0 s</);
 });
 
 test('the timeline has a gap if no report arrives for 30 seconds', () => {
-  assert.deepEqual(listPeriods(record([0, 'ready'], [20, 'ready'], [120, 'ready'])), ['ready 0-51', 'ready 120-121']);
+  assert.deepEqual(listPeriods(record([0, 'ready'], [20, 'ready'], [120, 'ready'])), [
+    'ready 0-51',
+    'ready 120-121',
+  ]);
 });
 
 test('expired periods are dropped', () => {
@@ -52,21 +72,34 @@ test('peers are sampled only if their probes are queried', () => {
   const absent = { kind: 'absent', members: ['zk-3.zk'], text: '', since: '' } as const;
   const samples = sampleMembers(
     { ...own, ensemble: { ...own.ensemble, troubles: [absent] } },
-    new Map([['zk-0.zk', answered(createLookingReport())], ['zk-1.zk', timeout], ['zk-3.zk', timeout]]),
+    new Map([
+      ['zk-0.zk', answered(createLookingReport())],
+      ['zk-1.zk', timeout],
+      ['zk-3.zk', timeout],
+    ]),
   );
-  assert.deepEqual([...samples].map(([name, { status }]) => `${name} ${status}`), ['zk-2 ready', 'zk-0.zk out', 'zk-1.zk unreported', 'zk-3.zk absent', 'zk-4.zk unreported']);
+  assert.deepEqual(
+    [...samples].map(([name, { status }]) => `${name} ${status}`),
+    ['zk-2 ready', 'zk-0.zk out', 'zk-1.zk unreported', 'zk-3.zk absent', 'zk-4.zk unreported'],
+  );
   assert.deepEqual([...sampleMembers(own, null).keys()], ['zk-2']);
 });
 
 test('the chart has a bounded size and ends at the present, however often the status changes', () => {
-  const changes = fc.array(fc.tuple(fc.nat({ max: 9_000 }), fc.constantFrom(...MEMBER_STATUSES)), { minLength: 1, maxLength: 900, size: 'max' });
+  const changes = fc.array(fc.tuple(fc.nat({ max: 9_000 }), fc.constantFrom(...MEMBER_STATUSES)), {
+    minLength: 1,
+    maxLength: 900,
+    size: 'max',
+  });
   fc.assert(
     fc.property(changes, (steps) => {
       let seconds = 0;
-      const timeline = record(...steps.map(([afterMs, status]) => {
-        seconds += afterMs / 1_000;
-        return [seconds, status] as const;
-      }));
+      const timeline = record(
+        ...steps.map(([afterMs, status]) => {
+          seconds += afterMs / 1_000;
+          return [seconds, status] as const;
+        }),
+      );
       const html = render(timeline, seconds);
       assert.equal(Math.max(...(html.match(/(?<=\dH)\d+/g) ?? []).map(Number)), 300);
       assert.ok(html.length < 9_000);
@@ -78,8 +111,14 @@ test('the chart has a bounded size and ends at the present, however often the st
 test('rows are sorted by ordinal and described for screen readers', () => {
   const timeline = createTimeline({
     'zk-10': [[20 * 60_000, 'ready', 'leads']],
-    'zk-2': [[20 * 60_000, 'ready'], [4 * 60_000, 'absent']],
+    'zk-2': [
+      [20 * 60_000, 'ready'],
+      [4 * 60_000, 'absent'],
+    ],
   });
-  assert.match(renderSection(createPageState({}, { timeline }), 'timeline'), /zk-2.*ready for 16 min, absent for 4 min.*zk-10.*bar leads/s);
+  assert.match(
+    renderSection(createPageState({}, { timeline }), 'timeline'),
+    /zk-2.*ready for 16 min, absent for 4 min.*zk-10.*bar leads/s,
+  );
   assert.equal(render(EMPTY_TIMELINE, 0), '');
 });

@@ -1,0 +1,95 @@
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Report } from '../../src/model/report.ts';
+import type { Agent } from './agent.ts';
+import type { DemoOptions } from './options.ts';
+import { isHealthy, SCENARIOS, type Scenario, type ScenarioContext } from './scenarios.ts';
+import { printHeading, printReport, printText } from './terminal.ts';
+
+const POLL_MS = 250;
+const READING_MS = 15_000;
+
+/** The probe did not report the state that the scenario created. */
+export class DetectionError extends Error {}
+
+export interface Player {
+  /** Plays until `stop` is called or, with `--once`, until the last scenario has ended. */
+  run(): Promise<void>;
+  /** Switches to one scenario and stays there. `null` plays all scenarios in a loop. */
+  select(scenario: Scenario | null): void;
+  stop(): void;
+}
+
+export function createPlayer(
+  ensemble: Pick<ScenarioContext, 'standIn' | 'watched'>,
+  agent: Agent,
+  options: DemoOptions,
+): Player {
+  let selected = options.scenario;
+  let interruption = new AbortController();
+  let isStopped = false;
+
+  async function waitForReport(condition: (report: Report) => boolean): Promise<Report> {
+    const deadlineMs = performance.now() + options.timeoutMs;
+    let report: Report | null = null;
+    while (performance.now() < deadlineMs) {
+      await sleep(POLL_MS, undefined, { signal: interruption.signal });
+      report = await agent.fetchReport();
+      if (report !== null && condition(report)) return report;
+    }
+    if (report !== null) printReport(report);
+    throw new DetectionError(
+      `the probe did not report the expected state within ${options.timeoutMs / 1_000} s`,
+    );
+  }
+
+  const context: ScenarioContext = {
+    ...ensemble,
+    async show(event, condition) {
+      printText(event);
+      printReport(await waitForReport(condition));
+    },
+    pause: () => sleep(options.once ? 0 : READING_MS, undefined, { signal: interruption.signal }),
+    async hold() {
+      await context.pause();
+      if (selected === null || options.once) return;
+      await once(interruption.signal, 'abort');
+    },
+  };
+
+  async function playSelected(): Promise<void> {
+    await ensemble.standIn.repair();
+    await waitForReport(isHealthy);
+    for (const scenario of selected === null ? SCENARIOS : [selected]) {
+      printHeading(scenario);
+      await scenario.play(context);
+      interruption.signal.throwIfAborted();
+      if (scenario.name === 'healthy') continue;
+      await ensemble.standIn.repair();
+      await context.show('The fault has been repaired.', isHealthy);
+    }
+  }
+
+  return {
+    async run() {
+      while (!isStopped) {
+        interruption = new AbortController();
+        try {
+          await playSelected();
+          if (options.once) return;
+        } catch (error) {
+          if (!interruption.signal.aborted) throw error;
+        }
+      }
+    },
+    select(scenario) {
+      printText(`Next: ${scenario?.name ?? 'all scenarios'}, as soon as the ensemble is healthy.`);
+      selected = scenario;
+      interruption.abort();
+    },
+    stop() {
+      isStopped = true;
+      interruption.abort();
+    },
+  };
+}

@@ -1,0 +1,85 @@
+import { readFileSync } from 'node:fs';
+import { formatFinding } from '../../src/commands/scan/scan-table.ts';
+import { findMainFinding } from '../../src/http/page/text.ts';
+import { formatEnsembleLine } from '../../src/model/ensemble.ts';
+import type { Report } from '../../src/model/report.ts';
+import { formatRole } from '../../src/model/vocabulary.ts';
+import { applyStyle, type TerminalFormat } from '../../src/util/terminal.ts';
+import { wrap } from '../../src/util/text-layout.ts';
+import { SCENARIOS, type Scenario } from './scenarios.ts';
+import type { StandIn } from './stand-in.ts';
+
+const FORMAT: TerminalFormat = {
+  colour: process.stdout.isTTY === true && process.stdout.hasColors(),
+  width: Math.min(process.stdout.columns || 100, 110),
+};
+
+function printLines(lines: readonly string[]): void {
+  process.stdout.write(`\n${lines.join('\n')}\n`);
+}
+
+export function printText(text: string): void {
+  printLines(wrap(text, FORMAT.width));
+}
+
+export function printIntroduction({ members, watched }: StandIn, url: string): void {
+  const names = members.map(({ name, address }) => `${name} (${address})`).join(', ');
+  printText(
+    `Three real probes watch ${names}. The servers and the mesh proxy are stand-ins: they open real sockets like ZooKeeper and Istio do, but they store and forward nothing. No result is recorded or scripted.`,
+  );
+  printLines([
+    `Open ${applyStyle(url, FORMAT, 'bold')} to see the status page of ${watched.name}.`,
+    `Keys: ${SCENARIOS.map(({ name }, i) => `[${i + 1}] ${name}`).join('  ')}  [a] play all  [q] quit`,
+  ]);
+}
+
+export function printHeading(scenario: Scenario): void {
+  const heading = `── [${SCENARIOS.indexOf(scenario) + 1}] ${scenario.title} `;
+  printLines([applyStyle(heading.padEnd(FORMAT.width, '─'), FORMAT, 'bold')]);
+}
+
+/** Prints the member's readiness, the state of the ensemble and the main finding. */
+export function printReport(report: Report): void {
+  const { ready, member, role, ensemble } = report;
+  const finding = findMainFinding(report);
+  const readiness = applyStyle(
+    ready ? 'READY' : 'NOT READY',
+    FORMAT,
+    'bold',
+    ready ? 'green' : 'red',
+  );
+  printLines([
+    `${readiness}  ${member.name}, ${formatRole(role)}`,
+    ...wrap(
+      `Ensemble ${ensemble.verdict}: ${formatEnsembleLine(ensemble, Date.now())}`,
+      FORMAT.width,
+    ),
+    ...(finding === null ? [] : formatFinding(finding, FORMAT)),
+  ]);
+}
+
+/** Calls `onKey` for each character on standard input. Returns a function that restores the terminal. */
+export function listenForKeys(onKey: (key: string) => void): () => void {
+  const { stdin } = process;
+  // The kernel suspends a background job that reads from its terminal.
+  if (stdin.isTTY && !isForegroundJob()) return () => {};
+  if (stdin.isTTY) stdin.setRawMode(true);
+  // Standard input is unreadable under nohup. The demo then runs without keys.
+  stdin.on('error', () => {});
+  stdin.setEncoding('utf8').on('data', (keys: string) => {
+    for (const key of keys) onKey(key);
+  });
+  return () => {
+    if (stdin.isTTY) stdin.setRawMode(false);
+    stdin.destroy();
+  };
+}
+
+/** Compares the process group with the terminal's foreground group, as described in proc_pid_stat(5). */
+function isForegroundJob(): boolean {
+  const stat = readFileSync('/proc/self/stat', 'utf8');
+  const [_state, _parent, group, _session, _terminal, foregroundGroup] = stat
+    .slice(stat.lastIndexOf(')') + 2)
+    .split(' ');
+  return group === foregroundGroup;
+}
