@@ -89,7 +89,7 @@ function collect() {
   return { answers, take: (answer: StopAnswer) => void answers.push(answer) };
 }
 
-test('a stop waits for two whole rounds of questions, and is then allowed and reported', () => {
+test('a stop waits for two rounds of peer requests, and is then allowed and reported', () => {
   const { requests, round, said, report } = member(LEARNER);
   const { answers, take } = collect();
   round({ 'zk-0': LEARNER, 'zk-2': {} });
@@ -117,7 +117,7 @@ test('a stop is held while another member is silent, and released when it is bac
   assert.equal(answers[0]?.kind, 'allowed');
 });
 
-test('the wait ends in time, which is no permission and says what was missing', () => {
+test('a held request times out with the reason', () => {
   const { requests, round, pass, report } = member(LEARNER);
   const { answers, take } = collect();
   round({ 'zk-2': {} });
@@ -130,11 +130,11 @@ test('the wait ends in time, which is no permission and says what was missing', 
       reason: 'not spared within 5 s: 1 of the other voters is there, and a majority needs 2',
     },
   ]);
-  // The kubelet stops the server all the same, and the others must know.
+  // The kubelet stops the server anyway, so the peers must be told.
   assert.equal(report().stopping?.state, 'going');
 });
 
-test('a question whose client has gone before its answer leaves nothing behind', () => {
+test('a request whose client disconnects leaves no state behind', () => {
   const { requests, round, report, isReading } = member(LEARNER);
   round({ 'zk-2': {} });
   const end = requests.hold(60_000, () => assert.fail('nobody is there to be answered'));
@@ -143,7 +143,7 @@ test('a question whose client has gone before its answer leaves nothing behind',
   assert.equal(isReading(), false);
 });
 
-test('a second question keeps the stop when the first one ends', () => {
+test('a second request keeps the stop active when the first is cancelled', () => {
   const { requests, round, report } = member(LEARNER);
   const { answers, take } = collect();
   round({ 'zk-2': {} });
@@ -168,7 +168,7 @@ test('a server that comes back in the same pod ends the stop', () => {
   assert.equal(isReading(), false);
 });
 
-test('a server that does not stop after the answer is no longer said to be going', () => {
+test('a stop expires if the server keeps running', () => {
   const { requests, pass, report } = member();
   requests.hold(60_000, () => {});
   pass(119_000);
@@ -177,7 +177,7 @@ test('a server that does not stop after the answer is no longer said to be going
   assert.equal(report().stopping, null);
 });
 
-test('a stop asked for again while the member is going is decided anew', () => {
+test('a repeated request is decided again', () => {
   const { requests, becomes, pass, report } = member();
   const { answers, take } = collect();
   requests.hold(60_000, take);
@@ -188,20 +188,20 @@ test('a stop asked for again while the member is going is decided anew', () => {
   assert.equal(report().stopping?.state, 'going');
 });
 
-test('a question without a wait is answered and told to nobody', () => {
+test('a request without a wait is not announced to the peers', () => {
   const { requests, said } = member();
   assert.equal(requests.decide().kind, 'allowed');
   assert.deepEqual(said, []);
 });
 
-test('the end of the probe answers everybody who waits', () => {
+test('stopping the probe answers all pending requests', () => {
   const { requests, round, report } = member(LEARNER);
   const { answers, take } = collect();
   round({ 'zk-2': {} });
   requests.hold(60_000, take);
   requests.stop();
   assert.equal(answers[0]?.kind, 'given-up');
-  // The server stops as well, and whoever asks meanwhile must know.
+  // The server stops too, so the report must keep announcing the stop.
   assert.equal(report().stopping?.state, 'going');
 });
 
@@ -209,7 +209,7 @@ const STOPPING = {
   stopping: { since: '2026-01-01T00:00:00.000Z', state: 'going', reason: '' },
 } as const;
 
-test('a member that stops first is waited for until it is back, although its probe ended before it', () => {
+test('a peer that stops first counts as gone until its probe is back', () => {
   const { requests, round } = member(LEARNER);
   const { answers, take } = collect();
   const first = { ...LEARNER, ...STOPPING };
@@ -217,7 +217,7 @@ test('a member that stops first is waited for until it is back, although its pro
   requests.hold(60_000, take);
   for (let count = 0; count < 4; count += 1) round({ 'zk-0': first, 'zk-2': {} });
   assert.equal(answers.length, 0);
-  // The leader still counts its vote, and nobody has seen its probe miss a question.
+  // The leader still counts the peer's vote, and no request to its probe has timed out.
   for (let count = 0; count < 4; count += 1) round({ 'zk-2': {} }, 'refused');
   assert.equal(answers.length, 0);
   round({ 'zk-0': { ...LEARNER, role: 'looking', inQuorum: false }, 'zk-2': {} });
@@ -226,7 +226,7 @@ test('a member that stops first is waited for until it is back, although its pro
   assert.equal(answers[0]?.kind, 'allowed');
 });
 
-test('all that stop go together, although the first of them is gone already', () => {
+test('all members may stop together even if the first is already gone', () => {
   const { requests, round } = member(LEARNER);
   const { answers, take } = collect();
   round({ 'zk-0': { ...LEARNER, ...STOPPING }, 'zk-2': {} });

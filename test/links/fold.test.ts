@@ -41,7 +41,7 @@ function folded(
   });
 }
 
-/** Links as one line each: direction, port, peer, state, way. */
+/** Formats each link as a line with its direction, port, peer, state and path. */
 function lines({ links }: { readonly links: readonly Link[] }): string[] {
   return links.map(
     ({ direction, port, peer, state, path }) => `${direction} ${port} ${peer} ${state} ${path}`,
@@ -81,7 +81,7 @@ test('captured, redirected: the acceptor has one link of a hidden peer, who show
   assert.equal(result.links[0]?.unreadBytes, 5);
 });
 
-test('captured, peer black-holed: the application believes in a link that is only connecting', () => {
+test('captured, peer black-holed: the link is connecting although the server socket is established', () => {
   const [link] = folded(capture('passthrough_peer_blackholed.podA'), POD_A).links;
   assert.equal(link?.state, 'connecting');
   assert.equal(link?.peer, '10.96.8.11');
@@ -129,7 +129,7 @@ test('without a mesh each row is a link, and both directions count', () => {
   assert.equal(result.mesh.kind, 'none');
 });
 
-test('without a mesh a row says itself whether it is connecting, stalled or closing', () => {
+test('without a mesh, the socket state determines the link state', () => {
   const to = (port: number, changes: Partial<Socket>): Socket =>
     row(`${POD}:${port}`, `${PEER}:3888`, APP, changes);
   const result = folded([
@@ -153,14 +153,14 @@ test('without a mesh a row says itself whether it is connecting, stalled or clos
   ]);
 });
 
-test('orphans, which their process has let go of, are no links', () => {
+test('orphaned sockets are not links', () => {
   const gone = (['fin_wait1', 'fin_wait2', 'last_ack', 'closing', 'close_wait'] as const).map(
     (state, at) => orphan(row(`${POD}:${at + 1}`, `${PEER}:2888`), state),
   );
   assert.deepEqual(folded(gone).links, []);
 });
 
-test("another pod's sockets, where several share a namespace, are not this pod's", () => {
+test('sockets of another pod in the same network namespace are ignored', () => {
   const result = folded(
     [
       listens('127.0.0.11:3888'),
@@ -177,7 +177,9 @@ test("another pod's sockets, where several share a namespace, are not this pod's
 
 const SIDECAR = [...istioSidecar(), ...member(POD, 'leader')];
 
-/** What one dialled link leaves behind Istio's redirection: application, capture port, upstream. */
+/**
+ * Creates the three sockets of an outbound link behind Istio: server, capture port and upstream.
+ */
 function dialled(peer: string, port: number, at: number, beyond: Partial<Socket> = {}): Socket[] {
   return [
     row(`${POD}:${at}`, `${peer}:${port}`, APP),
@@ -186,7 +188,7 @@ function dialled(peer: string, port: number, at: number, beyond: Partial<Socket>
   ];
 }
 
-/** What one accepted link leaves behind Istio's redirection: capture port, delivery, application. */
+/** Creates the three sockets of an inbound link behind Istio: capture port, delivery and server. */
 function accepted(peer: string, port: number, at: number): Socket[] {
   return [
     row(`${POD}:15006`, `${peer}:${at}`, PROXY),
@@ -195,7 +197,7 @@ function accepted(peer: string, port: number, at: number): Socket[] {
   ];
 }
 
-test('a dialled link behind a sidecar has the state of the row beyond the proxy', () => {
+test('an outbound link behind a sidecar has the state of the upstream socket', () => {
   const states: readonly (readonly [Partial<Socket>, string])[] = [
     [{}, 'up'],
     [{ state: 'syn_sent' }, 'connecting'],
@@ -210,7 +212,7 @@ test('a dialled link behind a sidecar has the state of the row beyond the proxy'
   }
 });
 
-test('the proxy takes bytes at once: what its application end has not sent on is not the link', () => {
+test('unacknowledged bytes are read from the upstream socket', () => {
   const rows = [...SIDECAR, ...dialled(PEER, 2888, 40_000)];
   const sending = rows.map((one) =>
     one.local.port === 40_000 ? { ...one, state: 'close_wait' as const, rxQueueBytes: 3 } : one,
@@ -220,7 +222,7 @@ test('the proxy takes bytes at once: what its application end has not sent on is
   assert.equal(link?.unreadBytes, 2);
 });
 
-test('several links to one peer take a row beyond each, the best first', () => {
+test('several links to one peer each get an upstream socket, the healthiest first', () => {
   const result = folded([
     ...SIDECAR,
     ...dialled(PEER, 3888, 40_000, { state: 'syn_sent' }),
@@ -257,7 +259,7 @@ test('a link that leaves through a tunnel to the same peer has the state of the 
   }
 });
 
-test('a captured link with no row beyond counts as up, and says that nothing shows it', () => {
+test('a redirected link without an upstream socket is up but unattributed', () => {
   const [own, capture] = dialled(PEER, 2888, 40_000);
   assert.ok(own && capture);
   assert.deepEqual(lines(folded([...SIDECAR, own, capture])), [
@@ -305,7 +307,7 @@ test('the same rows without uids fold to the same links', () => {
   assert.deepEqual(lines(folded(withoutUids(table))), lines(folded(table)));
 });
 
-test("OpenShift's uids: the proxy is whoever holds the capture port", () => {
+test('OpenShift: the owner of the capture port is the proxy', () => {
   const [app, proxy] = [1_000_650_000, 1_000_659_999];
   const result = folded([
     ...istioSidecar(proxy),
@@ -460,7 +462,7 @@ test('an IPv6 pod behind a sidecar is delivered to from ::6', () => {
   ]);
 });
 
-test('a configured mesh is taken at its word, and "none" folds nothing away', () => {
+test('a configured mesh overrides detection, and "none" merges no sockets', () => {
   const rows = [...SIDECAR, ...dialled(PEER, 2888, 40_000)];
   assert.equal(folded(rows, { mesh: 'kuma' }).mesh.kind, 'kuma');
   const plain = folded(rows, { mesh: 'none' });
@@ -490,7 +492,7 @@ for (const [kind, ports] of FINGERPRINTS) {
   });
 }
 
-test('a pod without told addresses has those it listens on, else the commonest local one', () => {
+test('pod addresses are inferred from the listeners, or else from the most frequent local address', () => {
   const untold = { podAddresses: null };
   assert.deepEqual(folded(member(POD, 'other'), untold).podAddresses, [POD]);
   const guessed = folded(
@@ -507,7 +509,7 @@ test('a pod without told addresses has those it listens on, else the commonest l
   assert.deepEqual(folded([listens('*:3888')], untold).podAddresses, []);
 });
 
-test('the widest of several listeners on a port is its reach, their queues add up', () => {
+test('several listeners on a port have the widest bind scope and the sum of their queues', () => {
   const reach = (...at: readonly string[]): string | undefined =>
     folded(at.map((local) => listens(local, APP, 2))).listeners[0]?.reach;
   assert.equal(reach('127.0.0.1:3888'), 'loopback');
@@ -517,7 +519,7 @@ test('the widest of several listeners on a port is its reach, their queues add u
   assert.equal(both?.acceptQueue, 5);
 });
 
-test('a connection that came in is no link that goes out, whatever port the other end dialled from', () => {
+test('an inbound connection is never outbound, whatever its source port', () => {
   for (const dialled of [2888, 3888]) {
     const rows = [...member(POD, 'other'), row(`${POD}:3888`, `192.0.2.1:${dialled}`)];
     const { links } = folded(rows);

@@ -16,7 +16,7 @@ export const PROXY = 1337;
 
 const CLOSED_BY_KERNEL: Partial<Socket> = { owner: { kind: 'unknown' }, accepted: false };
 
-/** An ESTABLISHED row from `ADDRESS:PORT` to `ADDRESS:PORT` of `uid`; `changes` make it another one. */
+/** Creates an ESTABLISHED socket between two `ADDRESS:PORT` endpoints. */
 export function row(
   local: string,
   remote: string,
@@ -42,7 +42,7 @@ export function listens(local: string, uid: number = APP, waiting = 0): Socket {
   return row(local, '*:0', uid, { state: 'listen', rxQueueBytes: waiting });
 }
 
-/** What a connection becomes when its owner lets go of it: no holder, no inode. */
+/** Turns a socket into an orphan, which has no owner and no inode. */
 export function orphan(one: Socket, state: Socket['state']): Socket {
   return { ...one, state, ...CLOSED_BY_KERNEL };
 }

@@ -6,14 +6,14 @@ import { row } from './rows.ts';
 
 const idle = row('10.0.0.1:40000', '10.0.0.3:2888', 1000, { timer: 'keepalive' });
 
-test('keepalive probes that go unanswered show a silent peer, a single one does not', () => {
+test('two unanswered keepalive probes are a stall, but one is not', () => {
   assert.equal(getLinkState(idle), 'up');
   assert.equal(getLinkState({ ...idle, unansweredProbes: 1 }), 'up');
   assert.equal(getLinkState({ ...idle, unansweredProbes: 2 }), 'stalled');
   assert.equal(detectStall({ ...idle, unansweredProbes: 2 }), 'retransmission');
 });
 
-test('the timers of ss and netstat show them', () => {
+test('unanswered keepalive probes are read from the timers of ss and netstat', () => {
   for (const line of [
     'ESTAB 0 0 10.0.0.1:40000 10.0.0.3:2888 timer:(keepalive,45sec,4)',
     'tcp 0 0 10.0.0.1:40000 10.0.0.3:2888 ESTABLISHED keepalive (45.10/0/4)',
@@ -25,8 +25,8 @@ test('the timers of ss and netstat show them', () => {
   }
 });
 
-test("a peer's FIN is no unread byte, though the kernel counts it as one", () => {
-  // As a server on hashicorp/raft left a pooled connection whose peer had ended.
+test('a FIN does not count as an unread byte', () => {
+  // A hashicorp/raft server left this pooled connection after its peer exited.
   const line = 'CLOSE-WAIT 1 0 10.96.6.11:54396 10.96.7.10:8300 timer:(keepalive,12sec,0)';
   const [closed] = read(line).sockets;
   assert.ok(closed);

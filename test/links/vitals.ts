@@ -1,6 +1,6 @@
 import type { Socket, SocketTable, TcpInfo } from '../../src/model/socket.ts';
 
-/** Vitals of a healthy connection between two nodes of one rack. */
+/** The TCP info of a healthy connection within one rack. */
 export const VITALS: TcpInfo = {
   lastHeardMs: 620,
   lastSentMs: 1,
@@ -18,7 +18,10 @@ export const VITALS: TcpInfo = {
   bufferLimitedMs: 0,
 };
 
-/** The table as netlink gives it: ESTABLISHED rows have the vitals of a healthy connection with what `of` changes. */
+/**
+ * Adds TCP info to the ESTABLISHED sockets, as netlink does. The callback overrides the healthy
+ * defaults.
+ */
 export function withVitals(
   table: SocketTable,
   of: (row: Socket) => Partial<TcpInfo> | null,

@@ -12,7 +12,7 @@ import { phiDetector, SUSPECTS } from './phi-accrual.ts';
 
 interface Phase {
   readonly phase: string;
-  /** When it was read, and when data had last come. */
+  /** The time of the scan and the time at which data last arrived. */
   readonly readings: readonly (readonly [number, number])[];
 }
 
@@ -42,7 +42,7 @@ function accrual(): Detector {
   return (nowMs, heardAtMs) => detector.read(nowMs, heardAtMs) >= SUSPECTS;
 }
 
-/** Readings at which a leader that does not stand still was suspected, by phase. */
+/** Counts the scans that wrongly suspect a running leader, by phase. */
 function falseAlarms(detect: Detector, phases: readonly Phase[]): ReadonlyMap<string, number> {
   const alarms = new Map<string, number>();
   let pausedSinceMs = Number.NaN;
@@ -50,7 +50,7 @@ function falseAlarms(detect: Detector, phases: readonly Phase[]): ReadonlyMap<st
     for (const [nowMs, heardAtMs] of readings) {
       const suspected = detect(nowMs, heardAtMs);
       if (phase === PAUSE) pausedSinceMs = heardAtMs;
-      // Until it is heard again the pause lasts.
+      // The pause lasts until data arrives again.
       else if (heardAtMs !== pausedSinceMs)
         alarms.set(phase, (alarms.get(phase) ?? 0) + Number(suspected));
     }
@@ -58,10 +58,7 @@ function falseAlarms(detect: Detector, phases: readonly Phase[]): ReadonlyMap<st
   return alarms;
 }
 
-/**
- * The recording with its load, in which data came all the time, for ten minutes and as ticks of 250 ms see it:
- * between two readings at which data had just come, it had just come as well.
- */
+/** Extends the recording's load phase to ten minutes, sampled every 250 ms. */
 function longLoad(): readonly Phase[] {
   const LONGER_MS = 600_000;
   const [rest, load, after] = RECORDED;
@@ -79,7 +76,7 @@ function longLoad(): readonly Phase[] {
   ];
 }
 
-/** How long after the last data a cut at the end of a phase is found. */
+/** Measures how long it takes to detect a partition that starts at the end of a phase. */
 function foundAfterMs(detect: Detector, last: string): number {
   let end: readonly [number, number] = [0, 0];
   for (const { phase, readings } of RECORDED) {
@@ -96,7 +93,7 @@ function foundAfterMs(detect: Detector, last: string): number {
   return Number.POSITIVE_INFINITY;
 }
 
-test('the recording has what it is judged by: beats at rest, data under load, and a pause', () => {
+test('the recording contains idle heartbeats, load and a pause', () => {
   assert.deepEqual(
     RECORDED.map(({ phase }) => phase),
     ['rest', 'load', 'rest after load', PAUSE, 'rest after the pause'],
@@ -104,27 +101,27 @@ test('the recording has what it is judged by: beats at rest, data under load, an
   for (const { readings } of RECORDED) assert.ok(readings.length >= 5, `${readings.length}`);
 });
 
-test('under load data comes all the time', () => {
+test('data arrives continuously under load', () => {
   const ages = RECORDED.flatMap(({ phase, readings }) =>
     phase === 'load' ? readings.map(([nowMs, heardAtMs]) => nowMs - heardAtMs) : [],
   ).sort((a, b) => a - b);
   assert.ok((ages[Math.floor(ages.length / 2)] ?? 1_000) <= 4, ages.join());
 });
 
-test('neither suspects a healthy leader in the recording', () => {
+test('neither detector suspects a healthy leader in the recording', () => {
   for (const detect of [ours(), accrual()]) {
     const alarms = [...falseAlarms(detect, RECORDED).values()];
     assert.deepEqual(alarms, [0, 0, 0, 0]);
   }
 });
 
-test('φ-accrual takes the first pings after a long load for a death, and the floor of the heartbeat does not', () => {
+test('φ-accrual reports a false failure after a long load, and the fixed threshold does not', () => {
   const byPhi = falseAlarms(accrual(), longLoad()).get('rest after load') ?? 0;
   assert.ok(byPhi > 0);
   assert.equal(falseAlarms(ours(), longLoad()).get('rest after load'), 0);
 });
 
-test('a cut is found after two and a half heartbeats whatever came before; by φ-accrual after 1.6 to 2.8 s', () => {
+test('the fixed threshold detects a partition after 2.5 heartbeats, and φ-accrual after 1.6 to 2.8 s', () => {
   const phases = ['rest', 'load', 'rest after load', 'rest after the pause'];
   for (const phase of phases) {
     const ms = foundAfterMs(ours(), phase);

@@ -19,7 +19,7 @@ import {
 
 const [FIRST, SECOND] = PEERS;
 
-/** Looks one second apart at the same rows, as the agent remembers them; one look where `seconds` is 0. */
+/** Scans the same sockets once a second. If `seconds` is 0, it runs a one-shot scan. */
 function watch(
   profile: Profile,
   rows: readonly Socket[],
@@ -37,7 +37,7 @@ const bothWays = (peer: string, port: number): Socket[] => [
 
 const statuses = ({ peers }: Report): string[] => peers.map(({ status }) => status);
 
-test('a link that the peer let go of long ago does not hide that the peer is gone', () => {
+test('a half-open link does not hide a missing peer', () => {
   const leftover = row(`${POD}:26379`, `${FIRST}:50000`);
   const rows = [listens('*:26379'), leftover, ...bothWays(SECOND, 26_379)];
   for (const report of [watch(redisSentinel, rows), watch(redisSentinel, rows, 12)]) {
@@ -62,7 +62,7 @@ test('a link that the peer let go of long ago does not hide that the peer is gon
 
 const unread = (one: Socket, bytes: number): Socket => ({ ...one, rxQueueBytes: bytes });
 
-/** An etcd member whose peers' streams carry `bytes` that lie unread, beside links that carry nothing. */
+/** Builds an etcd member with `bytes` unread on each peer's stream, and some idle links. */
 function standsStill(bytes: number, waiting: number): Socket[] {
   const streams = [FIRST, SECOND].map((peer, at) => row(`${POD}:${41_000 + at}`, `${peer}:2380`));
   return [
@@ -73,7 +73,7 @@ function standsStill(bytes: number, waiting: number): Socket[] {
   ];
 }
 
-test('a process that neither accepts nor reads holds no link, and is told to be the cause', () => {
+test('a server that neither accepts nor reads loses its links and is named as the cause', () => {
   for (const report of [watch(etcd, standsStill(88, 1)), watch(etcd, standsStill(6, 1), 12)]) {
     assert.deepEqual(statuses(report), ['stalled', 'stalled']);
     assert.equal(report.ready, false);
@@ -83,14 +83,14 @@ test('a process that neither accepts nor reads holds no link, and is told to be 
   }
 });
 
-test('a process that has read none of its peers for long holds no link, whether or not it accepts', () => {
+test('a server that stops reading from all peers loses its links even if it accepts connections', () => {
   const report = watch(etcd, standsStill(88, 0), 12);
   assert.deepEqual(statuses(report), ['stalled', 'stalled']);
   assert.equal(report.ready, false);
   assert.match(getFinding(report, 'no-quorum').cause, /own process is hung/);
 });
 
-test('either sign alone at one look, or for a moment only, leaves the links what they are', () => {
+test('a single or brief sign of a hang does not affect the links', () => {
   for (const rows of [standsStill(6, 1), standsStill(88, 0), standsStill(0, 3)]) {
     assert.equal(watch(etcd, rows).ready, true);
   }
@@ -102,7 +102,7 @@ test('either sign alone at one look, or for a moment only, leaves the links what
   assert.equal(watch(etcd, oneReads).ready, true);
 });
 
-test('what another process of the pod listens on does not make an absent server run', () => {
+test('a listener of another process does not make an absent server count as running', () => {
   const report = watch(rabbitmq, [listens('*:4369')]);
   assert.equal(report.role, 'absent');
   assert.deepEqual(listCodes(report), ['client-port-closed']);
@@ -117,7 +117,7 @@ test('what another process of the pod listens on does not make an absent server 
   assert.match(getFinding(nothing, 'client-port-closed').summary, /sentinel port 26379/);
 });
 
-test('a member that is alone is told whether nothing comes back at all, or the others hold no link', () => {
+test('the finding distinguishes unreachable peers from peers that are not connected', () => {
   const dialled = [FIRST, SECOND].flatMap((peer) => bothWays(peer, 2380));
   const listening = [listens('*:2379'), listens('*:2380')];
   for (const known of [{}, { ensemble: createSizedEnsemble(3) }]) {

@@ -29,12 +29,12 @@ export function srvr(answer: SrvrResponse, atMs: number): Pick<QueryResults, 'sr
   return { srvr: { answer, atMs } };
 }
 
-/** A peer that answered last at one time and let the questions since then time out. */
+/** Builds the history of a peer whose requests have timed out since its last response. */
 export function silent(lastAnswerMs: number | null, timeouts: number): PeerQueryHistory {
   return { lastAnswerMs, timeouts, silentSinceMs: timeouts === 0 ? null : (lastAnswerMs ?? 0) };
 }
 
-/** Every report is made as late as can be. */
+/** Marks every report as up to date. */
 function newest(answers: ReadonlyMap<string, PeerResponse>): ReadonlyMap<string, PeerReportTiming> {
   const sight = { askedMs: 0, madeAfterMs: Number.POSITIVE_INFINITY, leadsSinceMs: 0 };
   return new Map(
@@ -52,7 +52,7 @@ export function peers(
   return { peers: { answer: { answers, history: byName, sights: newest(answers) }, atMs: 0 } };
 }
 
-/** What a port of the mesh's own defaults has besides. */
+/** The remaining settings of a port with the mesh's defaults. */
 export const DEFAULT_ENVOY_PORT = {
   protocol: 'tcp',
   triesAgain: true,

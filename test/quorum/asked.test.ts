@@ -28,7 +28,7 @@ for (const [role, rows] of [
   const after = (history: readonly PeerQueryHistory[]): Report =>
     getLastReport([...ready, { rows, atMs: 11_000, asked: peers(history) }]);
 
-  test(`a ${role} that most of its peers let time out is not ready, and the cause is its cut network`, () => {
+  test(`a ${role} is isolated and unready if requests to most peers time out`, () => {
     assert.equal(getLastReport(ready).ready, true);
     const report = after([silent(10_000, 2), silent(10_000, 2)]);
     assert.equal(report.ready, false);
@@ -40,7 +40,7 @@ for (const [role, rows] of [
     assert.deepEqual(failing(report), ['majority']);
   });
 
-  test(`a ${role} stays ready when less than that is silent, or was heard too long ago`, () => {
+  test(`a ${role} stays ready if few peers time out or their last response is old`, () => {
     const quiet = silent(10_000, 2);
     const connected: readonly (readonly PeerQueryHistory[])[] = [
       [quiet, silent(10_000, 0)],
@@ -57,7 +57,7 @@ for (const [role, rows] of [
   });
 }
 
-test('a learner of five whose leader answers is in its quorum, whoever else it cannot reach', () => {
+test('a follower that reaches its leader stays in the quorum even if other peers time out', () => {
   const [others, silence] = [['10.96.8.1', '10.96.8.2'], silent(10_000, 2)];
   const ensemble = listByAddress(POD, PEER, OTHER, ...others);
   const learns = repeatScan(LEARNER, 10);
@@ -74,7 +74,7 @@ test('a learner of five whose leader answers is in its quorum, whoever else it c
   assert.equal(getLastReport([...learns, cutFrom(PEER, ...others)], { ensemble }).ready, false);
 });
 
-test('who was cut off and is back settles anew', () => {
+test('a member settles again after an isolation ends', () => {
   const cut = { rows: LEARNER, asked: peers([silent(9_000, 2), silent(9_000, 2)]) };
   const all = runScans([
     ...repeatScan(LEARNER, 10),
@@ -89,14 +89,14 @@ test('who was cut off and is back settles anew', () => {
   );
 });
 
-test('a closed client port is told as that, never as a broken link with the leader', () => {
+test('a closed client port is not reported as a broken link to the leader', () => {
   const rows = LEARNER.filter(({ local }) => local.port !== 2181);
   const report = getLastReport(repeatScan(rows, 10));
   assert.equal(report.ready, false);
   assert.deepEqual(listCodes(report), ['client-port-closed', 'keepalive-off']);
 });
 
-test('the server saying that it serves gives readiness before the time to settle', () => {
+test('a serving status ends the settling time early', () => {
   const joined = [
     { rows: LOOKING, atMs: 0 },
     { rows: LEARNER, atMs: 1_000 },
@@ -107,7 +107,7 @@ test('the server saying that it serves gives readiness before the time to settle
   assert.equal(getLastReport([...joined, said]).ready, true);
 });
 
-test('what the server said before the member joined gives nothing', () => {
+test('a status from before the member joined does not grant readiness', () => {
   const report = getLastReport([
     { rows: LOOKING, atMs: 0 },
     { rows: LEARNER, atMs: 1_000 },
@@ -118,7 +118,7 @@ test('what the server said before the member joined gives nothing', () => {
   assert.equal(report.ready, false);
 });
 
-test('the server saying that it does not serve holds readiness back, as long as its word is fresh', () => {
+test('a not-serving status blocks readiness while it is recent', () => {
   const steps: Step[] = Array.from({ length: 20 }, (_, second) => ({
     rows: LEARNER,
     atMs: second * 1_000,
@@ -163,7 +163,7 @@ for (const [title, rows, answer, since] of [
     0,
   ],
   ['looking by its sockets and a follower by its word', LOOKING, SERVING, 0],
-  // The link with the leader counts from the second look on.
+  // The link with the leader counts from the second scan on.
   [
     'in quorum by its sockets and dumb',
     LEARNER,
@@ -171,7 +171,7 @@ for (const [title, rows, answer, since] of [
     1,
   ],
 ] as const) {
-  test(`${title}: a finding after 15 s, at once for one look`, () => {
+  test(`${title}: a finding after 15 s, or immediately in a one-shot scan`, () => {
     const asked = srvr(answer, 0);
     const all = runScans(repeatScan(rows, 17, { asked }));
     const first = all.findIndex((report) => listCodes(report).includes('srvr-disagrees'));
@@ -192,13 +192,13 @@ for (const [title, rows, answer] of [
     { kind: 'failed', reason: 'refused', detail: 'ECONNREFUSED' },
   ],
 ] as const) {
-  test(`${title}, which is no disagreement`, () => {
+  test(`${title}, which is not a disagreement`, () => {
     const report = getLastReport(repeatScan(rows, 40, { asked: srvr(answer, 0) }));
     assert.ok(!listCodes(report).includes('srvr-disagrees'));
   });
 }
 
-test('two leaders and another list of members are found through the peers that answer', () => {
+test('reports of peers reveal a second leader and a different member list', () => {
   const own = getLastReport([{ rows: LEADER }], ONE_SHOT);
   const second = {
     ...own,
@@ -239,7 +239,7 @@ test('two leaders and another list of members are found through the peers that a
   assert.equal(report.verdict, 'degraded');
 });
 
-test('no answer of a source makes a verdict better than the sockets do', () => {
+test('no queried source improves the verdict of the sockets', () => {
   const serving = srvr(SERVING, 0);
   assert.equal(getLastReport(repeatScan(LOOKING, 20, { asked: serving })).ready, false);
   assert.equal(getLastReport(repeatScan(LOOKING, 20, { asked: serving })).verdict, 'broken');

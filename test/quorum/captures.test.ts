@@ -36,7 +36,7 @@ for (const line of expectations) {
   });
 }
 
-/** What the capture's row asks for, as a sentence; `*` asks for nothing. */
+/** Formats a capture's expectations as a test title. `*` means no expectation. */
 function titleOf(
   scenario: string,
   moment: string,

@@ -29,7 +29,7 @@ const [FIRST, SECOND] = PEERS;
 const CLIENTS = Array.from({ length: 12 }, (_, index) => `10.0.9.${7 + index}`);
 const host = (address: string): string => (address.includes(':') ? `[${address}]` : address);
 
-/** `count` connections of each of some addresses with this member, that came in on a port or went out to it. */
+/** Creates `count` inbound or outbound connections for each address. */
 const from = (port: number, count: number, ...peers: readonly string[]): Socket[] =>
   peers.flatMap((peer) =>
     Array.from({ length: count }, (_, index) =>
@@ -379,13 +379,13 @@ for (const { says, profile, rows, ensemble = KNOWN, expected, role, votes } of C
   });
 }
 
-test('clients are not said to be members that wait for a leader', () => {
+test('clients are not reported as members that wait for a leader', () => {
   const rows = [listens('*:8300'), ...from(8300, 1, ...CLIENTS)];
   const report = scanOnce(rows, { profile: consul, ensemble: KNOWN });
   assert.match(getFinding(report, 'no-quorum').cause, /^Not linked: /);
 });
 
-test('one look takes no stranger for a member whose name has an address', () => {
+test('a one-shot scan does not mistake an unknown address for a member whose name resolves', () => {
   const names = new Map(
     [
       ['pod', POD],

@@ -7,7 +7,7 @@ import { buildTable, listens, PEERS, POD, row } from '../links/rows.ts';
 import { listByAddress, listCodes, type ONE_SHOT, scanOnce } from './scans.ts';
 import { LEADER, LEARNER, LOOKING, PEER } from './zookeeper-rows.ts';
 
-/** What an absence would have to be claimed for. */
+/** These findings depend on the absence of a socket. */
 const OF_ABSENCE = ['client-port-closed', 'peer-port-closed', 'no-quorum', 'peer-missing'];
 
 function cut(
@@ -37,7 +37,7 @@ function claimsNothing(report: Report): void {
   );
 }
 
-test('a listing of listeners alone knows a leader and not whether it has a quorum', () => {
+test('a listing of only listeners shows a leader but leaves its quorum unknown', () => {
   const rows = LEADER.filter(({ state }) => state === 'listen');
   const report = scanOnce(cut(rows, listing('every-port', new Set())));
   assert.deepEqual([report.role, report.inQuorum, report.ready], ['leader', null, false]);
@@ -46,13 +46,13 @@ test('a listing of listeners alone knows a leader and not whether it has a quoru
   claimsNothing(report);
 });
 
-test('a listing of listeners alone does not know that nobody is followed', () => {
+test('a listing of only listeners cannot show that a member has no leader', () => {
   const report = scanOnce(cut(LOOKING, listing('every-port', new Set())));
   assert.deepEqual([report.role, report.inQuorum], ['unknown', null]);
   claimsNothing(report);
 });
 
-test('a listing without listeners knows a learner, and whom its connections prove to listen', () => {
+test('a listing without listeners shows a follower, and inbound connections prove open ports', () => {
   const rows = LEARNER.filter(({ state }) => state !== 'listen');
   const report = scanOnce(cut(rows, listing(new Set(), 'every-port')));
   assert.deepEqual([report.role, report.inQuorum], ['learner', true]);
@@ -70,7 +70,7 @@ test('connections that came in on the quorum port prove a leader whose listeners
   claimsNothing(report);
 });
 
-test('rows of one port say nothing of the others', () => {
+test('a listing of one port leaves the other ports unknown', () => {
   const only = (port: number) =>
     LEARNER.filter(({ local, remote }) => local.port === port || remote.port === port);
   for (const port of [2181, 2888, 3888]) {
@@ -81,7 +81,7 @@ test('rows of one port say nothing of the others', () => {
   }
 });
 
-test('a stalled link that was read is a fact also where other rows were not', () => {
+test('a stalled link counts even in an incomplete listing', () => {
   const stalled = row(`${POD}:40000`, `${PEER}:2888`, 1001, {
     txQueueBytes: 44,
     timer: 'retransmit',
@@ -93,7 +93,7 @@ test('a stalled link that was read is a fact also where other rows were not', ()
   assert.ok(listCodes(report).includes('stalled-link'));
 });
 
-test('a peer port on loopback alone keeps others out, whatever else was listed', () => {
+test('a peer port on loopback is a fault even in an incomplete listing', () => {
   const rows = [listens('*:2379'), listens('127.0.0.1:2380')];
   const report = scanOnce(cut(rows, listing('every-port', new Set()), etcd), {
     profile: etcd,
@@ -103,7 +103,7 @@ test('a peer port on loopback alone keeps others out, whatever else was listed',
   assert.ok(listCodes(report).includes('loopback-only-listener'));
 });
 
-test('truncation makes no quorum unknown, and leaves a quorum that was seen', () => {
+test('truncation turns a missing quorum into unknown but keeps an observed quorum', () => {
   const truncated: Coverage = { kind: 'truncated', listenersMissing: false };
   const leader = scanOnce(cut(LEADER, truncated));
   assert.deepEqual([leader.inQuorum, leader.ready], [true, true]);
@@ -120,7 +120,7 @@ test('truncation makes no quorum unknown, and leaves a quorum that was seen', ()
   claimsNothing(looking);
 });
 
-test('what is taken to be absent by assumption is suspected', () => {
+test('a finding that depends on assumed coverage is only suspected', () => {
   const coverage = listing('every-port', 'every-port', 'assumed');
   const report = scanOnce(cut(LOOKING, coverage), { ensemble: listByAddress(POD, ...PEERS) });
   const finding = report.findings.find(({ code }) => code === 'no-quorum');

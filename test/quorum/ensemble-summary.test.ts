@@ -24,7 +24,7 @@ import {
   PODS,
 } from '../report/captured-ensemble.ts';
 
-/** The captured members from the view of each of them, with the answers of the others. */
+/** Returns the evidence of a capture from the perspective of each member. */
 async function everyView(moment: string): Promise<readonly EnsembleEvidence[]> {
   const reports = await capturedReports(moment);
   return reports.map((own) => buildEvidence([own, ...reports.filter((one) => one !== own)]));
@@ -35,7 +35,7 @@ function lineOf(evidence: EnsembleEvidence): string {
   return `${document.verdict}: ${formatEnsembleLine(document, 0)}`;
 }
 
-test('a healthy ensemble is whole in the eyes of every member that asks the others', async () => {
+test('every member that queries its peers reports a healthy ensemble as healthy', async () => {
   for (const moment of ['none-basic/healthy', 'passthrough-basic/healthy', 'none-ipv4/healthy']) {
     for (const evidence of await everyView(moment)) {
       assert.equal(
@@ -47,7 +47,7 @@ test('a healthy ensemble is whole in the eyes of every member that asks the othe
   }
 });
 
-test('a dead follower shows on every page, with what that means for the next failure', async () => {
+test('every member reports a dead follower and the remaining margin', async () => {
   for (const moment of ['none-basic/follower-down-3s', 'passthrough-basic/follower-down-3s']) {
     const [, follower, leader] = await everyView(moment);
     for (const evidence of [follower, leader]) {
@@ -61,7 +61,7 @@ test('a dead follower shows on every page, with what that means for the next fai
   }
 });
 
-test('a dead follower whose probe is gone with it shows all the same', async () => {
+test('a dead follower is reported even if its probe is gone too', async () => {
   const [dead, follower, leader] = await capturedReports('none-basic/follower-down-3s');
   assert.ok(dead && follower && leader);
   const gone: readonly PeerResponse[] = [
@@ -82,13 +82,13 @@ test('a dead follower whose probe is gone with it shows all the same', async () 
         role === 'quorum' && between.includes(PODS[0]) && between.includes(PODS[2]),
     );
     assert.equal(link && getCombinedLinkStatus(link), 'missing');
-    // Red from both ends, although the dead one reports nothing.
+    // The link is missing in both directions, although the dead member reports nothing.
     assert.equal(getLinkStatus(view, 'quorum', PODS[0], PODS[2]), 'missing');
     assert.equal(getLinkStatus(view, 'quorum', PODS[2], PODS[0]), 'missing');
   }
 });
 
-test('without asking, a follower says what it does not see, and a leader judges by its own links', async () => {
+test('without peer queries, a follower reports unknown members and a leader uses its own links', async () => {
   const [follower, , leader] = await everyView('none-basic/healthy');
   assert.ok(follower && leader);
   assert.equal(
@@ -101,7 +101,7 @@ test('without asking, a follower says what it does not see, and a leader judges 
   assert.match(lineOf({ ...without, answers: null }), /^degraded: 2 of 3 .+ 10\.96\.8\.10 absent$/);
 });
 
-test('a quorum that is lost is broken on every page, with where each member stands', async () => {
+test('every member reports a lost quorum and the state of each member', async () => {
   for (const evidence of await everyView('none-basic/two-down-12')) {
     assert.match(
       lineOf(evidence),
@@ -110,7 +110,7 @@ test('a quorum that is lost is broken on every page, with where each member stan
   }
 });
 
-test('a follower that is cut off is named by its troubled link while both ends still hold it', async () => {
+test('a partitioned follower is identified by its failing link', async () => {
   const [, follower] = await everyView('none-cut-follower/cut-4');
   assert.ok(follower);
   assert.equal(
@@ -126,7 +126,7 @@ function five(own: Report, answers: ReadonlyMap<string, PeerResponse>): Ensemble
 
 const OTHERS = ['zk-0.zk', 'zk-1.zk', 'zk-3.zk', 'zk-4.zk'];
 
-test('peers that do not answer are no failure where the leader holds their links, and unknown where nobody does', () => {
+test('a peer whose probe times out is working if the leader is connected to it, and otherwise unknown', () => {
   const silent: PeerResponse = { kind: 'timeout', reason: 'no answer' };
   const answers = new Map(OTHERS.map((name) => [name, silent]));
   assert.equal(
@@ -139,7 +139,7 @@ test('peers that do not answer are no failure where the leader holds their links
   );
 });
 
-test('a quorum that most have left is lost, though one follower has not noticed', () => {
+test('the quorum is lost if most members have left, even if one follower has not noticed', () => {
   const follower = createLeaderReport({
     role: 'learner',
     quorum: { size: 5, majority: 3, votes: null, margin: null },
@@ -163,7 +163,7 @@ test('an observer that is missing does not lower the count of voters', () => {
   );
 });
 
-test('two leaders at once and another list of members keep an ensemble from being whole', () => {
+test('two leaders and different member lists degrade the ensemble', () => {
   const rival = createLeaderReport({
     member: { name: 'zk-0', addresses: [] },
     links: [],
@@ -189,7 +189,7 @@ test('two leaders at once and another list of members keep an ensemble from bein
   assert.ok(texts.includes('zk-1 has another list of members'), texts.join());
 });
 
-test('a system without a majority counts members, and one of full links by its own', () => {
+test('gossip systems count members, and pairwise systems count their own links', () => {
   const member = createLeaderReport({
     role: 'member',
     quorum: { size: 5, majority: null, votes: null, margin: null },
@@ -249,7 +249,7 @@ test('how long a member has been absent is counted from when it was first seen s
   assert.ok(![...updateConditions(gone, []).keys()].some((key) => key.includes('absent')));
 });
 
-test('a probe that cannot see its own member knows nothing of the ensemble', async () => {
+test('a probe that cannot read its sockets reports an unknown ensemble', async () => {
   const [own] = await capturedReports('none-basic/healthy');
   assert.ok(own);
   const blind: Report = {
@@ -262,7 +262,7 @@ test('a probe that cannot see its own member knows nothing of the ensemble', asy
   );
 });
 
-test('what is printed and served keeps to the schema that is shipped', async () => {
+test('the ensemble document matches the published schema', async () => {
   for (const moment of ['none-basic/healthy', 'none-basic/two-down-12', 'none-observer/healthy']) {
     for (const evidence of await everyView(moment)) {
       const document = buildDocument(evidence);

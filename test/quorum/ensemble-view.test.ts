@@ -32,7 +32,7 @@ const moments = readdirSync(captures).flatMap((name) =>
 const sights = (view: EnsembleView): string[] =>
   view.links.map(({ role, sight }) => `${role} ${sight.join('/')}`);
 
-test('no captured moment of a real ensemble shows two leaders, a one-sided link or another list', async () => {
+test('no capture of a real ensemble shows two leaders, a one-sided link or a list mismatch', async () => {
   assert.ok(moments.length > 40);
   for (const moment of moments) {
     const view = await capturedView(moment);
@@ -47,7 +47,7 @@ test('no captured moment of a real ensemble shows two leaders, a one-sided link 
   }
 });
 
-test('a healthy ensemble: one leads, both learners are linked with it, all elect with all', async () => {
+test('a healthy ensemble has one leader, two quorum links and all election links', async () => {
   const view = await capturedView('none-basic/healthy');
   assert.deepEqual(view.leaders, ['10.96.7.10']);
   assert.deepEqual(sights(view), [
@@ -60,20 +60,20 @@ test('a healthy ensemble: one leads, both learners are linked with it, all elect
   ]);
 });
 
-test('behind a mesh the accepting end cannot tell whose a link is, which is no disagreement', async () => {
+test('a link whose source a mesh hides is not one-sided', async () => {
   const view = await capturedView('passthrough-basic/healthy');
   assert.ok(sights(view).includes('quorum up/unknown'));
   assert.ok(view.links.every(({ oneSided }) => !oneSided));
 });
 
-test('a cut follower is troubled in the eyes of its leader while it still sees its own link up', async () => {
+test('the leader sees a failing link while the partitioned follower still sees it as up', async () => {
   const view = await capturedView('none-cut-follower/cut-4');
   const link = view.links.find(({ sight }) => sight.includes('troubled'));
   assert.equal(link?.role, 'quorum');
   assert.deepEqual([...link.sight].sort(), ['troubled', 'up']);
 });
 
-test('a link that one end alone has is one-sided', async () => {
+test('a link that only one end reports is one-sided', async () => {
   const [own, leader, other] = await capturedReports('none-basic/healthy');
   assert.ok(own && leader && other);
   const forgetful = { ...other, links: other.links.filter(({ role }) => role !== 'quorum') };
@@ -86,7 +86,7 @@ test('a link that one end alone has is one-sided', async () => {
   );
 });
 
-test('without an answer, or from a probe that could not look, nothing is known of a link', async () => {
+test('a link is unknown if the probe did not respond or could not scan', async () => {
   const [own, first, second] = await capturedReports('none-basic/healthy');
   assert.ok(own && first && second);
   const evidence = buildEvidence([own, { ...first, links: [], verdict: 'unknown' }]);
@@ -122,7 +122,7 @@ function reportOf(ordinal: number, changes: Partial<Report> = {}): Report {
   });
 }
 
-/** Every peer's report is younger than what it is compared with. */
+/** Every peer's report is recent enough to be compared. */
 const YOUNG: ReportTimeline = {
   roleSinceMs: 0,
   listSinceMs: 0,
@@ -175,7 +175,7 @@ function apart(profile: Profile, ...roles: readonly Report['role'][]): EnsembleV
   });
 }
 
-test('a link that only the leader needs is missing with the leader alone', () => {
+test('a hub link is needed only with the leader', () => {
   const led = apart(zookeeper, 'learner', 'leader', 'learner');
   assert.deepEqual(signs(led, 'quorum'), ['missing', 'not-needed', 'missing']);
   assert.deepEqual(signs(led, 'election'), ['not-needed', 'not-needed', 'not-needed']);
@@ -184,12 +184,12 @@ test('a link that only the leader needs is missing with the leader alone', () =>
   assert.deepEqual(signs(electing, 'election'), ['missing', 'missing', 'missing']);
 });
 
-test('while nobody knows who leads, whether a link is needed is not known', () => {
+test('the need for a hub link is unknown while the leader is unknown', () => {
   const view = apart(zookeeper, 'learner', 'unknown', 'unknown');
   assert.deepEqual(signs(view, 'quorum'), ['unknown', 'unknown', 'unknown']);
 });
 
-test('in a system of pairs each pair needs its link, and an exchange of a moment needs none', () => {
+test('every pairwise link is needed, and no short-lived link is', () => {
   const view = apart(rabbitmq, 'member', 'member', 'member');
   assert.deepEqual(view.roles, ['distribution', 'epmd']);
   assert.deepEqual(signs(view, 'distribution'), ['missing', 'missing', 'missing']);
@@ -197,7 +197,7 @@ test('in a system of pairs each pair needs its link, and an exchange of a moment
   assert.deepEqual(apart(redisCluster, 'member', 'member', 'member').roles, ['bus']);
 });
 
-test('short names, full names and addresses of one member are one', () => {
+test('the short name, full name and address of a member resolve to one member', () => {
   const byAddress = reportOf(1, {
     peers: [0, 2, 3, 4].map((one) => ({
       name: `10.96.9.${one}`,
@@ -220,7 +220,7 @@ test('short names, full names and addresses of one member are one', () => {
   assert.deepEqual(view.mismatches, []);
 });
 
-test('a member that knows fewer or other members is named, with the difference', () => {
+test('a different member list is reported with the difference', () => {
   const grown = reportOf(1);
   const view = viewFrom(reportOf(0), [
     'zk-1.zk',
@@ -240,7 +240,7 @@ test('a member that knows fewer or other members is named, with the difference',
   ]);
 });
 
-test('members that know the size alone have no list that could differ', () => {
+test('probes that know only the ensemble size report no list mismatch', () => {
   const view = viewFrom(reportOf(0), ['zk-1.zk', reportOf(1, { peers: [] })]);
   assert.deepEqual(view.mismatches, []);
 });
@@ -261,13 +261,13 @@ test('two leaders are a finding, confirmed when both claim a majority', () => {
   assert.match(suspected.summary, /^Leading at the same time: zk-0, zk-1\.zk\./);
 });
 
-test('a report before the first look gives a picture without links', () => {
+test('the view has no links before the first scan', () => {
   const view = viewFrom(createBlankReport());
   assert.deepEqual(view.leaders, []);
   assert.ok(view.links.every(({ sight }) => sight.every((one) => one === 'unknown')));
 });
 
-test('isolation names the silent peers and how long they are', () => {
+test('the isolation finding names the silent peers and the duration', () => {
   const finding = buildIsolationFinding(
     { kind: 'isolated', silent: ['zk-0.zk', 'zk-1.zk'], sinceMs: 1000 },
     3500,
@@ -279,7 +279,7 @@ test('isolation names the silent peers and how long they are', () => {
   assert.equal(buildIsolationFinding({ kind: 'connected' }, 0, zookeeper.advice), null);
 });
 
-test('findings of the members speak of the settings of their own system', () => {
+test('ensemble findings name the settings of the configured system', () => {
   const isolated = { kind: 'isolated', silent: ['a'], sinceMs: 0 } as const;
   const remedies = [...PROFILES.values()].map(({ name, advice }) => {
     const leading = { role: 'leader', inQuorum: true } as const;

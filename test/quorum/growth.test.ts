@@ -16,11 +16,11 @@ function profile(name: string) {
   return found;
 }
 
-test('2,000 connections of a neighbour to one address are judged in proportion: they took 15 s', () => {
+test('the cost grows linearly with 2,000 connections to one address', () => {
   assert.equal(findExcessGrowth(profile('kafka-kraft'), crowd('out to one peer'), 2_048), null);
 });
 
-test('so are links to thousands of members', () => {
+test('the cost grows linearly with links to thousands of members', () => {
   const given = { membership: 'thousands' } as const;
   assert.equal(
     findExcessGrowth(profile('etcd'), crowd('in from all addresses'), 2_048, given),
@@ -28,13 +28,13 @@ test('so are links to thousands of members', () => {
   );
 });
 
-test('so are links on which data waits for an answer', () => {
+test('the cost grows linearly with stalled links', () => {
   const waiting = crowd('doubtful out to all addresses');
   assert.equal(findExcessGrowth(profile('cassandra'), waiting, 2_048), null);
 });
 
 for (const name of PROFILES.keys()) {
-  test(`${name}: what the report says of a crowd is bounded`, () => {
+  test(`${name}: the size of the report is bounded`, () => {
     for (const one of CROWDS.filter(({ name }) => /all addresses|listeners|in turn/.test(name))) {
       const judging = createEvaluator(profile(name), one, 1_024, { knowsPod: false });
       judging.once();

@@ -24,7 +24,7 @@ import { LEARNER, LOOKING, PEER } from './zookeeper-rows.ts';
 const [FIRST, SECOND] = PEERS;
 const THIRD = '10.96.5.12';
 
-/** Links that come in through the mesh proxy, which hides whose they are. */
+/** Creates inbound links whose source the mesh proxy hides. */
 const hidden = (port: number, count: number): Socket[] =>
   Array.from({ length: count }, (_, index) => 50_000 + index).flatMap((source) => [
     row(`${POD}:${port}`, `127.0.0.6:${source}`),
@@ -41,7 +41,7 @@ const LEADER = [
   ...[FIRST, SECOND, THIRD].map((peer) => captured(peer)),
 ];
 
-test('behind a mesh a voter is missing by number, whatever clients come and go', () => {
+test('a missing voter is counted behind a mesh regardless of clients', () => {
   const leaving = captured('10.96.9.99', { state: 'close_wait' });
   for (const rows of [LEADER, [...LEADER, leaving]]) {
     assert.ok(listCodes(scanOnce(rows, { ensemble })).includes('peer-missing'));
@@ -53,7 +53,7 @@ test('behind a mesh a voter is missing by number, whatever clients come and go',
   assert.ok(listCodes(reports.at(-1) ?? assert.fail()).includes('peer-missing'));
 });
 
-test('behind a mesh a controller that dials peers in vain does not count hidden links as theirs', () => {
+test('hidden links are not attributed to peers that do not answer connection attempts', () => {
   const dialling = [FIRST, SECOND].flatMap((peer, index) => [
     row(`${POD}:${43_000 + index}`, `${peer}:9093`),
     row('127.0.0.1:15001', `${POD}:${43_000 + index}`, PROXY),
@@ -70,7 +70,7 @@ test('behind a mesh a controller that dials peers in vain does not count hidden 
   assert.deepEqual([report.role, report.ready], ['looking', false]);
 });
 
-test('a controller left with one other of five is looking, whoever of the two dials more', () => {
+test('a controller that reaches one of four peers is looking, whichever side dials', () => {
   const silent = [THIRD, '10.96.4.13', '10.96.3.14'].map((peer, index) =>
     row(`${POD}:${44_000 + index}`, `${peer}:9093`, undefined, {
       state: 'syn_sent',
@@ -85,7 +85,7 @@ test('a controller left with one other of five is looking, whoever of the two di
   assert.deepEqual([report.role, report.ready], ['looking', false]);
 });
 
-test('a stray connection that nobody reads does not take the only link of a follower away', () => {
+test('an unread stray connection does not invalidate the link to the leader', () => {
   const stray = (peer: string): Socket =>
     row(`${POD}:2888`, `${peer}:60001`, undefined, { rxQueueBytes: 3 });
   const rows = [
@@ -104,7 +104,7 @@ function looked(profile: Profile, rows: readonly Socket[], settings: EvaluationS
   return assess(observation, INITIAL_STATE, { ...settings, profile }).report;
 }
 
-test('how a mesh delivers is known on while no peer is connected, and goes with the mesh', () => {
+test('the delivery mode is remembered without peers and forgotten when the mesh disappears', () => {
   const scans = startScans();
   const mesh = [...LOOKING, ...istioSidecar()];
   const learner = [...mesh, row(`${POD}:40000`, `${PEER}:2888`)];

@@ -24,7 +24,7 @@ const fault = (
   reason: kind,
 });
 
-/** A peer asked once a second from 0 s on. */
+/** Builds the history of a peer that is queried once a second. */
 function peer(...answers: readonly PeerResponse[]): PeerQueryHistory {
   return answers.reduce(
     (memory, answer, second) => recordPeerResponse(memory, answer, second * 1000),
@@ -38,7 +38,7 @@ const peers = (...memories: readonly PeerQueryHistory[]): PeerHistory =>
 const CUT = peer(ANSWERED, TIMEOUT, TIMEOUT);
 const WELL = peer(ANSWERED, ANSWERED, ANSWERED);
 
-test('both peers of three silent after they had answered: isolated since the first such question', () => {
+test('a member of three is isolated from the first timeout if both peers stop responding', () => {
   assert.deepEqual(detectIsolation(peers(CUT, CUT), 3000, 'hub', null), {
     kind: 'isolated',
     silent: ['zk-0', 'zk-1'],
@@ -46,28 +46,28 @@ test('both peers of three silent after they had answered: isolated since the fir
   });
 });
 
-test('one silent peer of two is no isolation: with the other there is a majority', () => {
+test('one silent peer of two is not an isolation', () => {
   assert.equal(detectIsolation(peers(CUT, WELL), 3000, 'hub', null).kind, 'connected');
 });
 
-test('of four peers three must be silent', () => {
+test('an isolation requires three silent peers of four', () => {
   assert.equal(detectIsolation(peers(CUT, CUT, WELL, WELL), 3000, 'hub', null).kind, 'connected');
   assert.equal(detectIsolation(peers(CUT, CUT, CUT, WELL), 3000, 'hub', null).kind, 'isolated');
 });
 
-test('two pods that are replaced one after the other cut nobody off', () => {
+test('two pods that are replaced in sequence do not cause an isolation', () => {
   const replaced: PeerQueryHistory = { lastAnswerMs: 0, timeouts: 20, silentSinceMs: 1_000 };
   const next: PeerQueryHistory = { lastAnswerMs: 20_000, timeouts: 2, silentSinceMs: 21_000 };
   assert.equal(detectIsolation(peers(replaced, next), 23_000, 'hub', null).kind, 'connected');
 });
 
-test('one time-out alone may be one lost packet', () => {
+test('a single timeout does not cause an isolation', () => {
   const once = peer(ANSWERED, TIMEOUT);
   assert.equal(detectIsolation(peers(once, once), 2000, 'hub', null).kind, 'connected');
 });
 
 for (const kind of ['refused', 'reset', 'http-error', 'invalid'] as const) {
-  test(`${kind} comes from the other end and makes nobody isolated`, () => {
+  test(`${kind} proves that the peer is reachable`, () => {
     const rolledOut = peer(ANSWERED, fault(kind), fault(kind), fault(kind));
     assert.equal(detectIsolation(peers(rolledOut, rolledOut), 4000, 'hub', null).kind, 'connected');
     const between = peer(ANSWERED, TIMEOUT, fault(kind), TIMEOUT);
@@ -75,38 +75,38 @@ for (const kind of ['refused', 'reset', 'http-error', 'invalid'] as const) {
   });
 }
 
-test('a question that never left neither adds to the silence nor ends it', () => {
+test('a request that was not sent leaves the timeout count unchanged', () => {
   const memory = peer(ANSWERED, TIMEOUT, fault('not-asked'), fault('not-asked'));
   assert.equal(detectIsolation(peers(memory, memory), 4000, 'hub', null).kind, 'connected');
   const silent = recordPeerResponse(memory, TIMEOUT, 4000);
   assert.equal(detectIsolation(peers(silent, silent), 5000, 'hub', null).kind, 'isolated');
 });
 
-test('peers that never answered, as behind a network policy, tell nothing by their silence', () => {
+test('timeouts of peers that never responded are ignored', () => {
   const never = peer(TIMEOUT, TIMEOUT, TIMEOUT, TIMEOUT);
   assert.equal(detectIsolation(peers(never, never), 5000, 'hub', null).kind, 'connected');
 });
 
-test('what answered more than 30 s ago tells nothing by its silence', () => {
+test('timeouts are ignored 30 s after the last response', () => {
   assert.equal(detectIsolation(peers(CUT, CUT), 30_002, 'hub', null).kind, 'isolated');
   assert.equal(detectIsolation(peers(CUT, CUT), 30_003, 'hub', null).kind, 'connected');
 });
 
-test('packets that arrive some other way, as from a peer whose port alone is shut, end the silence', () => {
+test('a response on another port clears the timeouts', () => {
   const heard = recordPeerReachable(CUT);
   assert.equal(detectIsolation(peers(heard, heard), 3000, 'hub', null).kind, 'connected');
 });
 
-test('an answer ends it at once', () => {
+test('a response ends the isolation immediately', () => {
   const back = recordPeerResponse(CUT, ANSWERED, 3000);
   assert.equal(detectIsolation(peers(back, back), 3100, 'hub', null).kind, 'connected');
 });
 
-test('without peers there is nobody to be cut off from', () => {
+test('a member without peers is never isolated', () => {
   assert.equal(detectIsolation(new Map(), 0, 'hub', null).kind, 'connected');
 });
 
-test('where no majority is needed, a member is cut off only when every peer is silent', () => {
+test('without a majority rule, an isolation requires that every peer is silent', () => {
   const silent: PeerQueryHistory = { lastAnswerMs: 95_000, timeouts: 2, silentSinceMs: 98_000 };
   const talking: PeerQueryHistory = { lastAnswerMs: 99_000, timeouts: 0, silentSinceMs: null };
   const divided = new Map([

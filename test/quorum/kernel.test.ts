@@ -4,7 +4,7 @@ import { detectKernel } from '../../src/model/socket.ts';
 import { scanOnce } from './scans.ts';
 import { LEARNER } from './zookeeper-rows.ts';
 
-test('gVisor names itself, or prints the one build date that it always has', () => {
+test('gVisor is detected by its name or its fixed build date', () => {
   const ofLinux = 'Linux version 6.18.44 (gcc 14.2.0) #1 SMP PREEMPT_DYNAMIC Mon Nov 9 2026';
   assert.equal(detectKernel(ofLinux), 'linux');
   assert.equal(detectKernel('Linux version 4.4.0 #1 SMP Sun Jan 10 15:06:54 PST 2016'), 'gvisor');
@@ -15,7 +15,7 @@ test('gVisor names itself, or prints the one build date that it always has', () 
   assert.equal(detectKernel(''), 'unknown');
 });
 
-test('where the kernel prints no queues and timers, that they are in order is not known', () => {
+test('the queues check is unknown if the kernel reports no queues', () => {
   const report = scanOnce(LEARNER, {}, { kernel: 'gvisor' });
   const queues = report.checks.find(({ name }) => name === 'queues');
   assert.equal(queues?.status, 'unknown');

@@ -47,7 +47,7 @@ const FAILED: DnsAnswer = {
   reason: 'getaddrinfo EAI_AGAIN zk-2.zk',
 };
 
-test('names that never resolved are told after two minutes, and not as members that went', () => {
+test('names that never resolved are reported after two minutes, and not as missing peers', () => {
   const zk = probe();
   const names = answers(published(0, POD), published(0, PEER), unpublished(0, 0));
   const rows = LEADER.filter(({ remote }) => remote.address !== OTHER);
@@ -82,7 +82,7 @@ test('a name that resolved once is a missing peer, however long it has been unpu
   assert.ok(!listCodes(report).includes('members-unresolved'));
 });
 
-test('names of which the DNS says nothing for two minutes are suspected, with its error', () => {
+test('DNS failures that last two minutes give a suspected finding with the error', () => {
   const zk = probe();
   const names = answers(published(0, POD), published(0, PEER), FAILED);
   for (let nowMs = 0; nowMs <= 125_000; nowMs += 5_000) zk.scan(nowMs, LEADER, { names });
@@ -91,7 +91,7 @@ test('names of which the DNS says nothing for two minutes are suspected, with it
   assert.deepEqual(said.evidence, ['zk-2.zk: getaddrinfo EAI_AGAIN zk-2.zk']);
 });
 
-test('one scan suspects names without an address, and says nothing of names that nobody looked up', () => {
+test('a one-shot scan suspects unresolved names and ignores names that were not looked up', () => {
   const ensemble = listByName(...NAMES);
   const names = answers(published(0, POD), unpublished(0, 0), unpublished(0, 0));
   const report = scanOnce(LEADER, { ensemble, podName: 'zk-0' }, { names });
@@ -101,7 +101,7 @@ test('one scan suspects names without an address, and says nothing of names that
   assert.ok(!listCodes(capture).includes('not-a-member'));
 });
 
-test('a pod that its own list does not have is told', () => {
+test('a pod that is missing from its own member list gets a finding', () => {
   const zk = startScans({ ensemble: listByAddress(PEER, OTHER, '10.96.9.9'), podName: 'zk-0' });
   assert.ok(!listCodes(zk.scan(0, LEADER)).includes('not-a-member'));
   const said = getFinding(zk.scan(10_000, LEADER), 'not-a-member');
@@ -110,7 +110,7 @@ test('a pod that its own list does not have is told', () => {
   assert.deepEqual(said.evidence, [PEER, OTHER, '10.96.9.9']);
 });
 
-test('a list with a name that may yet be this pod is believed for two minutes', () => {
+test('an unresolved name that may belong to this pod delays the finding by two minutes', () => {
   const zk = probe({ podName: 'db-7' });
   const names = answers(published(0, OTHER), published(0, PEER), unpublished(0, 0));
   for (let nowMs = 0; nowMs < 120_000; nowMs += 10_000) {
@@ -133,7 +133,7 @@ test('a pod that is in its list by name or by address is a member', () => {
   }
 });
 
-test("a service that is not the pod's own is told at once, whatever DNS says", () => {
+test('a wrong Service name is reported immediately, regardless of DNS', () => {
   const names = new Map(
     NAMES.map((name, at) => [name, published(0, [POD, PEER, OTHER][at] ?? '')]),
   );
@@ -158,13 +158,13 @@ test("a service that is not the pod's own is told at once, whatever DNS says", (
   assert.ok(!listCodes(judged('zok', { kind: 'unknown' })).includes('service-mismatch'));
 });
 
-test('a stranger on the election port of a member without a list is none of its business', () => {
+test('an unknown address on the election port is ignored without a member list', () => {
   const rows = [...LEADER, row(`${POD}:3888`, '10.99.9.9:4711')];
   const report = scanOnce(rows, { ensemble: { kind: 'size', voters: 3, observers: 0 } });
   assert.ok(!listCodes(report).includes('not-a-member'));
 });
 
-test('of two members whose pods have one name, the pod is the one with its address', () => {
+test('the address identifies the pod if two members share its name', () => {
   const members = ['zk-0.zk.eu', 'zk-1.zk.eu', 'zk-0.zk.us'].map((name) => ({
     ...{ name, observer: false, literal: false },
   }));
@@ -180,6 +180,6 @@ test('of two members whose pods have one name, the pod is the one with its addre
       .map(({ name }) => name);
   assert.deepEqual(own(['10.0.0.2']), ['zk-0.zk.us']);
   assert.deepEqual(own(['10.0.0.0']), ['zk-0.zk.eu']);
-  // Before DNS has answered, neither is asked or counted as another.
+  // Until DNS has answered, neither member is queried or counted as a peer.
   assert.deepEqual(own([]), ['zk-0.zk.eu', 'zk-0.zk.us']);
 });

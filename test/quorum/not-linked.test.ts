@@ -13,11 +13,11 @@ const to = (peer: string, count = 1): Socket[] =>
   Array.from({ length: count }, (_, index) => row(`${POD}:${41_000 + index}`, `${peer}:7000`));
 const from = (peer: string, count = 1): Socket[] =>
   Array.from({ length: count }, (_, index) => row(`${POD}:7000`, `${peer}:${51_000 + index}`));
-/** An attempt whose first segment went out again: the peer's kernel did not answer. */
+/** Creates a connection attempt with a retransmitted SYN. */
 const attempt = (peer: string, port: number): Socket =>
   row(`${POD}:${port}`, `${peer}:7000`, undefined, { state: 'syn_sent', retransmits: 1 });
 
-/** What the agent reports of rows that change: one scan at each moment. */
+/** Runs one scan for each point in time. */
 const over = (moments: readonly (readonly [atMs: number, rows: readonly Socket[]])[]): Report[] =>
   reportsOf(
     moments.map(([atMs, rows]) => ({ atMs, rows })),
@@ -27,7 +27,7 @@ const statusOf = ({ peers }: Report, peer: string): string | undefined =>
   peers.find(({ name }) => name === peer)?.status;
 
 test('a peer dialled again and again stays missing between two attempts', () => {
-  // What a survivor of a cut holds: the gone peer's own connection lingers, since its FIN was lost.
+  // After a partition, the peer's inbound connection stays open because its FIN was lost.
   const rest = [...OPEN, ...to(SECOND, 3), ...from(SECOND, 3), ...from(FIRST, 3)];
   const [silent] = to(FIRST);
   assert.ok(silent);
@@ -49,8 +49,8 @@ test('a peer dialled again and again stays missing between two attempts', () => 
   assert.ok(between.slice(2).every((report) => listCodes(report).includes('peer-missing')));
 });
 
-test('a peer that each attempt gives up soon, and dials again, is told of without a break', () => {
-  // As etcd does after a cut: a connection of its own, from a port of its own, about once a second.
+test('a peer that is redialed every second is reported continuously', () => {
+  // After a partition, etcd connects from a new source port about once a second.
   const rest = [...OPEN, ...to(SECOND), ...from(SECOND), ...from(FIRST)];
   const dialled = (port: number): Socket[] => [
     ...rest,
@@ -68,14 +68,14 @@ test('a peer that each attempt gives up soon, and dials again, is told of withou
   );
 });
 
-test('one look at links of one direction alone tells of the peer, as an attempt does', () => {
+test('a one-shot scan reports a peer that is connected in only one direction', () => {
   const rest = [...OPEN, ...to(SECOND), ...from(SECOND), ...from(FIRST)];
   const look = (rows: readonly Socket[]): Report => scanOnce(rows, { profile: cassandra });
   assert.deepEqual(listCodes(look(rest)), ['peer-missing']);
   assert.deepEqual(listCodes(look([...rest, attempt(FIRST, 42_001)])), ['peer-connecting']);
 });
 
-test('a link that is left unread condemns the idle ones with the same peer', () => {
+test('an unread link makes a peer stalled despite its idle links', () => {
   const hung = [FIRST, SECOND].flatMap((peer) => {
     const [first, ...idle] = from(peer, 3);
     assert.ok(first);
@@ -94,7 +94,7 @@ test('a link that is left unread condemns the idle ones with the same peer', () 
   assert.ok(listCodes(last).includes('unread-bytes'));
 });
 
-test('a gossiping member whose attempts are short is cut off while one is under way', () => {
+test('a gossip member is out while a short connection attempt is unanswered', () => {
   const linked = [...OPEN, ...to(SECOND), ...from(SECOND)];
   const reports = over([
     [0, linked],
@@ -109,7 +109,7 @@ test('a gossiping member whose attempts are short is cut off while one is under 
   );
 });
 
-test('a gossiping member that never was linked is the first to start, whomever it tries in vain', () => {
+test('a gossip member that was never connected counts as the first to start', () => {
   const trying = [...OPEN, attempt(FIRST, 42_001), attempt(SECOND, 42_002)];
   const reports = over([
     [0, OPEN],
@@ -122,6 +122,6 @@ test('a gossiping member that never was linked is the first to start, whomever i
     assert.equal(verdict, 'degraded');
   }
   assert.equal(reports.at(-1)?.ready, true);
-  // One look knows of no earlier one: it judges what it sees.
+  // A one-shot scan has no history, so it assumes an earlier connection.
   assert.equal(scanOnce(trying, { profile: cassandra }).ready, false);
 });

@@ -7,12 +7,12 @@ import type { Socket, SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { buildTable, POD } from '../links/rows.ts';
 
-/** What a scan brought beyond its table. */
+/** The fields of an observation that a test can override. */
 export interface ObservationOverrides extends Partial<Omit<Observation, 'asked'>> {
   readonly asked?: Partial<QueryResults>;
 }
 
-/** One scan of a quiet pod that brought these rows, or this table; `seen` makes it another one. */
+/** Builds the observation of an idle pod with these sockets. */
 export function observe(
   rows: readonly Socket[] | SocketTable,
   { asked, nowMs = 0, ...overrides }: ObservationOverrides = {},

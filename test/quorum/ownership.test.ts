@@ -11,7 +11,7 @@ import { LEADER, LEARNER, LOOKING } from './zookeeper-rows.ts';
 const [PEER, OTHER] = PEERS;
 const MATE = 2000;
 
-/** What the agent reports after scanning the same rows once a second. */
+/** Scans the same sockets once a second and returns the last report. */
 function after(seconds: number, rows: readonly Socket[], before: readonly Socket[] = []): Report {
   const zk = startScans();
   let nowMs = 0;
@@ -27,7 +27,7 @@ function standingOf({ role, ready, verdict }: Report): readonly [string, boolean
   return [role, ready, verdict];
 }
 
-test("another container's connection to a member's quorum port makes nobody a learner", () => {
+test('a connection of another container to the quorum port does not make a follower', () => {
   const rows = [...LOOKING, row(`${POD}:40000`, `${PEER}:2888`, MATE)];
   const report = after(20, rows);
   assert.equal(report.ready, false);
@@ -49,7 +49,7 @@ test("a port that another container took before the server opened it is not the 
   assert.match(mixed?.summary ?? '', /Listening: (uid 1001, uid 2000|uid 2000, uid 1001)/);
 });
 
-test('nor does one to a host that is no member', () => {
+test('a connection of another container to an unrelated host does not make a follower', () => {
   const report = after(20, [...LOOKING, row(`${POD}:40000`, '8.8.8.8:2888', MATE)]);
   assert.deepEqual(standingOf(report), ['looking', false, 'broken']);
   assert.ok(listCodes(report).includes('foreign-sockets'));
@@ -60,7 +60,7 @@ test('a follower that lost its leader is not held ready by a connection of anoth
   assert.deepEqual(standingOf(report), ['looking', false, 'broken']);
 });
 
-test('a listener of another container makes no leader of a healthy follower', () => {
+test('a listener of another container does not turn a follower into a leader', () => {
   for (const address of ['127.0.0.1', '*', POD]) {
     const report = after(5, [...LEARNER, listens(`${address}:2888`, MATE)], LEARNER);
     assert.deepEqual(standingOf(report), ['learner', true, 'healthy'], address);
@@ -68,7 +68,7 @@ test('a listener of another container makes no leader of a healthy follower', ()
   }
 });
 
-test('a listener of another container with connections from two peers leads nothing', () => {
+test('a listener of another container is not a leader even if two peers connect', () => {
   const rows = [
     ...LOOKING,
     listens('*:2888', MATE),
@@ -82,12 +82,12 @@ test('listeners of another container do not stand in for a server that is gone',
   const taken = [...member(POD, 'other', MATE), row(`${POD}:1`, `${PEER}:2888`, MATE)];
   const report = after(20, taken, LEARNER);
   assert.deepEqual([report.role, report.ready], ['absent', false]);
-  // It may be the server, come back as another user: that is for a person to say.
+  // The finding is only suspected, because the server may have restarted as another user.
   const closed = report.findings.find(({ code }) => code === 'client-port-closed');
   assert.equal(closed?.certainty, 'suspected');
 });
 
-test('a client port alone, with a connection to a member, is no server that is known', () => {
+test('a client port and a connection to a member do not identify the server', () => {
   const report = after(20, [listens('*:2181', MATE), row(`${POD}:1`, `${PEER}:2888`, MATE)]);
   assert.equal(report.ready, false);
 });
@@ -110,7 +110,7 @@ test('a server that bound its ports as root and runs as another user is ready, w
   assert.deepEqual(standingOf(after(10, leader)), ['leader', true, 'degraded']);
 });
 
-test('where root listens and two other users are connected nothing is known', () => {
+test('the quorum is unknown if root listens and two other users are connected', () => {
   const rows = [
     ...member(POD, 'other', 0),
     row(`${POD}:40000`, `${PEER}:2888`, APP),
@@ -119,7 +119,7 @@ test('where root listens and two other users are connected nothing is known', ()
   assert.deepEqual(standingOf(after(10, rows)), ['learner', false, 'unknown']);
 });
 
-test('--server-uid settles whose the rows are', () => {
+test('--server-uid decides which sockets belong to the server', () => {
   const rows = [...member(POD, 'other', 0), row(`${POD}:40000`, `${PEER}:2888`, APP)];
   const named = scanOnce(rows, { serverUids: [0, APP] });
   assert.deepEqual(standingOf(named), ['learner', true, 'healthy']);
@@ -127,7 +127,7 @@ test('--server-uid settles whose the rows are', () => {
   assert.deepEqual(standingOf(other), ['looking', false, 'broken']);
 });
 
-test('two connections from 127.0.0.6 without a proxy in the pod are no members behind a mesh', () => {
+test('connections from 127.0.0.6 are not members if the pod has no proxy', () => {
   const server = [listens('*:5672'), listens('*:25672'), listens('*:4369')];
   const hidden = [1, 2].flatMap((port) => [
     row(`${POD}:25672`, `127.0.0.6:${port}`),
@@ -141,7 +141,7 @@ test('two connections from 127.0.0.6 without a proxy in the pod are no members b
   assert.equal(report.mesh.kind, 'none');
 });
 
-test("beside a real proxy, another container's connections from 127.0.0.6 are no members", () => {
+test('connections of another container from 127.0.0.6 are not members next to a real proxy', () => {
   const faked = [1, 2].flatMap((port) => [
     row(`${POD}:2888`, `127.0.0.6:${port}`),
     row(`127.0.0.6:${port}`, `${POD}:2888`, MATE),
@@ -151,7 +151,7 @@ test("beside a real proxy, another container's connections from 127.0.0.6 are no
   assert.deepEqual([report.quorum.votes, report.ready], [1, false]);
 });
 
-test('a pretended proxy with a stalled connection of its own breaks no link of the server', () => {
+test('a stalled connection of a fake proxy does not break a link of the server', () => {
   const stalled = row(`${POD}:40009`, `${OTHER}:2888`, MATE, {
     txQueueBytes: 44,
     timer: 'retransmit',
@@ -165,7 +165,7 @@ function uid(of: number): Socket['owner'] {
   return { kind: 'uid', uid: of };
 }
 
-test('a listener of another container on a port that some other proxy uses does not pass for the proxy', () => {
+test('another container that listens on a proxy port is not mistaken for the proxy', () => {
   const delivered = [1, 2].flatMap((port) => [
     row(`${POD}:2888`, `127.0.0.6:${port}`),
     row(`127.0.0.6:${port}`, `${POD}:2888`, PROXY),
@@ -178,7 +178,7 @@ test('a listener of another container on a port that some other proxy uses does 
   }
 });
 
-test('whom a server that binds as root runs as is not mistaken for another container later', () => {
+test('the user of a server that binds as root is remembered', () => {
   const asRoot = member(POD, 'other', 0);
   const linked = [...asRoot, row(`${POD}:40010`, `${PEER}:2888`)];
   const mates = row(`${POD}:40011`, `${OTHER}:2888`, MATE);
@@ -192,7 +192,7 @@ test('whom a server that binds as root runs as is not mistaken for another conta
   assert.ok(listCodes(lost).includes('mixed-owners'));
 });
 
-test("another container that holds all of the server's ports on a loopback address takes no member out", () => {
+test('another container that binds the same ports on loopback does not affect the quorum', () => {
   const server = member(POD, 'other').map((one) => ({
     ...one,
     local: { ...one.local, address: POD },

@@ -27,7 +27,7 @@ import { answered } from '../report/captured-ensemble.ts';
 
 const ALL = [1, 2, 3, 4, 5].map((n) => `zk-${n}`);
 
-/** What each member says of the others, `answered` unless a pair is among those that are cut. */
+/** The reachability that each member reports. It is `answered` unless the pair is partitioned. */
 type Saying = (from: string, to: string) => Reach;
 
 const cutBetween =
@@ -41,7 +41,7 @@ interface Members {
   readonly names?: readonly string[];
   readonly self?: string;
   readonly inQuorum?: (name: string) => boolean;
-  /** Whom this member cannot ask. */
+  /** The peers whose probes do not respond. */
   readonly unasked?: readonly string[];
   readonly addressOf?: (from: string, to: string) => string;
 }
@@ -85,7 +85,7 @@ const once = (view: EnsembleView) =>
     persistMs: 0,
   });
 
-/** What one look after the other says. */
+/** Returns a function that evaluates consecutive scans. */
 function watching(): (nowMs: number, view: EnsembleView) => PartialPartition | null {
   let held: ConditionAges = new Map();
   return (nowMs, view) => {
@@ -98,7 +98,7 @@ function watching(): (nowMs: number, view: EnsembleView) => PartialPartition | n
 
 const HUB_OF_FIVE = cutBetween([2, 3], [2, 4], [2, 5], [3, 4], [3, 5], [4, 5]);
 
-test('five members that all reach each other, or of which nobody says anything, are no partition', () => {
+test('there is no partition if all members are reachable or nothing is known', () => {
   for (const says of [() => 'answered', () => 'unknown'] satisfies Saying[]) {
     const view = viewOf(says);
     assert.deepEqual(view.reaches, []);
@@ -106,7 +106,7 @@ test('five members that all reach each other, or of which nobody says anything, 
   }
 });
 
-test('the hub of five that are linked through it alone names itself and the six pairs', () => {
+test('the only member that reaches all four others reports the six partitioned pairs', () => {
   const view = viewOf(HUB_OF_FIVE, { inQuorum: () => false });
   const partition = once(view);
   assert.deepEqual(partition?.hubs, ['zk-1']);
@@ -121,7 +121,7 @@ test('the hub of five that are linked through it alone names itself and the six 
   assert.ok(finding.evidence.includes('zk-2 on zk-3: probe-unanswered'));
 });
 
-test('where the quorum holds, the finding is of the lesser severity', () => {
+test('the finding has a lower severity while the quorum holds', () => {
   const names = ALL.slice(0, 3);
   const view = viewOf(cutBetween([2, 3]), { names, inQuorum: (name) => name !== 'zk-2' });
   const [finding] = buildPartitionFindings(once(view), view, zookeeper);
@@ -129,21 +129,21 @@ test('where the quorum holds, the finding is of the lesser severity', () => {
   assert.equal(finding.summary, 'zk-2 and zk-3 cannot reach each other, but zk-1 can reach them.');
 });
 
-test('a member that all have lost, or two halves that nobody bridges, are other faults', () => {
+test('an isolated member and a complete partition are not partial partitions', () => {
   const lone = cutBetween([1, 5], [2, 5], [3, 5], [4, 5]);
   assert.equal(once(viewOf(lone)), null);
   const halves = cutBetween([1, 4], [1, 5], [2, 4], [2, 5], [3, 4], [3, 5]);
   assert.equal(once(viewOf(halves)), null);
 });
 
-test('a leader cut off from all is left out of what the hub of the others says', () => {
+test('an isolated leader is excluded from the partial partition of the others', () => {
   const says = cutBetween([1, 5], [2, 5], [3, 5], [4, 5], [2, 3], [2, 4], [3, 4]);
   const partition = once(viewOf(says, { unasked: ['zk-5'] }));
   assert.deepEqual(partition?.hubs, ['zk-1']);
   assert.ok(partition.pairs.every(({ between }) => !between.includes('zk-5')));
 });
 
-test('one end alone says nothing where the other was asked and does not say it too', () => {
+test('a pair is not partitioned if one end disagrees', () => {
   const says: Saying = (from, to) =>
     from === 'zk-2' && to === 'zk-3' ? 'connection-unanswered' : 'answered';
   assert.equal(once(viewOf(says)), null);
@@ -152,7 +152,7 @@ test('one end alone says nothing where the other was asked and does not say it t
   assert.equal(once(viewOf(unsure)), null);
 });
 
-test('one end alone that can be asked is suspected, and only after it has lasted', () => {
+test('a partition that only one end can report is suspected after a delay', () => {
   const view = viewOf(cutBetween([2, 3]), { self: 'zk-2', unasked: ['zk-3'] });
   assert.equal(once(view), null, 'one look cannot tell it from a peer that has just died');
   const look = watching();
@@ -167,7 +167,7 @@ test('one end alone that can be asked is suspected, and only after it has lasted
   assert.deepEqual(shown, [10_000, 11_000, 12_000]);
 });
 
-test('both ends say it in two rounds before the agent does, and not after a break', () => {
+test('a partition that both ends report must last two consecutive rounds', () => {
   const view = viewOf(cutBetween([2, 3]));
   const whole = viewOf(() => 'answered');
   const look = watching();
@@ -178,14 +178,14 @@ test('both ends say it in two rounds before the agent does, and not after a brea
   assert.equal(look(4_000, view), null);
 });
 
-test('what is said of a member whose address the members disagree on is unknown', () => {
+test('reachability is unknown if the members disagree about an address', () => {
   const view = viewOf(cutBetween([2, 3]), {
     addressOf: (from, to) => (from === 'zk-2' && to === 'zk-3' ? '10.0.9.9' : `10.0.0.${to}`),
   });
   assert.equal(once(view), null);
 });
 
-test('an older probe says nothing of its reach, so that its pairs are suspected at most', () => {
+test('pairs with an older probe that reports no reachability are at most suspected', () => {
   assert.equal(combineReachability('probe-unanswered', 'unasked'), 'cut-by-one');
   assert.equal(combineReachability('unasked', 'unasked'), 'unknown');
 });
@@ -210,7 +210,7 @@ const anyPairs = fc
     return pairs;
   });
 
-test('any pairs: each named pair is cut, each hub meets both ends of one of them', () => {
+test('every reported pair is partitioned, and every hub reaches both ends of a pair', () => {
   fc.assert(
     fc.property(anyPairs, (pairs) => {
       const partition = findPartialPartition(pairs);
@@ -234,7 +234,7 @@ test('any pairs: each named pair is cut, each hub meets both ends of one of them
   );
 });
 
-test('any pairs: without one that is cut on positive evidence there is no partition', () => {
+test('a partition always requires positive evidence', () => {
   fc.assert(
     fc.property(anyPairs, (pairs) => {
       const quiet = pairs.map(({ between, reachability: word }): MemberPair => {
@@ -245,7 +245,7 @@ test('any pairs: without one that is cut on positive evidence there is no partit
   );
 });
 
-test('any two words: their order does not matter, and two ends that were asked must agree', () => {
+test('combining reachability is symmetric and requires that both ends agree', () => {
   const said = fc.constantFrom<Reach | 'unasked'>(...REACHES, 'unasked');
   fc.assert(
     fc.property(said, said, (a, b) => {
@@ -257,7 +257,7 @@ test('any two words: their order does not matter, and two ends that were asked m
   );
 });
 
-test('any sayings: whoever puts them together sees the same cut pairs', () => {
+test('every member derives the same partitioned pairs from the same reports', () => {
   const sayings = fc.array(fc.constantFrom(...REACHES), { minLength: 25, maxLength: 25 });
   fc.assert(
     fc.property(sayings, (words) => {
@@ -270,7 +270,7 @@ test('any sayings: whoever puts them together sees the same cut pairs', () => {
   );
 });
 
-test('thousands of configured members of whom one does not answer cost no more than their own links: they ended the process', () => {
+test('pairs are not enumerated for thousands of members', () => {
   const names = Array.from({ length: 5_000 }, (_, index) => `zk-${index}`);
   const own = createLeaderReport({
     member: { name: 'zk-0', addresses: ['10.0.0.0'] },
@@ -287,7 +287,7 @@ test('thousands of configured members of whom one does not answer cost no more t
   }
 });
 
-test('the line of the ensemble says who cannot reach whom, in one look too', () => {
+test('the summary names the partitioned pairs in a one-shot scan too', () => {
   const troublesOf = (view: EnsembleView) =>
     reportEnsemble(view, zookeeper.quorum, view).ensemble.troubles;
   const [pair] = troublesOf(viewOf(cutBetween([2, 3]), { names: ALL.slice(0, 3) }));
@@ -296,7 +296,7 @@ test('the line of the ensemble says who cannot reach whom, in one look too', () 
   assert.deepEqual(pair.members, ['zk-2', 'zk-3']);
 });
 
-test('a complete partition that heals member by member is no partial one on the way', () => {
+test('a complete partition that heals gradually is not reported as partial', () => {
   const self = 'zk-1';
   const apart = viewOf(cutBetween([1, 4], [1, 5], [2, 4], [2, 5], [3, 4], [3, 5]), {
     self,

@@ -3,13 +3,13 @@
  * distribution, the least deviation of 100 ms and the approximation that Akka uses (`PhiAccrualFailureDetector`).
  */
 export interface PhiDetector {
-  /** One reading: at `nowMs` data had last come at `heardAtMs`. Gives φ, which suspects from 8 on. */
+  /** Adds one measurement and returns φ. A value of 8 or more means a suspected failure. */
   read(nowMs: number, heardAtMs: number): number;
 }
 
 const WINDOW = 1_000;
 const LEAST_DEVIATION_MS = 100;
-/** Two moments nearer than this are one, read twice. */
+/** Arrival times that are closer than this belong to the same message. */
 const SAME_MS = 20;
 
 export const SUSPECTS = 8;

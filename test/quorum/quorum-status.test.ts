@@ -303,7 +303,7 @@ for (const { says, rows, ensemble = THREE, role, inQuorum, votes, seen = {} } of
   });
 }
 
-test('an address that appeared before every name had its last answer is no member', () => {
+test('an unknown address that predates the DNS lookups is not a member', () => {
   const zk = startScans({ ensemble: listByName('zk-0', 'zk-1', 'zk-2'), podName: 'zk-0' });
   const rows = [...member(POD, 'leader'), FROM('10.1.1.9')];
   const names = (atMs: number): ObservationOverrides => ({
@@ -348,14 +348,14 @@ test('behind a mesh there are no more votes than peers on the capture port', () 
   assert.deepEqual([report.quorum.votes, report.inQuorum], [2, false]);
 });
 
-test('behind a mesh a peer that does not acknowledge is no vote', () => {
+test('behind a mesh, a peer that acknowledges nothing has no vote', () => {
   const report = scanOnce(hidden(2, [unanswered(OUTER(PEER), 3), OUTER(OTHER)]), {
     ensemble: FIVE,
   });
   assert.deepEqual([report.quorum.votes, report.inQuorum], [2, false]);
 });
 
-test('behind a mesh observers are taken from the links and from the peers', () => {
+test('behind a mesh, observers are subtracted from both links and peers', () => {
   const ensemble = listByAddress(POD, ...PEERS, '*10.96.8.12');
   const peers = [OUTER(PEER), OUTER('10.96.8.12')];
   assert.equal(scanOnce(hidden(2, peers), { ensemble }).quorum.votes, 2);
@@ -363,12 +363,12 @@ test('behind a mesh observers are taken from the links and from the peers', () =
   assert.equal(scanOnce(hidden(2, peers), { ensemble: createSizedEnsemble(3, 1) }).quorum.votes, 2);
 });
 
-test('a peer that dials past the mesh is not counted once more on the capture port', () => {
+test('a peer that bypasses the mesh is not counted twice', () => {
   const rows = hidden(1, [OUTER(PEER), FROM(PEER)]);
   assert.equal(scanOnce(rows, { ensemble: FIVE }).quorum.votes, 2);
 });
 
-test('a crowd of clients on the capture port takes no vote away', () => {
+test('many clients on the capture port do not reduce the votes', () => {
   const crowd = Array.from({ length: 2_100 }, (_, index) =>
     OUTER(`10.97.${index >> 8}.${index & 255}`),
   );
@@ -390,7 +390,7 @@ test('margin is the number of voters that may still be lost', () => {
   assert.deepEqual(learner.quorum, { size: 3, majority: 2, votes: null, margin: null });
 });
 
-test('a quorum port that another pod of the namespace listens on makes no leader', () => {
+test('a quorum port of another pod in the network namespace does not make a leader', () => {
   assert.equal(scanOnce([CLIENT, ELECTION, listens('10.96.6.11:2888'), QUORUM]).role, 'leader');
   assert.equal(scanOnce([CLIENT, ELECTION, listens('10.96.6.11:2888')]).role, 'looking');
 });

@@ -27,19 +27,19 @@ const attempt = (retransmits: number): Socket =>
   row(`${POD}:1`, `${PEER}:3888`, APP, { state: 'syn_sent', retransmits });
 const link = row(`${POD}:2`, `${PEER}:3888`);
 
-test('no link, an idle link, and an attempt that was just begun show nothing', () => {
+test('a missing link, an idle link and a new connection attempt leave reachability unknown', () => {
   assert.equal(reach([]), 'unknown');
   assert.equal(reach([link]), 'unknown');
   assert.equal(reach([attempt(1)]), 'unknown');
 });
 
-test('an attempt that was sent three times, and data that was sent again and again, go unanswered', () => {
+test('repeated retransmissions of a SYN or of data make a peer unreachable', () => {
   assert.equal(reach([attempt(2)]), 'connection-unanswered');
   assert.equal(reach([unanswered(link, 3)]), 'data-unanswered');
   assert.equal(reach([unanswered(link, 2)]), 'unknown');
 });
 
-test('two questions to a probe that answered before go unanswered; one, or one that never did, show nothing', () => {
+test('a probe is unreachable after two timeouts only if it responded before', () => {
   assert.equal(reach([], asked(TIMEOUT, silent(0, 2))), 'probe-unanswered');
   assert.equal(reach([link], asked(TIMEOUT, silent(0, 2))), 'probe-unanswered');
   const still: PeerResponse = { kind: 'not-asked', reason: 'this process stood still' };
@@ -47,7 +47,7 @@ test('two questions to a probe that answered before go unanswered; one, or one t
   assert.equal(reach([], asked(TIMEOUT, silent(null, 9))), 'unknown');
 });
 
-test('one question without an answer leaves the last answer standing for three seconds', () => {
+test('the last response stays valid for three seconds after a single timeout', () => {
   const later = (atMs: number): ObservationOverrides => {
     const { peers: known } = peers([silent(0, 1)], new Map([[PEER, TIMEOUT]]));
     return { asked: { peers: known === null ? null : { ...known, atMs } } };
@@ -56,21 +56,21 @@ test('one question without an answer leaves the last answer standing for three s
   assert.equal(reach([], later(4_000)), 'unknown');
 });
 
-test('a refusal, a reset or an error may come from elsewhere, and shows nothing', () => {
+test('a refusal, a reset or an HTTP error leaves reachability unknown', () => {
   for (const kind of ['refused', 'reset', 'http-error', 'invalid'] as const) {
     assert.equal(reach([], asked({ kind, reason: 'it was' }, silent(0, 0))), 'unknown', kind);
   }
 });
 
-test('a probe that answers, in whatever release, shows that the peer is reached', () => {
+test('a response from a probe of any release proves reachability', () => {
   assert.equal(reach([], asked(NO_REPORT, silent(0, 0))), 'answered');
-  // A firewall has forgotten one connection: the network is there all the same.
+  // A firewall has dropped the state of one connection, but the network works.
   assert.equal(reach([unanswered(link, 5)], asked(NO_REPORT, silent(0, 0))), 'answered');
-  // The ports between members are cut, and the port of the probes is not.
+  // The peer ports are blocked, but the probe's port is not.
   assert.equal(reach([attempt(3)], asked(NO_REPORT, silent(0, 0))), 'connection-unanswered');
 });
 
-test('data heard within seconds on one link shows that the peer is reached, whatever another one says', () => {
+test('recent data on one link proves reachability despite another stalled link', () => {
   const rows = [...ALONE, unanswered(row(`${POD}:3`, `${PEER}:2888`), 5), link];
   const heard = (lastHeardMs: number): ObservationOverrides => ({
     table: withVitals(buildTable(rows), () => ({ lastHeardMs })),

@@ -15,12 +15,12 @@ const REFUSED: PeerResponse = { kind: 'refused', reason: 'ECONNREFUSED' };
 interface PeerProbe {
   readonly name: string;
   readonly roleAt: (nowMs: number) => MemberRole;
-  /** It makes no report after this, and serves the last one for as long as it is let. */
+  /** After this time, the probe only serves its last report. */
   readonly stopsMs?: number;
   readonly endsMs?: number;
 }
 
-/** Puts questions to the peers each second, and looks four times a second, as the agent does. */
+/** Queries the peers once a second and scans four times a second. */
 function watch(
   zk: ScanSequence,
   peers: readonly PeerProbe[],
@@ -75,7 +75,7 @@ function member(): ScanSequence {
 const FOLLOWS: PeerProbe['roleAt'] = () => 'learner';
 const LEADS: PeerProbe['roleAt'] = () => 'leader';
 
-test('a rolling restart shows no second leader: the old one serves its last report while it is stopped', () => {
+test('the stale report of a stopping leader is not a second leader', () => {
   // The old leader is deleted at 20 s; this member is elected, and another one then takes over from it.
   for (const electedMs of [20_250, 20_500, 21_000, 22_000, 24_000]) {
     const old: PeerProbe = { name: PEER, roleAt: LEADS, stopsMs: 20_000, endsMs: 26_000 };
@@ -85,7 +85,7 @@ test('a rolling restart shows no second leader: the old one serves its last repo
   }
 });
 
-test('nor does it to a third member, which hears the old leader and the new one', () => {
+test('a third member does not mistake the old and new leader for a split brain', () => {
   for (const electedMs of [20_250, 20_500, 21_000, 22_000, 24_000]) {
     const old: PeerProbe = { name: PEER, roleAt: LEADS, stopsMs: 20_000, endsMs: 26_000 };
     const other: PeerProbe = {
@@ -97,7 +97,7 @@ test('nor does it to a third member, which hears the old leader and the new one'
   }
 });
 
-test('a member that leads, restarts and follows again is no second leader', () => {
+test('a former leader that restarts as a follower is not a second leader', () => {
   const back: PeerProbe = {
     name: PEER,
     roleAt: (nowMs) => (nowMs < 20_000 ? 'leader' : nowMs < 30_000 ? 'looking' : 'learner'),
@@ -106,7 +106,7 @@ test('a member that leads, restarts and follows again is no second leader', () =
   assert.deepEqual(found('duplicate-leader'), []);
 });
 
-test('a leader that goes on beside this one is found within two of its scans', () => {
+test('a concurrent leader is detected within two of its scans', () => {
   const found = watch(member(), [{ name: PEER, roleAt: LEADS }], (nowMs) =>
     nowMs < 20_000 ? LEARNER : LEADER,
   );
@@ -115,7 +115,7 @@ test('a leader that goes on beside this one is found within two of its scans', (
   assert.equal(found('duplicate-leader').at(-1), 60_000);
 });
 
-test('two other members that both go on leading are found as well', () => {
+test('two concurrent leaders are detected by a third member', () => {
   const probes: readonly PeerProbe[] = [
     { name: PEER, roleAt: LEADS },
     { name: OTHER, roleAt: (nowMs) => (nowMs < 20_000 ? 'learner' : 'leader') },
@@ -128,7 +128,7 @@ test('two other members that both go on leading are found as well', () => {
   assert.ok(first > 20_000 && first <= 35_000, `${first}`);
 });
 
-test('a list of members is compared with reports that are younger than it', () => {
+test('a member list is compared only with newer reports', () => {
   const other: PeerProbe = { name: OTHER, roleAt: FOLLOWS };
   const zk = startScans({ ensemble: listByAddress(POD, ...PEERS, '10.96.9.9') });
   const found = watch(zk, [other], () => LEARNER);
@@ -138,7 +138,7 @@ test('a list of members is compared with reports that are younger than it', () =
   assert.deepEqual(watch(zk, [stopped], () => LEARNER)('member-list-mismatch'), []);
 });
 
-test('one scan has no report whose age is known', () => {
+test('a one-shot scan does not know the age of any report', () => {
   const zk = startScans({ ensemble: listByAddress(POD, ...PEERS), persistMs: 0, settleMs: 0 });
   const answers = new Map([[PEER, answerOf({ name: PEER, roleAt: LEADS }, zk.scan(0, LEADER), 0)]]);
   const sights = updateReportTimings(undefined, answers, 0, 100);

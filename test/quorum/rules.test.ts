@@ -48,7 +48,7 @@ const listening = (profile: Profile): Socket[] =>
     .filter((spec) => spec.listens === 'every-member' || spec.listens === 'voters')
     .map(({ ports: [port] }) => listens(`*:${port}`));
 
-/** One look by members given as addresses, those in `observers` without a vote. */
+/** Runs a one-shot scan with members given by address. */
 function look(
   profile: Profile,
   rows: readonly Socket[],
@@ -80,7 +80,7 @@ test('a pair that dials both ways is linked only with links of both directions',
   assert.ok(listCodes(halves).includes('no-quorum'));
 });
 
-test('where a pair holds several connections, fewer than the least of them are no link', () => {
+test('a peer with fewer than the minimum number of connections is not linked', () => {
   const votes = (count: number): number | null =>
     look(elasticsearch, [
       ...listening(elasticsearch),
@@ -90,7 +90,7 @@ test('where a pair holds several connections, fewer than the least of them are n
   assert.equal(votes(3), 3);
 });
 
-test('a peer that was given up is missing, however long its own links stay open', () => {
+test('a peer that is no longer dialed is missing even if its inbound links stay open', () => {
   const report = look(elasticsearch, [
     ...listening(elasticsearch),
     ...bothWays(SECOND, 9300, 13),
@@ -102,7 +102,7 @@ test('a peer that was given up is missing, however long its own links stay open'
   assert.deepEqual(listCodes(report), ['peer-missing']);
 });
 
-test('one link on which data goes unanswered condemns the idle ones with the same peer', () => {
+test('a stalled link makes a peer stalled despite its idle links', () => {
   const [silent, ...idle] = links('from', FIRST, 2380, 4);
   const report = look(etcd, [
     ...listening(etcd),
@@ -115,7 +115,7 @@ test('one link on which data goes unanswered condemns the idle ones with the sam
   assert.ok(listCodes(report).includes('stalled-link'));
 });
 
-test('two time-outs tell of a peer while another is silent already, and of no peer alone', () => {
+test('two retransmissions count as a stall only if another peer is already stalled', () => {
   const votes = (first: number, second: number): number | null => {
     const [toFirst, toSecond] = [FIRST, SECOND].flatMap((peer) => links('to', peer, 16_379));
     assert.ok(toFirst && toSecond);
@@ -131,7 +131,7 @@ test('two time-outs tell of a peer while another is silent already, and of no pe
   assert.equal(votes(3, 2), 1);
 });
 
-test('a peer that dialled anew after the silence began is linked again', () => {
+test('a peer that reconnects after a stall is linked again', () => {
   const [old] = links('to', FIRST, 25_672);
   assert.ok(old);
   const base = [...listening(rabbitmq), ...links('from', SECOND, 25_672)];
@@ -151,7 +151,7 @@ test('a peer that dialled anew after the silence began is linked again', () => {
   assert.equal(last?.peers.find(({ name }) => name === FIRST)?.status, 'linked');
 });
 
-test('bytes left unread for longer than a queue may last do not count as a link', () => {
+test('a link with a stuck receive queue does not count', () => {
   const [unread] = links('to', FIRST, 25_672).map((one) => ({ ...one, rxQueueBytes: 99 }));
   assert.ok(unread);
   const rows = [...listening(rabbitmq), unread];
@@ -162,7 +162,7 @@ test('bytes left unread for longer than a queue may last do not count as a link'
   );
 });
 
-test('behind a proxy that hides who dialled, links that go out name the peers', () => {
+test('outbound links identify the peers if a proxy hides inbound sources', () => {
   const outer = (peer: string, index: number): Socket[] => [
     row(`${POD}:${41_000 + index}`, `${peer}:16379`),
     row('127.0.0.1:15001', `${POD}:${41_000 + index}`, PROXY),
@@ -181,7 +181,7 @@ test('behind a proxy that hides who dialled, links that go out name the peers', 
   assert.equal(report.verdict, 'healthy');
 });
 
-test('one link a pair, either way: those a proxy hides are not counted again', () => {
+test('a peer is not counted again for a link that a proxy hides', () => {
   const report = look(rabbitmq, [
     ...istioSidecar(),
     ...listening(rabbitmq),
@@ -197,7 +197,7 @@ test('one link a pair, either way: those a proxy hides are not counted again', (
 });
 
 test('in a star the active controller is the one that most links come in to', () => {
-  // As three Kafka 4.4 controllers hold them: two links to the active one, one back.
+  // Kafka 4.4 controllers have two links to the active controller and one link back.
   const active = look(kafkaKraft, [
     ...listening(kafkaKraft),
     ...links('from', FIRST, 9093, 2),
@@ -240,7 +240,7 @@ test('in a star whose leader dials, the leader is the one from which most links 
   assert.deepEqual([follower.role, follower.ready], ['learner', true]);
 });
 
-test('there a leader that dials the others in vain leads nobody, and a candidate follows nobody', () => {
+test('a star member whose connection attempts fail is neither leader nor follower', () => {
   const dialling = (peer: string, port: number): Socket =>
     row(`${POD}:${port}`, `${peer}:8300`, undefined, { state: 'syn_sent', retransmits: 2 });
   const both = [dialling(FIRST, 45_000), dialling(SECOND, 45_001)];
@@ -256,8 +256,8 @@ test('there a leader that dials the others in vain leads nobody, and a candidate
   assert.deepEqual([cut.ready, cut.inQuorum], [false, false]);
 });
 
-test('idle connections that a lost election left do not make a leader of a follower', () => {
-  // A server on hashicorp/raft some minutes after it asked the others for their votes in vain.
+test('idle connections from a lost election do not turn a follower into a leader', () => {
+  // These are the sockets of a hashicorp/raft server a few minutes after it lost an election.
   const rows = [
     ...listening(consul),
     ...links('from', FIRST, 8300, 2),
@@ -269,7 +269,7 @@ test('idle connections that a lost election left do not make a leader of a follo
   }));
   const follower = scanOnce(table, { profile: consul, ensemble: listByAddress(...THREE) });
   assert.deepEqual([follower.role, follower.ready], ['learner', true]);
-  // Where nothing was heard for long, the numbers are all there is to go by.
+  // If all links are idle, only their number decides.
   const quiet = withVitals(given, () => ({ lastHeardMs: 70_000 }));
   assert.equal(
     scanOnce(quiet, { profile: consul, ensemble: listByAddress(...THREE) }).role,
@@ -277,7 +277,7 @@ test('idle connections that a lost election left do not make a leader of a follo
   );
 });
 
-test('in a star a controller without links looks, and one that leads too few has no quorum', () => {
+test('a star member without links is looking, and a leader with too few followers has no quorum', () => {
   const alone = look(kafkaKraft, listening(kafkaKraft));
   assert.equal(alone.role, 'looking');
   assert.equal(alone.ready, false);
@@ -291,7 +291,7 @@ test('in a star a controller without links looks, and one that leads too few has
   assert.ok(listCodes(cut).includes('leader-without-quorum'));
 });
 
-test('what an election left behind is no link with a leader while others are being tried', () => {
+test('a leftover election link does not count while other peers are being dialed', () => {
   const left = [...listening(kafkaKraft), ...bothWays(SECOND, 9093)];
   assert.equal(look(kafkaKraft, left).role, 'learner');
   const trying = row(`${POD}:45000`, `${FIRST}:9093`, undefined, { state: 'syn_sent' });
@@ -311,7 +311,7 @@ const heardBothWays = (...peers: readonly string[]): SocketTable =>
     () => ({ lastHeardMs: 400 }),
   );
 
-test('a leader that dials its followers too is told from them, also while one of them is gone', () => {
+test('a leader that also dials its followers is recognized, even if one follower is gone', () => {
   const settings = { profile: kafkaKraft, ensemble: listByAddress(...THREE) };
   const leader = scanOnce(heardBothWays(FIRST, SECOND), settings);
   assert.deepEqual([leader.role, leader.ready, leader.quorum.votes], ['leader', true, 3]);
@@ -327,8 +327,8 @@ test('a leader that dials its followers too is told from them, also while one of
   assert.deepEqual([alone.role, alone.ready, alone.quorum.votes], ['leader', true, 2]);
 });
 
-test('a leader that hangs, and whose followers have left, is no follower by what an election left behind', () => {
-  // Whom it asked for votes keeps that connection open for ten minutes.
+test('leftover election links do not turn a hung leader into a follower', () => {
+  // The connection of a vote request stays open for ten minutes.
   const table = withVitals(
     buildTable([...listening(kafkaKraft), ...links('to', SECOND, 9093)], 4096, kafkaKraft),
     () => ({ lastHeardMs: 60_000 }),
@@ -340,7 +340,7 @@ test('a leader that hangs, and whose followers have left, is no follower by what
   assert.deepEqual([inQuorum, ready], [false, false]);
 });
 
-test('a controller that reaches the others and not its leader is no follower of theirs for long', () => {
+test('a controller that cannot reach its leader does not count as following another peer', () => {
   const settings = { profile: kafkaKraft, ensemble: listByAddress(...THREE) };
   const asking = [...listening(kafkaKraft), ...links('to', SECOND, 9093)];
   const dialling = row(`${POD}:45000`, `${FIRST}:9093`, undefined, { state: 'syn_sent' });
@@ -358,7 +358,7 @@ test('a controller that reaches the others and not its leader is no follower of 
   );
 });
 
-test('a controller that has to dial a peer does not count what still comes in from it as a follower', () => {
+test('an inbound link does not count if the same peer does not answer connection attempts', () => {
   // A Kafka controller cut off for 7 s: the links that came in before are all that is left.
   const dialling = (peer: string, port: number, retransmits: number): Socket =>
     row(`${POD}:${port}`, `${peer}:9093`, undefined, { state: 'syn_sent', retransmits });
@@ -375,7 +375,7 @@ test('a controller that has to dial a peer does not count what still comes in fr
   assert.deepEqual([leads.role, leads.ready, leads.quorum.votes], ['leader', true, 2]);
 });
 
-test('a peer whose kernel answers no first segment is not linked, whatever idle links remain', () => {
+test('a peer that answers no SYN is not linked despite its idle links', () => {
   // A Kafka controller 4 s after its packets began to vanish.
   const unansweredTo = (peer: string, port: number): Socket =>
     row(`${POD}:${port}`, `${peer}:9093`, undefined, {
@@ -413,7 +413,7 @@ test('a running Vault without its cluster port may be sealed, which is named fir
   assert.match(closed?.cause ?? '', /vault status/);
 });
 
-test('a gossiping member is alone at first, and cut off when nobody answers what it tries', () => {
+test('a gossip member may start alone, but is out if all of its links fail', () => {
   const alone = look(cassandra, listening(cassandra));
   assert.equal(alone.ready, true);
   const [silent] = links('to', FIRST, 7000);
@@ -428,7 +428,7 @@ test('a gossiping member is alone at first, and cut off when nobody answers what
   assert.equal(some.verdict, 'degraded');
 });
 
-test('short-lived links are never waited for, and those that ended are no churn', () => {
+test('short-lived links are not required and do not count as churn', () => {
   const ended = Array.from({ length: 24 }, (_, index) =>
     row(`${POD}:11443`, `${FIRST}:${50_000 + index}`, undefined, { state: 'time_wait' }),
   );
@@ -442,7 +442,7 @@ test('short-lived links are never waited for, and those that ended are no churn'
   );
 });
 
-test('who tries to reach somebody over short-lived links in vain stays ready, and says so', () => {
+test('failing short-lived links raise a finding but keep the member ready', () => {
   // Nothing tells whether this member is cut off or the coordinator is.
   const trying = row(`${POD}:45000`, `${FIRST}:11443`, undefined, { state: 'syn_sent' });
   const report = look(nifi, [...listening(nifi), trying]);
@@ -451,7 +451,7 @@ test('who tries to reach somebody over short-lived links in vain stays ready, an
   assert.deepEqual(listCodes(report), ['peer-connecting']);
 });
 
-test('where votes move with failovers, no count is given that cannot be', () => {
+test('the vote count stays within the possible range if failovers move votes', () => {
   const pods = [...THREE, '10.96.9.12', '10.96.5.13', '10.96.4.14'];
   const replicas = pods.slice(3);
   const linkedWith = (peers: readonly string[]): Report =>
@@ -468,7 +468,7 @@ test('where votes move with failovers, no count is given that cannot be', () => 
   assert.equal(linkedWith([]).ready, false);
 });
 
-test('nothing that runs is told as such, also where only peers would connect', () => {
+test('an absent server is reported even if it has only peer ports', () => {
   const report = look(kafkaKraft, []);
   assert.equal(report.role, 'absent');
   assert.match(

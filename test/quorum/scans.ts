@@ -13,12 +13,12 @@ import { createCpuMeter } from '../../src/sockets/timing.ts';
 import { PEERS, POD } from '../links/rows.ts';
 import { type ObservationOverrides, observe } from './observation.ts';
 
-/** Members by address; those with a leading `*` observe. */
+/** Lists members by address. A leading `*` marks an observer. */
 export function listByAddress(...addresses: readonly string[]): Ensemble {
   return members(addresses, true);
 }
 
-/** Members by name; those with a leading `*` observe. */
+/** Lists members by name. A leading `*` marks an observer. */
 export function listByName(...names: readonly string[]): Ensemble {
   return members(names, false);
 }
@@ -38,7 +38,7 @@ function members(names: readonly string[], literal: boolean): Ensemble {
   };
 }
 
-/** What one scan alone is judged by: it believes what it sees. */
+/** The settings of a one-shot scan. */
 export const ONE_SHOT: EvaluationSettings = {
   profile: zookeeper,
   ensemble: listByAddress(POD, ...PEERS),
@@ -53,10 +53,10 @@ export const ONE_SHOT: EvaluationSettings = {
   serverUids: [],
 };
 
-/** What the agent judges by: five seconds to settle, ten for what must persist. */
+/** The agent's default settings. */
 export const AGENT: EvaluationSettings = { ...ONE_SHOT, settleMs: 5_000, persistMs: 10_000 };
 
-/** What one scan of these rows says. */
+/** Returns the report of a one-shot scan. */
 export function scanOnce(
   rows: readonly Socket[] | SocketTable,
   changes: Partial<EvaluationSettings> = {},
@@ -66,7 +66,7 @@ export function scanOnce(
   return assess(observe(rows, overrides, settings.profile), INITIAL_STATE, settings).report;
 }
 
-/** What one scan of a captured folder says, as `scan --proc` takes it. */
+/** Returns the report for a captured folder, as `scan --proc` would. */
 export async function scanCapture(
   root: string,
   podAddress: string,
@@ -95,7 +95,7 @@ export async function scanCapture(
   });
 }
 
-/** Scans that follow each other, each remembering those before. */
+/** A series of scans that share the evaluator's state. */
 export interface ScanSequence {
   /** Scans `rows` at `nowMs`. */
   scan(
@@ -131,7 +131,7 @@ export interface Step extends Omit<ObservationOverrides, 'nowMs'> {
   readonly atMs?: number;
 }
 
-/** The reports of one scan after the other. */
+/** Runs consecutive scans and returns all reports. */
 export function runScans(
   steps: readonly Step[],
   changes: Partial<EvaluationSettings> = {},
@@ -150,7 +150,7 @@ export function getLastReport(
   return last;
 }
 
-/** The same rows scanned once a second, from 0 s up to the given one. */
+/** Creates one step per second with the same sockets, from 0 to `seconds`. */
 export function repeatScan(
   rows: readonly Socket[],
   seconds: number,

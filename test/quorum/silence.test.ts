@@ -30,12 +30,12 @@ import { LEADER, LEARNER, OTHER, PEER } from './zookeeper-rows.ts';
 
 const TICK_MS = 250;
 
-/** When data last came over a row, by its remote address, on the clock of the scans; a ping each second unless given. */
+/** Returns when data last arrived from an address. By default, a heartbeat arrives every second. */
 type LastHeard = (nowMs: number, address: string) => number;
 
 const everySecond: LastHeard = (nowMs) => nowMs - (nowMs % 1_000);
 
-/** Everybody is heard each second up to a moment, and nobody after it. */
+/** All peers send a heartbeat every second until the given time. */
 function until(lastMs: number, who: readonly string[] = [PEER, OTHER]): LastHeard {
   return (nowMs, address) =>
     who.includes(address)
@@ -51,7 +51,7 @@ interface Watch {
   readonly changes?: Partial<TcpInfo>;
 }
 
-/** Scans each 250 ms from one moment up to and with another, and gives the last report. */
+/** Scans every 250 ms over an inclusive time range and returns the last report. */
 function watch(scans: ScanSequence, fromMs: number, toMs: number, seen: Watch = {}): Report {
   const { rows = LEARNER, heard = everySecond, awakeSinceMs = 0, asked = {}, changes } = seen;
   let report: Report | null = null;
@@ -66,7 +66,7 @@ function watch(scans: ScanSequence, fromMs: number, toMs: number, seen: Watch = 
   return report;
 }
 
-/** The first moment after `fromMs` at which a report is as wanted, watching up to `toMs`; `null` where none is. */
+/** Returns the first time in the range at which the report matches, or null. */
 function firstWhere(
   scans: ScanSequence,
   [fromMs, toMs]: readonly [number, number],
@@ -88,7 +88,7 @@ function ready(changes: Partial<EvaluationSettings> = {}, seen: Watch = {}): Sca
   return scans;
 }
 
-test('a leader that falls silent is found within 3 s and costs readiness after 0.8 of what the system bears', () => {
+test('a silent leader raises a finding within 3 s and ends readiness at 80% of the server timeout', () => {
   const scans = ready();
   const heard = until(20_000);
   const foundMs = firstWhere(scans, [20_250, 40_000], isFound, { heard });
@@ -102,7 +102,7 @@ test('a leader that falls silent is found within 3 s and costs readiness after 0
   assert.equal(report.peers.find(({ name }) => name === PEER)?.status, 'stalled');
 });
 
-test('a pause of five seconds is a finding and no more, and is over when the leader speaks again', () => {
+test('a five-second pause raises only a finding, which clears when the leader resumes', () => {
   const scans = ready();
   const paused: LastHeard = (nowMs, address) =>
     nowMs < 25_000 ? until(20_000)(nowMs, address) : everySecond(nowMs, address);
@@ -113,27 +113,27 @@ test('a pause of five seconds is a finding and no more, and is over when the lea
   }
 });
 
-test('pings behind a load that has stopped are no silence', () => {
+test('idle heartbeats after a period of load are not a silence', () => {
   const scans = ready({}, { heard: (nowMs) => nowMs - 3 });
   const idle = firstWhere(scans, [20_250, 60_000], isFound, {});
   assert.equal(idle, null);
 });
 
-test('own data that goes unanswered as well costs readiness at once when the peer is found silent', () => {
+test('a silence with unacknowledged data ends readiness immediately', () => {
   const scans = ready();
   const rows = LEARNER.map((one) => (one.remote.port === 2888 ? unanswered(one, 1) : one));
   const outMs = firstWhere(scans, [20_250, 40_000], isOut, { rows, heard: until(20_000) });
   assert.equal(outMs, 22_500);
 });
 
-test("a time-out of the peer's probe together with its silence costs readiness", () => {
+test('a silence with a probe timeout ends readiness', () => {
   const scans = ready();
   const asked = peers([silent(21_000, 1), silent(0, 0)]);
   const outMs = firstWhere(scans, [20_250, 40_000], isOut, { heard: until(20_000), asked });
   assert.equal(outMs, 22_500);
 });
 
-test('a leader counts a silent follower out only after 0.8 of what the system bears', () => {
+test('a leader discounts a silent follower at 80% of the server timeout', () => {
   const scans = ready({}, { rows: LEADER });
   const heard = until(20_000);
   const report = watch(scans, 20_250, 27_750, { rows: LEADER, heard });
@@ -142,7 +142,7 @@ test('a leader counts a silent follower out only after 0.8 of what the system be
   assert.equal(firstWhere(scans, [28_000, 40_000], isOut, { rows: LEADER, heard }), 28_000);
 });
 
-test("one follower's silence leaves a leader of three its majority", () => {
+test('a leader of three keeps its majority with one silent follower', () => {
   const scans = ready({}, { rows: LEADER });
   const report = watch(scans, 20_250, 32_000, { rows: LEADER, heard: until(20_000, [PEER]) });
   assert.equal(report.ready, true);
@@ -153,7 +153,7 @@ test("one follower's silence leaves a leader of three its majority", () => {
   assert.equal(report.quorum.votes, 2);
 });
 
-test('a leader that has sent nothing itself is told to look at its own process', () => {
+test('a leader that sends nothing is named as the cause', () => {
   const scans = ready({}, { rows: LEADER });
   const report = watch(scans, 20_250, 24_000, {
     rows: LEADER,
@@ -163,7 +163,7 @@ test('a leader that has sent nothing itself is told to look at its own process',
   assert.match(getFinding(report, 'silent-peer').cause, /own process is hung/);
 });
 
-test("the agent's own break is nobody's silence", () => {
+test('a pause of the probe does not count as silence', () => {
   const scans = ready();
   const stopped = watch(scans, 60_000, 60_500, { heard: until(20_000), awakeSinceMs: 60_000 });
   assert.equal(isFound(stopped), false);
@@ -175,7 +175,7 @@ test("the agent's own break is nobody's silence", () => {
   assert.equal(later, 62_500);
 });
 
-test('silence on election links, and of a peer that was never seen to speak at its heartbeat, is nothing', () => {
+test('silence is ignored on election links and before a heartbeat is established', () => {
   const mute = startScans();
   assert.equal(firstWhere(mute, [0, 60_000], isFound, { heard: () => 0 }), null);
   const quiet = ready({}, { rows: LEADER });
@@ -186,14 +186,14 @@ test('silence on election links, and of a peer that was never seen to speak at i
   );
 });
 
-test('without vitals nothing changes', () => {
+test('silence is not detected without TCP info', () => {
   const scans = ready();
   let report: Report | null = null;
   for (let nowMs = 20_250; nowMs < 60_000; nowMs += TICK_MS) report = scans.scan(nowMs, LEARNER);
   assert.deepEqual([report?.ready, report && isFound(report)], [true, false]);
 });
 
-test('one scan knows no heartbeat, and calls nobody silent', () => {
+test('a one-shot scan never reports silence', () => {
   const table = withVitals(buildTable(LEARNER), () => ({ lastHeardMs: 60_000 }));
   const report = startScans({ settleMs: 0, persistMs: 0 }).scan(0, LEARNER, {
     table,
@@ -203,7 +203,7 @@ test('one scan knows no heartbeat, and calls nobody silent', () => {
   assert.equal(report.ready, true);
 });
 
-test('a members file that sets a longer tick makes the judging as patient as the system', () => {
+test('a longer tick in the members file extends the thresholds', () => {
   const ensemble = listByAddress(POD, PEER, OTHER);
   assert.ok(ensemble.kind === 'members');
   const slow = { ...ensemble, heartbeat: { everyMs: 3_000, bearsMs: 30_000 } };
@@ -213,7 +213,7 @@ test('a members file that sets a longer tick makes the judging as patient as the
   assert.equal(firstWhere(scans, [26_000, 80_000], isOut, { heard }), 42_000);
 });
 
-test('of a system that pings less often than the profile says, silence says nothing', () => {
+test('silence is ignored if heartbeats are less frequent than the profile states', () => {
   const every4 = (nowMs: number): number => nowMs - (nowMs % 4_000);
   const scans = startScans();
   assert.equal(watch(scans, 0, 60_000, { heard: every4 }).ready, true);
@@ -222,7 +222,7 @@ test('of a system that pings less often than the profile says, silence says noth
   assert.equal(firstWhere(scans, [100_250, 140_000], isFound, { heard }), null);
 });
 
-test('one long pause is no habit: the next silence is found as soon as ever', () => {
+test('a long pause does not delay the detection of the next silence', () => {
   const scans = ready();
   const heard: LastHeard = (nowMs, address) => {
     if (nowMs >= 20_000 && nowMs < 26_000) return 20_000;
@@ -241,7 +241,7 @@ const MESHED_LEARNER = [
   row(OUTER, `${PEER}:2888`, PROXY),
 ];
 
-test("behind a mesh a learner hears its leader on the proxy's connection", () => {
+test('behind a mesh, a follower measures heartbeats on the upstream socket', () => {
   const scans = ready({}, { rows: MESHED_LEARNER });
   const heard = until(20_000);
   assert.equal(
@@ -262,7 +262,7 @@ const MESHED_LEADER = [
   row(`${POD}:15006`, `${OTHER}:42000`, PROXY),
 ];
 
-test("behind a mesh a leader hears its followers on the proxy's capture port", () => {
+test('behind a mesh, a leader measures heartbeats on the capture port', () => {
   const scans = ready({}, { rows: MESHED_LEADER });
   const heard = until(20_000);
   const foundMs = firstWhere(scans, [20_250, 40_000], isFound, { rows: MESHED_LEADER, heard });
@@ -276,7 +276,7 @@ const SEARCH_LINKS = [PEER, OTHER].flatMap((peer) => [
 ]);
 const SEARCH = [listens('*:9200'), listens(`${POD}:9300`), ...SEARCH_LINKS];
 
-test('where only the leader speaks at each heartbeat, silence is that of everybody', () => {
+test('if only the leader sends heartbeats, a silence requires that all peers are silent', () => {
   const settings = { profile: elasticsearch };
   const master: LastHeard = (nowMs, address) =>
     address === PEER ? everySecond(nowMs, address) : 0;
@@ -287,10 +287,11 @@ test('where only the leader speaks at each heartbeat, silence is that of everybo
   assert.equal(firstWhere(scans, [63_000, 120_000], isOut, { rows: SEARCH, heard }), 84_000);
 });
 
-test('who dials a server that hangs is not heard by it', () => {
+test('connections in the accept queue of a hung server do not count as heartbeats', () => {
   const rows = [listens('*:9093'), row(`${POD}:41000`, `${PEER}:9093`)];
   const scans = ready({ profile: kafkaKraft }, { rows });
-  // The leader has given it up, and another member asks for its vote: the kernel takes the connection, and nobody accepts it.
+  // Another member requests a vote. The kernel completes the connection, but the server never
+  // accepts it.
   const waiting = row(`${POD}:9093`, `${OTHER}:42000`, undefined, { accepted: false });
   const heard: LastHeard = (nowMs, address) => (address === PEER ? 20_000 : nowMs);
   const hung = { rows: [...rows, waiting], heard };
@@ -301,7 +302,7 @@ const MASTER: LastHeard = (nowMs, address) => (address === PEER ? everySecond(no
 const WITHOUT_MASTER = SEARCH.filter(({ remote }) => remote.address !== PEER);
 const isTroubled = (report: Report): boolean => isFound(report) || isOut(report);
 
-test('where the leader alone spoke and its connections end, the others were never silent: they elect another', () => {
+test('idle peers do not count as silent after the connections of the leader close', () => {
   const scans = ready({ profile: elasticsearch }, { rows: SEARCH, heard: MASTER });
   watch(scans, 20_250, 80_000, { rows: SEARCH, heard: MASTER });
   const left = { rows: WITHOUT_MASTER, heard: () => 0 };
@@ -312,7 +313,7 @@ test('where the leader alone spoke and its connections end, the others were neve
   assert.equal(firstWhere(scans, [140_250, 180_000], isFound, silent), 142_500);
 });
 
-test('the connections of a leader that end after it fell silent leave its silence as it was', () => {
+test('a silence persists after the connections of the silent leader close', () => {
   const scans = ready({ profile: elasticsearch }, { rows: SEARCH, heard: MASTER });
   const heard: LastHeard = (nowMs, address) => Math.min(MASTER(nowMs, address), 20_000);
   watch(scans, 20_250, 30_000, { rows: SEARCH, heard });

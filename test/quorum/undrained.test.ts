@@ -16,7 +16,7 @@ import { LEARNER, PEER } from './zookeeper-rows.ts';
 const PERSIST_MS = 10_000;
 const NAME = 'unread one link';
 
-/** Readings of one queue: its level at each moment; none where it is empty. */
+/** Records a queue's length at several points in time. */
 function follow(readings: readonly (readonly [atMs: number, level: number])[]): QueueStates {
   let queues: QueueStates = new Map();
   for (const [atMs, level] of readings) {
@@ -37,7 +37,7 @@ const each = (stepMs: number, untilMs: number, level: (at: number) => number) =>
     (_, at) => [at * stepMs, level(at)] as const,
   );
 
-test('bytes at two scans that are 10 s apart say nothing of the time between', () => {
+test('unread bytes in two scans 10 s apart do not make a queue stuck', () => {
   assert.equal(
     stands(
       follow([
@@ -60,32 +60,32 @@ test('bytes at two scans that are 10 s apart say nothing of the time between', (
   );
 });
 
-test('a queue that never falls in many readings stands after the time that one may last', () => {
+test('a queue that never shrinks is stuck after the persistence time', () => {
   assert.equal(stands(follow(each(1_000, 9_000, () => 57))), false);
   assert.equal(stands(follow(each(1_000, 10_000, () => 57))), true);
   assert.equal(stands(follow(each(200, 10_000, (at) => at + 1))), true);
   assert.equal(stands(follow(each(200, 9_800, (at) => at + 1))), false);
 });
 
-test('one fall among the readings begins the queue anew', () => {
+test('a queue that shrinks once restarts its timer', () => {
   assert.equal(stands(follow(each(1_000, 12_000, (at) => (at === 5 ? 1 : 57)))), false);
   assert.equal(stands(follow(each(1_000, 12_000, (at) => (at === 5 ? 0 : 57)))), false);
   assert.equal(stands(follow(each(1_000, 16_000, (at) => (at === 5 ? 1 : 57)))), true);
 });
 
-test('a queue that is known to stand needs no further readings in between, until it falls', () => {
+test('a stuck queue stays stuck until it shrinks', () => {
   const hung = each(1_000, 10_000, () => 57);
   assert.equal(stands(follow([...hung, [25_000, 57]])), true);
   assert.equal(stands(follow([...hung, [25_000, 57], [40_000, 56]])), false);
 });
 
-test('one look believes what it sees', () => {
+test('any backlog counts in a one-shot scan', () => {
   const queues = updateQueues(new Map(), new Map([[NAME, 1]]), 0, 0);
   assert.equal(isQueueStuck({ queues, persistMs: 0 }, NAME), true);
   assert.equal(hasUndecidedQueue(queues, 0), false);
 });
 
-test('more readings are wanted of a queue until it fell or is known to stand', () => {
+test('rescans continue until a queue shrinks or is stuck', () => {
   const wants = (levels: readonly (readonly [number, number])[]) =>
     hasUndecidedQueue(follow(levels), PERSIST_MS);
   assert.equal(wants([]), false);
@@ -100,7 +100,7 @@ test('more readings are wanted of a queue until it fell or is known to stand', (
   assert.equal(wants(each(1_000, 10_000, () => 57)), false);
 });
 
-test('a busy link with unread bytes at most scans is not taken for a hang in a week', () => {
+test('a busy link is not mistaken for a hang in a simulated week', () => {
   const WEEK_MS = 7 * 86_400_000;
   for (const scanMs of [5_000, 15_000]) {
     for (const share of [0.1, 0.3, 0.5, 0.8]) {
@@ -122,7 +122,7 @@ test('a busy link with unread bytes at most scans is not taken for a hang in a w
           read(atMs);
           let again = hasUndecidedQueue(queues, PERSIST_MS);
           for (let nowMs = atMs; again && nowMs < atMs + scanMs; ) {
-            // As the agent does: no more than 2 % of a core.
+            // The agent limits scanning to 2% of a core.
             nowMs += Math.max(1_000, costMs / 0.02);
             read(nowMs);
             again = hasUndecidedQueue(queues, PERSIST_MS);
@@ -134,7 +134,7 @@ test('a busy link with unread bytes at most scans is not taken for a hang in a w
   }
 });
 
-test('what a look saw move on is remembered as such, also where the look is not believed', () => {
+test('an unconfirmed scan still clears the stalls and queues that it saw recover', () => {
   const leader = row(`${POD}:40000`, `${PEER}:2888`);
   const waiting = (changes: Partial<Socket>) =>
     LEARNER.map((one) => (one.remote.port === 2888 ? { ...leader, ...changes } : one));

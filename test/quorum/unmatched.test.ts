@@ -21,7 +21,7 @@ function leads(...from: readonly string[]): Socket[] {
 
 type Names = Readonly<Record<string, readonly string[] | null>>;
 
-/** What the agent reports after a minute of the same rows, with names that are looked up again and again. */
+/** Scans the same sockets for a minute with fresh DNS answers, and returns the last report. */
 function afterAMinute(rows: readonly Socket[], ensemble = NAMED, names: Names = {}): Report {
   const zk = startScans({ ensemble, podName: 'zk-0' });
   let report: Report | null = null;
@@ -69,7 +69,7 @@ for (const [how, report] of RIGHT) {
   });
 }
 
-test('a stranger at the quorum port is no voter while a follower is unpublished and another gone', () => {
+test('an unknown address does not replace an unpublished or missing follower', () => {
   const report = afterAMinute(leads('10.9.9.1'), NAMED, {
     'zk-0': [POD],
     'zk-1': null,
@@ -78,23 +78,23 @@ test('a stranger at the quorum port is no voter while a follower is unpublished 
   assert.deepEqual([report.role, report.ready], ['leader', false]);
 });
 
-test('two strangers are no voters of five while no name is published', () => {
+test('unknown addresses are not voters while no name is published', () => {
   const five = listByName('zk-0', 'zk-1', 'zk-2', 'zk-3', 'zk-4');
   const none = Object.fromEntries(['zk-0', 'zk-1', 'zk-2', 'zk-3', 'zk-4'].map((n) => [n, null]));
   assert.equal(afterAMinute(leads('10.9.9.1', '10.9.9.2'), five, none).ready, false);
 });
 
-test('two names with one address are one voter for each that is linked there', () => {
+test('a leader stays ready if two names resolve to one address', () => {
   const names = { 'zk-0': [POD], 'zk-1': [TWO], 'zk-2': [TWO] };
   assert.equal(afterAMinute(leads(TWO, THREE), NAMED, names).ready, true);
 });
 
-test('a scanner beside healthy followers changes nothing', () => {
+test('a port scanner does not affect a healthy leader', () => {
   const report = afterAMinute(leads(TWO, THREE, '10.9.9.1'), listByAddress(POD, TWO, THREE));
   assert.deepEqual([report.ready, report.verdict, report.quorum.votes], [true, 'healthy', 3]);
 });
 
-test('the word of the server that it leads tells the links of its followers from strangers', () => {
+test('unknown addresses count as followers if the server reports that it leads', () => {
   const zk = startScans({ ensemble: listByAddress(POD, TWO, THREE), podName: 'zk-0' });
   const answer = {
     kind: 'serving',
@@ -116,7 +116,7 @@ test('the word of the server that it leads tells the links of its followers from
   assert.deepEqual([report?.ready, report?.verdict], [true, 'degraded']);
 });
 
-/** What the agent reports once the rows changed from `before` to `after`, and stayed so for a while. */
+/** Returns the report 20 s after the sockets changed from `before` to `after`. */
 function onceGone(
   before: readonly Socket[],
   after: readonly Socket[],
@@ -128,7 +128,7 @@ function onceGone(
   return scans.last().report;
 }
 
-test('observers and brokers that nobody listed are no voters in the place of members that are gone', () => {
+test('unlisted observers and brokers do not replace missing voters', () => {
   const others = ['10.0.0.21', '10.0.0.22'];
   const settings = { ensemble: listByAddress(POD, TWO, THREE), podName: POD };
   const zk = onceGone(leads(TWO, THREE, ...others), leads(...others), settings);
@@ -149,7 +149,7 @@ test('members behind NAT count beside one that came in from its own address', ()
   assert.deepEqual([report.ready, report.quorum.votes], [true, 4]);
 });
 
-test('a stranger beside a majority takes the place of no member that goes', () => {
+test('an unknown address does not replace a member that leaves', () => {
   const ensemble = listByAddress(POD, TWO, THREE, '10.0.0.4', '10.0.0.5');
   const stranger = '10.9.9.1';
   assert.equal(afterAMinute(leads(TWO, THREE, stranger), ensemble).quorum.votes, 3);
@@ -157,7 +157,7 @@ test('a stranger beside a majority takes the place of no member that goes', () =
   assert.deepEqual([report.ready, report.quorum.votes], [false, 2]);
 });
 
-test('an observer whose name has no address votes for nobody', () => {
+test('an observer whose name does not resolve is not counted as a voter', () => {
   const ensemble = listByName('zk-0', 'zk-1', 'zk-2', '*zk-3');
   const names = { 'zk-0': [POD], 'zk-1': [TWO], 'zk-2': null, 'zk-3': null };
   const observer = '10.0.0.9';

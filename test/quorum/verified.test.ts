@@ -24,7 +24,7 @@ function weighed(...weights: readonly [number, number, number]): Ensemble {
   return { ...ensemble, verifier: { kind: 'weights', groups } };
 }
 
-test('a leader with the weight of a majority needs nobody else', () => {
+test('a leader that holds the majority of the weight needs no follower', () => {
   const report = scanOnce(ALONE, { ensemble: weighed(3, 1, 1) });
   assert.deepEqual([report.role, report.inQuorum, report.ready], ['leader', true, true]);
   assert.deepEqual(report.quorum, { size: 3, majority: null, votes: 1, margin: null });
@@ -33,7 +33,7 @@ test('a leader with the weight of a majority needs nobody else', () => {
   assert.ok(!listCodes(report).includes('leader-without-quorum'));
 });
 
-test('a majority of heads without the weight of one is no quorum', () => {
+test('a majority of members without the majority of the weight is not a quorum', () => {
   const report = scanOnce(WITH_OTHER, { ensemble: weighed(1, 3, 1) });
   assert.deepEqual([report.role, report.inQuorum, report.ready], ['leader', false, false]);
   assert.equal(getCheckStatus(report, 'quorum-link'), 'fail');
@@ -44,13 +44,13 @@ test('a majority of heads without the weight of one is no quorum', () => {
   );
 });
 
-test('which of the others is linked is what counts', () => {
+test('the weight of the connected follower decides the quorum', () => {
   const withPeer = [...ALONE, row(`${POD}:2888`, `${PEER}:1`)];
   assert.equal(scanOnce(withPeer, { ensemble: weighed(1, 3, 1) }).inQuorum, true);
   assert.equal(scanOnce(LEADER, { ensemble: weighed(1, 1, 1) }).inQuorum, true);
 });
 
-test('where a mesh hides whose links they are, the quorum is not known', () => {
+test('a weighted quorum is unknown if a mesh hides the followers', () => {
   const meshed = [
     ...ALONE,
     listens('*:15001', PROXY),
@@ -65,16 +65,16 @@ test('where a mesh hides whose links they are, the quorum is not known', () => {
   const majority = report.checks.find(({ name }) => name === 'majority');
   assert.equal(majority?.status, 'unknown');
   assert.match(majority?.reason ?? '', /weights/);
-  // Its own weight is known whoever hides.
+  // The leader's own weight is known even behind a mesh.
   assert.equal(scanOnce(meshed, { ensemble: weighed(3, 1, 1) }).inQuorum, true);
 });
 
-test('an address that no member has may be anybody', () => {
+test('a weighted quorum is unknown if it depends on an unknown address', () => {
   const stranger = [...ALONE, row(`${POD}:2888`, '10.99.0.1:4')];
   assert.equal(scanOnce(stranger, { ensemble: weighed(1, 3, 1) }).inQuorum, null);
 });
 
-test('those who hear of no quorum by weight are cut off, and those who do are not', () => {
+test('isolation takes the weights into account', () => {
   const asked = peers([silent(0, 2), silent(0, 0)]);
   const cut = scanOnce(LEADER, { ensemble: weighed(1, 3, 1) }, { asked });
   assert.ok(listCodes(cut).includes('isolated'));
@@ -84,7 +84,7 @@ test('those who hear of no quorum by weight are cut off, and those who do are no
   assert.ok(!listCodes(heavy).includes('isolated'));
 });
 
-test('of two voters with an oracle one alone may be a quorum, which the sockets cannot tell', () => {
+test('the quorum of a lone voter with an oracle is unknown', () => {
   const two = listByAddress(POD, PEER);
   assert.ok(two.kind === 'members');
   const ensemble: Ensemble = { ...two, verifier: { kind: 'oracle' } };

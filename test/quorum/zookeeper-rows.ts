@@ -13,7 +13,7 @@ export const LEADER = [
   ...ELECTION,
 ];
 
-/** Clients that Istio's sidecar dials the server for, from the one address it has. */
+/** Creates client connections that Istio's sidecar delivers from 127.0.0.6. */
 export function passthroughClients(count: number): Socket[] {
   return Array.from({ length: count }, (_, at) => {
     const from = `127.0.0.6:${1024 + at}`;
@@ -21,7 +21,9 @@ export function passthroughClients(count: number): Socket[] {
   }).flat();
 }
 
-/** A learner behind Istio's sidecar whose way to the leader ends at the proxy. */
+/**
+ * Creates a follower behind Istio's sidecar whose proxy has no upstream connection to the leader.
+ */
 export function endsAtProxy(): Socket[] {
   return [
     ...LOOKING,
