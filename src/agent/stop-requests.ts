@@ -1,13 +1,19 @@
-import type { QueryableMember, QueryResults } from '../model/evidence.ts';
+import type { QueryResults } from '../model/evidence.ts';
+import type { Profile } from '../model/profile.ts';
 import type { Report, StoppingReport } from '../model/report.ts';
-import { decideStop, type StopDecision, type VoterSight } from '../quorum/stop-allowed.ts';
+import { buildQuorumModel } from '../quorum/ensemble/quorum-model.ts';
+import { buildEnsembleView } from '../quorum/ensemble/view.ts';
+import { decideStop, type StopDecision, type StopEvidence } from '../quorum/stop-allowed.ts';
 
-/** How often what decides is read while an answer is held. */
+/** How often the decision is repeated while a request is held. */
 const POLL_INTERVAL_MS = 200;
-/** A server that has not stopped so long after the answer does not stop. */
+/** If the server is still running this long after the response, the stop is considered cancelled. */
 const STOP_EXPIRY_MS = 120_000;
 
-/** How a question ended. `timed-out` and `given-up` are not permissions; the stop goes on all the same. */
+/**
+ * The response to a stop request. `timed-out` and `given-up` are not approvals, but Kubernetes stops the pod
+ * anyway.
+ */
 export interface StopAnswer {
   readonly kind: 'allowed' | 'held' | 'timed-out' | 'given-up';
   readonly reason: string;
@@ -17,28 +23,28 @@ interface StopDependencies {
   readonly report: () => Report;
   readonly onReport: (listener: (report: Report) => void) => unknown;
   readonly asked: () => QueryResults;
-  /** Whether this member has a vote. */
-  readonly isVoter: () => boolean;
-  readonly otherMembers: () => readonly QueryableMember[];
+  readonly profile: Profile;
+  /** The names of the members without a vote. */
+  readonly observers: () => ReadonlySet<string>;
   /** Puts the stop into the report. */
   readonly publish: (stopping: StoppingReport) => void;
-  /** Milliseconds of a clock that never steps back. */
+  /** A monotonic clock in milliseconds. */
   readonly clock: () => number;
   readonly wallClock: () => Date;
-  /** Repeats `work`; answers how to end that. */
+  /** Calls `work` periodically, and returns a function that cancels the timer. */
   readonly every: (ms: number, work: () => void) => () => void;
 }
 
-/** The questions of this member's container hooks whether its server may stop. */
+/** Handles the `/stop-allowed` requests of the server's preStop hook. */
 export interface StopRequests {
-  /** The decision of this moment; nothing is held, and no member learns of it. */
+  /** Returns the current decision without waiting and without announcing a stop to the peers. */
   decide(): StopAnswer;
   /**
-   * Holds a question for at most `waitMs`, and answers it once. Who is returned ends the question without
-   * an answer: its client has gone, or its place is needed.
+   * Holds a request for at most `waitMs`, and then calls `answer` once. The returned function cancels the request,
+   * for example because its client has disconnected.
    */
   hold(waitMs: number, answer: (answer: StopAnswer) => void): () => void;
-  /** Answers all that are held: the probe itself stops. */
+  /** Answers all pending requests, because the probe is shutting down. */
   stop(): void;
 }
 
@@ -48,20 +54,22 @@ interface PendingRequest {
   readonly answer: (answer: StopAnswer) => void;
 }
 
+type StoppingPeer = StopEvidence['stopping'][number];
+
 interface Stop {
   readonly since: string;
-  /** Ends of rounds of questions to the other members since then; the first may have begun before. */
+  /** The number of rounds of peer requests that have ended since the stop was requested. */
   roundEnds: number;
   lastRoundMs: number | null;
-  /** When a question was last answered, after which the server goes; `null` before. */
+  /** When a request was last answered, or null if none was. */
   answeredMs: number | null;
-  /** Whether the server was seen in no quorum since the answer. */
+  /** True if the server has left the quorum since the response. */
   hasLeft: boolean;
-  /** Other members that were to stop when their probes last answered. */
-  readonly alsoStopping: Map<string, VoterSight>;
+  /** The peers that wanted to stop when their probes last responded. */
+  readonly alsoStopping: Map<string, StoppingPeer>;
 }
 
-/** Holds the questions, and keeps in the report that this member is to stop. */
+/** Holds stop requests until the ensemble can spare this member, and announces the stop in the report. */
 export function createStopRequests(dependencies: StopDependencies): StopRequests {
   const { clock, wallClock, asked } = dependencies;
   const waiting = new Set<PendingRequest>();
@@ -95,7 +103,7 @@ export function createStopRequests(dependencies: StopDependencies): StopRequests
     else if (stop.answeredMs !== null && clock() - stop.answeredMs >= STOP_EXPIRY_MS) end();
   }
 
-  /** Answers those who may stop now or have waited long enough, and reports that the others are held. */
+  /** Answers the requests that are allowed or have timed out. */
   function settle(now: Stop): void {
     const { kind, reason } = decide(dependencies, now);
     for (const request of [...waiting]) {
@@ -106,14 +114,14 @@ export function createStopRequests(dependencies: StopDependencies): StopRequests
         kind === 'allowed' ? { kind, reason } : { kind: 'timed-out', reason: late };
       waiting.delete(request);
       now.answeredMs = clock();
-      // The others are to know before the server begins to stop.
+      // The peers must learn of the stop before the server begins to shut down.
       publishState(now, 'going', answer.reason);
       request.answer(answer);
     }
     if (now.answeredMs === null) publishState(now, 'held', reason);
   }
 
-  /** Puts the stop into the report, where that does not say so already. */
+  /** Publishes the state of the stop if it has changed. */
   function publishState({ since }: Stop, state: 'held' | 'going', reason: string): void {
     const published = dependencies.report().stopping;
     if (published?.state === state && published.reason === reason && published.since === since)
@@ -124,7 +132,7 @@ export function createStopRequests(dependencies: StopDependencies): StopRequests
   dependencies.onReport(({ inQuorum }) => {
     if (stop === null || stop.answeredMs === null) return;
     if (inQuorum === false) stop.hasLeft = true;
-    // The server is back in this same pod.
+    // The server has restarted in the same pod and has rejoined.
     else if (inQuorum === true && stop.hasLeft) end();
   });
 
@@ -137,14 +145,14 @@ export function createStopRequests(dependencies: StopDependencies): StopRequests
       settle(stop);
       return () => {
         if (!waiting.delete(request) || waiting.size > 0) return;
-        // Nobody was told that it may stop.
+        // The last request was cancelled before any was answered, so the server will not stop.
         if (stop?.answeredMs === null) end();
       };
     },
     stop() {
       const reason = 'the probe is stopping and cannot hold this any longer';
       stopReading();
-      // The server stops with the probe, or just after it: until then the others must count on that.
+      // The server stops together with the probe, so the peers must no longer count on it.
       if (stop !== null) publishState(stop, 'going', reason);
       for (const request of [...waiting]) {
         waiting.delete(request);
@@ -154,24 +162,31 @@ export function createStopRequests(dependencies: StopDependencies): StopRequests
   };
 }
 
-/** The decision of this moment; `stop` is what was begun, `null` where nobody asked for it yet. */
+/** Decides from the latest evidence. `stop` is null if no stop has been requested. */
 function decide(dependencies: StopDependencies, stop: Stop | null): StopDecision {
   const asked = dependencies.asked();
   const own = dependencies.report();
+  const { profile } = dependencies;
+  const observers = dependencies.observers();
+  const answers = asked.peers?.answer.answers ?? null;
+  const stopping = updateStoppingPeers(stop?.alsoStopping ?? new Map(), asked);
   return decideStop({
-    own,
-    isVoter: dependencies.isVoter(),
+    model: buildQuorumModel(
+      buildEnsembleView({ own, answers, profile, observers }),
+      profile.quorum,
+    ),
+    name: own.member.name,
+    configuredSize: own.quorum.configuredSize ?? null,
+    stopRisk: asked.server?.status.stopRisk ?? null,
     outForMs: measureTimeOutOfQuorum(own, dependencies.wallClock()),
-    others: dependencies
-      .otherMembers()
-      .filter(({ voter }) => voter)
-      .map(({ name }) => sightDuring(stop, name, asked)),
+    stopping: stopping.filter(({ name }) => !observers.has(name)),
+    unresponsive: listUnresponsivePeers(asked),
     // The first round may have begun before the others could see this stop.
     rounds: asked.peers === null || stop === null ? null : Math.max(0, stop.roundEnds - 1),
   });
 }
 
-/** How long a member has been in no quorum; `null` where it is in one, or that is not known. */
+/** Returns null if the member is not known to be out of the quorum. */
 function measureTimeOutOfQuorum(
   { inQuorum, readiness: { state, since } }: Report,
   now: Date,
@@ -181,33 +196,25 @@ function measureTimeOutOfQuorum(
 }
 
 /**
- * What is known of a member while this one is to stop. The probe of one that stops ends as well, while the others still
- * count its vote: until it answers again, it is on its way out.
+ * Tracks the peers that want to stop. A stopping peer's probe exits while the others may still count its vote, so
+ * that peer counts as `going` until its probe responds again.
  */
-function sightDuring(stop: Stop | null, name: string, asked: QueryResults): VoterSight {
-  const sight = sightOf(name, asked);
-  if (stop === null) return sight;
-  if (sight.kind !== 'answered') return stop.alsoStopping.get(name) ?? sight;
-  if (sight.stopping === null) stop.alsoStopping.delete(name);
-  else stop.alsoStopping.set(name, { ...sight, inQuorum: false, stopping: 'going' });
-  return sight;
+function updateStoppingPeers(
+  known: Map<string, StoppingPeer>,
+  { peers }: QueryResults,
+): StoppingPeer[] {
+  for (const [name, peer] of known) known.set(name, { ...peer, state: 'going' });
+  for (const [name, response] of peers?.answer.answers ?? []) {
+    if (response.kind !== 'answered') continue;
+    const { member, stopping } = response.report;
+    if (stopping === null) known.delete(name);
+    else known.set(name, { name, pod: member.name ?? name, state: stopping });
+  }
+  return [...known.values()];
 }
 
-function sightOf(name: string, { peers }: QueryResults): VoterSight {
-  const answer = peers?.answer.answers.get(name);
-  if (answer?.kind === 'answered') {
-    const { member, inQuorum, role, quorum, stopping } = answer.report;
-    const isAbsent = role === 'absent';
-    return {
-      kind: 'answered',
-      name: member.name ?? name,
-      inQuorum,
-      isAbsent,
-      votes: quorum.votes,
-      stopping,
-    };
-  }
-  const before = peers?.answer.history.get(name);
-  const isSilent = answer?.kind === 'timeout' && before !== undefined && before.timeouts > 0;
-  return isSilent && before.lastAnswerMs !== null ? { kind: 'silent' } : { kind: 'unknown' };
+function listUnresponsivePeers({ peers }: QueryResults): string[] {
+  return [...(peers?.answer.history ?? [])]
+    .filter(([, { timeouts, lastAnswerMs }]) => timeouts > 0 && lastAnswerMs !== null)
+    .map(([name]) => name);
 }

@@ -4,8 +4,11 @@ import type { Report } from '../model/report.ts';
 import type { Address } from '../model/socket.ts';
 import {
   MEMBER_ROLES,
+  PEER_STATUSES,
   REACHES,
   SCHEMA_VERSION,
+  SERVER_FAULTS,
+  type ServerFault,
   STOP_STATES,
   VERDICTS,
 } from '../model/vocabulary.ts';
@@ -109,6 +112,10 @@ export function readMemberReport(value: unknown): ReadMemberReport {
   const version = readCount(getField(value, 'schemaVersion'));
   if (version === null) return { kind: 'none' };
   const schema = version === SCHEMA_VERSION ? 'same' : 'other';
+  const fault = readFault(value);
+  const voters = readList(getField(value, 'ensemble', 'voters'), schema, (voter) =>
+    readText(getField(voter, 'name'), MAX_NAME_LENGTH),
+  );
   const report: MemberReport = {
     schema,
     at: readText(getField(value, 'at'), MAX_TIME_LENGTH),
@@ -125,11 +132,22 @@ export function readMemberReport(value: unknown): ReadMemberReport {
       size: readCount(getField(value, 'quorum', 'size')),
       votes: readCount(getField(value, 'quorum', 'votes')),
     },
+    ...(fault && { fault }),
+    ...(voters.isWhole && { voters: voters.entries }),
     mesh: readEnum(getField(value, 'mesh', 'kind'), MESH_KINDS),
     links: readList(getField(value, 'links'), schema, readLink),
     peers: readList(getField(value, 'peers'), schema, readPeer),
   };
   return hasKnownField(report) ? { kind: 'report', report } : { kind: 'not-understood' };
+}
+
+/** Earlier releases report a server that is not serving only in their readiness state. */
+function readFault(report: unknown): ServerFault | null {
+  const awaitsServer = getField(report, 'readiness', 'state') === 'awaiting-server';
+  return (
+    readEnum(getField(report, 'quorum', 'fault'), SERVER_FAULTS) ??
+    (awaitsServer ? 'not-serving' : null)
+  );
 }
 
 function hasKnownField({ role, inQuorum, ready, verdict, links, peers }: MemberReport): boolean {
@@ -170,9 +188,15 @@ function readLink(value: unknown): MemberReport['links']['entries'][number] | nu
 
 function readPeer(value: unknown): MemberReport['peers']['entries'][number] | null {
   const name = readText(getField(value, 'name'), MAX_NAME_LENGTH);
+  const status = readEnum(getField(value, 'status'), PEER_STATUSES);
   return name === null
     ? null
-    : { name, addresses: readAddresses(value), reach: readEnum(getField(value, 'reach'), REACHES) };
+    : {
+        name,
+        addresses: readAddresses(value),
+        reach: readEnum(getField(value, 'reach'), REACHES),
+        ...(status && { status }),
+      };
 }
 
 function readAddresses(value: unknown): string[] {

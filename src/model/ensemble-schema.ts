@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { PEER_RESPONSE_KINDS } from './evidence.ts';
-import { MEMBER_ROLES, REACHES, VERDICTS } from './vocabulary.ts';
+import { MEMBER_ROLES, REACHES, SERVER_FAULTS, VERDICTS, VOTER_STATES } from './vocabulary.ts';
 
 const oneOf = z.enum;
 const list = z.array;
@@ -42,6 +42,12 @@ export const ensembleReportSchema = z
     spare: nullableCount.describe(
       'How many more voters may fail before the quorum is lost; null if unknown, and without a quorum.',
     ),
+    voters: list(
+      z.strictObject({
+        name: text.describe("The voter's name."),
+        state: oneOf(VOTER_STATES).describe('Only `working` voters count toward the quorum.'),
+      }),
+    ).describe('The state of each voter that is known by name.'),
     troubles: list(trouble).describe('What is wrong or not seen, worst first; limited in number.'),
   })
   .describe(
@@ -60,6 +66,7 @@ const member = z.strictObject({
     "The result of the request to the member's probe; `self` for the local member.",
   ),
   rttMs: ms.nullable().describe('Round-trip time of the answer.'),
+  syncing: flag.describe('Whether the member or its leader reports that it is still syncing.'),
   report: z
     .strictObject({
       schema: oneOf(['same', 'other']).describe(
@@ -71,6 +78,10 @@ const member = z.strictObject({
       verdict: oneOf(VERDICTS).describe("The verdict of the member's own report."),
       votes: nullableCount.describe('Voters linked with it, including itself; null: unknown.'),
       size: nullableCount.describe('Voters in its configuration.'),
+      voters: list(text).nullable().describe("The member's own voter list; null if unknown."),
+      fault: oneOf(SERVER_FAULTS)
+        .nullable()
+        .describe('Why its server does not work; null if no fault is reported.'),
     })
     .nullable()
     .describe('What its own probe reports; null if there is no report.'),

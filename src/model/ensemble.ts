@@ -10,7 +10,7 @@ export type EnsembleDocument = Immutable<z.infer<typeof ensembleDocumentSchema>>
 /** The members' reports, merged under one set of names. The quorum model is built from this view. */
 export type EnsembleView = Omit<
   EnsembleDocument,
-  'schemaVersion' | 'verdict' | 'summary' | 'size' | 'inQuorum' | 'spare' | 'troubles'
+  'schemaVersion' | 'verdict' | 'summary' | 'size' | 'inQuorum' | 'spare' | 'voters' | 'troubles'
 >;
 export type EnsembleMember = EnsembleView['members'][number];
 /** The result of the latest request to a member's probe. */

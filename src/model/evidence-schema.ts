@@ -4,7 +4,9 @@ import {
   LOOPBACK_CAUSES,
   MEMBER_ROLES,
   MTLS_MODES,
+  PEER_STATUSES,
   REACHES,
+  SERVER_FAULTS,
   SERVER_MODES,
   STOP_STATES,
   VERDICTS,
@@ -187,6 +189,10 @@ export const memberReportSchema = z.strictObject({
    */
   stopping: z.enum(STOP_STATES).nullable(),
   quorum: z.strictObject({ size: countSchema.nullable(), votes: countSchema.nullable() }),
+  /** Absent if the peer reports no fault of its server. */
+  fault: z.enum(SERVER_FAULTS).optional(),
+  /** The names of the peer's voters. Earlier releases do not report them. */
+  voters: z.array(printableText).optional(),
   mesh: z.enum(MESH_KINDS).nullable().default(null),
   links: definePartialList(
     z.strictObject({
@@ -202,6 +208,7 @@ export const memberReportSchema = z.strictObject({
       addresses: z.array(printableText).max(64),
       /** Null in reports of earlier releases. */
       reach: z.enum(REACHES).nullable().default(null),
+      status: z.enum(PEER_STATUSES).optional(),
     }),
   ),
 });

@@ -39,6 +39,14 @@ export function createNameShortener(
   };
 }
 
+/** Orders member names naturally, so that `zk-9` precedes `zk-10`. */
+export function compareNames(a: string, b: string): number {
+  const padNumbers = (name: string): string =>
+    name.replace(/\d+/g, (digits) => digits.padStart(10, '0'));
+  const [first, second] = [padNumbers(a), padNumbers(b)];
+  return Number(first > second) - Number(first < second);
+}
+
 /** Returns the first label of a host name. IP addresses and other strings are returned unchanged. */
 export function getFirstDnsLabel(name: string): string {
   const [first = name, ...more] = name.split('.');

@@ -8,8 +8,10 @@ import {
   LOOPBACK_CAUSES,
   MEMBER_ROLES,
   MTLS_MODES,
+  PEER_STATUSES,
   REACHES,
   SCHEMA_VERSION,
+  SERVER_FAULTS,
   SERVER_MODES,
   SEVERITIES,
   STOP_STATES,
@@ -144,8 +146,8 @@ const peerVitals = z.strictObject({
 const peer = z.strictObject({
   name: text.describe("The member's configured name."),
   addresses: addresses.describe('The addresses from the latest DNS lookup.'),
-  status: oneOf(['linked', 'connecting', 'stalled', 'missing', 'unknown']).describe(
-    "The combined status of the peer's links; `unknown` if they cannot be identified.",
+  status: oneOf(PEER_STATUSES).describe(
+    "The combined status of the peer's links. `syncing` and `not-serving` peers are connected but do not count as votes. `unknown`: the links cannot be identified.",
   ),
   reach: oneOf(REACHES).describe(
     'Whether the peer is reachable. `answered`: its probe responded, or data arrived within 3 s. `connection-unanswered`: three SYNs got no response. `data-unanswered`: data or keepalive probes are repeatedly retransmitted. `probe-unanswered`: two consecutive requests timed out at a probe that responded before. `unknown`: there is no evidence either way.',
@@ -351,11 +353,24 @@ export const reportSchema = z
     quorum: z.strictObject({
       size: nullableCount.describe('Voters.'),
       majority: nullableCount.describe('Voters needed for a quorum.'),
-      votes: nullableCount.describe('Voters linked with this member, including itself.'),
+      votes: nullableCount.describe(
+        'Working voters that are connected with this member, including itself.',
+      ),
       margin: z
         .int()
         .nullable()
         .describe('Voters that can still be lost; negative if some are missing.'),
+      fault: oneOf(SERVER_FAULTS)
+        .optional()
+        .describe('Why the local server does not work. Absent if no fault is observed.'),
+      source: oneOf(['server'])
+        .optional()
+        .describe(
+          "Present if the voters come from the server instead of the probe's configuration.",
+        ),
+      configuredSize: nullableCount
+        .optional()
+        .describe("The number of voters in the probe's configuration. Present only with `source`."),
     }),
     checks: list(check),
     findings: list(finding),

@@ -41,6 +41,31 @@ export const REACHES = [
 ] as const;
 export type Reach = (typeof REACHES)[number];
 
+export const PEER_STATUSES = [
+  'linked',
+  'connecting',
+  'stalled',
+  'syncing',
+  'not-serving',
+  'missing',
+  'unknown',
+] as const;
+
+/** Only a `working` voter counts toward the quorum. */
+export const VOTER_STATES = ['working', 'syncing', 'out', 'unknown'] as const;
+export type VoterState = (typeof VOTER_STATES)[number];
+
+/** The ways in which a server can fail to work, as observed from inside its own pod. */
+export const SERVER_FAULTS = [
+  'not-running',
+  'port-closed',
+  'hung',
+  'syncing',
+  'not-serving',
+  'commits-stalled',
+] as const;
+export type ServerFault = (typeof SERVER_FAULTS)[number];
+
 export const SERVER_MODES = ['leader', 'follower', 'observer', 'standalone', 'read-only'] as const;
 
 /** `disable` refers to the mesh's mutual TLS. A Sidecar resource may still terminate TLS on its ingress. */

@@ -19,8 +19,7 @@ export type Condition =
   | `partitioned ${string} ${string}`
   | `ensemble-problem ${string}`
   /** The detector of a finding matches. The suffix identifies the peer, port or connection. */
-  | `finding ${FindingCode} ${string}`
-  | `untyped ${string}`;
+  | `finding ${FindingCode} ${string}`;
 
 export interface ConditionAge {
   readonly sinceMs: number;
@@ -36,8 +35,9 @@ export interface ConditionTracker {
   /** How long a backlog or a missing peer must last before it counts. Zero in a one-shot scan. */
   readonly persistMs: number;
   readonly conditions: ConditionAges;
-  readonly untyped: Set<Condition>;
 }
+
+export const ONE_SHOT_TRACKER: ConditionTracker = { nowMs: 0, persistMs: 0, conditions: new Map() };
 
 /** Returns true if no scan precedes or follows this one, so that durations cannot be measured. */
 export function isOneShot({ persistMs }: Pick<ConditionTracker, 'persistMs'>): boolean {
@@ -69,28 +69,5 @@ export function updateConditions(
   tracker: ConditionTracker,
   active: readonly Condition[],
 ): ConditionAges {
-  return new Map(
-    [...active, ...tracker.untyped].map((condition) => [
-      condition,
-      getConditionAge(tracker, condition),
-    ]),
-  );
-}
-
-/** @deprecated Use `getConditionAge`. */
-export function noteHeld(tracker: ConditionTracker, key: string) {
-  tracker.untyped.add(`untyped ${key}`);
-  const { sinceMs, scans } = getConditionAge(tracker, `untyped ${key}`);
-  return { sinceMs, readings: scans };
-}
-
-/** @deprecated Use `getConditionAge`. */
-export function holdsRole(tracker: ConditionTracker, role: MemberRole) {
-  return noteHeld(tracker, `role ${role}`);
-}
-
-/** @deprecated Use `hasLasted`. */
-export function holdsFor(tracker: ConditionTracker, key: string, ms: number): boolean {
-  noteHeld(tracker, key);
-  return hasLasted(tracker, `untyped ${key}`, ms);
+  return new Map(active.map((condition) => [condition, getConditionAge(tracker, condition)]));
 }

@@ -5,6 +5,7 @@ import type { EvaluationSettings } from '../model/settings.ts';
 import type { SocketTable } from '../model/socket.ts';
 import { type ConditionTracker, isOneShot } from './conditions.ts';
 import { updateConnectFailures } from './connect-failures.ts';
+import { evaluateEnsemble } from './ensemble/evaluate-ensemble.ts';
 import type { Evaluation } from './evaluation.ts';
 import { findSilentPeers, type PeerSilence, updateHeartbeats } from './heartbeat.ts';
 import type { EvaluationInput, LinkHistory } from './input.ts';
@@ -15,12 +16,15 @@ import {
   resolveMembers,
   updateAddressHistory,
 } from './members.ts';
+import { findFaultyPeers } from './peer-faults.ts';
 import { findQuorumPeers } from './peers.ts';
 import { detectHungServer, readQueueLevels, updateQueues } from './queues.ts';
 import { evaluateConfiguredPeers, evaluateQuorumStatus } from './quorum-status.ts';
 import { evaluateReadiness } from './readiness.ts';
+import { applyServerVoters, compareVoterLists } from './server-voters.ts';
 import { attributeServiceLinks, listsServiceAddresses } from './service-addresses.ts';
 import type { EvaluatorState } from './state.ts';
+import { findSyncingLinks } from './syncing.ts';
 import { updateLastStableLinks, updateTraffic } from './traffic.ts';
 
 /** Decides from one scan whether this member is in a quorum and whether it is ready. This function is pure. */
@@ -28,9 +32,11 @@ export function evaluate(
   table: SocketTable,
   observation: Observation,
   previous: EvaluatorState,
-  settings: EvaluationSettings,
+  configured: EvaluationSettings,
 ): Evaluation {
-  const { ensemble, podName, serverUids } = settings;
+  const { podName, serverUids } = configured;
+  const ensemble = applyServerVoters(configured.ensemble, podName, observation);
+  const settings = { ...configured, ensemble };
   const { names, podAddresses } = observation;
   const folded = foldSockets(table, {
     profile: settings.profile,
@@ -47,6 +53,7 @@ export function evaluate(
   const silences = findSilentPeers(heartbeats, scan);
   const input: EvaluationInput = {
     ...scan,
+    voterSource: ensemble === configured.ensemble ? 'configuration' : 'server',
     size: countVoters(ensemble),
     majority: getMajoritySize(settings),
     history: buildLinkHistory(scan, previous, silences),
@@ -56,14 +63,18 @@ export function evaluate(
   };
   const ruleInput = { ...input, quorumPeers: findQuorumPeers(input) };
   const quorumStatus = evaluateQuorumStatus(ruleInput);
+  const peers = evaluateConfiguredPeers(ruleInput, quorumStatus);
   const result = {
     ...ruleInput,
+    ...evaluateEnsemble(input, quorumStatus, peers),
     table,
     quorumStatus,
     heartbeats,
     silences,
     counterSamples: previous.counterSamples,
-    peers: evaluateConfiguredPeers(ruleInput, quorumStatus),
+    peers,
+    configuredEnsemble: configured.ensemble,
+    voterListDifference: compareVoterLists(configured, ensemble),
     addressHistory: updateAddressHistory(previous.addressHistory, members),
     traffic: updateTraffic(previous.traffic, input),
     lastStableLinks: updateLastStableLinks(previous.lastStableLinks, input),
@@ -87,7 +98,6 @@ function buildLinkHistory(
     nowMs,
     persistMs,
     conditions: previous.conditions,
-    untyped: new Set(),
   };
   const queues = updateQueues(
     previous.queues,
@@ -97,7 +107,8 @@ function buildLinkHistory(
   );
   return {
     ...tracker,
-    held: previous.conditions,
+    syncingLinks: findSyncingLinks(scan),
+    faultyPeers: findFaultyPeers(scan, tracker),
     queues,
     isServerHung: detectHungServer(sockets, profile, { queues, persistMs }),
     timedOutPeers: new Set(

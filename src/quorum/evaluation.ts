@@ -1,12 +1,15 @@
 import type { Readiness } from '../model/readiness.ts';
 import type { Counters } from '../model/report.ts';
+import type { Ensemble } from '../model/settings.ts';
 import type { SocketTable } from '../model/socket.ts';
 import type { ConnectFailure } from './connect-failures.ts';
+import type { EnsembleEvaluation } from './ensemble/evaluate-ensemble.ts';
 import type { HeartbeatsByPeer, PeerSilence } from './heartbeat.ts';
 import type { AddressHistory } from './members.ts';
 import type { MissingPodState } from './missing-pod.ts';
 import type { RuleInput } from './peers.ts';
 import type { ConfiguredPeer, QuorumStatus } from './quorum-status.ts';
+import type { VoterListDifference } from './server-voters.ts';
 import type { LastStableLinks, TrafficByPeer } from './traffic.ts';
 
 /** One sample of the kernel's counters. */
@@ -26,13 +29,20 @@ export interface PeerRecords {
   readonly lastStableLinks: LastStableLinks;
 }
 
-/** The part of the evaluation from which readiness is decided. */
-export interface ReadinessInput extends RuleInput, PeerRecords {
+/** The result of evaluating one scan, together with its input. The report only explains this result. */
+export interface Evaluation extends RuleInput, PeerRecords, EnsembleEvaluation {
+  /** The members according to the probe's own configuration, even if the server reports other voters. */
+  readonly configuredEnsemble: Ensemble;
+  readonly voterListDifference: VoterListDifference | null;
   readonly table: SocketTable;
   readonly quorumStatus: QuorumStatus;
   readonly peers: readonly ConfiguredPeer[];
   /** Peers whose heartbeats have stopped. */
   readonly silences: readonly PeerSilence[];
+  readonly connectFailures: readonly ConnectFailure[];
+  readonly readiness: Readiness;
+  readonly bootstrap: Bootstrap;
+  readonly missingPods: MissingPodState;
 }
 
 /** The state of the bootstrap rule. After the rule has ended, this process never applies it again. */
@@ -40,11 +50,3 @@ export type Bootstrap =
   | { readonly kind: 'waiting' }
   | { readonly kind: 'given'; readonly sinceMs: number }
   | { readonly kind: 'ended' };
-
-/** The result of evaluating one scan, together with its input. The report only explains this result. */
-export interface Evaluation extends ReadinessInput {
-  readonly connectFailures: readonly ConnectFailure[];
-  readonly readiness: Readiness;
-  readonly bootstrap: Bootstrap;
-  readonly missingPods: MissingPodState;
-}

@@ -5,6 +5,7 @@ import { isFallingSilent } from './heartbeat.ts';
 import { getRowAge, isLinkSeenTwice, listPeerRows } from './links.ts';
 import { findMemberByAddress, needsSecondLookup } from './members.ts';
 import { hasUndecidedQueue } from './queues.ts';
+import { getFreshServerStatus } from './server-status.ts';
 
 /** The work that the polling loop should do after an evaluation. */
 export interface FollowUp {
@@ -39,11 +40,23 @@ export function planFollowUp(evaluation: Evaluation): FollowUp {
   };
 }
 
-function planRescan({ sockets, history, heartbeats, readiness }: Evaluation): FollowUp['rescan'] {
+function planRescan({
+  sockets,
+  history,
+  heartbeats,
+  readiness,
+  observation,
+}: Evaluation): FollowUp['rescan'] {
   const needsConfirmation = listPeerRows(sockets).some(
     (row) => getRowAge(history, row).scans === 1 || isStalling(row),
   );
   if (needsConfirmation || [...heartbeats.values()].some(isFallingSilent)) return 'soon';
+  // The next status response ends the settling time early.
+  if (
+    readiness.kind === 'settling' &&
+    getFreshServerStatus(observation)?.status.state === 'serving'
+  )
+    return 'soon';
   const isAlmostReady = readiness.kind === 'settling' || readiness.kind === 'awaiting-server';
   return isAlmostReady || hasUndecidedQueue(history.queues, history.persistMs) ? 'later' : 'none';
 }

@@ -73,12 +73,12 @@ const toSocketCondition = memoizeByObject(
       ? `connecting ${row.remote.address} ${row.remote.port}`
       : `socket ${formatFourTuple(row)}`,
 );
-export const rowStalled = (row: Socket): Condition => `stalled ${formatFourTuple(row)}`;
+const toStallCondition = (row: Socket): Condition => `stalled ${formatFourTuple(row)}`;
 
 export function listSocketConditions(sockets: ServerSockets): Condition[] {
   const rows = listPeerRows(sockets);
   const stalled = rows.filter((row) => detectStall(row) !== null);
-  return [...rows.map(toSocketCondition), ...stalled.map(rowStalled)];
+  return [...rows.map(toSocketCondition), ...stalled.map(toStallCondition)];
 }
 
 /** Returns true if a condition key or queue key ends in the four-tuple of a socket that the scan saw. */
@@ -107,7 +107,7 @@ export function isNewer(row: Socket, stalled: readonly Socket[], history: LinkHi
 export function getStallStartMs(tracker: ConditionTracker, row: Socket): number {
   return detectStall(row) === null
     ? tracker.nowMs
-    : getConditionAge(tracker, rowStalled(row)).sinceMs;
+    : getConditionAge(tracker, toStallCondition(row)).sinceMs;
 }
 
 /** Returns 0 if the link is not stalled. */
@@ -146,6 +146,8 @@ export function hasHeartbeatTimedOut(
 export function isUsable(link: Link, history: LinkHistory): boolean {
   if (!isLinkSeenTwice(link, history) || hasStuckReceiveQueue(link, history)) return false;
   if (hasHeartbeatTimedOut(link, history)) return false;
+  // The leader does not count a syncing follower. The follower itself reports the fault `syncing`.
+  if (link.direction === 'inbound' && history.syncingLinks.has(link)) return false;
   if (link.state === 'up') return true;
   return link.stall === 'zero-window' && getStallDurationMs(link, history) < history.persistMs;
 }

@@ -1,7 +1,6 @@
 import { memoizeByObject } from '../model/collections.ts';
 import type { DnsAnswer, DnsAnswers } from '../model/names.ts';
-import type { PortSpec, Profile } from '../model/profile.ts';
-import { needsMajority } from '../model/profile.ts';
+import { needsMajority, type PortSpec, type Profile } from '../model/profile.ts';
 import type {
   Ensemble,
   EvaluationSettings,
@@ -129,7 +128,11 @@ export function getMajoritySize({ profile, ensemble }: EvaluationSettings): numb
   // With weighted votes or an oracle, the number of voters alone does not decide the quorum.
   return profile.quorum.kind === 'hub' && getQuorumVerifier(ensemble) !== null
     ? null
-    : Math.floor(size / 2) + 1;
+    : countMajority(size);
+}
+
+export function countMajority(voters: number): number {
+  return Math.floor(voters / 2) + 1;
 }
 
 export function countObservers(ensemble: Ensemble): number {

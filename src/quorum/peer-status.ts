@@ -51,7 +51,12 @@ export function combineLinkStatus(
   const unanswered = links.filter((link) => isConnectUnanswered(link, history));
   if (unanswered.length > 0 && !receivesSinceFailure(listRows(usable), listRows(unanswered)))
     return 'connecting';
-  if (hasEnoughLinks(input, usable, spec)) return 'linked';
+  if (hasEnoughLinks(input, usable, spec)) {
+    const fault =
+      spec.role === history.quorumRole ? history.faultyPeers.get(links[0]?.peer ?? '') : undefined;
+    return fault ?? 'linked';
+  }
+  if (links.some((link) => history.syncingLinks.has(link))) return 'syncing';
   const isBlocked = (link: Link): boolean =>
     link.state === 'stalled' ||
     hasStuckReceiveQueue(link, history) ||
@@ -73,7 +78,7 @@ export function getCapturedPeerStatus(peer: CapturedPeer, history: LinkHistory):
   const stalled = established.filter((row) => detectStall(row) === 'retransmission');
   const working = established.filter((row) => !stalled.includes(row));
   if (stalled.length > 0 && !supersedes(working, stalled, history)) return 'stalled';
-  return 'linked';
+  return history.faultyPeers.get(peer.address) ?? 'linked';
 }
 
 function listRows(links: readonly Link[]): Socket[] {

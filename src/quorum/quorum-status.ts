@@ -10,6 +10,7 @@ import {
 } from '../model/profile.ts';
 import type { PeerReport } from '../model/report.ts';
 import { coversListener } from '../model/socket.ts';
+import type { ServerFault } from '../model/vocabulary.ts';
 import type { EvaluationInput } from './input.ts';
 import { getLinksByRole, isLinkSeenTwice, isPendingConnect, isUsable } from './links.ts';
 import { findMemberByAddress, listServingPorts, type Member } from './members.ts';
@@ -27,8 +28,9 @@ import {
 import { combineLinkStatus, type PeerStatus } from './peer-status.ts';
 import { listPeerLinks, type RuleInput, showsCapturePort } from './peers.ts';
 import { getReceiveQueueKey, isQueueStuck, MIN_BACKLOG_BYTES } from './queues.ts';
-import { evaluateIsolation, type Isolation } from './reachability.ts';
+import { evaluateIsolation, evaluateReachability, type Isolation } from './reachability.ts';
 import { applyQuorumRule } from './rules/index.ts';
+import { detectServerFault } from './server-status.ts';
 
 /** This member's role and quorum membership after all local evidence has been applied. */
 export type QuorumStatus = RuleResult & {
@@ -38,6 +40,8 @@ export type QuorumStatus = RuleResult & {
   readonly serving: ListenerState;
   /** Requests to the peers' probes can reveal a network partition before the server's sockets do. */
   readonly isolation: Isolation;
+  /** A member with a fault is out of the quorum, whatever its connections indicate. */
+  readonly fault: ServerFault | null;
 };
 
 /** Applies the profile's quorum rule, and then the evidence that can overrule it. */
@@ -54,8 +58,27 @@ export function evaluateQuorumStatus(input: RuleInput): QuorumStatus {
   const inQuorumByLinks = isKnown ? result.inQuorum : createUnknownMembership('owner');
   const isolation = evaluateIsolation(input, result);
   const isIsolated = inQuorumByLinks.kind === 'in' && isolation.kind === 'isolated';
-  const inQuorum = serving === 'closed' || isIsolated ? OUT_OF_QUORUM : inQuorumByLinks;
-  return { ...result, inQuorum, inQuorumByLinks, serving, isolation };
+  const fault = detectServerFault(input, result, serving);
+  const inQuorum =
+    (fault !== null && fault !== 'not-running') || serving === 'closed' || isIsolated
+      ? OUT_OF_QUORUM
+      : inQuorumByLinks;
+  return { ...result, inQuorum, inQuorumByLinks, serving, isolation, fault };
+}
+
+/** Returns true if the member's ports and connections are in order, so that only its fault keeps it out. */
+export function isOutByFaultOnly({
+  fault,
+  inQuorumByLinks,
+  serving,
+  isolation,
+}: QuorumStatus): boolean {
+  return (
+    fault !== null &&
+    inQuorumByLinks.kind === 'in' &&
+    serving === 'open' &&
+    isolation.kind === 'connected'
+  );
 }
 
 /**
@@ -121,7 +144,7 @@ function checkServingPorts({ sockets, settings, members, size }: EvaluationInput
 }
 
 /** A configured peer and the status of its links. */
-export type ConfiguredPeer = Omit<PeerReport, 'vitals' | 'reach'>;
+export type ConfiguredPeer = Omit<PeerReport, 'vitals'>;
 
 /** Computes the status of every configured peer on the port that matters in this member's role. */
 export function evaluateConfiguredPeers(
@@ -137,6 +160,7 @@ export function evaluateConfiguredPeers(
       name: member.name,
       addresses: [...member.addresses],
       status: readStatus(member),
+      reach: evaluateReachability(input, member),
     }));
 }
 
@@ -212,7 +236,7 @@ export function countMissingVoters(input: RuleInput, quorumStatus: QuorumStatus)
   const isDialled = (link: Link): boolean =>
     profile.quorum.kind === 'star' && isPendingConnect(link) && isLinkSeenTwice(link, history);
   const failing = named.filter(
-    ({ links, status }) => status === 'stalled' || status === 'connecting' || links.some(isDialled),
+    ({ links, status }) => (status !== 'linked' && status !== 'missing') || links.some(isDialled),
   ).length;
   const byName = named.filter(
     ({ links, status }) => status === 'linked' && !links.some(isDialled),

@@ -1,6 +1,5 @@
 import { detectStall, isReceiving, RECEIVING_WITHIN_MS } from '../links/stall.ts';
-import type { PeerQueryHistory, PeerResponse, QueryResults } from '../model/evidence.ts';
-import type { Observation } from '../model/observation.ts';
+import type { PeerQueryHistory, PeerResponse } from '../model/evidence.ts';
 import { getQuorumPort, needsMajority, type QuorumRule } from '../model/profile.ts';
 import { isQuorum, listWeightedVoters, type QuorumVerifier } from '../model/settings.ts';
 import type { Address, Socket } from '../model/socket.ts';
@@ -186,21 +185,4 @@ export function evaluateReachability(
   if (answer !== 'timeout' && answer !== 'not-asked') return 'unknown';
   if (memory.timeouts >= MIN_TIMEOUTS) return 'probe-unanswered';
   return asked.atMs - memory.lastAnswerMs <= RESPONSE_VALID_MS ? 'answered' : 'unknown';
-}
-
-/** How long the server's own word counts. */
-const SRVR_FRESH_MS = 10_000;
-
-/** The server's answer to the question how it is, where it is fresh. */
-export function getFreshServerResponse({
-  nowMs,
-  asked: { srvr },
-}: Observation): QueryResults['srvr'] {
-  return srvr !== null && nowMs - srvr.atMs <= SRVR_FRESH_MS ? srvr : null;
-}
-
-/** Whether the server itself says that it leads and serves. */
-export function isLeaderByServerStatus(observation: Observation): boolean {
-  const answer = getFreshServerResponse(observation)?.answer;
-  return answer?.kind === 'serving' && answer.mode === 'leader';
 }

@@ -2,8 +2,9 @@ import { isOwnName, type PodIdentity } from '../model/names.ts';
 import { isPeerPort } from '../model/profile.ts';
 import { getReadinessOverride, type Readiness } from '../model/readiness.ts';
 import { getConditionAge } from './conditions.ts';
-import type { Bootstrap, ReadinessInput } from './evaluation.ts';
-import { doesLeaderServeClients, listRequiredPorts, type Member } from './members.ts';
+import { isUnsafeAddition } from './ensemble/split-brain.ts';
+import type { Bootstrap, Evaluation } from './evaluation.ts';
+import { getMajoritySize, listRequiredPorts, type Member, resolveMembers } from './members.ts';
 import { isListening } from './membership.ts';
 import {
   findAwaitedPod,
@@ -11,7 +12,11 @@ import {
   type MissingPodState,
   updateMissingPodState,
 } from './missing-pod.ts';
-import { evaluateReachability, getFreshServerResponse } from './reachability.ts';
+import { isOutByFaultOnly } from './quorum-status.ts';
+import { evaluateReachability } from './reachability.ts';
+import { getFreshServerStatus } from './server-status.ts';
+
+type ReadinessInput = Omit<Evaluation, keyof ReadinessState | 'connectFailures'>;
 
 /** The state that readiness carries from one scan to the next. */
 export interface ReadinessState {
@@ -49,6 +54,8 @@ export function evaluateReadiness(
   let result = fromQuorum;
   if (bootstrap.kind === 'given' && portsListen) result = { kind: 'ready', by: 'bootstrap' };
   else if (pod !== null) result = { kind: 'ready', by: 'missing-pod', pod };
+  // The rollout must stop at a pod that risks a split brain, before the controller replaces any original member.
+  if (isUnsafeAddition(input.model.voterLists, settings.podName)) result = { kind: 'out' };
   const isSame = result.kind === before.readiness.kind;
   const sinceMs = isSame ? before.readiness.sinceMs : nowMs;
   return { readiness: { ...result, sinceMs }, bootstrap, missingPods };
@@ -63,18 +70,23 @@ function evaluateQuorumReadiness(input: ReadinessInput, before: Readiness): Read
   const { quorumStatus, history, observation, settings } = input;
   const { nowMs } = observation;
   if (quorumStatus.inQuorum.kind === 'unknown') return { kind: 'unknown' };
-  if (quorumStatus.inQuorum.kind === 'out') return { kind: 'out' };
+  const server = getFreshServerStatus(observation);
+  if (quorumStatus.inQuorum.kind === 'out') {
+    return {
+      kind:
+        isOutByFaultOnly(quorumStatus) && server?.status.state === 'not-serving'
+          ? 'awaiting-server'
+          : 'out',
+    };
+  }
   // The settling time restarts whenever the member joins in a different role.
   const joined = getConditionAge(history, `in-quorum ${quorumStatus.basis}`);
   if (quorumStatus.serving === 'not-seen') return { kind: 'unknown' };
-  const fresh = getFreshServerResponse(observation);
-  // A leader that is configured not to serve clients always reports that it is not serving.
-  const mayBeMute = quorumStatus.role === 'leader' && !doesLeaderServeClients(settings);
-  if (fresh?.answer.kind === 'not-serving' && !mayBeMute) return { kind: 'awaiting-server' };
+
   if (before.kind === 'ready' && getReadinessOverride(before) === null && joined.scans > 1)
     return before;
   // A response from before the member joined may describe an earlier quorum.
-  const serves = fresh?.answer.kind === 'serving' && fresh.atMs >= joined.sinceMs;
+  const serves = server?.status.state === 'serving' && server.atMs >= joined.sinceMs;
   if (serves) return { kind: 'ready', by: 'server' };
   const untilMs = joined.sinceMs + settings.settleMs;
   return nowMs >= untilMs ? { kind: 'ready', by: 'settled' } : { kind: 'settling', untilMs };
@@ -140,7 +152,15 @@ function canAwaitPod(
 }
 
 function toMissingPodInput(input: ReadinessInput, everInQuorum: boolean): MissingPodInput {
-  const { members, observation, majority } = input;
+  const { settings, observation, sockets, configuredEnsemble: ensemble } = input;
+  // The rule concerns the StatefulSet's pods. The server may omit a missing pod or list it under an old address.
+  const members = resolveMembers(
+    ensemble,
+    observation.names,
+    settings.podName,
+    sockets.podAddresses,
+  );
+  const majority = getMajoritySize({ ...settings, ensemble });
   const siblings = members
     .filter(({ self }) => !self)
     .map((member) => {

@@ -6,12 +6,15 @@ import type { EvaluationSettings } from '../model/settings.ts';
 import { type Address, formatOwner, isPassthroughSource, type RowFilter } from '../model/socket.ts';
 import { type Condition, type ConditionAges, updateConditions } from './conditions.ts';
 import type { ConnectFailure } from './connect-failures.ts';
+import { listEnsembleConditions } from './ensemble/evaluate-ensemble.ts';
 import type { CounterSample, Evaluation, PeerRecords } from './evaluation.ts';
 import { isKeyOfPresentSocket, isUsable, listSocketConditions } from './links.ts';
 import { listMemberAddresses, type Member, resolveMembers } from './members.ts';
 import { countUnmatchedVotes } from './membership.ts';
 import { INITIAL_MISSING_POD_STATE } from './missing-pod.ts';
+import { listPeerFaultConditions } from './peer-faults.ts';
 import type { QueueStates } from './queues.ts';
+import { isOutByFaultOnly } from './quorum-status.ts';
 import type { ReadinessState } from './readiness.ts';
 
 /** The state that the caller passes from one scan to the next. */
@@ -124,9 +127,15 @@ export function mergeUnconfirmedState(
 
 function listActiveConditions(evaluation: Evaluation): Condition[] {
   const { role, basis, inQuorum } = evaluation.quorumStatus;
-  const active: Condition[] = [...listSocketConditions(evaluation.sockets), `role ${role}`];
+  const active: Condition[] = [
+    ...listSocketConditions(evaluation.sockets),
+    ...listPeerFaultConditions(evaluation.observation),
+    ...listEnsembleConditions(evaluation),
+    `role ${role}`,
+  ];
   if (role !== 'absent') active.push('server-running');
-  if (inQuorum.kind === 'in') active.push(`in-quorum ${basis}`);
+  if (inQuorum.kind === 'in' || isOutByFaultOnly(evaluation.quorumStatus))
+    active.push(`in-quorum ${basis}`);
   return active;
 }
 

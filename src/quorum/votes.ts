@@ -17,7 +17,7 @@ import {
   type RuleInput,
   showsCapturePort,
 } from './peers.ts';
-import { isLeaderByServerStatus } from './reachability.ts';
+import { isLeaderByServerStatus } from './server-status.ts';
 
 interface LinkedVoters {
   /** The number of connected voters, including those behind a mesh proxy. */
@@ -228,9 +228,9 @@ export function replaceVoteCount(
 }
 
 /**
- * Counts the votes of the connected peers, plus `ownVote`. An unknown address counts as a voter in three cases:
- * only the ensemble size is configured; the address appeared after the last DNS lookup while a named voter has no
- * link, so that voter's pod may have moved; or `areAddressesTranslated` is true.
+ * Counts the votes of the connected peers, plus `ownVote`. An unknown address counts as a voter if only the
+ * ensemble size is configured, if it appeared after the last DNS lookup and may belong to a replaced pod, if the
+ * server confirms that it leads, or if the members' addresses appear to be translated.
  */
 export function countVotes(
   input: RuleInput,
@@ -238,8 +238,8 @@ export function countVotes(
   spec: PortSpec,
   ownVote: number,
 ): Votes {
-  const { majority, confirmedAddresses, sockets, observation } = input;
-  const leads = isLeaderByServerStatus(observation);
+  const { majority, confirmedAddresses, sockets } = input;
+  const leads = isLeaderByServerStatus(input) === true;
   const linked = countLinkedVoters(input, peers, spec);
   const matched = ownVote + linked.voters;
   if (linked.tooMany && (majority === null || matched < majority)) {
@@ -259,30 +259,26 @@ export function countVotes(
     : linked.missing.filter(({ addresses }) => !addresses.some(isAccountedFor));
   const possible = Math.min(linked.unknownAddresses.length, missing.length);
   const needed = majority === null ? possible : majority - matched;
-  const isUnmatched = possible > 0 && areAddressesTranslated(input, { ...linked, missing }, needed);
+  const isUnmatched =
+    possible > 0 && (leads || areAddressesTranslated(input, { ...linked, missing }, needed));
   const unmatched = isUnmatched ? possible : 0;
   const votes = matched + unmatched;
   return { votes, unmatched, inQuorum: compareWithMajority(votes, majority) };
 }
 
 /**
- * Decides whether the unknown addresses belong to members, as with a ClusterIP per pod, NAT or dual-stack
- * networking. This is assumed if it was true before, if the server reports that it leads, if there are exactly as
- * many unknown addresses as missing voters, or if `needed` missing voters have implausible addresses.
+ * Decides whether the unknown addresses belong to members, as with NAT or dual-stack networking. This is assumed
+ * if it was true before, if there are exactly as many unknown addresses as missing voters, or if `needed` missing
+ * voters have implausible addresses.
  */
 function areAddressesTranslated(
-  { sockets, members, hadUnmatchedVotes, observation }: EvaluationInput,
+  { sockets, members, hadUnmatchedVotes }: EvaluationInput,
   { unknownAddresses, missing }: LinkedVoters,
   needed: number,
 ): boolean {
   // If the local pod matches no entry of the member list, one of the missing voters is the pod itself.
   const others = missing.length - (members.some(({ self }) => self) ? 0 : 1);
-  if (
-    hadUnmatchedVotes ||
-    isLeaderByServerStatus(observation) ||
-    unknownAddresses.length === others
-  )
-    return true;
+  if (hadUnmatchedVotes || unknownAddresses.length === others) return true;
   const own = new Set(sockets.podAddresses);
   const isIpv6 = (address: Address): boolean => address.includes(':');
   const families = new Set(unknownAddresses.map(isIpv6));

@@ -19,10 +19,6 @@ import type {
   Verdict,
 } from '../model/report.ts';
 import { createStateCounts } from '../model/socket.ts';
-import { holdsRole, noteHeld } from '../quorum/conditions.ts';
-import type { ReportTimeline } from '../quorum/ensemble/report-timing.ts';
-import { reportEnsemble } from '../quorum/ensemble/summary.ts';
-import { buildEnsembleView, type LocalReport } from '../quorum/ensemble/view.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import {
   getLinksByRole,
@@ -30,80 +26,44 @@ import {
   getStallDurationMs,
   groupRowsByPeer,
 } from '../quorum/links.ts';
-import { countObservers, findMemberByAddress, listObserverNames } from '../quorum/members.ts';
-import { getVotes, toInQuorumFlag } from '../quorum/membership.ts';
+import { countObservers, countVoters, findMemberByAddress } from '../quorum/members.ts';
+import { toInQuorumFlag } from '../quorum/membership.ts';
 import type { QuorumStatus } from '../quorum/quorum-status.ts';
-import { evaluateReachability } from '../quorum/reachability.ts';
 import { runChecks } from './checks.ts';
 import { buildPartitionFindings, detectEnsembleFindings } from './findings/ensemble.ts';
-import type { FindingDraft } from './findings/finding.ts';
 import { detectFindings } from './findings/index.ts';
 import { reportObservation } from './observed.ts';
 
-/** The report, with what the members' reports say together where their probes are asked. */
+/** Explains an evaluation. Building a report decides nothing about readiness and changes no state. */
 export function buildReport(evaluation: Evaluation): Report {
-  const alone = write(evaluation, []);
-  const { asked } = evaluation.observation;
-  const { profile, podName } = evaluation.settings;
-  const answers = asked.peers?.answer.answers ?? null;
-  const observers = listObserverNames(evaluation.members, podName);
-  const view = buildEnsembleView({ own: alone, answers, profile, observers });
-  const { ensemble, partition } = reportEnsemble(
-    view,
-    profile.quorum,
-    evaluation.observation,
-    evaluation.history,
-  );
-  const moments = momentsOf(evaluation);
-  const together =
-    asked.peers === null
-      ? []
-      : [
-          ...buildPartitionFindings(partition, view, profile),
-          ...detectEnsembleFindings(view, moments, profile.advice),
-        ];
-  const own = together.length === 0 ? alone : write(evaluation, together);
-  return { ...own, ensemble };
-}
-
-function momentsOf({
-  settings: { ensemble },
-  quorumStatus,
-  history,
-  observation,
-}: Evaluation): ReportTimeline {
-  const names = ensemble.kind === 'members' ? ensemble.members.map(({ name }) => name) : [];
-  return {
-    sights: observation.asked.peers?.answer.sights ?? new Map(),
-    roleSinceMs: holdsRole(history, quorumStatus.role).sinceMs,
-    listSinceMs: noteHeld(history, `members ${names.join(' ')}`).sinceMs,
-  };
-}
-
-function write(evaluation: Evaluation, together: readonly FindingDraft[]): LocalReport {
-  const { observation, settings, sockets, quorumStatus, readiness } = evaluation;
-  const findings = detectFindings(evaluation, together);
+  const { observation, settings, sockets, quorumStatus, readiness, view, partition, timeline } =
+    evaluation;
+  const findings = detectFindings(evaluation, [
+    ...buildPartitionFindings(partition, view, settings.profile),
+    ...detectEnsembleFindings(view, timeline, settings.profile.advice),
+  ]);
   const checks = runChecks(evaluation, findings);
   return {
     ...reportObservation(observation, settings),
-    member: { name: settings.podName, addresses: sockets.podAddresses.slice(0, ADDRESS_CAP) },
+    member: { name: settings.podName, addresses: sockets.podAddresses.slice(0, MAX_ADDRESSES) },
     role: quorumStatus.role,
     inQuorum: toInQuorumFlag(quorumStatus.inQuorum),
     ready: readiness.kind === 'ready',
     readiness: reportReadiness(readiness, observation, checks, findings),
     bootstrap: getReadinessOverride(readiness) !== null,
-    verdict: verdictOf(quorumStatus, readiness, checks, findings),
-    quorum: quorumOf(evaluation),
+    verdict: decideVerdict(quorumStatus, readiness, checks, findings),
+    quorum: reportQuorum(evaluation),
     checks,
     findings,
     ports: reportPorts(evaluation),
     links: reportLinks(evaluation),
     peers: reportPeers(evaluation),
     mesh: { kind: sockets.mesh.kind, inbound: sockets.mesh.inbound },
+    ensemble: evaluation.ensemble,
   };
 }
 
-function verdictOf(
+function decideVerdict(
   quorumStatus: QuorumStatus,
   readiness: Readiness,
   checks: Report['checks'],
@@ -112,20 +72,29 @@ function verdictOf(
   if (getReadinessOverride(readiness) !== null) return 'degraded';
   if (readiness.kind === 'unknown') return 'unknown';
   if (quorumStatus.inQuorum.kind === 'out') return 'broken';
-  const flawed =
+  const hasProblem =
     checks.some((check) => check.status === 'warn' || check.status === 'fail') ||
     findings.some((finding) => finding.severity !== 'info');
-  return flawed ? 'degraded' : 'healthy';
+  return hasProblem ? 'degraded' : 'healthy';
 }
 
-function quorumOf({ quorumStatus, size, majority }: Evaluation): Report['quorum'] {
-  const votes = quorumStatus.role === 'standalone' ? 1 : getVotes(quorumStatus);
-  const margin =
-    votes !== null && majority !== null && size !== null ? Math.min(votes, size) - majority : null;
-  return { size, majority, votes, margin };
+function reportQuorum(evaluation: Evaluation): Report['quorum'] {
+  const { size, majority, votes, margin, voterSource, configuredEnsemble } = evaluation;
+  const { fault } = evaluation.quorumStatus;
+  return {
+    size,
+    majority,
+    votes,
+    margin,
+    ...(fault && { fault }),
+    ...(voterSource === 'server' && {
+      source: voterSource,
+      configuredSize: countVoters(configuredEnsemble),
+    }),
+  };
 }
 
-/** Readiness as the report shows it: with times of the wall clock, and why in one line. */
+/** Converts readiness to its report form, with wall-clock times and a one-line reason. */
 function reportReadiness(
   readiness: Readiness,
   { at, nowMs }: Pick<Observation, 'at' | 'nowMs'>,
@@ -141,25 +110,29 @@ function reportReadiness(
     since: iso(readiness.sinceMs),
     until: readiness.kind === 'settling' ? iso(readiness.untilMs) : null,
     reason:
-      awaiting?.by === 'missing-pod' ? describeMissingPod(awaiting.pod) : whyNot(checks, findings),
+      awaiting?.by === 'missing-pod'
+        ? describeMissingPod(awaiting.pod)
+        : explainUnreadiness(checks, findings),
   };
   return { ...report, reason: describeReadiness(report, wallMs) };
 }
 
-/** The finding to read first with its remedy, else the first check that does not pass. */
-function whyNot(checks: readonly Check[], findings: readonly Finding[]): string {
+/** Returns the primary finding with its remedy, or else the first check that does not pass. */
+function explainUnreadiness(checks: readonly Check[], findings: readonly Finding[]): string {
   const finding = formatPrimaryFinding(findings);
   if (finding !== null) return finding;
-  const passing = findings.find(({ code }) => code === 'no-quorum');
-  if (passing !== undefined) return passing.summary;
+  const noQuorum = findings.find(({ code }) => code === 'no-quorum');
+  if (noQuorum !== undefined) return noQuorum.summary;
   const check = (['fail', 'unknown', 'warn'] as const)
     .map((wanted) => checks.find(({ status }) => status === wanted))
     .find((found) => found !== undefined);
-  return check === undefined ? 'it is in no quorum' : `${check.name}: ${check.reason}`;
+  return check === undefined
+    ? 'the member is not in a working quorum'
+    : `${check.name}: ${check.reason}`;
 }
 
-/** Addresses in one list of the report; a neighbour can bind a port on as many as it likes. */
-const ADDRESS_CAP = 16;
+/** Limits the report's size, because another process in the pod can bind any number of addresses. */
+const MAX_ADDRESSES = 16;
 
 /** Every watched port, listening or not. */
 function reportPorts(evaluation: Evaluation): PortReport[] {
@@ -170,7 +143,7 @@ function reportPorts(evaluation: Evaluation): PortReport[] {
       const counts = table.ports.get(port);
       const links = getLinksByRole(sockets, spec.role).filter((link) => link.port === port);
       const open = links.filter(isOpen);
-      // Links with clients are counted, and not kept.
+      // The scan keeps only totals for client connections.
       const counted = isPeerPort(spec) ? links : [counts ?? { unreadBytes: 0, unackedBytes: 0 }];
       return {
         port,
@@ -181,9 +154,9 @@ function reportPorts(evaluation: Evaluation): PortReport[] {
             ? open.filter(({ direction }) => direction === 'inbound').length
             : (sockets.clientLinks.get(port) ?? 0),
           outbound: open.filter(({ direction }) => direction === 'outbound').length,
-          stalled: stalledLinks(evaluation, links),
+          stalled: countStalledLinks(evaluation, links),
           connecting: links.filter(({ state }) => state === 'connecting').length,
-          expected: expectedLinks(evaluation, spec, port),
+          expected: countExpectedLinks(evaluation, spec, port),
         },
         unreadBytes: counted.reduce((sum, one) => sum + one.unreadBytes, 0),
         unackedBytes: counted.reduce((sum, one) => sum + one.unackedBytes, 0),
@@ -195,20 +168,24 @@ function reportPorts(evaluation: Evaluation): PortReport[] {
 
 function reportListener(listener: Listener): PortReport['listener'] {
   const { reach, addresses, acceptQueue, acceptQueueLimit } = listener;
-  return { reach, addresses: addresses.slice(0, ADDRESS_CAP), acceptQueue, acceptQueueLimit };
+  return { reach, addresses: addresses.slice(0, MAX_ADDRESSES), acceptQueue, acceptQueueLimit };
 }
 
-const LINK_CAP = 200;
+const MAX_LINKS = 200;
 
-/** Links on peer ports for the report, the troubled ones first where there are too many. */
+/** Lists the links on peer ports. Failing links come first, so that the limit does not hide them. */
 function reportLinks({ sockets, members, history }: Evaluation): Report['links'] {
   return sockets.links
     .toSorted((a, b) => Number(a.state === 'up') - Number(b.state === 'up'))
-    .slice(0, LINK_CAP)
+    .slice(0, MAX_LINKS)
     .map((link) => {
       const { role, port, direction, peer, state, unackedBytes } = link;
       return {
-        ...{ role, port, direction, state, unackedBytes },
+        role,
+        port,
+        direction,
+        state,
+        unackedBytes,
         peer: peer === null ? null : (findMemberByAddress(members, peer)?.name ?? peer),
         stalledMs: state === 'stalled' ? getStallDurationMs(link, history) : null,
         vitals: getPeerFacingRow(link)?.vitals ?? null,
@@ -216,13 +193,12 @@ function reportLinks({ sockets, members, history }: Evaluation): Report['links']
     });
 }
 
-/** The configured peers with what the kernel says of their links. */
+/** Adds TCP statistics to each configured peer. */
 function reportPeers(evaluation: Evaluation): PeerReport[] {
   const rows = groupRowsByPeer(evaluation.sockets);
   return evaluation.peers.map((peer) => {
-    const known = { ...peer, reach: evaluateReachability(evaluation, peer) };
     const total = evaluation.traffic.get(peer.name)?.total;
-    if (total === undefined) return { ...known, vitals: null };
+    if (total === undefined) return { ...peer, vitals: null };
     const vitals = peer.addresses
       .flatMap((address) => rows.get(address) ?? [])
       .flatMap((row) => row.vitals ?? []);
@@ -232,12 +208,12 @@ function reportPeers(evaluation: Evaluation): PeerReport[] {
     const rttMs = heard?.rttMs ?? null;
     const { sentBytes, receivedBytes, retransmittedBytes } = total;
     const exchanged = { sentBytes, receivedBytes, retransmittedBytes };
-    return { ...known, vitals: { lastHeardMs, rttMs, ...exchanged } };
+    return { ...peer, vitals: { lastHeardMs, rttMs, ...exchanged } };
   });
 }
 
-/** Links a healthy member of this role holds on the port. */
-function expectedLinks(
+/** Returns how many links a healthy member in this role has on the port, or null if that is unknown. */
+function countExpectedLinks(
   { settings, quorumStatus, size }: Evaluation,
   spec: PortSpec,
   port: number,
@@ -252,8 +228,8 @@ function expectedLinks(
   return byRole[quorumStatus.role] ?? null;
 }
 
-/** Behind a proxy the stall shows on its outer rows: one link of each peer that does not acknowledge. */
-function stalledLinks({ quorumPeers }: Evaluation, links: readonly Link[]): number {
+/** Behind a mesh, only the proxy's sockets show a stall. Each stalled peer accounts for one hidden link. */
+function countStalledLinks({ quorumPeers }: Evaluation, links: readonly Link[]): number {
   const own = links.filter(({ state }) => state === 'stalled').length;
   const hidden = links.filter((link) => link.peer === null && isOpen(link)).length;
   const peers = quorumPeers.captured.filter(({ status }) => status === 'stalled').length;

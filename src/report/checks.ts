@@ -197,13 +197,13 @@ function checkLeaderLink({ history }: Evaluation, link: Link): Result {
 
 /** Checks that this member is part of a majority of the voters. */
 function checkMajority(
-  { quorumStatus, majority, size }: Evaluation,
+  { quorumStatus, majority, size, votes }: Evaluation,
   findings: readonly Finding[],
 ): Result {
   const isolated = findings.find(({ code }) => code === 'isolated');
   if (isolated !== undefined) return ['fail', isolated.summary];
   const { role, inQuorumByLinks } = quorumStatus;
-  const votes = getVotes(quorumStatus);
+
   return checkMembership(
     quorumStatus,
     votes === null || majority === null

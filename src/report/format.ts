@@ -1,3 +1,4 @@
+import { formatFirstItems } from '../model/lists.ts';
 import { isPeerPort } from '../model/profile.ts';
 import type { Endpoint, Socket } from '../model/socket.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
@@ -70,29 +71,6 @@ export function formatLinkEvidence(evaluation: Evaluation): string[] {
   );
 }
 
-/** Lists are limited because anyone who can connect to the pod can add addresses to them. */
-const MAX_LISTED_ITEMS = 12;
-
-/** Joins names with commas, without duplicates. A long list ends with `and N more`. */
-export function formatNames(names: Iterable<string>): string {
-  return truncateList([...new Set(names)]).join(', ');
-}
-
-/** Keeps the first few lines and replaces the rest with `and N more`. */
-export function truncateList(lines: readonly string[]): string[] {
-  return formatFirstItems(lines, MAX_LISTED_ITEMS, (line) => line);
-}
-
-function formatFirstItems<Item>(
-  items: readonly Item[],
-  limit: number,
-  format: (item: Item) => string,
-): string[] {
-  const shown = items.slice(0, limit).map(format);
-  const more = items.length - shown.length;
-  return more > 0 ? [...shown, `and ${more} more`] : shown;
-}
-
 /** Formats the ports between members, such as `quorum port 2888 and election port 3888`. */
 export function formatPeerPorts({ settings }: Evaluation): string {
   return settings.profile.ports
@@ -100,3 +78,5 @@ export function formatPeerPorts({ settings }: Evaluation): string {
     .map(({ role, ports }) => `${role} port ${ports.join(' or ')}`)
     .join(' and ');
 }
+
+export { formatNames, truncateList } from '../model/lists.ts';

@@ -1,35 +1,64 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createStopRequests, type StopAnswer } from '../../src/agent/stop-requests.ts';
-import type { PeerResponse } from '../../src/model/evidence.ts';
-import { NO_QUERY_RESULTS, type QueryResults } from '../../src/model/evidence.ts';
+import {
+  NO_QUERY_RESULTS,
+  type PeerResponse,
+  type QueryResults,
+} from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
+import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
 import { createLeaderReport } from '../http/sample-report.ts';
 
 const OTHERS = ['zk-0', 'zk-2'];
 
-/** A member of three, its peers' answers and its clock in the test's hands. */
+/** Returns the report fields of a member that is connected with the two others. */
+function describeMember(self: string): Partial<Report> {
+  const others = ['zk-1', ...OTHERS].filter((name) => name !== self);
+  return {
+    member: { name: self, addresses: [] },
+    quorum: { size: 3, majority: 2, votes: 3, margin: 1 },
+    peers: others.map((name) => ({
+      name,
+      addresses: [],
+      status: 'linked',
+      reach: 'answered',
+      vitals: null,
+    })),
+    links: others.map((peer) => ({
+      role: 'quorum',
+      port: 2888,
+      direction: 'inbound',
+      peer,
+      state: 'up',
+      unackedBytes: 0,
+      stalledMs: null,
+      vitals: null,
+    })),
+  };
+}
+
+/** Creates one of three members. The test controls its clock and the responses of its peers. */
 function member(own: Partial<Report> = {}) {
   let nowMs = 0;
   let report: Report = createLeaderReport({
-    member: { name: 'zk-1', addresses: [] },
-    quorum: { size: 3, majority: 2, votes: 3, margin: 1 },
+    ...describeMember('zk-1'),
     ...own,
   });
   let asked: QueryResults = NO_QUERY_RESULTS;
   let work: (() => void) | null = null;
   const listeners = new Set<(report: Report) => void>();
-  const said: string[] = [];
+  const states: string[] = [];
   const requests = createStopRequests({
     report: () => report,
     onReport: (listener) => listeners.add(listener),
     asked: () => asked,
-    isVoter: () => true,
-    otherMembers: () => OTHERS.map((name) => ({ name, addresses: [], voter: true })),
+    profile: zookeeper,
+    observers: () => new Set(),
     publish(stopping) {
       report = { ...report, stopping };
-      said.push(stopping?.state ?? 'none');
+      states.push(stopping?.state ?? 'none');
     },
     clock: () => nowMs,
     wallClock: () => new Date(nowMs),
@@ -42,14 +71,14 @@ function member(own: Partial<Report> = {}) {
   });
   return {
     requests,
-    said,
+    states,
     report: () => report,
     isReading: () => work !== null,
     pass(ms: number) {
       nowMs += ms;
       work?.();
     },
-    /** A round of questions ends with these answers; a member that is not named gives none. */
+    /** Completes a round of peer requests. A peer that is not listed does not respond. */
     round(
       answers: Readonly<Record<string, Partial<Report>>>,
       kind: 'timeout' | 'refused' = 'timeout',
@@ -59,7 +88,7 @@ function member(own: Partial<Report> = {}) {
       const all = OTHERS.map((name): readonly [string, PeerResponse] => {
         const changes = answers[name];
         if (changes === undefined) return [name, timeout];
-        const other = createLeaderReport({ member: { name, addresses: [] }, ...changes });
+        const other = createLeaderReport({ ...describeMember(name), ...changes });
         return [name, { kind: 'answered', rttMs: 1, report: toMemberReport(other) }];
       });
       const history = new Map(
@@ -90,7 +119,7 @@ function collect() {
 }
 
 test('a stop waits for two rounds of peer requests, and is then allowed and reported', () => {
-  const { requests, round, said, report } = member(LEARNER);
+  const { requests, round, states, report } = member(LEARNER);
   const { answers, take } = collect();
   round({ 'zk-0': LEARNER, 'zk-2': {} });
   requests.hold(60_000, take);
@@ -103,7 +132,7 @@ test('a stop waits for two rounds of peer requests, and is then allowed and repo
     answers.map(({ kind }) => kind),
     ['allowed'],
   );
-  assert.deepEqual(said, ['held', 'going']);
+  assert.deepEqual(states, ['held', 'going']);
 });
 
 test('a stop is held while another member is silent, and released when it is back', () => {
@@ -127,7 +156,7 @@ test('a held request times out with the reason', () => {
   assert.deepEqual(answers, [
     {
       kind: 'timed-out',
-      reason: 'not spared within 5 s: 1 of the other voters is there, and a majority needs 2',
+      reason: 'not spared within 5 s: 1 working voter would remain, and a majority needs 2',
     },
   ]);
   // The kubelet stops the server anyway, so the peers must be told.
@@ -189,9 +218,9 @@ test('a repeated request is decided again', () => {
 });
 
 test('a request without a wait is not announced to the peers', () => {
-  const { requests, said } = member();
+  const { requests, states } = member();
   assert.equal(requests.decide().kind, 'allowed');
-  assert.deepEqual(said, []);
+  assert.deepEqual(states, []);
 });
 
 test('stopping the probe answers all pending requests', () => {

@@ -1,3 +1,4 @@
+import { convertSrvrToStatus } from '../../src/collectors/zookeeper/srvr.ts';
 import type {
   EnvoyPort,
   EnvoyResponse,
@@ -10,6 +11,7 @@ import type {
   ServingResponse,
   SrvrResponse,
 } from '../../src/model/evidence.ts';
+import { recordServerStatus } from '../../src/model/server-status.ts';
 import { PEERS } from '../links/rows.ts';
 
 export const SERVING: ServingResponse = {
@@ -25,8 +27,11 @@ export const SERVING: ServingResponse = {
   sent: 1,
 };
 
-export function srvr(answer: SrvrResponse, atMs: number): Pick<QueryResults, 'srvr'> {
-  return { srvr: { answer, atMs } };
+export function srvr(answer: SrvrResponse, atMs: number): Pick<QueryResults, 'srvr' | 'server'> {
+  return {
+    srvr: { answer, atMs },
+    server: recordServerStatus(null, convertSrvrToStatus(answer), atMs),
+  };
 }
 
 /** Builds the history of a peer whose requests have timed out since its last response. */

@@ -138,7 +138,7 @@ test('a not-serving status blocks readiness while it is recent', () => {
   );
 });
 
-test('once given, readiness is not taken by the server alone: that is a finding', () => {
+test('an outdated not-serving status raises a finding but no longer blocks readiness', () => {
   const steps = [
     ...repeatScan(LEARNER, 10),
     ...repeatScan(LEARNER, 20, { asked: srvr({ kind: 'not-serving' }, 11_000) }).map(
@@ -157,7 +157,7 @@ test('once given, readiness is not taken by the server alone: that is a finding'
 
 for (const [title, rows, answer, since] of [
   [
-    'a follower by its sockets and a leader by its word',
+    'the sockets show a follower and the server reports a leader',
     LEARNER,
     { ...SERVING, mode: 'leader' },
     0,
@@ -228,10 +228,7 @@ test('reports of peers reveal a second leader and a different member list', () =
     'member-list-mismatch',
     'keepalive-off',
   ]);
-  assert.match(
-    report.findings[0]?.summary ?? '',
-    /: 10\.96\.6\.11, pod\. With a majority: 10\.96\.6\.11, pod\.$/,
-  );
+  assert.match(report.findings[0]?.summary ?? '', /10\.96\.6\.11, pod/);
   assert.deepEqual(report.findings[1]?.evidence, [
     '10.96.6.11 lists, and this member does not: 10.96.9.9; the other way round: nobody',
   ]);

@@ -12,7 +12,6 @@ import { reportSchema } from '../../src/model/report-schema.ts';
 import { cassandra } from '../../src/profiles/cassandra.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { type Condition, updateConditions } from '../../src/quorum/conditions.ts';
 import { reportEnsemble } from '../../src/quorum/ensemble/summary.ts';
 import { buildEnsembleView, type EnsembleEvidence } from '../../src/quorum/ensemble/view.ts';
 import { createLeaderReport, createLookingReport } from '../http/sample-report.ts';
@@ -23,6 +22,8 @@ import {
   capturedReports,
   PODS,
 } from '../report/captured-ensemble.ts';
+import { startScans } from './scans.ts';
+import { LEADER, PEER } from './zookeeper-rows.ts';
 
 /** Returns the evidence of a capture from the perspective of each member. */
 async function everyView(moment: string): Promise<readonly EnsembleEvidence[]> {
@@ -206,47 +207,13 @@ test('gossip systems count members, and pairwise systems count their own links',
   const gossip = { ...member, links: member.links.map((link) => ({ ...link, role: port })) };
   assert.equal(rows(gossip, cassandra), '5 of 5 members in the cluster');
   const peers = createLeaderReport({
+    quorum: { size: 5, majority: 3, votes: 4, margin: 1 },
     role: 'member',
     links: createLeaderReport()
       .links.slice(1)
       .map((link) => ({ ...link, role: 'peer' })),
   });
   assert.equal(rows(peers, etcd), '4 of 5 voters in quorum; it survives one failure; zk-0 absent');
-});
-
-test('how long a member has been absent is counted from when it was first seen so', async () => {
-  const [, evidence] = await everyView('none-basic/follower-down-3s');
-  assert.ok(evidence);
-  const view = buildEnsembleView(evidence);
-  const at = (seconds: number) => new Date(seconds * 1_000).toISOString();
-  const first = {
-    conditions: new Map(),
-    untyped: new Set<Condition>(),
-    nowMs: 5_000,
-    persistMs: 10_000,
-  };
-  reportEnsemble(view, zookeeper.quorum, { at: at(100) }, first);
-  const next = {
-    conditions: updateConditions(first, []),
-    untyped: new Set<Condition>(),
-    nowMs: 245_000,
-    persistMs: 10_000,
-  };
-  const later = reportEnsemble(view, zookeeper.quorum, { at: at(340) }, next);
-  assert.equal(later.ensemble.troubles[0]?.since, at(100));
-  assert.equal(
-    formatEnsembleLine(later.ensemble, 352_000),
-    '2 of 3 voters in quorum; one more failure loses it; 10.96.8.10 absent for 4 min 12 s',
-  );
-  const whole = buildEnsembleView({ ...evidence, answers: new Map() });
-  const gone = {
-    conditions: updateConditions(next, []),
-    untyped: new Set<Condition>(),
-    nowMs: 250_000,
-    persistMs: 10_000,
-  };
-  reportEnsemble(whole, zookeeper.quorum, { at: at(345) }, gone);
-  assert.ok(![...updateConditions(gone, []).keys()].some((key) => key.includes('absent')));
 });
 
 test('a probe that cannot read its sockets reports an unknown ensemble', async () => {
@@ -270,4 +237,19 @@ test('the ensemble document matches the published schema', async () => {
       assert.ok(reportSchema.parse(evidence.own));
     }
   }
+});
+
+test("a problem's start time is kept while it lasts and is reset when it ends", () => {
+  const scans = startScans();
+  const withoutPeer = LEADER.filter(({ remote }) => remote.address !== PEER);
+  const getSince = ({ ensemble }: Report) =>
+    ensemble.troubles.find(({ kind }) => kind === 'absent')?.since;
+  scans.scan(0, LEADER);
+  const first = scans.scan(5_000, withoutPeer);
+  const later = scans.scan(245_000, withoutPeer);
+  assert.equal(getSince(later), first.at);
+  assert.match(formatEnsembleLine(later.ensemble, Date.parse(later.at)), /absent for 4 min/);
+  scans.scan(246_000, LEADER);
+  const again = scans.scan(247_000, withoutPeer);
+  assert.equal(getSince(again), again.at);
 });

@@ -138,7 +138,7 @@ function viewFrom(own: Report, ...others: readonly (readonly [string, Report])[]
   return buildEnsembleView({
     own,
     answers: new Map(others.map(([name, report]) => [name, answered(report)])),
-    profile: { ports: zookeeper.ports.filter(({ role }) => role === 'quorum') },
+    profile: { ...zookeeper, ports: zookeeper.ports.filter(({ role }) => role === 'quorum') },
     observers: new Set(),
   });
 }

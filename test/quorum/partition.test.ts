@@ -5,16 +5,13 @@ import type { EnsembleView } from '../../src/model/ensemble.ts';
 import type { PeerResponse } from '../../src/model/evidence.ts';
 import { REACHES, type Reach } from '../../src/model/vocabulary.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import {
-  type Condition,
-  type ConditionAges,
-  updateConditions,
-} from '../../src/quorum/conditions.ts';
+import { type ConditionAges, updateConditions } from '../../src/quorum/conditions.ts';
 import {
   combineReachability,
   findLastingPartition,
   findPartialPartition,
   listMemberPairs,
+  listPartitionConditions,
   type MemberPair,
   type PairReachability,
   type PartialPartition,
@@ -80,7 +77,7 @@ function viewOf(says: Saying, members: Members = {}): EnsembleView {
 const once = (view: EnsembleView) =>
   findLastingPartition(view, {
     conditions: new Map(),
-    untyped: new Set<Condition>(),
+
     nowMs: 0,
     persistMs: 0,
   });
@@ -89,9 +86,9 @@ const once = (view: EnsembleView) =>
 function watching(): (nowMs: number, view: EnsembleView) => PartialPartition | null {
   let held: ConditionAges = new Map();
   return (nowMs, view) => {
-    const lasting = { conditions: held, untyped: new Set<Condition>(), nowMs, persistMs: 10_000 };
+    const lasting = { conditions: held, nowMs, persistMs: 10_000 };
     const partition = findLastingPartition(view, lasting);
-    held = updateConditions(lasting, []);
+    held = updateConditions(lasting, listPartitionConditions(view));
     return partition;
   };
 }

@@ -273,7 +273,7 @@ test('idle connections from a lost election do not turn a follower into a leader
   const quiet = withVitals(given, () => ({ lastHeardMs: 70_000 }));
   assert.equal(
     scanOnce(quiet, { profile: consul, ensemble: listByAddress(...THREE) }).role,
-    'leader',
+    'member',
   );
 });
 

@@ -1,198 +1,150 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { decideStop, type StopEvidence, type VoterSight } from '../../src/quorum/stop-allowed.ts';
+import type { StopState } from '../../src/model/vocabulary.ts';
+import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
+import { decideStop, type StopEvidence } from '../../src/quorum/stop-allowed.ts';
+import { MEMBER_CONDITIONS, type Scenario, simulate, toAddress } from './simulated-ensemble.ts';
 
-type Answered = Extract<VoterSight, { kind: 'answered' }>;
+const THREE: Scenario = { conditions: ['healthy', 'healthy', 'healthy'] };
+const FIVE: Scenario = { conditions: [...THREE.conditions, 'healthy', 'healthy'] };
+const ONE_DEAD: Scenario = { conditions: ['healthy', 'healthy', 'dead'] };
 
-function voter(name: string, changes: Partial<Answered> = {}): Answered {
-  return {
-    kind: 'answered',
-    name,
-    ...{ inQuorum: true, isAbsent: false, votes: null, stopping: null },
+function decide(scenario: Scenario, self: number, changes: Partial<StopEvidence> = {}): string {
+  return decideStop({
+    model: changes.model ?? simulate(scenario)(self).model,
+    name: toAddress(self),
+    configuredSize: null,
+    stopRisk: null,
+    outForMs: null,
+    stopping: [],
+    unresponsive: [],
+    rounds: 2,
     ...changes,
-  };
+  }).kind;
 }
 
-const SILENT: VoterSight = { kind: 'silent' };
-const UNKNOWN: VoterSight = { kind: 'unknown' };
-
-interface Given {
-  readonly name?: string;
-  readonly size?: number | null;
-  readonly inQuorum?: boolean | null;
-  readonly votes?: number | null;
-  readonly isVoter?: boolean;
-  readonly outForMs?: number | null;
-  readonly rounds?: number | null;
+function requestStop(index: number, state: StopState = 'held') {
+  return { name: toAddress(index), pod: toAddress(index), state };
 }
 
-/** The decision at `zk-1` of three, which has asked the others for two rounds. */
-function decide(others: readonly VoterSight[], given: Given = {}): string {
-  const { name = 'zk-1', size = 3, inQuorum = true, votes = null } = given;
-  const majority = size === null ? null : Math.floor(size / 2) + 1;
-  const evidence: StopEvidence = {
-    own: {
-      member: { name, addresses: [] },
-      inQuorum,
-      quorum: { size, majority, votes, margin: null },
-    },
-    isVoter: given.isVoter ?? true,
-    outForMs: given.outForMs ?? null,
-    others,
-    rounds: given.rounds === undefined ? 2 : given.rounds,
-  };
-  const { kind, reason } = decideStop(evidence);
-  return `${kind}: ${reason}`;
-}
-
-test('a member that the others can do without may stop', () => {
-  assert.equal(
-    decide([voter('zk-0'), voter('zk-2')]),
-    'allowed: 2 of the other voters are there and 2 are a majority',
-  );
-});
-
-test('with one member out of three already, whether silent, out or absent, another is held', () => {
-  const out = [
-    SILENT,
-    voter('zk-0', { inQuorum: false }),
-    voter('zk-0', { inQuorum: false, isAbsent: true }),
-  ];
-  for (const other of out) {
-    assert.equal(
-      decide([other, voter('zk-2')]),
-      'held: 1 of the other voters is there, and a majority needs 2',
+test('one of three members may stop only while both others work', () => {
+  for (const condition of MEMBER_CONDITIONS) {
+    const scenario: Scenario = { conditions: ['healthy', 'healthy', condition] };
+    const expected = condition === 'healthy' ? 'allowed' : 'held';
+    assert.deepEqual(
+      [0, 1, 2].map((self) => decide(scenario, self)),
+      [expected, expected, 'allowed'],
+      condition,
     );
   }
 });
 
-test('a leader that asks nobody goes by the votes that it counts', () => {
-  const alone = { rounds: null };
-  assert.match(decide([], { ...alone, votes: 3 }), /^allowed/);
-  assert.match(decide([], { ...alone, votes: 2 }), /^held/);
-  assert.match(decide([UNKNOWN, UNKNOWN], { ...alone, votes: 2 }), /^held/);
-});
-
-test('the leader that answers counts for members whose probe says nothing', () => {
-  assert.match(decide([voter('zk-0', { votes: 3 }), UNKNOWN]), /^allowed/);
-  assert.match(decide([voter('zk-0', { votes: 2 }), UNKNOWN]), /^held/);
-});
-
-test('the word of a silent member is not taken from the leader that still counts it', () => {
-  assert.match(decide([voter('zk-0', { votes: 3 }), SILENT]), /^held/);
-});
-
-test('what is not known is allowed', () => {
-  assert.match(decide([UNKNOWN, UNKNOWN], { rounds: null }), /^allowed: it is unknown/);
-  assert.match(decide([voter('zk-0'), UNKNOWN]), /^allowed: it is unknown whether 1/);
-  assert.match(decide([SILENT, SILENT], { size: null }), /^allowed: it is unknown how many/);
-  assert.match(decide([SILENT, SILENT], { inQuorum: null }), /^allowed: it is unknown whether/);
-});
-
-test('an observer, and a member of an ensemble that can spare nobody, are never held', () => {
-  assert.match(decide([SILENT, SILENT], { isVoter: false }), /^allowed/);
-  assert.match(decide([], { size: 1, votes: 1 }), /^allowed/);
-  assert.match(decide([SILENT], { size: 2, votes: 2 }), /^allowed/);
-});
-
-test('nobody goes before the others have been asked twice', () => {
-  for (const rounds of [0, 1]) {
-    assert.equal(
-      decide([voter('zk-0'), voter('zk-2')], { rounds }),
-      'held: the other members are being asked',
-    );
-  }
-});
-
-test('of several that want to stop the lowest name goes first, and numbers count as numbers', () => {
-  const held = { stopping: 'held' } as const;
-  assert.match(decide([voter('zk-0'), voter('zk-2', held)]), /^allowed/);
+test('the only member that reaches both sides of a partial partition is held', () => {
   assert.equal(
-    decide([voter('zk-0', held), voter('zk-2')]),
-    'held: 1 of the other voters is there, and a majority needs 2; zk-0 stops first',
-  );
-  const five = [voter('zk-2'), voter('zk-3'), voter('zk-4'), voter('zk-10', held)];
-  assert.match(decide(five, { name: 'zk-9', size: 5 }), /^allowed/);
-  assert.match(
-    decide([...five.slice(0, 2), SILENT, voter('zk-9', held)], { name: 'zk-10', size: 5 }),
-    /^held/,
-  );
-});
-
-test('one that may go already goes before everybody, though it is still in the quorum', () => {
-  const going = voter('zk-2', { stopping: 'going', votes: 3 });
-  assert.match(decide([voter('zk-0', { votes: 3 }), going]), /^held/);
-});
-
-test('of five two may go at once while all are there', () => {
-  const others = [
-    voter('zk-0'),
-    voter('zk-2'),
-    voter('zk-3'),
-    voter('zk-4', { stopping: 'going' }),
-  ];
-  assert.match(decide(others, { size: 5 }), /^allowed/);
-  assert.match(decide([...others.slice(0, 2), SILENT, others[3] ?? UNKNOWN], { size: 5 }), /^held/);
-});
-
-test('where more stop than a majority, nobody is held', () => {
-  const held = { stopping: 'held' } as const;
-  assert.match(
-    decide([voter('zk-0', held), voter('zk-2', held)]),
-    /^allowed: 3 of the 3 voters stop/,
-  );
-  const toOne = [2, 3, 4].map((ordinal) => voter(`zk-${ordinal}`, held));
-  assert.match(decide([voter('zk-0'), ...toOne], { size: 5 }), /^allowed/);
-});
-
-test('a member that elects is held while the election needs it, and not where none can succeed', () => {
-  const looking = (name: string) => voter(name, { inQuorum: false });
-  const out = { inQuorum: false, outForMs: 2_000 };
-  assert.match(decide([looking('zk-0'), SILENT], out), /^held/);
-  assert.match(decide([looking('zk-0'), looking('zk-2')], out), /^allowed/);
-  assert.match(decide([SILENT, SILENT], out), /^allowed: no quorum can form/);
-  assert.match(
-    decide([looking('zk-0'), SILENT], { ...out, outForMs: 60_000 }),
-    /^allowed: .* 60 s/,
-  );
-});
-
-test('however stops come together, whoever is let go one by one leaves a majority', () => {
-  fc.assert(
-    fc.property(
-      fc.constantFrom(3, 5, 7),
-      fc.array(fc.record({ who: fc.nat(6), later: fc.boolean() }), { maxLength: 40 }),
-      (size, events) => {
-        const majority = Math.floor(size / 2) + 1;
-        const members = Array.from({ length: size }, (_, index) => ({
-          name: `zk-${index}`,
-          state: 'up' as 'up' | 'held' | 'going' | 'gone',
-        }));
-        const wanting = () => members.filter(({ state }) => state === 'held' || state === 'going');
-        const there = () =>
-          members.filter(({ state }) => state === 'up' || state === 'held').length;
-        for (const { who, later } of events) {
-          const one = members[who % size];
-          if (one === undefined) continue;
-          // Stops of a majority at most: more are the end of all.
-          if (one.state === 'up' && wanting().length < majority) one.state = 'held';
-          else if (one.state === 'going') one.state = 'gone';
-          else if (one.state === 'gone' && later) one.state = 'up';
-          else if (one.state === 'held') {
-            const others = members
-              .filter((other) => other !== one)
-              .map(({ name, state }) =>
-                state === 'gone'
-                  ? SILENT
-                  : voter(name, { stopping: state === 'up' ? null : state }),
-              );
-            const decision = decide(others, { name: one.name, size });
-            if (decision.startsWith('allowed')) one.state = 'going';
-          }
-          assert.ok(there() >= majority, JSON.stringify(members));
-        }
+    decide(
+      {
+        ...THREE,
+        profile: redisSentinel,
+        stalls: [
+          [0, 2],
+          [2, 0],
+        ],
       },
+      1,
     ),
+    'held',
+  );
+});
+
+test("the leader's vote count covers members whose probes are unavailable", () => {
+  for (const [self, withoutProbe] of [
+    [0, [1, 2]],
+    [1, [2]],
+  ] as const) {
+    assert.equal(decide({ ...THREE, withoutProbe }, self), 'allowed');
+    assert.equal(decide({ ...ONE_DEAD, withoutProbe }, self), 'held');
+  }
+});
+
+test('a member whose probe has started to time out does not count, even if the leader still counts it', () => {
+  assert.equal(
+    decide({ ...THREE, withoutProbe: [2] }, 1, { unresponsive: [toAddress(2)] }),
+    'held',
+  );
+});
+
+test('a stop is allowed if the state is unknown or the member has no vote', () => {
+  assert.equal(decide({ ...ONE_DEAD, withoutProbe: [0, 2] }, 1), 'allowed');
+  const { model } = simulate(ONE_DEAD)(1);
+  assert.equal(decide(ONE_DEAD, 1, { model: { ...model, size: null, majority: null } }), 'allowed');
+  for (const change of [{ state: 'unknown' }, { isVoter: false }] as const) {
+    const members = model.members.map((entry, index) =>
+      index === 1 ? { ...entry, ...change } : entry,
+    );
+    assert.equal(decide(ONE_DEAD, 1, { model: { ...model, members } }), 'allowed');
+  }
+});
+
+test('an ensemble of two is held only if the server has dropped a configured voter', () => {
+  const two: Scenario = { conditions: ['healthy', 'healthy'] };
+  assert.equal(decide(two, 1), 'allowed');
+  assert.equal(decide(two, 1, { configuredSize: 3 }), 'held');
+});
+
+test('a stop is held if the server reports a risk, and until two rounds of peer requests have ended', () => {
+  for (const changes of [{ stopRisk: 'the shard has no replica' }, { rounds: 0 }, { rounds: 1 }]) {
+    assert.equal(decide(THREE, 1, changes), 'held');
+  }
+});
+
+test('a member that is already stopping goes first, followed by the lowest name in numeric order', () => {
+  assert.equal(decide(THREE, 1, { stopping: [requestStop(2)] }), 'allowed');
+  assert.equal(decide(THREE, 1, { stopping: [requestStop(0)] }), 'held');
+  assert.equal(
+    decide(THREE, 1, { stopping: [{ ...requestStop(0), pod: toAddress(9) }] }),
+    'allowed',
+  );
+  assert.equal(decide(THREE, 1, { stopping: [requestStop(2, 'going')] }), 'held');
+  assert.equal(decide(FIVE, 1, { stopping: [requestStop(2, 'going')] }), 'allowed');
+});
+
+test('no member is held if more than a majority wants to stop', () => {
+  assert.equal(decide(THREE, 1, { stopping: [requestStop(0), requestStop(2)] }), 'allowed');
+});
+
+test('a member is held for up to a minute while an election needs it', () => {
+  const needed: Scenario = { conditions: ['looking', 'looking', 'dead'] };
+  assert.equal(decide(needed, 1, { outForMs: 2_000 }), 'held');
+  assert.equal(decide(needed, 1, { outForMs: 60_000 }), 'allowed');
+  assert.equal(decide({ conditions: ['looking', 'looking', 'looking'] }, 1), 'allowed');
+  assert.equal(decide({ conditions: ['dead', 'looking', 'dead'] }, 1), 'allowed');
+});
+
+test('a majority remains in any interleaving of stop requests', () => {
+  const { model } = simulate(FIVE)(0);
+  fc.assert(
+    fc.property(fc.array(fc.nat(4), { minLength: 40, maxLength: 60 }), (steps) => {
+      const requests = new Map<number, StopState>();
+      const stopped = new Set<number>();
+      for (const self of steps) {
+        const state = requests.get(self);
+        if (state === 'going') {
+          requests.delete(self);
+          stopped.add(self);
+        } else if (state === 'held') {
+          const stopping = [...requests]
+            .filter(([index]) => index !== self)
+            .map((request) => requestStop(...request));
+          const unresponsive = [...stopped].map(toAddress);
+          if (decide(FIVE, self, { model, stopping, unresponsive }) === 'allowed')
+            requests.set(self, 'going');
+        } else if (!stopped.delete(self) && requests.size < 3) requests.set(self, 'held');
+        assert.ok(
+          stopped.size + [...requests.values()].filter((value) => value === 'going').length <= 2,
+        );
+      }
+    }),
+    { seed: 1 },
   );
 });

@@ -4,6 +4,7 @@ import type { Report } from '../../src/model/report.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { kafkaKraft } from '../../src/profiles/kafka-kraft.ts';
 import { listens, member, POD, row } from '../links/rows.ts';
+import { SERVING, srvr } from './asked-evidence.ts';
 import { published, unpublished } from './observation.ts';
 import { listByAddress, listByName, listCodes, startScans } from './scans.ts';
 
@@ -96,22 +97,12 @@ test('a port scanner does not affect a healthy leader', () => {
 
 test('unknown addresses count as followers if the server reports that it leads', () => {
   const zk = startScans({ ensemble: listByAddress(POD, TWO, THREE), podName: 'zk-0' });
-  const answer = {
-    kind: 'serving',
-    mode: 'leader',
-    version: '3.9.3',
-    zxid: '0x1',
-    outstanding: 0,
-    connections: 1,
-    nodeCount: 1,
-    latencyMs: { min: 0, avg: 0, max: 0 },
-    received: 1,
-    sent: 1,
-  } as const;
+
   let report: Report | null = null;
   for (let nowMs = 0; nowMs <= 12_000; nowMs += 1_000) {
-    const srvr = { answer, atMs: nowMs };
-    report = zk.scan(nowMs, leads('10.9.9.1'), { asked: { srvr } });
+    report = zk.scan(nowMs, leads('10.9.9.1'), {
+      asked: srvr({ ...SERVING, mode: 'leader' }, nowMs),
+    });
   }
   assert.deepEqual([report?.ready, report?.verdict], [true, 'degraded']);
 });

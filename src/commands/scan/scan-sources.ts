@@ -7,7 +7,12 @@ import { readNodeLoad, watchInterfaces } from '../../collectors/interfaces.ts';
 import { createClusterLookup, createDnsPoller } from '../../collectors/names.ts';
 import type { LocalListeners } from '../../collectors/server/hosts.ts';
 import type { ScanCommand, ScanSource } from '../../config/settings.ts';
-import type { PeerQueryResults, QueryableMember, QueryResults } from '../../model/evidence.ts';
+import {
+  NO_QUERY_RESULTS,
+  type PeerQueryResults,
+  type QueryableMember,
+  type QueryResults,
+} from '../../model/evidence.ts';
 import type { DnsAnswers } from '../../model/names.ts';
 import type { Observation } from '../../model/observation.ts';
 import { listPeerPorts, type Profile } from '../../model/profile.ts';
@@ -127,7 +132,12 @@ async function queryOnce(
     answer: await request,
     atMs: performance.now(),
   });
-  const others = listOtherMembers(podName, { ensemble, names, podAddresses });
+  const others = listOtherMembers(podName, {
+    asked: NO_QUERY_RESULTS,
+    ensemble,
+    names,
+    podAddresses,
+  });
   const [envoy, peers] = await Promise.all([
     ask.includes('envoy') ? addTimestamp(queryMeshProxy(profile, envoyAdmin)) : null,
     ask.includes('peers') || wantsEnsemble

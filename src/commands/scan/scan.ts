@@ -128,7 +128,7 @@ function formatEnsemble(
 ): string {
   const { ensemble, podName, profile } = judge;
   const answers = asked.peers?.answer.answers ?? null;
-  const observers = listObservers(podName, { ensemble, names, podAddresses });
+  const observers = listObservers(podName, { asked, ensemble, names, podAddresses });
   const document = buildEnsembleDocument(
     own,
     buildEnsembleView({ own, answers, profile, observers }),

@@ -19,7 +19,13 @@ import type { NodeLoad } from '../../model/report.ts';
 import { listServerHostNames } from '../../model/server-status.ts';
 import type { Address } from '../../model/socket.ts';
 import { overridePorts } from '../../profiles/index.ts';
-import { listNamesToResolve, listObserverNames, resolveMembers } from '../../quorum/members.ts';
+import {
+  listNamesToResolve,
+  listObserverNames,
+  type Member,
+  resolveMembers,
+} from '../../quorum/members.ts';
+import { applyServerVoters } from '../../quorum/server-voters.ts';
 import { readSettings } from '../../util/regular-file.ts';
 import { loadEnvoyQueries, loadPeerQuery, loadServerQuery } from './queries.ts';
 
@@ -86,7 +92,8 @@ export async function createCollectors(
   let isUrgent = false;
   let timers: readonly NodeJS.Timeout[] = [];
 
-  const getMembership = (): Pick<PodContext, 'ensemble' | 'names' | 'podAddresses'> => ({
+  const getMembership = (): MemberContext => ({
+    asked: pollers.getResults(),
     ensemble: members.ensemble(),
     names: names.answers(),
     podAddresses: command.podAddresses ?? interfaces.addresses(),
@@ -155,7 +162,6 @@ export async function createCollectors(
       ...getMembership(),
       interfaces: interfaces.interfaces(),
       node,
-      asked: pollers.getResults(),
       certificate: certificate.certificate(),
     }),
     onScan(seen) {
@@ -261,23 +267,24 @@ export async function applyMembersFile<Command extends Settings>(
   }
 }
 
+type MemberContext = Pick<PodContext, 'ensemble' | 'names' | 'podAddresses' | 'asked'>;
+
+function listMembers(podName: string, context: MemberContext): Member[] {
+  const ensemble = applyServerVoters(context.ensemble, podName, context);
+  return resolveMembers(ensemble, context.names, podName, context.podAddresses ?? []);
+}
+
 /** Lists the members without a vote, under the names that the report uses. */
-export function listObservers(
-  podName: string,
-  { ensemble, names, podAddresses }: Pick<PodContext, 'ensemble' | 'names' | 'podAddresses'>,
-): ReadonlySet<string> {
-  return listObserverNames(resolveMembers(ensemble, names, podName, podAddresses ?? []), podName);
+export function listObservers(podName: string, context: MemberContext): ReadonlySet<string> {
+  return listObserverNames(listMembers(podName, context), podName);
 }
 
 /**
  * Lists the members whose probes may be queried. An address seen only in the socket table is never
  * queried.
  */
-export function listOtherMembers(
-  podName: string,
-  { ensemble, names, podAddresses }: Pick<PodContext, 'ensemble' | 'names' | 'podAddresses'>,
-): QueryableMember[] {
-  return resolveMembers(ensemble, names, podName, podAddresses ?? [])
+export function listOtherMembers(podName: string, context: MemberContext): QueryableMember[] {
+  return listMembers(podName, context)
     .filter(({ self }) => !self)
     .map(({ name, addresses, observer }) => ({ name, addresses, voter: !observer }));
 }

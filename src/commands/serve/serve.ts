@@ -107,18 +107,14 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
   });
   const history = trackTransitions(agent, clock);
   logTransitions(history, agent.report, log, (work, afterMs) => setTimeout(work, afterMs).unref());
-  const {
-    getQueryResults: asked,
-    listObservers: observers,
-    listOtherMembers: otherMembers,
-  } = podContext;
+  const { getQueryResults: asked, listObservers: observers } = podContext;
   const stops = createStopRequests({
     asked,
-    otherMembers,
+    observers,
     clock,
     report: agent.report,
     onReport: agent.onReport,
-    isVoter: () => !observers().has(judge.podName),
+    profile: judge.profile,
     publish: agent.setStopping,
     wallClock: () => new Date(),
     every(ms, work) {

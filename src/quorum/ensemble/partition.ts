@@ -1,12 +1,12 @@
 import type { EnsembleView, MemberReach } from '../../model/ensemble.ts';
 import type { NameShortener } from '../../model/format.ts';
+import { formatNames } from '../../model/lists.ts';
 import type { Reach } from '../../model/vocabulary.ts';
-import { formatNames } from '../../report/format.ts';
-import { type ConditionTracker, holdsFor, isOneShot } from '../conditions.ts';
+import { type Condition, type ConditionTracker, hasLasted, isOneShot } from '../conditions.ts';
 
 /**
- * Whether two members reach each other. `cut`: what either sends to the other goes unanswered;
- * `cut-by-one`: one says so, and nobody can ask the other. A link that is not there says nothing.
+ * `meet`: the members reach each other. `cut`: both report that the other is unreachable. `cut-by-one`: one
+ * reports this, and the other's report is unavailable.
  */
 export type PairReachability = 'meet' | 'cut' | 'cut-by-one' | 'unknown';
 
@@ -17,14 +17,14 @@ export interface MemberPair {
 
 /** Members that cannot reach each other while others reach both of them. */
 export interface PartialPartition {
-  /** Who reaches both members of a pair, those first who do so for most pairs. */
+  /** The members that reach both ends of the most partitioned pairs. */
   readonly hubs: readonly string[];
   readonly pairs: readonly MemberPair[];
-  /** `confirmed` where both ends of each pair say so. */
+  /** `confirmed` if both ends of every pair report the partition. */
   readonly certainty: 'suspected' | 'confirmed';
 }
 
-/** Of more members than these the pairs are not looked at one by one: they are too many for each scan. */
+/** Above this size, comparing every pair of members in each scan would cost too much. */
 export const MAX_MATRIX_MEMBERS = 64;
 
 export function isUnanswered(reach: Reach): boolean {
@@ -35,7 +35,10 @@ export function isPartitioned({ reachability }: MemberPair): boolean {
   return reachability === 'cut' || reachability === 'cut-by-one';
 }
 
-/** What the members' reports say of each pair; nothing while no reach is in doubt, or of too many members. */
+/**
+ * Returns the reachability of each pair. The list is empty if no member is unreachable or there are too many
+ * members.
+ */
 export function listMemberPairs({
   members,
   reaches,
@@ -57,7 +60,10 @@ function toPairKey({ from, to }: Pick<MemberReach, 'from' | 'to'>): string {
   return `${from} ${to}`;
 }
 
-/** What the words of both ends come to; `unasked`: there is no word of this end. */
+/**
+ * Merges both members' results into one status for the pair. `unasked` means that a member's report is
+ * unavailable.
+ */
 export function combineReachability(a: Reach | 'unasked', b: Reach | 'unasked'): PairReachability {
   const ends = [a, b];
   const unanswered = ends.filter(
@@ -69,8 +75,8 @@ export function combineReachability(a: Reach | 'unasked', b: Reach | 'unasked'):
 }
 
 /**
- * The cut pairs of which another member meets both ends; `null` where there is none. A member that everybody has lost
- * is down or isolated, and two halves that nobody bridges are a partition: both show elsewhere.
+ * Finds the partitioned pairs of which a third member reaches both ends. An isolated member and a complete
+ * partition have no such third member, and other findings cover them.
  */
 export function findPartialPartition(pairs: readonly MemberPair[]): PartialPartition | null {
   const names = [...new Set(pairs.flatMap(({ between }) => between))];
@@ -97,29 +103,37 @@ export function findPartialPartition(pairs: readonly MemberPair[]): PartialParti
   };
 }
 
-/** Over two rounds of questions and more, which come a second apart. */
+/** A partition that both ends report must last for two rounds of peer requests. */
 const BOTH_ENDS_MS = 2_000;
-/** By then whoever reached the other has noticed if that one has died, and names that moved are looked up again. */
+/** A partition that only one end reports must last until the others would have noticed a dead or replaced pod. */
 const ONE_END_MS = 10_000;
 
-/** The partial partition that has lasted. In one look, what both ends of a pair say does: each has seen it for longer. */
+/** Returns a partial partition that has lasted long enough. A one-shot scan requires that both ends report it. */
 export function findLastingPartition(
   view: EnsembleView,
-  lasting: ConditionTracker,
+  tracker: ConditionTracker,
 ): PartialPartition | null {
   const pairs = listMemberPairs(view);
   const bridged = new Set(findPartialPartition(pairs)?.pairs);
-  const hasLasted = ({ between: [a, b], reachability }: MemberPair): boolean =>
-    isOneShot(lasting)
+  const isLasting = ({ between: [a, b], reachability }: MemberPair): boolean =>
+    isOneShot(tracker)
       ? reachability === 'cut'
-      : holdsFor(lasting, `cut ${a} ${b}`, reachability === 'cut' ? BOTH_ENDS_MS : ONE_END_MS);
+      : hasLasted(
+          tracker,
+          `partitioned ${a} ${b}`,
+          reachability === 'cut' ? BOTH_ENDS_MS : ONE_END_MS,
+        );
   return findPartialPartition(
-    pairs.filter((pair) => !isPartitioned(pair) || (bridged.has(pair) && hasLasted(pair))),
+    pairs.filter((pair) => !isPartitioned(pair) || (bridged.has(pair) && isLasting(pair))),
   );
 }
 
-/** Who cannot reach whom, and who reaches both, in words that begin a line. */
 export function describePartition({ hubs, pairs }: PartialPartition, short: NameShortener): string {
   const cut = formatNames(pairs.map(({ between }) => between.map(short).join(' and ')));
   return `${cut} cannot reach each other, but ${formatNames(hubs.map(short))} can reach them`;
+}
+
+export function listPartitionConditions(view: EnsembleView): Condition[] {
+  const pairs = findPartialPartition(listMemberPairs(view))?.pairs ?? [];
+  return pairs.map(({ between: [a, b] }): Condition => `partitioned ${a} ${b}`);
 }

@@ -9,146 +9,237 @@ import type {
   ObservedLinkState,
 } from '../../model/ensemble.ts';
 import type { MemberPeer, MemberReport, PeerResponse } from '../../model/evidence.ts';
-import { getFirstDnsLabel } from '../../model/format.ts';
-import { isPeerPort, type PortSpec, type Profile } from '../../model/profile.ts';
-import type { MemberRole, Report } from '../../model/report.ts';
+import { compareNames } from '../../model/format.ts';
+import { isPeerPort, type PortSpec, type Profile, type QuorumRule } from '../../model/profile.ts';
+import type { PeerReport, Report } from '../../model/report.ts';
 import type { Address } from '../../model/socket.ts';
+import { createNameResolver, type NameResolver } from './member-names.ts';
 import { isUnanswered, MAX_MATRIX_MEMBERS } from './partition.ts';
 
-/** This member's report, as far as it is known before the members are put together. */
-export type LocalReport = Omit<Report, 'ensemble'>;
+/** A report whose ensemble summary may not have been computed yet. */
+export type LocalReport = Omit<Report, 'ensemble'> & Partial<Pick<Report, 'ensemble'>>;
 
-/** What is asked of `viewEnsemble`. */
 export interface EnsembleEvidence {
   readonly own: LocalReport;
-  /** The answers of the peers' probes, by the peers' names in the own report; `null` where nobody is asked. */
+  /** The responses of the peers' probes, by the names in the local report. Null if the peers are not queried. */
   readonly answers: ReadonlyMap<string, PeerResponse> | null;
-  readonly profile: Pick<Profile, 'ports'>;
-  /** The members without a vote, this one by the name in its own report. */
+  readonly profile: Pick<Profile, 'ports' | 'quorum'>;
+  /** The members without a vote, by the names in the local report. */
   readonly observers: ReadonlySet<string>;
 }
 
-/** What other members would read of a report of this release. */
+/** The member from whose perspective a view is built. */
+interface LocalMember {
+  readonly name: string;
+  readonly at: string;
+  readonly majority: number | null;
+  readonly report: MemberReport;
+}
+
+type Reports = ReadonlyMap<string, MemberReport>;
+
+/** Extracts the part of a report that other members read. */
 export function toMemberReport(report: LocalReport): MemberReport {
-  const { at, member, role, inQuorum, ready, verdict, links, peers } = report;
-  const { size, votes } = report.quorum;
+  const { at, member, role, inQuorum, ready, verdict, links, peers, ensemble } = report;
+  const { size, votes, fault } = report.quorum;
   return {
-    ...{ schema: 'same', at, member, role, inQuorum, ready, verdict },
+    schema: 'same',
+    at,
+    member,
+    role,
+    inQuorum,
+    ready,
+    verdict,
     stopping: report.stopping?.state ?? null,
     quorum: { size, votes },
+    ...(fault && { fault }),
+    ...(ensemble && { voters: ensemble.voters.map(({ name }) => name) }),
     mesh: report.mesh.kind,
     links: { entries: links, isWhole: true },
     peers: { entries: peers, isWhole: true },
   };
 }
 
-/** Puts this member's report and its peers' side by side. */
-export function buildEnsembleView(evidence: EnsembleEvidence): EnsembleView {
-  const { own, profile } = evidence;
-  const reports = reportsByName(evidence);
-  const nameOf = knownNames(own, reports);
-  const members = membersOf(evidence, reports);
-  const ofOther = (name: string): boolean => reports.get(name)?.schema === 'other';
-  const leaders = leadersOf(members);
+/** Merges a published report with the reports of its peers. */
+export function buildEnsembleView({ own, ...evidence }: EnsembleEvidence): EnsembleView {
+  return mergeReports(
+    {
+      name: own.member.name,
+      at: own.at,
+      majority: own.quorum.majority,
+      report: toMemberReport(own),
+    },
+    evidence,
+  );
+}
+
+/** Merges the members' reports under the names that the local member uses. */
+export function mergeReports(
+  local: LocalMember,
+  { answers, profile, observers }: Omit<EnsembleEvidence, 'own'>,
+): EnsembleView {
+  const reports = new Map([[local.name, local.report]]);
+  for (const [name, answer] of answers ?? []) {
+    if (answer.kind === 'answered' && name !== local.name) reports.set(name, answer.report);
+  }
+  const resolveName = createNameResolver(local.name, reports);
+  const syncing = new Set(
+    [...reports.values()].flatMap(({ peers }) =>
+      peers.entries
+        .filter(({ status }) => status === 'syncing')
+        .map(({ name }) => resolveName(name)),
+    ),
+  );
+  const members = [local.name, ...local.report.peers.entries.map(({ name }) => name)]
+    .map((name, index): EnsembleMember => {
+      const self = index === 0;
+      const answer = self ? undefined : answers?.get(name);
+      const report = reports.get(name);
+      return {
+        name,
+        self,
+        voter: !observers.has(name),
+        pod: report?.member.name ?? null,
+        probe: self ? 'self' : (answer?.kind ?? 'not-asked'),
+        rttMs: answer !== undefined && 'rttMs' in answer ? answer.rttMs : null,
+        // The local member's own evidence is more recent than any peer's report about it.
+        syncing: report?.fault === 'syncing' || (!self && syncing.has(name)),
+        report: report === undefined ? null : summarizeReport(name, report, resolveName),
+      };
+    })
+    .sort((a, b) => compareNames(a.name, b.name));
+  const leaders = listLeaders(members);
   const specs = profile.ports.filter(isPeerPort);
-  const roleOf = (name: string): MemberRole => reports.get(name)?.role ?? 'unknown';
-  const sightOf = sightsOf(reports, nameOf);
+  const observeLink = createLinkObserver(reports, resolveName, profile.quorum);
+  const pairs = listComparedPairs(members, local.name, answers !== null);
   const links = specs.flatMap((spec) =>
-    pairsSeen(members, evidence).map(([a, b]): EnsembleLink => {
-      const sight = [sightOf(a, b, spec.role), sightOf(b, a, spec.role)] as const;
-      const oneSided = sight.includes('up') && sight.includes('none') && !ofOther(a) && !ofOther(b);
-      const need = needOf(spec, [a, b], roleOf, leaders);
-      return { role: spec.role, between: [a, b], sight, oneSided, need };
+    pairs.map((between): EnsembleLink => {
+      const [a, b] = between;
+      const sight = [observeLink(a, b, spec.role), observeLink(b, a, spec.role)] as const;
+      const oneSided =
+        sight.includes('up') &&
+        sight.includes('none') &&
+        between.every((name) => reports.get(name)?.schema !== 'other');
+      return {
+        role: spec.role,
+        between,
+        sight,
+        oneSided,
+        need: getLinkNeed(spec, between, reports, leaders),
+      };
     }),
   );
   return {
-    at: own.at,
-    asked: evidence.answers !== null,
-    quorum: { size: own.quorum.size, majority: own.quorum.majority },
+    at: local.at,
+    asked: answers !== null,
+    quorum: { size: local.report.quorum.size, majority: local.majority },
     roles: specs.map(({ role }) => role),
     members,
     links,
     leaders,
-    reaches: reachesOf(reports, nameOf),
-    mismatches: mismatchesOf(own, reports, nameOf),
+    reaches: listReachability(reports, resolveName),
+    mismatches: findListMismatches(local, reports, resolveName),
   };
 }
 
-function membersOf(
-  { own, answers, observers }: EnsembleEvidence,
-  reports: ReadonlyMap<string, MemberReport>,
-): EnsembleMember[] {
-  const names = [own.member.name, ...own.peers.map(({ name }) => name)];
-  const members = names.map((name, at): EnsembleMember => {
-    const self = at === 0;
-    const answer = self ? undefined : answers?.get(name);
-    const report = reports.get(name);
-    return {
-      name,
-      self,
-      voter: !observers.has(name),
-      pod: report?.member.name ?? null,
-      probe: self ? 'self' : (answer?.kind ?? 'not-asked'),
-      rttMs: answer !== undefined && 'rttMs' in answer ? answer.rttMs : null,
-      report: report === undefined ? null : standingIn(report),
-    };
-  });
-  return members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
-}
-
-function leadersOf(members: readonly EnsembleMember[]): string[] {
+/** A leader in a report of another schema version counts only if there is no other leader. */
+function listLeaders(members: readonly EnsembleMember[]): string[] {
   const leading = members.filter(({ report }) => report?.role === 'leader');
   const certain = leading.filter(({ report }) => report?.schema === 'same');
   return (certain.length > 0 ? certain : leading).map(({ name }) => name);
 }
 
-function standingIn(report: MemberReport): EnsembleMember['report'] {
-  const { schema, role, inQuorum, ready, verdict, quorum } = report;
-  return { schema, role, inQuorum, ready, verdict, votes: quorum.votes, size: quorum.size };
-}
-
-function reportsByName({ own, answers }: EnsembleEvidence): ReadonlyMap<string, MemberReport> {
-  const reports = new Map<string, MemberReport>([[own.member.name, toMemberReport(own)]]);
-  for (const [name, answer] of answers ?? []) {
-    if (answer.kind === 'answered' && name !== own.member.name) reports.set(name, answer.report);
-  }
-  return reports;
-}
-
-/** What each member's report says of its links of a role with another one. */
-function sightsOf(
-  reports: ReadonlyMap<string, MemberReport>,
-  nameOf: Naming,
-): (member: string, other: string, role: string) => ObservedLinkState {
-  const keyOf = (role: string, peer: string | null): string => `${role} ${peer ?? ''}`;
-  const links = new Map(
-    [...reports].map(([name, report]) => [
-      name,
-      groupBy(report.links.entries, ({ role, peer }) => keyOf(role, peer && nameOf(peer))),
-    ]),
+function summarizeReport(
+  name: string,
+  report: MemberReport,
+  resolveName: NameResolver,
+): EnsembleMember['report'] {
+  const { schema, role, inQuorum, ready, verdict, quorum, peers } = report;
+  // Earlier releases report no voter list. Their member list is equivalent if its length equals the number of voters.
+  const listed = report.voters ?? [name, ...peers.entries.map((peer) => peer.name)];
+  const voters = new Set(
+    listed.map((voter) => (voter === report.member.name ? name : resolveName(voter))),
   );
-  return (member, other, role) => {
-    const report = reports.get(member);
-    if (report === undefined || report.verdict === 'unknown') return 'unknown';
-    const own = links.get(member)?.get(keyOf(role, other)) ?? [];
-    if (own.some(({ state }) => state === 'up')) return 'up';
-    if (own.some(({ state }) => state !== 'unknown')) return 'troubled';
-    const anyHidden = links.get(member)?.has(keyOf(role, null)) ?? false;
-    return report.links.isWhole && own.length === 0 && !anyHidden ? 'none' : 'unknown';
+  return {
+    schema,
+    role,
+    inQuorum,
+    ready,
+    verdict,
+    votes: quorum.votes,
+    size: quorum.size,
+    voters: schema === 'same' && voters.size === quorum.size ? [...voters] : null,
+    fault: report.fault ?? null,
   };
 }
 
+/** A peer's status accounts for all of its links and for their heartbeats, so it outranks a single link's state. */
+const LINK_STATE_BY_PEER_STATUS: Partial<Record<PeerReport['status'], ObservedLinkState>> = {
+  stalled: 'troubled',
+  connecting: 'troubled',
+  'not-serving': 'troubled',
+};
+
+/** Returns a function that looks up the state of a link as one member reports it. */
+function createLinkObserver(
+  reports: Reports,
+  resolveName: NameResolver,
+  rule: QuorumRule,
+): (from: string, to: string, role: string) => ObservedLinkState {
+  const toKey = (role: string, peer: string | null): string => `${role} ${peer ?? ''}`;
+  const indexes = new Map(
+    [...reports].map(([name, report]) => [
+      name,
+      {
+        report,
+        links: groupBy(report.links.entries, ({ role, peer }) =>
+          toKey(role, peer && resolveName(peer)),
+        ),
+        statuses: new Map(
+          report.peers.entries.map((peer) => [resolveName(peer.name), peer.status]),
+        ),
+      },
+    ]),
+  );
+  return (from, to, role) => {
+    const index = indexes.get(from);
+    if (index === undefined || index.report.verdict === 'unknown') return 'unknown';
+    const { report, links, statuses } = index;
+    // While a member is looking for a leader, its peer statuses describe the election port.
+    const hasStatus = 'port' in rule && role === rule.port && report.role !== 'looking';
+    const status = hasStatus ? statuses.get(to) : undefined;
+    const byStatus = LINK_STATE_BY_PEER_STATUS[status ?? 'unknown'];
+    if (byStatus !== undefined) return byStatus;
+    const own = links.get(toKey(role, to)) ?? [];
+    if (own.some(({ state }) => state === 'up')) return status === 'missing' ? 'troubled' : 'up';
+    if (own.some(({ state }) => state !== 'unknown')) return 'troubled';
+    if (!report.links.isWhole || own.length > 0 || links.has(toKey(role, null))) return 'unknown';
+    // A link with an unknown address may lead to this member through a Service or NAT.
+    const mayBeTranslated =
+      (status !== 'missing' || hasUnnamedVotes(report)) &&
+      report.links.entries.some(
+        (link) =>
+          link.role === role && link.state === 'up' && !statuses.has(resolveName(link.peer ?? '')),
+      );
+    return mayBeTranslated ? 'unknown' : 'none';
+  };
+}
+
+function hasUnnamedVotes({ quorum, peers }: MemberReport): boolean {
+  return (quorum.votes ?? 0) > 1 + peers.entries.filter(({ status }) => status === 'linked').length;
+}
+
 /**
- * Whether a pair needs a link: with the leader alone where links have that shape; else each pair, but one
- * whose link may be closed for being idle only while it elects.
+ * `hub` links are needed only with the leader. `pairwise` links are needed between all members, but a link that may
+ * be closed when idle is needed only during an election.
  */
-function needOf(
+function getLinkNeed(
   { links, mayBeIdleCut }: PortSpec,
   pair: readonly [string, string],
-  roleOf: (name: string) => MemberRole,
+  reports: Reports,
   leaders: readonly string[],
 ): LinkNeed {
-  const roles = pair.map(roleOf);
+  const roles = pair.map((name) => reports.get(name)?.role ?? 'unknown');
   switch (links.kind) {
     case 'clients':
     case 'short-lived':
@@ -162,116 +253,71 @@ function needOf(
   }
 }
 
-/**
- * Where nobody else is asked, only the pairs of which this member is one: of the others nothing is known. So it
- * is where the members are too many.
- */
-function pairsSeen(
+/** Lists all pairs of members, or only the local member's pairs if the peers are not queried or are too many. */
+function listComparedPairs(
   members: readonly EnsembleMember[],
-  { own, answers }: EnsembleEvidence,
-): readonly (readonly [string, string])[] {
+  self: string,
+  queriesPeers: boolean,
+): (readonly [string, string])[] {
   const names = members.map(({ name }) => name);
-  const self = own.member.name;
-  if (answers === null || names.length > MAX_MATRIX_MEMBERS) {
-    const selfAt = names.indexOf(self);
-    return names.flatMap((name, at) =>
-      name === self ? [] : [at < selfAt ? ([name, self] as const) : ([self, name] as const)],
-    );
+  if (queriesPeers && names.length <= MAX_MATRIX_MEMBERS) {
+    return names.flatMap((a, index) => names.slice(index + 1).map((b) => [a, b] as const));
   }
-  return names.flatMap((a, at) => names.slice(at + 1).map((b) => [a, b] as const));
+  const selfIndex = names.indexOf(self);
+  return names.flatMap((name, index) =>
+    name === self ? [] : [index < selfIndex ? ([name, self] as const) : ([self, name] as const)],
+  );
 }
 
-/** Members whose reports have other lists of members than this one's. */
-function mismatchesOf(
-  own: LocalReport,
-  reports: ReadonlyMap<string, MemberReport>,
-  nameOf: Naming,
-): readonly MemberListMismatch[] {
-  // `name` is what the member is called here, whatever it calls itself.
-  const listOf = (name: string, peers: readonly { readonly name: string }[]) =>
-    new Set([name, ...peers.map((peer) => nameOf(peer.name))]);
-  const here = listOf(own.member.name, own.peers);
+/** Finds the members whose member list differs from the local one. */
+function findListMismatches(
+  local: LocalMember,
+  reports: Reports,
+  resolveName: NameResolver,
+): MemberListMismatch[] {
+  const listMembers = (name: string, peers: readonly MemberPeer[]) =>
+    new Set([name, ...peers.map((peer) => resolveName(peer.name))]);
+  const localPeers = local.report.peers.entries;
+  const ours = listMembers(local.name, localPeers);
   return [...reports].flatMap(([name, { peers }]) => {
-    // A member that knows the ensemble's size alone has no list to compare, nor has one that is half understood.
-    if (!peers.isWhole || peers.entries.length === 0 || own.peers.length === 0) return [];
-    const there = listOf(name, peers.entries);
-    const more = [...there].filter((member) => !here.has(member));
-    const fewer = [...here].filter((member) => !there.has(member));
+    // An incomplete list cannot be compared, and a probe that knows only the ensemble size has no list.
+    if (!peers.isWhole || peers.entries.length === 0 || localPeers.length === 0) return [];
+    const theirs = listMembers(name, peers.entries);
+    const more = [...theirs].filter((member) => !ours.has(member));
+    const fewer = [...ours].filter((member) => !theirs.has(member));
     return more.length + fewer.length === 0 ? [] : [{ name, more, fewer }];
   });
 }
 
-/** The name here of a member that another report calls by its own name, its pod's or its address. */
-type Naming = (text: string) => string;
-
-/**
- * Two members may know a third by other names, as one configured by address and one by host. The own
- * list of members goes first; then what a member says of itself; then the addresses that others give
- * with a name; last a name whose first label, the pod's, is one member's alone.
- */
-function knownNames(own: LocalReport, reports: ReadonlyMap<string, MemberReport>): Naming {
-  const names = new Map<string, string>();
-  const learn = (texts: readonly string[], name: string): void => {
-    for (const text of texts) if (!names.has(text)) names.set(text, name);
-  };
-  learn([own.member.name], own.member.name);
-  for (const { name } of own.peers) learn([name], name);
-  for (const { name, addresses } of own.peers) learn(addresses, name);
-  learn(own.member.addresses, own.member.name);
-  for (const [name, { member }] of reports) {
-    learn([...(member.name === null ? [] : [member.name]), ...member.addresses], name);
-  }
-  for (const { peers } of reports.values()) {
-    for (const { name, addresses } of peers.entries) {
-      const known = addresses.map((address) => names.get(address)).find((one) => one !== undefined);
-      if (known !== undefined) learn([name], known);
-    }
-  }
-  const byLabel = groupBy(
-    [own.member.name, ...own.peers.map(({ name }) => name)],
-    getFirstDnsLabel,
+/** Lists the reachability that each member reports. The list is empty unless some member is unreachable. */
+function listReachability(reports: Reports, resolveName: NameResolver): MemberReach[] {
+  const hasFailure = [...reports.values()].some(({ peers }) =>
+    peers.entries.some(({ reach }) => reach !== null && isUnanswered(reach)),
   );
-  return (text) => {
-    const [alike, ...others] = byLabel.get(getFirstDnsLabel(text)) ?? [];
-    return names.get(text) ?? (others.length === 0 ? (alike ?? text) : text);
-  };
-}
-
-/**
- * What each member's report says of its reach of the others, by the names here; empty while none of them goes
- * without an answer. Where the reports know a member by different addresses, one of them is of before it
- * was moved, and what any says of it is unknown.
- */
-function reachesOf(
-  reports: ReadonlyMap<string, MemberReport>,
-  nameOf: Naming,
-): readonly MemberReach[] {
-  const isQuiet = [...reports.values()].every(({ peers }) =>
-    peers.entries.every(({ reach }) => reach === null || !isUnanswered(reach)),
-  );
-  if (isQuiet) return [];
-  const said = [...reports].flatMap(([from, { schema, peers }]) =>
-    // No finding rests on the report of a probe of another release.
+  if (!hasFailure) return [];
+  // A report of another schema version is never the basis of a finding.
+  const reported = [...reports].flatMap(([from, { schema, peers }]) =>
     schema === 'other'
       ? []
-      : peers.entries.map((entry) => ({ from, to: nameOf(entry.name), entry })),
+      : peers.entries.map((entry) => ({ from, to: resolveName(entry.name), entry })),
   );
-  const moved = movedMembers(said);
-  return said.flatMap(({ from, to, entry: { reach } }): MemberReach[] =>
+  const moved = findMovedMembers(reported);
+  return reported.flatMap(({ from, to, entry: { reach } }): MemberReach[] =>
     reach === null || from === to ? [] : [{ from, to, reach: moved.has(to) ? 'unknown' : reach }],
   );
 }
 
-function movedMembers(
-  said: readonly { readonly to: string; readonly entry: MemberPeer }[],
+/** If reports disagree about a member's address, its pod was replaced and some of them are testing the old address. */
+function findMovedMembers(
+  reported: readonly { readonly to: string; readonly entry: MemberPeer }[],
 ): ReadonlySet<string> {
   const known = new Map<string, ReadonlySet<Address>>();
   const moved = new Set<string>();
-  for (const { to, entry } of said) {
+  for (const { to, entry } of reported) {
     if (entry.addresses.length === 0) continue;
-    const before = known.get(to);
-    if (before === undefined) known.set(to, new Set(entry.addresses));
-    else if (!entry.addresses.some((address) => before.has(address))) moved.add(to);
+    const first = known.get(to);
+    if (first === undefined) known.set(to, new Set(entry.addresses));
+    else if (!entry.addresses.some((address) => first.has(address))) moved.add(to);
   }
   return moved;
 }

@@ -18,7 +18,9 @@ export function applyPairwiseRule(
     ownVote,
   );
   const votes =
-    rule.voters === 'fixed' ? count.votes : estimateVotesAfterFailovers(input, count.votes);
+    rule.voters === 'fixed' || input.voterSource === 'server'
+      ? count.votes
+      : estimateVotesAfterFailovers(input, count.votes);
   return { role: 'member', basis: 'member', ...replaceVoteCount(count, votes, majority) };
 }
 

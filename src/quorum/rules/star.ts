@@ -19,6 +19,7 @@ import {
   type RuleResult,
 } from '../membership.ts';
 import { listPeerLinks, type RuleInput } from '../peers.ts';
+import { isLeaderByServerStatus, listReportedLeaderAddresses } from '../server-status.ts';
 import { countVotes, replaceVoteCount } from '../votes.ts';
 
 type StarRule = Extract<QuorumRule, { kind: 'star' }>;
@@ -56,9 +57,30 @@ export function applyStarRule(input: RuleInput, rule: StarRule): RuleResult {
     withLeader: open.filter((link) => link.direction !== leaderDirection),
     withFollowers: open.filter((link) => link.direction === leaderDirection),
   };
-  return appearsToLead(input, rule, star)
-    ? evaluateLeader(input, rule, star)
-    : evaluateFollower(input, rule, star);
+  const isReportedLeader = isLeaderByServerStatus(input);
+  if (!(isReportedLeader ?? appearsToLead(input, rule, star))) {
+    return followReportedLeader(input) ?? evaluateFollower(input, rule, star);
+  }
+  const result = evaluateLeader(input, rule, star);
+  if (isReportedLeader || rule.dials === 'followers' || result.role !== 'leader') return result;
+  // A candidate also dials the voters that it can reach, so outbound links to only some voters prove no leadership.
+  return input.size !== null && (result.votes ?? 0) < input.size
+    ? { ...result, role: 'member' }
+    : result;
+}
+
+/** If the server names its leader, the links with that peer decide. Returns null if no such link is visible. */
+function followReportedLeader({ observation, quorumPeers, history }: RuleInput): RuleResult | null {
+  const addresses = listReportedLeaderAddresses(observation);
+  const peer = quorumPeers.members.find(({ address }) => addresses.includes(address ?? ''));
+  const leader = peer?.links.find((link) => isUsable(link, history) && !isIdle(link));
+  if (peer === undefined || leader === undefined) return null;
+  return {
+    role: 'learner',
+    inQuorum: peer.status === 'linked' ? IN_QUORUM : OUT_OF_QUORUM,
+    basis: BASIS,
+    leader,
+  };
 }
 
 function appearsToLead(

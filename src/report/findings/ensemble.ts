@@ -1,16 +1,16 @@
 import type { EnsembleView } from '../../model/ensemble.ts';
 import { createNameShortener } from '../../model/format.ts';
+import { formatNames, truncateList } from '../../model/lists.ts';
 import type { Advice, Profile } from '../../model/profile.ts';
 import { describePartition, type PartialPartition } from '../../quorum/ensemble/partition.ts';
+import { reportsQuorum } from '../../quorum/ensemble/quorum-model.ts';
 import {
   findConcurrentLeaders,
   isReportNewerThan,
   type ReportTimeline,
 } from '../../quorum/ensemble/report-timing.ts';
-import { reportsQuorum } from '../../quorum/ensemble/summary.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { Isolation } from '../../quorum/reachability.ts';
-import { formatNames, truncateList } from '../format.ts';
 import type { FindingDraft } from './finding.ts';
 
 /** Detects faults that show only when concurrent reports of several members are compared. */

@@ -4,6 +4,7 @@ import { type Condition, hasLasted } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { doesLeaderServeClients } from '../../quorum/members.ts';
 import { toInQuorumFlag } from '../../quorum/membership.ts';
+import { isOutByFaultOnly } from '../../quorum/quorum-status.ts';
 import { formatEvidence } from '../format.ts';
 import type { Detector, FindingDraft } from './finding.ts';
 
@@ -24,7 +25,7 @@ function detectSrvrDisagreement(evaluation: Evaluation): FindingDraft | null {
     !hasLasted(evaluation.history, 'finding srvr-disagrees role', DISAGREEMENT_MS)
   )
     return null;
-  const { role, inQuorum } = evaluation.quorumStatus;
+  const { role, inQuorumByLinks: inQuorum } = evaluation.quorumStatus;
   return {
     code: 'srvr-disagrees',
     certainty: 'confirmed',
@@ -41,7 +42,7 @@ function detectSrvrDisagreement(evaluation: Evaluation): FindingDraft | null {
 function findContradiction({ observation, quorumStatus, settings }: Evaluation): string | null {
   const answer = observation.asked.srvr?.answer;
   const { role } = quorumStatus;
-  const inQuorum = toInQuorumFlag(quorumStatus.inQuorum);
+  const inQuorum = isOutByFaultOnly(quorumStatus) || toInQuorumFlag(quorumStatus.inQuorum);
   if (answer === undefined || inQuorum === null) return null;
   if (answer.kind === 'serving') {
     return matchesRole(answer.mode, role, inQuorum) ? null : `reports itself as ${answer.mode}`;

@@ -1,0 +1,22 @@
+/** Lists are limited because anyone who can connect to the pod can add addresses to them. */
+const MAX_LISTED_ITEMS = 12;
+
+/** Joins names with commas, without duplicates. A long list ends with `and N more`. */
+export function formatNames(names: Iterable<string>): string {
+  return truncateList([...new Set(names)]).join(', ');
+}
+
+/** Keeps the first few lines and replaces the rest with `and N more`. */
+export function truncateList(lines: readonly string[]): string[] {
+  return formatFirstItems(lines, MAX_LISTED_ITEMS, (line) => line);
+}
+
+export function formatFirstItems<Item>(
+  items: readonly Item[],
+  limit: number,
+  format: (item: Item) => string,
+): string[] {
+  const shown = items.slice(0, limit).map(format);
+  const more = items.length - shown.length;
+  return more > 0 ? [...shown, `and ${more} more`] : shown;
+}

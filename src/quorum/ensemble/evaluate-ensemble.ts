@@ -1,0 +1,108 @@
+import type { EnsembleView } from '../../model/ensemble.ts';
+import type { MemberReport } from '../../model/evidence.ts';
+import { type Condition, getConditionAge } from '../conditions.ts';
+import type { EvaluationInput } from '../input.ts';
+import { listObserverNames } from '../members.ts';
+import { getVotes, toInQuorumFlag } from '../membership.ts';
+import type { ConfiguredPeer, QuorumStatus } from '../quorum-status.ts';
+import { listPartitionConditions } from './partition.ts';
+import type { ReportTimeline } from './report-timing.ts';
+import { type EnsembleSummary, reportEnsemble, toProblemCondition } from './summary.ts';
+import { mergeReports } from './view.ts';
+
+/** The whole ensemble as the local member sees it. */
+export interface EnsembleEvaluation extends EnsembleSummary {
+  readonly view: EnsembleView;
+  readonly timeline: ReportTimeline;
+  /** The working voters that are connected with this member. Null if its role cannot count them. */
+  readonly votes: number | null;
+  readonly margin: number | null;
+}
+
+/** Builds the quorum model from the local member's status and the reports of its peers. */
+export function evaluateEnsemble(
+  input: EvaluationInput,
+  status: QuorumStatus,
+  peers: readonly ConfiguredPeer[],
+): EnsembleEvaluation {
+  const { observation, settings, members, history, size, majority } = input;
+  const { profile, podName } = settings;
+  const results = observation.asked.peers?.answer;
+  const report = describeLocalMember(input, status, peers);
+  const view = mergeReports(
+    { name: podName, at: observation.at, majority, report },
+    { answers: results?.answers ?? null, profile, observers: listObserverNames(members, podName) },
+  );
+  const { model, ensemble, partition } = reportEnsemble(view, profile.quorum, observation, history);
+  // Peers' reports can be stale or wrong, so they alone never take a member out of a quorum that it observes itself.
+  const isDisputed = report.inQuorum === true && ensemble.verdict === 'broken';
+  let { votes } = report.quorum;
+  if (votes !== null && size !== null && !isDisputed)
+    votes = Math.min(votes, model.workingVoters + model.unknownVoters);
+  const margin =
+    votes === null || majority === null
+      ? null
+      : Math.min(votes - majority, isDisputed ? 0 : (model.margin ?? votes));
+  const summary = 'This member is connected to a quorum, but too few voters confirm it';
+  return {
+    view,
+    model,
+    partition,
+    votes,
+    margin,
+    ensemble: isDisputed ? { ...ensemble, verdict: 'unknown', summary, inQuorum: null } : ensemble,
+    timeline: {
+      sights: results?.sights ?? new Map(),
+      roleSinceMs: getConditionAge(history, `role ${status.role}`).sinceMs,
+      listSinceMs: getConditionAge(history, toMemberListCondition(view)).sinceMs,
+    },
+  };
+}
+
+export function listEnsembleConditions({ view, ensemble }: EnsembleEvaluation): Condition[] {
+  return [
+    toMemberListCondition(view),
+    ...listPartitionConditions(view),
+    ...ensemble.troubles.map(toProblemCondition),
+  ];
+}
+
+function toMemberListCondition({ members }: EnsembleView): Condition {
+  return `member-list ${members.map(({ name }) => name).join(' ')}`;
+}
+
+/** Describes the local member in the same form as its peers. Its readiness and findings are not decided yet. */
+function describeLocalMember(
+  input: EvaluationInput,
+  status: QuorumStatus,
+  peers: readonly ConfiguredPeer[],
+): MemberReport {
+  const { observation, settings, sockets, members, size } = input;
+  const { role, fault, serving } = status;
+  const inQuorum = toInQuorumFlag(status.inQuorum);
+  const isUnknown = inQuorum === null || (inQuorum && serving === 'not-seen');
+  const knownVerdict = inQuorum ? 'healthy' : 'broken';
+  const links = sockets.links.map((link) => ({
+    role: link.role,
+    peer: link.peer,
+    state: link.state,
+  }));
+  return {
+    schema: 'same',
+    at: observation.at,
+    member: { name: settings.podName, addresses: sockets.podAddresses },
+    role,
+    inQuorum,
+    ready: null,
+    verdict: isUnknown ? 'unknown' : knownVerdict,
+    stopping: null,
+    quorum: { size, votes: role === 'standalone' ? 1 : getVotes(status) },
+    ...(fault && { fault }),
+    voters: members
+      .filter(({ observer }) => !observer)
+      .map(({ name, self }) => (self ? settings.podName : name)),
+    mesh: sockets.mesh.kind,
+    links: { entries: links, isWhole: true },
+    peers: { entries: peers, isWhole: true },
+  };
+}

@@ -1,0 +1,40 @@
+import { groupBy } from '../../model/collections.ts';
+import type { MemberReport } from '../../model/evidence.ts';
+import { getFirstDnsLabel } from '../../model/format.ts';
+
+/** Translates a name or address from any member's report to the name that the local member uses. */
+export type NameResolver = (nameOrAddress: string) => string;
+
+/**
+ * Members can know each other under different names, for example by address in one probe and by host name in
+ * another. The sources are tried in this order: the local member list, each member's own name and addresses, the
+ * addresses in the other members' lists, and a unique first DNS label.
+ */
+export function createNameResolver(
+  selfName: string,
+  reports: ReadonlyMap<string, MemberReport>,
+): NameResolver {
+  const names = new Map<string, string>();
+  const addAliases = (aliases: readonly string[], name: string): void => {
+    for (const alias of aliases) if (!names.has(alias)) names.set(alias, name);
+  };
+  const localPeers = reports.get(selfName)?.peers.entries ?? [];
+  const localNames = [selfName, ...localPeers.map(({ name }) => name)];
+  for (const name of localNames) addAliases([name], name);
+  for (const { name, addresses } of localPeers) addAliases(addresses, name);
+  for (const [name, { member }] of reports)
+    addAliases([member.name ?? name, ...member.addresses], name);
+  for (const { peers } of reports.values()) {
+    for (const { name, addresses } of peers.entries) {
+      const [known] = addresses.flatMap((address) => names.get(address) ?? []);
+      if (known !== undefined) addAliases([name], known);
+    }
+  }
+  const byLabel = groupBy(localNames, getFirstDnsLabel);
+  return (alias) => {
+    const known = names.get(alias);
+    if (known !== undefined) return known;
+    const [match = alias, ...others] = byLabel.get(getFirstDnsLabel(alias)) ?? [];
+    return others.length === 0 ? match : alias;
+  };
+}

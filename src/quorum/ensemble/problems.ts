@@ -1,0 +1,114 @@
+import { groupBy } from '../../model/collections.ts';
+import {
+  type EnsembleLink,
+  type EnsembleMember,
+  type EnsembleProblem,
+  type EnsembleView,
+  getCombinedLinkStatus,
+  type ProbeRequestResult,
+} from '../../model/ensemble.ts';
+import { compareNames, createNameShortener } from '../../model/format.ts';
+import { formatNames } from '../../model/lists.ts';
+import { needsMajority, type QuorumRule } from '../../model/profile.ts';
+import { describePartition, type PartialPartition } from './partition.ts';
+import { isFailedLink, type MemberState, type QuorumModel } from './quorum-model.ts';
+
+/** A problem of the ensemble, without its start time. */
+export type Problem = Omit<EnsembleProblem, 'since'>;
+
+/** Lists everything that is wrong or unknown, the most serious first. */
+export function listProblems(
+  view: EnsembleView,
+  model: QuorumModel,
+  rule: QuorumRule,
+  partition: PartialPartition | null,
+): Problem[] {
+  const shorten = createNameShortener(view.members);
+  const details = new Map(view.members.map((member) => [member.name, member]));
+  const label = ({ name, isVoter }: MemberState): string =>
+    isVoter ? shorten(name) : `${shorten(name)} (observer)`;
+  const problems: Problem[] = [];
+  const add = (kind: Problem['kind'], members: readonly string[], text: string): void => {
+    problems.push({ kind, members, text });
+  };
+  if (view.leaders.length > 1)
+    add('leaders', view.leaders, `${formatNames(view.leaders.map(shorten))} lead at the same time`);
+  if (partition !== null) {
+    const affected = new Set(partition.pairs.flatMap(({ between }) => between));
+    add('cut', [...affected].sort(compareNames), describePartition(partition, shorten));
+  }
+  for (const member of model.members) {
+    if (member.reason === 'absent') add('absent', [member.name], `${label(member)} absent`);
+  }
+  for (const member of model.members) {
+    if (member.state !== 'syncing' && member.reason !== 'not-joined') continue;
+    add(
+      'out',
+      [member.name],
+      `${label(member)} ${describeNonWorkingMember(details.get(member.name), rule)}`,
+    );
+  }
+  const failedLinks = listFailedLinks(view, model);
+  const unidentified = countUnidentifiedFailures(model);
+  if (unidentified > 0 && failedLinks.length === 0)
+    add('uncounted', [], `${unidentified} of the voters not linked`);
+  for (const link of failedLinks) {
+    const status = getCombinedLinkStatus(link);
+    const text = status === 'one-sided' ? 'seen by one end only' : status;
+    add(
+      'link',
+      link.between,
+      `${link.role} link between ${link.between.map(shorten).join(' and ')} ${text}`,
+    );
+  }
+  for (const { name } of view.mismatches)
+    add('members', [name], `${shorten(name)} has another list of members`);
+  const unknown = model.members.filter(({ state }) => state === 'unknown');
+  for (const [probe, members] of groupBy(unknown, ({ name }) => details.get(name)?.probe)) {
+    add(
+      'unseen',
+      members.map(({ name }) => name),
+      `${formatNames(members.map(label))} not seen${explainUnknown(probe, view)}`,
+    );
+  }
+  return problems;
+}
+
+function describeNonWorkingMember(member: EnsembleMember | undefined, rule: QuorumRule): string {
+  if (member?.syncing) return 'syncing with the leader';
+  if (member?.report?.role === 'looking') return 'looking for a leader';
+  if (member?.report?.fault === 'commits-stalled') return 'not committing writes';
+  if (member?.report?.fault === 'not-serving') return 'not serving';
+  return needsMajority(rule) ? 'out of the quorum' : 'cut off from the others';
+}
+
+function explainUnknown(probe: ProbeRequestResult | undefined, { asked }: EnsembleView): string {
+  if (probe === 'self') return '';
+  if (probe === 'answered') return ' (its probe does not know)';
+  return asked ? ` (its probe: ${probe})` : ' without --ask peers';
+}
+
+/** Lists the failed links between members that have no problem of their own. */
+function listFailedLinks({ links }: EnsembleView, { members }: QuorumModel): EnsembleLink[] {
+  const joined = new Set(
+    members
+      .filter(({ state, reason }) => state === 'working' || reason === 'disconnected')
+      .map(({ name }) => name),
+  );
+  return links.filter(
+    (link) => isFailedLink(link) && link.between.every((name) => joined.has(name)),
+  );
+}
+
+/** Counts the voters that are missing from the vote count but cannot be named, for example behind a mesh. */
+function countUnidentifiedFailures({
+  size,
+  members,
+  workingVoters,
+  unknownVoters,
+}: QuorumModel): number {
+  const identified = members.filter(
+    ({ isVoter, state }) => isVoter && (state === 'out' || state === 'syncing'),
+  );
+  return size === null ? 0 : size - workingVoters - unknownVoters - identified.length;
+}

@@ -1,0 +1,248 @@
+import { findMostFrequent, groupBy } from '../../model/collections.ts';
+import {
+  type EnsembleLink,
+  type EnsembleMember,
+  type EnsembleView,
+  getCombinedLinkStatus,
+  type ObservedLinkState,
+} from '../../model/ensemble.ts';
+import type { QuorumRule } from '../../model/profile.ts';
+import type { VoterState } from '../../model/vocabulary.ts';
+import { isPartitioned, listMemberPairs } from './partition.ts';
+import { findSplitBrainRisk, type SplitBrainRisk, type VoterList } from './split-brain.ts';
+
+export interface MemberState {
+  readonly name: string;
+  readonly isVoter: boolean;
+  readonly isLeader: boolean;
+  readonly state: VoterState;
+  /**
+   * Why the member is `out`. `absent`: it does not run or has no link. `not-joined`: it runs but does not work in a
+   * quorum. `disconnected`: it reports a quorum, but its link with the member that counts the votes has failed.
+   */
+  readonly reason: 'absent' | 'not-joined' | 'disconnected' | null;
+}
+
+/** The state of the whole ensemble. Every count of voters and every decision to stop a member derives from it. */
+export interface QuorumModel {
+  readonly size: number | null;
+  readonly majority: number | null;
+  /** The members that are known by name, including observers. */
+  readonly members: readonly MemberState[];
+  /** The number of working voters. It includes voters that the leader counts but cannot identify, as behind a mesh. */
+  readonly workingVoters: number;
+  /** The number of further voters that may be working. */
+  readonly unknownVoters: number;
+  /** How many more voters may fail. Negative if the quorum is lost, and null if it is unknown. */
+  readonly margin: number | null;
+  /** Pairs of working voters that cannot reach each other. */
+  readonly unreachablePairs: readonly (readonly [string, string])[];
+  /** The members' own voter lists. Empty for systems that agree on membership through consensus. */
+  readonly voterLists: readonly VoterList[];
+  readonly splitBrainRisk: SplitBrainRisk | null;
+}
+
+/** Computes each member's state once. The voter list of the view's local member defines the majority. */
+export function buildQuorumModel(view: EnsembleView, rule: QuorumRule): QuorumModel {
+  const { size, majority } = view.quorum;
+  const links = view.links.filter(({ role }) => 'port' in rule && role === rule.port);
+  const counter = findVoteCounter(view);
+  const members = evaluateMembers(view, links, counter);
+  const voters = members.filter(({ isVoter }) => isVoter);
+  const working = listWorkingVoters(members);
+  const failed = voters.filter(({ state }) => state === 'out' || state === 'syncing').length;
+  const possible = Math.max(0, (size ?? voters.length) - failed);
+  const counted = counter?.report?.votes ?? null;
+  const workingVoters =
+    size === null && counted !== null ? counted : Math.min(counted ?? working.size, possible);
+  const unknownVoters = counted === null ? possible - workingVoters : 0;
+  const unreachablePairs = listUnreachablePairs(view, links).filter((pair) =>
+    pair.every((name) => working.has(name)),
+  );
+  const counts = { size, members, workingVoters, unreachablePairs };
+  const voterLists = listVoterLists(view, rule);
+  // A partial partition uses up the margin, but it does not end a quorum that is still working.
+  const effectiveVoters = Math.max(
+    countRemainingVoters(counts, new Set()),
+    Math.min(workingVoters, majority ?? 0),
+  );
+  return {
+    ...counts,
+    majority,
+    unknownVoters,
+    margin: majority === null || unknownVoters > 0 ? null : effectiveVoters - majority,
+    voterLists,
+    splitBrainRisk: findSplitBrainRisk(voterLists),
+  };
+}
+
+export interface QuorumCheck {
+  /** `unknown` means that the result depends on voters whose state is unknown. */
+  readonly outcome: 'kept' | 'unknown' | 'lost';
+  /** The number of remaining working voters that can reach each other. */
+  readonly remaining: number;
+}
+
+/** Checks whether a majority of working voters that can reach each other remains if the named members stop. */
+export function checkQuorumWithout(model: QuorumModel, names: readonly string[]): QuorumCheck {
+  const removed = new Set(names);
+  const remaining = countRemainingVoters(model, removed);
+  if (model.majority === null) return { outcome: 'unknown', remaining };
+  if (remaining >= model.majority) return { outcome: 'kept', remaining };
+  const unknown = Math.max(
+    0,
+    model.unknownVoters - countRemovedVoters(model.members, removed, 'unknown'),
+  );
+  return { outcome: remaining + unknown >= model.majority ? 'unknown' : 'lost', remaining };
+}
+
+/** Returns true if the member's own report says that it works in a quorum. */
+export function reportsQuorum({ report }: EnsembleMember): boolean {
+  return report?.inQuorum === true && report.verdict !== 'unknown' && report.fault === null;
+}
+
+/** Finds the member whose vote count is used: the local member if it counts votes, or else the only leader. */
+function findVoteCounter({
+  members,
+  leaders,
+  quorum: { size },
+}: EnsembleView): EnsembleMember | undefined {
+  // During a resize, the count of a member with another voter list refers to other voters.
+  const counting = members.filter(
+    (member) =>
+      reportsQuorum(member) && member.report?.votes !== null && member.report?.size === size,
+  );
+  const leading = counting.filter(({ name }) => leaders.includes(name));
+  return counting.find(({ self }) => self) ?? (leading.length === 1 ? leading[0] : undefined);
+}
+
+type StateAndReason = Pick<MemberState, 'state' | 'reason'>;
+const WORKING: StateAndReason = { state: 'working', reason: null };
+const UNKNOWN: StateAndReason = { state: 'unknown', reason: null };
+
+function evaluateMembers(
+  view: EnsembleView,
+  links: readonly EnsembleLink[],
+  counter: EnsembleMember | undefined,
+): MemberState[] {
+  const witnesses = new Set(view.members.filter(reportsQuorum).map(({ name }) => name));
+  const observations = groupBy(
+    links.flatMap(({ between: [a, b], sight: [fromA, fromB], need }) =>
+      [
+        { from: a, to: b, state: fromA },
+        { from: b, to: a, state: fromB },
+      ].filter(({ from, state }) => witnesses.has(from) && (state !== 'none' || need === 'needed')),
+    ),
+    ({ to }) => to,
+  );
+  const countsAll = view.quorum.size !== null && (counter?.report?.votes ?? 0) >= view.quorum.size;
+
+  function evaluateMember(member: EnsembleMember): StateAndReason {
+    const reported = readReportedState(member);
+    if (member.self || reported.state === 'out' || reported.state === 'syncing') return reported;
+    if (countsAll && member.voter) return WORKING;
+    const observed = observations.get(member.name) ?? [];
+    const byCounter = inferStateFromLinks(observed.filter(({ from }) => from === counter?.name));
+    if (reported.state === 'working')
+      return byCounter.state === 'out' ? { state: 'out', reason: 'disconnected' } : WORKING;
+    return byCounter.state === 'unknown' ? inferStateFromLinks(observed) : byCounter;
+  }
+
+  return view.members.map((member) => ({
+    name: member.name,
+    isVoter: member.voter,
+    isLeader: view.leaders.includes(member.name),
+    ...evaluateMember(member),
+  }));
+}
+
+function readReportedState(member: EnsembleMember): StateAndReason {
+  const { report, syncing } = member;
+  if (syncing) return { state: 'syncing', reason: null };
+  if (report === null || report.verdict === 'unknown') return UNKNOWN;
+  if (report.role === 'absent') return { state: 'out', reason: 'absent' };
+  if (report.inQuorum === null) return UNKNOWN;
+  return reportsQuorum(member) ? WORKING : { state: 'out', reason: 'not-joined' };
+}
+
+/** Infers a member's state from the links that members of the quorum have with it. */
+function inferStateFromLinks(
+  observed: readonly { readonly state: ObservedLinkState }[],
+): StateAndReason {
+  const states = observed.map(({ state }) => state);
+  // An idle link can appear to be up long after a partition, so a failing link is the stronger evidence.
+  if (states.includes('troubled')) return { state: 'out', reason: 'not-joined' };
+  if (states.includes('up')) return WORKING;
+  return states.length === 0 || states.includes('unknown')
+    ? UNKNOWN
+    : { state: 'out', reason: 'absent' };
+}
+
+/** Returns true if a link is needed and at least one end reports that it does not work. */
+export function isFailedLink(link: EnsembleLink): boolean {
+  if (link.need !== 'needed') return false;
+  const status = getCombinedLinkStatus(link);
+  return status !== 'linked' && status !== 'unknown';
+}
+
+function listUnreachablePairs(
+  view: EnsembleView,
+  links: readonly EnsembleLink[],
+): QuorumModel['unreachablePairs'] {
+  const pairs = [...listMemberPairs(view).filter(isPartitioned), ...links.filter(isFailedLink)];
+  return [...new Map(pairs.map(({ between }) => [between.join(' '), between])).values()];
+}
+
+function listWorkingVoters(members: readonly MemberState[]): Set<string> {
+  return new Set(
+    members.filter(({ isVoter, state }) => isVoter && state === 'working').map(({ name }) => name),
+  );
+}
+
+function countRemovedVoters(
+  members: readonly MemberState[],
+  removed: ReadonlySet<string>,
+  wanted: VoterState,
+): number {
+  return members.filter(
+    ({ name, isVoter, state }) => isVoter && state === wanted && removed.has(name),
+  ).length;
+}
+
+/** Returns a lower bound for the number of working voters that remain and that can all reach each other. */
+function countRemainingVoters(
+  {
+    members,
+    workingVoters,
+    unreachablePairs,
+  }: Pick<QuorumModel, 'members' | 'workingVoters' | 'unreachablePairs'>,
+  removed: ReadonlySet<string>,
+): number {
+  const working = listWorkingVoters(members);
+  // A removed voter of unknown state may be one of those that are counted but not identified.
+  const unidentified = Math.max(
+    0,
+    workingVoters - working.size - countRemovedVoters(members, removed, 'unknown'),
+  );
+  const removedWorking = countRemovedVoters(members, removed, 'working');
+  let connected = working.size - removedWorking + unidentified;
+  let pairs = unreachablePairs.filter((pair) => !pair.some((name) => removed.has(name)));
+  // Finding the largest clique is NP-hard. Dropping the worst-connected voter repeatedly errs on the safe side.
+  while (pairs.length > 0) {
+    const [worst] = findMostFrequent(pairs.flat());
+    pairs = pairs.filter(([a, b]) => a !== worst && b !== worst);
+    connected -= 1;
+  }
+  return Math.max(0, Math.min(connected, workingVoters - removedWorking));
+}
+
+/**
+ * Under the `hub` rule, each server counts votes against its own configuration file. Other systems replicate their
+ * membership, so a list that differs there is merely outdated.
+ */
+function listVoterLists({ members }: EnsembleView, rule: QuorumRule): VoterList[] {
+  if (rule.kind !== 'hub') return [];
+  return members.flatMap(({ name, report }) =>
+    report?.voters ? { member: name, voters: report.voters } : [],
+  );
+}

@@ -1,0 +1,60 @@
+import { isReceiving } from '../links/stall.ts';
+import type { Observation } from '../model/observation.ts';
+import { needsMajority } from '../model/profile.ts';
+import type { Address } from '../model/socket.ts';
+import type { ServerFault } from '../model/vocabulary.ts';
+import { type Condition, type ConditionTracker, hasLasted } from './conditions.ts';
+import type { EvaluationInput, LinkHistory } from './input.ts';
+import { groupRoleRowsByPeer } from './links.ts';
+import { getFreshServerStatus } from './server-status.ts';
+
+/** A peer's report lags behind its server, so the brief fault of a normal election must not cost a vote. */
+const MIN_FAULT_MS = 3_000;
+
+function listReportedFaults({ asked }: Observation): (readonly [string, ServerFault])[] {
+  return [...(asked.peers?.answer.answers ?? [])].flatMap(([name, response]) => {
+    if (response.kind !== 'answered') return [];
+    const { fault, schema } = response.report;
+    return fault === undefined || schema !== 'same' ? [] : [[name, fault] as const];
+  });
+}
+
+export function listPeerFaultConditions(observation: Observation): Condition[] {
+  return listReportedFaults(observation).map(([name]): Condition => `peer-fault ${name}`);
+}
+
+/**
+ * Finds the peers whose votes do not count because their probes report a fault of their own servers. A peer's
+ * `inQuorum` field is deliberately ignored. It depends on this member in turn, so two probes could keep each other
+ * unready forever.
+ */
+export function findFaultyPeers(
+  {
+    settings,
+    observation,
+    sockets,
+    members,
+  }: Pick<EvaluationInput, 'settings' | 'observation' | 'sockets' | 'members'>,
+  tracker: ConditionTracker,
+): LinkHistory['faultyPeers'] {
+  const { quorum } = settings.profile;
+  const faults = new Map(listReportedFaults(observation));
+  const faulty = new Map<Address, 'syncing' | 'not-serving'>();
+  if (faults.size === 0 || !('port' in quorum) || !needsMajority(quorum)) return faulty;
+  // A peer that fails its own clients may still vote. Its traffic proves this under the `hub` rule, where only a
+  // follower that is in sync answers heartbeats, or if the local server confirms that the quorum works.
+  const trafficProvesVote =
+    quorum.kind === 'hub' || getFreshServerStatus(observation)?.status.state === 'serving';
+  const rowsByPeer = groupRoleRowsByPeer(sockets, quorum.port);
+  for (const { name, addresses } of members) {
+    const fault = faults.get(name);
+    if (fault === undefined || !hasLasted(tracker, `peer-fault ${name}`, MIN_FAULT_MS)) continue;
+    const maySend = addresses
+      .flatMap((address) => rowsByPeer.get(address) ?? [])
+      .some((row) => (row.vitals === undefined ? fault !== 'syncing' : isReceiving(row)));
+    if (trafficProvesVote && maySend) continue;
+    for (const address of addresses)
+      faulty.set(address, fault === 'syncing' ? fault : 'not-serving');
+  }
+  return faulty;
+}

@@ -1,0 +1,72 @@
+import type { Observation } from '../model/observation.ts';
+import type { ServerEvidence } from '../model/server-status.ts';
+import type { Address } from '../model/socket.ts';
+import type { ServerFault } from '../model/vocabulary.ts';
+import type { EvaluationInput } from './input.ts';
+import { doesLeaderServeClients, findMemberByAddress } from './members.ts';
+import type { ListenerState, RuleResult } from './membership.ts';
+
+const STATUS_VALID_MS = 10_000;
+/** Requests that wait this long without any commit mean that commits have stalled. */
+const COMMIT_STALL_MS = 4_000;
+/** A server counts as hung after this many consecutive timeouts. A garbage collection can cause fewer. */
+const MIN_TIMEOUTS = 3;
+
+/** Returns the local server's latest status, or null if it is not queried or the status is outdated. */
+export function getFreshServerStatus({
+  nowMs,
+  asked: { server },
+}: Observation): ServerEvidence | null {
+  return server !== null && nowMs - server.atMs <= STATUS_VALID_MS ? server : null;
+}
+
+/** Returns the addresses of the leader that the local server names. */
+export function listReportedLeaderAddresses(observation: Observation): readonly Address[] {
+  const leader = getFreshServerStatus(observation)?.status.leader ?? null;
+  return leader === null ? [] : (observation.names.get(leader)?.addresses ?? [leader]);
+}
+
+/** Returns whether the local server reports that it is the serving leader, or null if its status does not tell. */
+export function isLeaderByServerStatus({
+  observation,
+  sockets,
+  members,
+}: EvaluationInput): boolean | null {
+  const status = getFreshServerStatus(observation)?.status;
+  if (status?.state !== 'serving') return status?.state === 'not-serving' ? false : null;
+  if (status.role !== null) return status.role === 'leader' || status.role === 'standalone';
+  const addresses = listReportedLeaderAddresses(observation);
+  if (addresses.some((address) => sockets.podAddresses.includes(address))) return true;
+  return (
+    addresses.flatMap((address) => findMemberByAddress(members, address) ?? [])[0]?.self ?? null
+  );
+}
+
+/**
+ * Finds evidence that the local server does not work, even if its connections form a quorum. A status that is
+ * unavailable or not understood is never a fault.
+ */
+export function detectServerFault(
+  { observation, settings, history }: EvaluationInput,
+  result: RuleResult,
+  servingPorts: ListenerState,
+): ServerFault | null {
+  if (result.role === 'absent') return 'not-running';
+  if (servingPorts === 'closed') return 'port-closed';
+  const server = getFreshServerStatus(observation);
+  const state = server?.status.state;
+  if (state === 'unresponsive' && (server?.consecutive ?? 0) >= MIN_TIMEOUTS) return 'hung';
+  if (history.isServerHung && result.inQuorum.kind === 'out') return 'hung';
+  if (state === 'serving')
+    return (server?.stalledMs ?? 0) >= COMMIT_STALL_MS ? 'commits-stalled' : null;
+  if (
+    result.role === 'learner' &&
+    result.inQuorum.kind === 'in' &&
+    settings.profile.quorum.kind === 'hub'
+  ) {
+    return state === 'not-serving' || history.syncingLinks.has(result.leader) ? 'syncing' : null;
+  }
+  // A leader that is configured not to serve clients always reports that it is not serving.
+  const refusesByDesign = result.role === 'leader' && !doesLeaderServeClients(settings);
+  return state === 'not-serving' && !refusesByDesign ? 'not-serving' : null;
+}

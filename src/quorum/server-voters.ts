@@ -1,0 +1,118 @@
+import { groupBy } from '../model/collections.ts';
+import { getFirstDnsLabel } from '../model/format.ts';
+import type { DnsAnswers } from '../model/names.ts';
+import type { Observation } from '../model/observation.ts';
+import type { Ensemble, EvaluationSettings, HostName, MemberName } from '../model/settings.ts';
+import { findMemberByAddress, getQuorumVerifier, type Member, resolveMembers } from './members.ts';
+
+/**
+ * The voters on which the server and the probe's configuration disagree. Both lists are empty if only a size is
+ * configured.
+ */
+export interface VoterListDifference {
+  readonly onlyOnServer: readonly string[];
+  readonly onlyConfigured: readonly string[];
+}
+
+/**
+ * Replaces the configured members with the server's own list. A member that is in both lists keeps its configured
+ * name. Returns `configured` itself if the server has no list, or if the two lists cannot be related to each other.
+ */
+export function applyServerVoters(
+  configured: Ensemble,
+  podName: string,
+  observation: Pick<Observation, 'asked' | 'names' | 'podAddresses'>,
+): Ensemble {
+  const entries = observation.asked.server?.status.members ?? null;
+  // Weights are tied to the configured members, and the server's list does not include them.
+  if (entries === null || getQuorumVerifier(configured) !== null) return configured;
+  const { names } = observation;
+  const podAddresses = observation.podAddresses ?? [];
+  const known = configured.kind === 'members' ? configured.members : [];
+  const resolved = resolveMembers(configured, names, podName, podAddresses);
+  const self = known[resolved.findIndex((member) => member.self)];
+  const findMember = createMemberFinder(known, resolved, names);
+  const matches = entries.map(({ hosts }) => findMember(hosts));
+  const listed = entries.map((entry, index): MemberName => {
+    const observer = !entry.voter;
+    // A server may list itself under a wildcard address.
+    const isSelf =
+      entry.self ||
+      (entry.hosts.length === 0 &&
+        !entries.some((other) => other.self) &&
+        (self === undefined || !matches.includes(self)));
+    const match = (isSelf ? self : undefined) ?? matches[index];
+    if (match !== undefined) return { ...match, observer };
+    const [host = `unnamed-${index}`, ...also] = isSelf
+      ? [...podAddresses, ...entry.hosts]
+      : entry.hosts;
+    return { ...toHostName(host), observer, also: also.map(toHostName) };
+  });
+  const listedNames = new Set(listed.map(({ name }) => name));
+  const knownNames = new Set(known.map(({ name }) => name));
+  const added = listed.filter(({ name }) => !knownNames.has(name));
+  // An added entry may be a configured member under another name, such as that of its Service.
+  const mayBeAliases =
+    added.length > 0 &&
+    known.some(({ name }) => !listedNames.has(name)) &&
+    (matches.every((match) => match === undefined) ||
+      added.some(({ name, literal }) => !literal && !names.has(name)));
+  if (mayBeAliases || listedNames.size < listed.length) return configured;
+  if (self !== undefined && !listedNames.has(self.name)) listed.push({ ...self, observer: true });
+  if (configured.kind === 'members') return { ...configured, members: listed };
+  const ensemble: Ensemble = { kind: 'members', members: listed };
+  return resolveMembers(ensemble, names, podName, podAddresses).some((member) => member.self)
+    ? ensemble
+    : configured;
+}
+
+function toHostName(name: string): HostName {
+  return { name, literal: /^[\d.]+$|:/.test(name) };
+}
+
+/** Returns a function that matches hosts to a configured member by name, then by address, then by pod name. */
+function createMemberFinder(
+  known: readonly MemberName[],
+  resolved: readonly Member[],
+  names: DnsAnswers,
+): (hosts: readonly string[]) => MemberName | undefined {
+  const byName = new Map(known.map((member) => [member.name, member]));
+  const byPodName = groupBy(known, ({ name }) => getFirstDnsLabel(name));
+  const findByHost = (host: string): MemberName | undefined => {
+    const addresses = names.get(host)?.addresses ?? [host];
+    const [byAddress] = addresses.flatMap(
+      (address) => findMemberByAddress(resolved, address) ?? [],
+    );
+    const samePod = byPodName.get(getFirstDnsLabel(host)) ?? [];
+    return (
+      byName.get(host) ??
+      byName.get(byAddress?.name ?? '') ??
+      (samePod.length === 1 ? samePod[0] : undefined)
+    );
+  };
+  return (hosts) => hosts.map(findByHost).find((member) => member !== undefined);
+}
+
+/** Compares the configured voters with the result of `applyServerVoters`. Returns null if they agree. */
+export function compareVoterLists(
+  { ensemble: configured, profile: { quorum } }: EvaluationSettings,
+  actual: Ensemble,
+): VoterListDifference | null {
+  if (actual === configured || actual.kind !== 'members' || configured.kind === 'unset')
+    return null;
+  // If failovers move the votes between members, only the membership is compared.
+  const votesMove = quorum.kind === 'pairwise' && quorum.voters === 'moving';
+  const listNames = (members: readonly MemberName[]) =>
+    new Set(members.filter(({ observer }) => votesMove || !observer).map(({ name }) => name));
+  const onServer = listNames(actual.members);
+  if (configured.kind === 'size') {
+    const expected = configured.voters + (votesMove ? configured.observers : 0);
+    return onServer.size === expected ? null : { onlyOnServer: [], onlyConfigured: [] };
+  }
+  const inConfiguration = listNames(configured.members);
+  const onlyOnServer = [...onServer].filter((name) => !inConfiguration.has(name));
+  const onlyConfigured = [...inConfiguration].filter((name) => !onServer.has(name));
+  return onlyOnServer.length + onlyConfigured.length === 0
+    ? null
+    : { onlyOnServer, onlyConfigured };
+}

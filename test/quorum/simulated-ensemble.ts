@@ -1,0 +1,107 @@
+import assert from 'node:assert/strict';
+import { readReport } from '../../src/collectors/peers.ts';
+import type { PeerResponse } from '../../src/model/evidence.ts';
+import { getQuorumPort, type Profile } from '../../src/model/profile.ts';
+import type { Report } from '../../src/model/report.ts';
+import { createServerStatus, recordServerStatus } from '../../src/model/server-status.ts';
+import type { Socket } from '../../src/model/socket.ts';
+import { zookeeper } from '../../src/profiles/zookeeper.ts';
+import { buildQuorumModel, type QuorumModel } from '../../src/quorum/ensemble/quorum-model.ts';
+import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
+import { listens, member, row, unanswered } from '../links/rows.ts';
+import { peers } from './asked-evidence.ts';
+import { listByAddress, scanOnce } from './scans.ts';
+
+export const MEMBER_CONDITIONS = [
+  'healthy',
+  'dead',
+  'looking',
+  'not-serving',
+  'commits-stalled',
+] as const;
+
+/** Describes an ensemble in which member 0 leads. Members are numbered from 0. */
+export interface Scenario {
+  readonly profile?: Profile;
+  readonly conditions: readonly (typeof MEMBER_CONDITIONS)[number][];
+  /** Each pair `[a, b]` means that member a's sockets to member b are stalled. */
+  readonly stalls?: readonly (readonly [number, number])[];
+  /** The members whose probes refuse requests. */
+  readonly withoutProbe?: readonly number[];
+  /** The length of each member's own voter list, if it differs from the number of members. */
+  readonly listSizes?: readonly number[];
+}
+
+export function toAddress(index: number): string {
+  return `10.0.0.${index + 1}`;
+}
+
+function listSockets(
+  { profile = zookeeper, conditions, stalls = [] }: Scenario,
+  self: number,
+): Socket[] {
+  if (conditions[self] === 'dead') return [listens('*:4888')];
+  const own = toAddress(self);
+  const isConnected = (index: number): boolean =>
+    conditions[index] !== 'dead' && conditions[index] !== 'looking';
+  const isHub = profile.quorum.kind === 'hub';
+  const port = getQuorumPort(profile)?.ports[0];
+  const connections = conditions.flatMap((_, peer) => {
+    if (peer === self || !isConnected(self) || !isConnected(peer)) return [];
+    const rows = [
+      ...(!isHub || self === 0 ? [row(`${own}:${port}`, `${toAddress(peer)}:40000`)] : []),
+      ...(!isHub || peer === 0 ? [row(`${own}:40000`, `${toAddress(peer)}:${port}`)] : []),
+    ];
+    return stalls.some(([a, b]) => a === self && b === peer)
+      ? rows.map((socket) => unanswered(socket, 5))
+      : rows;
+  });
+  const listeners = isHub
+    ? member(own, self === 0 && isConnected(0) ? 'leader' : 'other')
+    : [listens(`*:${port}`)];
+  return [...listeners, ...connections];
+}
+
+/** Evaluates every member twice: first alone, and then with the first reports of its peers. */
+export function simulate(
+  scenario: Scenario,
+): (index: number) => { report: Report; model: QuorumModel } {
+  const { profile = zookeeper, conditions, withoutProbe = [], listSizes = [] } = scenario;
+  const addresses = conditions.map((_, index) => toAddress(index));
+  const scan = (self: number, answers: ReadonlyMap<string, PeerResponse>): Report => {
+    const status = createServerStatus(
+      conditions[self] === 'not-serving' ? 'not-serving' : 'serving',
+    );
+    const stalledMs = conditions[self] === 'commits-stalled' ? 5_000 : 0;
+    return scanOnce(
+      listSockets(scenario, self),
+      {
+        profile,
+        podName: toAddress(self),
+        ensemble: listByAddress(...addresses.slice(0, listSizes[self])),
+      },
+      {
+        podAddresses: [toAddress(self)],
+        asked: {
+          ...peers([], answers),
+          server: { ...recordServerStatus(null, status, 0), stalledMs },
+        },
+      },
+    );
+  };
+  const responses = addresses.map((address, index): [string, PeerResponse] => [
+    address,
+    withoutProbe.includes(index)
+      ? { kind: 'refused', reason: 'refused' }
+      : readReport(JSON.stringify(scan(index, new Map())), 1),
+  ]);
+  return (self) => {
+    assert.ok(self < conditions.length);
+    const answers = new Map(
+      responses.slice(0, listSizes[self]).filter((_, index) => index !== self),
+    );
+    const report = scan(self, answers);
+    const view = buildEnsembleView({ own: report, answers, profile, observers: new Set() });
+    return { report, model: buildQuorumModel(view, profile.quorum) };
+  };
+}
