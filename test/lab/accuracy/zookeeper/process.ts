@@ -71,6 +71,8 @@ export const PROCESS_SCENARIOS: Readonly<Record<string, Scenario>> = {
     const { follower } = await startEnsemble(lab, { configuration: ['maxClientCnxns=60'] });
     follower.writer.reconnects = true;
     await leakSessions(follower, 70);
+    // The leak continues, so that it also takes any slot that a health check has just released.
+    setInterval(() => leakSessions(follower, 1), 200);
     await lab.observe({
       seconds: 25,
       victim: follower,
