@@ -38,6 +38,11 @@ test('the time of slow writes is not scored', () => {
   assert.equal(drawTimeline(member.writes, INTERVAL), '##~~~~####');
 });
 
+test('a slow write does not split a period with a wrong verdict', () => {
+  const scores = scoreChecks([createHistory('####~~####', '.')], INTERVAL);
+  assert.deepEqual(scores, { gated: { falselyReady: [], falselyUnready: [8] } });
+});
+
 test('only a single period of over 15 s is a lasting error', () => {
   assert.equal(hasLastingError({ falselyReady: [15, 15], falselyUnready: [] }), false);
   assert.equal(hasLastingError({ falselyReady: [], falselyUnready: [15.1] }), true);

@@ -63,7 +63,7 @@ export class RecordingLab implements Lab {
     this.#samplers.push(sampler);
     const hasReports = () => PROBES.every((probe) => sampler.reports[probe].length > 0);
     assert.ok(
-      await waitUntil(hasReports, RECOVERY_TIMEOUT_MS),
+      await waitUntil(hasReports, SERVING_TIMEOUT_MS),
       `the probes of ${member.pod.name} did not start`,
     );
   }

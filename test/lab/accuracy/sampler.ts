@@ -14,9 +14,11 @@ export const PROBE_PORTS = { gated: AGENT_PORT, passive: AGENT_PORT + 1 } as con
 export const WRITE_TIMEOUT_MS = 5000;
 /** Either verdict is defensible for a member whose writes are slower than this. */
 const SLOW_WRITE_MS = 2000;
-/** The `timeoutSeconds` and `periodSeconds` of the gate's readinessProbe. */
+/** The `timeoutSeconds` of the gate's readinessProbe. */
 export const CHECK_TIMEOUT_MS = 2000;
-const CHECK_INTERVAL_MS = 1000;
+const CHECK_INTERVAL_MS = 2000;
+/** Reports are expensive, and detection times are only summarized for the gated probe. */
+const REPORT_INTERVALS_MS = { gated: 1000, passive: 4000 };
 
 /** Records one member's writes, checks and reports until the process exits. */
 export interface Sampler extends MemberHistory {
@@ -88,7 +90,7 @@ export function startSampler(member: LabMember, client: MemberClient, intervalMs
 }
 
 function sampleReports(member: LabMember, probe: ProbeName): Sample<Report>[] {
-  return sample(CHECK_INTERVAL_MS, async () => {
+  return sample(REPORT_INTERVALS_MS[probe], async () => {
     const response = await queryProbe(member, probe, '/api/v1/report').catch(() => null);
     if (!response?.ok) return undefined;
     const report: Report = JSON.parse(response.body);

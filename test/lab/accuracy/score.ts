@@ -55,7 +55,9 @@ export function scoreChecks(
       const verdicts = resample(samples, interval);
       const measureWrong = (verdict: boolean): number[] =>
         measurePeriods(
-          verdicts.map((value, step) => value === verdict && truth[step] === !verdict),
+          truth.flatMap((commits, step) =>
+            commits === null ? [] : commits !== verdict && verdicts[step] === verdict,
+          ),
         );
       scores[name] ??= { falselyReady: [], falselyUnready: [] };
       scores[name].falselyReady.push(...measureWrong(true));
