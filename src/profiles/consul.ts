@@ -51,7 +51,7 @@ export const consul: Profile = {
   },
   ready:
     'the server is the leader and is connected to a majority, or has a working connection to the leader',
-  checkedAgainst: null,
+  checkedAgainst: 'real servers, 1.7.3 from conda-forge',
 };
 
 export const consulDetectionRules: DetectionRules = {

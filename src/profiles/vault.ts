@@ -92,7 +92,7 @@ export const vault: Profile = {
   },
   ready:
     'the server is the leader and is connected to a majority, or has a working connection to the leader',
-  checkedAgainst: null,
+  checkedAgainst: 'real servers, Vault 2.0.1 from conda-forge',
 };
 
 export const vaultDetectionRules: DetectionRules = {

@@ -21,7 +21,7 @@ interface Proxy {
   readonly askedAllMs: number[];
   readonly askedFailuresMs: number[];
   taken: TimedResponse<EnvoyResponse> | null;
-  /** Failed connects as they were counted, by address. */
+  /** The counted connection failures, by address. */
   readonly counted: Map<string, number>;
   pass(ms: number): Promise<void>;
   shown(): readonly ConnectFailures[] | null;
@@ -43,7 +43,7 @@ function answered(
   };
 }
 
-/** A proxy asked by hand-driven time. */
+/** Creates a poller with a fake proxy and a fake clock. */
 function proxy(): Proxy {
   const time = createFakeClock();
   const one: Proxy = {
@@ -84,12 +84,12 @@ function proxy(): Proxy {
     },
   });
   const repeat = (): void => void ask().then((afterMs) => time.schedule(repeat, afterMs));
-  // Not before the test has said how the proxy answers.
+  // The first poll waits until the test has set the proxy's responses.
   time.schedule(repeat, 0);
   return one;
 }
 
-test('failed connects are asked for each 3 s while they matter, and the rest each 15 s alone', async () => {
+test('connection failures are polled every 3 s while they matter, and the configuration every 15 s', async () => {
   const one = proxy();
   await one.pass(15_000);
   assert.deepEqual(one.askedFailuresMs, []);
@@ -99,7 +99,7 @@ test('failed connects are asked for each 3 s while they matter, and the rest eac
   assert.deepEqual(one.askedFailuresMs, [18_000, 21_000, 24_000, 27_000]);
 });
 
-test('failures that the proxy forgot after 5 s are kept, the highest of them', async () => {
+test('the highest failure count is kept after the proxy has forgotten it', async () => {
   const one = proxy();
   one.matters = true;
   const shown: number[] = [];
@@ -109,14 +109,14 @@ test('failures that the proxy forgot after 5 s are kept, the highest of them', a
     shown.push(one.shown()?.[0]?.failures ?? 0);
   }
   assert.deepEqual(shown, [0, 4, 4, 7, 7]);
-  // Fewer than before means that the proxy began anew.
+  // A lower count means that the proxy has reset its counter.
   assert.deepEqual(one.counted, new Map([[PEER.address, 4 + 2 + 5]]));
-  // The answers to the whole question hold none of it.
+  // The full responses contain no failures.
   await one.pass(60_000);
   assert.deepEqual(one.shown(), [{ ...PEER, failures: 7 }]);
 });
 
-test('failed connects are counted on, and anew where the proxy showed nothing of the peer in between', async () => {
+test('the failure counter adds increases, and restarts from zero if the proxy forgot the peer', async () => {
   const one = proxy();
   one.matters = true;
   for (const failures of [[0], [3], [3], [], [4], [6]]) {
@@ -129,7 +129,7 @@ test('failed connects are counted on, and anew where the proxy showed nothing of
   assert.deepEqual(one.counted, new Map([[PEER.address, 3 + 4 + 2]]));
 });
 
-test('failures of which nothing was shown for ten minutes are old', async () => {
+test('failures expire ten minutes after the proxy last reported them', async () => {
   const one = proxy();
   one.all = answered([
     { ...PEER, failures: 4 },
@@ -143,14 +143,14 @@ test('failures of which nothing was shown for ten minutes are old', async () => 
   assert.deepEqual(one.shown(), [{ ...OTHER, failures: 1 }]);
 });
 
-test('where they could not be had and none is kept, the failures are not known', async () => {
+test('failures are unknown if the request fails and none are remembered', async () => {
   const one = proxy();
   one.all = answered(null);
   await one.pass(0);
   assert.equal(one.shown(), null);
 });
 
-test('what was too long is not asked for again for half an hour, nor the failures of such a proxy', async () => {
+test('an oversized request is skipped for half an hour, and so is the failure poll', async () => {
   const one = proxy();
   one.matters = true;
   one.all = answered(null, ['peers']);
@@ -158,12 +158,12 @@ test('what was too long is not asked for again for half an hour, nor the failure
   one.all = answered([]);
   await one.pass(1_830_000);
   assert.deepEqual(one.asked[0]?.skip, []);
-  assert.ok(one.asked.slice(1, 120).every(({ skip: leaveOut }) => leaveOut?.join() === 'peers'));
+  assert.ok(one.asked.slice(1, 120).every(({ skip }) => skip?.join() === 'peers'));
   assert.deepEqual(one.asked.at(-1)?.skip, []);
   assert.ok(one.askedFailuresMs.every((atMs) => atMs >= 1_800_000));
 });
 
-test('a proxy that was away is asked for all again', async () => {
+test('all parts are requested again after the proxy was unavailable', async () => {
   const one = proxy();
   one.all = answered(null, ['peers']);
   await one.pass(0);
@@ -174,7 +174,7 @@ test('a proxy that was away is asked for all again', async () => {
   assert.deepEqual(one.asked.at(-1)?.skip, []);
 });
 
-test('a proxy that does not know the filter is not asked often', async () => {
+test('the frequent poll stops if the proxy ignores the filter', async () => {
   const one = proxy();
   one.matters = true;
   one.failures = { kind: 'too-long' };
@@ -183,7 +183,7 @@ test('a proxy that does not know the filter is not asked often', async () => {
   assert.equal(one.askedAllMs.length, 9);
 });
 
-test('an admin that failed is not asked for failures either', async () => {
+test('failures are not polled while the admin interface is unavailable', async () => {
   const one = proxy();
   one.matters = true;
   one.all = { kind: 'failed', reason: 'ECONNREFUSED' };

@@ -60,7 +60,7 @@ function proxyDelivering(kind: 'loopback' | 'unknown'): EnvoyResponse {
   };
 }
 
-/** A proxy that is asked for all, and never for its failed connects alone. */
+/** A proxy that fails the test if the poller requests only the connection failures. */
 function proxy(all: EnvoyQueries['all']): EnvoyQueries {
   return { all, failures: () => assert.fail('asked for failures') };
 }
@@ -91,7 +91,7 @@ function asking(time: FakeClock, sources: Partial<PollerDependencies>): Pollers 
   });
 }
 
-test('what is not opted into is never asked', async () => {
+test('no source is queried unless it is enabled', async () => {
   const time = createFakeClock();
   const nothing = asking(time, {
     isAnswered: () => assert.fail('tried'),
@@ -103,7 +103,7 @@ test('what is not opted into is never asked', async () => {
   assert.deepEqual(nothing.getResults(), { server: null, srvr: null, envoy: null, peers: null });
 });
 
-test('each source has its own pace: server 5 s, proxy 15 s, peers 1 s', async () => {
+test('the server is polled every 2 s, the proxy every 15 s and the peers every second', async () => {
   const time = createFakeClock();
   const srvr = createFakeSource<SrvrResponse>(time, SERVING);
   const envoy = createFakeSource<EnvoyResponse>(time, proxyDelivering('unknown'));
@@ -125,7 +125,7 @@ test('each source has its own pace: server 5 s, proxy 15 s, peers 1 s', async ()
   );
 });
 
-test('a source that does not answer is not asked again meanwhile, and holds up no other', async () => {
+test('a hanging source gets no second request and does not delay the other sources', async () => {
   const time = createFakeClock();
   const srvr = createFakeSource<SrvrResponse>(time, null);
   const envoy = createFakeSource<EnvoyResponse>(time, null);
@@ -148,7 +148,7 @@ test('a source that does not answer is not asked again meanwhile, and holds up n
   assert.equal(Math.max(srvr.most(), envoy.most(), peers.most()), 1);
 });
 
-test('another role is asked about at once', async () => {
+test('a refresh queries the server immediately', async () => {
   const time = createFakeClock();
   const srvr = createFakeSource<SrvrResponse>(time, SERVING);
   const asked = asking(time, { server: createServerQuery(srvr.ask) });
@@ -160,7 +160,7 @@ test('another role is asked about at once', async () => {
   assert.equal(asked.getResults().srvr?.atMs, 1_234);
 });
 
-test('another role during a question is asked about once that is answered', async () => {
+test('a refresh during a request queries the server again after the response', async () => {
   const time = createFakeClock();
   const srvr = createFakeSource<SrvrResponse>(time, null);
   const asked = asking(time, { server: createServerQuery(srvr.ask) });
@@ -174,7 +174,7 @@ test('another role during a question is asked about once that is answered', asyn
   assert.equal(srvr.most(), 1);
 });
 
-test('each answer is taken with its time, one that says that it failed too', async () => {
+test('every response is recorded with its time, including a failure', async () => {
   const time = createFakeClock();
   const srvr = createFakeSource<SrvrResponse>(time, SERVING);
   const asked = asking(time, { server: createServerQuery(srvr.ask) });
@@ -187,7 +187,7 @@ test('each answer is taken with its time, one that says that it failed too', asy
   }
 });
 
-test('peers fall silent: asked again at once, and isolated with the second time-out', async () => {
+test('silent peers are retried immediately, and the second timeout means isolation', async () => {
   const time = createFakeClock();
   const peers = createFakeSource(time, both(answered()));
   const attempts: string[] = [];
@@ -212,7 +212,7 @@ test('peers fall silent: asked again at once, and isolated with the second time-
   assert.equal(peers.askedAtMs.at(-1), 4_100);
 });
 
-test('without a client port nobody is tried, and no server is asked', async () => {
+test('no connection is attempted if the system has no client port', async () => {
   const time = createFakeClock();
   const peers = createFakeSource(time, both(TIMEOUT));
   const asked = asking(time, {
@@ -227,7 +227,7 @@ test('without a client port nobody is tried, and no server is asked', async () =
   assert.equal(asked.getResults().peers?.answer.answers.size, 2);
 });
 
-test('silence means nothing any more 30 s after the last answer', async () => {
+test('timeouts stop counting as isolation 30 s after the last response', async () => {
   const time = createFakeClock();
   const peers = createFakeSource(time, both(answered()));
   const asked = asking(time, { peers: peers.ask });
@@ -240,7 +240,7 @@ test('silence means nothing any more 30 s after the last answer', async () => {
   assert.equal(isolation(asked, time), 'connected');
 });
 
-test("a policy that drops what goes to the probe's port isolates nobody: the client port answers", async () => {
+test('a blocked probe port is not isolation if the client port responds', async () => {
   const time = createFakeClock();
   const peers = createFakeSource(time, both(answered()));
   const asked = asking(time, { peers: peers.ask, isAnswered: async () => true });
@@ -253,7 +253,7 @@ test("a policy that drops what goes to the probe's port isolates nobody: the cli
   }
 });
 
-test('one peer whose client port answers is enough of three members not to be isolated', async () => {
+test('one of three members is not isolated if the client port of one peer responds', async () => {
   const time = createFakeClock();
   const peers = createFakeSource(time, both(answered()));
   const isAnswered = async (address: string): Promise<boolean> => address === '10.96.7.10';
@@ -265,7 +265,7 @@ test('one peer whose client port answers is enough of three members not to be is
   assert.equal(isolation(asked, time), 'connected');
 });
 
-test('observers are asked, but their silence cuts nobody off', async () => {
+test('observers are queried, but their timeouts do not count as isolation', async () => {
   const time = createFakeClock();
   const peers = createFakeSource(time, both(answered()));
   const members = MEMBERS.map((member) => ({ ...member, voter: false }));
@@ -278,7 +278,7 @@ test('observers are asked, but their silence cuts nobody off', async () => {
   assert.equal(isolation(asked, time), 'connected');
 });
 
-test('only members with an address are asked, at their first and at the port of the probe', async () => {
+test('members are queried on the probe port of their first address, if they have one', async () => {
   const time = createFakeClock();
   const asked: string[] = [];
   const members: readonly QueryableMember[] = [
@@ -296,7 +296,7 @@ test('only members with an address are asked, at their first and at the port of 
   assert.deepEqual(asked, ['zk-1 10.96.6.11 4888']);
 });
 
-test('after the stop nothing is asked any more', async () => {
+test('no source is queried after stop', async () => {
   const time = createFakeClock();
   const srvr = createFakeSource<SrvrResponse>(time, SERVING);
   const envoy = createFakeSource<EnvoyResponse>(time, proxyDelivering('unknown'));

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { createBoundedBuffer } from '../../src/collectors/bounded.ts';
 
-test('what fits comes out as it went in, however it was cut', () => {
+test('input within the limit is returned unchanged for any chunk size', () => {
   fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 5000 }), { maxLength: 20 }), (chunks) => {
       const all = Buffer.concat(chunks);
@@ -15,7 +15,7 @@ test('what fits comes out as it went in, however it was cut', () => {
   );
 });
 
-test('one byte too many is refused and nothing is kept', () => {
+test('input that exceeds the limit by one byte is discarded', () => {
   const buffer = createBoundedBuffer(3);
   assert.equal(buffer.add(Buffer.from('abc')), true);
   assert.equal(buffer.add(Buffer.from('d')), false);

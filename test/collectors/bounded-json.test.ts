@@ -5,7 +5,7 @@ import { parseBoundedJson } from '../../src/collectors/bounded.ts';
 
 const WIDE = 100_000;
 
-test('any JSON within the limits comes out as JSON.parse gives it', () => {
+test('JSON within the limit gives the same result as JSON.parse', () => {
   fc.assert(
     fc.property(fc.json(), (text) => {
       assert.deepEqual(parseBoundedJson(text, WIDE), { kind: 'json', value: JSON.parse(text) });
@@ -13,14 +13,14 @@ test('any JSON within the limits comes out as JSON.parse gives it', () => {
   );
 });
 
-test('a limit on all values refuses what holds more, however it is nested', () => {
+test('the limit counts values at every nesting level', () => {
   assert.equal(parseBoundedJson('[1,2,3]', 4).kind, 'json');
   for (const text of ['[1,2,3,4]', '{"a":{"b":{"c":{"d":1}}}}', '[[[[[]]]]]']) {
     assert.equal(parseBoundedJson(text, 4).kind, 'refused', text);
   }
 });
 
-test('what stands within a string is no value, and an escaped quote ends none', () => {
+test('punctuation and escaped quotes inside a string do not count as values', () => {
   const texts = [',,,,[[[[', '{"a":[1,2,3,4]}', '\\\\', '\\",[{,"\\'];
   for (const text of texts) {
     assert.equal(parseBoundedJson(JSON.stringify({ text }), 3).kind, 'json', text);
@@ -29,7 +29,7 @@ test('what stands within a string is no value, and an escaped quote ends none', 
   }
 });
 
-test('a text of as many values as it holds is let through at that limit, and refused below', () => {
+test('JSON is accepted exactly up to the limit', () => {
   const count = (value: unknown): number =>
     typeof value === 'object' && value !== null
       ? Object.values(value).reduce((sum: number, entry) => sum + count(entry), 1)
@@ -38,7 +38,7 @@ test('a text of as many values as it holds is let through at that limit, and ref
     fc.property(fc.jsonValue(), (value) => {
       const maxValues = count(value);
       const text = JSON.stringify(value);
-      // An empty list or object counts one more than it holds.
+      // An empty list or object counts as one extra value.
       const empty = text.match(/\[\]|\{\}/g)?.length ?? 0;
       const kind = (most: number) => parseBoundedJson(text, most).kind;
       assert.equal(kind(maxValues + empty), 'json');
@@ -47,7 +47,7 @@ test('a text of as many values as it holds is let through at that limit, and ref
   );
 });
 
-test('text that is no JSON is refused, and deep nesting overflows nothing', () => {
+test('invalid JSON is rejected, and deep nesting does not overflow the stack', () => {
   assert.equal(parseBoundedJson('<html>', WIDE).kind, 'refused');
   const deep = `${'['.repeat(50_000)}${']'.repeat(50_000)}`;
   assert.equal(parseBoundedJson(deep, WIDE).kind, 'json');

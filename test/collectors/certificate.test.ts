@@ -23,14 +23,14 @@ function file(t: TestContext, text: string): string {
   return join(folder, 'tls.crt');
 }
 
-test('of a chain the certificate counts that expires first, wherever it stands', async (t) => {
+test('the certificate that expires first is chosen from any position in a chain', async (t) => {
   assert.deepEqual(await readCertificate(CHAIN), LEAF);
   assert.deepEqual(await readCertificate(file(t, authority + leaf)), LEAF);
   const { subject } = await readCertificate(file(t, authority));
   assert.equal(subject, 'O=Lab, CN=quorum CA');
 });
 
-test('text around a certificate, as openssl prints it, is nothing to complain of', async (t) => {
+test('the text that openssl prints around a certificate is ignored', async (t) => {
   const path = file(t, `Certificate:\r\n    Data:\r\n${leaf.replaceAll('\n', '\r\n')}`);
   assert.deepEqual(await readCertificate(path), LEAF);
 });
@@ -59,14 +59,14 @@ for (const [what, text, complaint] of [
   });
 }
 
-test('a file that is not there is refused by its name', async () => {
+test('the error for a missing file names the file', async () => {
   await assert.rejects(
     readCertificate('/nowhere/tls.crt'),
     /certificate file \/nowhere\/tls\.crt cannot be read: ENOENT.*is it mounted/,
   );
 });
 
-test('any text is either understood or refused in one line', async (t) => {
+test('any text is either parsed or rejected with a one-line error', async (t) => {
   const path = file(t, '');
   const pieces = fc.oneof(
     fc.constantFrom(...leaf.split('\n'), '-----BEGIN CERTIFICATE-----'),
@@ -84,7 +84,7 @@ test('any text is either understood or refused in one line', async (t) => {
   );
 });
 
-test('a renewed file is followed after a minute; one that is broken is told each time, and nothing is known then', async (t) => {
+test('a renewed file is reloaded after a minute, and an invalid file clears the certificate', async (t) => {
   const path = file(t, leaf);
   let nowMs = 0;
   const told: string[] = [];
@@ -107,7 +107,7 @@ test('a renewed file is followed after a minute; one that is broken is told each
   assert.equal(await after(60_000, leaf), LEAF.subject);
 });
 
-test('at the start a file that cannot be understood is refused', async (t) => {
+test('an invalid file is rejected at start-up', async (t) => {
   const edges = { clock: () => 0, onError: assert.fail };
   await assert.rejects(watchCertificate(file(t, 'nothing'), edges), /holds no certificate/);
 });

@@ -14,7 +14,7 @@ function twoFiles(t: TestContext): { settings: string; certificate: string } {
   return files;
 }
 
-test('what is written just after it was read is read at the next poll', async (t) => {
+test('a change right after a read is loaded by the next poll', async (t) => {
   for (const written of ['settings', 'certificate'] as const) {
     const files = twoFiles(t);
     let writes = true;
@@ -33,7 +33,7 @@ test('what is written just after it was read is read at the next poll', async (t
   }
 });
 
-test('a state of the files that cannot be used is told once, and the last good one stays', async (t) => {
+test('an invalid change is reported once, and the previous value stays', async (t) => {
   const { settings, certificate } = twoFiles(t);
   const troubles: string[] = [];
   const file = await watchFiles(

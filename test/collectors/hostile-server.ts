@@ -3,14 +3,16 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 
 export interface HostileServer {
   readonly port: number;
-  /** Bytes that the server got rid of, whoever received them. */
+  /** The number of bytes written to connections that have since closed. */
   sentBytes(): number;
   /** Connections that are still open. */
   open(): number;
   close(): Promise<void>;
 }
 
-/** A TCP server, on a free port of 127.0.0.1 where nothing else is said, that does `behave` to each connection. */
+/**
+ * Starts a TCP server that calls `behave` for each connection. It defaults to a free loopback port.
+ */
 export async function startHostileServer(
   behave: (socket: Socket) => void,
   port = 0,
@@ -42,7 +44,7 @@ export async function startHostileServer(
   };
 }
 
-/** Writes `chunk` as fast as the other end takes it, for ever. */
+/** Writes `chunk` repeatedly, as fast as the client reads. */
 export function flood(socket: Socket, chunk: string | Buffer): void {
   const pump = (): void => {
     while (!socket.destroyed && socket.write(chunk));
@@ -51,7 +53,7 @@ export function flood(socket: Socket, chunk: string | Buffer): void {
   pump();
 }
 
-/** Writes `text` one byte at a time, for ever from its start again. */
+/** Writes `text` repeatedly, one byte at a time. */
 export function drip(socket: Socket, text: string, everyMs: number): void {
   let at = 0;
   const timer = setInterval(() => {
@@ -61,7 +63,7 @@ export function drip(socket: Socket, text: string, everyMs: number): void {
   socket.on('close', () => clearInterval(timer));
 }
 
-/** Resolves when the connections that a client should have dropped are gone. */
+/** Resolves when all connections have closed. */
 export async function waitUntilClosed(server: HostileServer): Promise<void> {
   while (server.open() > 0) await new Promise((resolve) => setImmediate(resolve));
 }

@@ -7,7 +7,7 @@ import { watchInterfaces } from '../../src/collectors/interfaces.ts';
 
 const IPV4 = { family: 'IPv4', netmask: '', mac: '', internal: false, cidr: null } as const;
 
-test('where the kernel refuses to list addresses, they are not known, and asking anew says why', () => {
+test('the addresses are unknown if the kernel denies the listing, and refresh throws the reason', () => {
   const watch = watchInterfaces('/proc', () => {
     throw new Error('uv_interface_addresses returned EPERM');
   });
@@ -16,7 +16,7 @@ test('where the kernel refuses to list addresses, they are not known, and asking
   assert.throws(watch.refresh, /EPERM/);
 });
 
-test('addresses are listed anew when that is asked for, and not for each report', () => {
+test('the addresses are cached until the next refresh', () => {
   let address = '10.0.0.1';
   let listings = 0;
   const watch = watchInterfaces('/proc', () => {
@@ -32,7 +32,7 @@ test('addresses are listed anew when that is asked for, and not for each report'
   assert.deepEqual(watch.addresses(), ['10.0.0.2']);
 });
 
-test('MTU and state are those of sysfs, and unknown without it', (t) => {
+test('the MTU and the state come from sysfs, and are unknown without it', (t) => {
   const sys = mkdtempSync(join(tmpdir(), 'sys-'));
   t.after(() => rmSync(sys, { recursive: true }));
   const device = join(sys, 'class/net/eth0');

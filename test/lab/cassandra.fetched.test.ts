@@ -14,10 +14,10 @@ describe('three nodes of Cassandra', { skip }, () => {
   });
   after(() => ensemble.stop());
 
-  it('follows a member that is killed and comes back', () =>
+  it('detects a killed member and its recovery', () =>
     testKilledMember(ensemble, 1, { notReadyWithinMs: 1500, timeoutMs: 8000 }));
-  it('tells a member cut off from the others', () =>
+  it('detects an isolated member', () =>
     testIsolatedMember(ensemble, 0, { notReadyWithinMs: 8000, timeoutMs: 35_000 }));
-  it('tells a hung process', () =>
+  it('detects a hung server', () =>
     testHungMember(ensemble, 2, { notReadyWithinMs: 20_000, timeoutMs: 25_000 }));
 });

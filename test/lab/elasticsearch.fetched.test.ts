@@ -24,13 +24,14 @@ describe('three nodes of Elasticsearch', { skip }, () => {
   });
   after(() => ensemble.stop());
 
-  it('follows a member that is killed and comes back', async () =>
+  it('detects a killed member and its recovery', async () =>
     testKilledMember(ensemble, await follower(ensemble), {
       notReadyWithinMs: 1500,
       timeoutMs: 3000,
     }));
-  // Its checks fail three times, after ten seconds each: silence withdraws readiness after 0.8 of that.
-  it('tells a member cut off from the others by their silence, before it looks for another master', async () =>
+  // The node gives up after three checks of 10 s, and the probe withdraws readiness after 80 % of
+  // that time.
+  it('detects an isolated node from missing heartbeats before the node starts an election', async () =>
     testIsolatedMember(
       ensemble,
       await follower(ensemble),
@@ -40,21 +41,21 @@ describe('three nodes of Elasticsearch', { skip }, () => {
       },
       'some',
     ));
-  it('knows an elected master cut off from the others long before it knows itself', async () =>
+  it('detects an isolated master long before the master does', async () =>
     testIsolatedMember(ensemble, await findElectedMaster(ensemble), {
       notReadyWithinMs: 4000,
       timeoutMs: 50_000,
-      // Without a master nobody hears anybody, until the others have elected another.
+      // The other nodes exchange no heartbeats until they have elected a new master.
       othersReadyMs: 20_000,
     }));
-  it('tells a hung process', async () =>
+  it('detects a hung server', async () =>
     testHungMember(ensemble, await follower(ensemble), {
       notReadyWithinMs: 45_000,
       timeoutMs: 45_000,
     }));
 });
 
-describe('three nodes of Elasticsearch whose probes ask each other', { skip }, () => {
+describe('three Elasticsearch nodes with --ask peers', { skip }, () => {
   let ensemble: SystemEnsemble;
 
   before(async () => {
@@ -63,7 +64,7 @@ describe('three nodes of Elasticsearch whose probes ask each other', { skip }, (
   });
   after(() => ensemble.stop());
 
-  it('know at once a member cut off from the others', async () =>
+  it('detects an isolated node within seconds', async () =>
     testIsolationWithPeerQueries(ensemble, await follower(ensemble), {
       notReadyWithinMs: 4000,
       timeoutMs: 8000,

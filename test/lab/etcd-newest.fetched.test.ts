@@ -14,10 +14,10 @@ describe("three members of etcd's newest release", { skip }, () => {
   });
   after(() => ensemble.stop());
 
-  it('knows a member cut off from its majority before the others do', () =>
+  it('detects an isolated member', () =>
     testIsolatedMember(ensemble, 0, { notReadyWithinMs: 4000, timeoutMs: 8000 }));
-  it('follows a member that is killed and comes back', () =>
+  it('detects a killed member and its recovery', () =>
     testKilledMember(ensemble, 1, { notReadyWithinMs: 1500, timeoutMs: 3000 }));
-  it('reports a hung process', () =>
+  it('detects a hung server', () =>
     testHungMember(ensemble, 2, { notReadyWithinMs: 25_000, timeoutMs: 25_000 }));
 });

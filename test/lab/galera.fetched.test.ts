@@ -14,10 +14,10 @@ describe('three nodes of Galera Cluster', { skip }, () => {
   });
   after(() => ensemble.stop());
 
-  it('knows a member cut off from its majority', () =>
+  it('detects an isolated member', () =>
     testIsolatedMember(ensemble, 1, { notReadyWithinMs: 4000, timeoutMs: 20_000 }));
-  it('follows a member that is killed and comes back', () =>
+  it('detects a killed member and its recovery', () =>
     testKilledMember(ensemble, 2, { notReadyWithinMs: 1500, timeoutMs: 3000 }));
-  it('reports a hung process', () =>
+  it('detects a hung server', () =>
     testHungMember(ensemble, 1, { notReadyWithinMs: 25_000, timeoutMs: 25_000 }));
 });

@@ -23,12 +23,12 @@ const skip = await checkRequirements(NEEDS.etcdTls);
 const FOUND_MS = 120_000;
 const PEER_RESTARTED_MS = 20_000;
 const KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
-/** Valid for as long as a run takes. */
+/** The certificates only need to outlast the test. */
 const DAYS = ['-days', '2'];
 
 const authority = (name: string): string => join(getWorkspace().directory, `${name}.pem`);
 
-/** Makes an authority, its key beside its certificate. */
+/** Creates a certificate authority, with its key next to its certificate. */
 async function makeAuthority(name: string): Promise<void> {
   const file = authority(name);
   await run('openssl', [
@@ -37,7 +37,10 @@ async function makeAuthority(name: string): Promise<void> {
   ]);
 }
 
-/** Gives a member a certificate for its address, signed by this authority; it trusts the lab's own alone. */
+/**
+ * Issues a member's certificate from the given authority. The member still trusts only the lab's
+ * authority.
+ */
 async function certify({ directory, pod }: Place, by: string): Promise<void> {
   const at = (name: string): string => join(directory, 'tls', name);
   await mkdir(join(directory, 'tls'), { recursive: true });
@@ -82,7 +85,7 @@ const secured: System = {
     }),
 };
 
-describe('three members of etcd that prove to each other who they are', { skip }, () => {
+describe('three etcd members with mutual TLS', { skip }, () => {
   let ensemble: SystemEnsemble;
 
   before(async () => {
@@ -91,7 +94,7 @@ describe('three members of etcd that prove to each other who they are', { skip }
   });
   after(() => ensemble.stop());
 
-  it('say nothing of a handshake while one of them restarts', async () => {
+  it('reports no handshake failure while a member restarts', async () => {
     const { watch, fabric } = ensemble;
     const { server } = getMember(ensemble, 1);
     const raised = collectFindings(watch, fabric);
@@ -106,7 +109,7 @@ describe('three members of etcd that prove to each other who they are', { skip }
     await waitUntilHealthy(ensemble);
   });
 
-  it('name the one whose certificate is of another authority, and are silent once it is right', async () => {
+  it('reports a member with an untrusted certificate until it is replaced', async () => {
     const { watch, fabric } = ensemble;
     const subject = getMember(ensemble, 2);
     const raised = collectFindings(watch, fabric);

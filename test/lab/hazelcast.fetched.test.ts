@@ -14,10 +14,10 @@ describe('three members of Hazelcast', { skip }, () => {
   });
   after(() => ensemble.stop());
 
-  it('follows a member that is killed and comes back', () =>
+  it('detects a killed member and its recovery', () =>
     testKilledMember(ensemble, 1, { notReadyWithinMs: 1500, timeoutMs: 3000 }));
-  it('knows a member cut off from all others before the others do', () =>
+  it('detects an isolated member', () =>
     testIsolatedMember(ensemble, 0, { notReadyWithinMs: 20_000, timeoutMs: 90_000 }));
-  it('reports a hung process', () =>
+  it('detects a hung server', () =>
     testHungMember(ensemble, 2, { notReadyWithinMs: 40_000, timeoutMs: 40_000 }));
 });

@@ -15,12 +15,12 @@ for (const roles of ['controller', 'broker,controller'] as const) {
     });
     after(() => ensemble.stop());
 
-    it('follows a member that is killed and comes back', () =>
+    it('detects a killed member and its recovery', () =>
       testKilledMember(ensemble, findFollower(ensemble), {
         notReadyWithinMs: 1500,
         timeoutMs: 8000,
       }));
-    it('tells a member cut off from the others', () =>
+    it('detects an isolated member', () =>
       testIsolatedMember(
         ensemble,
         findFollower(ensemble),

@@ -15,27 +15,27 @@ describe('three nodes of NiFi', { skip }, () => {
   });
   after(() => ensemble.stop());
 
-  it('are healthy while their heartbeats come and go', () =>
+  it('stay healthy while heartbeat connections open and close', () =>
     testShortLivedConnections(ensemble, 'cluster', 20_000));
-  it('stay ready where one is cut off', async () => {
+  it('stay ready if one node is isolated', async () => {
     const { other } = await findNodeRoles(ensemble);
     await testUndetectableIsolation(ensemble, other, { reporters: [other], timeoutMs: 15_000 });
   });
-  it('stay ready where the coordinator is cut off, which the others cannot reach', async () => {
+  it('stay ready if the coordinator is isolated', async () => {
     const { coordinator, other, third } = await findNodeRoles(ensemble);
     await testUndetectableIsolation(ensemble, coordinator, {
       reporters: [other, third],
       timeoutMs: 15_000,
     });
   });
-  it('follow one that is killed and comes back', async () => {
+  it('detect a killed node and its recovery', async () => {
     const { other } = await findNodeRoles(ensemble);
     await testKilledMember(ensemble, other, {
       notReadyWithinMs: 1500,
       timeoutMs: 8000,
     });
   });
-  it('tell one that hangs', async () => {
+  it('detect a hung node', async () => {
     const { other } = await findNodeRoles(ensemble);
     await testHungMember(ensemble, other, {
       notReadyWithinMs: null,

@@ -19,20 +19,21 @@ describe('three nodes of OpenSearch', { skip }, () => {
   });
   after(() => ensemble.stop());
 
-  it('follows a member that is killed and comes back', async () =>
+  it('detects a killed member and its recovery', async () =>
     testKilledMember(ensemble, await follower(ensemble), {
       notReadyWithinMs: 1500,
       timeoutMs: 3000,
     }));
-  // Its checks fail three times, after ten seconds each: silence withdraws readiness after 0.8 of that.
-  it('reports a member cut off from the others', async () =>
+  // The node gives up after three checks of 10 s, and the probe withdraws readiness after 80 % of
+  // that time.
+  it('detects an isolated member', async () =>
     testIsolatedMember(
       ensemble,
       await follower(ensemble),
       { notReadyWithinMs: 26_000, timeoutMs: 60_000 },
       'some',
     ));
-  it('reports a hung process', async () =>
+  it('detects a hung server', async () =>
     testHungMember(ensemble, await follower(ensemble), {
       notReadyWithinMs: 45_000,
       timeoutMs: 45_000,

@@ -21,7 +21,7 @@ const WATCHED_MS = 25_000;
 const TOOL_PATIENCE_S = 5;
 const LEADER_TRIES = 10;
 
-/** The number of the member that leads by its own word; -1 where none says so. */
+/** Returns the index of the member that reports itself as the leader, or -1. */
 async function leaderOf({ members }: SystemEnsemble): Promise<number> {
   const command = ['etcdctl', '--command-timeout=4s', 'endpoint', 'status', '--write-out=simple'];
   for (let tries = 0; tries < LEADER_TRIES; tries += 1) {
@@ -49,7 +49,7 @@ function rolesOf(size: number, leader: number): Roles {
   return { leader, hub, others };
 }
 
-/** What is severed, by who leads. */
+/** Chooses the partition, given the current leader. */
 type Scenario = readonly [name: string, finds: boolean, severed: (roles: Roles) => Partition];
 
 const CHAINED: Scenario = [
@@ -130,7 +130,7 @@ async function play(ensemble: SystemEnsemble, [name, finds, severed]: Scenario):
   else assert.deepEqual(follow.raised, []);
 }
 
-describe('members of etcd, some of whom cannot reach each other', { skip }, () => {
+describe('etcd members in a partial network partition', { skip }, () => {
   it('three in a chain, as in the outage of 2020-11-02', async () => {
     const ensemble = await startSystem({ ...etcd, label: 'etcd3' }, ['--ask=peers']);
     try {
@@ -140,7 +140,7 @@ describe('members of etcd, some of whom cannot reach each other', { skip }, () =
     }
   });
 
-  it('five of them', async () => {
+  it('five members', async () => {
     const ensemble = await startSystem({ ...etcd, label: 'etcd5', size: 5 }, ['--ask=peers']);
     try {
       for (const scenario of OF_FIVE) await play(ensemble, scenario);

@@ -14,10 +14,10 @@ describe('three nodes of RabbitMQ', { skip }, () => {
   });
   after(() => ensemble.stop());
 
-  it('tells a member cut off from its majority', () =>
+  it('detects an isolated member', () =>
     testIsolatedMember(ensemble, 0, { notReadyWithinMs: 6000, timeoutMs: 25_000 }));
-  it('follows a member that is killed and comes back', () =>
+  it('detects a killed member and its recovery', () =>
     testKilledMember(ensemble, 1, { notReadyWithinMs: 1500, timeoutMs: 3000 }));
-  it('tells a hung process, which must be restarted once it goes on', () =>
+  it('detects a hung node, which needs a restart after it resumes', () =>
     testHungMember(ensemble, 2, { notReadyWithinMs: 25_000, timeoutMs: 25_000 }, resumeAndRestart));
 });

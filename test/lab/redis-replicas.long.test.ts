@@ -14,12 +14,12 @@ describe('three masters of Redis Cluster with a replica each', { skip }, () => {
   });
   after(() => ensemble.stop());
 
-  it('tells a master cut off from the others, as pings go round', () =>
-    // Which node is pinged when is partly random: measured, but without a bound.
+  it('detects an isolated master from unacknowledged pings', () =>
+    // Redis pings nodes in a partly random order, so the time is measured but not asserted.
     testIsolatedMember(ensemble, 0, { notReadyWithinMs: null, timeoutMs: 18_000 }));
 });
 
-describe('the same, where the probes ask each other', { skip }, () => {
+describe('Redis Cluster with replicas and --ask peers', { skip }, () => {
   let ensemble: SystemEnsemble;
 
   before(async () => {
@@ -30,6 +30,6 @@ describe('the same, where the probes ask each other', { skip }, () => {
   });
   after(() => ensemble.stop());
 
-  it('knows a master cut off from the others without waiting for its pings', () =>
+  it('detects an isolated master without waiting for its pings', () =>
     testIsolatedMember(ensemble, 0, { notReadyWithinMs: 6000, timeoutMs: 18_000 }));
 });

@@ -7,7 +7,7 @@ import { CAPTURES } from '../support/captures.ts';
 
 const MEMBERS = ['10.96.8.10', '10.96.6.11', '10.96.7.10'];
 
-/** The sentence by which a server of the system calls its own quorum whole. */
+/** The output with which each system's own tool reports a complete quorum. */
 const WHOLE = new Map([
   ['redis-cluster', /^cluster_state:ok$/m],
   ['redis-sentinel', /^OK 3 usable Sentinels\. Quorum and failover authorization can be reached$/m],
@@ -17,7 +17,7 @@ const WHOLE = new Map([
 ]);
 
 const COUNTED = { size: 3, majority: 2, votes: 3, margin: 1 };
-/** What is told of systems without a majority. */
+/** The systems that have no majority. */
 const UNCOUNTED = { size: 3, majority: null, votes: null, margin: null };
 
 for (const [system, whole] of WHOLE) {
@@ -49,7 +49,7 @@ for (const line of expectations) {
   const folder = join(CAPTURES, 'others', system, scenario, moment, pod);
   test(`${system}, ${scenario} for ${moment}, pod ${pod}: ${role}, ready ${ready}, ${finding}`, async () => {
     assert.match(readFileSync(join(folder, 'says'), 'utf8'), new RegExp(word, 'm'));
-    // By its own address, by none, and where the number of members is all that is known.
+    // The result must hold with the pod's address, without it, and with only the ensemble size.
     const known = ['--members', MEMBERS.join(',')];
     for (const args of [
       [...known, '--pod-ip', MEMBERS[Number(pod)] ?? ''],
@@ -76,7 +76,7 @@ for (const line of expectations) {
   });
 }
 
-test('the captured moments tell of each fault', () => {
+test('the captures cover each kind of fault', () => {
   const scenarios = new Set(expectations.map((line) => line.split('\t')[1]));
   assert.deepEqual([...scenarios].sort(), ['cut', 'hung', 'killed', 'two-killed']);
 });

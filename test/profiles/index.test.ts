@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { overridePorts, PROFILES } from '../../src/profiles/index.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 
-test('every profile stands under its own name', () => {
+test('every profile is registered under its own name', () => {
   assert.deepEqual(
     [...PROFILES.keys()],
     [
@@ -28,7 +28,7 @@ test('every profile stands under its own name', () => {
   for (const [name, profile] of PROFILES) assert.equal(profile.name, name);
 });
 
-test("other ports take the place of a role's own, and nothing else changes", () => {
+test('a port override changes only the ports of that role', () => {
   const moved = overridePorts(zookeeper, new Map([['quorum', [2889, 2890]]]));
   assert.deepEqual(
     moved.ports.map(({ ports }) => ports),

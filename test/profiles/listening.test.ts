@@ -14,7 +14,7 @@ function on(ports: readonly number[], owner: Owner = SERVER): Listener[] {
 
 const known = (name: string, by: string) => ({ kind: 'known', name, by });
 
-test('every profile says which of its ports show it, by roles that it has', () => {
+test('the detection rules use only roles that the profile has', () => {
   for (const [name, { listening, ports }] of DETECTION_RULES) {
     const roles = PROFILES.get(name)?.ports.map(({ role }) => role) ?? [];
     for (const sign of [...listening.flat(), ...Object.keys(ports)]) {
@@ -23,7 +23,7 @@ test('every profile says which of its ports show it, by roles that it has', () =
   }
 });
 
-test('each system is known by its own ports, or called ambiguous where another one or any program has them', () => {
+test('each system is detected by its ports, unless other programs share them', () => {
   const shared = new Map<string, readonly string[]>();
   for (const profile of PROFILES.values()) {
     const ports = profile.ports.map((spec) => spec.ports[0] ?? 0);
@@ -36,7 +36,7 @@ test('each system is known by its own ports, or called ambiguous where another o
   assert.deepEqual([...shared.keys()].sort(), ['elasticsearch', 'kafka-kraft', 'opensearch']);
 });
 
-test('of two systems with the same ports, a further port of the owner shows which it is', () => {
+test('an additional port of the same owner distinguishes two systems with the same ports', () => {
   assert.deepEqual(detectFromListeners([on([9200, 9300])]), {
     kind: 'unclear',
     profiles: ['elasticsearch', 'opensearch'],
@@ -46,11 +46,11 @@ test('of two systems with the same ports, a further port of the owner shows whic
     detectFromListeners([on([9200, 9300, 9600])]),
     known('opensearch', 'ports 9200, 9300 and 9600 listen'),
   );
-  // Somebody else's 9600, such as that of Logstash.
+  // Another program, such as Logstash, owns port 9600.
   assert.equal(detectFromListeners([[...on([9200, 9300]), ...on([9600], OTHER)]]).kind, 'unclear');
 });
 
-test('the ports of one system that two owners have between them show nothing', () => {
+test('ports that belong to different owners do not identify a system', () => {
   assert.deepEqual(detectFromListeners([[...on([2379]), ...on([2380], OTHER)]]), {
     kind: 'unclear',
     profiles: ['etcd'],
@@ -60,7 +60,7 @@ test('the ports of one system that two owners have between them show nothing', (
   assert.equal(detectFromListeners([[...on([2379]), ...on([2380], unowned)]]).kind, 'known');
 });
 
-test('two systems in one pod, or in two members, are named', () => {
+test('two systems in one pod or in two members are both reported', () => {
   const both = detectFromListeners([on([2181, 3888, 8443, 11_443])]);
   assert.deepEqual(both, {
     kind: 'unclear',
@@ -71,14 +71,14 @@ test('two systems in one pod, or in two members, are named', () => {
   assert.equal(apart.kind, 'unclear');
 });
 
-test('members that show the same system, or nothing, are of one system', () => {
+test('a member without listeners does not prevent detection', () => {
   assert.deepEqual(
     detectFromListeners([on([2181, 3888]), on([]), on([2181, 2888, 3888])]),
     known('zookeeper', 'ports 2181, 2888 and 3888 listen'),
   );
 });
 
-test('a port that other programs use too is no proof', () => {
+test('a port that other programs also use does not identify a system', () => {
   assert.deepEqual(detectFromListeners([on([4369])]), {
     kind: 'unclear',
     profiles: ['rabbitmq'],
@@ -89,7 +89,7 @@ test('a port that other programs use too is no proof', () => {
   assert.deepEqual(detectFromListeners([]), { kind: 'nothing' });
 });
 
-test('other ports by role count in the place of the usual ones', () => {
+test('overridden ports replace the default ports in detection', () => {
   const moved = new Map([
     ['client', [2479]],
     ['peer', [2480]],
@@ -101,7 +101,7 @@ test('other ports by role count in the place of the usual ones', () => {
   assert.deepEqual(detectFromListeners([on([2379, 2380])], moved), { kind: 'nothing' });
 });
 
-test('ports of no known owner count for each owner, in whatever order', () => {
+test('a port with an unknown owner counts for every owner, in any order', () => {
   const listener = (port: number, owner: Owner) => ({ local: { address: '*', port }, owner });
   const rows = [
     listener(9042, SERVER),
@@ -117,7 +117,7 @@ test('ports of no known owner count for each owner, in whatever order', () => {
   assert.deepEqual(detectFromListeners([rows.toReversed()]), found);
 });
 
-test('whatever listens, what is known has a sign whose ports are open, and an order of rows changes nothing', () => {
+test('a detected system always has a matching signature, regardless of row order', () => {
   const port = fc.constantFrom(...DETECTION_PORTS, 22, 15_021);
   const owner = fc.constantFrom<Owner>(SERVER, OTHER, { kind: 'unknown' });
   const row = fc.record({ local: fc.record({ address: fc.constant('*'), port }), owner });
@@ -142,7 +142,7 @@ test('whatever listens, what is known has a sign whose ports are open, and an or
   );
 });
 
-test('a distribution is known by its own ports, and brings them along', () => {
+test('a distribution is detected by its ports, and the result includes them', () => {
   const listening = (...ports: number[]) =>
     detectFromListeners([ports.map((port) => ({ local: { address: '*', port }, owner: SERVER }))]);
   for (const [profile, { distributions = [] }] of DETECTION_RULES) {

@@ -5,8 +5,8 @@ import { code, renderTable } from './markdown-table.ts';
 /** Lists the built-in profiles and how each was tested. */
 export function renderSystems(): string {
   return renderTable(
-    ['System', 'Profile', 'Ports by role', 'Ready when', 'Checked against'],
-    [...PROFILES.values()].map(({ name, title, ports, ready, checkedAgainst }) => {
+    ['System', 'Profile', 'Ports by role', 'Checks', 'Connected when', 'Tested with'],
+    [...PROFILES.values()].map(({ name, title, ports, status, ready, checkedAgainst }) => {
       const byRole = ports.map(
         ({ role, ports: numbers, listens, alsoUsedBy }) =>
           `${role} ${numbers.join(', ')}${listens === 'optional' ? ' (optional)' : ''}${alsoUsedBy === undefined ? '' : ` (also ${alsoUsedBy})`}`,
@@ -15,8 +15,9 @@ export function renderSystems(): string {
         title,
         code(name),
         byRole.join('; '),
+        status === undefined ? 'connectivity only' : 'connectivity and service',
         ready,
-        checkedAgainst ?? 'unproven: from its sources alone',
+        checkedAgainst ?? 'unproven: written from its source code',
       ];
     }),
   );

@@ -24,7 +24,7 @@ interface Admin {
   readonly requests: string[];
 }
 
-/** An admin that answers as recorded, but for paths that contain `spoilt`. */
+/** Serves recorded admin responses, except for the path that the test breaks. */
 async function admin(
   t: TestContext,
   spoilt: string | null,
@@ -49,7 +49,7 @@ async function admin(
 const ask = (port: number, timeoutMs = 3000): Promise<EnvoyResponse> =>
   queryEnvoy({ watchedPorts: [2181, 2888, 3888], timeoutMs, maxBytes: 524_288, port });
 
-test('an admin that answers tells delivery, mTLS, failures, versions and the causes', async (t) => {
+test('the responses yield the delivery, the mTLS mode, failures, versions and causes', async (t) => {
   const { server, requests } = await admin(t, null);
   const answer = await ask(server.port);
   assert.ok(answer.kind === 'answered');
@@ -98,7 +98,7 @@ const spoilers: readonly (readonly [string, (socket: Socket) => void])[] = [
 ];
 
 for (const [title, spoil] of spoilers) {
-  test(`a clusters answer that ${title} leaves the delivery unknown, never healthy`, async (t) => {
+  test(`a clusters response that ${title} leaves the delivery unknown`, async (t) => {
     const { server } = await admin(t, 'dynamic_active_clusters', spoil);
     const answer = await ask(server.port, 1_000);
     assert.ok(answer.kind === 'answered');
@@ -111,7 +111,7 @@ for (const [title, spoil] of spoilers) {
     await waitUntilClosed(server);
   });
 
-  test(`an admin whose first answer ${title} has failed within its time`, async (t) => {
+  test(`the query fails within its timeout if the first response ${title}`, async (t) => {
     const { server } = await admin(t, '/', spoil);
     const started = performance.now();
     const answer = await ask(server.port, 200);
@@ -121,7 +121,7 @@ for (const [title, spoil] of spoilers) {
   });
 }
 
-test('the questions are asked from the cheapest on, and one that hangs leaves time for those after it', async (t) => {
+test('the cheapest request is sent first, and a hanging request leaves time for the others', async (t) => {
   for (const [spoilt, known] of [
     ['dynamic_listeners', { delivery: 'loopback', mtls: 'unknown', failures: 2 }],
     ['dynamic_active_clusters', { delivery: 'unknown', mtls: 'strict', failures: 2 }],
@@ -152,7 +152,7 @@ test('the questions are asked from the cheapest on, and one that hangs leaves ti
   }
 });
 
-test('a part whose answer is too long says so, and is left out where it is told to', async (t) => {
+test('an oversized part is reported, and it can be skipped', async (t) => {
   const { server, requests } = await admin(t, '/clusters', (socket) =>
     socket.write('HTTP/1.1 200 OK\r\nContent-Length: 9999999\r\n\r\n'),
   );
@@ -167,7 +167,7 @@ test('a part whose answer is too long says so, and is left out where it is told 
   assert.deepEqual(await queryConnectFailures(question), { kind: 'too-long' });
 });
 
-test('too many values are too long an answer, and what is cut short is not', async (t) => {
+test('too many JSON values count as oversized, but truncated JSON does not', async (t) => {
   for (const [body, tooLong] of [
     [`{"configs":[${'{},'.repeat(100_000)}{}]}`, ['clusters']],
     ['{"configs":[{"cluster":{"name":"inbound|3888||","ty', []],
@@ -182,7 +182,7 @@ test('too many values are too long an answer, and what is cut short is not', asy
   }
 });
 
-test('failed connects are asked for alone, with the filter, on the ports between members', async (t) => {
+test('the request for connection failures filters by peer port', async (t) => {
   const { server, requests } = await admin(t, null);
   const shown = await queryConnectFailures({
     watchedPorts: [2181, 2888, 3888],
@@ -211,19 +211,19 @@ test('failed connects are asked for alone, with the filter, on the ports between
   }
 });
 
-test('an admin on ::1 alone is found, as in a pod of IPv6', async (t) => {
+test('an admin interface on ::1 is found', async (t) => {
   const { server } = await admin(t, null, undefined, '::1');
   assert.equal((await ask(server.port)).kind, 'answered');
 });
 
-test('something else that answers JSON on that port is no Envoy', async (t) => {
+test('JSON from another server is not mistaken for Envoy', async (t) => {
   const { server } = await admin(t, '/server_info', (socket) =>
     socket.write('HTTP/1.1 200 OK\r\nContent-Length: 16\r\n\r\n{"version":"x1"}'),
   );
   assert.equal((await ask(server.port)).kind, 'failed');
 });
 
-test('without clusters and without the inbound listener nothing is known of the delivery', async (t) => {
+test('the delivery is unknown without clusters and an inbound listener', async (t) => {
   const { server } = await admin(t, '/config_dump', (socket) =>
     socket.write('HTTP/1.1 200 OK\r\nContent-Length: 14\r\n\r\n{"configs":[]}'),
   );
@@ -240,7 +240,7 @@ test('without clusters and without the inbound listener nothing is known of the 
   });
 });
 
-test('no admin at all is a failure', async () => {
+test('the query fails if nothing listens', async () => {
   const server = await startHostileServer(() => undefined);
   await server.close();
   assert.equal((await ask(server.port)).kind, 'failed');

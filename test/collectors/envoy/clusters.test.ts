@@ -18,7 +18,7 @@ function clusters(name: string): InboundClusters {
   return first;
 }
 
-test('passthrough clusters deliver to the dialled address from 127.0.0.6', () => {
+test('passthrough clusters deliver to the original destination from 127.0.0.6', () => {
   const passthrough = clusters('clusters-passthrough');
   assert.deepEqual(passthrough.get(3888), {
     kind: 'original-destination',
@@ -27,7 +27,7 @@ test('passthrough clusters deliver to the dialled address from 127.0.0.6', () =>
   assert.deepEqual(causes(passthrough, 20), []);
 });
 
-test('static clusters of 127.0.0.1 deliver to loopback, by either form of their name', () => {
+test('static clusters for 127.0.0.1 deliver to loopback, with old and new cluster names', () => {
   for (const name of ['clusters-loopback', 'clusters-before-1.8']) {
     assert.deepEqual(clusters(name).get(3888), {
       kind: 'loopback',
@@ -37,7 +37,7 @@ test('static clusters of 127.0.0.1 deliver to loopback, by either form of their 
   }
 });
 
-test('static clusters of the pod address find a listener that is bound to it', () => {
+test('static clusters for the pod address deliver to that address', () => {
   const fixed = clusters('clusters-pod-address');
   assert.deepEqual(fixed.get(2888), {
     kind: 'fixed-address',
@@ -47,7 +47,7 @@ test('static clusters of the pod address find a listener that is bound to it', (
   assert.deepEqual(causes(fixed, 9, 2888), []);
 });
 
-test('a static cluster of a unix socket delivers to none of the addresses', () => {
+test('a static cluster for a Unix socket is recognized', () => {
   const pipe = { address: { pipe: { path: '/var/run/zk.sock' } } };
   const assigned = { endpoints: [{ lb_endpoints: [{ endpoint: pipe }] }] };
   const cluster = { name: 'inbound|2181||', type: 'STATIC', load_assignment: assigned };
@@ -64,7 +64,7 @@ function causes(
   return findLoopbackCauses(port, { clusters, proxyMinor, origin, configsNamed: false, ...more });
 }
 
-test('the way back to loopback is named for each Istiod that may serve a proxy of that version', () => {
+test('the loopback causes cover every istiod version that supports the proxy', () => {
   const loopback = clusters('clusters-loopback');
   const [old, off, policy, sidecar] = LOOPBACK_CAUSES;
   for (const [minor, expected] of [
@@ -82,14 +82,14 @@ test('the way back to loopback is named for each Istiod that may serve a proxy o
   }
 });
 
-test("a Sidecar's endpoint is told by its other port, or by ports that go another way", () => {
+test('a Sidecar endpoint is recognized by a different port or by mixed deliveries', () => {
   const only = ['sidecar-default-endpoint'];
   assert.deepEqual(causes(clusters('clusters-sidecar'), 22), only);
   const [port = 0] = clusters('clusters-sidecar-port').keys();
   assert.deepEqual(causes(clusters('clusters-sidecar-port'), 22, port), only);
 });
 
-test('where Istiod names resources, the cause is exact, whatever other ports do', () => {
+test('the cause is exact if istiod records source resources', () => {
   const mixed = clusters('clusters-sidecar');
   const origin = { kind: 'no-sidecar' } as const;
   const policy = ['inbound-traffic-policy-localhost'];
@@ -102,7 +102,7 @@ test('where Istiod names resources, the cause is exact, whatever other ports do'
   ]);
 });
 
-test('a whole dump is read as well as one of a single resource', () => {
+test('a full dump and a single-resource dump give the same clusters', () => {
   const dump = JSON.parse(readEnvoyFixture('clusters-loopback'));
   const whole = { configs: [{ version_info: 'x' }, { dynamic_active_clusters: dump.configs }] };
   assert.deepEqual(readInboundClusters(whole), readInboundClusters(dump));
@@ -117,7 +117,7 @@ test('connect failures are summed by peer over outbound clusters of watched port
   }
 });
 
-test('failures of ever more hosts are kept to a bounded number', () => {
+test('the number of hosts with failures is limited', () => {
   const hosts = Array.from({ length: 5000 }, (_, index) => ({
     address: {
       socket_address: { address: `10.${index >> 8}.${index & 255}.1`, port_value: 3888 },
@@ -127,12 +127,12 @@ test('failures of ever more hosts are kept to a bounded number', () => {
   assert.equal(readConnectFailures(answer, [3888])?.length, 256);
 });
 
-test('an answer of which the filter left nothing is empty, and not missing', () => {
+test('an empty filtered response means no failures', () => {
   assert.deepEqual(readInboundClusters({}), new Map());
   assert.deepEqual(readConnectFailures({}, [3888]), []);
 });
 
-test('no JSON makes the readers throw, and what is no dump is not taken for an empty one', () => {
+test('arbitrary JSON never throws and is not mistaken for an empty dump', () => {
   fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       readConnectFailures(value, [3888]);

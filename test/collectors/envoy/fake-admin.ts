@@ -2,10 +2,10 @@ import { createServer } from 'node:http';
 import type { TestContext } from 'node:test';
 import { getField, getList, getString } from '../../../src/collectors/json-fields.ts';
 
-/** What ends a server with its test. */
+/** The part of a test context that registers cleanup functions. */
 export type TestCleanup = Pick<TestContext, 'after'>;
 
-/** A proxy's configuration, by the question that gives it. */
+/** The response to each admin request. */
 export interface FakeAdminResponses {
   readonly serverInfo: unknown;
   readonly clusters: unknown;
@@ -14,8 +14,8 @@ export interface FakeAdminResponses {
 }
 
 /**
- * An admin that answers as Envoy 1.40 does: `name_regex` must match a whole name, `filter` a part of
- * one, and a list of nothing is left out. Resolves to its port.
+ * Starts an admin interface that filters like Envoy 1.40, and resolves to its port. `name_regex`
+ * must match a whole name, `filter` can match a part, and empty lists are omitted.
  */
 export async function startFakeAdmin(
   t: TestCleanup,

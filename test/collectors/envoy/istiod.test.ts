@@ -5,7 +5,7 @@ import { queryEnvoy } from '../../../src/collectors/envoy/admin.ts';
 import type { EnvoyPort, EnvoyResponse } from '../../../src/model/evidence.ts';
 import { type FakeAdminResponses, startFakeAdmin } from './fake-admin.ts';
 
-/** Pruned answers of a real Envoy that Istiod's own code (1.32) configured, and what they mean. */
+/** Trimmed responses of a real Envoy configured by istiod 1.32, with the expected results. */
 const CASES = new URL('../../fixtures/envoy/istiod/', import.meta.url);
 const PORTS = [2181, 2888, 3888] as const;
 const PEER_PORTS = [2888, 3888];
@@ -70,7 +70,7 @@ const kinds = ({ ports }: Answered): string[] =>
 for (const name of readdirSync(CASES).filter((file) => file.endsWith('.json'))) {
   const one = recorded(name);
 
-  test(`delivery, mTLS and causes are read right: ${name}`, async (t) => {
+  test(`the delivery, the mTLS mode and the causes match: ${name}`, async (t) => {
     const answer = await askOf(t, one);
     assert.deepEqual(answer.missing, []);
     for (const [port, expected] of Object.entries(one.expected.ports)) {
@@ -81,8 +81,8 @@ for (const name of readdirSync(CASES).filter((file) => file.endsWith('.json'))) 
       if (expected.address !== undefined) assert.equal(address(read), expected.address, port);
     }
     const causes = PEER_PORTS.flatMap((port) => answer.ports.get(port)?.causes ?? []);
-    // The merged Sidecar is named beside the policy in the expectation; its own chains name it for
-    // 2181 alone, which is not delivered to loopback.
+    // The expectation lists the merged Sidecar too, but the chains name it only for port 2181,
+    // which is not delivered to loopback.
     const expected = name.startsWith('sidecar-merge')
       ? one.expected.causes.slice(0, 1)
       : one.expected.causes;
@@ -105,7 +105,7 @@ for (const [title, annotations, expected] of [
   ['all ports included', { [INCLUDE]: '*' }, [captured, captured, captured]],
   ['all but one', { [INCLUDE]: '*', [EXCLUDE]: '2181' }, [past, captured, captured]],
   ['a list', { [INCLUDE]: '2181, 3888' }, [captured, past, captured]],
-  // istio-iptables lays exclusions beside `*` alone.
+  // istio-iptables applies exclusions only if the included ports are `*`.
   ['a list and an exclusion', { [INCLUDE]: '2181', [EXCLUDE]: '2181' }, [captured, past, past]],
   ['no port', { [INCLUDE]: '' }, [past, past, past]],
   ['what is no list', { [EXCLUDE]: 'quorum' }, [unknown, unknown, unknown]],
@@ -119,7 +119,7 @@ for (const [title, annotations, expected] of [
   }
 }
 
-test('the mode is taken from the annotation where the metadata has none, and an unknown one tells nothing', async (t) => {
+test('the interception mode falls back to the annotation, and an unrecognized mode is unknown', async (t) => {
   const annotation = { 'sidecar.istio.io/interceptionMode': 'NONE' };
   const none = { ANNOTATIONS: annotation, INTERCEPTION_MODE: undefined };
   assert.deepEqual(kinds(await askOf(t, strict, { metadata: none })), [past, past, past]);
@@ -132,7 +132,7 @@ test('without interception a cluster whose listener was not seen leaves the port
   assert.deepEqual(kinds(answer), [past, unknown, past]);
 });
 
-test('the redirection is told where the proxy would show the annotations', async (t) => {
+test('the redirection is known if the proxy reports annotations', async (t) => {
   const bare = { ANNOTATIONS: undefined };
   for (const [metadata, redirection] of [
     [{}, 'told'],
@@ -146,7 +146,7 @@ test('the redirection is told where the proxy would show the annotations', async
   }
 });
 
-test('server_info of few fields is enough, and of no release is no Envoy', async (t) => {
+test('server_info needs only a version', async (t) => {
   const { version, istioVersion, ports } = await askOf(t, recorded('sidecar-unix.json'), {
     serverInfo: { node: { metadata: { ISTIO_VERSION: '1.30.0' } } },
   });
@@ -157,7 +157,7 @@ test('server_info of few fields is enough, and of no release is no Envoy', async
   assert.equal((await queryEnvoy(question)).kind, 'failed');
 });
 
-/** Names that a large mesh sends beside the pod's own, as long as Istio's. */
+/** Realistic names of the other services in a large mesh. */
 function crowd(services: number): readonly string[] {
   return Array.from(
     { length: services },
@@ -165,7 +165,7 @@ function crowd(services: number): readonly string[] {
   );
 }
 
-test('of thousands of services neither clusters nor listeners are in the answers', async (t) => {
+test('the filters exclude the clusters and listeners of thousands of other services', async (t) => {
   const one = recorded('sidecar-capture-none.json');
   const clusters = crowd(10_000).map((name) => ({ cluster: { name, type: 'EDS' } }));
   const listeners = crowd(5_000).map((_, at) => ({
@@ -192,7 +192,7 @@ test('of thousands of services neither clusters nor listeners are in the answers
   assert.deepEqual(answer.connectFailures, [{ address: '10.96.0.12', port: 3888, failures: 4 }]);
 });
 
-test('a listener bound to an address of IPv6 is asked for by that address', async (t) => {
+test('the filter matches a listener on an IPv6 address', async (t) => {
   const one = recorded('sidecar-capture-none.json');
   const text = JSON.stringify(one.listeners_answer_all_inbound).replaceAll(
     '10.96.0.11',
@@ -210,13 +210,13 @@ test('the Sidecar that set a delivery is named', async (t) => {
   assert.deepEqual(answer.ports.get(2888)?.sidecar, { namespace: 'lab', name: 'zk' });
 });
 
-test('a pod in no Service has no cluster at all: its ports fall to the catch-all', async (t) => {
+test('the ports of a pod without a Service use the catch-all cluster', async (t) => {
   const caught = 'catch-all strict';
   const answer = await askOf(t, strict, {
     clusters: { configs: [] },
     metadata: { ANNOTATIONS: {} },
   });
-  // Its chains name the ports, which a Service would; what they take is the same here.
+  // The chains match specific ports, as they would with a Service, but the mTLS mode is the same.
   assert.deepEqual(kinds(answer), [caught, caught, caught]);
   assert.deepEqual(answer.missing, []);
   assert.deepEqual(answer.connectFailures, []);

@@ -13,7 +13,7 @@ const readInboundChains = (dump: unknown): FilterChains | null =>
 const mtlsOf = (port: number, chains: FilterChains, meshCertificate = 'default') =>
   readChains(port, chains, meshCertificate).mtls;
 
-test('each mode is told by the chains of its port, in both spellings', () => {
+test('a port\'s chains determine its mTLS mode, in both key spellings', () => {
   for (const dump of parseBothSpellings('listeners')) {
     const chains = readInboundChains(dump);
     assert.ok(chains);
@@ -23,7 +23,7 @@ test('each mode is told by the chains of its port, in both spellings', () => {
   }
 });
 
-test('a port without chains of its own falls to the catch-all', () => {
+test('a port without its own chains uses the catch-all chains', () => {
   const chains = readInboundChains(JSON.parse(readEnvoyFixture('listeners')));
   assert.ok(chains);
   assert.equal(mtlsOf(2281, chains), 'permissive');
@@ -59,7 +59,7 @@ function tls(name: string, required = true): object {
   };
 }
 
-test("TLS of another certificate than the mesh's is the user's own, mutual or not", () => {
+test('TLS with a certificate other than the mesh\'s does not count as mesh mTLS', () => {
   const own = 'file-cert:/etc/cert.pem~/etc/key.pem';
   for (const required of [true, false]) assert.equal(mtlsOf(2888, [tls(own, required)]), 'disable');
   assert.equal(mtlsOf(2888, [tls('default')]), 'strict');
@@ -80,7 +80,7 @@ const bound = (more: object): object => ({
   },
 });
 
-test("a port's own listener is told from those of outbound traffic", () => {
+test('a bound inbound listener is distinguished from outbound listeners', () => {
   const filters = (cluster: string): object => ({
     filter_chains: [{ filters: [{ typed_config: { cluster } }] }],
   });
@@ -99,7 +99,7 @@ test("a port's own listener is told from those of outbound traffic", () => {
   }
 });
 
-test('the default chain takes what no other does', () => {
+test('the default chain applies if no other chain matches', () => {
   const chains = { filter_chains: [tls('default')], default_filter_chain: {} };
   const listener = { name: 'virtualInbound', ...chains };
   const read = readInboundChains({ configs: [{ active_state: { listener } }] });
@@ -128,13 +128,13 @@ test('only a well-formed name of a Sidecar is taken from the metadata', () => {
   }
 });
 
-test('a whole dump is read as well as one of a single resource', () => {
+test('a full dump and a single-resource dump give the same listeners', () => {
   const dump = JSON.parse(readEnvoyFixture('listeners'));
   const whole = { configs: [{ dynamic_listeners: [{ name: 'x' }, ...dump.configs] }] };
   assert.deepEqual(readInboundChains(whole), readInboundChains(dump));
 });
 
-test('another listener, or none, gives no chains', () => {
+test('unrelated listeners yield no chains', () => {
   assert.equal(readInboundChains({ configs: [] }), null);
   const other = JSON.parse(
     readEnvoyFixture('listeners').replaceAll('"virtualInbound"', '"0.0.0.0_80"'),
@@ -142,7 +142,7 @@ test('another listener, or none, gives no chains', () => {
   assert.equal(readInboundChains(other), null);
 });
 
-test('no JSON makes the readers throw', () => {
+test('arbitrary JSON never throws', () => {
   fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       const listener = { name: 'virtualInbound', filter_chains: [value] };

@@ -7,14 +7,14 @@ import {
 import { readChains, readInboundListeners } from '../../../src/collectors/envoy/listeners.ts';
 import { readEnvoyFixture } from './fixture.ts';
 
-/** What an Envoy of the lab answered, with peer ports under mutual TLS and a plain client port. */
+/** Reads a response recorded from the lab's Envoy, which has mTLS on the peer ports only. */
 function recorded(name: string): unknown {
   return JSON.parse(readEnvoyFixture(`1.40.0/${name}`));
 }
 
 const PORTS = [2181, 2888, 3888];
 
-test("an Envoy's own dump of its clusters tells how it delivers", () => {
+test('a recorded cluster dump yields the delivery', () => {
   const passthrough = readInboundClusters(recorded('clusters-passthrough')) ?? new Map();
   const loopback = readInboundClusters(recorded('clusters-loopback')) ?? new Map();
   assert.deepEqual([...passthrough.keys()].sort(), PORTS);
@@ -26,7 +26,7 @@ test("an Envoy's own dump of its clusters tells how it delivers", () => {
   }
 });
 
-test("an Envoy's own dump of its listeners tells which ports demand mutual TLS", () => {
+test('a recorded listener dump yields the ports that require mTLS', () => {
   const chains = readInboundListeners(recorded('listeners'))?.virtualInbound ?? [];
   assert.deepEqual(
     PORTS.map((port) => readChains(port, chains, 'default').mtls),
@@ -34,7 +34,7 @@ test("an Envoy's own dump of its listeners tells which ports demand mutual TLS",
   );
 });
 
-test("an Envoy's own list of hosts tells the connects that failed, with zeros left out", () => {
+test('a recorded host list yields the connection failures although zeros are omitted', () => {
   const failures = readConnectFailures(recorded('cluster-statuses'), PORTS);
   assert.deepEqual(failures, [
     { address: '10.96.7.10', port: 2888, failures: 0 },

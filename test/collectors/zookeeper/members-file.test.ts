@@ -30,7 +30,7 @@ function file(t: TestContext, text: string): string {
   return join(folder, 'zoo.cfg');
 }
 
-/** Follows the file, at a time that the test moves. */
+/** Watches the file with a fake clock. */
 async function follow(path: string, onTrouble: (reason: string) => void = assert.fail) {
   let nowMs = 0;
   const watch = await watchMembersFile(path, 'zk-0', {
@@ -42,7 +42,7 @@ async function follow(path: string, onTrouble: (reason: string) => void = assert
   return {
     members: () => members(watch.ensemble()),
     ensemble: watch.ensemble,
-    /** Polls each second, as the agent does, for so long. */
+    /** Polls once a second for `ms`, as the agent does. */
     async polls(ms: number) {
       for (const endMs = nowMs + ms; nowMs < endMs; nowMs += 1_000) await watch.poll();
       await watch.poll();
@@ -59,7 +59,7 @@ function members(ensemble: Ensemble): number {
   return ensemble.kind === 'members' ? ensemble.members.length : -1;
 }
 
-test('the file is read again when another takes its place, as in a mounted ConfigMap', async (t) => {
+test('a replaced file is reloaded immediately, as in a mounted ConfigMap', async (t) => {
   const path = file(t, TWO);
   const followed = await follow(path);
   assert.equal(followed.members(), 2);
@@ -68,7 +68,7 @@ test('the file is read again when another takes its place, as in a mounted Confi
   assert.equal(followed.members(), 3);
 });
 
-test('a file that went or cannot be understood leaves the last members, and is told once', async (t) => {
+test('a deleted or invalid file is reported once, and the previous members stay', async (t) => {
   const path = file(t, TWO);
   const troubles: string[] = [];
   const followed = await follow(path, (reason) => troubles.push(reason));
@@ -85,7 +85,7 @@ test('a file that went or cannot be understood leaves the last members, and is t
   assert.equal(followed.members(), 3);
 });
 
-test('a file that is written in its place is believed when it has rested', async (t) => {
+test('a file that is rewritten in place is applied once it stops changing', async (t) => {
   const path = file(t, TWO);
   const followed = await follow(path);
   writeFileSync(path, '');
@@ -97,7 +97,7 @@ test('a file that is written in its place is believed when it has rested', async
   assert.equal(followed.members(), 3);
 });
 
-test('half of a file is never a smaller ensemble, however long the other half takes', async (t) => {
+test('a half-written file never becomes a smaller ensemble', async (t) => {
   const path = file(t, THREE);
   const troubles: string[] = [];
   const followed = await follow(path, (reason) => troubles.push(reason));
@@ -113,7 +113,7 @@ test('half of a file is never a smaller ensemble, however long the other half ta
   assert.deepEqual(followed.ensemble(), (await readMembersFile(path, 'zk-0')).ensemble);
 });
 
-test('a smaller list is believed when it is whole and has rested for ten seconds', async (t) => {
+test('a complete, smaller list is applied after ten seconds', async (t) => {
   const path = file(t, THREE);
   const followed = await follow(path);
   writeFileSync(path, TWO);
@@ -123,7 +123,7 @@ test('a smaller list is believed when it is whole and has rested for ten seconds
   assert.equal(followed.members(), 2);
 });
 
-test("a reconfiguration's file, which has no last line end, takes the other's place and is believed", async (t) => {
+test('a replaced file is applied even without a final line break', async (t) => {
   const path = file(t, THREE);
   const followed = await follow(path);
   replace(path, TWO.slice(0, -1));
@@ -131,7 +131,7 @@ test("a reconfiguration's file, which has no last line end, takes the other's pl
   assert.equal(followed.members(), 2);
 });
 
-test('members on ports that are not watched are told, and those before stay', async (t) => {
+test('a list with unwatched ports is reported, and the previous members stay', async (t) => {
   const path = file(t, TWO);
   const troubles: string[] = [];
   const followed = await follow(path, (reason) => troubles.push(reason));
@@ -149,7 +149,7 @@ test('at the start a file without members is refused', async (t) => {
   await assert.rejects(follow(file(t, '')), /members file .*zoo\.cfg/);
 });
 
-test('what is no file, or too long, in its place is told in one line and waited for by nothing', async (t) => {
+test('a special or oversized file is reported in one line and does not block', async (t) => {
   const path = file(t, TWO);
   for (const [place, expected] of [
     [() => makeFifo(path), /zoo\.cfg is a pipe; give a regular file/],
@@ -171,7 +171,7 @@ test('what is no file, or too long, in its place is told in one line and waited 
   }
 });
 
-test('a link to a link to the file is followed, as ConfigMaps are mounted', async (t) => {
+test('nested symbolic links are followed, as in a mounted ConfigMap', async (t) => {
   const path = file(t, TWO);
   const folder = dirname(path);
   mkdirSync(join(folder, '..v1'));
@@ -181,7 +181,7 @@ test('a link to a link to the file is followed, as ConfigMaps are mounted', asyn
   assert.equal((await follow(path)).members(), 2);
 });
 
-test('a start beside the writer of the file waits until it has rested for two seconds', async (t) => {
+test('start-up waits until the file has been unchanged for two seconds', async (t) => {
   const path = file(t, TWO);
   const writtenMs = 1_800_000_000_000;
   const times = (ms: number) => utimesSync(path, ms / 1_000, ms / 1_000);
@@ -206,7 +206,7 @@ test('a start beside the writer of the file waits until it has rested for two se
   assert.equal(await waited(writtenMs - 3_600_000, 0), 0);
 });
 
-test('a file that is not there is waited for by nobody', async (t) => {
+test('start-up does not wait for a missing file', async (t) => {
   const path = file(t, TWO);
   rmSync(path);
   await waitUntilUnmodified(path, { wallMs: () => 0, pause: () => assert.fail() });

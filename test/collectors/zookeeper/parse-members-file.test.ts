@@ -37,7 +37,7 @@ function membersIn(text: string, podName: string) {
   return read(text, podName).ensemble.members;
 }
 
-test('the server lines of a zoo.cfg give the members, all others are left alone', () => {
+test('the members come from the server lines, and other lines are ignored', () => {
   assert.deepEqual(membersIn(ZOO_CFG, 'zk-0'), [
     { name: 'zk-0.zk', literal: false, observer: false },
     { name: 'zk-1.zk', literal: false, observer: false },
@@ -52,7 +52,7 @@ test('the server lines of a zoo.cfg give the members, all others are left alone'
   ]);
 });
 
-test('a dynamic file with Windows line ends and no last one is read the same', () => {
+test('a dynamic file can have CRLF line breaks and no final one', () => {
   const text =
     'server.1=a:2888:3888:participant;0.0.0.0:2181\r\nserver.2=b:2888:3888\r\nversion=100000000';
   assert.deepEqual(
@@ -176,7 +176,7 @@ for (const [text, problem] of [
   });
 }
 
-test('members written as server lines come back as they were', () => {
+test('any member list survives a round trip through server lines', () => {
   const host = fc.oneof(fc.domain(), fc.ipV4());
   const servers = fc.uniqueArray(fc.tuple(host, fc.boolean()), {
     minLength: 1,
@@ -200,7 +200,7 @@ test('members written as server lines come back as they were', () => {
   );
 });
 
-test('no text makes the parser throw', () => {
+test('arbitrary text never throws', () => {
   const line = fc.oneof(
     fc.string(),
     fc.string().map((text) => `server.1=${text}`),
@@ -226,7 +226,7 @@ test('no text makes the parser throw', () => {
   );
 });
 
-test('a blank ends a key as an equals sign does, and a backslash at its end continues a line', () => {
+test('a blank can end a key, and a trailing backslash continues a line', () => {
   const text = 'server.1 a:2888:3888\nserver.2:b:2888:\\\n   3888\n! server.3=c:2888:3888\n';
   assert.deepEqual(
     membersIn(text, 'a').map(({ name }) => name),
@@ -234,7 +234,7 @@ test('a blank ends a key as an equals sign does, and a backslash at its end cont
   );
 });
 
-test('a type stands for all addresses of its server', () => {
+test('a server type applies to all addresses of that server', () => {
   const text = 'server.1=a:2888:3888:observer|b:2889:3889\nserver.2=c:2888:3888';
   assert.deepEqual(
     membersIn(text, 'c').map(({ observer }) => observer),
@@ -242,7 +242,7 @@ test('a type stands for all addresses of its server', () => {
   );
 });
 
-test('groups and weights are of the voters by their names', () => {
+test('groups and weights are keyed by voter name', () => {
   const { ensemble } = read(
     'server.1=a:2888:3888\nserver.2=b:2888:3888\nserver.3=c:2888:3888:observer\ngroup.1=1:2:3\nweight.1=3\nweight.3=1',
   );
@@ -261,7 +261,7 @@ test('groups and weights are of the voters by their names', () => {
   assert.equal(read('server.1=a:2888:3888').ensemble.verifier, undefined);
 });
 
-test('the sets of voters that ZooKeeper 3.8 calls quorums are quorums, and no others', () => {
+test('the weighted quorums match those of ZooKeeper 3.8', () => {
   const cases: readonly { text: string; quorums: number[] }[] = JSON.parse(
     readFileSync(
       join(import.meta.dirname, '../../fixtures/zookeeper/hierarchical-quorums.json'),
@@ -282,7 +282,7 @@ test('the sets of voters that ZooKeeper 3.8 calls quorums are quorums, and no ot
   }
 });
 
-test('whether the leader serves is as the file says it, in the way that the server takes it', () => {
+test('leaderServes is interpreted as ZooKeeper interprets it', () => {
   const servers = 'server.1=a:2888:3888';
   assert.equal(read(`leaderServes=no\n${servers}`).ensemble.leaderServes, false);
   assert.equal(read(`leaderServes=yes\n${servers}`).ensemble.leaderServes, true);
@@ -290,7 +290,7 @@ test('whether the leader serves is as the file says it, in the way that the serv
   assert.equal(read(servers).ensemble.leaderServes, undefined);
 });
 
-test('how often the members speak, and how long silence is borne, is as the file says it', () => {
+test('tickTime and syncLimit determine the heartbeat interval and timeout', () => {
   const servers = 'server.1=a:2888:3888';
   const of = (text: string) => read(`${text}\n${servers}`).ensemble.heartbeat;
   assert.deepEqual(of('tickTime=2000\nsyncLimit=5'), { everyMs: 1_000, bearsMs: 10_000 });
@@ -347,7 +347,7 @@ for (const [what, text, expected] of PORTS) {
   });
 }
 
-test('ports that were given otherwise stay, and profiles with other roles take none', () => {
+test('the file does not override --ports or the ports of other profiles', () => {
   const { ports } = read('clientPort=2182\nserver.1=zk-0:2890:3890');
   assert.deepEqual(Object.fromEntries(resolveFilePorts(zookeeper, ports, ['client', 'quorum'])), {
     election: [3890],
@@ -355,7 +355,7 @@ test('ports that were given otherwise stay, and profiles with other roles take n
   assert.equal(resolveFilePorts(etcd, ports, []).size, 0);
 });
 
-test('a port of two roles is refused', () => {
+test('a port with two roles is rejected', () => {
   const { ports } = read('server.1=a:2888:3888\nserver.2=b:3888:2888');
   assert.throws(
     () => resolveFilePorts(zookeeper, ports, []),
@@ -363,7 +363,7 @@ test('a port of two roles is refused', () => {
   );
 });
 
-test('an oracle has a word among two voters, groups or not, and none among three', () => {
+test('an oracle applies to two voters, even with groups, but not to three', () => {
   const two = 'oraclePath=/oracle\nserver.1=a:2888:3888\nserver.2=b:2888:3888\n';
   assert.deepEqual(read(two).ensemble.verifier, { kind: 'oracle' });
   assert.deepEqual(read(`${two}group.1=1:2`).ensemble.verifier, { kind: 'oracle' });
@@ -373,7 +373,7 @@ test('an oracle has a word among two voters, groups or not, and none among three
   assert.equal(read(`${two}server.3=c:2888:3888`).ensemble.verifier, undefined);
 });
 
-test('a line of backslashes is read in time that does not grow with its square', () => {
+test('a long line of backslashes is not parsed in quadratic time', () => {
   const started = process.cpuUsage().user;
   parseMembersFile(`server.1=${'\\'.repeat(400_000)}x`, 'zk-0');
   parseMembersFile(`server.1=zk-0:2888:3888${'a\\\n'.repeat(200_000)}`, 'zk-0');

@@ -7,7 +7,7 @@ import { parseSrvr } from '../../../src/collectors/zookeeper/srvr.ts';
 const fixture = (name: string): string =>
   readFileSync(new URL(`../../fixtures/srvr/${name}.txt`, import.meta.url), 'utf8');
 
-test("a real follower's answer is read whole", () => {
+test('every field of a real follower\'s response is parsed', () => {
   assert.deepEqual(parseSrvr(fixture('follower')), {
     kind: 'serving',
     mode: 'follower',
@@ -23,7 +23,7 @@ test("a real follower's answer is read whole", () => {
 });
 
 for (const mode of ['leader', 'observer'] as const) {
-  test(`a real ${mode} is told from the others`, () => {
+  test(`the mode of a real ${mode} is recognized`, () => {
     const answer = parseSrvr(fixture(mode));
     assert.equal(answer?.kind === 'serving' && answer.mode, mode);
   });
@@ -33,7 +33,7 @@ test('a server without a quorum says that it does not serve', () => {
   assert.deepEqual(parseSrvr(fixture('not-serving')), { kind: 'not-serving' });
 });
 
-test('a server whose whitelist lacks srvr is not taken for one that does not serve', () => {
+test('a whitelist rejection is distinguished from a server that does not serve', () => {
   assert.deepEqual(parseSrvr('srvr is not executed because it is not in the whitelist.\n'), {
     kind: 'not-whitelisted',
   });
@@ -74,7 +74,7 @@ test('the version keeps its release and drops the commit', () => {
   }
 });
 
-test('an answer that lacks any one line, or holds nonsense in it, is no answer', () => {
+test('a response with a missing or invalid line is rejected', () => {
   const whole = fixture('follower');
   for (const line of whole.trimEnd().split('\n')) {
     assert.equal(parseSrvr(whole.replace(`${line}\n`, '')), null, line);
@@ -82,7 +82,7 @@ test('an answer that lacks any one line, or holds nonsense in it, is no answer',
   }
 });
 
-test('a part of an answer is never a serving server', () => {
+test('a truncated response never counts as serving', () => {
   const whole = fixture('leader');
   const complete = whole.indexOf('Node count: 5') + 'Node count: 5'.length;
   fc.assert(
@@ -92,7 +92,7 @@ test('a part of an answer is never a serving server', () => {
   );
 });
 
-test('no text throws', () => {
+test('arbitrary text never throws', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => {
       assert.equal(parseSrvr(text), null);

@@ -23,7 +23,7 @@ async function serve(t: TestContext, behave: (socket: Socket) => void): Promise<
 const ask = (port: number, timeoutMs = 2000): Promise<SrvrResponse> =>
   querySrvr({ host: '127.0.0.1', port, timeoutMs, maxBytes: 8192 });
 
-test('the word is sent without a line end and the answer of a leader comes back', async (t) => {
+test('srvr is sent without a line break, and a leader\'s response is parsed', async (t) => {
   const asked: string[] = [];
   const server = await serve(t, (socket) => {
     socket.on('data', (data) => {
@@ -37,7 +37,7 @@ test('the word is sent without a line end and the answer of a leader comes back'
   await waitUntilClosed(server);
 });
 
-test('an answer in many pieces is put together', async (t) => {
+test('a response in many chunks is reassembled', async (t) => {
   const server = await serve(t, async (socket) => {
     for (const character of leader) {
       socket.write(character);
@@ -111,7 +111,7 @@ for (const { title, behave, reason, timeoutMs } of refusals) {
   });
 }
 
-test('a closed port is a refusal', async () => {
+test('a closed port is reported as refused', async () => {
   const server = await startHostileServer(() => undefined);
   await server.close();
   const answer = await ask(server.port);

@@ -44,7 +44,7 @@ server.2=${SELF}:2890:3890
 server.3=10.0.0.3:2890:3890
 `;
 
-test('a follower on other ports is judged by those that its members file names', async (t) => {
+test('a follower is evaluated on the ports of its members file', async (t) => {
   const scanned = await scanWith(t, LEARNER, OTHER_PORTS);
   const { role, inQuorum, ports } = reportIn(scanned);
   assert.deepEqual([role, inQuorum, scanned.code], ['learner', true, 0]);
@@ -54,12 +54,12 @@ test('a follower on other ports is judged by those that its members file names',
   );
 });
 
-test('ports that are given by hand outrank the file', async (t) => {
+test('--ports takes precedence over the members file', async (t) => {
   const scanned = await scanWith(t, LEARNER, OTHER_PORTS, '--ports=quorum=2888');
   assert.equal(reportIn(scanned).role, 'looking');
 });
 
-test("a leader's second address on a port of its own carries its follower", async (t) => {
+test('a follower can connect to a leader\'s second address and port', async (t) => {
   const members = `server.1=10.0.0.1:2888:3888|10.1.0.1:2889:3889
 server.2=${SELF}:2888:3888|10.1.0.2:2889:3889
 server.3=10.0.0.3:2888:3888
@@ -74,7 +74,7 @@ server.3=10.0.0.3:2888:3888
   assert.equal(peers[0]?.status, 'linked');
 });
 
-test('weights decide the quorum, whose majority is no number then', async (t) => {
+test('weights decide the quorum, and the report then has no majority size', async (t) => {
   const servers = `server.1=10.0.0.1:2888:3888
 server.2=${SELF}:2888:3888
 server.3=10.0.0.3:2888:3888

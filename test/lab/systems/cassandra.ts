@@ -6,7 +6,7 @@ import { type Place, runInPod, type System } from './system.ts';
 
 const VERSION = '5.0.6';
 const HEAP = ['-Xms128m', '-Xmx320m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
-/** What a start needs of the parts of Java 17 that `conf/jvm17-server.options` opens. */
+/** The subset of the Java module options in `conf/jvm17-server.options` that the lab needs. */
 const EXPORTED = [
   'java.base/jdk.internal.misc',
   'java.management.rmi/com.sun.jmx.remote.internal.rmi',
@@ -24,7 +24,7 @@ const OPENED = [
   'java.base/java.lang',
   'java.base/java.util',
 ];
-/** Given, so that nodes that start at the same moment need not wait for each other to choose theirs. */
+/** With fixed tokens, the nodes can start simultaneously. */
 const TOKENS = ['-6148914691236517205', '0', '6148914691236517205'];
 
 /** Three nodes, each a seed. */
@@ -46,14 +46,14 @@ export async function fetchCassandra(): Promise<System> {
   };
 }
 
-/** The native protocol's OPTIONS, answered by SUPPORTED. */
+/** Sends OPTIONS in the native protocol and expects SUPPORTED. */
 async function isResponding(place: Place): Promise<boolean> {
   const request = '\\x04\\x00\\x00\\x00\\x05\\x00\\x00\\x00\\x00';
   const script = `exec 3<>/dev/tcp/${place.pod.address}/9042; printf '${request}' >&3; head -c 5 <&3 | od -An -tx1`;
   return (await runInPod(place, ['bash', '-c', script]))?.trim() === '84 00 00 00 06';
 }
 
-/** What the failure detector said last of each other node since the server started. */
+/** Whether the failure detector's latest log lines show any other node as up. */
 async function seesOthers({ directory }: Place): Promise<boolean> {
   const log = await readFile(join(directory, 'cassandra.log'), 'utf8').catch(() => '');
   const life = log.slice(log.lastIndexOf('Cassandra version: '));
@@ -79,7 +79,7 @@ function startCassandra({ directory, pod }: Place, classPath: string): RunningPr
       `-Dcassandra.config=file://${join(directory, 'cassandra.yaml')}`,
       `-Dcassandra.storagedir=${join(directory, 'data')}`,
       '-Dcassandra.jmx.local.port=7199',
-      // Else it closes its standard output, and with it the log, once it has started.
+      // Without this flag, Cassandra closes its standard output after start-up.
       '-Dcassandra-foreground=yes',
       `-Dlogback.configurationFile=${join(directory, 'logback.xml')}`,
       '-cp',

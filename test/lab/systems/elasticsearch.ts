@@ -10,7 +10,7 @@ const PROGRAM = 'LabNode.java';
 const HEAP = ['-Xms64m', '-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
 const CURL = ['curl', '--silent', '--fail', '--max-time', '1.5'];
 
-/** Three nodes with every role, of which any may be elected; Elasticsearch's own time-outs. */
+/** Three master-eligible data nodes with the default timeouts. */
 export async function fetchElasticsearch(): Promise<System> {
   const jars = await fetchPinnedJars('elasticsearch', VERSION);
   const isTransport = (jar: string): boolean => /^(netty|transport)-/.test(basename(jar));
@@ -37,7 +37,7 @@ export async function fetchElasticsearch(): Promise<System> {
         jars.filter((jar) => !isTransport(jar)),
       ),
     form: async () => {},
-    // Answered by the elected master: a node that has none, or cannot reach it, gives no answer in time.
+    // The elected master handles this request, so it times out on a node that cannot reach one.
     isServing: async (place) => {
       const health = await get(place, '_cluster/health?master_timeout=1s&timeout=1s');
       return health !== null && /"number_of_nodes":3\b/.test(health);
@@ -45,7 +45,7 @@ export async function fetchElasticsearch(): Promise<System> {
   };
 }
 
-/** The member that the first one holds for the elected master. */
+/** Returns the index of the elected master, according to the first member. */
 export async function findElectedMaster({ members }: SystemEnsemble): Promise<number> {
   const [first] = members;
   const address = first === undefined ? null : await get(first, '_cat/master?h=ip');
@@ -67,7 +67,7 @@ function startNode({ directory, pod }: Place, modules: readonly string[]): Runni
     command: [
       'java',
       ...HEAP,
-      // Native libraries are unpacked there, and left behind by a kill.
+      // The JVM unpacks native libraries here and does not remove them if it is killed.
       `-Djava.io.tmpdir=${directory}`,
       ...['--module-path', modules.join(':'), '--add-modules', 'ALL-MODULE-PATH,jdk.net'],
       PROGRAM,

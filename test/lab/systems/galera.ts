@@ -4,7 +4,7 @@ import { run } from '../../support/programs.ts';
 import { start, UIDS } from '../processes.ts';
 import { type Place, runInPod, type System } from './system.ts';
 
-/** Three nodes of MariaDB; the first to start makes the cluster, as an operator does it once. */
+/** Three MariaDB nodes. The first node to start bootstraps the cluster. */
 export function defineGalera(): System {
   const hasRun = new Set<string>();
   return {

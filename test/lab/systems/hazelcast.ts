@@ -7,7 +7,7 @@ import { type Place, runInPod, type System } from './system.ts';
 const VERSION = '5.7.0';
 const HEAP = ['-Xms48m', '-Xmx128m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
 
-/** Three members with Hazelcast's own time-outs, but that two halves of a cluster join again sooner. */
+/** Three members with the default timeouts, except that a split cluster merges sooner. */
 export async function fetchHazelcast(): Promise<System> {
   const classPath = (await fetchPinnedJars('hazelcast', VERSION)).join(':');
   return {

@@ -6,11 +6,11 @@ import { type RunningProcess, start, UIDS } from '../processes.ts';
 import { type Place, runInPod, type System } from './system.ts';
 
 const VERSION = '4.4.0';
-/** Any uuid serves; the same for all. */
+/** An arbitrary UUID that all nodes share. */
 const CLUSTER_ID = 'cXVvcnVtLXByb2JlLWxhYg';
 const HEAP = ['-Xms48m', '-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
 
-/** Three controllers alone, or three that are brokers too. */
+/** Three controllers, which can also be brokers. */
 export async function fetchKafka(roles: 'controller' | 'broker,controller'): Promise<System> {
   const classPath = (await fetchPinnedJars('kafka', VERSION)).join(':');
   const label = roles === 'controller' ? 'kafka-controllers' : 'kafka-combined';
@@ -34,7 +34,7 @@ export async function fetchKafka(roles: 'controller' | 'broker,controller'): Pro
   };
 }
 
-/** The raft state that the server logged last; the published jars hold no tool that would ask it. */
+/** Reads the last Raft state from the log, because the published jars have no tool to query it. */
 async function readLastState({ directory }: Place): Promise<string> {
   const log = await readFile(join(directory, 'kafka.log'), 'utf8').catch(() => '');
   return /.*Completed transition to (\w+)/s.exec(log)?.[1] ?? 'none';

@@ -7,7 +7,7 @@ import { type Place, runInPod, type System } from './system.ts';
 
 const VERSION = '2.15.1';
 
-/** Three servers with JetStream, whose meta group is what needs a majority. */
+/** Three servers with JetStream, whose meta group needs a majority. */
 export async function fetchNats(): Promise<System> {
   const [program = ''] = await fetchPinnedFiles('nats', VERSION, (home, directory) =>
     run('pip', [

@@ -14,8 +14,8 @@ const PORTS = { web: 8080, protocol: 11443, zookeeper: 2181 } as const;
 const PROVIDERS = 'org.apache.nifi.controller.state.providers';
 
 /**
- * Three nodes with NiFi's own time-outs and its embedded ZooKeeper. The framework is the published one;
- * its web application is not published, so that only the web port is a stand-in's (`nifi/Node.java`).
+ * Three nodes of the real NiFi framework, with the default timeouts and embedded ZooKeeper. The web
+ * application is not on Maven Central, so `nifi/Node.java` opens the web port instead.
  */
 export async function fetchNifi(): Promise<System> {
   const jars = await fetchPinnedJars('nifi', VERSION);
@@ -38,13 +38,13 @@ export async function fetchNifi(): Promise<System> {
 }
 
 interface Nodes {
-  /** Whom the others send their heartbeats to. */
+  /** The node that receives the heartbeats. */
   readonly coordinator: number;
   readonly other: number;
   readonly third: number;
 }
 
-/** Who is who, by the word of the nodes. */
+/** Queries the nodes for their roles. */
 export async function findNodeRoles({ members }: SystemEnsemble): Promise<Nodes> {
   for (const member of members) {
     const [, address] = await readWebStatus(member);
@@ -55,7 +55,9 @@ export async function findNodeRoles({ members }: SystemEnsemble): Promise<Nodes>
   throw new Error('no node knows a coordinator');
 }
 
-/** How many nodes are in which state, and the coordinator's address, in one node's view. */
+/**
+ * Returns one node's view of the cluster: the node count per state, and the coordinator's address.
+ */
 async function readWebStatus(place: Place): Promise<string[]> {
   const url = `http://${place.pod.address}:${PORTS.web}/`;
   return (await runInPod(place, ['curl', '--silent', url]))?.split('\n') ?? [];
@@ -92,7 +94,7 @@ async function prepare({ directory, pod, fabric }: Place): Promise<void> {
     ),
   );
   await writeFile(join(directory, 'state-management.xml'), renderStateConfig(zookeepers));
-  // NiFi looks its own name and its peers' up, and would wait seconds for each answer.
+  // Without a hosts file, NiFi would wait seconds for each name lookup.
   await writeFile(
     join(getWorkspace().createEtcDirectory(pod.namespace), 'hosts'),
     joinLines(
@@ -100,7 +102,7 @@ async function prepare({ directory, pod, fabric }: Place): Promise<void> {
       ...fabric.pods.map(({ address, name }) => `${address} ${name}`),
     ),
   );
-  // The framework's own bundle, whose classes the class path holds already.
+  // NiFi requires the framework bundle, although its classes are already on the class path.
   const bundle = join(directory, 'work', 'framework', 'nifi-framework-nar', 'META-INF');
   await mkdir(bundle, { recursive: true });
   await writeFile(
@@ -133,7 +135,7 @@ async function prepare({ directory, pod, fabric }: Place): Promise<void> {
       'cluster.is.node=true',
       `cluster.node.address=${pod.address}`,
       `cluster.node.protocol.port=${PORTS.protocol}`,
-      // Else the first start would wait five minutes for further nodes.
+      // By default, the first start waits five minutes for more nodes.
       `cluster.flow.election.max.candidates=${fabric.pods.length}`,
       ...[`zookeeper.connect.string=${zookeepers}`, 'zookeeper.root.node=/nifi'],
     ).replaceAll(/^(?=.)/gm, 'nifi.'),

@@ -10,7 +10,7 @@ const PROGRAM = 'LabNode.java';
 const HEAP = ['-Xms64m', '-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
 const CURL = ['curl', '--silent', '--fail', '--max-time', '1.5'];
 
-/** Three nodes with every role, of which any may be elected; OpenSearch's own time-outs. */
+/** Three cluster-manager-eligible data nodes with the default timeouts. */
 export async function fetchOpenSearch(): Promise<System> {
   const classPath = (await fetchPinnedJars('opensearch', VERSION)).join(':');
   return {
@@ -34,13 +34,13 @@ export async function fetchOpenSearch(): Promise<System> {
         command: [
           'java',
           ...HEAP,
-          // Native libraries are unpacked there, and left behind by a kill.
+          // The JVM unpacks native libraries here and does not remove them if it is killed.
           `-Djava.io.tmpdir=${directory}`,
           ...['-cp', classPath, PROGRAM, directory],
         ],
       }),
     form: async () => {},
-    // Answered by the elected node: one that has none, or cannot reach it, gives no answer in time.
+    // The cluster manager handles this request, so it times out on a node that cannot reach one.
     isServing: async (place) => {
       const health = await get(place, '_cluster/health?cluster_manager_timeout=1s&timeout=1s');
       return health !== null && /"number_of_nodes":3\b/.test(health);
@@ -48,7 +48,7 @@ export async function fetchOpenSearch(): Promise<System> {
   };
 }
 
-/** The member that the first one holds for the elected cluster manager. */
+/** Returns the index of the cluster manager, according to the first member. */
 export async function findClusterManager({ members }: SystemEnsemble): Promise<number> {
   const [first] = members;
   const address = first === undefined ? null : await get(first, '_cat/cluster_manager?h=ip');

@@ -6,7 +6,7 @@ import { type Place, runInPod, type System, type SystemMember } from './system.t
 
 const COOKIE = 'quorum-probe-lab';
 
-/** Erlang's default of 60 s would make a cut take minutes to tell. */
+/** With Erlang's default of 60 s, the network partition test would take minutes. */
 const TICK_TIME_S = 8;
 
 /** Three nodes that pause in a minority. */
@@ -57,7 +57,7 @@ export function startRabbitMq({ directory, pod }: Place, tickTimeSeconds: number
       RABBITMQ_LOG_BASE: directory,
       RABBITMQ_PID_FILE: join(directory, 'pid'),
       RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: `+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none -kernel net_ticktime ${tickTimeSeconds}`,
-      // The script then becomes the server, so that a signal reaches it.
+      // This makes the script exec the server, so that signals reach it.
       RUNNING_UNDER_SYSTEMD: 'true',
     },
   });
@@ -67,9 +67,9 @@ const SPLIT_TRIES = 50;
 const SPLIT_RETRY_MS = 100;
 
 /**
- * Lets a hung node go on and restarts it. Others that held it for down meanwhile make a split of the
- * cluster: the node never knew, and `pause_minority` guards against none that was suspended. Its guide on
- * partitions wants the nodes of the side that is not trusted stopped and started again.
+ * Resumes a hung node and restarts it. The other nodes have marked it as down without its
+ * knowledge, and `pause_minority` does not handle that split brain. RabbitMQ's guide recommends a
+ * restart.
  */
 export async function resumeAndRestart(member: SystemMember): Promise<void> {
   member.server.signal('SIGCONT');
@@ -89,7 +89,7 @@ function formatNodeName({ address }: { readonly address: string }): string {
   return `rabbit@${address}`;
 }
 
-/** Evaluates an Erlang expression on the node; what rabbitmqctl asks, without its start-up of seconds. */
+/** Evaluates an Erlang expression on the node. This is seconds faster than rabbitmqctl. */
 export function evaluate(
   place: Place,
   expression: string,

@@ -6,29 +6,32 @@ import { collectFindings } from '../scenario.ts';
 import type { PodState } from '../watch.ts';
 import { type SystemEnsemble, type SystemMember, waitUntilHealthy } from './system.ts';
 
-/** A member that does not lead, so that its loss costs the others nothing. */
+/** Returns the index of a member whose loss causes no election. */
 export function findFollower({ watch }: SystemEnsemble): number {
   return watch.states.findIndex(({ report }) => report?.role !== 'leader');
 }
 
-/** Which survivors of a cut must name it: where links are a star, the leader alone has one to the lost. */
+/** Which of the other members must report a partition. In a star, only the leader can see it. */
 export type Reporters = 'every' | 'some';
 
 export interface Bounds {
-  /** How soon the subject must refuse readiness; null: measured only. */
+  /** How soon the faulty member must become unready. If null, the time is only measured. */
   readonly notReadyWithinMs: number | null;
-  /** How long the fault is watched, by the subject and by the others. */
+  /** How long the fault is observed. */
   readonly timeoutMs: number;
-  /** How long the others must stay ready; by default for as long as the fault is watched. */
+  /** How long the other members must stay ready. Defaults to `timeoutMs`. */
   readonly othersReadyMs?: number;
 }
 
 const RECOVERY_MS = 90_000;
-/** What the survivors of a cut say first as a rule, and what when their server has given up. */
+/** The findings of the other members before and after their servers drop the connection. */
 const EARLY_FINDINGS = ['stalled-link'];
 const LATE_FINDINGS = ['peer-connecting', 'peer-missing'];
 
-/** All packets of one member vanish. The others must stay ready and name the stall, then the gap. */
+/**
+ * Isolates one member. The others must stay ready and report first a stalled connection, then a
+ * missing peer.
+ */
 export async function testIsolatedMember(
   ensemble: SystemEnsemble,
   index: number,
@@ -47,7 +50,7 @@ export async function testIsolatedMember(
     waitForFinding(ensemble, pod.index, LATE_FINDINGS, bounds.timeoutMs),
   );
   let partition: NetworkFault | undefined;
-  await observe(ensemble, 'cut off in silence', subject, bounds, {
+  await observe(ensemble, 'isolated', subject, bounds, {
     fault: async () => {
       partition = await fabric.isolate(subject.pod);
     },
@@ -59,14 +62,14 @@ export async function testIsolatedMember(
       const needed = reporters === 'every' ? others.length : 1;
       assert.ok(
         reported.length >= needed,
-        `${reported.length} survivors name the stall and what follows`,
+        `${reported.length} members reported the partition`,
       );
       return { name: 'stalled-link', seconds: Math.max(...stalledMs.map((ms) => ms ?? 0)) / 1000 };
     },
   });
 }
 
-/** The same cut, watched only until the subject's probe tells, by what the other probes do not answer. */
+/** Isolates one member and waits until its probe detects that through `--ask peers`. */
 export async function testIsolationWithPeerQueries(
   ensemble: SystemEnsemble,
   index: number,
@@ -76,14 +79,14 @@ export async function testIsolationWithPeerQueries(
   const subject = getMember(ensemble, index);
   const reported = waitForFinding(ensemble, index, ['isolated'], bounds.timeoutMs);
   let partition: NetworkFault | undefined;
-  await observe(ensemble, 'cut off, probes ask each other', subject, bounds, {
+  await observe(ensemble, 'isolated, with --ask peers', subject, bounds, {
     fault: async () => {
       partition = await ensemble.fabric.isolate(subject.pod);
     },
     repair: async () => partition?.heal(),
     during: async () => {
       const ms = await reported;
-      assert.ok(ms !== null, 'the cut is not told');
+      assert.ok(ms !== null, 'the partition was not reported');
       return { name: 'isolated', seconds: ms / 1000 };
     },
   });
@@ -108,7 +111,7 @@ export async function testKilledMember(
   });
 }
 
-/** A process that stands still holds its connections: only its peers' patience ends them. */
+/** Suspends a server. Its connections stay open until the peers time out. */
 export async function testHungMember(
   ensemble: SystemEnsemble,
   index: number,
@@ -128,7 +131,7 @@ export async function testHungMember(
     repair: () => resume(subject),
     during: async () => {
       const ms = await reported;
-      assert.ok(ms !== null, 'the hang is not told');
+      assert.ok(ms !== null, 'the hang was not reported');
       return { name: 'unread-bytes or backlog', seconds: ms / 1000 };
     },
   });
@@ -137,7 +140,7 @@ export async function testHungMember(
 interface FaultSteps {
   readonly fault: () => Promise<unknown>;
   readonly repair: () => Promise<unknown>;
-  /** Awaited before the repair; gives the finding for the table. */
+  /** Runs while the fault is active, and returns the finding for the results table. */
   readonly during: () => Promise<{ readonly name: string; readonly seconds: number } | null>;
 }
 
@@ -154,7 +157,8 @@ export async function observe(
   const raised = collectFindings(watch, fabric);
   await fault();
   const seen = Promise.all([refused, noticed, during()]);
-  // What fails to show is told after the repair: the next scenario needs a whole ensemble.
+  // A failed expectation is thrown only after the repair, because the next test needs a healthy
+  // ensemble.
   await seen.catch(() => {});
   const difference = await assertSourcesAgree(watch, fabric, `${system.label}, ${scenario}`).catch(
     String,
@@ -185,7 +189,10 @@ export async function observe(
   assert.equal(difference, undefined, String(difference));
 }
 
-/** Watches from now on that members keep their readiness; what it gives waits, and asserts that they did. */
+/**
+ * Starts watching the members. The returned function waits for `withinMs` and asserts that they
+ * stayed ready.
+ */
 export function expectToStayReady(
   { watch }: SystemEnsemble,
   members: readonly SystemMember[],

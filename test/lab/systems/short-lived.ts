@@ -3,7 +3,7 @@ import type { NetworkFault } from '../fabric.ts';
 import { expectToStayReady, getMember, hasFinding, observe } from './scenarios.ts';
 import { type SystemEnsemble, waitUntilHealthy } from './system.ts';
 
-/** Links that come and go in health: every member sees them end, and none is called anything but healthy. */
+/** Asserts that all members stay healthy while short-lived connections open and close. */
 export async function testShortLivedConnections(
   ensemble: SystemEnsemble,
   role: string,
@@ -35,9 +35,9 @@ export async function testShortLivedConnections(
 }
 
 /**
- * All packets of one member vanish. Nothing tells a member whether it or the one that it speaks to is cut
- * off: all stay ready. `tellers`, if they try to reach somebody in vain, are degraded and say whom; whether
- * they try is theirs to decide, so that it is measured and not asserted.
+ * Isolates one member. All members must stay ready, because none can tell which side is isolated.
+ * The `reporters` report a finding only if their server tries to connect, so that time is measured
+ * but not asserted.
  */
 export async function testUndetectableIsolation(
   ensemble: SystemEnsemble,
@@ -57,7 +57,7 @@ export async function testUndetectableIsolation(
   );
   let partition: NetworkFault | undefined;
   const bounds = { notReadyWithinMs: null, timeoutMs };
-  await observe(ensemble, 'cut off in silence', subject, bounds, {
+  await observe(ensemble, 'isolated', subject, bounds, {
     fault: async () => {
       partition = await fabric.isolate(subject.pod);
     },

@@ -1,18 +1,18 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** What the servers say of themselves, asked over and over. */
+/** Polls whether each server reports that it is serving. */
 export interface StatusWatch {
   /**
-   * Milliseconds from now until a server's word, asked from now on, first is `wanted`; null when it has
-   * not within `withinMs`.
+   * Resolves to the milliseconds until a new poll of the server returns `wanted`, or to null after
+   * `withinMs`.
    */
   when(pod: number, withinMs: number, wanted: boolean): Promise<number | null>;
-  /** @throws when the words do not meet the condition within `withinMs`. */
+  /** Rejects if the condition is not met within `withinMs`. */
   until(withinMs: number, condition: (serving: readonly boolean[]) => boolean): Promise<void>;
   stop(): void;
 }
 
-/** Asks each server by its own function, `everyMs` after its last answer began. */
+/** Calls each server's status function every `intervalMs`. */
 export function watchServerStatus(
   servers: readonly (() => Promise<boolean>)[],
   intervalMs: number,
@@ -58,7 +58,7 @@ export function watchServerStatus(
     },
     async until(withinMs, condition) {
       if ((await wait(withinMs, () => condition(serving))) === null) {
-        throw new Error(`the servers do not say so within ${withinMs} ms: ${serving.join(', ')}`);
+        throw new Error(`the servers did not reach the expected state within ${withinMs} ms: ${serving.join(', ')}`);
       }
     },
     stop() {

@@ -11,26 +11,26 @@ import { startWatch, type Watch } from '../watch.ts';
 import { getWorkspace } from '../workspace.ts';
 import { type StatusWatch, watchServerStatus } from './status-watch.ts';
 
-/** A clustered system of the lab, as the scenarios need it. */
+/** Describes how the lab runs a clustered system. */
 export interface System {
-  /** The profile's name, which the tables show too. */
+  /** The name of the probe's profile. */
   readonly profile: string;
-  /** Tells several ensembles of one run apart. */
+  /** Distinguishes the ensembles of one test run. */
   readonly label: string;
   readonly size: number;
   /** Pods without a vote. */
   readonly observers: readonly number[];
-  /** Writes one server's files; its directory outlives restarts, as a volume does. */
+  /** Writes one server's files. Like a volume, its directory survives restarts. */
   readonly prepare: (place: Place) => Promise<void>;
   readonly start: (place: Place) => RunningProcess;
-  /** Joins servers that all run into one cluster; called once. */
+  /** Joins the running servers into one cluster. It is called once. */
   readonly form: (places: readonly Place[]) => Promise<void>;
-  /** Whether the server reports itself as a part of a working cluster, by its own tool; false when silent. */
+  /** Whether the system's own tool reports the server as part of a working cluster. */
   readonly isServing: (place: Place) => Promise<boolean>;
   readonly pollIntervalMs: number;
 }
 
-/** Where one member lives. */
+/** A member's pod and data directory. */
 export interface Place {
   readonly directory: string;
   readonly pod: Pod;
@@ -52,8 +52,8 @@ export interface SystemEnsemble {
 }
 
 /**
- * Makes the pods, starts every server and agent, the agents with `options` beside what they need, and
- * waits until servers and agents call it whole.
+ * Starts all servers and probes, and waits until they are healthy. `options` are extra probe
+ * arguments.
  */
 export async function startSystem(
   system: System,
@@ -94,7 +94,7 @@ export async function startSystem(
 
 const HEALTHY_TIMEOUT_MS = 120_000;
 
-/** Waits until every server calls itself in order and every agent is ready. */
+/** Waits until every server is serving and every probe reports healthy. */
 export async function waitUntilHealthy({
   watch,
   serverStatus,
@@ -108,12 +108,14 @@ export async function waitUntilHealthy({
   await assertSourcesAgree(watch, fabric, `${system.label}, whole`);
 }
 
-async function createMember(
+/** Prepares a member without starting it. `getHost` returns a pod's entry in `--members`. */
+export async function createMember(
   system: System,
   code: string,
   fabric: Fabric,
   pod: Pod,
   options: readonly string[],
+  getHost = ({ address }: Pod) => address,
 ): Promise<SystemMember> {
   const directory = join(getWorkspace().directory, system.label, pod.name);
   const place = { directory, pod, fabric };
@@ -123,7 +125,7 @@ async function createMember(
   const agentDirectory = join(getWorkspace().directory, system.label, `${pod.name}-agent`);
   await mkdir(agentDirectory);
   await chown(agentDirectory, UIDS.agent, UIDS.agent);
-  const list = (pods: readonly Pod[]): string => pods.map(({ address }) => address).join(',');
+  const list = (pods: readonly Pod[]): string => pods.map(getHost).join(',');
   const observers = fabric.pods.filter(({ index }) => system.observers.includes(index));
   const args = [
     ...['--profile', system.profile, '--members', list(fabric.pods), '--pod-ip', pod.address],
@@ -143,7 +145,7 @@ async function createMember(
 
 const TOOL_TIMEOUT_SECONDS = 2;
 
-/** Runs a tool inside a pod; null when it fails, or answers nothing for too long. */
+/** Runs a command in a pod. Returns its output, or null if it fails or times out. */
 export async function runInPod(
   { pod }: Pick<Place, 'pod'>,
   command: readonly string[],

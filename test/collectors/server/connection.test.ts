@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { extractHost } from '../../../src/collectors/server/hosts.ts';
+import { buildLocalTarget } from '../../../src/collectors/server/query.ts';
+import { zookeeper } from '../../../src/profiles/zookeeper.ts';
+import { flood } from '../hostile-server.ts';
+import { queryStatus, serveTcp } from './fake-servers.ts';
+
+const TLS_CLIENT = { tls: { serverName: null, isUnverified: true }, authorization: null };
+
+for (const system of ['etcd', 'redis-cluster', 'redis-sentinel', 'zookeeper']) {
+  test(`a silent ${system} server is unresponsive`, async (t) => {
+    // A frozen clock keeps a busy test machine from looking like a suspended probe.
+    t.mock.method(performance, 'now', () => 0);
+    const port = await serveTcp(t, () => {});
+    assert.equal((await queryStatus(system, port, { timeoutMs: 20 })).state, 'unresponsive');
+  });
+
+  test(`an endless, foreign or empty response leaves ${system} unknown`, async (t) => {
+    const ports = await Promise.all([
+      serveTcp(t, (socket) => flood(socket, 'HTTP/1.1 200 OK\r\n\r\n'.repeat(1_000))),
+      serveTcp(t, (socket) => flood(socket, '$999999999\r\n'.repeat(1_000))),
+      serveTcp(t, (socket) => socket.end('*1\r\n'.repeat(1_000))),
+      serveTcp(t, (socket) => socket.end()),
+    ]);
+    for (const port of ports) assert.equal((await queryStatus(system, port)).state, 'unknown');
+  });
+}
+
+test('a plaintext server that ignores a TLS handshake is unknown, not unresponsive', async (t) => {
+  const port = await serveTcp(t, () => {});
+  assert.equal((await queryStatus('redis-cluster', port, { timeoutMs: 20, client: TLS_CLIENT })).state, 'unknown');
+});
+
+test('the target follows the listeners but never leaves the pod', () => {
+  for (const [address, ports, client, expected] of [
+    ['*', [2181, 2281], undefined, '127.0.0.1 2181'],
+    ['*', [2181, 2281], TLS_CLIENT, '127.0.0.1 2281'],
+    ['*', [], TLS_CLIENT, '127.0.0.1 2181'],
+    ['::1', [2181], undefined, '::1 2181'],
+    ['192.0.2.1', [2181], undefined, '192.0.2.1 2181'],
+    ['192.0.2.2', [2181], undefined, '127.0.0.1 2181'],
+  ] as const) {
+    const listeners = ports.map((port) => ({ address, port }));
+    const target = buildLocalTarget(zookeeper, null, client, { listeners, localAddresses: ['192.0.2.1'] });
+    assert.equal(`${target.host} ${target.port}`, expected);
+  }
+});
+
+test('a host is extracted from a URL, an endpoint or a bare address', () => {
+  assert.deepEqual(
+    ['https://etcd-0.etcd:2380/', '[fd00:0::1]:8300', 'fd00::1', '0.0.0.0:1', 'a b', '', 7].map(extractHost),
+    ['etcd-0.etcd', 'fd00::1', 'fd00::1', null, null, null, null],
+  );
+});

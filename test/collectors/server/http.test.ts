@@ -1,0 +1,129 @@
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:https';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { loadClientConfig } from '../../../src/collectors/peer-client.ts';
+import { createHttpAdapter } from '../../../src/collectors/server/http.ts';
+import { queryServerOnce } from '../../../src/collectors/server/query.ts';
+import { readProfileFile } from '../../../src/config/profile-file.ts';
+import { consul } from '../../../src/profiles/consul.ts';
+import { authority } from '../../support/certificates.ts';
+import { queryStatus, serveHttp, serveResponses } from './fake-servers.ts';
+
+/** These responses were written from the systems' sources and documentation, not recorded. */
+const CASES = [
+  ['nifi', '/health/cluster', '200 Cluster Status: CONNECTED\n', 'serving'],
+  ['nifi', '/health/cluster', '200 Cluster Status: CONNECTING\n', 'not-serving'],
+  ['nifi', '/health/cluster', '503 Cluster Status: NOT_CLUSTERED\n', 'unknown'],
+  ['nats', '/healthz', '200 {"status":"ok"}', 'serving'],
+  ['nats', '/healthz', '503 {"error":"JetStream is not current with the meta leader"}', 'not-serving'],
+  ['nats', '/healthz', '503 {"error":"JetStream stream metadata is not current"}', 'unknown'],
+  ['vault', '/v1/sys/health', '429 {"sealed":false,"standby":true}', 'serving'],
+  ['vault', '/v1/sys/health', '501 {"initialized":false}', 'not-serving'],
+  ['vault', '/v1/sys/health', '400 Client sent an HTTP request to an HTTPS server.', 'unknown'],
+  ['opensearch', '/_cluster/state/master_node', '200 {"cluster_manager_node":"a"}', 'serving'],
+  ['opensearch', '/_cluster/state/master_node', '503 OpenSearch Security not initialized.', 'unknown'],
+  ['elasticsearch', '/_cluster/state/master_node', '401 {}', 'unauthorized'],
+  ['etcd', '/health', '200 <html>', 'unknown'],
+  ['consul', '/v1/status/leader', '307 ""', 'unknown'],
+] as const;
+
+for (const [system, path, response, state] of CASES) {
+  test(`${system} is ${state} after ${response.trim()}`, async (t) => {
+    assert.equal((await queryStatus(system, await serveResponses(t, { [path]: response }))).state, state);
+  });
+}
+
+test('etcd with a full database is serving, with a warning', async (t) => {
+  const port = await serveResponses(t, {
+    '/health': '200 {"health":"true"}',
+    '/v3/maintenance/status': '200 {"errors":["memberID:1 alarm:NOSPACE "]}',
+  });
+  const { state, warning } = await queryStatus('etcd', port);
+  assert.equal(state, 'serving');
+  assert.match(warning ?? '', /NOSPACE/);
+});
+
+test('a member list with an unusable address is ignored entirely', async (t) => {
+  const port = await serveResponses(t, {
+    '/v1/status/leader': '200 "a:8300"',
+    '/v1/operator/raft/configuration': '200 {"Servers":[{"Address":"a:8300"},{"Address":"<b>"}]}',
+  });
+  assert.equal((await queryStatus('consul', port)).members, null);
+});
+
+test('polls share one connection, and a denied optional request is not repeated', async (t) => {
+  const clientPorts: unknown[] = [];
+  const port = await serveHttp(t, ({ url, socket }, response) => {
+    clientPorts.push(socket.remotePort);
+    response.writeHead(url === '/v1/status/leader' ? 200 : 403).end('"a:8300"');
+  });
+  assert.equal(consul.status?.protocol, 'http');
+  const adapter = createHttpAdapter(consul.status, () => 0);
+  t.after(() => adapter.close?.());
+  for (let poll = 0; poll < 3; poll += 1) {
+    const { status } = await adapter.query({ host: '127.0.0.1', port, timeoutMs: 30_000, maxBytes: 100 });
+    assert.equal(status.state, 'serving');
+    adapter.invalidate?.();
+  }
+  assert.deepEqual([clientPorts.length, new Set(clientPorts).size], [4, 1]);
+});
+
+test('TLS and a token come from files, and no mistake in them means not serving', async (t) => {
+  const { folder, ca, issue, textOf } = authority(t);
+  const { cert, key } = issue('server');
+  issue('probe');
+  const port = await serveHttp(
+    t,
+    ({ headers: { authorization } }, response) =>
+      authorization === 'Bearer right-secret' ? response.end('{"status":"ok"}') : response.writeHead(401).end(authorization),
+    createServer({ cert: textOf(cert), key: textOf(key), ca: textOf(ca), requestCert: true }),
+  );
+  const tls = { ca_file: 'ca.crt', cert_file: 'probe.crt', key_file: 'probe.key', server_name: 'server' };
+  for (const [config, token, expected] of [
+    [tls, 'right-secret', /^serving/],
+    [tls, 'wrong-secret', /^unauthorized/],
+    [{ ...tls, server_name: 'other' }, 'right-secret', /^unknown/],
+    [{ ...tls, key_file: 'token' }, 'right-secret', /^unknown/],
+    // The TLS alert races with the reset of the connection.
+    [{ ...tls, cert_file: null, key_file: null }, 'right-secret', /^(?:unauthorized|unknown)/],
+    [null, 'right-secret', /^unknown/],
+  ] as const) {
+    const path = join(folder, 'server.yaml');
+    writeFileSync(join(folder, 'token'), `${token}\n`);
+    writeFileSync(path, JSON.stringify({ tls_config: config, authorization: { credentials_file: 'token' } }));
+    const status = await queryStatus('nats', port, { client: await loadClientConfig(path) });
+    assert.match(status.state, expected);
+    assert.doesNotMatch(JSON.stringify(status), /secret/);
+  }
+});
+
+function readCustomProfile(changes: object) {
+  const status = {
+    protocol: 'http',
+    port: 'client',
+    requests: [{ name: 'node', path: '/node' }],
+    rules: [{ when: { 'node.json.raft.state': 'primary' }, state: 'serving', role: 'leader' }],
+    ...changes,
+  };
+  return readProfileFile('own.yaml', JSON.stringify({ ...consul, status }));
+}
+
+test('a profile file can define its own status request', async (t) => {
+  const port = await serveResponses(t, { '/node': '200 {"raft":{"state":"primary"}}' });
+  const { status } = await queryServerOnce(readCustomProfile({}), { host: '127.0.0.1', port, timeoutMs: 30_000 });
+  assert.deepEqual([status.state, status.role], ['serving', 'leader']);
+});
+
+test('an invalid status section is rejected with the name of the field', () => {
+  for (const [changes, field] of [
+    [{ port: 'admin' }, /status\.port/],
+    [{ protocol: 'grpc' }, /status\.protocol/],
+    [{ leader: 'other.json' }, /"other\.json"/],
+    [{ requests: [{ name: 'node', path: 'node' }] }, /status\.requests\[0\]\.path/],
+    [{ rules: [{ when: { 'node.text': '(' } }] }, /status\.rules\[0\]\.when/],
+  ] as const) {
+    assert.throws(() => readCustomProfile(changes), field);
+  }
+});

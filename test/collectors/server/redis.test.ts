@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parseReplies } from '../../../src/collectors/redis/resp.ts';
+import { queryStatus, serveRedis } from './fake-servers.ts';
+
+test('replies are parsed only when they are complete', () => {
+  const bytes = Buffer.from('*2\r\n$4\r\né\r\n\r\n$-1\r\n-NOAUTH secret\r\n:1\r\n');
+  for (let length = 0; length < bytes.length; length += 1) assert.equal(parseReplies(bytes.subarray(0, length), 3), undefined);
+  assert.deepEqual(parseReplies(bytes, 3), [['é\r\n', null], { error: 'NOAUTH' }, '1']);
+});
+
+for (const [authorization, login] of [
+  [`Basic ${btoa('default:se:cret')}`, 'AUTH se:cret'],
+  [`Basic ${btoa('probe:se:cret')}`, 'AUTH probe se:cret'],
+  ['Bearer se:cret', 'AUTH se:cret'],
+] as const) {
+  test(`a rejected ${login} is unauthorized and does not reveal the password`, async (t) => {
+    const commands: string[] = [];
+    const port = await serveRedis(t, (command) => {
+      commands.push(command);
+      return `-NOAUTH ${login}`;
+    });
+    const status = await queryStatus('redis-cluster', port, { client: { tls: null, authorization } });
+    assert.deepEqual(commands, [login, 'CLUSTER INFO', 'CLUSTER NODES']);
+    assert.equal(status.state, 'unauthorized');
+    assert.doesNotMatch(JSON.stringify(status), /cret/);
+  });
+}
+
+test('a node that is loading its data is not serving', async (t) => {
+  assert.equal((await queryStatus('redis-cluster', await serveRedis(t, () => '-LOADING'))).state, 'not-serving');
+});
+
+test('only masters that own slots vote, and a master with a failed replica must not stop', async (t) => {
+  const nodes = [
+    'a :6379@16379 myself,master - 0 0 1 connected 0-16383',
+    'b fd00::2:6379@16379,redis-1.redis slave,fail a 0 0 1 disconnected',
+    'c 192.0.2.3:6379@16379,,shard-id=c master - 0 0 0 connected [7-<-a]',
+    'd 192.0.2.4:6379@16379 handshake - 0 0 0 connected',
+    'e :0@0 master,noaddr - 0 0 0 disconnected',
+  ];
+  const port = await serveRedis(t, (command) => (command === 'CLUSTER INFO' ? 'cluster_state:ok\r\n' : nodes.join('\n')));
+  const { members, stopRisk } = await queryStatus('redis-cluster', port);
+  assert.deepEqual(members, [
+    { hosts: [], voter: true, self: true },
+    { hosts: ['fd00::2', 'redis-1.redis'], voter: false, self: false },
+    { hosts: ['192.0.2.3'], voter: false, self: false },
+  ]);
+  assert.notEqual(stopRisk, null);
+});
+
+test('a sentinel that can still fail over one of two masters is serving, with a warning', async (t) => {
+  const port = await serveRedis(t, (command) => {
+    if (command === 'SENTINEL MASTERS') return ['one', 'two'].map((name) => ['name', name, 'num-other-sentinels', '2', 'quorum', '2']);
+    return command.endsWith('one') ? '+OK 3 usable Sentinels.' : '-NOQUORUM 1 usable Sentinels.';
+  });
+  const { state, warning } = await queryStatus('redis-sentinel', port);
+  assert.equal(state, 'serving');
+  assert.match(warning ?? '', /\btwo\b/);
+});

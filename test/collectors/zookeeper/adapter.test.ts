@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { type TestContext, test } from 'node:test';
+import { createZooKeeperAdapter } from '../../../src/collectors/zookeeper/adapter.ts';
+import { parseConfigNode } from '../../../src/collectors/zookeeper/config-node.ts';
+import { queryStatus, serveTcp } from '../server/fake-servers.ts';
+
+const LEADER = readFileSync(new URL('../../fixtures/srvr/leader.txt', import.meta.url), 'utf8');
+const SERVERS = 'server.1=0.0.0.0:2888:3888:participant\nserver.2=zk-1:2888:3888:observer\n';
+
+function prefixLength(bytes: Buffer): Buffer {
+  return Buffer.concat([Buffer.of(0, 0, 0, bytes.length), bytes]);
+}
+
+/** Starts a fake server. If `config` is null, it closes every session, as one that requires SASL does. */
+async function startServer(t: TestContext, config: string | null) {
+  const server = { srvr: LEADER, reads: 0 };
+  const port = await serveTcp(t, (socket) =>
+    socket.on('data', (data) => {
+      if (String(data) === 'srvr') return socket.end(server.srvr);
+      if (config === null) return socket.end();
+      if (data.includes('/zookeeper/config')) server.reads += 1;
+      return socket.write(prefixLength(Buffer.concat([Buffer.alloc(16), prefixLength(Buffer.from(config))])));
+    }),
+  );
+  let nowMs = 0;
+  const adapter = createZooKeeperAdapter({ clock: () => nowMs, isOneShot: true });
+  async function pollAt(seconds: number) {
+    nowMs = seconds * 1_000;
+    return (await adapter.query({ host: '127.0.0.1', port, timeoutMs: 30_000, maxBytes: 4_096 })).status;
+  }
+  return { server, adapter, pollAt };
+}
+
+test('a static member list is read once, and again after the server restarts', async (t) => {
+  const { server, adapter, pollAt } = await startServer(t, `${SERVERS}version=0`);
+  await pollAt(0);
+  adapter.invalidate?.();
+  assert.deepEqual((await pollAt(300)).members, [
+    { hosts: [], voter: true, self: true },
+    { hosts: ['zk-1'], voter: false, self: false },
+  ]);
+  server.srvr = '';
+  await pollAt(301);
+  assert.equal(server.reads, 1);
+  server.srvr = LEADER;
+  await pollAt(302);
+  assert.equal(server.reads, 2);
+});
+
+test('a dynamic member list is read again after a change, at most every 5 s', async (t) => {
+  const { server, adapter, pollAt } = await startServer(t, `${SERVERS}version=100000000`);
+  for (let second = 0; second <= 10; second += 1) {
+    adapter.invalidate?.();
+    await pollAt(second);
+  }
+  assert.equal(server.reads, 3);
+});
+
+test('a server that rejects the session is still serving', async (t) => {
+  const { state, role, members } = await (await startServer(t, null)).pollAt(0);
+  assert.deepEqual([state, role, members], ['serving', 'leader', null]);
+});
+
+test('an empty or weighted configuration yields no member list', () => {
+  for (const text of ['', `${SERVERS}group.1=1\nweight.1=2`]) assert.equal(parseConfigNode(text).members, null);
+});
+
+test("ClickHouse Keeper's variant of srvr is understood", async (t) => {
+  const serving = LEADER.replace(/^Zookeeper version: .*/, 'ClickHouse Keeper version: v24.8.1.1-lts-0f1e').replace(/Zxid: .*/, 'Zxid: 255');
+  const respond = async (text: string) => queryStatus('clickhouse-keeper', await serveTcp(t, (socket) => socket.end(text)));
+  const { role, commits } = await respond(serving);
+  assert.deepEqual([role, commits?.position], ['leader', '0xff']);
+  assert.equal((await respond('This instance is not currently serving requests')).state, 'not-serving');
+});

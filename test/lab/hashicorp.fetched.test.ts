@@ -1,0 +1,24 @@
+import { after, before, describe, it } from 'node:test';
+import { checkRequirements, NEEDS } from './requirements.ts';
+import { fetchConsul } from './systems/consul.ts';
+import { findFollower, testHungMember, testKilledMember } from './systems/scenarios.ts';
+import { type SystemEnsemble, startSystem } from './systems/system.ts';
+import { fetchVault } from './systems/vault.ts';
+
+const skip = await checkRequirements(NEEDS.conda);
+
+for (const [title, fetchSystem] of [['Consul', fetchConsul], ['Vault', fetchVault]] as const) {
+  describe(`three ${title} servers with --ask server`, { skip }, () => {
+    let ensemble: SystemEnsemble;
+
+    before(async () => {
+      ensemble = await startSystem(await fetchSystem(), ['--ask=server']);
+    });
+    after(() => ensemble.stop());
+
+    it('detects a killed member and its recovery', () =>
+      testKilledMember(ensemble, findFollower(ensemble), { notReadyWithinMs: 3000, timeoutMs: 3000 }));
+    it('detects a hung server', () =>
+      testHungMember(ensemble, findFollower(ensemble), { notReadyWithinMs: 15_000, timeoutMs: 25_000 }));
+  });
+}
