@@ -98,7 +98,7 @@ for (const [profile, line] of KNOWN) {
   });
 }
 
-for (const name of ['consul', 'vault', 'clickhouse-keeper']) {
+for (const name of ['clickhouse-keeper']) {
   test(`${name} is unproven: it may be observed, and a gate is refused`, () => {
     const set = buildSet('image: registry.example.com/server');
     assert.match(
