@@ -1,4 +1,4 @@
-import type { Profile } from '../model/profile.ts';
+import { type Profile, listConfigurablePorts } from '../model/profile.ts';
 import { type PortOverride, PROFILES } from '../profiles/index.ts';
 import { didYouMean, quote, UsageError } from './usage-error.ts';
 
@@ -219,7 +219,8 @@ export const parseImage = createPatternParser(
 
 /** Throws a UsageError for a role that the profile does not have, or a port that is used twice. */
 export function checkPorts(profile: Profile, override: PortOverride): void {
-  const roles = profile.ports.map((port) => port.role);
+  const specs = listConfigurablePorts(profile);
+  const roles = specs.map((port) => port.role);
   for (const role of override.keys()) {
     if (!roles.includes(role)) {
       throw new UsageError(
@@ -228,7 +229,7 @@ export function checkPorts(profile: Profile, override: PortOverride): void {
     }
   }
   const roleByPort = new Map<number, string>();
-  for (const spec of profile.ports) {
+  for (const spec of specs) {
     for (const port of override.get(spec.role) ?? spec.ports) {
       const other = roleByPort.get(port);
       if (other !== undefined) {

@@ -7,7 +7,7 @@ import type {
   MeshKind,
   ServerSockets,
 } from '../model/link.ts';
-import { isPeerPort, listPeerPorts, type Profile } from '../model/profile.ts';
+import { isPeerPort, listPeerPorts, type Profile, getRelayPort } from '../model/profile.ts';
 import {
   type Address,
   type Coverage,
@@ -118,7 +118,7 @@ function inferListeningRoles(
     links.filter(({ direction }) => direction === 'inbound').map(({ port }) => port),
   );
   for (const [port, count] of clients) if (count > 0) used.add(port);
-  const isProven = (port: number): boolean => used.has(port) && !coversListener(coverage, port);
+  const isProven = (port: number): boolean => used.has(port) && port !== getRelayPort(profile.quorum) && !coversListener(coverage, port);
   return new Set(profile.ports.filter(({ ports }) => ports.some(isProven)).map(({ role }) => role));
 }
 

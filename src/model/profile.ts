@@ -83,3 +83,21 @@ export function listStatusPorts(profile: Profile): readonly number[] {
   if (port === undefined) return [];
   return typeof port === 'number' ? [port] : getPortSpec(profile, port).ports;
 }
+
+/** The name under which `--ports` sets the relay port of a profile with the `hub` rule. */
+export const RELAY_ROLE = 'observer-master';
+
+/** Returns the port on which followers relay commits to observers, or null if observers connect to the leader. */
+export function getRelayPort(rule: QuorumRule): number | null {
+  return rule.kind === 'hub' ? (rule.relayPort ?? null) : null;
+}
+
+/** Lists the ports that `--ports` can set. The relay port is listed apart from the quorum port that includes it. */
+export function listConfigurablePorts({ ports, quorum }: Profile): Pick<PortSpec, 'role' | 'ports'>[] {
+  if (quorum.kind !== 'hub' || ports.some(({ role }) => role === RELAY_ROLE)) return [...ports];
+  const { relayPort } = quorum;
+  return [
+    ...ports.map((spec) => ({ ...spec, ports: spec.ports.filter((port) => port !== relayPort) })),
+    { role: RELAY_ROLE, ports: relayPort === undefined ? [] : [relayPort] },
+  ];
+}

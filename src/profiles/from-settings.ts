@@ -1,4 +1,4 @@
-import type { Profile } from '../model/profile.ts';
+import { type Profile, listConfigurablePorts } from '../model/profile.ts';
 import { DETECTION_RULES, type PortOverride } from './index.ts';
 import type { DetectionRules } from './system.ts';
 
@@ -57,7 +57,7 @@ export function readDeclaredPorts(
     );
     if (free.length > 0 && !found.has(role)) found.set(role, free);
   };
-  const roles = profile.ports.map(({ role }) => ({ role, ...rules.ports[role] }));
+  const roles = listConfigurablePorts(profile).map(({ role }) => ({ role, ...rules.ports[role] }));
   for (const { role, key } of roles) {
     for (const group of groups) assign(role, parsePortSettings(group, key));
     const dialled = listed.flatMap(({ ports }) => ports.get(role) ?? []);
@@ -86,7 +86,7 @@ export function readDeclaredPorts(
   );
   return {
     ports: new Map(
-      profile.ports.flatMap(({ role, ports }) => {
+      listConfigurablePorts(profile).flatMap(({ role, ports }) => {
         const detected = found.get(role) ?? [];
         return detected.some((port) => !ports.includes(port)) ? [[role, detected] as const] : [];
       }),

@@ -1,4 +1,4 @@
-import type { Profile } from '../model/profile.ts';
+import { type Profile, RELAY_ROLE } from '../model/profile.ts';
 import { ZOOKEEPER_LOGS } from './logs/zookeeper.ts';
 import { type DetectionRules, definePort, HOST_PATTERN } from './system.ts';
 
@@ -65,6 +65,7 @@ export const zookeeperDetectionRules: DetectionRules = {
       key: /(?:^|\.)(?:secure\.?)?client\.?port$|^zoo\.(?:tls\.)?port\.number$/,
     },
     quorum: { name: /follower|peer|quorum|^server(?:-port)?$/, key: /^(?:zk\.)?server\.port$/ },
+    [RELAY_ROLE]: { name: /^observer-?master$/, key: /(?:^|\.)observer\.?master\.?port$/ },
     election: { name: /elect/, key: /(?:^|\.)election\.port$/ },
   },
   voters: {

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { normalizeHostName } from '../../config/hosts.ts';
 import { quote, UsageError } from '../../config/usage-error.ts';
 import { checkPorts, parsePort } from '../../config/values.ts';
-import type { Heartbeat, Profile } from '../../model/profile.ts';
+import { type Heartbeat, type Profile, listConfigurablePorts, RELAY_ROLE } from '../../model/profile.ts';
 import type { Ensemble, MemberName, QuorumVerifier } from '../../model/settings.ts';
 import type { PortOverride } from '../../profiles/index.ts';
 import { getProperty, type Property, readProperties } from './properties.ts';
@@ -29,6 +29,8 @@ export interface FilePorts {
   readonly client: readonly number[];
   /** `secureClientPort` of a zoo.cfg. */
   readonly secureClient: number | null;
+  /** `observerMasterPort` of a zoo.cfg. */
+  readonly observerMaster: number | null;
 }
 
 /**
@@ -98,10 +100,11 @@ export function resolveFilePorts(
   given: readonly string[],
 ): PortOverride {
   if (!hasFileRoles(profile)) return new Map();
-  const roles = new Map(profile.ports.map((spec) => [spec.role, spec.ports]));
+  const roles = new Map(listConfigurablePorts(profile).map((spec) => [spec.role, spec.ports]));
   const client = mergeClientPorts(ports, roles.get('client') ?? []);
+  const relay = ports.observerMaster === null ? [] : [ports.observerMaster];
   const override = new Map(
-    Object.entries({ quorum: ports.quorum, election: ports.election, client }).filter(
+    Object.entries({ quorum: ports.quorum, election: ports.election, client, [RELAY_ROLE]: relay }).filter(
       ([role, numbers]) => roles.has(role) && !given.includes(role) && numbers.length > 0,
     ),
   );
@@ -228,6 +231,7 @@ function parsePorts(
     quorum: collectPorts(servers, ({ quorumPorts }) => quorumPorts),
     election: collectPorts(servers, ({ electionPorts }) => electionPorts),
     client: ports.length > 0 || written === null ? [...new Set(ports)] : [written],
+    observerMaster: parsePortProperty(properties, 'observerMasterPort'),
     secureClient: parsePortProperty(properties, 'secureClientPort'),
   };
 }

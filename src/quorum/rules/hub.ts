@@ -30,7 +30,8 @@ export function applyHubRule(
 ): RuleResult {
   const { sockets, size, history, settings } = input;
   const peers = input.quorumPeers.members;
-  if (isListening(sockets, rule.port)) {
+  const isLeader = sockets.provenRoles.has(rule.port) || sockets.listeners.some(({ role, port }) => role === rule.port && port !== rule.relayPort);
+  if (isLeader) {
     const count = countVotes(input, peers, getPortSpec(settings.profile, rule.port), 1);
     const verifier = getQuorumVerifier(settings.ensemble);
     const inQuorum =
