@@ -1,4 +1,4 @@
-import { type Profile, listConfigurablePorts } from '../model/profile.ts';
+import { listConfigurablePorts, type Profile } from '../model/profile.ts';
 import { type PortOverride, PROFILES } from '../profiles/index.ts';
 import { didYouMean, quote, UsageError } from './usage-error.ts';
 

@@ -7,7 +7,13 @@ import type {
   MeshKind,
   ServerSockets,
 } from '../model/link.ts';
-import { isPeerPort, listPeerPorts, type Profile, getRelayPort } from '../model/profile.ts';
+import {
+  getRelayPort,
+  isPeerPort,
+  listPeerPorts,
+  listStatusPorts,
+  type Profile,
+} from '../model/profile.ts';
 import {
   type Address,
   type Coverage,
@@ -89,7 +95,10 @@ export function foldSockets(table: SocketTable, options: FoldOptions): ServerSoc
     coverage: table.coverage,
     capturedPeers: mesh.kind === 'none' ? [] : findCapturedPeers(classified),
     owner,
-    foreign,
+    // Local clients of the status port, including this probe, are expected and not worth reporting.
+    foreign: foreign.filter(
+      ({ remote }) => !(isOwn(remote.address) && listStatusPorts(profile).includes(remote.port)),
+    ),
     clientLinks: clients,
   };
 }
@@ -118,7 +127,8 @@ function inferListeningRoles(
     links.filter(({ direction }) => direction === 'inbound').map(({ port }) => port),
   );
   for (const [port, count] of clients) if (count > 0) used.add(port);
-  const isProven = (port: number): boolean => used.has(port) && port !== getRelayPort(profile.quorum) && !coversListener(coverage, port);
+  const isProven = (port: number): boolean =>
+    used.has(port) && port !== getRelayPort(profile.quorum) && !coversListener(coverage, port);
   return new Set(profile.ports.filter(({ ports }) => ports.some(isProven)).map(({ role }) => role));
 }
 

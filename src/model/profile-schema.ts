@@ -112,7 +112,16 @@ const rule = z
   .discriminatedUnion(
     'kind',
     [
-      z.strictObject({ kind: z.literal('hub'), port: identifier, election: identifier, relayPort: portNumber.optional().describe('One of the numbers of port on which followers listen to relay commits to observers. A listener on it does not identify the leader.') }),
+      z.strictObject({
+        kind: z.literal('hub'),
+        port: identifier,
+        election: identifier,
+        relayPort: portNumber
+          .optional()
+          .describe(
+            'One of the numbers of port on which followers listen to relay commits to observers. A listener on it does not identify the leader.',
+          ),
+      }),
       // The leader has mostly inbound connections if the followers dial, and mostly outbound ones
       // otherwise.
       z.strictObject({

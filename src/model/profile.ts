@@ -93,7 +93,10 @@ export function getRelayPort(rule: QuorumRule): number | null {
 }
 
 /** Lists the ports that `--ports` can set. The relay port is listed apart from the quorum port that includes it. */
-export function listConfigurablePorts({ ports, quorum }: Profile): Pick<PortSpec, 'role' | 'ports'>[] {
+export function listConfigurablePorts({
+  ports,
+  quorum,
+}: Profile): Pick<PortSpec, 'role' | 'ports'>[] {
   if (quorum.kind !== 'hub' || ports.some(({ role }) => role === RELAY_ROLE)) return [...ports];
   const { relayPort } = quorum;
   return [

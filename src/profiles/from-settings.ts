@@ -1,4 +1,4 @@
-import { type Profile, listConfigurablePorts } from '../model/profile.ts';
+import { listConfigurablePorts, type Profile } from '../model/profile.ts';
 import { DETECTION_RULES, type PortOverride } from './index.ts';
 import type { DetectionRules } from './system.ts';
 

@@ -1,4 +1,4 @@
-import { type Profile, listConfigurablePorts, RELAY_ROLE } from '../model/profile.ts';
+import { listConfigurablePorts, type Profile, RELAY_ROLE } from '../model/profile.ts';
 import { cassandra, cassandraDetectionRules } from './cassandra.ts';
 import { clickhouseKeeper, clickhouseKeeperDetectionRules } from './clickhouse-keeper.ts';
 import { consul, consulDetectionRules } from './consul.ts';
@@ -59,15 +59,24 @@ export function formatPorts(ports: PortOverride): string | null {
 
 /** Replaces the port numbers of the given roles. Roles that the profile lacks are ignored. */
 export function overridePorts(profile: Profile, override: PortOverride): Profile {
-  const numbers = new Map(listConfigurablePorts(profile).map(({ role, ports }) => [role, override.get(role) ?? ports]));
-  const ports = profile.ports.map((spec) => ({ ...spec, ports: numbers.get(spec.role) ?? spec.ports }));
+  const numbers = new Map(
+    listConfigurablePorts(profile).map(({ role, ports }) => [role, override.get(role) ?? ports]),
+  );
+  const ports = profile.ports.map((spec) => ({
+    ...spec,
+    ports: numbers.get(spec.role) ?? spec.ports,
+  }));
   const { quorum } = profile;
-  const relayPort = ports.some(({ role }) => role === RELAY_ROLE) ? undefined : numbers.get(RELAY_ROLE)?.[0];
+  const relayPort = ports.some(({ role }) => role === RELAY_ROLE)
+    ? undefined
+    : numbers.get(RELAY_ROLE)?.[0];
   if (quorum.kind !== 'hub' || relayPort === undefined) return { ...profile, ports };
   // A relay connection has the protocol and heartbeats of the quorum port, so it is watched as part of that port.
   return {
     ...profile,
     quorum: { ...quorum, relayPort },
-    ports: ports.map((spec) => (spec.role === quorum.port ? { ...spec, ports: [...spec.ports, relayPort] } : spec)),
+    ports: ports.map((spec) =>
+      spec.role === quorum.port ? { ...spec, ports: [...spec.ports, relayPort] } : spec,
+    ),
   };
 }

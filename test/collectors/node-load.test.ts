@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { readNodeLoad } from '../../src/collectors/interfaces.ts';
 
-test('the node\'s load and memory match the kernel\'s figures', async () => {
+test("the node's load and memory match the kernel's figures", async () => {
   const { load, cpus, availableBytes, memoryBytes } = await readNodeLoad();
   const [total = ''] = /(?<=^MemTotal: +)\d+/m.exec(readFileSync('/proc/meminfo', 'utf8')) ?? [];
   assert.equal(memoryBytes, Number(total) * 1024);

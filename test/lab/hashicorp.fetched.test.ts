@@ -7,7 +7,10 @@ import { fetchVault } from './systems/vault.ts';
 
 const skip = await checkRequirements(NEEDS.conda);
 
-for (const [title, fetchSystem] of [['Consul', fetchConsul], ['Vault', fetchVault]] as const) {
+for (const [title, fetchSystem] of [
+  ['Consul', fetchConsul],
+  ['Vault', fetchVault],
+] as const) {
   describe(`three ${title} servers with --ask server`, { skip }, () => {
     let ensemble: SystemEnsemble;
 
@@ -17,8 +20,14 @@ for (const [title, fetchSystem] of [['Consul', fetchConsul], ['Vault', fetchVaul
     after(() => ensemble.stop());
 
     it('detects a killed member and its recovery', () =>
-      testKilledMember(ensemble, findFollower(ensemble), { notReadyWithinMs: 3000, timeoutMs: 3000 }));
+      testKilledMember(ensemble, findFollower(ensemble), {
+        notReadyWithinMs: 3000,
+        timeoutMs: 3000,
+      }));
     it('detects a hung server', () =>
-      testHungMember(ensemble, findFollower(ensemble), { notReadyWithinMs: 15_000, timeoutMs: 25_000 }));
+      testHungMember(ensemble, findFollower(ensemble), {
+        notReadyWithinMs: 15_000,
+        timeoutMs: 25_000,
+      }));
   });
 }

@@ -2,7 +2,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { normalizeHostName } from '../../config/hosts.ts';
 import { quote, UsageError } from '../../config/usage-error.ts';
 import { checkPorts, parsePort } from '../../config/values.ts';
-import { type Heartbeat, type Profile, listConfigurablePorts, RELAY_ROLE } from '../../model/profile.ts';
+import {
+  type Heartbeat,
+  listConfigurablePorts,
+  type Profile,
+  RELAY_ROLE,
+} from '../../model/profile.ts';
 import type { Ensemble, MemberName, QuorumVerifier } from '../../model/settings.ts';
 import type { PortOverride } from '../../profiles/index.ts';
 import { getProperty, type Property, readProperties } from './properties.ts';
@@ -104,9 +109,12 @@ export function resolveFilePorts(
   const client = mergeClientPorts(ports, roles.get('client') ?? []);
   const relay = ports.observerMaster === null ? [] : [ports.observerMaster];
   const override = new Map(
-    Object.entries({ quorum: ports.quorum, election: ports.election, client, [RELAY_ROLE]: relay }).filter(
-      ([role, numbers]) => roles.has(role) && !given.includes(role) && numbers.length > 0,
-    ),
+    Object.entries({
+      quorum: ports.quorum,
+      election: ports.election,
+      client,
+      [RELAY_ROLE]: relay,
+    }).filter(([role, numbers]) => roles.has(role) && !given.includes(role) && numbers.length > 0),
   );
   checkPorts(profile, override);
   return override;

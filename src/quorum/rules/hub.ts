@@ -30,7 +30,9 @@ export function applyHubRule(
 ): RuleResult {
   const { sockets, size, history, settings } = input;
   const peers = input.quorumPeers.members;
-  const isLeader = sockets.provenRoles.has(rule.port) || sockets.listeners.some(({ role, port }) => role === rule.port && port !== rule.relayPort);
+  const isLeader =
+    sockets.provenRoles.has(rule.port) ||
+    sockets.listeners.some(({ role, port }) => role === rule.port && port !== rule.relayPort);
   if (isLeader) {
     const count = countVotes(input, peers, getPortSpec(settings.profile, rule.port), 1);
     const verifier = getQuorumVerifier(settings.ensemble);

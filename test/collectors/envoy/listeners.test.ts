@@ -13,7 +13,7 @@ const readInboundChains = (dump: unknown): FilterChains | null =>
 const mtlsOf = (port: number, chains: FilterChains, meshCertificate = 'default') =>
   readChains(port, chains, meshCertificate).mtls;
 
-test('a port\'s chains determine its mTLS mode, in both key spellings', () => {
+test("a port's chains determine its mTLS mode, in both key spellings", () => {
   for (const dump of parseBothSpellings('listeners')) {
     const chains = readInboundChains(dump);
     assert.ok(chains);
@@ -59,7 +59,7 @@ function tls(name: string, required = true): object {
   };
 }
 
-test('TLS with a certificate other than the mesh\'s does not count as mesh mTLS', () => {
+test("TLS with a certificate other than the mesh's does not count as mesh mTLS", () => {
   const own = 'file-cert:/etc/cert.pem~/etc/key.pem';
   for (const required of [true, false]) assert.equal(mtlsOf(2888, [tls(own, required)]), 'disable');
   assert.equal(mtlsOf(2888, [tls('default')]), 'strict');

@@ -29,7 +29,10 @@ for (const system of ['etcd', 'redis-cluster', 'redis-sentinel', 'zookeeper']) {
 
 test('a plaintext server that ignores a TLS handshake is unknown, not unresponsive', async (t) => {
   const port = await serveTcp(t, () => {});
-  assert.equal((await queryStatus('redis-cluster', port, { timeoutMs: 20, client: TLS_CLIENT })).state, 'unknown');
+  assert.equal(
+    (await queryStatus('redis-cluster', port, { timeoutMs: 20, client: TLS_CLIENT })).state,
+    'unknown',
+  );
 });
 
 test('the target follows the listeners but never leaves the pod', () => {
@@ -42,14 +45,19 @@ test('the target follows the listeners but never leaves the pod', () => {
     ['192.0.2.2', [2181], undefined, '127.0.0.1 2181'],
   ] as const) {
     const listeners = ports.map((port) => ({ address, port }));
-    const target = buildLocalTarget(zookeeper, null, client, { listeners, localAddresses: ['192.0.2.1'] });
+    const target = buildLocalTarget(zookeeper, null, client, {
+      listeners,
+      localAddresses: ['192.0.2.1'],
+    });
     assert.equal(`${target.host} ${target.port}`, expected);
   }
 });
 
 test('a host is extracted from a URL, an endpoint or a bare address', () => {
   assert.deepEqual(
-    ['https://etcd-0.etcd:2380/', '[fd00:0::1]:8300', 'fd00::1', '0.0.0.0:1', 'a b', '', 7].map(extractHost),
+    ['https://etcd-0.etcd:2380/', '[fd00:0::1]:8300', 'fd00::1', '0.0.0.0:1', 'a b', '', 7].map(
+      extractHost,
+    ),
     ['etcd-0.etcd', 'fd00::1', 'fd00::1', null, null, null, null],
   );
 });

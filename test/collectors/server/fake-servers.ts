@@ -11,14 +11,27 @@ import { PROFILES } from '../../../src/profiles/index.ts';
 import { startHostileServer } from '../hostile-server.ts';
 
 /** Queries a loopback port with a built-in profile, and checks that the result could be saved. */
-export async function queryStatus(name: string, port: number, target: Partial<ServerTarget> = {}): Promise<ServerStatus> {
+export async function queryStatus(
+  name: string,
+  port: number,
+  target: Partial<ServerTarget> = {},
+): Promise<ServerStatus> {
   const profile = PROFILES.get(name) ?? assert.fail(`there is no profile ${name}`);
-  const { status } = await queryServerOnce(profile, { host: '127.0.0.1', port, timeoutMs: 30_000, ...target });
+  const { status } = await queryServerOnce(profile, {
+    host: '127.0.0.1',
+    port,
+    timeoutMs: 30_000,
+    ...target,
+  });
   return serverStatusSchema.parse(status);
 }
 
 /** Starts an HTTP server for the duration of a test, and resolves to its port. */
-export async function serveHttp(t: TestContext, listener: RequestListener, server: Server = createServer()): Promise<number> {
+export async function serveHttp(
+  t: TestContext,
+  listener: RequestListener,
+  server: Server = createServer(),
+): Promise<number> {
   await once(server.on('request', listener).listen(0, '127.0.0.1'), 'listening');
   t.after(() => server.close().closeAllConnections());
   const address = server.address();
@@ -27,7 +40,10 @@ export async function serveHttp(t: TestContext, listener: RequestListener, serve
 }
 
 /** Serves `CODE BODY` for each path, ignoring the query string. */
-export function serveResponses(t: TestContext, responses: Readonly<Record<string, string>>): Promise<number> {
+export function serveResponses(
+  t: TestContext,
+  responses: Readonly<Record<string, string>>,
+): Promise<number> {
   return serveHttp(t, ({ url = '' }, response) => {
     const text = responses[url.replace(/\?.*/, '')] ?? '404 not found';
     response.writeHead(Number(text.slice(0, 3))).end(text.slice(4));
@@ -46,8 +62,19 @@ type FakeReply = string | FakeReply[];
 export function serveRedis(t: TestContext, reply: (command: string) => FakeReply): Promise<number> {
   return serveTcp(t, (socket) =>
     socket.on('data', (data) => {
-      for (const command of String(data).split(/^\*\d+\r\n/m).slice(1)) {
-        socket.write(encodeReply(reply(command.split('\r\n').filter((_, index) => index % 2 === 1).join(' '))));
+      for (const command of String(data)
+        .split(/^\*\d+\r\n/m)
+        .slice(1)) {
+        socket.write(
+          encodeReply(
+            reply(
+              command
+                .split('\r\n')
+                .filter((_, index) => index % 2 === 1)
+                .join(' '),
+            ),
+          ),
+        );
       }
     }),
   );

@@ -17,13 +17,23 @@ const CASES = [
   ['nifi', '/health/cluster', '200 Cluster Status: CONNECTING\n', 'not-serving'],
   ['nifi', '/health/cluster', '503 Cluster Status: NOT_CLUSTERED\n', 'unknown'],
   ['nats', '/healthz', '200 {"status":"ok"}', 'serving'],
-  ['nats', '/healthz', '503 {"error":"JetStream is not current with the meta leader"}', 'not-serving'],
+  [
+    'nats',
+    '/healthz',
+    '503 {"error":"JetStream is not current with the meta leader"}',
+    'not-serving',
+  ],
   ['nats', '/healthz', '503 {"error":"JetStream stream metadata is not current"}', 'unknown'],
   ['vault', '/v1/sys/health', '429 {"sealed":false,"standby":true}', 'serving'],
   ['vault', '/v1/sys/health', '501 {"initialized":false}', 'not-serving'],
   ['vault', '/v1/sys/health', '400 Client sent an HTTP request to an HTTPS server.', 'unknown'],
   ['opensearch', '/_cluster/state/master_node', '200 {"cluster_manager_node":"a"}', 'serving'],
-  ['opensearch', '/_cluster/state/master_node', '503 OpenSearch Security not initialized.', 'unknown'],
+  [
+    'opensearch',
+    '/_cluster/state/master_node',
+    '503 OpenSearch Security not initialized.',
+    'unknown',
+  ],
   ['elasticsearch', '/_cluster/state/master_node', '401 {}', 'unauthorized'],
   ['etcd', '/health', '200 <html>', 'unknown'],
   ['consul', '/v1/status/leader', '307 ""', 'unknown'],
@@ -31,7 +41,10 @@ const CASES = [
 
 for (const [system, path, response, state] of CASES) {
   test(`${system} is ${state} after ${response.trim()}`, async (t) => {
-    assert.equal((await queryStatus(system, await serveResponses(t, { [path]: response }))).state, state);
+    assert.equal(
+      (await queryStatus(system, await serveResponses(t, { [path]: response }))).state,
+      state,
+    );
   });
 }
 
@@ -63,7 +76,12 @@ test('polls share one connection, and a denied optional request is not repeated'
   const adapter = createHttpAdapter(consul.status, () => 0);
   t.after(() => adapter.close?.());
   for (let poll = 0; poll < 3; poll += 1) {
-    const { status } = await adapter.query({ host: '127.0.0.1', port, timeoutMs: 30_000, maxBytes: 100 });
+    const { status } = await adapter.query({
+      host: '127.0.0.1',
+      port,
+      timeoutMs: 30_000,
+      maxBytes: 100,
+    });
     assert.equal(status.state, 'serving');
     adapter.invalidate?.();
   }
@@ -77,10 +95,17 @@ test('TLS and a token come from files, and no mistake in them means not serving'
   const port = await serveHttp(
     t,
     ({ headers: { authorization } }, response) =>
-      authorization === 'Bearer right-secret' ? response.end('{"status":"ok"}') : response.writeHead(401).end(authorization),
+      authorization === 'Bearer right-secret'
+        ? response.end('{"status":"ok"}')
+        : response.writeHead(401).end(authorization),
     createServer({ cert: textOf(cert), key: textOf(key), ca: textOf(ca), requestCert: true }),
   );
-  const tls = { ca_file: 'ca.crt', cert_file: 'probe.crt', key_file: 'probe.key', server_name: 'server' };
+  const tls = {
+    ca_file: 'ca.crt',
+    cert_file: 'probe.crt',
+    key_file: 'probe.key',
+    server_name: 'server',
+  };
   for (const [config, token, expected] of [
     [tls, 'right-secret', /^serving/],
     [tls, 'wrong-secret', /^unauthorized/],
@@ -92,7 +117,10 @@ test('TLS and a token come from files, and no mistake in them means not serving'
   ] as const) {
     const path = join(folder, 'server.yaml');
     writeFileSync(join(folder, 'token'), `${token}\n`);
-    writeFileSync(path, JSON.stringify({ tls_config: config, authorization: { credentials_file: 'token' } }));
+    writeFileSync(
+      path,
+      JSON.stringify({ tls_config: config, authorization: { credentials_file: 'token' } }),
+    );
     const status = await queryStatus('nats', port, { client: await loadClientConfig(path) });
     assert.match(status.state, expected);
     assert.doesNotMatch(JSON.stringify(status), /secret/);
@@ -112,7 +140,11 @@ function readCustomProfile(changes: object) {
 
 test('a profile file can define its own status request', async (t) => {
   const port = await serveResponses(t, { '/node': '200 {"raft":{"state":"primary"}}' });
-  const { status } = await queryServerOnce(readCustomProfile({}), { host: '127.0.0.1', port, timeoutMs: 30_000 });
+  const { status } = await queryServerOnce(readCustomProfile({}), {
+    host: '127.0.0.1',
+    port,
+    timeoutMs: 30_000,
+  });
   assert.deepEqual([status.state, status.role], ['serving', 'leader']);
 });
 

@@ -10,16 +10,24 @@ interface Recording {
 }
 
 function readRecordings(system: string): Readonly<Record<string, Recording>> {
-  return JSON.parse(readFileSync(new URL(`../../fixtures/server-status/${system}.json`, import.meta.url), 'utf8'));
+  return JSON.parse(
+    readFileSync(new URL(`../../fixtures/server-status/${system}.json`, import.meta.url), 'utf8'),
+  );
 }
 
 async function replay(t: TestContext, system: string, name: string): Promise<ServerStatus> {
-  const { responses } = readRecordings(system)[name] ?? assert.fail(`there is no recording ${name}`);
+  const { responses } =
+    readRecordings(system)[name] ?? assert.fail(`there is no recording ${name}`);
   const get = (request: string) => responses[request] ?? '';
   // Two recorded requests differ from the probe's, but their responses contain the same fields.
   const port = system.startsWith('redis')
-    ? await serveRedis(t, (command) => command === 'SENTINEL MASTERS' ? [get('SENTINEL MASTER main').split(' ')] : get(command))
-    : await serveResponses(t, { ...responses, '/_cluster/state/master_node': get('/_cluster/state/master_node,metadata') });
+    ? await serveRedis(t, (command) =>
+        command === 'SENTINEL MASTERS' ? [get('SENTINEL MASTER main').split(' ')] : get(command),
+      )
+    : await serveResponses(t, {
+        ...responses,
+        '/_cluster/state/master_node': get('/_cluster/state/master_node,metadata'),
+      });
   return await queryStatus(system, port);
 }
 
@@ -29,7 +37,14 @@ function listVoters({ members }: ServerStatus): string[] | undefined {
 
 const toAddress = (index: number) => `10.77.${index}.10`;
 
-for (const system of ['etcd', 'consul', 'vault', 'elasticsearch', 'redis-cluster', 'redis-sentinel']) {
+for (const system of [
+  'etcd',
+  'consul',
+  'vault',
+  'elasticsearch',
+  'redis-cluster',
+  'redis-sentinel',
+]) {
   test(`${system} is serving exactly if the recorded write committed`, async (t) => {
     for (const [name, { serves }] of Object.entries(readRecordings(system))) {
       assert.equal((await replay(t, system, name)).state, serves ? 'serving' : 'not-serving', name);
@@ -60,7 +75,10 @@ test('an etcd learner is a member without a vote', async (t) => {
 });
 
 test('after two Redis failovers, the promoted replicas vote and the failed masters do not', async (t) => {
-  assert.deepEqual(listVoters(await replay(t, 'redis-cluster', 'second-failover/m2')), [2, 3, 4].map(toAddress));
+  assert.deepEqual(
+    listVoters(await replay(t, 'redis-cluster', 'second-failover/m2')),
+    [2, 3, 4].map(toAddress),
+  );
 });
 
 test('a sentinel reports a stop risk if no usable sentinel can be spared', async (t) => {

@@ -5,7 +5,8 @@ import { queryStatus, serveRedis } from './fake-servers.ts';
 
 test('replies are parsed only when they are complete', () => {
   const bytes = Buffer.from('*2\r\n$4\r\né\r\n\r\n$-1\r\n-NOAUTH secret\r\n:1\r\n');
-  for (let length = 0; length < bytes.length; length += 1) assert.equal(parseReplies(bytes.subarray(0, length), 3), undefined);
+  for (let length = 0; length < bytes.length; length += 1)
+    assert.equal(parseReplies(bytes.subarray(0, length), 3), undefined);
   assert.deepEqual(parseReplies(bytes, 3), [['é\r\n', null], { error: 'NOAUTH' }, '1']);
 });
 
@@ -20,7 +21,9 @@ for (const [authorization, login] of [
       commands.push(command);
       return `-NOAUTH ${login}`;
     });
-    const status = await queryStatus('redis-cluster', port, { client: { tls: null, authorization } });
+    const status = await queryStatus('redis-cluster', port, {
+      client: { tls: null, authorization },
+    });
     assert.deepEqual(commands, [login, 'CLUSTER INFO', 'CLUSTER NODES']);
     assert.equal(status.state, 'unauthorized');
     assert.doesNotMatch(JSON.stringify(status), /cret/);
@@ -28,7 +31,10 @@ for (const [authorization, login] of [
 }
 
 test('a node that is loading its data is not serving', async (t) => {
-  assert.equal((await queryStatus('redis-cluster', await serveRedis(t, () => '-LOADING'))).state, 'not-serving');
+  assert.equal(
+    (await queryStatus('redis-cluster', await serveRedis(t, () => '-LOADING'))).state,
+    'not-serving',
+  );
 });
 
 test('only masters that own slots vote, and a master with a failed replica must not stop', async (t) => {
@@ -39,7 +45,9 @@ test('only masters that own slots vote, and a master with a failed replica must 
     'd 192.0.2.4:6379@16379 handshake - 0 0 0 connected',
     'e :0@0 master,noaddr - 0 0 0 disconnected',
   ];
-  const port = await serveRedis(t, (command) => (command === 'CLUSTER INFO' ? 'cluster_state:ok\r\n' : nodes.join('\n')));
+  const port = await serveRedis(t, (command) =>
+    command === 'CLUSTER INFO' ? 'cluster_state:ok\r\n' : nodes.join('\n'),
+  );
   const { members, stopRisk } = await queryStatus('redis-cluster', port);
   assert.deepEqual(members, [
     { hosts: [], voter: true, self: true },
@@ -51,7 +59,15 @@ test('only masters that own slots vote, and a master with a failed replica must 
 
 test('a sentinel that can still fail over one of two masters is serving, with a warning', async (t) => {
   const port = await serveRedis(t, (command) => {
-    if (command === 'SENTINEL MASTERS') return ['one', 'two'].map((name) => ['name', name, 'num-other-sentinels', '2', 'quorum', '2']);
+    if (command === 'SENTINEL MASTERS')
+      return ['one', 'two'].map((name) => [
+        'name',
+        name,
+        'num-other-sentinels',
+        '2',
+        'quorum',
+        '2',
+      ]);
     return command.endsWith('one') ? '+OK 3 usable Sentinels.' : '-NOQUORUM 1 usable Sentinels.';
   });
   const { state, warning } = await queryStatus('redis-sentinel', port);

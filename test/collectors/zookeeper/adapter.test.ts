@@ -20,14 +20,17 @@ async function startServer(t: TestContext, config: string | null) {
       if (String(data) === 'srvr') return socket.end(server.srvr);
       if (config === null) return socket.end();
       if (data.includes('/zookeeper/config')) server.reads += 1;
-      return socket.write(prefixLength(Buffer.concat([Buffer.alloc(16), prefixLength(Buffer.from(config))])));
+      return socket.write(
+        prefixLength(Buffer.concat([Buffer.alloc(16), prefixLength(Buffer.from(config))])),
+      );
     }),
   );
   let nowMs = 0;
   const adapter = createZooKeeperAdapter({ clock: () => nowMs, isOneShot: true });
   async function pollAt(seconds: number) {
     nowMs = seconds * 1_000;
-    return (await adapter.query({ host: '127.0.0.1', port, timeoutMs: 30_000, maxBytes: 4_096 })).status;
+    return (await adapter.query({ host: '127.0.0.1', port, timeoutMs: 30_000, maxBytes: 4_096 }))
+      .status;
   }
   return { server, adapter, pollAt };
 }
@@ -63,13 +66,21 @@ test('a server that rejects the session is still serving', async (t) => {
 });
 
 test('an empty or weighted configuration yields no member list', () => {
-  for (const text of ['', `${SERVERS}group.1=1\nweight.1=2`]) assert.equal(parseConfigNode(text).members, null);
+  for (const text of ['', `${SERVERS}group.1=1\nweight.1=2`])
+    assert.equal(parseConfigNode(text).members, null);
 });
 
 test("ClickHouse Keeper's variant of srvr is understood", async (t) => {
-  const serving = LEADER.replace(/^Zookeeper version: .*/, 'ClickHouse Keeper version: v24.8.1.1-lts-0f1e').replace(/Zxid: .*/, 'Zxid: 255');
-  const respond = async (text: string) => queryStatus('clickhouse-keeper', await serveTcp(t, (socket) => socket.end(text)));
+  const serving = LEADER.replace(
+    /^Zookeeper version: .*/,
+    'ClickHouse Keeper version: v24.8.1.1-lts-0f1e',
+  ).replace(/Zxid: .*/, 'Zxid: 255');
+  const respond = async (text: string) =>
+    queryStatus('clickhouse-keeper', await serveTcp(t, (socket) => socket.end(text)));
   const { role, commits } = await respond(serving);
   assert.deepEqual([role, commits?.position], ['leader', '0xff']);
-  assert.equal((await respond('This instance is not currently serving requests')).state, 'not-serving');
+  assert.equal(
+    (await respond('This instance is not currently serving requests')).state,
+    'not-serving',
+  );
 });

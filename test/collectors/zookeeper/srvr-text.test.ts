@@ -7,7 +7,7 @@ import { parseSrvr } from '../../../src/collectors/zookeeper/srvr.ts';
 const fixture = (name: string): string =>
   readFileSync(new URL(`../../fixtures/srvr/${name}.txt`, import.meta.url), 'utf8');
 
-test('every field of a real follower\'s response is parsed', () => {
+test("every field of a real follower's response is parsed", () => {
   assert.deepEqual(parseSrvr(fixture('follower')), {
     kind: 'serving',
     mode: 'follower',

@@ -59,7 +59,7 @@ test('--ports takes precedence over the members file', async (t) => {
   assert.equal(reportIn(scanned).role, 'looking');
 });
 
-test('a follower can connect to a leader\'s second address and port', async (t) => {
+test("a follower can connect to a leader's second address and port", async (t) => {
   const members = `server.1=10.0.0.1:2888:3888|10.1.0.1:2889:3889
 server.2=${SELF}:2888:3888|10.1.0.2:2889:3889
 server.3=10.0.0.3:2888:3888

@@ -60,10 +60,7 @@ export async function testIsolatedMember(
       const [stalledMs, goneMs] = [await Promise.all(first), await Promise.all(then)];
       const reported = others.filter((_, at) => stalledMs[at] !== null && goneMs[at] !== null);
       const needed = reporters === 'every' ? others.length : 1;
-      assert.ok(
-        reported.length >= needed,
-        `${reported.length} members reported the partition`,
-      );
+      assert.ok(reported.length >= needed, `${reported.length} members reported the partition`);
       return { name: 'stalled-link', seconds: Math.max(...stalledMs.map((ms) => ms ?? 0)) / 1000 };
     },
   });

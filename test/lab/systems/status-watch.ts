@@ -58,7 +58,9 @@ export function watchServerStatus(
     },
     async until(withinMs, condition) {
       if ((await wait(withinMs, () => condition(serving))) === null) {
-        throw new Error(`the servers did not reach the expected state within ${withinMs} ms: ${serving.join(', ')}`);
+        throw new Error(
+          `the servers did not reach the expected state within ${withinMs} ms: ${serving.join(', ')}`,
+        );
       }
     },
     stop() {
