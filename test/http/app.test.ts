@@ -19,7 +19,7 @@ const PATHS = [
   '/',
 ];
 
-test('every path answers GET, a trailing slash, and HEAD without a body', async (t) => {
+test('every path supports GET, HEAD and a trailing slash', async (t) => {
   const { get } = await serve(t, createFakeView());
   for (const path of PATHS) {
     const plain = await get(path);
@@ -44,7 +44,7 @@ test('any method but GET and HEAD is refused, on unknown paths too', async (t) =
   }
 });
 
-test('an unknown path is 404 and is not repeated in the answer', async (t) => {
+test('an unknown path gets a 404 that does not echo the path', async (t) => {
   const { get } = await serve(t, createFakeView());
   for (const path of ['/nowhere', '/READYZ', '/livez/scan', '/metrics/x', '/api/v1', '/<script>']) {
     const { status, body } = await get(path);
@@ -53,14 +53,14 @@ test('an unknown path is 404 and is not repeated in the answer', async (t) => {
   }
 });
 
-test('a path that cannot be decoded is the fault of the client', async (t) => {
+test('a path that cannot be decoded is a client error', async (t) => {
   const { get } = await serve(t, createFakeView());
   const { status, body } = await get('/readyz/%E0%A4%A');
   assert.equal(status, 400);
   assert.equal(body, 'bad request\n');
 });
 
-test('answers are not cached, not sniffed, not tagged, and do not name the framework', async (t) => {
+test('responses disable caching and sniffing, and have no ETag or framework header', async (t) => {
   const { get } = await serve(t, createFakeView());
   for (const path of [...PATHS, '/nowhere']) {
     const { headers } = await get(path);
@@ -72,7 +72,7 @@ test('answers are not cached, not sniffed, not tagged, and do not name the frame
   }
 });
 
-test('the report is served whole and keeps to the schema served beside it', async (t) => {
+test('the served report matches the served schema', async (t) => {
   const report = createLeaderReport({ findings: [createFinding('stalled-link', 'warning')] });
   const { get } = await serve(t, createFakeView(report));
   const served = await get('/api/v1/report');
@@ -84,7 +84,7 @@ test('the report is served whole and keeps to the schema served beside it', asyn
   assert.ok(validate(JSON.parse(served.body)), JSON.stringify(validate.errors));
 });
 
-test('a fault of ours is told once, answered without its details, and ends nothing', async (t) => {
+test('an internal error is logged once, hidden from the client, and does not stop the server', async (t) => {
   const told: unknown[] = [];
   const fault = new Error('secret detail');
   const page = Router();
@@ -99,7 +99,7 @@ test('a fault of ours is told once, answered without its details, and ends nothi
   assert.equal((await get('/livez')).status, 200);
 });
 
-test('health is answered however many other answers are under way', async (t) => {
+test('health checks succeed while many other responses are in flight', async (t) => {
   const finish: (() => void)[] = [];
   const evidence = Router().get('/slow', (_request, response) => {
     finish.push(() => response.send('done'));
@@ -114,7 +114,7 @@ test('health is answered however many other answers are under way', async (t) =>
   for (const { status } of await Promise.all(slow)) assert.equal(status, 200);
 });
 
-test('the listener for health alone serves health and nothing else', async (t) => {
+test('the health listener serves only the health endpoints', async (t) => {
   const app = createHealthApp(createFakeView(), {
     watched: WATCHED,
     stops: NO_STOPS,

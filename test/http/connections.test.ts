@@ -12,10 +12,13 @@ import {
 import { connectRawClient, formatRequest, type RawClient } from './raw-client.ts';
 import { waitUntil } from './test-server.ts';
 
-/** More than the buffers of both ends hold. */
+/** This size exceeds the socket buffers of both ends. */
 const large = Buffer.alloc(32 * 1024 * 1024);
 
-/** `/open` begins an answer that stays open, `/stream` one that may not, `/large` is more than buffers take. */
+/**
+ * `/open` starts a response that is exempt from eviction, `/stream` one that is not, and `/large`
+ * fills the buffers.
+ */
 const listener: RequestListener = async (request, response) => {
   switch (request.url) {
     case '/open':
@@ -34,7 +37,7 @@ const listener: RequestListener = async (request, response) => {
   }
 };
 
-async function listening(
+async function startServer(
   t: TestContext,
   limits: Partial<ConnectionLimits> = {},
 ): Promise<HttpServer> {
@@ -64,12 +67,12 @@ async function answers(t: TestContext, port: number): Promise<void> {
 }
 
 for (const text of ['', 'GET /livez HTTP/1.1\r\nX: ', formatRequest('/stream')]) {
-  test(`beside a crowd that sends ${JSON.stringify(text)} whoever comes is answered`, async (t) => {
-    const server = await listening(t);
+  test(`a new client is served while many others send ${JSON.stringify(text)}`, async (t) => {
+    const server = await startServer(t);
     const crowd = await clients(t, server.port, 8, text);
     await waitUntil(() => server.connections().accepted === 8);
     await answers(t, server.port);
-    // The one that has waited for longest gave way, and nobody else.
+    // Only the oldest connection was evicted.
     await waitUntil(() => crowd[0]?.isClosed() === true);
     assert.ok(crowd.slice(1).every((client) => !client.isClosed()));
     await clients(t, server.port, 100, text);
@@ -77,8 +80,8 @@ for (const text of ['', 'GET /livez HTTP/1.1\r\nX: ', formatRequest('/stream')])
   });
 }
 
-test('answers that are kept open outlive silence and a crowd, others do not', async (t) => {
-  const server = await listening(t, { idleMs: 100 });
+test('only responses marked with keepOpen survive the idle timeout and eviction', async (t) => {
+  const server = await startServer(t, { idleMs: 100 });
   const [open] = await clients(t, server.port, 1, formatRequest('/open'));
   const [silent] = await clients(t, server.port, 1, formatRequest('/stream'));
   await silent?.closed();
@@ -87,8 +90,8 @@ test('answers that are kept open outlive silence and a crowd, others do not', as
   assert.equal(open?.isClosed(), false);
 });
 
-test('a client that takes nothing of its answer is ended, and one that reads gets all of it', async (t) => {
-  const server = await listening(t, { idleMs: 200 });
+test('a client that does not read is disconnected, and a client that reads gets the whole response', async (t) => {
+  const server = await startServer(t, { idleMs: 200 });
   const [reader] = await clients(t, server.port, 1, formatRequest('/large'));
   const unread = await connectRawClient(t, server.port);
   unread.socket.pause();
@@ -97,16 +100,16 @@ test('a client that takes nothing of its answer is ended, and one that reads get
   await waitUntil(() => server.connections().open === 0);
 });
 
-test('unfinished requests end after a short time, told so', async (t) => {
-  const server = await listening(t, { headersMs: 100 });
+test('an incomplete request gets a timeout response', async (t) => {
+  const server = await startServer(t, { headersMs: 100 });
   const [slow] = await clients(t, server.port, 1, 'GET / HTTP/1.1\r\n');
   const [silent] = await clients(t, server.port, 1, '');
   assert.match((await slow?.closed()) ?? '', /^HTTP\/1\.1 408 /);
   await silent?.closed();
 });
 
-test('of many requests in one write the first is answered, and nobody else loses a connection', async (t) => {
-  const server = await listening(t);
+test('only the first pipelined request is served, and other clients stay connected', async (t) => {
+  const server = await startServer(t);
   const [other] = await clients(t, server.port, 1, formatRequest('/open'));
   const [waiting] = await clients(t, server.port, 1, 'GET /');
   for (let time = 0; time < 20; time += 1) {
@@ -117,8 +120,8 @@ test('of many requests in one write the first is answered, and nobody else loses
   assert.ok([other, waiting].every((client) => client?.isClosed() === false));
 });
 
-test('what is not HTTP, or has headers without end, is refused at once', async (t) => {
-  const server = await listening(t);
+test('invalid HTTP and oversized headers are rejected immediately', async (t) => {
+  const server = await startServer(t);
   const refusals: readonly (readonly [string, RegExp])[] = [
     ['\x16\x03\x01\x02\x00\x01\x00\x01', /^HTTP\/1\.1 400 /],
     [`GET / HTTP/1.1\r\nX: ${'a'.repeat(9_000)}`, /^HTTP\/1\.1 431 /],

@@ -5,24 +5,24 @@ import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { reportEnsemble } from '../../src/quorum/ensemble/summary.ts';
 import { buildEnsembleView, type LocalReport } from '../../src/quorum/ensemble/view.ts';
 
-/** What follows from the rest of a report. */
+/** The fields that can be derived from the rest of a report. */
 type Derived = 'readiness' | 'ensemble';
 
-/** A report made for a test, in which only what matters there is given. */
+/** A test report in which the derived fields are optional. */
 export type ReportWithoutReadiness = Omit<Report, Derived> & Partial<Pick<Report, Derived>>;
 
-/** The report with the readiness and the ensemble that follow from the rest of it, unless they are given. */
+/** Fills in the readiness and the ensemble summary if the report omits them. */
 export function withReadiness(report: ReportWithoutReadiness): Report {
-  const ready = { ...report, readiness: report.readiness ?? readinessOf(report) };
-  return { ...ready, ensemble: report.ensemble ?? ensembleOf(ready) };
+  const ready = { ...report, readiness: report.readiness ?? deriveReadiness(report) };
+  return { ...ready, ensemble: report.ensemble ?? deriveEnsemble(ready) };
 }
 
-function ensembleOf(report: LocalReport): Report['ensemble'] {
+function deriveEnsemble(report: LocalReport): Report['ensemble'] {
   const own = { own: report, answers: null, profile: zookeeper, observers: new Set<string>() };
   return reportEnsemble(buildEnsembleView(own), zookeeper.quorum, report).ensemble;
 }
 
-function readinessOf(report: ReportWithoutReadiness): ReadinessReport {
+function deriveReadiness(report: ReportWithoutReadiness): ReadinessReport {
   const { ready, bootstrap, inQuorum, at } = report;
   const begun = { by: null, since: at, until: null };
   if (ready) {

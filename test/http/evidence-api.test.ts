@@ -32,7 +32,7 @@ const TOGETHER: EnsembleDocument = {
 interface Evidence extends TestServer {
   tells(transition: Transition): void;
   stops(): void;
-  /** Asks for a stream, which may be refused. */
+  /** Requests a stream, which the server may reject. */
   stream(): Promise<Stream>;
 }
 
@@ -103,7 +103,7 @@ async function openStream(t: TestContext, port: number): Promise<Stream> {
 
 const events = (stream: Stream): number => stream.text().split('event: transition\n').length - 1;
 
-test('the transitions are JSON for whoever does not ask for a stream', async (t) => {
+test('transitions are served as JSON unless the client requests a stream', async (t) => {
   const { get } = await serveEvidence(t);
   for (const headers of [{}, { accept: '*/*' }, { accept: 'application/json' }]) {
     const { status, headers: sent, body } = await get('/api/v1/events', headers);
@@ -136,7 +136,7 @@ test('each transition reaches each stream once, as one event', async (t) => {
   assert.equal(second?.split('\n').length, 2);
 });
 
-test('only so many streams are open at a time, and a closed one makes room', async (t) => {
+test('the number of streams is limited, and closing one frees a slot', async (t) => {
   const evidence = await serveEvidence(t);
   const streams = await Promise.all(Array.from({ length: 8 }, () => evidence.stream()));
   assert.ok(streams.every(({ response }) => response.statusCode === 200));
@@ -149,7 +149,7 @@ test('only so many streams are open at a time, and a closed one makes room', asy
   assert.equal((await evidence.stream()).response.statusCode, 200);
 });
 
-test('a reader that takes nothing is dropped, and the others go on', async (t) => {
+test('a client that does not read is disconnected without affecting the others', async (t) => {
   const evidence = await serveEvidence(t);
   const reader = await evidence.stream();
   const slow = await evidence.stream();
@@ -157,7 +157,7 @@ test('a reader that takes nothing is dropped, and the others go on', async (t) =
   const long = { ...LOST, detail: 'x'.repeat(60_000) };
   let told = 0;
   const open = evidence.server.connections().open;
-  // The kernel takes some megabytes before anything waits here.
+  // The kernel buffers several megabytes before data queues in the process.
   while (evidence.server.connections().open === open && told < 1_000) {
     evidence.tells(long);
     told += 1;
@@ -175,14 +175,14 @@ test('streams end when the agent stops', async (t) => {
   assert.ok(streams.every(({ response }) => response.complete));
 });
 
-test('what the members say together is JSON where their probes are asked', async (t) => {
+test('the ensemble is served as JSON with --ask peers', async (t) => {
   const { get } = await serveEvidence(t, TOGETHER);
   const { status, body } = await get('/api/v1/ensemble');
   assert.equal(status, 200);
   assert.deepEqual(JSON.parse(body), TOGETHER);
 });
 
-test('where they are not, the answer says how to have it', async (t) => {
+test('without --ask peers, the ensemble endpoint names that option', async (t) => {
   const { get } = await serveEvidence(t);
   const { status, headers, body } = await get('/api/v1/ensemble');
   assert.equal(status, 404);

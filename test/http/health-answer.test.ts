@@ -8,7 +8,7 @@ import { createCheck, createFinding } from './sample-report.ts';
 
 const MARKS = { pass: '+', warn: '+', fail: '-', unknown: '?' } as const;
 
-test('whatever a reason, a finding or a client says, each keeps to its one line', () => {
+test('reasons, findings and query parameters cannot add lines to the response', () => {
   const text = fc.string({ unit: 'binary' });
   fc.assert(
     fc.property(
@@ -47,7 +47,7 @@ test('whatever a reason, a finding or a client says, each keeps to its one line'
   );
 });
 
-test('the leading finding is the first critical one, else the first warning, never information', () => {
+test('the main finding is the first critical finding, or else the first warning', () => {
   const [info, warning, critical] = [
     createFinding('keepalive-off', 'info'),
     createFinding('stalled-link', 'warning'),

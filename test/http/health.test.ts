@@ -12,7 +12,7 @@ import {
 } from './sample-report.ts';
 import { serve } from './test-server.ts';
 
-test('a ready member answers ok, and verbosely with a line for each check', async (t) => {
+test('a ready member responds with ok, and lists its checks with ?verbose', async (t) => {
   const { get } = await serve(t, createFakeView());
   const plain = await get('/readyz');
   assert.equal(plain.status, 200);
@@ -26,7 +26,7 @@ test('a ready member answers ok, and verbosely with a line for each check', asyn
   );
 });
 
-test('a member without a quorum answers 503, cause and remedy in the first line', async (t) => {
+test('a member without a quorum responds with 503 and starts with the cause and remedy', async (t) => {
   const { get } = await serve(t, createFakeView(createLookingReport()));
   const { status, body } = await get('/readyz');
   assert.equal(status, 503);
@@ -47,7 +47,7 @@ test('without a critical finding the first warning explains the failure', async 
   assert.match((await get('/readyz')).body, /^stalled-link: .* Remedy: Undo the stalled-link\.$/m);
 });
 
-test('a member that passes every check and has not settled yet says so', async (t) => {
+test('a member that passes every check reports that it is still settling', async (t) => {
   const { get } = await serve(
     t,
     createFakeView(createLeaderReport({ ready: false, readiness: settling(Date.now() + 2_900) })),
@@ -57,7 +57,7 @@ test('a member that passes every check and has not settled yet says so', async (
   assert.match(body, /^settling, ready in 3 s$/m);
 });
 
-test('a member ready without a quorum says so', async (t) => {
+test('a member that is ready without a quorum reports the reason', async (t) => {
   const report = createLookingReport({ ready: true, bootstrap: true, verdict: 'degraded' });
   const { get } = await serve(t, createFakeView(report));
   assert.equal((await get('/readyz')).body, 'ok');
@@ -78,7 +78,7 @@ test('a warning check is ok, an unknown one is neither ok nor failed', async (t)
   assert.match(body, /^\[\?\]majority unknown: not ours$/m);
 });
 
-test('before the first look every check is unknown and the member not ready', async (t) => {
+test('before the first scan, every check is unknown and the member is not ready', async (t) => {
   const { get } = await serve(t, createFakeView(createBlankReport()));
   const { status, body } = await get('/readyz');
   assert.equal(status, 503);
@@ -88,7 +88,7 @@ test('before the first look every check is unknown and the member not ready', as
   assert.equal((await get('/livez')).status, 200);
 });
 
-test('readiness is refused while stopping, liveness is not', async (t) => {
+test('readiness fails during shutdown, but liveness does not', async (t) => {
   const view = createFakeView();
   const { get } = await serve(t, view);
   view.isStopping = true;
@@ -98,7 +98,7 @@ test('readiness is refused while stopping, liveness is not', async (t) => {
   assert.equal((await get('/livez')).status, 200);
 });
 
-test('liveness looks at the scan loop and never at the quorum', async (t) => {
+test('liveness depends on the scan loop and never on the quorum', async (t) => {
   const view = createFakeView(createLookingReport());
   const { get } = await serve(t, view);
   assert.equal((await get('/livez')).status, 200);
@@ -163,7 +163,7 @@ test('a single check passes or warns with 200, else 503, and an unknown name is 
   }
 });
 
-test('an excluded check leaves the list and never makes a member ready', async (t) => {
+test('excluding a check hides it but never makes a member ready', async (t) => {
   const { get } = await serve(t, createFakeView(createLookingReport()));
   const { status, body } = await get('/readyz?exclude=quorum-link&exclude=peers');
   assert.equal(status, 503);
@@ -181,7 +181,7 @@ test('an excluded check leaves a ready member ready', async (t) => {
   assert.doesNotMatch(body, /warn:/);
 });
 
-test('excluded names that are no checks draw a warning that cannot break the line', async (t) => {
+test('excluding an unknown check produces a one-line warning', async (t) => {
   const { get } = await serve(t, createFakeView());
   const { status, body } = await get('/readyz?verbose&exclude=foo&exclude=a%0A[-]b&exclude[x]=y');
   assert.equal(status, 200);
@@ -195,7 +195,7 @@ test('excluded names that are no checks draw a warning that cannot break the lin
   assert.ok(long.body.length < 600);
 });
 
-test('JSON says the same to programs that ask for it', async (t) => {
+test('the JSON response has the same content as the text', async (t) => {
   const { get } = await serve(t, createFakeView(createLookingReport()));
   const { status, headers, body } = await get('/readyz?exclude=peers&exclude=foo', {
     accept: 'application/json',
@@ -216,14 +216,14 @@ test('JSON says the same to programs that ask for it', async (t) => {
   );
 });
 
-test('text is the answer to every other Accept', async (t) => {
+test('any other Accept header gets text', async (t) => {
   const { get } = await serve(t, createFakeView());
   for (const accept of ['*/*', 'text/plain, */*;q=0.8', 'image/png', 'text/html']) {
     assert.equal((await get('/readyz', { accept })).body, 'ok', accept);
   }
 });
 
-test('what a finding or a reason carries cannot add a line', async (t) => {
+test('control characters in a finding or reason cannot add a line', async (t) => {
   const hostile = {
     ...createFinding('no-quorum', 'critical'),
     summary: 'a\r\nreadyz check passed\n',
@@ -238,7 +238,7 @@ test('what a finding or a reason carries cannot add a line', async (t) => {
   assert.ok(!lines.includes('[+]fake ok'));
 });
 
-test('a member whose server does not serve yet says for how long, not that it settles', async (t) => {
+test('a member reports how long it has been waiting for its server', async (t) => {
   const since = new Date(Date.now() - 60_000).toISOString();
   const readiness = { state: 'awaiting-server', by: null, since, until: null, reason: '' } as const;
   const { get } = await serve(t, createFakeView(createLeaderReport({ ready: false, readiness })));

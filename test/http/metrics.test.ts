@@ -21,8 +21,8 @@ import { serve, waitUntil } from './test-server.ts';
 
 const GOLDEN = new URL('../fixtures/http/metrics.txt', import.meta.url);
 
-/** Every series that alerts may rest on, from the names and labels promised to users. */
-function promisedSeries(): string[] {
+/** Lists the documented series on which alerts may depend. */
+function listDocumentedSeries(): string[] {
   const names: string[] = [];
   const add = (name: string, labels: Record<string, string> = {}) => {
     names.push(formatSeriesKey({ name: `quorum_probe_${name}`, labels }));
@@ -88,18 +88,18 @@ function promisedSeries(): string[] {
   return names;
 }
 
-test('the first scrape, before any look, has every promised series once', async (t) => {
+test('a scrape before the first scan has every documented series exactly once', async (t) => {
   const { get } = await serve(t, createFakeView(createBlankReport()));
   const keys = parseExposition((await get('/metrics')).body).map(formatSeriesKey);
   assert.equal(new Set(keys).size, keys.length);
-  for (const key of promisedSeries()) {
+  for (const key of listDocumentedSeries()) {
     assert.ok(keys.includes(key), key);
   }
 });
 
-test('nothing is known before the first look, and nothing unknown is shown as 0', async (t) => {
+test('unknown values before the first scan are not reported as 0', async (t) => {
   const { get } = await serve(t, createFakeView(createBlankReport()));
-  const values = valuesOf((await get('/metrics')).body);
+  const values = parseValues((await get('/metrics')).body);
   for (const key of [
     'quorum_probe_in_quorum',
     'quorum_probe_quorum_margin',
@@ -141,7 +141,7 @@ test("a leader's exposition is the golden one, process metrics aside", async (t)
   assert.equal(served, readFileSync(GOLDEN, 'utf8'), 'if meant, run once with UPDATE_GOLDEN=1');
 });
 
-test('the format stays the same whatever a scraper asks for', async (t) => {
+test('the format does not depend on the Accept header', async (t) => {
   const { get } = await serve(t, createFakeView());
   const accept = 'application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5';
   const first = await get('/metrics', { accept });
@@ -150,7 +150,7 @@ test('the format stays the same whatever a scraper asks for', async (t) => {
   assert.equal(withoutProcessValues(first.body), withoutProcessValues(second.body));
 });
 
-test('promtool check metrics has nothing to say', {
+test('promtool check metrics reports no problem', {
   skip: skipWithout('promtool'),
 }, async (t) => {
   const view = createFakeView();
@@ -168,7 +168,7 @@ test('promtool check metrics has nothing to say', {
 
 test('a finding and a failed check are seen in their series', async (t) => {
   const { get } = await serve(t, createFakeView(createLookingReport()));
-  const values = valuesOf((await get('/metrics')).body);
+  const values = parseValues((await get('/metrics')).body);
   assert.equal(values.get('quorum_probe_finding{code=no-quorum,severity=critical}'), '1');
   assert.equal(values.get('quorum_probe_finding{code=stalled-link,severity=warning}'), '0');
   assert.equal(values.get('quorum_probe_check{check=quorum-link,status=fail}'), '1');
@@ -178,12 +178,12 @@ test('a finding and a failed check are seen in their series', async (t) => {
   assert.equal(values.get('quorum_probe_member_role{role=looking}'), '1');
 });
 
-test('the ready metric says what /readyz says, while stopping too', async (t) => {
+test('the ready metric matches /readyz, also during shutdown', async (t) => {
   const view = createFakeView();
   const { get } = await serve(t, view);
-  assert.equal(valuesOf((await get('/metrics')).body).get('quorum_probe_ready'), '1');
+  assert.equal(parseValues((await get('/metrics')).body).get('quorum_probe_ready'), '1');
   view.isStopping = true;
-  assert.equal(valuesOf((await get('/metrics')).body).get('quorum_probe_ready'), '0');
+  assert.equal(parseValues((await get('/metrics')).body).get('quorum_probe_ready'), '0');
 });
 
 test('a kernel counter that cannot be read keeps its last value', async (t) => {
@@ -194,14 +194,14 @@ test('a kernel counter that cannot be read keeps its last value', async (t) => {
     counters: { ...createLeaderReport().counters, outRsts: null },
   });
   for (const _ of ['once', 'and again']) {
-    const values = valuesOf((await get('/metrics')).body);
+    const values = parseValues((await get('/metrics')).body);
     assert.equal(values.get('quorum_probe_tcp_out_rsts_total'), '4');
     assert.equal(values.get('quorum_probe_tcp_estab_resets_total'), '2');
   }
   view.current = createLeaderReport({
     counters: { ...createLeaderReport().counters, outRsts: 11 },
   });
-  const values = valuesOf((await get('/metrics')).body);
+  const values = parseValues((await get('/metrics')).body);
   assert.equal(values.get('quorum_probe_tcp_out_rsts_total'), '11');
 });
 
@@ -225,7 +225,7 @@ test('a metric that cannot be collected is counted and leaves the others alone',
   assert.equal(status, 200);
   assert.deepEqual(view.errors, ['collect-failed', 'collect-failed']);
   assert.deepEqual(parseExposition(body).map(formatSeriesKey), before);
-  const values = valuesOf(body);
+  const values = parseValues(body);
   assert.equal(values.get('quorum_probe_mesh_info{inbound=passthrough,kind=istio-sidecar}'), 'NaN');
   assert.equal(values.get('quorum_probe_link_opened_total{port=2888,port_role=quorum}'), '9');
   assert.equal(values.get('quorum_probe_ready'), '1');
@@ -247,12 +247,12 @@ test('hostile names stay inside their labels', async (t) => {
   assert.equal(series.filter(({ name }) => name === 'quorum_probe_ready').length, 1);
 });
 
-test('no finding of the catalogue is named twice', () => {
+test('finding codes are unique', () => {
   const codes = FINDING_CODES.map(({ code }) => code);
   assert.equal(new Set(codes).size, codes.length);
 });
 
-function valuesOf(text: string): ReadonlyMap<string, string> {
+function parseValues(text: string): ReadonlyMap<string, string> {
   return new Map(parseExposition(text).map((series) => [formatSeriesKey(series), series.value]));
 }
 
@@ -260,7 +260,7 @@ function withoutProcessValues(text: string): string {
   return text.replaceAll(/^((?:process|nodejs)_\w+) .*$/gm, '$1');
 }
 
-test('a scrape that is being rendered serves all who ask meanwhile', async (t) => {
+test('concurrent scrapes share one rendering', async (t) => {
   let read = 0;
   const view = createFakeView();
   const counted = {

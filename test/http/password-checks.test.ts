@@ -5,8 +5,8 @@ import { createPasswordChecker } from '../../src/http/auth/passwords.ts';
 
 const USERS = new Map([['alice', 'hash of alice']]);
 
-/** Checks whose verification the test answers. */
-function checks() {
+/** Creates a checker whose bcrypt results the test controls. */
+function createChecker() {
   const asked: { password: string; hash: string; answer: (isRight: boolean) => void }[] = [];
   const pauses: number[] = [];
   const errors: unknown[] = [];
@@ -44,8 +44,8 @@ function checks() {
   };
 }
 
-test('a password costs work once, whether it is right or wrong', async () => {
-  const { check, answer, asked } = checks();
+test('both right and wrong passwords are verified only once', async () => {
+  const { check, answer, asked } = createChecker();
   const right = check('right');
   await answer(true);
   assert.equal(await right, 'right');
@@ -56,16 +56,16 @@ test('a password costs work once, whether it is right or wrong', async () => {
   assert.equal(asked.length, 2);
 });
 
-test('a user who does not exist costs as much, and never gets in', async () => {
-  const { check, answer, asked } = checks();
+test('an unknown user costs one verification and is always rejected', async () => {
+  const { check, answer, asked } = createChecker();
   const mallory = check('right', { user: 'mallory' });
   await answer(true);
   assert.equal(await mallory, 'wrong');
   assert.equal(asked[0]?.hash, 'hash of alice');
 });
 
-test('a changed hash is checked anew', async () => {
-  const { check, answer } = checks();
+test('a password is verified again if its hash changes', async () => {
+  const { check, answer } = createChecker();
   const before = check('old');
   await answer(true);
   assert.equal(await before, 'right');
@@ -74,8 +74,8 @@ test('a changed hash is checked anew', async () => {
   assert.equal(await after, 'wrong');
 });
 
-test('one is checked at a time, and after a wrong one there is a rest', async () => {
-  const { check, answer, asked, pauses } = checks();
+test('checks run one at a time, with a delay after a wrong password', async () => {
+  const { check, answer, asked, pauses } = createChecker();
   const [first, second] = [check('1'), check('2', { from: 'b' })];
   await turn();
   assert.equal(asked.length, 1);
@@ -87,16 +87,16 @@ test('one is checked at a time, and after a wrong one there is a rest', async ()
   assert.deepEqual(pauses, [320]);
 });
 
-test('the same password, asked for at the same time, is checked once for all', async () => {
-  const { check, answer, asked } = checks();
+test('concurrent requests with the same password share one check', async () => {
+  const { check, answer, asked } = createChecker();
   const all = Array.from({ length: 50 }, () => check('same'));
   await answer(true);
   assert.ok((await Promise.all(all)).every((checked) => checked === 'right'));
   assert.equal(asked.length, 1);
 });
 
-test('an address has one password at a time, and another address is next', async () => {
-  const { check, answer, asked } = checks();
+test('each address has one pending check, so other addresses are not starved', async () => {
+  const { check, answer, asked } = createChecker();
   const [first, ...guesses] = Array.from({ length: 40 }, (_, index) => check(`guess ${index}`));
   const other = check('right', { from: 'b' });
   assert.ok((await Promise.all(guesses)).every((checked) => checked === 'busy'));
@@ -108,8 +108,8 @@ test('an address has one password at a time, and another address is next', async
   assert.equal(await other, 'right');
 });
 
-test('guesses do not displace a password that is known to be right', async () => {
-  const { check, answer, asked } = checks();
+test('guesses do not evict a correct password from the cache', async () => {
+  const { check, answer, asked } = createChecker();
   const right = check('right');
   await answer(true);
   await right;
@@ -123,8 +123,8 @@ test('guesses do not displace a password that is known to be right', async () =>
   assert.equal(asked.length, before);
 });
 
-test('a check that fails lets nobody in, and is reported', async () => {
-  const { check, fail, errors } = checks();
+test('a failed check rejects the request and reports the error', async () => {
+  const { check, fail, errors } = createChecker();
   fail();
   assert.equal(await check('right'), 'busy');
   assert.equal(errors.length, 1);

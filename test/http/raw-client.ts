@@ -3,20 +3,23 @@ import { connect, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
 import { waitUntil } from './test-server.ts';
 
-/** A connection on which bytes are written as a test wants them, and all that comes is kept. */
+/** A TCP client that writes arbitrary bytes and records everything that it receives. */
 export interface RawClient {
   readonly socket: Socket;
   send(text: string): void;
-  /** All that has come. */
+  /** Returns all data received so far. */
   text(): string;
-  /** How many answers have begun. */
+  /** Returns the number of responses that have started. */
   answers(): number;
   isClosed(): boolean;
-  /** Resolves with all that came. */
+  /** Resolves to all received data when the connection closes. */
   closed(): Promise<string>;
 }
 
-/** Connects to a port of the loopback; from one of its addresses; destroyed at the test's end. */
+/**
+ * Connects to a loopback port, optionally from a given address. The socket is destroyed after the
+ * test.
+ */
 export async function connectRawClient(
   t: TestContext,
   port: number,
@@ -24,7 +27,7 @@ export async function connectRawClient(
 ): Promise<RawClient> {
   const socket = connect({ port, host: '127.0.0.1', localAddress: from });
   t.after(() => socket.destroy());
-  // A reset is one of the ways in which a server may end these.
+  // The server may close the connection with a reset.
   socket.on('error', () => {});
   let text = '';
   let isClosed = false;
@@ -49,7 +52,7 @@ export async function connectRawClient(
   };
 }
 
-/** A request as a browser's or scraper's first bytes. */
+/** Formats a minimal HTTP/1.1 request. */
 export function formatRequest(path: string, method = 'GET', headers = ''): string {
   return `${method} ${path} HTTP/1.1\r\nHost: x\r\n${headers}\r\n`;
 }

@@ -7,7 +7,7 @@ import { withReadiness } from './derived-fields.ts';
 
 export const PEERS = ['zk-0.zk', 'zk-1.zk', 'zk-3.zk', 'zk-4.zk'];
 
-/** What a five-member ZooKeeper watches from zk-2. */
+/** The ports, checks and peers of zk-2 in a five-member ZooKeeper ensemble. */
 export const WATCHED: MonitoredTargets = {
   ports: [
     { port: 2181, role: 'client' },
@@ -30,7 +30,7 @@ export const WATCHED: MonitoredTargets = {
 
 export const BUILD = { version: '1.2.3', node: 'v20.20.2' };
 
-/** The leader of five in full health. */
+/** Creates the report of a healthy leader of five members. */
 export function createLeaderReport(changes: Partial<Report> = {}): Report {
   return withReadiness({
     schemaVersion: 1,
@@ -122,7 +122,7 @@ export function createLeaderReport(changes: Partial<Report> = {}): Report {
   });
 }
 
-/** A member that has lost its leader. */
+/** Creates the report of a member that has lost its leader. */
 export function createLookingReport(changes: Partial<Report> = {}): Report {
   return createLeaderReport({
     role: 'looking',
@@ -147,7 +147,7 @@ export function createLookingReport(changes: Partial<Report> = {}): Report {
   });
 }
 
-/** Before the first look: nothing known. */
+/** Creates the report from before the first scan. */
 export function createBlankReport(): Report {
   const { readiness: _, ...blank } = createLeaderReport();
   return withReadiness({
@@ -228,7 +228,7 @@ export const TOTALS: AgentTotals = {
   failedConnects: new Map(),
 };
 
-/** A view whose every answer a test may set while the server runs. */
+/** An agent view whose values a test can change while the server runs. */
 export interface FakeView extends AgentView {
   current: Report;
   isAlive: boolean;

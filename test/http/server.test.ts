@@ -12,14 +12,14 @@ const LONG_TIMEOUTS = { ...DEFAULT_CONNECTION_LIMITS, headersMs: 60_000, idleMs:
 async function open(t: TestContext, port: number): Promise<Socket> {
   const socket = connect(port, '127.0.0.1');
   t.after(() => socket.destroy());
-  // A reset is one of the ways in which a server may end these.
+  // The server may close the connection with a reset.
   socket.on('error', () => {});
   socket.resume();
   await once(socket, 'connect');
   return socket;
 }
 
-test('clients that say nothing, or never end their headers, are disconnected', async (t) => {
+test('clients that send nothing or never finish their headers are disconnected', async (t) => {
   const { server } = await serve(t, createFakeView(), {
     limits: { ...LONG_TIMEOUTS, headersMs: 150 },
   });
@@ -31,7 +31,7 @@ test('clients that say nothing, or never end their headers, are disconnected', a
   await Promise.all([once(silent, 'close'), once(slow, 'close')]);
 });
 
-test('a client that sends a body without end is answered and disconnected', async (t) => {
+test('a client that sends an endless body gets a response and is disconnected', async (t) => {
   const { server } = await serve(t, createFakeView());
   const socket = await open(t, server.port);
   socket.write('POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n');
@@ -42,7 +42,7 @@ test('a client that sends a body without end is answered and disconnected', asyn
   await once(socket, 'close');
 });
 
-test('connections are counted as the kernel hands them over', async (t) => {
+test('accepted and open connections are counted', async (t) => {
   const server = await listen((_request, response) => response.end('ok'), {
     host: '127.0.0.1',
     port: 0,
@@ -58,7 +58,7 @@ test('connections are counted as the kernel hands them over', async (t) => {
   assert.deepEqual(server.connections(), { accepted: 2, open: 1 });
 });
 
-test('stopping refuses who comes and lets an answer under way finish', async (t) => {
+test('stopping rejects new connections and lets a response in flight finish', async (t) => {
   let finish = () => {};
   const server = await listen(
     (_request, response) => {
@@ -82,7 +82,7 @@ test('stopping refuses who comes and lets an answer under way finish', async (t)
   await stopped;
 });
 
-test('an answer that does not finish within the grace is cut, and so is a silent client', async (t) => {
+test('stopping closes idle connections, and unfinished responses after the grace period', async (t) => {
   const server = await listen((_request, response) => response.write('for ever'), {
     host: '127.0.0.1',
     port: 0,
@@ -95,7 +95,7 @@ test('an answer that does not finish within the grace is cut, and so is a silent
   await Promise.all([server.stop(50), once(endless, 'close'), once(silent, 'close')]);
 });
 
-test('a port in use is one clear line that says what to do', async (t) => {
+test('a port in use produces a one-line error with the remedy', async (t) => {
   const { server } = await serve(t, createFakeView());
   const again = listen(() => {}, {
     host: '127.0.0.1',
@@ -107,7 +107,7 @@ test('a port in use is one clear line that says what to do', async (t) => {
   });
 });
 
-test('an address that is not of this machine is named in the error', async () => {
+test('the error for a non-local address names that address', async () => {
   const listening = listen(() => {}, {
     host: '2001:db8::1',
     port: 4888,

@@ -10,8 +10,8 @@ const MOST_HELD = 8;
 const CLOSE = 'Connection: close\r\n';
 const HOLD = formatRequest('/stop-allowed?wait=60s', 'GET', CLOSE);
 
-/** Questions that wait for the test's answer. */
-function questions() {
+/** Creates a stop handler whose decisions the test controls. */
+function createStopHandler() {
   const open = new Map<(answer: StopResponse) => void, number>();
   const all: StopRequestHandler = {
     decide: () => ({ kind: 'held', reason: 'one is missing' }),
@@ -29,8 +29,8 @@ function questions() {
   };
 }
 
-async function serving(t: TestContext, limits: Partial<typeof DEFAULT_CONNECTION_LIMITS> = {}) {
-  const asked = questions();
+async function startServer(t: TestContext, limits: Partial<typeof DEFAULT_CONNECTION_LIMITS> = {}) {
+  const asked = createStopHandler();
   const { server, get } = await serve(t, createFakeView(createLeaderReport()), {
     stops: asked.all,
     limits: { ...DEFAULT_CONNECTION_LIMITS, ...limits },
@@ -38,8 +38,8 @@ async function serving(t: TestContext, limits: Partial<typeof DEFAULT_CONNECTION
   return { ...asked, server, get, port: server.port };
 }
 
-test('a stop is held until it is allowed, and other questions are answered meanwhile', async (t) => {
-  const { port, get, waits, answer } = await serving(t, { idleMs: 50 });
+test('a stop request waits until it is allowed, without blocking other requests', async (t) => {
+  const { port, get, waits, answer } = await startServer(t, { idleMs: 50 });
   const hook = await connectRawClient(t, port);
   hook.send(HOLD);
   await waitUntil(() => waits().length === 1);
@@ -51,8 +51,8 @@ test('a stop is held until it is allowed, and other questions are answered meanw
   assert.deepEqual(waits(), []);
 });
 
-test('a wait that has ended is a failure of the hook, which says why', async (t) => {
-  const { port, waits, answer } = await serving(t);
+test('a timeout fails the hook and gives the reason', async (t) => {
+  const { port, waits, answer } = await startServer(t);
   const hook = await connectRawClient(t, port);
   hook.send(HOLD);
   await waitUntil(() => waits().length === 1);
@@ -60,8 +60,8 @@ test('a wait that has ended is a failure of the hook, which says why', async (t)
   assert.match(await hook.closed(), /^HTTP\/1\.1 503 [\s\S]*timed-out: not spared/);
 });
 
-test('a client that goes away ends its question, by a reset and by its end', async (t) => {
-  const { port, waits } = await serving(t);
+test('a client that closes or resets its connection cancels its request', async (t) => {
+  const { port, waits } = await startServer(t);
   const [reset, ended] = [await connectRawClient(t, port), await connectRawClient(t, port)];
   for (const client of [reset, ended]) client.send(HOLD);
   await waitUntil(() => waits().length === 2);
@@ -71,8 +71,8 @@ test('a client that goes away ends its question, by a reset and by its end', asy
   await waitUntil(() => waits().length === 0);
 });
 
-test('without a wait, and to HEAD, the decision of the moment is given and nobody is held', async (t) => {
-  const { get, waits } = await serving(t);
+test('HEAD and requests without wait return the current decision immediately', async (t) => {
+  const { get, waits } = await startServer(t);
   const { status, body } = await get('/stop-allowed');
   assert.deepEqual([status, body], [503, 'held: one is missing\n']);
   assert.equal((await get('/stop-allowed?wait=60s', {}, 'HEAD')).status, 503);
@@ -91,8 +91,8 @@ for (const wait of [
   '[object Object]',
   '%00',
 ]) {
-  test(`a wait of ${JSON.stringify(wait)} is refused, and says what to write`, async (t) => {
-    const { get, waits } = await serving(t);
+  test(`a wait of ${JSON.stringify(wait)} is rejected with an example`, async (t) => {
+    const { get, waits } = await startServer(t);
     const { status, body } = await get(`/stop-allowed?wait=${encodeURI(wait)}`);
     assert.equal(status, 400);
     assert.match(body, /wait=60s/);
@@ -100,8 +100,8 @@ for (const wait of [
   });
 }
 
-test('of too many the oldest is answered at once, so that who comes is held', async (t) => {
-  const { port, waits } = await serving(t);
+test('at the limit, a new request evicts the oldest one', async (t) => {
+  const { port, waits } = await startServer(t);
   const first = await connectRawClient(t, port);
   first.send(HOLD);
   await waitUntil(() => waits().length === 1);
@@ -113,8 +113,8 @@ test('of too many the oldest is answered at once, so that who comes is held', as
   assert.equal(waits().length, MOST_HELD);
 });
 
-test('a crowd from one address loses its own places and not those of another', async (t) => {
-  const { port, waits } = await serving(t);
+test('a client with many requests evicts only its own', async (t) => {
+  const { port, waits } = await startServer(t);
   const other = await connectRawClient(t, port, '127.0.0.2');
   other.send(HOLD);
   await waitUntil(() => waits().length === 1);
@@ -128,8 +128,8 @@ test('a crowd from one address loses its own places and not those of another', a
   assert.equal(other.isClosed(), false);
 });
 
-test('a crowd of connections puts out nobody who is held', async (t) => {
-  const { port, waits, answer } = await serving(t);
+test('a flood of connections does not evict a waiting request', async (t) => {
+  const { port, waits, answer } = await startServer(t);
   const hook = await connectRawClient(t, port);
   hook.send(HOLD);
   await waitUntil(() => waits().length === 1);

@@ -16,7 +16,7 @@ export interface TestResponse {
 
 export interface TestServer {
   readonly server: HttpServer;
-  /** One request on a connection of its own. */
+  /** Sends one request on a new connection. */
   get(
     path: string,
     headers?: Readonly<Record<string, string>>,
@@ -24,7 +24,7 @@ export interface TestServer {
   ): Promise<TestResponse>;
 }
 
-/** A real server over `view` on a free port of the loopback, stopped at the test's end. */
+/** Serves `view` on a free loopback port until the test ends. */
 export async function serve(
   t: TestContext,
   view: AgentView,
@@ -41,7 +41,7 @@ export async function serve(
     stops: NO_STOPS,
     authenticate: null,
     ensembleApi: Router(),
-    page: plainPage(),
+    page: createFakePage(),
     onError: fail,
     ...options,
   });
@@ -67,14 +67,14 @@ export const NO_STOPS: AppOptions['stops'] = {
   },
 };
 
-/** In place of the status page, which has tests of its own. */
-function plainPage(): Router {
+/** Replaces the status page, which has its own tests. */
+function createFakePage(): Router {
   return Router().get('/', (_request, response) => {
     response.type('text/plain').send('a page\n');
   });
 }
 
-/** Waits for what another part of this process is about to do. */
+/** Polls until the condition is true. */
 export async function waitUntil(condition: () => boolean): Promise<void> {
   while (!condition()) {
     await delay(5);

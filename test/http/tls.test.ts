@@ -30,11 +30,11 @@ interface Secured {
   readonly maker: TlsServerFactory;
   readonly by: Authority;
   readonly material: TlsMaterial;
-  /** Answers the status, or how the connection failed. */
+  /** Resolves to the response status, or to the connection error. */
   get(path: string, client?: KeyPair, ca?: string): Promise<number | string>;
 }
 
-async function secured(
+async function startTlsServer(
   t: TestContext,
   changes: {
     readonly clientAuth?: ClientAuthType;
@@ -46,7 +46,8 @@ async function secured(
   const material: TlsMaterial = {
     config: {
       clientAuth: changes.clientAuth ?? 'NoClientCert',
-      ...{ minVersion: 'TLSv1.2', maxVersion: 'TLSv1.3' },
+      minVersion: 'TLSv1.2',
+      maxVersion: 'TLSv1.3',
     },
     cert: by.textOf(cert),
     key: by.textOf(key),
@@ -61,7 +62,10 @@ async function secured(
       } else response.end(asked.url === '/large' ? large : 'ok');
     },
     {
-      ...{ host: '127.0.0.1', port: 0, onError: assert.fail, factory: maker },
+      host: '127.0.0.1',
+      port: 0,
+      onError: assert.fail,
+      factory: maker,
       limits: { ...DEFAULT_CONNECTION_LIMITS, ...changes.limits },
     },
   );
@@ -87,14 +91,14 @@ async function secured(
   return { server, maker, by, material, get };
 }
 
-test('requests are answered over TLS, large answers whole', { skip }, async (t) => {
-  const { get } = await secured(t);
+test('small and large responses arrive complete over TLS', { skip }, async (t) => {
+  const { get } = await startTlsServer(t);
   assert.equal(await get('/'), 200);
   assert.equal(await get('/large'), large.length);
 });
 
-test('plain HTTP on a port that speaks TLS is told so', { skip }, async (t) => {
-  const { server } = await secured(t);
+test('plain HTTP on a TLS port gets an explanatory error', { skip }, async (t) => {
+  const { server } = await startTlsServer(t);
   const client = await connectRawClient(t, server.port);
   client.send(formatRequest('/'));
   assert.match(await client.closed(), /^HTTP\/1\.1 400 [\s\S]*this port speaks TLS; use https\n$/);
@@ -114,8 +118,8 @@ const CLIENTS: readonly (readonly [
 ];
 
 for (const [clientAuth, none, stranger, known] of CLIENTS) {
-  test(`${clientAuth} lets in whom it says`, { skip }, async (t) => {
-    const { get, by } = await secured(t, { clientAuth });
+  test(`${clientAuth} accepts exactly the documented clients`, { skip }, async (t) => {
+    const { get, by } = await startTlsServer(t, { clientAuth });
     const foreign = authority(t, 'another authority').issue('stranger');
     assert.equal((await get('/')) === 200, none, 'without a certificate');
     assert.equal((await get('/', foreign)) === 200, stranger, 'with a certificate of another');
@@ -123,8 +127,8 @@ for (const [clientAuth, none, stranger, known] of CLIENTS) {
   });
 }
 
-test('other certificates are shown to those who come after the change', { skip }, async (t) => {
-  const { get, maker, by, material } = await secured(t);
+test('new connections use a renewed certificate', { skip }, async (t) => {
+  const { get, maker, by, material } = await startTlsServer(t);
   const later = authority(t, 'the next authority');
   const { cert, key } = later.issue('server', 'IP:127.0.0.1');
   maker.renew({ ...material, cert: later.textOf(cert), key: later.textOf(key) });
@@ -132,28 +136,28 @@ test('other certificates are shown to those who come after the change', { skip }
   assert.notEqual(await get('/', undefined, by.textOf(by.ca)), 200);
 });
 
-test('a handshake that is not finished ends in the time of headers', { skip }, async (t) => {
-  const { server, get } = await secured(t, { limits: { headersMs: 100 } });
+test('the header timeout closes an unfinished handshake', { skip }, async (t) => {
+  const { server, get } = await startTlsServer(t, { limits: { headersMs: 100 } });
   const silent = await connectRawClient(t, server.port);
   const half = await connectRawClient(t, server.port);
-  // The first bytes of a record that promises more.
+  // These bytes start a TLS record but do not complete it.
   half.socket.write(Buffer.from([22, 3, 1, 2, 0, 1, 0]));
   await Promise.all([silent.closed(), half.closed()]);
   assert.equal(await get('/'), 200);
 });
 
-test('a finished handshake without a request ends in the time of headers, too', {
+test('the header timeout closes a connection that sends no request after the handshake', {
   skip,
 }, async (t) => {
-  const { server } = await secured(t, { limits: { headersMs: 200 } });
-  const client = await tlsClient(t, server.port);
+  const { server } = await startTlsServer(t, { limits: { headersMs: 200 } });
+  const client = await connectTls(t, server.port);
   client.resume();
   await once(client, 'close');
 });
 
-test('handshakes that are not finished make room for who comes', { skip }, async (t) => {
+test('unfinished handshakes are evicted for new clients', { skip }, async (t) => {
   const limits = { maxConnections: 8 };
-  const { server, get } = await secured(t, { limits });
+  const { server, get } = await startTlsServer(t, { limits });
   for (let count = 0; count < 40; count += 1) {
     const client = await connectRawClient(t, server.port);
     if (count % 2 === 0) client.socket.write(Buffer.from([22, 3, 1, 2, 0]));
@@ -162,22 +166,22 @@ test('handshakes that are not finished make room for who comes', { skip }, async
   await waitUntil(() => server.connections().open <= 8);
 });
 
-test('an answer that is kept open over TLS outlives a crowd', { skip }, async (t) => {
-  const { server } = await secured(t, { limits: { maxConnections: 8 } });
-  const open = await tlsClient(t, server.port);
+test('a TLS response marked with keepOpen is not evicted', { skip }, async (t) => {
+  const { server } = await startTlsServer(t, { limits: { maxConnections: 8 } });
+  const open = await connectTls(t, server.port);
   open.write(formatRequest('/open'));
   await once(open, 'data');
   for (let count = 0; count < 40; count += 1) await connectRawClient(t, server.port);
-  const next = await tlsClient(t, server.port);
+  const next = await connectTls(t, server.port);
   next.write(formatRequest('/'));
   await once(next, 'data');
   assert.equal(open.destroyed, false);
 });
 
-test('a client that stops in the middle of everything leaves nothing behind', {
+test('a client that disconnects at any stage leaks no connection', {
   skip,
 }, async (t) => {
-  const { server } = await secured(t);
+  const { server } = await startTlsServer(t);
   for (let count = 0; count < 30; count += 1) {
     const plain = connectPlain(server.port, '127.0.0.1');
     plain.on('error', () => {});
@@ -197,7 +201,7 @@ test('a client that stops in the middle of everything leaves nothing behind', {
   await waitUntil(() => server.connections().open === 0);
 });
 
-async function tlsClient(t: TestContext, port: number): Promise<TLSSocket> {
+async function connectTls(t: TestContext, port: number): Promise<TLSSocket> {
   const client = connect({ port, host: '127.0.0.1', rejectUnauthorized: false });
   t.after(() => client.destroy());
   client.on('error', () => {});

@@ -15,7 +15,7 @@ export const ROWS = readFileSync(
   .split('\n')
   .map((line) => line.split('\t'));
 
-/** What `scan` is given to read a captured row. */
+/** Builds the `scan` arguments for one row of `expect.tsv`. */
 export function buildCaptureArguments([
   scenario = '',
   moment = '',

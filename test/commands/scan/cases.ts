@@ -5,20 +5,20 @@ import { run } from '../../../src/commands/dispatch.ts';
 import type { HostReport } from '../../../src/model/report.ts';
 import { hostsReportSchema, reportSchema } from '../../../src/model/report-schema.ts';
 
-/** What a good operator would say of a listing. */
+/** The expected result of scanning a listing. */
 export interface Expectation {
   readonly args: readonly string[];
   readonly why: string;
-  /** 0 ready, 1 not ready, 2 cannot be told. */
+  /** 0 means ready, 1 not ready and 2 unknown. */
   readonly exit: 0 | 1 | 2;
-  /** What a refusal must name; where there is one there is no report. */
+  /** If set, the input must be rejected with an error that matches this pattern. */
   readonly refused?: string;
   readonly hosts?: readonly HostExpectation[];
 }
 
 interface HostExpectation {
   readonly name?: string;
-  /** Any of these. */
+  /** The acceptable roles. */
   readonly role: readonly string[];
   readonly rows: number;
   readonly unread?: number;
@@ -27,7 +27,7 @@ interface HostExpectation {
   readonly notVerdict?: string;
   readonly findings?: readonly string[];
   readonly mustNot?: readonly string[];
-  /** Patterns that the notes on the listing must hold. */
+  /** Patterns that the listing's notes must match. */
   readonly notes?: readonly string[];
 }
 
@@ -49,7 +49,7 @@ export function scanInput(path: string, ...argv: readonly string[]): Promise<Sca
   return scan('--input', path, ...argv);
 }
 
-/** Runs `scan` as the program does, on a host of another name. */
+/** Runs the `scan` command in this process, with an unrelated host name. */
 export async function scan(...argv: readonly string[]): Promise<ScanResult> {
   const out: string[] = [];
   const error: string[] = [];
@@ -69,7 +69,7 @@ export async function scan(...argv: readonly string[]): Promise<ScanResult> {
   return { code, out: out.join(''), error: error.join('') };
 }
 
-/** The reports of a listing's hosts, each checked by its schema. */
+/** Parses and validates the report of each host in the JSON output. */
 export function parseHostReports(out: string): readonly HostReport[] {
   const parsed: unknown = JSON.parse(out);
   const several = hostsReportSchema.safeParse(parsed);
@@ -78,7 +78,7 @@ export function parseHostReports(out: string): readonly HostReport[] {
   return [{ name: report.member.name, report }];
 }
 
-/** Throws where the scan of a case says anything else than expected. */
+/** Scans a case and asserts its expected result. */
 export async function checkCase(name: string): Promise<void> {
   const expected = readExpectation(name);
   const { code, out, error } = await scanInput(

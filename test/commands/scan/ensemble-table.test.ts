@@ -13,7 +13,7 @@ import {
 
 const PLAIN = { colour: false, width: 100 };
 
-test('a healthy ensemble is one picture', async () => {
+test('a healthy ensemble is printed with its members and matrices', async () => {
   assert.equal(
     formatEnsembleTable(await capturedDocument('none-basic/healthy'), PLAIN),
     `HEALTHY  3 of 3 voters in quorum; it survives one failure
@@ -41,7 +41,7 @@ needed. ?: unknown. *: this member.
   );
 });
 
-test('a one-sided link is marked in both cells and told below', async () => {
+test('a one-sided connection is marked in both cells and explained below', async () => {
   const [own, learner, leader] = await capturedReports('none-basic/healthy');
   assert.ok(own && learner && leader);
   const forgetful = { ...leader, links: leader.links.filter(({ peer }) => peer !== '10.96.6.11') };
@@ -54,7 +54,7 @@ test('a one-sided link is marked in both cells and told below', async () => {
   );
 });
 
-test('members that did not answer show how, and nothing else', async () => {
+test('a member whose probe did not respond shows only the error', async () => {
   const [own] = await capturedReports('none-basic/healthy');
   assert.ok(own);
   const view = buildDocument({
@@ -69,7 +69,7 @@ test('members that did not answer show how, and nothing else', async () => {
   assert.match(text, /^10\.96\.7\.10 +\? +\? +\? +not-asked$/m);
 });
 
-test('colour comes on request alone, and takes nothing from the alignment', async () => {
+test('colour is optional and does not affect the alignment', async () => {
   const view = await capturedDocument('passthrough-basic/healthy');
   const plain = formatEnsembleTable(view, PLAIN);
   const coloured = formatEnsembleTable(view, { ...PLAIN, colour: true });
@@ -78,7 +78,7 @@ test('colour comes on request alone, and takes nothing from the alignment', asyn
   assert.equal(stripVTControlCharacters(coloured), plain);
 });
 
-test('a name with control characters cannot steer the terminal', async () => {
+test('control characters in a name do not reach the terminal', async () => {
   const own = createLeaderReport({
     peers: [
       {

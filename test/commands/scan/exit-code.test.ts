@@ -16,21 +16,21 @@ function codes(report: Report, verdict: Verdict): readonly number[] {
   return [false, true].map((allowDegraded) => getEnsembleExitCode(given, { allowDegraded }));
 }
 
-test('a member is ready, not ready or not known', () => {
+test('the exit code distinguishes ready, not ready and unknown', () => {
   assert.deepEqual(
     [createLeaderReport(), createLookingReport(), createBlankReport()].map(getMemberExitCode),
     [0, 1, 2],
   );
 });
 
-test('an ensemble that is not whole is a failure, unless a quorum is enough', () => {
+test('a degraded ensemble fails unless --allow-degraded is set', () => {
   assert.deepEqual(codes(createLeaderReport(), 'healthy'), [0, 0]);
   assert.deepEqual(codes(createLeaderReport(), 'degraded'), [1, 0]);
   assert.deepEqual(codes(createLeaderReport(), 'broken'), [1, 1]);
   assert.deepEqual(codes(createLeaderReport(), 'unknown'), [2, 2]);
 });
 
-test('a member that is not ready is a failure of its own', () => {
+test('an unready member fails the scan of its ensemble', () => {
   assert.deepEqual(codes(createLookingReport(), 'unknown'), [1, 1]);
   assert.deepEqual(codes(createLookingReport(), 'healthy'), [1, 0]);
   assert.deepEqual(codes(createBlankReport(), 'unknown'), [2, 2]);

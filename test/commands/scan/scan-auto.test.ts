@@ -9,11 +9,11 @@ import { caseNames, parseHostReports, readExpectation, scan, scanInput } from '.
 
 const FIXTURES = fileURLToPath(new URL('../../fixtures/', import.meta.url));
 
-/** Folders with `net/tcp`, below a folder. */
-function procFolders(path: string): string[] {
+/** Finds the folders that contain `net/tcp`. */
+function findProcFolders(path: string): string[] {
   if (existsSync(join(path, 'net/tcp'))) return [path];
   return readdirSync(path, { withFileTypes: true }).flatMap((entry) =>
-    entry.isDirectory() ? procFolders(join(path, entry.name)) : [],
+    entry.isDirectory() ? findProcFolders(join(path, entry.name)) : [],
   );
 }
 
@@ -32,12 +32,12 @@ const pasted: readonly Capture[] = caseNames.map((name) => {
 });
 
 const copied: readonly Capture[] = [
-  ...procFolders(join(CAPTURES, 'zookeeper')).map((path) => ({
+  ...findProcFolders(join(CAPTURES, 'zookeeper')).map((path) => ({
     system: 'zookeeper',
     args: ['--proc', path],
   })),
   ...readdirSync(join(CAPTURES, 'others')).flatMap((name) =>
-    procFolders(join(CAPTURES, 'others', name)).map((path) => ({
+    findProcFolders(join(CAPTURES, 'others', name)).map((path) => ({
       system: name,
       args: ['--proc', path],
     })),
@@ -49,8 +49,8 @@ const listings: readonly Capture[] = [
   ...readdirSync(join(FIXTURES, 'listings')).map((name) => join('listings', name)),
 ].map((path) => ({ system: 'zookeeper', args: ['--input', join(FIXTURES, path)] }));
 
-/** Scans a capture; gives the profile by which it was judged, or `null` where that was refused. */
-async function judgedBy({ args }: Capture): Promise<string | null> {
+/** Scans a capture and returns the detected profile, or `null` if detection failed. */
+async function detectProfile({ args }: Capture): Promise<string | null> {
   const { code, out, error } = await scan('--json', '--profile', 'auto', ...args);
   if (out === '') {
     assert.equal(code, 2);
@@ -67,10 +67,10 @@ async function judgedBy({ args }: Capture): Promise<string | null> {
 }
 
 for (const [kind, captures] of Object.entries({ pasted, copied, listings })) {
-  test(`with --profile auto, every capture is judged as its own system or refused: ${kind}`, async () => {
+  test(`--profile auto never detects the wrong system: ${kind}`, async () => {
     const known = new Map<string, number>();
     for (const capture of captures) {
-      const profile = await judgedBy(capture);
+      const profile = await detectProfile(capture);
       if (profile === null) continue;
       assert.equal(profile, capture.system, capture.args.join(' '));
       known.set(profile, (known.get(profile) ?? 0) + 1);
@@ -80,7 +80,7 @@ for (const [kind, captures] of Object.entries({ pasted, copied, listings })) {
   });
 }
 
-test('a report by --profile auto is the one by the name, but for what shows the system', async () => {
+test('a detected profile gives the same report as a named one, except for profileBy', async () => {
   const path = join(CAPTURES, 'others/etcd/healthy/0');
   const args = ['--proc', path, '--ensemble-size', '3'];
   const auto = await scan('--json', '--profile', 'auto', ...args);
@@ -95,7 +95,7 @@ test('a report by --profile auto is the one by the name, but for what shows the 
   assert.match(table.out, /^profile {2}etcd: ports 2379 and 2380 listen$/m);
 });
 
-test('what has no room for the reason gives it on standard error', async () => {
+test('output formats without a profile field print the profile on standard error', async () => {
   const path = join(CAPTURES, 'others/etcd/healthy/0');
   const args = ['--proc', path, '--ensemble-size', '3'];
   const { code, error } = await scan('-o', 'short', '--profile', 'auto', ...args);
@@ -103,7 +103,7 @@ test('what has no room for the reason gives it on standard error', async () => {
   assert.equal(error, 'quorum-probe: the profile is etcd: ports 2379 and 2380 listen\n');
 });
 
-test('two systems with the same ports are named and not guessed', async () => {
+test('if two systems use the same ports, the error names both', async () => {
   const path = join(CAPTURES, 'others/elasticsearch/healthy/0');
   const { code, out, error } = await scan('--profile', 'auto', '--proc', path);
   assert.equal(code, 2);
@@ -114,13 +114,13 @@ test('two systems with the same ports are named and not guessed', async () => {
   );
 });
 
-test('other ports by role, and a listing through a file, are taken into account', async () => {
+test('detection supports --ports and --input', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'auto-'));
   try {
     mkdirSync(join(folder, 'net'));
     const head =
       '  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n';
-    // 2479 and 2480.
+    // These hexadecimal ports are 2479 and 2480.
     const rows = ['09AF', '09B0'].map(
       (port, at) =>
         `   ${at}: 00000000:${port} 00000000:0000 0A 00000000:00000000 00:00000000 00000000  1001        0 7${at} 1 0000000000000000 100 0 0 10 0\n`,

@@ -11,13 +11,13 @@ import { readExpectation, scanInput } from './cases.ts';
 const HEAD =
   'Active Internet connections (servers and established)\nProto Recv-Q Send-Q Local Address           Foreign Address         State\n';
 
-async function reportOfCase(name: string): Promise<Report> {
+async function scanCase(name: string): Promise<Report> {
   const path = fileURLToPath(new URL(`../../fixtures/cases/${name}/input.txt`, import.meta.url));
   const { out } = await scanInput(path, '--json', ...readExpectation(name).args);
   return reportSchema.parse(JSON.parse(out));
 }
 
-async function reportOfRows(
+async function scanRows(
   t: TestContext,
   rows: readonly string[],
   ...argv: string[]
@@ -30,51 +30,51 @@ async function reportOfRows(
   return reportSchema.parse(JSON.parse(out));
 }
 
-/** The first finding, which must be of this code. */
+/** Returns the first finding and asserts its code. */
 function first(report: Report, code: string): Report['findings'][number] {
   const [finding] = report.findings;
   assert.ok(finding !== undefined && finding.code === code, `first is ${finding?.code ?? 'none'}`);
   return finding;
 }
 
-test('where nobody answers, a filter or a stale address is the cause, and network policies come first', async () => {
-  const { cause, remedy } = first(await reportOfCase('54-zk-networkpolicy-syn-sent'), 'no-quorum');
+test('if no peer responds, the remedy starts with network policies', async () => {
+  const { cause, remedy } = first(await scanCase('54-zk-networkpolicy-syn-sent'), 'no-quorum');
   assert.match(cause, /^No answer, not even a refusal, comes from: 10\.244\.2\.6, 10\.244\.3\.4\./);
   assert.match(remedy, /^Check network policies/);
 });
 
-test('one silent member of five is not the cause where three others are linked for the election', async () => {
-  const { summary, cause } = first(await reportOfCase('55-zk-no-route-one-of-five'), 'no-quorum');
+test('one unresponsive member of five is not the cause if three others are connected', async () => {
+  const { summary, cause } = first(await scanCase('55-zk-no-route-one-of-five'), 'no-quorum');
   assert.match(summary, /Linked for the election: 3 of 4 others/);
   assert.match(cause, /enough members for a majority are linked/);
   assert.match(cause, /No answer, not even a refusal, comes from: 10\.128\.3\.26/);
   assert.doesNotMatch(cause, /Not linked/);
 });
 
-test('what keeps a member out of the quorum comes before the client port that opens only in it', async () => {
+test('the cause of a lost quorum precedes a client port that opens only with a quorum', async () => {
   for (const name of ['59-etcd-dial-timeout', '61-cassandra-seed-unreachable']) {
-    const report = await reportOfCase(name);
+    const report = await scanCase(name);
     assert.match(first(report, 'no-quorum').cause, /^No answer, not even a refusal/);
     assert.ok(report.findings.some(({ code }) => code === 'client-port-closed'));
   }
 });
 
-test('a sentinel that cannot reach its master knows no other sentinel, and the attempt is shown', async () => {
-  const { cause, evidence } = first(await reportOfCase('60-sentinel-alone'), 'no-quorum');
+test('a Sentinel that cannot reach its master shows the connection attempt as evidence', async () => {
+  const { cause, evidence } = first(await scanCase('60-sentinel-alone'), 'no-quorum');
   assert.match(cause, /no answer, not even a refusal, comes from 192\.168\.0\.200:6379/);
   assert.ok(evidence.some((row) => row.startsWith('SYN_SENT 192.168.0.201:41200')));
 });
 
-test('a member that dials the proxy of its own pod took the address for a peer', async () => {
-  const report = await reportOfCase('62-redis-cluster-istio-meet-127006');
+test("a member that dials its own pod's proxy has mistaken that address for a peer", async () => {
+  const report = await scanCase('62-redis-cluster-istio-meet-127006');
   const { cause, remedy } = first(report, 'no-quorum');
   assert.match(cause, /connects to 127\.0\.0\.6:16379, which is the address of the mesh proxy/);
   assert.match(remedy, /announce its own address/);
   assert.ok(report.peers.every(({ name }) => name !== '127.0.0.6'));
 });
 
-test('links that an old Istio opened and closed again make its loopback delivery suspected', async () => {
-  const report = await reportOfCase('53-cassandra-istio-loopback-refused');
+test('connections that an old Istio opened and closed suggest loopback delivery', async () => {
+  const report = await scanCase('53-cassandra-istio-loopback-refused');
   const finding = first(report, 'mesh-loopback-delivery');
   assert.equal(finding.certainty, 'suspected');
   assert.match(report.findings[1]?.cause ?? '', /opened and were closed again by the mesh proxy/);
@@ -90,13 +90,13 @@ const ISTIO_MEMBER = [
 const dialled = (count: number, state: string, from = '127.0.0.6', port = 32_768): string[] =>
   Array.from({ length: count }, (_, at) => `${from}:${port + at} 10.244.3.17:2181 ${state}`);
 
-test('source ports of 127.0.0.6 in TIME_WAIT are taken: the proxy runs out of them', async (t) => {
+test('TIME_WAIT sockets count towards exhausting the source ports of 127.0.0.6', async (t) => {
   const rows = [
     ...ISTIO_MEMBER,
     ...dialled(26_000, 'TIME_WAIT'),
     ...dialled(1_400, 'ESTABLISHED', '127.0.0.6', 59_000),
   ];
-  const report = await reportOfRows(t, rows, '--ensemble-size', '3');
+  const report = await scanRows(t, rows, '--ensemble-size', '3');
   const { summary, cause, evidence } = first(report, 'exhausted-passthrough-ports');
   assert.match(
     summary,
@@ -111,19 +111,19 @@ test('source ports of 127.0.0.6 in TIME_WAIT are taken: the proxy runs out of th
 
 test('connections from other addresses take no source port of 127.0.0.6', async (t) => {
   const rows = [...ISTIO_MEMBER, ...dialled(27_400, 'TIME_WAIT', '10.244.9.9')];
-  const report = await reportOfRows(t, rows, '--ensemble-size', '3');
+  const report = await scanRows(t, rows, '--ensemble-size', '3');
   assert.ok(report.findings.every(({ code }) => code !== 'exhausted-passthrough-ports'));
 });
 
-test('a gossiping member that should have others and is linked with nobody is not healthy without a word', async (t) => {
+test('a gossip member without any of its expected peers gets a finding', async (t) => {
   const rows = ['10.44.4.11:7000 0.0.0.0:* LISTEN', '0.0.0.0:9042 0.0.0.0:* LISTEN'];
-  const report = await reportOfRows(t, rows, '--profile', 'cassandra', '--ensemble-size', '3');
+  const report = await scanRows(t, rows, '--profile', 'cassandra', '--ensemble-size', '3');
   assert.equal(report.verdict, 'degraded');
   assert.match(
     first(report, 'peer-missing').summary,
     /^Not linked with this member: 2 of the other members/,
   );
   assert.match(first(report, 'peer-missing').cause, /not configured with it/);
-  const lone = await reportOfRows(t, rows, '--profile', 'cassandra', '--ensemble-size', '1');
+  const lone = await scanRows(t, rows, '--profile', 'cassandra', '--ensemble-size', '1');
   assert.equal(lone.verdict, 'healthy');
 });

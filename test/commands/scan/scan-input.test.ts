@@ -14,7 +14,7 @@ const article = (name: string): string =>
 const BEFORE = article('before');
 const AFTER = article('after');
 
-async function reportOf(path: string, ...argv: readonly string[]): Promise<[Report, number]> {
+async function scanReport(path: string, ...argv: readonly string[]): Promise<[Report, number]> {
   const { code, out, error } = await scan('--json', '--input', path, ...argv);
   assert.equal(error, '');
   return [JSON.parse(out), code];
@@ -22,7 +22,7 @@ async function reportOf(path: string, ...argv: readonly string[]): Promise<[Repo
 
 const codes = ({ findings }: Report): string[] => findings.map(({ code }) => code);
 
-function fileOf(t: TestContext, text: string): string {
+function writeListing(t: TestContext, text: string): string {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-input-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   const path = join(folder, 'listing');
@@ -32,8 +32,8 @@ function fileOf(t: TestContext, text: string): string {
 
 for (const size of [['--ensemble-size', '3'], []]) {
   const known = size.length > 0 ? 'with the size known' : 'with nothing known';
-  test(`the pod that could not be reached, ${known}: looking, and no more claimed than its rows carry`, async () => {
-    const [report, code] = await reportOf(BEFORE, ...size);
+  test(`the unreachable pod is looking, and the report claims only what the rows show (${known})`, async () => {
+    const [report, code] = await scanReport(BEFORE, ...size);
     assert.equal(code, 1);
     assert.equal(report.role, 'looking');
     assert.equal(report.ready, false);
@@ -49,8 +49,8 @@ for (const size of [['--ensemble-size', '3'], []]) {
   });
 }
 
-test('the person says that the pod has a sidecar: delivery to loopback is suspected, with its remedies', async () => {
-  const [report, code] = await reportOf(BEFORE, '--ensemble-size=3', '--mesh=istio-sidecar');
+test('with --mesh, loopback delivery is suspected and its remedies are listed', async () => {
+  const [report, code] = await scanReport(BEFORE, '--ensemble-size=3', '--mesh=istio-sidecar');
   assert.equal(code, 1);
   const [first] = report.findings;
   assert.equal(first?.code, 'mesh-loopback-delivery');
@@ -68,8 +68,8 @@ test('the person says that the pod has a sidecar: delivery to loopback is suspec
     assert.match(first.cause, way);
 });
 
-test('the pod that runs: it leads two learners behind a mesh proxy, and is ready', async () => {
-  const [report, code] = await reportOf(AFTER, '--ensemble-size', '3');
+test('the repaired pod leads two followers behind a mesh proxy and is ready', async () => {
+  const [report, code] = await scanReport(AFTER, '--ensemble-size', '3');
   assert.equal(code, 0);
   assert.equal(report.role, 'leader');
   assert.equal(report.ready, true);
@@ -87,15 +87,15 @@ test('the pod that runs: it leads two learners behind a mesh proxy, and is ready
   assert.ok(report.findings.every(({ severity }) => severity === 'info'));
 });
 
-test('a leader of an ensemble of unknown size cannot be told to be in its quorum', async () => {
-  const [report, code] = await reportOf(AFTER);
+test('the quorum of a leader is unknown if the ensemble size is unknown', async () => {
+  const [report, code] = await scanReport(AFTER);
   assert.equal(code, 2);
   assert.equal(report.role, 'leader');
   assert.equal(report.inQuorum, null);
   assert.equal(report.verdict, 'unknown');
 });
 
-test('a person reads the same in a table', async () => {
+test('the table output shows the same result', async () => {
   const { code, out } = await scan('--input', BEFORE, '--ensemble-size=3');
   assert.equal(code, 1);
   assert.match(out, /NOT READY/);
@@ -117,7 +117,7 @@ test('a listing comes through standard input', () => {
 /** The scanner counts a TIME_WAIT row that the kernel prints twice; a listing keeps it once. */
 const portsOf = ({ ports }: Report): unknown => ports.map(({ states: _, ...port }) => port);
 
-test('the tables of a pod through a pipe are judged as its folder is', async (t) => {
+test('piped /proc tables give the same result as --proc', async (t) => {
   const moments = join(CAPTURES, 'zookeeper');
   const pods = readdirSync(moments, { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('/0/net/tcp6'))
@@ -125,7 +125,7 @@ test('the tables of a pod through a pipe are judged as its folder is', async (t)
   assert.ok(pods.length > 40, `${pods.length} pods`);
   for (const pod of pods) {
     const tables = ['tcp', 'tcp6'].map((name) => readFileSync(join(pod, 'net', name), 'latin1'));
-    const path = fileOf(t, tables.join(''));
+    const path = writeListing(t, tables.join(''));
     const ofPipe = await scan('--json', '--input', path, '--ensemble-size=3');
     if (!tables.some((table) => table.includes('\n   0: '))) {
       assert.equal(ofPipe.code, 2, 'headers alone say nothing');
@@ -157,7 +157,7 @@ test('the tables of a pod through a pipe are judged as its folder is', async (t)
 
 test('text without a socket row is refused in one line', async (t) => {
   for (const text of ['', '\n\n', 'command not found: netstat\n']) {
-    const path = fileOf(t, text);
+    const path = writeListing(t, text);
     const { code, out, error } = await scan('--input', path);
     assert.equal(code, 2);
     assert.equal(out, '');
@@ -169,7 +169,7 @@ test('text without a socket row is refused in one line', async (t) => {
 });
 
 test('a file that cannot be read is refused in one line', async (t) => {
-  for (const path of [join(fileOf(t, ''), 'below'), tmpdir()]) {
+  for (const path of [join(writeListing(t, ''), 'below'), tmpdir()]) {
     const { code, out, error } = await scan('--input', path);
     assert.equal(code, 2);
     assert.equal(out, '');
@@ -177,8 +177,8 @@ test('a file that cannot be read is refused in one line', async (t) => {
   }
 });
 
-test('a listing whose addresses netstat may have cut short says so', async (t) => {
-  const cut = fileOf(
+test('the report warns if netstat may have truncated addresses', async (t) => {
+  const cut = writeListing(
     t,
     [
       'tcp6       0      0 :::2181                 :::*                    LISTEN',
@@ -187,16 +187,16 @@ test('a listing whose addresses netstat may have cut short says so', async (t) =
       '',
     ].join('\n'),
   );
-  const [report] = await reportOf(cut, '--ensemble-size=3');
+  const [report] = await scanReport(cut, '--ensemble-size=3');
   assert.equal(report.scan.truncated, true);
   const check = report.checks.find(({ name }) => name === 'scan');
   assert.equal(check?.status, 'warn');
   assert.match(check.reason, /netstat .*-W/);
-  const [whole] = await reportOf(AFTER, '--ensemble-size=3');
+  const [whole] = await scanReport(AFTER, '--ensemble-size=3');
   assert.equal(whole.scan.truncated, false);
 });
 
-test('the members are not asked for a capture', async () => {
+test('--ensemble is rejected for a capture', async () => {
   for (const source of [['--input', BEFORE], ['--proc=/nowhere']]) {
     const { code, out, error } = await scan('--ensemble', ...source);
     assert.equal(code, 2);
@@ -205,8 +205,8 @@ test('the members are not asked for a capture', async () => {
   }
 });
 
-test('a person reads right below the verdict what was listed, what was not read, and what to run', async (t) => {
-  const path = fileOf(
+test('the coverage, unreadable rows and suggested command follow the verdict', async (t) => {
+  const path = writeListing(
     t,
     [
       "$ netstat -natp | egrep '(3888|2888)'",
@@ -228,14 +228,18 @@ test('a person reads right below the verdict what was listed, what was not read,
   assert.match(notes, /run `netstat -tan` there .* `kubectl exec POD -- cat \/proc\/net\/tcp/);
 });
 
-test('a person reads the hosts of one paste one after the other', async (t) => {
+test('the hosts of one listing are printed in order', async (t) => {
   const rows = (own: string): string[] => [
     'tcp6 0 0 :::2181 :::* LISTEN',
     `tcp6 0 0 ${own}:3888 :::* LISTEN`,
     `tcp6 0 0 ${own}:40000 10.0.0.9:2888 ESTABLISHED`,
   ];
   const text = ['zk-0$ netstat -an', ...rows('10.0.0.1'), 'zk-1$ netstat -an', ...rows('10.0.0.2')];
-  const { code, out } = await scan('--input', fileOf(t, text.join('\n')), '--ensemble-size=3');
+  const { code, out } = await scan(
+    '--input',
+    writeListing(t, text.join('\n')),
+    '--ensemble-size=3',
+  );
   assert.equal(code, 0);
   assert.match(
     out,

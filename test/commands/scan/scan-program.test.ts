@@ -9,7 +9,7 @@ import { buildCaptureArguments, CAPTURES, ROWS } from './captures.ts';
 
 const built = buildProgram();
 
-function reportIn(text: string): Report {
+function parseReport(text: string): Report {
   return reportSchema.parse(JSON.parse(text));
 }
 
@@ -18,13 +18,13 @@ test('the built program reads a ready and an unready capture', () => {
   const origin = ROWS.find(([scenario]) => scenario === 'loopback-podip') ?? [];
   const ready = built.run(['scan', ...buildCaptureArguments(healthy)]);
   assert.deepEqual([ready.status, ready.stderr], [0, '']);
-  assert.equal(reportIn(ready.stdout).ready, true);
+  assert.equal(parseReport(ready.stdout).ready, true);
   const unready = built.run(['scan', ...buildCaptureArguments(origin)]);
   assert.deepEqual([unready.status, unready.stderr], [1, '']);
-  assert.equal(reportIn(unready.stdout).findings[0]?.code, 'mesh-loopback-delivery');
+  assert.equal(parseReport(unready.stdout).findings[0]?.code, 'mesh-loopback-delivery');
 });
 
-test('no table is exit code 2, one line and an empty stdout', () => {
+test('a missing socket table gives exit code 2 and a one-line error', () => {
   const { status, stdout, stderr } = built.run([
     'scan',
     '--json',
@@ -35,7 +35,7 @@ test('no table is exit code 2, one line and an empty stdout', () => {
   assert.match(stderr, /^quorum-probe: [^\n]*net\/tcp[^\n]*\n$/);
 });
 
-test('a reader that has read enough does no harm', () => {
+test('a closed output pipe causes no error', () => {
   const argv = ['scan', ...buildCaptureArguments(ROWS[0] ?? [])];
   for (const reader of ['head -1', 'true']) {
     const { stderr, stdout } = spawnSync(

@@ -7,17 +7,17 @@ import { VITALS as HEALTHY } from '../../links/vitals.ts';
 
 const VITALS = { ...HEALTHY, lastHeardMs: 640, rttMs: 0.47 };
 
-function linkTable(report: Report): string[] {
+function formatLinkTable(report: Report): string[] {
   const lines = formatScanTable(report, { colour: false, width: 100 }).split('\n');
   const from = lines.findIndex((line) => line.startsWith('LINK'));
   return lines.slice(from, from + 1 + report.links.length);
 }
 
-test('the table shows how long ago a peer was heard, and how far it is, where netlink says it', () => {
+test('with netlink, the table shows the time since the last data and the round-trip time', () => {
   const report = createLeaderReport();
   const [first, ...others] = report.links;
   assert.ok(first !== undefined);
-  const [head = '', line = ''] = linkTable({
+  const [head = '', line = ''] = formatLinkTable({
     ...report,
     links: [{ ...first, vitals: VITALS }, ...others],
   });
@@ -25,7 +25,7 @@ test('the table shows how long ago a peer was heard, and how far it is, where ne
   assert.match(line, / 0\.6s +0\.5ms$/);
 });
 
-test('without netlink the table has no columns for what it cannot show', () => {
-  const [head = ''] = linkTable(createLeaderReport());
+test('without netlink, the table omits those columns', () => {
+  const [head = ''] = formatLinkTable(createLeaderReport());
   assert.match(head, / STALLED$/);
 });

@@ -43,15 +43,15 @@ async function scan(
   return { code, out, error };
 }
 
-function reportIn(text: string): Report {
+function parseReport(text: string): Report {
   return reportSchema.parse(JSON.parse(text));
 }
 
-test('every capture is read by its command line, with exit code 0 exactly when ready', async () => {
+test('every capture gives exit code 0 exactly if its member is ready', async () => {
   for (const expected of ROWS) {
     const [, , , , role = '', ready = '', finding = ''] = expected;
     const { code, out, error } = await scan(buildCaptureArguments(expected));
-    const report = reportIn(out);
+    const report = parseReport(out);
     const which = expected.join(' ');
     assert.equal(error, '', which);
     if (role !== '*') assert.equal(report.role, role, which);
@@ -63,7 +63,7 @@ test('every capture is read by its command line, with exit code 0 exactly when r
         finding.split('|').some((one) => codes.includes(one)),
         which,
       );
-    // Nothing of this host in what a capture says.
+    // The report of a capture must not contain data from this host.
     assert.deepEqual(report.interfaces, [], which);
   }
 });
@@ -74,11 +74,11 @@ test('a capture reads the same without --pod-ip', async () => {
     const guessed = argv.filter((_, at) => at !== 5 && at !== 6);
     const [told, untold] = [await scan(argv), await scan(guessed)];
     assert.equal(untold.code, told.code);
-    assert.equal(reportIn(untold.out).role, reportIn(told.out).role);
+    assert.equal(parseReport(untold.out).role, parseReport(told.out).role);
   }
 });
 
-/** A capture of these rows. */
+/** Writes these rows to a temporary capture. */
 function capture(name: string, files: Readonly<Record<string, string>>): string {
   mkdirSync(join(folder, name, 'net'), { recursive: true });
   for (const [file, text] of Object.entries(files))
@@ -86,31 +86,31 @@ function capture(name: string, files: Readonly<Record<string, string>>): string 
   return join(folder, name);
 }
 
-test('what cannot be told is exit code 2 with a report', async () => {
+test('an unknown result gives exit code 2 and a report', async () => {
   const leader = capture('leader', { tcp: fileText(member(POD, 'leader')) });
   const unset = await scan(['--json', '--proc', leader]);
   assert.equal(unset.code, 2);
-  assert.equal(reportIn(unset.out).role, 'leader');
+  assert.equal(parseReport(unset.out).role, 'leader');
   const garbage = capture('garbage', { tcp: 'what\nis\nthis\n' });
   const unread = await scan(['--json', '--proc', garbage]);
   assert.equal(unread.code, 2);
-  assert.equal(reportIn(unread.out).verdict, 'unknown');
+  assert.equal(parseReport(unread.out).verdict, 'unknown');
 });
 
-test('tcp alone is enough, and a table without a row tells of nothing', async () => {
+test('tcp6 is optional, and an empty table gives an unknown result', async () => {
   const learner = capture('learner', {
     tcp: fileText([...member(POD, 'other'), row(`${POD}:4`, '10.96.6.11:2888')]),
   });
   assert.equal((await scan(['--proc', learner])).code, 0);
   for (const tcp of ['', fileText([])]) {
     const empty = await scan(['--json', '--proc', capture('empty', { tcp, tcp6: tcp })]);
-    assert.deepEqual([empty.code, reportIn(empty.out).verdict], [2, 'unknown']);
+    assert.deepEqual([empty.code, parseReport(empty.out).verdict], [2, 'unknown']);
   }
 });
 
 const HEALTHY = ['--members', ADDRESSES.slice(0, 3).join(), '--pod-ip', POD];
 
-test('people get a table: the verdict first, ports, links and checks in columns', async () => {
+test('the default output shows the verdict, followed by ports, connections and checks', async () => {
   const { out } = await scan([...HEALTHY, '--proc', join(CAPTURES, 'none-basic/healthy/0')]);
   const lines = out.trimEnd().split('\n');
   assert.match(lines[0] ?? '', /^READY {2}captured 10\.96\.8\.10: /);
@@ -123,7 +123,7 @@ test('people get a table: the verdict first, ports, links and checks in columns'
   assert.ok(lines.every((line) => line === line.trimEnd()));
 });
 
-test('a finding tells people its cause, what to do and the rows', async () => {
+test('a finding shows its cause, remedy and evidence', async () => {
   const { out, code } = await scan([...HEALTHY, '--proc', join(CAPTURES, 'loopback-podip/16s/0')]);
   assert.equal(code, 1);
   assert.match(out, /^NOT READY {2}/);
@@ -141,7 +141,7 @@ test('colour is used where it is allowed, and changes no other byte', async () =
   assert.equal(coloured.out.replaceAll(/\u001b\[[\d;]*m/g, ''), plain.out);
 });
 
-test('--color outranks what the terminal would have', async () => {
+test('--color overrides terminal detection', async () => {
   const argv = [`--proc=${CAPTURES}/loopback-podip/16s/0`];
   const [always, never] = [
     await scan([...argv, '--color=always']),
@@ -151,7 +151,7 @@ test('--color outranks what the terminal would have', async () => {
   assert.ok(!never.out.includes('\u001b'));
 });
 
-test('every line of the table fits a terminal of 50 columns and more, but for words that are longer', async () => {
+test('the table wraps to any terminal of at least 50 columns', async () => {
   for (const [capture] of [['loopback-podip/16s/0'], ['none-basic/healthy/0']]) {
     for (const width of [50, 64, 80, 100]) {
       const { out } = await scan([`--proc=${CAPTURES}/${capture}`], false, {
@@ -174,7 +174,7 @@ test('a narrow and a wide table hold the same words', async () => {
   assert.match(narrow.out, /^3888 election\n {2}LISTEN 10\.96\.8\.10, WAITING 0/m);
 });
 
-test('-o short prints a line for each problem, and nothing where there is none', async () => {
+test('-o short prints one line per problem and nothing for a healthy member', async () => {
   const broken = await scan([`--proc=${CAPTURES}/loopback-podip/16s/0`, '-o', 'short']);
   assert.equal(broken.code, 1);
   const lines = broken.out.trimEnd().split('\n');
@@ -188,7 +188,7 @@ test('-o short prints a line for each problem, and nothing where there is none',
   assert.equal(healthy.out, '');
 });
 
-test('what cannot be judged has a line in -o short for each check that is unknown', async () => {
+test('-o short lists the unknown checks if the result is unknown', async () => {
   const { code, out } = await scan([`--proc=${CAPTURES}/none-basic/healthy/2`, '-o', 'short']);
   assert.equal(code, 2);
   assert.match(
@@ -198,11 +198,11 @@ test('what cannot be judged has a line in -o short for each check that is unknow
   assert.match(out, /^captured: unknown: majority: /m);
 });
 
-test('-o and --json exclude each other, and a flag replaces what the environment chose', async () => {
+test('-o conflicts with --json, and a flag overrides the environment', async () => {
   const proc = `--proc=${CAPTURES}/none-basic/healthy/1`;
   const both = await scan([proc, '--json', '--output=short']);
   assert.equal(both.code, 2);
   assert.match(both.error, /--output and --json exclude each other/);
   const replaced = await scan([proc, '-o', 'json'], false, { QUORUM_PROBE_OUTPUT: 'short' });
-  assert.equal(reportIn(replaced.out).role, 'learner');
+  assert.equal(parseReport(replaced.out).role, 'learner');
 });

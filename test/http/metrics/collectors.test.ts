@@ -33,7 +33,7 @@ function samples(
   });
 }
 
-test('failed connects are counted for a peer by its addresses, and not known of one that the proxy never showed', () => {
+test("connect failures are summed over a peer's addresses, and are unknown if the proxy lists none", () => {
   const name = 'quorum_probe_proxy_connect_failures_total';
   const failedConnects = new Map([
     ['10.96.8.1', 7],
@@ -46,7 +46,7 @@ test('failed connects are counted for a peer by its addresses, and not known of 
   );
 });
 
-test("a peer's probe is up when it answered, understood or not, and has a round trip only then", () => {
+test("a peer's probe is up and has a round-trip time only if it responded", () => {
   const peers = [
     { name: 'zk-0.zk', state: 'answered', roundTripMs: 2, role: 'leader', ready: true },
     { name: 'zk-1.zk', state: 'invalid', roundTripMs: null, role: null, ready: null },

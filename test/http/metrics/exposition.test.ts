@@ -38,7 +38,7 @@ function definition(
   };
 }
 
-test('scrapes that overlap see each their own moment', async () => {
+test('overlapping scrapes each show their own data', async () => {
   const rows = definition('gauge', ({ report }) => [
     { labels: { of: 'a' }, value: report.scan.rows },
     { labels: { of: report.role }, value: report.scan.rows },
@@ -72,7 +72,7 @@ test('a gauge that fails after a good scrape turns NaN and comes back', async ()
   assert.equal(await shown(createLeaderReport()), 'shown{of="a"} 7');
 });
 
-test('a counter follows its source, a fall included, and keeps what cannot be read', async () => {
+test('a counter follows its source, even downwards, and keeps its value if the source fails', async () => {
   const values = new Map<string, number | null>([
     ['a', 5],
     ['b', null],
@@ -91,7 +91,7 @@ test('a counter follows its source, a fall included, and keeps what cannot be re
   assert.deepEqual(await shown(), ['shown_total{of="a"} 2', 'shown_total{of="b"} 3']);
 });
 
-test('any text as a label comes back whole and alone', async () => {
+test('any label value survives escaping and parsing', async () => {
   await fc.assert(
     fc.asyncProperty(fc.string({ unit: 'binary' }), async (of) => {
       const named = definition('gauge', () => [{ labels: { of }, value: 1 }]);
@@ -103,7 +103,7 @@ test('any text as a label comes back whole and alone', async () => {
   );
 });
 
-test('a series of scrapes shows each what a first scrape would have shown', async () => {
+test('earlier scrapes do not affect the result of a scrape', async () => {
   const label = fc.constantFrom('a', 'b', 'c');
   const value = fc.constantFrom(0, 1, 2.5, Number.NaN, null);
   const samples = fc.array(fc.tuple(label, value), { maxLength: 3 }).map((pairs) =>

@@ -1,4 +1,4 @@
-/** One line of samples, as the format gives it. */
+/** One sample line of the Prometheus text format. */
 export interface Series {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -8,7 +8,7 @@ export interface Series {
 const SERIES = /^([a-z_][a-z0-9_]*)(?:\{([^\n]*)\})? (\S+)$/;
 const LABEL = /([a-z_]+)="((?:[^"\\]|\\.)*)"(?:,|$)/gy;
 
-/** Reads an exposition strictly: what is neither a comment, a sample nor an empty line is an error. */
+/** Parses the text format. Throws for a line that is not a comment, a sample or empty. */
 export function parseExposition(text: string): readonly Series[] {
   return text
     .split('\n')
@@ -22,7 +22,7 @@ export function parseExposition(text: string): readonly Series[] {
     });
 }
 
-/** A sample's name and labels, in one order. */
+/** Formats a sample's name and sorted labels as a key. */
 export function formatSeriesKey({ name, labels }: Pick<Series, 'name' | 'labels'>): string {
   const pairs = Object.entries(labels)
     .map(([label, value]) => `${label}=${value}`)

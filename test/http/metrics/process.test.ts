@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { watchProcess } from '../../../src/http/metrics/process.ts';
 
-test('two scrapers see the same greatest lag, which is gone two minutes later', async (t) => {
+test('two scrapers see the same maximum lag, which expires after two minutes', async (t) => {
   t.mock.timers.enable({ apis: ['setInterval'] });
   const read = watchProcess();
   const beganMs = performance.now();
-  // The record has a resolution of a second.
+  // The histogram has a resolution of one second.
   while (read().eventLoopLagSeconds < 0.2 && performance.now() - beganMs < 20_000) {
     const blockedMs = performance.now();
     while (performance.now() - blockedMs < 1_500);

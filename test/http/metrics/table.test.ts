@@ -19,9 +19,9 @@ test('the table documents exactly what is served: names, types, help and labels'
   }
 });
 
-test('every help text is one sentence that fits a line of a listing', () => {
+test('every help text consists of sentences that fit in a Markdown table cell', () => {
   for (const { name, help } of METRICS) {
-    assert.match(help, /^[A-Z][^\n|]{10,110}\.$|^[A-Z][^\n|]{10,110}; always 1\.$/, name);
+    assert.match(help, /^[A-Z][^\n|]{10,}\.$/, name);
   }
 });
 

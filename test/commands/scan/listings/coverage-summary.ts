@@ -9,7 +9,9 @@ import type { Profile } from '../../../../src/model/profile.ts';
 import type { CoveredPorts } from '../../../../src/model/socket.ts';
 import { zookeeper } from '../../../../src/profiles/zookeeper.ts';
 
-/** What the only host of a listing shows, in one line: `every-port` or ports of the profile, `-` for none. */
+/**
+ * The coverage of a single host as text: `every-port`, a list of profile ports, or `-` for none.
+ */
 export interface CoverageSummary {
   readonly listeners: string;
   readonly connections: string;

@@ -37,16 +37,16 @@ const assumed = (ports: string, gaps = ''): CoverageSummary => ({
   gaps,
 });
 
-/** What is pasted, line by line, and what it covers. */
+/** Each case has a title, the pasted lines and their expected coverage. */
 const LISTINGS: readonly (readonly [
   title: string,
   lines: readonly string[],
   covers: CoverageSummary,
 ])[] = [
   ['netstat -an shows all', ['$ netstat -an', CLIENT, ELECTION, LINK], stated(ALL, ALL)],
-  ['netstat -t no listener', ['$ netstat -tn', LINK], stated('-', ALL, 'no-listeners')],
-  ['netstat -l no connection', ['# netstat -tln', CLIENT], stated(ALL, '-', 'no-connections')],
-  ['netstat -l -a both', ['$ netstat -lntp -all', CLIENT, LINK, SSH], stated(ALL, ALL)],
+  ['netstat -t omits listeners', ['$ netstat -tn', LINK], stated('-', ALL, 'no-listeners')],
+  ['netstat -l omits connections', ['# netstat -tln', CLIENT], stated(ALL, '-', 'no-connections')],
+  ['netstat -l -a shows both', ['$ netstat -lntp -all', CLIENT, LINK, SSH], stated(ALL, ALL)],
   [
     'the header of netstat alone',
     ['Active Internet connections (servers and established)', CLIENT, ELECTION, LINK],
@@ -63,7 +63,7 @@ const LISTINGS: readonly (readonly [
     stated(ALL, '-', 'no-connections'),
   ],
   [
-    'the Portuguese header, which says the same for both',
+    'the ambiguous Portuguese header',
     ['Conexões Internet Ativas (sem os servidores)', CLIENT],
     stated(ALL, '-', 'no-connections'),
   ],
@@ -116,7 +116,7 @@ const LISTINGS: readonly (readonly [
     stated('-', EACH, 'filtered'),
   ],
   [
-    'all but a state that is no link',
+    'grep -v for an irrelevant state',
     ['$ netstat -an | grep -v TIME_WAIT', CLIENT, ELECTION, LINK],
     stated(EACH, EACH),
   ],
@@ -171,7 +171,7 @@ const LISTINGS: readonly (readonly [
     stated(ALL, '-', 'no-connections'),
   ],
   [
-    'ss, of -a and -l the last',
+    'ss with both -a and -l',
     ['$ ss -antl', 'LISTEN 0 50 *:2181 *:*'],
     stated(ALL, '-', 'no-connections'),
   ],
@@ -217,7 +217,7 @@ const LISTINGS: readonly (readonly [
     stated('-', '-', 'filtered'),
   ],
   [
-    'netstat without the rows of tcp6, among which the server may be',
+    'netstat without the tcp6 rows',
     ['$ netstat -tan | grep -v tcp6', CLIENT, LINK],
     stated('-', '-', 'filtered'),
   ],
@@ -227,7 +227,7 @@ const LISTINGS: readonly (readonly [
     stated('-', '-', 'filter-unknown'),
   ],
   [
-    'ss without the states of links that are gone',
+    'ss exclude time-wait',
     ['# ss -tan exclude time-wait', 'LISTEN 0 50 *:2181 *:*', 'ESTAB 0 0 10.0.0.1:4 10.0.0.3:2888'],
     stated(ALL, ALL),
   ],
@@ -241,7 +241,7 @@ const LISTINGS: readonly (readonly [
     ['$ netstat -4tan', SSH, row('10.0.0.1:22', '10.0.0.9:5', 'ESTABLISHED')],
     stated('-', '-', 'one-family'),
   ],
-  ['one family, in which it does', ['$ netstat -4tan', CLIENT, SSH], stated(ALL, ALL)],
+  ['one family, in which the server listens', ['$ netstat -4tan', CLIENT, SSH], stated(ALL, ALL)],
   [
     'lsof of one port',
     ['$ lsof -nPi :2181', 'java 7 zk 5u IPv6 1 0t0 TCP *:2181 (LISTEN)'],
@@ -277,7 +277,7 @@ const LISTINGS: readonly (readonly [
     ['"command": "netstat -an | grep \\"2181\\"",', CLIENT],
     stated(CLIENTS, CLIENTS, 'filtered'),
   ],
-  ['no command: what a member needs, with connections', [CLIENT, ELECTION, LINK], assumed(EACH)],
+  ['no command: required listeners and connections', [CLIENT, ELECTION, LINK], assumed(EACH)],
   ['no command: connections alone', [LINK], assumed('-', 'fragment no-listeners')],
   ['no command: listeners alone', [CLIENT, ELECTION], assumed('-', 'fragment no-connections')],
   [
@@ -301,7 +301,7 @@ const LISTINGS: readonly (readonly [
     stated(ALL, ALL),
   ],
   [
-    'the same, cut by hand',
+    'a manually trimmed listing without the client port',
     ['$ netstat -an', QUORUM, ELECTION, LEARNER],
     stated('-', '-', 'contradicted'),
   ],
@@ -324,7 +324,7 @@ const LISTINGS: readonly (readonly [
     stated('-', '-', 'unread'),
   ],
   [
-    'rows that the command does not print: it is not what printed them',
+    'rows that contradict the command',
     ['$ netstat -an | grep 9999', CLIENT, ELECTION, LINK],
     assumed(EACH),
   ],
@@ -350,18 +350,17 @@ const LISTINGS: readonly (readonly [
     stated(CLIENTS, CLIENTS, 'filtered'),
   ],
   [
-    'hyphens that a word processor made longer',
+    'typographic dashes in options',
     ['$ netstat –an | grep 2181', CLIENT],
     stated(CLIENTS, CLIENTS, 'filtered'),
   ],
 ];
 
 for (const [title, lines, expected] of LISTINGS) {
-  test(`what is covered: ${title}`, () =>
-    assert.deepEqual(summarizeCoverage(lines.join('\n')), expected));
+  test(`coverage: ${title}`, () => assert.deepEqual(summarizeCoverage(lines.join('\n')), expected));
 }
 
-test('both tables of the kernel, row by row, are as good as a look at the pod', () => {
+test('two complete /proc tables are equivalent to a live scan', () => {
   const tables = (rows: readonly string[]): string =>
     [
       '  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode',
@@ -397,7 +396,7 @@ test('other systems are covered by their own ports', () => {
   );
 });
 
-test('a filter of the ports says nothing of a mesh, whose listeners it leaves out', () => {
+test('a port filter does not cover the listeners of a mesh proxy', () => {
   const [reading] = computeHostCoverage(
     ['$ netstat -an | egrep "2181|2888|3888"', CLIENT, LINK].join('\n'),
   );
@@ -407,7 +406,7 @@ test('a filter of the ports says nothing of a mesh, whose listeners it leaves ou
   assert.equal(coversConnections(reading.coverage, 15_006), false);
 });
 
-test("the article's broken pod is taken to be listed with all of its ports", () => {
+test("the listing of the article's broken pod is assumed to cover all profile ports", () => {
   const text = readFileSync(
     new URL('../../../fixtures/article/before.netstat', import.meta.url),
     'utf8',

@@ -8,7 +8,7 @@ import {
 } from '../../../../src/commands/scan/listings/formats.ts';
 import { parseListing } from '../../../../src/commands/scan/listings/listing.ts';
 
-/** A row of every format that the documentation says is read. */
+/** A sample row of every supported format. */
 const ROWS: Readonly<Record<ListingTool, readonly string[]>> = {
   proc: ['   0: 0100000A:0B48 00000000:0000 0A 00000000:00000000 00:00000000 00000000 1000 0 77 1'],
   ss: [
@@ -51,11 +51,11 @@ for (const [tool, rows] of Object.entries(ROWS)) {
   });
 }
 
-test('the documentation names a command to run for every format that is read', () => {
+test('every supported format has a recommended command', () => {
   assert.deepEqual(new Set(Object.keys(SUPPORTED_FORMATS)), new Set(Object.keys(ROWS)));
 });
 
-/** A text of every format that is refused by its name. */
+/** A sample of every recognized but unsupported format. */
 const REFUSED: Readonly<Record<string, string>> = {
   'docker ps': 'CONTAINER ID   IMAGE   COMMAND   CREATED   STATUS   PORTS   NAMES',
   'kubectl get': 'NAME   READY   STATUS    RESTARTS   AGE\nzk-0   1/1     Running   0          5d',
@@ -81,7 +81,7 @@ const REFUSED: Readonly<Record<string, string>> = {
   'a list of port numbers': '22\n25\n2181\n',
 };
 
-test('what is refused is refused by its name, with the command to run instead', () => {
+test('the error for an unsupported format names it and suggests a command', () => {
   assert.deepEqual(
     new Set(UNSUPPORTED_FORMATS.map(({ name }) => name)),
     new Set(Object.keys(REFUSED)),
@@ -97,14 +97,14 @@ test('what is refused is refused by its name, with the command to run instead', 
   }
 });
 
-test('a text of nothing that is known is refused without a name', () => {
+test('unrecognized text gets a generic error', () => {
   assert.equal(
     explainUnsupportedInput('command not found: netstat'),
     'contains no TCP socket; paste the output of netstat -na, ss -tan or cat /proc/net/tcp',
   );
 });
 
-test('every row that is seen and not read is counted', () => {
+test('every unreadable row is counted', () => {
   const count = (text: string): number =>
     parseListing(text).reduce((sum, { unread }) => sum + unread.length, 0);
   assert.equal(count('tcp 0 0 10.0.0.1:99999 0.0.0.0:* LISTEN'), 1);

@@ -8,7 +8,7 @@ import { decodeText } from '../../../../src/util/regular-file.ts';
 import { computeHostCoverage } from './coverage-summary.ts';
 import { read } from './reading.ts';
 
-/** Pieces that the readers look for, each of which might be repeated for a long time. */
+/** Fragments that the parsers match. Repeating them would expose nonlinear behaviour. */
 const PIECES = [
   'tcp ',
   'tcp6       0      0 ',
@@ -57,7 +57,7 @@ test('half a hostile megabyte is read in well under two seconds, in one line or 
   }
 });
 
-test('no bytes and no text make the readers throw, for any profile', () => {
+test('arbitrary input never makes the parsers throw, for any profile', () => {
   const words = fc.oneof(
     fc.constantFrom(...PIECES),
     fc.constantFrom(

@@ -61,7 +61,7 @@ test('a prefix of every row tells hosts apart, in any order', () => {
   assert.deepEqual(hosts(lines[0] ?? '', lines[3] ?? '', ...lines), ['zk1', 'zk2']);
 });
 
-test('one host with several prompts and commands is one', () => {
+test('several prompts and commands of one host are merged', () => {
   assert.deepEqual(
     hosts(
       '[root@zk1 ~]# netstat -ltn',
@@ -80,14 +80,14 @@ test('one host with several prompts and commands is one', () => {
   );
 });
 
-test('a prompt above a shell in a pod is no host of its own', () => {
+test('the prompt that opened a shell in a pod is not a separate host', () => {
   assert.deepEqual(
     hosts('[me@laptop ~]$ kubectl exec -it zk-0 -- bash', 'root@zk-0:/# netstat -an', ...ONE),
     ['zk-0'],
   );
 });
 
-test('sentences, file names and notes name no host', () => {
+test('sentences, file names and notes are not host names', () => {
   for (const line of [
     'Output:',
     'zkServer.sh',
@@ -104,7 +104,7 @@ test('sentences, file names and notes name no host', () => {
   }
 });
 
-test('without names, hosts are told apart by addresses that cannot be one host’s', () => {
+test('unnamed hosts are distinguished by their local addresses', () => {
   assert.equal(hosts(HEADER, ...ONE, HEADER, ...TWO).length, 2);
   const other = ['tcp6 0 0 10.0.0.3:2888 10.0.0.1:40000 ESTABLISHED'];
   assert.equal(hosts('$ netstat -tn', ...ONE.slice(2), '$ netstat -tn', ...other).length, 2);
@@ -125,7 +125,7 @@ test('hosts are told apart by the names that lsof prints for their own addresses
   assert.deepEqual(found.malformed, {});
 });
 
-test('without names, an address more is no other host', () => {
+test('an additional local address does not imply another host', () => {
   const second = ['tcp6 0 0 192.168.7.7:2181 192.168.7.9:50000 ESTABLISHED'];
   assert.equal(
     hosts('$ netstat -an | grep 888', ...ONE.slice(1), '$ netstat -an | grep 2181', ...second)
@@ -134,13 +134,13 @@ test('without names, an address more is no other host', () => {
   );
 });
 
-test('one connection from both ends in one listing is of two hosts, which are parted by address', () => {
+test('a listing with both ends of a connection is split into two hosts', () => {
   const found = read([...ONE, 'tcp6 0 0 10.0.0.3:2888 10.0.0.1:40000 ESTABLISHED'].join('\n'));
   assert.deepEqual(found.hosts, ['10.0.0.1', '10.0.0.3']);
   assert.ok(found.sockets.every(({ local }) => local.address !== '*'));
 });
 
-test('both ends of a connection inside of one pod, also through its proxy, are of one host', () => {
+test('a connection within a pod, or through its proxy, does not split the listing', () => {
   const inside = [
     'tcp 0 0 10.0.0.1:2888 10.0.0.1:40001 ESTABLISHED',
     'tcp 0 0 10.0.0.1:40001 10.0.0.1:2888 ESTABLISHED',
@@ -150,13 +150,13 @@ test('both ends of a connection inside of one pod, also through its proxy, are o
   assert.deepEqual(hosts(...ONE, ...inside), [null]);
 });
 
-test('tables of two pods behind a proxy that bears the peers’ addresses are two hosts, and each alone is one', () => {
+test('a transparent proxy does not affect how tables are assigned to hosts', () => {
   const table = (pod: string): string =>
     readFileSync(new URL(`../../../fixtures/rows/tproxy.pod${pod}.tcp`, import.meta.url), 'latin1');
   assert.equal(read(table('A')).hosts.length, 1);
   assert.equal(read(`${table('A')}\n${table('B')}`).hosts.length, 2);
 });
 
-test('the listings before and after a change are judged apart', () => {
+test('listings from before and after a change are evaluated separately', () => {
   assert.deepEqual(hosts('## Before', ...ONE, '## After', ...ONE), ['Before', 'After']);
 });

@@ -8,13 +8,13 @@ import { read } from './reading.ts';
 const fixture = (name: string): string =>
   readFileSync(new URL(`../../../fixtures/${name}`, import.meta.url), 'utf8');
 
-/** What every tool can tell of a socket. */
+/** The fields of a socket that every tool prints. */
 const shape = ({ local, remote, state, rxQueueBytes, txQueueBytes }: Socket): string =>
   `${local.address}:${local.port} ${remote.address}:${remote.port} ${state} ${rxQueueBytes} ${txQueueBytes}`;
 
 const shapes = (name: string): string[] => read(fixture(name)).sockets.map(shape).sort();
 
-/** One namespace, listed by each tool in turn. */
+/** Each tool listed the same network namespace. */
 const SAME_MOMENT = [
   '*:2181 *:0 listen 0 0',
   '*:2888 *:0 listen 0 0',
@@ -54,7 +54,7 @@ for (const name of [
 }
 
 for (const name of ['netstat-na.txt', 'netstat-natp.txt', 'netstat-nato.txt']) {
-  test(`${name} gives the same sockets, but for an address that netstat cut, which it says`, () => {
+  test(`${name} gives the same sockets and reports the truncated address`, () => {
     const listing = read(fixture(`listings/${name}`));
     const expected = SAME_MOMENT.filter((row) => !row.startsWith('fe80'));
     expected.push('fe80::50ba:8eff:fe:4888 *:0 listen 0 0');
@@ -70,7 +70,7 @@ test('names of the loopback address and of services are read', () => {
   assert.ok(listing.sockets.some(({ local }) => local.address === '::1' && local.port === 8080));
 });
 
-test('a name that tells no number makes a row unread, not wrong', () => {
+test('a row with an unknown name is reported as unreadable', () => {
   const listing = read(
     [
       'tcp        0      0 zk-0.zk:47032           zk-2.zk:2888            ESTABLISHED',
@@ -97,7 +97,7 @@ for (const name of [
   });
 }
 
-test('window probes and keepalive are told by either tool, and their counts are no retransmissions', () => {
+test('window probes and keepalives are not counted as retransmissions', () => {
   for (const name of ['ss-tanoi.txt', 'netstat-nato.txt', 'proc-tcp-tcp6.txt']) {
     const { sockets } = read(fixture(`listings/${name}`));
     const full = sockets.find((socket) => socket.local.port === 45_790);
@@ -109,7 +109,7 @@ test('window probes and keepalive are told by either tool, and their counts are 
   }
 });
 
-test('only rows of the kernel table name an owner and tell what was not accepted', () => {
+test('only /proc rows show the owner and whether a connection was accepted', () => {
   const raw = read(fixture('listings/proc-tcp-tcp6.txt')).sockets;
   assert.deepEqual(raw.find((socket) => socket.local.port === 2888)?.owner, {
     kind: 'uid',
@@ -171,7 +171,7 @@ test('a pasted udp table is not taken for one of tcp', () => {
   assert.equal(both.sockets.length, SAME_MOMENT.length);
 });
 
-test('rows with impossible states, ports and queues are faults', () => {
+test('rows with invalid states, ports or queues are malformed', () => {
   const listing = read(
     [
       'tcp 0 0 10.0.0.1:3888 0.0.0.0:* UNKNOWN',
@@ -193,7 +193,7 @@ test("the article's listing of the broken pod shows a pod-only election listener
   ]);
 });
 
-test("the article's listing of the mended pod shows both ends of its two learners' links", () => {
+test("the article's listing of the repaired pod shows both ends of its followers' connections", () => {
   const established = shapes('article/after.netstat').filter((row) => row.includes('established'));
   assert.equal(established.length, 8);
   assert.equal(established.filter((row) => row.startsWith('10.96.8.10:2888 127.0.0.6')).length, 2);
@@ -203,7 +203,7 @@ const address = fc.oneof(fc.ipV4(), fc.ipV6());
 const port = fc.integer({ min: 1, max: 65_535 });
 const endpoint = fc.record({ address, port });
 
-test('any established socket is read alike from rows of netstat and of ss', () => {
+test('netstat and ss rows of any established socket parse to the same result', () => {
   fc.assert(
     fc.property(endpoint, endpoint, fc.nat(), fc.nat(), (local, remote, rx, tx) => {
       const bracket = (text: string): string => (text.includes(':') ? `[${text}]` : text);

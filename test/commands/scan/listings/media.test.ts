@@ -24,7 +24,7 @@ const EXPECTED = read(TEXT).sockets.map(shape);
 const escaped = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
 
-/** The listing as it comes through what people paste it into. */
+/** The transformations that chats, emails and logs apply to a listing. */
 const MEDIA: readonly (readonly [string, string])[] = [
   ['lines that end in CRLF', LINES.join('\r\n')],
   ['lines that end in CR', LINES.join('\r')],
@@ -55,14 +55,14 @@ const MEDIA: readonly (readonly [string, string])[] = [
 ];
 
 for (const [title, text] of MEDIA) {
-  test(`a listing is read alike through ${title}`, () => {
+  test(`a listing gives the same sockets with ${title}`, () => {
     const { sockets, hosts } = read(text);
     assert.deepEqual(sockets.map(shape), EXPECTED);
     assert.equal(hosts.length, 1);
   });
 }
 
-test('UTF-16 is read in either byte order, with its mark and without', () => {
+test('UTF-16 is decoded in either byte order, with or without a byte order mark', () => {
   const little = Buffer.from(TEXT, 'utf16le');
   const big = Buffer.from(little).swap16();
   for (const bytes of [
@@ -110,7 +110,7 @@ function wrapped(line: string, width: number): string {
   return `${line.slice(0, at).trimEnd()}\n${wrapped(line.slice(at + 1).trimStart(), width)}`;
 }
 
-test('a listing is read alike whatever prose stands around it', () => {
+test('surrounding prose does not change the result', () => {
   fc.assert(
     fc.property(
       fc.lorem({ mode: 'sentences' }),

@@ -4,13 +4,13 @@ import { buildHostTable } from '../../../../src/commands/scan/observe-listing.ts
 import { FULL_COVERAGE, type Socket } from '../../../../src/model/socket.ts';
 import type { WatchedPorts } from '../../../../src/sockets/table.ts';
 
-/** What a listing says of all its hosts together. */
+/** The combined sockets of all hosts in a listing. */
 export interface ParsedListing {
   readonly sockets: readonly Socket[];
   readonly duplicates: number;
   readonly malformed: Readonly<Record<string, number>>;
   readonly mayBeCut: boolean;
-  /** The names of its hosts; `null` where it names none. */
+  /** The name of each host, or `null` for an unnamed host. */
   readonly hosts: readonly (string | null)[];
 }
 
@@ -21,7 +21,9 @@ export function read(text: string): ParsedListing {
   const hosts = groupByHost(sections);
   const malformed: Record<string, number> = {};
   for (const host of hosts) {
-    for (const [reason, rows] of Object.entries(buildHostTable(host, NONE, FULL_COVERAGE).malformed)) {
+    for (const [reason, rows] of Object.entries(
+      buildHostTable(host, NONE, FULL_COVERAGE).malformed,
+    )) {
       malformed[reason] = (malformed[reason] ?? 0) + rows;
     }
   }

@@ -19,8 +19,8 @@ const watched: WatchedPorts = {
   markers: [],
 };
 
-/** The table of a listing of one host. */
-function tableOf(text: string): SocketTable {
+/** Builds the socket table of a single-host listing. */
+function buildTable(text: string): SocketTable {
   const hosts = groupByHost(parseListing(text));
   assert.ok(hosts.length <= 1);
   const [host] = hosts;
@@ -34,7 +34,7 @@ const captures = [fixtures, CAPTURES].flatMap((folder) =>
     .map((path) => join(folder, path)),
 );
 
-/** The kernel's walk may show a row twice; the scanner counts it twice, a listing keeps it once. */
+/** The kernel can print a row twice. The scanner counts both rows, but a listing keeps only one. */
 function withoutRepeats(text: string): string {
   const rows = new Map(
     text.split('\n').map((row) => [row.trim().split(/\s+/, 3).slice(1).join(), row]),
@@ -42,7 +42,7 @@ function withoutRepeats(text: string): string {
   return [...rows.values()].join('\n');
 }
 
-test('a table pasted as text gives what the scanner reads from its bytes, for every capture', () => {
+test('every capture gives the same table as pasted text and through the scanner', () => {
   assert.ok(captures.length > 100, `${captures.length} captures`);
   for (const path of captures) {
     const bytes = withoutRepeats(readFileSync(path, 'latin1'));
@@ -50,7 +50,7 @@ test('a table pasted as text gives what the scanner reads from its bytes, for ev
     scanner.push(Buffer.from(bytes));
     scanner.end();
     const expected = scanner.table();
-    const table = tableOf(bytes);
+    const table = buildTable(bytes);
     assert.deepEqual(
       { ...table, timeWaits: table.timeWaits.slice(0, expected.timeWaits.length) },
       expected,
@@ -61,7 +61,7 @@ test('a table pasted as text gives what the scanner reads from its bytes, for ev
 
 test("the article's listing counts each port's rows and keeps those of the peer ports", () => {
   const text = readFileSync(join(fixtures, 'article/after.netstat'), 'utf8');
-  const table = tableOf(text);
+  const table = buildTable(text);
   assert.equal(table.listeners.length, 3);
   assert.equal(table.connections.length, 8);
   assert.equal(table.ports.get(2181)?.states.time_wait, 12);
@@ -70,7 +70,7 @@ test("the article's listing counts each port's rows and keeps those of the peer 
 });
 
 test('client links of a listing are counted without an owner', () => {
-  const table = tableOf(
+  const table = buildTable(
     [
       'tcp 7 0 10.0.0.1:2181 10.0.0.9:40000 ESTABLISHED',
       'tcp 0 5 10.0.0.1:2181 10.0.0.9:40001 CLOSE_WAIT',
