@@ -14,9 +14,9 @@ import {
 } from '../../../src/kubernetes/kubectl.ts';
 import { ADDRESSES, CAPTURES } from '../scan/captures.ts';
 
-/** What the stand-in for kubectl answers. */
+/** The data from which the fake kubectl responds. */
 export interface FakeCluster {
-  /** By kind as it is asked for; a text is what kubectl prints on standard error in its place. */
+  /** The objects by resource name. A string is the error that kubectl prints instead. */
   readonly objects: Readonly<Record<string, readonly unknown[] | string>>;
   readonly pods: Readonly<Record<string, RecordedPod>>;
   readonly raw?: Readonly<Record<string, string>>;
@@ -27,23 +27,23 @@ export interface FakeCluster {
 type PortResponse = string | ((request: string) => string);
 
 export interface RecordedPod {
-  /** Folders that stand for /proc, one for each read. */
+  /** One copy of /proc for each read. */
   readonly reads: readonly string[];
-  /** Containers that have a cat; every one but the probe's unless given. */
+  /** The containers that have `cat`. By default, all containers except the probe's have it. */
   readonly containers?: readonly string[];
-  /** What kubectl exec fails with. */
+  /** If set, kubectl exec fails with this error. */
   readonly exec?: string;
   readonly log?: string;
   readonly previousLog?: string;
-  /** What the proxy's own program prints for a path of its admin. */
+  /** Returns the output of `pilot-agent request` for an admin path. */
   readonly admin?: (path: string) => string;
-  /** What a forwarded port answers, by port, or by port and what it is asked; no port-forward unless given. */
+  /** The response on each forwarded port. If this is undefined, port-forwarding is forbidden. */
   readonly forward?: Readonly<Record<string, PortResponse>> | undefined;
 }
 
 const NAMES = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'] as const;
 
-/** A StatefulSet of three ZooKeeper pods whose tables are those of two captured moments. */
+/** Creates a StatefulSet of three ZooKeeper pods whose two reads return the given captures. */
 export function loadCapturedCluster(scenario: string, first: string, second: string): FakeCluster {
   return {
     objects: {
@@ -130,18 +130,17 @@ export function createDisruptionBudget(): object {
   };
 }
 
-/** What a run of `diagnose` came to. */
 export interface DiagnoseResult {
   readonly code: number;
   readonly out: string;
   readonly error: string;
-  /** Its first line. */
+  /** The first line of the output. */
   readonly first: string;
-  /** How kubectl was called, in order. */
+  /** The kubectl calls, in order. */
   readonly calls: readonly string[];
 }
 
-/** Runs `diagnose` in this process, with a kubectl that answers from `cluster` and a clock that waits for nobody. */
+/** Runs `diagnose` in this process with a fake kubectl and a fake clock. */
 export async function runDiagnose(
   cluster: FakeCluster,
   words: readonly string[],
@@ -153,7 +152,7 @@ export async function runDiagnose(
   return { ...ran, calls };
 }
 
-/** Runs `diagnose` with these edges, or with a kubectl that is not there. */
+/** Runs `diagnose` with the given dependencies. By default, kubectl is not installed. */
 export async function runDiagnoseWith(
   words: readonly string[],
   createDependencies: (flags: readonly string[]) => CollectDependencies = () =>
@@ -177,7 +176,7 @@ export async function runDiagnoseWith(
   return { code, out, error, first: out.split('\n')[0] ?? '' };
 }
 
-/** The edges with a program of the test's in the place of kubectl. */
+/** Creates dependencies that run `program` as kubectl. */
 export function createProcessDependencies(
   program: string,
   flags: readonly string[] = [],
@@ -252,7 +251,7 @@ function checkPermission(
   return `Error from server (Forbidden): ${resource} is forbidden: User "sre" cannot access resource "${resource}"`;
 }
 
-/** What `kubectl get` prints of these objects. */
+/** Emulates `kubectl get`. */
 export function fakeKubectlGet(
   { objects, raw }: Pick<FakeCluster, 'objects' | 'raw'>,
   [kind = '', ...words]: readonly string[],
@@ -312,7 +311,7 @@ function exec(
   const root = one.reads[Math.min(read, one.reads.length - 1)] ?? '';
   const texts = files.map((file) => tryReadFile(join(root, file.replace(/^\/proc\//, ''))));
   const out = Buffer.concat(texts.filter((text) => text !== null));
-  // As cat does: what is there is printed, and what is missing makes it fail.
+  // Like `cat`, print the files that exist, and fail if one is missing.
   return texts.includes(null)
     ? parseKubectlError(
         'cat: No such file or directory\ncommand terminated with exit code 1',
@@ -361,7 +360,7 @@ function startFakeServer(answer: PortResponse | undefined): Promise<PortForward>
   });
 }
 
-/** A folder that is gone when the test is over. */
+/** Creates a folder that is deleted after the test. */
 export function createTempFolder(t: { after(done: () => void): void }): string {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-diagnose-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
@@ -398,4 +397,10 @@ export async function diagnoseAsJson(cluster: FakeCluster, args: readonly string
     .filter(({ severity }) => severity !== 'info')
     .map((cause) => cause.code);
   return { ...diagnosis, exitCode: code, codes, calls };
+}
+
+export const LOG_FIXTURES = join(import.meta.dirname, '../../fixtures/logs');
+
+export function readLogFixture(name: string, profile = 'zookeeper'): string {
+  return readFileSync(join(LOG_FIXTURES, profile, `${name}.txt`), 'utf8');
 }

@@ -145,7 +145,7 @@ export const ELASTICSEARCH_SCENARIOS: Readonly<Record<string, LogScenario>> = {
 };
 
 export const CASSANDRA_SCENARIOS: Readonly<Record<string, LogScenario>> = {
-  async files(a, b) {
+  async files(a) {
     await a.start();
     await a.save('healthy', /Startup complete/);
     await a.shell("sed -i 's/^cluster_name: lab/cluster_name: other/' cassandra.yaml");
@@ -157,9 +157,11 @@ export const CASSANDRA_SCENARIOS: Readonly<Record<string, LogScenario>> = {
     );
     await a.start();
     await a.save('corrupt-commit-log', /CommitLogRe\w+Exception/);
-    await b.shell('chmod 500 data');
-    await b.start();
-    await b.save('data-dir-not-writable', /ERROR/);
+  },
+  async volume(a) {
+    await a.shell('chmod 500 data');
+    await a.start();
+    await a.save('data-dir-not-writable', /ERROR/);
   },
   async seeds(a) {
     await a.shell(`sed -i 's/seeds: "[^,]*,/seeds: "/' cassandra.yaml`);

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
@@ -51,6 +52,9 @@ async function createServer(profile: string, launcher: Launcher, place: Place) {
   await mkdir(join(directory, 'data'), { recursive: true });
   const shell = (script: string) => run('sh', ['-ec', `cd "$0"; ${script}`, directory]);
   await shell('mount -t tmpfs -o size=256m,mode=700 tmpfs data');
+  // The workspace is deleted on exit, also after a signal, and a remaining mount would prevent that.
+  const unmount = () => execFileSync('umount', ['--lazy', join(directory, 'data')]);
+  process.prependListener('exit', unmount);
   await launcher.prepare(place);
   await shell(`chown -Rh ${UIDS.application} .`);
   let running: RunningProcess | undefined;
@@ -89,7 +93,8 @@ async function createServer(profile: string, launcher: Launcher, place: Place) {
     },
     async remove(): Promise<void> {
       await stop();
-      await shell('umount --lazy data');
+      process.off('exit', unmount);
+      unmount();
     },
   };
 }

@@ -1,10 +1,12 @@
 import { run } from '../../support/programs.ts';
+import { fetchPinnedFiles } from '../downloads.ts';
 import { fetchPinnedJars } from '../jars.ts';
 import { buildNamespaceArguments, UIDS } from '../processes.ts';
 import { DEBIAN, DEFAULT_SERVER_OPTIONS, prepareServer, startServer } from '../zookeeper.ts';
 import type { Launcher, LogScenario, Server } from './recorder.ts';
 
 const VERSION = '3.9.5';
+const NETTY_BUG_VERSION = '3.6.2';
 const JOINED = /- broadcast/;
 const EXITED = /Exiting JVM/;
 
@@ -13,7 +15,12 @@ export async function createZooKeeperLauncher(): Promise<Launcher> {
   const options = { ...DEFAULT_SERVER_OPTIONS, release };
   return {
     prepare: ({ directory, pod, fabric }) => prepareServer(directory, pod, fabric, options),
-    start: ({ directory, pod }, jvm) => startServer(directory, pod, { ...options, jvm }),
+    // An argument is either a JVM option or a jar that takes precedence over the release.
+    start({ directory, pod }, args) {
+      const classPath = [...args.filter((arg) => arg.endsWith('.jar')), ...release.classPath];
+      const jvm = args.filter((arg) => arg.startsWith('-'));
+      return startServer(directory, pod, { ...options, release: { ...release, classPath }, jvm });
+    },
   };
 }
 
@@ -164,6 +171,23 @@ export const ZOOKEEPER_SCENARIOS: Readonly<Record<string, LogScenario>> = {
       ]),
     );
     await a.save('too-many-open-files', /Too many open files/);
+  },
+  async nettyBug(a) {
+    const [jar] = await fetchPinnedFiles('logs', NETTY_BUG_VERSION, (_, directory) =>
+      run('mvn', [
+        '--quiet',
+        '--batch-mode',
+        'dependency:copy',
+        `-Dartifact=org.apache.zookeeper:zookeeper:${NETTY_BUG_VERSION}`,
+        `-DoutputDirectory=${directory}`,
+      ]),
+    );
+    await configure(a, 'serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory');
+    await a.start(jar ?? '');
+    await a.waitFor(/Notification time out: 1600/);
+    const request = String.raw`exec 3<>/dev/tcp/127.0.0.1/2181; printf '\0\0\0\55' >&3; timeout 5 cat <&3 || true`;
+    await run('ip', ['netns', 'exec', a.pod.namespace, 'bash', '-c', request]);
+    await a.save('netty-null-pointer', /NullPointerException/);
   },
   async sasl(a, b) {
     const login = 'org.apache.zookeeper.server.auth.DigestLoginModule required';
