@@ -30,19 +30,19 @@ const CONTAINERS = '/spec/template/spec/containers';
 const VOLUMES = '/spec/template/spec/volumes';
 
 let namespace: string;
-let breaker: FaultInjector;
+let injector: FaultInjector;
 
 before(async () => {
   namespace = await makeNamespace('diagnose-sidecar');
-  breaker = await startFaultInjector();
+  injector = await startFaultInjector();
   const files = Object.entries(ADMIN).map(([key, name]) => `--from-file=${key}=${fixture(name)}`);
   await runKubectl(namespace, ['create', 'configmap', 'admin', ...files]);
   await apply(namespace, await renderExample({ statefulSet: withAdmin() }));
 });
 
-clusterCase('whole', 'diagnose with the sidecar hears its probes and a proxy too', async () => {
-  const shown = await waitUntilHealthy({ namespace, breaker });
-  // Nothing is without an answer, which a busy machine may need more than once for.
+clusterCase('whole', 'diagnose queries the installed probes and the mesh proxies', async () => {
+  const shown = await waitUntilHealthy({ namespace, injector });
+  // On a busy machine, it can take several attempts until every source responds.
   const { members } = await waitForHealthyDiagnosis(namespace, [], ({ gaps }) => gaps.length === 0);
   for (const { probe, report, container } of members) {
     assert.equal(container, 'zookeeper');
@@ -53,19 +53,28 @@ clusterCase('whole', 'diagnose with the sidecar hears its probes and a proxy too
   return shown;
 });
 
-clusterCase('whole', 'without the right to exec the probes are heard', async () => {
-  const config = await createKubeconfig(namespace, 'no-exec', [PODS, STATEFUL_SETS, FORWARD]);
+clusterCase('whole', 'the probes are queried without the pods/exec permission', async () => {
   const line = /^UNKNOWN {2}3 of 3 members are in the quorum according to their probes/;
-  return await waitForFirstLine(namespace, { line, code: 2, args: ['--kubeconfig', config] });
+  const summaries: string[] = [];
+  for (const [user, rule] of Object.entries({
+    forward: FORWARD,
+    proxy: { resources: ['pods/proxy'], verbs: ['get'] },
+  })) {
+    const config = await createKubeconfig(namespace, user, [PODS, STATEFUL_SETS, rule]);
+    summaries.push(
+      await waitForFirstLine(namespace, { line, code: 2, args: ['--kubeconfig', config] }),
+    );
+  }
+  return summaries.join('; ');
 });
 
 for (const [title, play] of FAULTS) {
   clusterCase('whole', `diagnose with the sidecar names ${title}`, () =>
-    play({ namespace, breaker }),
+    play({ namespace, injector }),
   );
 }
 
-clusterCase('whole', 'a probe that speaks TLS is heard', async () => {
+clusterCase('whole', 'a probe that uses TLS is queried', async () => {
   await dropNamespace(namespace);
   const own = await makeNamespace('diagnose-tls');
   const file = join(folder, 'web.yaml');
@@ -74,36 +83,43 @@ clusterCase('whole', 'a probe that speaks TLS is heard', async () => {
   const observed = { components: ['components/observe'], statefulSet: WITH_TLS };
   await apply(own, await renderExample(observed));
   const shown = await waitForFirstLine(own, { line: HEALTHY, code: 0, withinMs: START_MS });
-  const { members } = await waitForHealthyDiagnosis(own, [], isHeard);
+  const { members } = await waitForHealthyDiagnosis(own, [], hasAllProbeReports);
   assert.equal(members.length, 3);
   await dropNamespace(own);
   return shown;
 });
 
-clusterCase('whole', 'servers without a cat are read by the Node.js of the probe', async () => {
-  const own = await makeNamespace('diagnose-etcd');
-  const { component, objects } = defineEtcd(IMAGES.etcd);
-  await apply(own, JSON.stringify(objects.service));
-  await apply(own, await renderWith(objects.statefulSet, component));
-  const target = 'statefulset/etcd';
-  const shown = await waitForFirstLine(own, {
-    ...{ line: /^HEALTHY/, code: 0, withinMs: START_MS, target },
-    text: /^etcd-0 .* quorum-probe /m,
-  });
-  const heal = await breaker.isolate(own, 'etcd-1');
-  const line = /etcd-1 is partitioned from both/;
-  const cut = await waitForFirstLine(own, { line, code: 1, target });
-  await heal();
-  await dropNamespace(own);
-  return `${shown}; ${cut}`;
-});
+clusterCase(
+  'whole',
+  'the probe container reads the sockets if the server image has no cat',
+  async () => {
+    const own = await makeNamespace('diagnose-etcd');
+    const { component, objects } = defineEtcd(IMAGES.etcd);
+    await apply(own, JSON.stringify(objects.service));
+    await apply(own, await renderWith(objects.statefulSet, component));
+    const target = 'statefulset/etcd';
+    const shown = await waitForFirstLine(own, {
+      line: /^HEALTHY/,
+      code: 0,
+      withinMs: START_MS,
+      target,
+      text: /^etcd-0 .* quorum-probe /m,
+    });
+    const heal = await injector.isolate(own, 'etcd-1');
+    const line = /etcd-1 is partitioned from both/;
+    const cut = await waitForFirstLine(own, { line, code: 1, target });
+    await heal();
+    await dropNamespace(own);
+    return `${shown}; ${cut}`;
+  },
+);
 
-/** Whether the probe of every member has given its report. */
-function isHeard({ members }: EnsembleDiagnosis): boolean {
+/** Returns true if every member's probe reports that it is in the quorum. */
+function hasAllProbeReports({ members }: EnsembleDiagnosis): boolean {
   return members.every(({ probe }) => probe?.inQuorum === true);
 }
 
-/** What stands for the proxy's admin, by what is asked. */
+/** The recorded responses of Envoy's admin interface. */
 const ADMIN = {
   info: 'server_info',
   clusters: 'clusters-passthrough',
@@ -115,7 +131,7 @@ function fixture(name: string): string {
   return join(import.meta.dirname, `../fixtures/envoy/${name}.json`);
 }
 
-/** A container with the name of Istio's, whose admin gives what a real one gave. */
+/** Adds a fake istio-proxy container that serves the recorded admin responses. */
 function withAdmin(): readonly Operation[] {
   const program = `require('node:http').createServer(({ url }, response) => {
   const file = url === '/server_info' ? 'info' : url.startsWith('/clusters') ? 'statuses'
@@ -145,7 +161,7 @@ const WITH_TLS: readonly Operation[] = [
   { op: 'add', path: `${VOLUMES}/-`, value: { name: MOUNT.name, secret: { secretName: 'web' } } },
 ];
 
-/** A certificate that nobody's authority has signed. */
+/** Creates a web configuration with a self-signed certificate. */
 function webConfig(): string {
   const [cert, key] = ['probe.crt', 'probe.key'].map((name) => join(folder, name));
   if (cert === undefined || key === undefined) throw new Error('there are two');

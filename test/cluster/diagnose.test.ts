@@ -27,16 +27,16 @@ import { installPlugin, type PluginRun, runPlugin } from './plugin.ts';
 const NOTHING_INSTALLED = { components: [] };
 
 let namespace: string;
-let breaker: FaultInjector;
+let injector: FaultInjector;
 
 before(async () => {
   namespace = await makeNamespace('diagnose');
-  breaker = await startFaultInjector();
+  injector = await startFaultInjector();
   await apply(namespace, await renderExample(NOTHING_INSTALLED));
 });
 
 clusterCase('whole', 'diagnose says that an ensemble without a probe is healthy', () =>
-  waitUntilHealthy({ namespace, breaker }),
+  waitUntilHealthy({ namespace, injector }),
 );
 
 clusterCase('whole', 'a saved folder gives the same diagnosis without the cluster', async () => {
@@ -48,18 +48,18 @@ clusterCase('whole', 'a saved folder gives the same diagnosis without the cluste
   return `exit code ${again.code}`;
 });
 
-clusterCase('whole', 'kubectl quorum is diagnose, once and until it is stopped', async () => {
+clusterCase('whole', 'kubectl quorum runs diagnose, with and without --watch', async () => {
   const env = installPlugin(folder);
   const words = [ZOOKEEPER, '-n', namespace];
-  // A busy machine may keep a table from being read in time.
+  // On a busy machine, a read can time out.
   const isHealthy = ({ code, lines }: PluginRun): boolean =>
     code === 0 && HEALTHY.test(lines[0] ?? '');
-  const untilHealthy = (more: readonly string[], mostLines?: number) =>
+  const untilHealthy = (more: readonly string[], maxLines?: number) =>
     eventually({
       what: `kubectl quorum ${more.join(' ')} is healthy`,
       withinMs: START_MS,
       async ask() {
-        const ran = await runPlugin(env, [...words, ...more], mostLines);
+        const ran = await runPlugin(env, [...words, ...more], maxLines);
         return isHealthy(ran) ? ran : null;
       },
     });
@@ -69,7 +69,7 @@ clusterCase('whole', 'kubectl quorum is diagnose, once and until it is stopped',
   return `${once.lines.length} lines; watched twice`;
 });
 
-clusterCase('whole', 'diagnose without the right to exec cannot tell', async () => {
+clusterCase('whole', 'the health is unknown without the pods/exec permission', async () => {
   const config = await createKubeconfig(namespace, 'reader', [PODS]);
   const words = ['--kubeconfig', config];
   const line = /^UNKNOWN .*kubectl exec is forbidden/;
@@ -80,7 +80,7 @@ clusterCase('whole', 'diagnose without the right to exec cannot tell', async () 
   return shown;
 });
 
-clusterCase('whole', 'pods and exec are the rights that diagnose needs', async () => {
+clusterCase('whole', 'diagnose works with only the pods and pods/exec permissions', async () => {
   const config = await createKubeconfig(namespace, 'exec-only', [PODS, EXEC]);
   const words = ['--kubeconfig', config];
   const unsized = /^UNKNOWN .*the number of members is unknown/;
@@ -102,11 +102,12 @@ clusterCase('whole', 'pods and exec are the rights that diagnose needs', async (
   return `${alone}; with --ensemble-size=3 ${told}`;
 });
 
-clusterCase('whole', 'an ephemeral container of the project is read where exec works', async () => {
+clusterCase('whole', '--debug-image reads the sockets through an ephemeral container', async () => {
   const words = ['--debug-image', IMAGES.probe];
   const config = await createKubeconfig(namespace, 'no-debug', [PODS, EXEC, STATEFUL_SETS]);
   const refused = await waitForFirstLine(namespace, {
-    ...{ line: /^UNKNOWN .*pods\/ephemeralcontainers/, code: 2 },
+    line: /^UNKNOWN .*pods\/ephemeralcontainers/,
+    code: 2,
     args: [...words, '--kubeconfig', config],
   });
   const added = await waitForFirstLine(namespace, { line: HEALTHY, code: 0, args: words });
@@ -121,12 +122,12 @@ clusterCase('whole', 'an ephemeral container of the project is read where exec w
 });
 
 for (const [title, play] of FAULTS) {
-  clusterCase('whole', `diagnose names ${title}`, () => play({ namespace, breaker }));
+  clusterCase('whole', `diagnose names ${title}`, () => play({ namespace, injector }));
 }
 
 clusterCase(
   'whole',
-  'diagnose names a listener on loopback and names that nobody has',
+  'diagnose names a listener on loopback and host names that match no pod',
   async () => {
     const lines: string[] = [];
     const loopback = (text: string) => text.replace(/^(server\.1=)[^:]+/m, '$1127.0.0.1');

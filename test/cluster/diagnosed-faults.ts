@@ -4,10 +4,10 @@ import { getPod, listContainerStatuses } from './ensemble.ts';
 import type { FaultInjector } from './fault-injector.ts';
 import { runKubectl } from './kubernetes.ts';
 
-/** A ZooKeeper ensemble that is to be broken and diagnosed. */
+/** The ZooKeeper ensemble into which a fault is injected. */
 export interface FaultTarget {
   readonly namespace: string;
-  readonly breaker: FaultInjector;
+  readonly injector: FaultInjector;
 }
 
 const MEMBERS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
@@ -19,17 +19,20 @@ export function waitUntilHealthy({ namespace }: FaultTarget): Promise<string> {
   return waitForFirstLine(namespace, { line: HEALTHY, code: 0, withinMs: START_MS });
 }
 
-/** Each breaks an ensemble, waits for the right first line, mends it, and gives what the table is to show. */
+/**
+ * Each function injects a fault, waits for the expected first line, repairs the fault and returns a
+ * summary.
+ */
 export const FAULTS: readonly (readonly [string, (target: FaultTarget) => Promise<string>])[] = [
-  ['a member that is cut off', partitionMember],
+  ['a partitioned member', partitionMember],
   ['the direction that loses packets', dropOneDirection],
   ['a server that hangs', freezeServer],
   ['two servers that are killed, while they are down', killTwoServers],
 ];
 
 async function partitionMember(target: FaultTarget): Promise<string> {
-  const { namespace, breaker } = target;
-  const heal = await breaker.isolate(namespace, 'zookeeper-2');
+  const { namespace, injector } = target;
+  const heal = await injector.isolate(namespace, 'zookeeper-2');
   const line = /2 of 3 voters .*zookeeper-2 is partitioned from both/;
   const shown = await waitForFirstLine(namespace, { line, code: 1 });
   await heal();
@@ -38,11 +41,11 @@ async function partitionMember(target: FaultTarget): Promise<string> {
 }
 
 async function dropOneDirection(target: FaultTarget): Promise<string> {
-  const { namespace, breaker } = target;
+  const { namespace, injector } = target;
   const { ensemble } = await waitForHealthyDiagnosis(namespace);
   const [leader = ''] = ensemble?.leaders ?? [];
   const follower = MEMBERS.find((pod) => pod !== leader) ?? '';
-  const heal = await breaker.dropPackets(namespace, leader, follower);
+  const heal = await injector.dropPackets(namespace, leader, follower);
   const line = new RegExp(`packets from ${leader} do not reach ${follower}`);
   const shown = await waitForFirstLine(namespace, { line, code: 1 });
   await heal();
@@ -51,22 +54,22 @@ async function dropOneDirection(target: FaultTarget): Promise<string> {
 }
 
 async function freezeServer(target: FaultTarget): Promise<string> {
-  const { namespace, breaker } = target;
-  await breaker.signal(namespace, 'zookeeper-1', 'zookeeper', 'STOP');
+  const { namespace, injector } = target;
+  await injector.signal(namespace, 'zookeeper-1', 'zookeeper', 'STOP');
   const shown = await waitForFirstLine(namespace, { line: /zookeeper-1 is hung/, code: 1 });
-  await breaker.signal(namespace, 'zookeeper-1', 'zookeeper', 'CONT');
+  await injector.signal(namespace, 'zookeeper-1', 'zookeeper', 'CONT');
   await waitUntilHealthy(target);
   return shown;
 }
 
 async function killTwoServers(target: FaultTarget): Promise<string> {
-  const { namespace, breaker } = target;
+  const { namespace, injector } = target;
   const victims = ['zookeeper-0', 'zookeeper-1'];
   const getServerState = async (pod: string) => {
     const all = listContainerStatuses(await getPod(namespace, pod));
     return all.find(({ name }) => name === 'zookeeper')?.state;
   };
-  // The kubelet starts them again at once, and each time later: soon both are down for as long as a diagnosis takes.
+  // The restart backoff grows with each kill, until both servers stay down for a whole diagnosis.
   const first = () =>
     eventually({
       what: 'both wait to be started again',
@@ -75,15 +78,15 @@ async function killTwoServers(target: FaultTarget): Promise<string> {
         const states = await Promise.all(victims.map(getServerState));
         for (const [at, state] of states.entries()) {
           const pod = victims[at] ?? '';
-          // It may have ended by itself meanwhile.
-          if (state?.running) await breaker.kill(namespace, pod, 'zookeeper').catch(() => {});
+          // The container may have exited in the meantime.
+          if (state?.running) await injector.kill(namespace, pod, 'zookeeper').catch(() => {});
         }
         return states.every((state) => state?.waiting?.reason === 'CrashLoopBackOff') || null;
       },
     });
   const line = /No quorum: .*; zookeeper-0 and zookeeper-1 are not running/;
   const shown = await waitForFirstLine(namespace, { line, code: 1, withinMs: KILLED_MS, first });
-  // New pods do not wait.
+  // Recreating the pods resets the restart backoff.
   await runKubectl(namespace, ['delete', 'pod', ...victims]);
   await waitUntilHealthy(target);
   return shown;

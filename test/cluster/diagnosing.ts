@@ -14,16 +14,19 @@ import { eventually } from '../support/eventually.ts';
 import { formatSeconds } from './case.ts';
 import { kubectl, runKubectl } from './kubernetes.ts';
 
-/** What the cases of a file write goes here. */
+/** A temporary folder for the current test file. */
 export const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-diagnose-'));
 after(() => rmSync(folder, { recursive: true }));
 
 export const ZOOKEEPER = 'statefulset/zookeeper';
 export const HEALTHY = /^HEALTHY {2}3 of 3 voters in quorum/;
 
-/** Until a new ensemble serves. */
+/** The time limit for a new ensemble to start serving. */
 export const START_MS = 240_000;
-/** A silent peer is given up after the sync limit, and its name kept by the JVM for half a minute. */
+/**
+ * ZooKeeper drops a silent peer only after syncLimit, and the JVM caches DNS answers for 30
+ * seconds.
+ */
 export const DETECTION_TIMEOUT_MS = 180_000;
 
 export interface Timed extends Omit<DiagnoseResult, 'calls'> {
@@ -44,7 +47,9 @@ export async function diagnose(
   return { ...ran, ms: performance.now() - startMs };
 }
 
-/** Diagnoses until all is well and as wanted, and gives what a program reads. */
+/**
+ * Repeats the diagnosis until it is healthy and satisfies `isWanted`, and returns its JSON output.
+ */
 export function waitForHealthyDiagnosis(
   namespace: string,
   args: readonly string[] = [],
@@ -71,13 +76,15 @@ export interface Expected {
   readonly withinMs?: number;
   readonly args?: readonly string[];
   readonly target?: string;
-  /** What else stands in the text. */
+  /** A pattern that the whole output must match. */
   readonly text?: RegExp;
-  /** What is done before each attempt. */
+  /** Runs before each attempt. */
   readonly first?: () => Promise<unknown>;
 }
 
-/** Diagnoses until the first line is the expected one, and gives what the table is to show. */
+/**
+ * Repeats the diagnosis until the first line matches, and returns a summary for the results table.
+ */
 export async function waitForFirstLine(
   namespace: string,
   {
@@ -116,7 +123,9 @@ export interface PolicyRule {
   readonly verbs: readonly string[];
 }
 
-/** The path of a kubeconfig that acts as a user with these rights in a namespace, and no others anywhere. */
+/**
+ * Writes a kubeconfig for a user that has only the given RBAC permissions, and returns its path.
+ */
 export async function createKubeconfig(
   namespace: string,
   name: string,
@@ -132,7 +141,9 @@ export async function createKubeconfig(
   const objects = [
     { apiVersion: `${api}/v1`, kind: 'Role', metadata, rules },
     {
-      ...{ apiVersion: `${api}/v1`, kind: 'RoleBinding', metadata },
+      apiVersion: `${api}/v1`,
+      kind: 'RoleBinding',
+      metadata,
       roleRef: { apiGroup: api, kind: 'Role', name },
       subjects: [{ apiGroup: api, kind: 'User', name }],
     },

@@ -16,12 +16,15 @@ import {
 } from '../commands/diagnose/fake-cluster.ts';
 import type { Fabric } from './fabric.ts';
 
-/** The names of the pods as Kubernetes would have them. */
+/** Returns the Kubernetes name of a lab pod. */
 export function formatPodName(index: number): string {
   return `zookeeper-${index}`;
 }
 
-/** A stand-in for kubectl whose pods are the lab's namespaces: what it reads and forwards is real. */
+/**
+ * Creates a fake kubectl that reads from and forwards to the real servers in the lab's network
+ * namespaces.
+ */
 export function createLabKubectl(fabric: Fabric, configMap: string | null): CollectDependencies {
   const names = fabric.pods.map(({ index }) => formatPodName(index));
   const mounts = { volumes: [{ configMap: { name: 'zookeeper' } }] };
@@ -73,9 +76,9 @@ function runInNamespace(namespace: string, command: readonly string[]): Promise<
   });
 }
 
-/** Each connection is carried into the namespace by a shell of its own, as the kubelet carries it into the pod. */
+/** Emulates a port-forward by relaying each connection through a shell in the network namespace. */
 async function forward(namespace: string, port: number): Promise<PortForward> {
-  // A background command of a shell gets no input unless it is told to.
+  // A background command receives standard input only through an explicit redirection.
   const relay = `exec 3<>/dev/tcp/127.0.0.1/${port} 4<&0 && { cat <&4 >&3 & cat <&3; }`;
   const server = createServer((socket) => {
     const child = spawn('ip', ['netns', 'exec', namespace, 'bash', '-c', relay]);

@@ -12,9 +12,9 @@ import { getWorkspace } from './workspace.ts';
 
 const LABEL = 'diagnose';
 const START_MS = 60_000;
-/** ZooKeeper needs its sync limit to give a silent peer up, and an election after that. */
+/** ZooKeeper drops a silent peer only after syncLimit, and an election may follow. */
 const PATIENCE_MS = 45_000;
-/** Three pods with the two reads 2 s apart, on a machine that others share. */
+/** The time limit for one diagnosis of three pods on a busy machine. */
 const MOST_MS = 15_000;
 
 const skip = await checkRequirements(NEEDS.ensemble);
@@ -50,7 +50,10 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
     return { ...ran, ms: performance.now() - startMs };
   };
 
-  /** Diagnoses until the first line is the expected one; a fault takes its time to show. */
+  /**
+   * Repeats the diagnosis until the first line matches, because a fault takes time to become
+   * visible.
+   */
   const expect = async (
     t: TestContext,
     line: RegExp,
@@ -73,11 +76,11 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
     }
   };
 
-  it('says that a healthy ensemble is', async (t) => {
+  it('reports a healthy ensemble', async (t) => {
     await expect(t, /^HEALTHY {2}3 of 3 voters in quorum/, 0);
   });
 
-  it('names a member whose process stands still', async (t) => {
+  it('names a hung member', async (t) => {
     const { followers } = groupByRole(ensemble);
     followers[0].server.signal('SIGSTOP');
     await expect(t, new RegExp(`; ${nameOf(followers[0])} is hung$`), 1);
@@ -94,7 +97,7 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
     await serving();
   });
 
-  it('names a member that is cut off', async (t) => {
+  it('names a partitioned member', async (t) => {
     const { followers } = groupByRole(ensemble);
     const cut = await ensemble.fabric.isolate(followers[0].pod);
     const line = `2 of 3 voters in quorum; .*${nameOf(followers[0])} is partitioned from both`;
@@ -103,7 +106,7 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
     await serving();
   });
 
-  it('names two that are killed', async (t) => {
+  it('names two killed members', async (t) => {
     const { leader, followers } = groupByRole(ensemble);
     const killed = [leader, followers[0]].sort((a, b) => a.pod.index - b.pod.index);
     await Promise.all(killed.map(({ server }) => server.stop('SIGKILL')));
@@ -124,7 +127,7 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
     await writeFile(configOf(name), configFiles.get(index) ?? '');
   });
 
-  it('names servers that look for each other under names that nobody has', async (t) => {
+  it('names configured hosts that match no pod', async (t) => {
     const servers = ensemble.members.map(
       ({ pod }) => `server.${pod.index + 1}=${formatPodName(pod.index)}.zk-typo:2888:3888`,
     );

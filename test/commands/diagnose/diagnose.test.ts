@@ -22,12 +22,12 @@ import {
 const TARGET = 'statefulset/zookeeper';
 const healthy = (): FakeCluster => loadCapturedCluster('none-basic', 'healthy', 'healthy');
 
-/** What the first line says of each captured fault, and the exit code. */
+/** The expected exit code and first line for each captured fault. */
 const FAULTS: readonly (readonly [string, string, string, string, number, RegExp])[] = [
   ['a healthy ensemble', 'none-basic', 'healthy', 'healthy', 0, /^HEALTHY {2}3 of 3/],
-  ['one behind a mesh', 'passthrough-basic', 'healthy', 'healthy', 0, /^HEALTHY {2}3 of 3/],
+  ['an ensemble behind a mesh', 'passthrough-basic', 'healthy', 'healthy', 0, /^HEALTHY {2}3 of 3/],
   [
-    'a member that is cut off',
+    'a partitioned member',
     'none-cut-follower',
     'cut-8',
     'cut-late',
@@ -35,7 +35,7 @@ const FAULTS: readonly (readonly [string, string, string, string, number, RegExp
     /^NOT HEALTHY {2}2 of 3.*; zookeeper-0 is partitioned from both/,
   ],
   [
-    'the first seconds of a cut',
+    'the first seconds of a network partition',
     'none-cut-follower',
     'cut-8',
     'cut-10',
@@ -43,9 +43,16 @@ const FAULTS: readonly (readonly [string, string, string, string, number, RegExp
     /^NOT HEALTHY .*; packets from zookeeper-2 do not reach zookeeper-0$/,
   ],
   ['a hung follower', 'none-hung', 'stopped-1', 'stopped-3', 1, /; zookeeper-0 is hung$/],
-  ['a hung follower, given up', 'none-hung', 'stopped-4', 'stopped-6', 1, /; zookeeper-0 is hung$/],
   [
-    'two that are killed',
+    'a hung follower that the leader has dropped',
+    'none-hung',
+    'stopped-4',
+    'stopped-6',
+    1,
+    /; zookeeper-0 is hung$/,
+  ],
+  [
+    'two killed members',
     'none-basic',
     'two-down-3',
     'two-down-12',
@@ -102,7 +109,7 @@ test('behind a mesh the ends of connections are never compared', async () => {
   }
 });
 
-test('short output is the first line alone, and JSON holds the same words', async () => {
+test('the short output is only the first line, and the JSON summary matches it', async () => {
   const cluster = loadCapturedCluster('none-basic', 'two-down-3', 'two-down-12');
   const short = await runDiagnose(cluster, [TARGET, '-o', 'short']);
   assert.equal(short.out, `${short.first}\n`);
@@ -111,22 +118,27 @@ test('short output is the first line alone, and JSON holds the same words', asyn
   assert.equal(short.first, `NOT HEALTHY  ${parsed.summary}`);
 });
 
-test('flags for the cluster go with every call of kubectl', async () => {
+test('the cluster flags are passed to every kubectl call', async () => {
   const { calls } = await runDiagnose(healthy(), [
     TARGET,
     '-n',
     'zk',
     '--context=prod',
+    '--as=sre',
+    '--as-group=a,b',
     '--kubeconfig',
     'x',
   ]);
   assert.ok(calls.length > 10);
   for (const line of calls) {
-    assert.match(line, /--context=prod --kubeconfig=x --namespace=zk/);
+    assert.match(
+      line,
+      /--context=prod --kubeconfig=x --namespace=zk --as=sre --as-group=a --as-group=b/,
+    );
   }
 });
 
-test('pods by label and by name are the same ensemble, whose StatefulSet gives its size', async () => {
+test('every form of target selects the whole StatefulSet', async () => {
   for (const words of [
     ['-l', 'app=zookeeper'],
     ['zookeeper-0', 'pod/zookeeper-1', 'zookeeper-2'],
@@ -139,7 +151,7 @@ test('pods by label and by name are the same ensemble, whose StatefulSet gives i
   }
 });
 
-test('a pod that cannot be read leaves a healthy ensemble untold', async () => {
+test('the health is unknown if a pod cannot be read', async () => {
   const forbidden =
     'Error from server (Forbidden): pods "zookeeper-1" is forbidden: User "x" cannot create resource "pods/exec"';
   const { code, first, out } = await runDiagnose(
@@ -154,7 +166,7 @@ test('a pod that cannot be read leaves a healthy ensemble untold', async () => {
   );
 });
 
-test('a container without cat is passed over for another one of the pod', async () => {
+test('another container is used if the first one has no cat', async () => {
   const two = {
     spec: {
       containers: [
@@ -174,7 +186,7 @@ test('a container without cat is passed over for another one of the pod', async 
   assert.match(out, /zookeeper-1 .* metrics /);
 });
 
-test('a pod that Kubernetes does not have is down, and one that is expected and absent too', async () => {
+test('a missing pod is reported as down', async () => {
   const cluster = loadCapturedCluster('none-basic', 'follower-down-3s', 'follower-down-3s');
   const pods = [1, 2].map((at) => pod(`zookeeper-${at}`, ADDRESSES[at] ?? ''));
   const { code, first } = await runDiagnose(withObjects(cluster, { pods }), [TARGET]);
@@ -182,7 +194,7 @@ test('a pod that Kubernetes does not have is down, and one that is expected and 
   assert.match(first, /; zookeeper-0 is not running$/);
 });
 
-test('an ensemble whose size nobody says is never healthy, and --ensemble-size says it', async () => {
+test('the health is unknown without the ensemble size, which --ensemble-size provides', async () => {
   const forbidden = 'Error from server (Forbidden): statefulsets.apps "zookeeper" is forbidden';
   const cluster = withObjects(healthy(), { statefulset: forbidden });
   const unknown = await runDiagnose(cluster, [TARGET]);
@@ -195,7 +207,7 @@ test('an ensemble whose size nobody says is never healthy, and --ensemble-size s
   assert.notEqual(fewer.code, 0);
 });
 
-test('each missing right of the surroundings is one line, and changes nothing else', async () => {
+test('a missing RBAC permission for a related object is listed and does not change the verdict', async () => {
   const forbidden = (kind: string) =>
     `Error from server (Forbidden): ${kind} is forbidden: User "x"`;
   const { code, out } = await runDiagnose(
@@ -210,9 +222,9 @@ test('each missing right of the surroundings is one line, and changes nothing el
   assert.match(out, /^- poddisruptionbudgets cannot be read: .*forbidden/m);
 });
 
-test('names that no pod has are the cause where nobody is in a quorum', async () => {
+test('configured names that match no pod explain a lost quorum', async () => {
   const alone = loadCapturedCluster('none-basic', 'two-down-12', 'two-down-12');
-  // Three members of which each sees no other: the survivor of two, three times.
+  // This capture shows a member that has no connection to any peer.
   const survivor = join(CAPTURES, 'none-basic/two-down-12/0');
   const names = { ZOO_SERVERS: 'server.1=zookeeper-0.zk-typo:2888:3888;2181' };
   const env = Object.entries(names).map(([name, value]) => ({ name, value }));
@@ -236,7 +248,7 @@ test('names that no pod has are the cause where nobody is in a quorum', async ()
   );
 });
 
-test('a service that does not publish a member is told', async () => {
+test('a Service that does not publish a member is reported', async () => {
   const slice = (addresses: readonly string[]) => ({
     kind: 'EndpointSlice',
     metadata: { name: 'x', labels: { 'kubernetes.io/service-name': 'zookeeper-headless' } },
@@ -245,14 +257,14 @@ test('a service that does not publish a member is told', async () => {
   const two = withObjects(healthy(), { endpointslices: [slice(ADDRESSES.slice(0, 2))] });
   const { code, first, out } = await runDiagnose(two, [TARGET]);
   assert.match(out, /zookeeper-2: 10\.96\.7\.10 is not an endpoint of zookeeper-headless/);
-  // It is well all the same, and the first line says that alone.
+  // The ensemble still works, so the first line does not mention the Service.
   assert.equal(code, 0);
   assert.match(first, /^HEALTHY {2}3 of 3 voters in quorum; it survives one failure$/);
   const all = withObjects(healthy(), { endpointslices: [slice(ADDRESSES)] });
   assert.doesNotMatch((await runDiagnose(all, [TARGET])).out, /is not an endpoint/);
 });
 
-test('a policy that refuses a member without a sidecar is told', async () => {
+test('a strict mTLS policy is reported if a member has no mesh sidecar', async () => {
   const sidecar = [
     { name: 'zookeeper', image: 'zookeeper:3.9' },
     { name: 'istio-proxy', image: 'istio/proxyv2:1.24' },
@@ -270,7 +282,7 @@ test('a policy that refuses a member without a sidecar is told', async () => {
   assert.match(out, /mesh refuses plain connections, and there is no sidecar in zookeeper-0/);
 });
 
-test('pods whose containers do not run are down, by the word of Kubernetes', async () => {
+test('a pod without a running container is reported as down', async () => {
   const gone =
     'error: Internal error occurred: unable to upgrade connection: container not found ("zookeeper")';
   const cluster = loadCapturedCluster('none-basic', 'two-down-12', 'two-down-12');
@@ -282,7 +294,7 @@ test('pods whose containers do not run are down, by the word of Kubernetes', asy
   assert.match(first, /^NOT HEALTHY .*; zookeeper-1 and zookeeper-2 are not running$/);
 });
 
-test('a pod in which nothing has a socket is one whose server does not run', async (t) => {
+test('a pod without any socket is reported as down', async (t) => {
   const empty = createTempFolder(t);
   mkdirSync(join(empty, 'net'));
   const heading = readFileSync(join(CAPTURES, 'none-basic/healthy/0/net/tcp'), 'utf8').split(
@@ -298,7 +310,7 @@ test('a pod in which nothing has a socket is one whose server does not run', asy
   assert.match(first, /; zookeeper-0 is not running$/);
 });
 
-test('a service that does not exist is told', async () => {
+test('a missing headless Service is reported', async () => {
   const { out } = await runDiagnose(withObjects(healthy(), { services: [] }), [TARGET]);
   assert.match(out, /names do not resolve: there is no service zookeeper-headless/);
   const hiding = withObjects(healthy(), {
@@ -307,7 +319,7 @@ test('a service that does not exist is told', async () => {
   assert.match((await runDiagnose(hiding, [TARGET])).out, /service-hides-unready/);
 });
 
-test('another system than the given one is told and never judged', async () => {
+test('a wrong --profile is reported instead of a verdict', async () => {
   const { code, first } = await runDiagnose(healthy(), [TARGET, '--profile=etcd']);
   assert.equal(code, 2);
   assert.match(
@@ -316,7 +328,7 @@ test('another system than the given one is told and never judged', async () => {
   );
 });
 
-test('another system is told too where several have its ports', async (t) => {
+test('a wrong profile is also reported if several systems use the open ports', async (t) => {
   const folder = createTempFolder(t);
   mkdirSync(join(folder, 'net'));
   const [heading] = readFileSync(join(CAPTURES, 'none-basic/healthy/0/net/tcp'), 'utf8').split(
@@ -337,7 +349,7 @@ test('another system is told too where several have its ports', async (t) => {
   assert.match(first, /^UNKNOWN .*those of Elasticsearch are open; set --profile elasticsearch$/);
 });
 
-test('an unknown system is refused with what to do', async () => {
+test('an unknown system is an error that suggests --profile', async () => {
   const pods = [
     pod('zookeeper-0', '10.0.0.1', { spec: { containers: [{ name: 'a', image: 'b' }] } }),
   ];
@@ -350,7 +362,7 @@ test('an unknown system is refused with what to do', async () => {
   assert.match(error, /^quorum-probe: the system is not known: .*; give --profile\n$/);
 });
 
-test('with --profile auto, the ports that listen show a system that no image or command names', async () => {
+test('--profile auto identifies the system by its listening ports', async () => {
   const cluster = loadCapturedCluster('none-basic', 'healthy', 'healthy');
   const unnamed = { containers: [{ name: 'zookeeper', image: 'registry.example.com/own:1' }] };
   const pods = ADDRESSES.slice(0, 3).map((address, at) =>
@@ -365,7 +377,7 @@ test('with --profile auto, the ports that listen show a system that no image or 
   assert.deepEqual(diagnosis.profile, { name: 'zookeeper', by });
 });
 
-test('with --profile auto, what the images say comes first, and pods that cannot be read show nothing', async () => {
+test('--profile auto prefers the image name, and fails if no pod can be read', async () => {
   const { out } = await runDiagnose(healthy(), [TARGET, '--profile=auto', '--json']);
   assert.match(out, /image docker\.io\/library\/zookeeper:3\.9/);
   const pods = [
@@ -406,7 +418,7 @@ test('bad usage is one line and exit code 2', async () => {
   }
 });
 
-test('with --watch it diagnoses until it is stopped, also past a cluster that is away for a while', async () => {
+test('--watch continues through a temporary API server outage until it is stopped', async () => {
   let rounds = 0;
   let stop: (() => void) | null = null;
   const stopped = new Promise<void>((resolve) => {
@@ -440,7 +452,7 @@ test('with --watch it diagnoses until it is stopped, also past a cluster that is
   assert.equal(ran.code, 0);
 });
 
-test('a machine without kubectl is told', async () => {
+test('a missing kubectl is reported', async () => {
   const { code, error } = await runDiagnoseWith([TARGET]);
   assert.equal(code, 2);
   assert.match(error, /kubectl cannot be started \(ENOENT\); install kubectl/);
@@ -460,7 +472,7 @@ test('a saved folder gives the same diagnosis again, and its reads are folders f
   assert.match(twice.error, /is not empty; name a folder that is new or empty/);
 });
 
-test('where nobody runs by the word of Kubernetes, that is the answer', async () => {
+test('the pod status explains the outage if no server is running', async () => {
   const cluster = healthy();
   const pods = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'].map((name) =>
     pod(name, '', {
@@ -481,7 +493,7 @@ test('where nobody runs by the word of Kubernetes, that is the answer', async ()
   assert.match(out, /imagePullSecrets/);
 });
 
-test('one that runs and cannot be read does not hide those that do not run', async () => {
+test('an unreadable pod does not hide the pods that are down', async () => {
   const gone =
     'error: Internal error occurred: unable to upgrade connection: container not found ("zookeeper")';
   const two = withPod(withPod(healthy(), 'zookeeper-1', { exec: gone }), 'zookeeper-2', {
@@ -497,7 +509,7 @@ test('one that runs and cannot be read does not hide those that do not run', asy
   );
 });
 
-test('where the leader is lost, or too many are, the first line does not count what is left as a quorum', async () => {
+test('the first line claims no quorum after the loss of the leader or of a majority', async () => {
   const cluster = loadCapturedCluster('none-basic', 'healthy', 'healthy');
   const { out } = await runDiagnose(cluster, [TARGET, '--json']);
   const [leader = ''] = diagnosisSchema.parse(JSON.parse(out)).ensemble?.leaders ?? [];
@@ -515,13 +527,11 @@ test('where the leader is lost, or too many are, the first line does not count w
   const alone = await runDiagnose(both, [TARGET]);
   assert.match(
     alone.first,
-    new RegExp(
-      `^NOT HEALTHY {2}No quorum: 1 of 3 voters is left, and 2 are needed; ${others.join(' and ')} are not running$`,
-    ),
+    new RegExp(`^NOT HEALTHY {2}No quorum: .*; ${others.join(' and ')} are not running$`),
   );
 });
 
-test('what is missing of several members in the same way is one line', async () => {
+test('the same gap in several members is printed once', async () => {
   const forbidden =
     'Error from server (Forbidden): pods "NAME" is forbidden: User "x" cannot create resource "pods/exec"';
   const cluster = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'].reduce(
@@ -536,7 +546,10 @@ test('what is missing of several members in the same way is one line', async () 
   assert.doesNotMatch(out, /^- zookeeper-1/m);
 });
 
-/** A healthy gated set with this in its `spec`, on this minor release of Kubernetes. */
+/**
+ * Creates a healthy gated StatefulSet with extra `spec` fields on the given minor version of
+ * Kubernetes.
+ */
 function gated(spec: object, minor: string): FakeCluster {
   const whole = healthy();
   const pods = whole.objects['pods'];
@@ -559,7 +572,7 @@ function gated(spec: object, minor: string): FakeCluster {
 
 const PARALLEL = { podManagementPolicy: 'Parallel' };
 
-test('a gated Parallel set is critical where a rollout takes all members, and a warning before', async () => {
+test('a gated Parallel StatefulSet is critical from Kubernetes 1.37, and a warning before', async () => {
   const newer = await runDiagnose(gated(PARALLEL, '37+'), [TARGET]);
   assert.equal(newer.code, 1);
   assert.match(newer.first, /the next rollout of zookeeper can cause a quorum loss/);
@@ -569,7 +582,7 @@ test('a gated Parallel set is critical where a rollout takes all members, and a 
   assert.match(older.out, /parallel-gated-set \(warning/);
 });
 
-test('a set whose controller replaces nothing by itself, or one after the other, is in order', async () => {
+test('a gated StatefulSet with OnDelete or OrderedReady has no rollout finding', async () => {
   const held = { ...PARALLEL, updateStrategy: { type: 'OnDelete' } };
   for (const spec of [held, { podManagementPolicy: 'OrderedReady' }]) {
     const { code, out } = await runDiagnose(gated(spec, '37'), [TARGET]);
@@ -578,7 +591,7 @@ test('a set whose controller replaces nothing by itself, or one after the other,
   }
 });
 
-test('a rollout that may take several members at once is named', async () => {
+test('a maxUnavailable above 1 is reported', async () => {
   const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 2 } };
   const { out } = await runDiagnose(gated({ updateStrategy }, '37'), [TARGET]);
   assert.match(out, /rollout of zookeeper may stop 2 members at once/);

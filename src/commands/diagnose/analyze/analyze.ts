@@ -6,7 +6,13 @@ import { reportEnsemble } from '../../../quorum/ensemble/summary.ts';
 import { buildEnsembleView, toMemberReport } from '../../../quorum/ensemble/view.ts';
 import type { Collection } from '../collect/collection.ts';
 import { findCauses } from './causes.ts';
-import { type EvaluatedMember, evaluateMember, isDown, type ObservedMember } from './members.ts';
+import {
+  type EvaluatedMember,
+  evaluateMember,
+  isDown,
+  isLeader,
+  type ObservedMember,
+} from './members.ts';
 import { analyzeNetworkPaths } from './paths.ts';
 import { findPodCauses } from './pod-causes.ts';
 import type { Cause, DiagnosedMember, EnsembleDiagnosis, Health } from './schema.ts';
@@ -84,15 +90,19 @@ function evaluateMembers(
 /** Merges the members' reports in the same way as the probes and the status page do. */
 function buildEnsembleDocument(
   members: readonly EvaluatedMember[],
-  { settings: { profile, ensemble }, at }: EnsembleEvidence,
+  { settings: { profile }, at }: EnsembleEvidence,
 ): EnsembleDocument | null {
-  const own = members.find(({ report }) => report !== null && report.verdict !== 'unknown');
+  // The voter list of this member defines the majority, so the leader is preferred.
+  const own =
+    members.find(isLeader) ??
+    members.find(({ report }) => report?.inQuorum) ??
+    members.find(({ report }) => report !== null && report.verdict !== 'unknown');
   if (own === undefined || own.report === null) return null;
   const others = members.filter(({ name }) => name !== own.name);
   const answers = new Map(
     others.map((member): [string, PeerResponse] => [member.name, toPeerResponse(member)]),
   );
-  const configured = ensemble.kind === 'members' ? ensemble.members : [];
+  const configured = own.ensemble.kind === 'members' ? own.ensemble.members : [];
   const view = buildEnsembleView({
     own: addDiscoveredPeers(own.report, others),
     answers,
@@ -169,6 +179,7 @@ function toDiagnosedMember(member: EvaluatedMember): DiagnosedMember {
     unread,
     container,
     report,
+    voters: member.list?.voters ?? null,
     seenBy: report !== null ? 'tables' : probe !== null ? 'probe' : 'nothing',
     probe: probe && { verdict: probe.verdict, role: probe.role, inQuorum: probe.inQuorum },
   };

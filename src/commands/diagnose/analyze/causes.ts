@@ -7,6 +7,11 @@ import {
   groupMemberFindings,
 } from './member-causes.ts';
 import { type AnalysisContext, createCause, isInQuorum } from './members.ts';
+import {
+  findDifferingVoterLists,
+  findScaledDownVoters,
+  findSplitBrain,
+} from './membership-causes.ts';
 import { findNetworkCauses } from './network-causes.ts';
 import { findUnreadyPods } from './pod-causes.ts';
 import type { Cause } from './schema.ts';
@@ -26,22 +31,29 @@ export function findCauses(context: AnalysisContext, podCauses: readonly Cause[]
     createCause({ ...finding, certainty: 'suspected', members: [] }),
   );
   const podRoots = podCauses.filter(({ follows }) => !follows);
-  const explained = collectMembers(podRoots);
+  const splitBrain = findSplitBrain(context);
+  const scaledDown = findScaledDownVoters(context);
+  const differing = splitBrain.length > 0 ? [] : findDifferingVoterLists(context);
+  const explained = collectMembers([...podRoots, ...scaledDown]);
   const isUnexplained = ({ members }: Cause) => members.some((name) => !explained.has(name));
-  const observed = [
+  const outages = [
+    ...down,
     ...hung,
     ...findNetworkCauses(context, collectMembers([...down, ...hung])),
-    ...findings.filter((cause) => isSerious(cause) && !SYMPTOM_CODES.has(cause.code)),
   ];
+  const failures = findings.filter((cause) => isSerious(cause) && !SYMPTOM_CODES.has(cause.code));
+  const observed = [...outages, ...failures].filter((cause) => !down.includes(cause));
   // While the quorum holds, a questionable Kubernetes object is not the reason for a failure.
   const suspects = !context.hasQuorum ? resources.filter(isSerious) : [];
   const naming = suspects.filter(({ code }) => NAMING_CODES.has(code));
   const roots = [
+    ...splitBrain,
     ...podRoots.filter((cause) => !isDnsError(cause)),
+    ...scaledDown,
     ...naming,
     ...findHiddenMembers(context, resources, podCauses, [...podRoots, ...naming, ...observed]),
     ...podRoots.filter(isDnsError),
-    ...[...down, ...observed].filter(isUnexplained),
+    ...[...outages, ...differing, ...failures].filter(isUnexplained),
     ...findUnreadyPods(context),
     ...suspects.filter((cause) => !naming.includes(cause)),
   ];

@@ -82,7 +82,7 @@ const HEADLINES: Readonly<Record<string, (members: string, cause: string) => str
 
 function getFirstSentence(text: string): string {
   const [first = text] = text.split(/\.(?: |$)/);
-  return first.replace(/^(?:The|This|No|An?) /, (article) => article.toLowerCase());
+  return first.replace(/^(?:The|There|This|No|An?) /, (article) => article.toLowerCase());
 }
 
 /** Creates one cause for each finding code, with all running members that report it. */

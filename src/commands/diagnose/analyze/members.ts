@@ -3,7 +3,8 @@ import type { Observation } from '../../../model/observation.ts';
 import type { Profile } from '../../../model/profile.ts';
 import { getQuorumPort } from '../../../model/profile.ts';
 import type { Report } from '../../../model/report.ts';
-import type { EvaluationSettings } from '../../../model/settings.ts';
+import type { ServerStatus } from '../../../model/server-status.ts';
+import type { Ensemble, EvaluationSettings } from '../../../model/settings.ts';
 import { formatFourTuple, type Socket } from '../../../model/socket.ts';
 import { INITIAL_STATE } from '../../../quorum/state.ts';
 import { assess } from '../../../report/assess.ts';
@@ -15,6 +16,7 @@ import type {
   ResourceFinding,
 } from '../collect/collection.ts';
 import type { LogResult } from '../logs/scanner.ts';
+import type { MemberList } from './member-lists.ts';
 import type { TimedSocketTable } from './paths.ts';
 import type { Cause, NetworkPath } from './schema.ts';
 
@@ -36,6 +38,13 @@ export interface ObservedMember extends PodFacts {
   /** The report of the probe in the pod, if one is installed and responded. */
   readonly probe: MemberReport | null;
   readonly details: PodDetails;
+  readonly server: ServerStatus | null;
+  /** True if the pod's ordinal is outside the StatefulSet's `replicas`. */
+  readonly isSurplus: boolean;
+  /** The member's own view of the membership, if it is known. */
+  readonly list: MemberList | null;
+  /** The members against which this member's sockets are evaluated. */
+  readonly ensemble: Ensemble;
   /** Null if the server's log was not read. */
   readonly log: LogResult | null;
 }
@@ -54,19 +63,15 @@ export function evaluateMember(
   settings: EvaluationSettings,
   asked: Partial<QueryResults> = {},
 ): EvaluatedMember {
-  const own = { ...settings, podName: member.name };
-  let memory = INITIAL_STATE;
+  const own = { ...settings, podName: member.name, ensemble: member.ensemble };
+  let state = INITIAL_STATE;
   let report: Report | null = null;
   for (const read of member.reads) {
     const observation = { ...read.observation, asked: { ...read.observation.asked, ...asked } };
     // Only the counter samples are kept between reads. All other state starts empty.
     const sample = { atMs: observation.nowMs, counters: observation.counters };
-    const samples = memory.counterSamples.length === 0 ? [] : [...memory.counterSamples, sample];
-    ({ state: memory, report } = assess(
-      observation,
-      { ...INITIAL_STATE, counterSamples: samples },
-      own,
-    ));
+    const samples = state.counterSamples.length === 0 ? [] : [...state.counterSamples, sample];
+    ({ state, report } = assess(observation, { ...INITIAL_STATE, counterSamples: samples }, own));
   }
   return { ...member, report };
 }
@@ -79,6 +84,11 @@ export function isDown(member: EvaluatedMember): boolean {
   // Older saved folders list only failing containers. If the server is not among them, it was running.
   if (server === undefined && details.containers.length > 0) return false;
   return failure === 'not-running' || server?.isRunning === false;
+}
+
+/** Returns true if the member leads a majority of its own voter list. */
+export function isLeader({ report }: EvaluatedMember): boolean {
+  return report?.role === 'leader' && report.inQuorum === true;
 }
 
 export function findServerState({ details }: ObservedMember): ContainerState | undefined {

@@ -35,6 +35,9 @@ const member = z.strictObject({
   ready: z.boolean().nullable().describe('As Kubernetes reports it; null if unknown.'),
   restarts: z.int().nonnegative().describe('Restarts of all its containers.'),
   troubles: texts.describe('Why containers are waiting or have ended.'),
+  voters: texts
+    .nullable()
+    .describe("The pods that vote according to this member's own list; null if it is unknown."),
   seenBy: z
     .enum(['tables', 'probe', 'nothing'])
     .describe('The source of its state: its socket tables, its installed probe, or nothing.'),

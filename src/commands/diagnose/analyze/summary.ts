@@ -35,6 +35,8 @@ export function summarizeDiagnosis(input: SummaryInput): string {
   }
   const causes = health === 'healthy' ? [] : input.causes.filter(isSerious);
   const headlines = selectHeadlines(causes);
+  // During a split brain, no single count of voters is meaningful.
+  if (causes[0]?.code === 'split-brain') return causes[0].headline;
   if (ensemble === null) return summarizeWithoutSockets(input.members, headlines);
   return [
     causes.length > 0 || health === 'unknown'

@@ -8,8 +8,8 @@ import {
   resolveProfile,
 } from './detect-profile.ts';
 import type { LocatedEnsemble } from './locate.ts';
-import { NO_DETAILS, readPodDetails } from './pod-details.ts';
-import { MISSING_POD_FACTS, readPodFacts } from './pods.ts';
+import { createMissingPod, describePod } from './pod-details.ts';
+
 import { NO_RESPONSES, queryPod } from './query-pod.ts';
 import { type CollectDependencies, createPodReader, isRunning } from './read-pod.ts';
 import { checkResources } from './resource-checks.ts';
@@ -67,13 +67,9 @@ export async function collect(
           // A failed read is not repeated, because it would probably wait for the same timeout.
           interval.then(() => (first.kind === 'failed' ? first : read())),
         ]);
-        const facts = pod === undefined ? { ...MISSING_POD_FACTS, name } : readPodFacts(pod);
-        const details =
-          pod === undefined ? NO_DETAILS : readPodDetails(pod, profile.name, Date.parse(at));
-        return {
-          gaps,
-          collected: { facts, details, log: null, reads: [first, second] as const, ...responses },
-        };
+        const described =
+          pod === undefined ? createMissingPod(name) : describePod(pod, located, profile, at);
+        return { gaps, collected: { ...described, ...responses, reads: [first, second] as const } };
       }),
     ),
     explain ? checkResources(kubectl, located, profile) : { surroundings: [], gaps: [] },
@@ -96,12 +92,12 @@ export async function collect(
 
 /** Applies `--members`. Each name must be an existing or expected pod of the target. */
 function selectMembers(
-  { names, pods }: LocatedEnsemble,
+  { names }: LocatedEnsemble,
   selected: readonly string[] | null,
 ): readonly string[] {
   if (selected === null) return names;
-  const known = [...names, ...pods.map(({ metadata }) => metadata.name)];
-  const unknown = selected.find((name) => !known.includes(name));
+
+  const unknown = selected.find((name) => !names.includes(name));
   if (unknown === undefined) return selected;
   throw new UsageError(
     `--members: ${quote(unknown)} is not among the pods found: ${names.join(', ')}`,

@@ -129,6 +129,12 @@ const pod = z.strictObject({
   details: podDetails.nullable().default(null),
   log: logResult.nullable().default(null),
   server: polledStatus.nullable().default(null),
+  /** The member list in the pod's environment, arguments or ConfigMaps. */
+  configuredMembers: serverStatusSchema.shape.members.default(null),
+  /** The revision of the StatefulSet from which the pod was created. */
+  revision: printableText.nullable().default(null),
+  /** True if the pod's ordinal is outside the StatefulSet's `replicas`. */
+  isSurplus: z.boolean().default(false),
   reads: z.tuple([read, read]),
   srvr: srvrResponseSchema.nullable(),
   envoy: envoyResponseSchema.nullable(),

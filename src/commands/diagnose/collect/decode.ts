@@ -1,6 +1,5 @@
 import { EMPTY_CONTEXT, getWatchedPorts, summarizeScan } from '../../../agent/socket-poller.ts';
 import { convertSrvrToStatus } from '../../../collectors/zookeeper/srvr.ts';
-import { quote, UsageError } from '../../../config/usage-error.ts';
 import type { QueryResults } from '../../../model/evidence.ts';
 import { type DnsAnswers, UNKNOWN_POD } from '../../../model/names.ts';
 import type { Profile } from '../../../model/profile.ts';
@@ -15,13 +14,17 @@ import type { ObservedMember, ObservedRead } from '../analyze/members.ts';
 import type { Overrides } from '../arguments.ts';
 import type { CollectedPod, Collection, PodRead } from './collection.ts';
 import { resolveProfile } from './detect-profile.ts';
+import { type Membership, resolveMembership } from './membership.ts';
 import { restorePodDetails } from './pod-details.ts';
 import { parseSocketTable } from './read-pod.ts';
 
 /** Parses the collected files and responses into the input of the analysis. */
 export function decodeCollection(collection: Collection, overrides: Overrides): EnsembleEvidence {
-  const { pods, profile } = collection;
-  const settings = buildEvaluationSettings(collection, overrides);
+  const detected = collection.profile;
+  const profile = resolveProfile(detected, overrides);
+  const membership = resolveMembership(collection, profile, overrides);
+  const { pods, size, ensemble } = membership;
+  const settings = buildEvaluationSettings(profile, ensemble, overrides);
   const names: DnsAnswers = new Map(
     pods.map(({ facts: { name, addresses } }) => [
       name,
@@ -30,11 +33,12 @@ export function decodeCollection(collection: Collection, overrides: Overrides): 
         : { kind: 'unpublished', addresses, atMs: 0, sinceMs: 0, deniedSinceMs: null },
     ]),
   );
-  const members = pods.map((pod) => decodeMember(pod, settings.profile, names));
-  const mismatch = detectProfileMismatch(members, settings.profile);
+  const members = pods.map((pod) => decodeMember(pod, profile, names, membership));
+  const mismatch = detectProfileMismatch(members, profile);
   return {
     ...collection,
-    profileBy: profile.kind === 'known' ? profile.by : profile.reason,
+    size,
+    profileBy: detected.kind === 'known' ? detected.by : detected.reason,
     damage: mismatch === null ? collection.damage : [...collection.damage, mismatch],
     settings,
     members,
@@ -42,10 +46,14 @@ export function decodeCollection(collection: Collection, overrides: Overrides): 
 }
 
 /** Builds the evaluation settings that all members share. */
-function buildEvaluationSettings(collection: Collection, overrides: Overrides): EvaluationSettings {
+function buildEvaluationSettings(
+  profile: Profile,
+  ensemble: Ensemble,
+  overrides: Overrides,
+): EvaluationSettings {
   return {
-    profile: resolveProfile(collection.profile, overrides),
-    ensemble: buildMemberList(collection, overrides.observers),
+    profile,
+    ensemble,
     podName: '',
     identity: UNKNOWN_POD,
     service: { from: 'none' },
@@ -56,36 +64,13 @@ function buildEvaluationSettings(collection: Collection, overrides: Overrides): 
   };
 }
 
-/**
- * Lists the members by name if all of them are known. Otherwise it returns only their number, if
- * that is known.
- */
-function buildMemberList({ pods, size }: Collection, observers: readonly string[]): Ensemble {
-  const names = pods.map(({ facts }) => facts.name);
-  const unknownName = observers.find((name) => !names.includes(name));
-  if (unknownName !== undefined) {
-    throw new UsageError(
-      `--observers: ${quote(unknownName)} is not a member; the members are ${names.join(', ')}`,
-    );
-  }
-  if (observers.length >= names.length) {
-    throw new UsageError('--observers leaves no voter; name only the observers');
-  }
-  if (size.kind === 'unknown') return { kind: 'unset' };
-  if (size.members !== names.length) {
-    return {
-      kind: 'size',
-      voters: Math.max(1, size.members - observers.length),
-      observers: observers.length,
-    };
-  }
-  return {
-    kind: 'members',
-    members: names.map((name) => ({ name, literal: false, observer: observers.includes(name) })),
-  };
-}
-
-function decodeMember(pod: CollectedPod, profile: Profile, names: DnsAnswers): ObservedMember {
+function decodeMember(
+  pod: CollectedPod,
+  profile: Profile,
+  names: DnsAnswers,
+  membership: Membership,
+): ObservedMember {
+  const own = membership.byPod.get(pod.facts.name);
   const [first, second] = pod.reads;
   const readings = pod.reads.map((read) => decodeRead(read, pod, profile, names));
   const read = [first, second].find(({ kind }) => kind === 'read');
@@ -101,6 +86,10 @@ function decodeMember(pod: CollectedPod, profile: Profile, names: DnsAnswers): O
     probe: pod.report,
     details: pod.details ?? restorePodDetails(pod.facts),
     log: pod.log,
+    server: pod.server?.status ?? null,
+    isSurplus: pod.isSurplus,
+    list: own?.list ?? null,
+    ensemble: own?.ensemble ?? membership.ensemble,
   };
 }
 
@@ -175,7 +164,9 @@ function buildQueryResults({ srvr, server, envoy }: CollectedPod, atMs: number):
   return {
     // A failed request says nothing about the server, because the port-forward itself may have
     // failed.
-    server: server === null ? fromSrvr : { ...server, atMs },
+    // The member list has already been translated to pod names and applied to the settings.
+    server:
+      server === null ? fromSrvr : { ...server, status: { ...server.status, members: null }, atMs },
     srvr: srvr === null || srvr.kind === 'failed' ? null : { answer: srvr, atMs },
     envoy: envoy === null ? null : { answer: envoy, atMs },
     peers: null,

@@ -24,6 +24,8 @@ export interface LocatedEnsemble {
   readonly size: EnsembleSize;
   /** The names of all members in ordinal order, including members whose pod is missing. */
   readonly names: readonly string[];
+  /** The existing pods whose ordinal is outside the StatefulSet's `replicas`. */
+  readonly surplus: readonly string[];
   readonly pods: readonly PodObject[];
   /** The readable ConfigMaps that the pods mount or take environment variables from. */
   readonly configMaps: readonly ConfigMapObject[];
@@ -106,26 +108,37 @@ function listStatefulSetMembers(set: StatefulSetObject, pods: readonly PodObject
   const names = Array.from({ length: Math.min(members, MAX_MEMBERS + 1) }, (_, at) =>
     [metadata.name, first + at].join('-'),
   );
-  const beyond = pods.filter((pod) => !names.includes(pod.metadata.name));
+  // A pod that waits to be deleted after a scale-down still votes, and can even be the leader.
+  const surplus = listPodNames(pods).filter((name) => !names.includes(name));
+  const source = surplus.length === 0 ? 'replicas' : 'pods';
   return {
     namespace: metadata.namespace ?? null,
     set,
-    size: { kind: 'known', members, by: `replicas of statefulset/${metadata.name}` },
-    names,
+    size: {
+      kind: 'known',
+      members: members + surplus.length,
+      by: `${source} of statefulset/${metadata.name}`,
+    },
+    names: [...names, ...surplus],
+    surplus,
     pods,
-    gaps: beyond.map(
-      (pod) => `pod ${pod.metadata.name} is beyond the ${members} replicas and is left out`,
-    ),
+    gaps: [],
   };
 }
 
+function listPodNames(pods: readonly PodObject[]): string[] {
+  return pods
+    .map(({ metadata }) => metadata.name)
+    .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+}
+
 function listStandalonePods(pods: readonly PodObject[], size: EnsembleSize): FoundMembers {
-  const names = pods.map(({ metadata: { name } }) => name);
   return {
     namespace: pods[0]?.metadata.namespace ?? null,
     set: null,
     size,
-    names: names.sort((a, b) => a.localeCompare(b, 'en', { numeric: true })),
+    names: listPodNames(pods),
+    surplus: [],
     pods,
     gaps: [],
   };

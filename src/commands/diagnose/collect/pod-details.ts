@@ -1,8 +1,19 @@
 import type { PodObject } from '../../../kubernetes/objects.ts';
+import { readServerSettings } from '../../../kubernetes/server-settings.ts';
+import type { Profile } from '../../../model/profile.ts';
 import { MESH_CONTAINERS, runsSystem } from '../../../profiles/detect.ts';
+import { readDeclaredVoters } from '../../../profiles/from-settings.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
-import type { ContainerState, PodDetails, PodFacts } from './collection.ts';
-import { isProbeContainer, listLongRunningContainers, summarizeContainer } from './pods.ts';
+import type { CollectedPod, ContainerState, PodDetails, PodFacts } from './collection.ts';
+import type { LocatedEnsemble } from './locate.ts';
+import {
+  isProbeContainer,
+  listConfigMapNames,
+  listLongRunningContainers,
+  MISSING_POD_FACTS,
+  readPodFacts,
+  summarizeContainer,
+} from './pods.ts';
 
 /** An older termination does not explain the state of a running container. The longest restart backoff is 5 minutes. */
 const RECENT_EXIT_MS = 600_000;
@@ -15,7 +26,7 @@ export const NO_DETAILS: PodDetails = {
 };
 
 /** Returns the container that runs the server. If no container is recognized, it is the first one that could be. */
-export function findServerContainer({ spec }: PodObject, profileName: string) {
+function findServerContainer({ spec }: PodObject, profileName: string) {
   const candidates = spec.containers.filter(({ name }) => !isKnownSidecar(name));
   return (
     candidates.find((container) => runsSystem(profileName, summarizeContainer(container))) ??
@@ -27,7 +38,57 @@ function isKnownSidecar(name: string): boolean {
   return isProbeContainer({ name }) || MESH_CONTAINERS.has(name);
 }
 
-export function readPodDetails(pod: PodObject, profileName: string, nowMs: number): PodDetails {
+/** Creates the entry for a member whose pod does not exist. */
+export function createMissingPod(name: string): CollectedPod {
+  const read = { kind: 'failed', why: 'not-running', reason: 'the pod does not exist' } as const;
+  return {
+    facts: { ...MISSING_POD_FACTS, name },
+    details: NO_DETAILS,
+    configuredMembers: null,
+    revision: null,
+    isSurplus: false,
+    reads: [read, read],
+    log: null,
+    server: null,
+    srvr: null,
+    envoy: null,
+    report: null,
+  };
+}
+
+/** Extracts everything that the Kubernetes objects show about a pod at the time `at`. */
+export function describePod(
+  pod: PodObject,
+  { configMaps, surplus }: LocatedEnsemble,
+  profile: Profile,
+  at: string,
+) {
+  const server = findServerContainer(pod, profile.name);
+  const mounted = configMaps.filter(({ metadata }) =>
+    listConfigMapNames(pod).includes(metadata.name),
+  );
+  const settings = readServerSettings(
+    server === undefined ? [] : [server],
+    mounted,
+    mounted,
+  ).flat();
+  const { listed, isComplete } = readDeclaredVoters(profile.name, settings);
+  const members = listed.map(({ host, isObserver }) => ({
+    hosts: [host],
+    voter: !isObserver,
+    self: false,
+  }));
+  return {
+    facts: readPodFacts(pod),
+    details: readPodDetails(pod, profile.name, Date.parse(at)),
+    configuredMembers: isComplete ? members : null,
+    revision: pod.metadata.labels?.['controller-revision-hash'] ?? null,
+    isSurplus: surplus.includes(pod.metadata.name),
+    log: null,
+  };
+}
+
+function readPodDetails(pod: PodObject, profileName: string, nowMs: number): PodDetails {
   const { metadata, status } = pod;
   const findFailedCondition = (type: string) =>
     status.conditions?.find((condition) => condition.type === type && condition.status === 'False');

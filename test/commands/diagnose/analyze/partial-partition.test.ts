@@ -15,7 +15,7 @@ function path(a: string, b: string, kind: NetworkPath['kind']): NetworkPath {
 const HUB = [path('zk-0', 'zk-1', 'connected'), path('zk-0', 'zk-2', 'connected')];
 const CUT = path('zk-1', 'zk-2', 'cut');
 
-test('a pair that is cut while a third member is connected with both names all three', () => {
+test('a partial partition names the pair and the member that reaches both', () => {
   const { causes, paths } = findPartialPartitionCause([...HUB, CUT], around);
   assert.deepEqual(paths, [CUT]);
   assert.deepEqual(
@@ -35,13 +35,13 @@ test('a pair that is cut while a third member is connected with both names all t
   assert.equal(lost.causes[0]?.severity, 'critical');
 });
 
-test('no connection, a half-open one, or a direction alone is no partial partition', () => {
+test('an absent, half-open or one-way connection is not a partial partition', () => {
   for (const kind of ['not-connected', 'half-open', 'unknown', 'one-way'] as const) {
     const { causes } = findPartialPartitionCause([...HUB, path('zk-1', 'zk-2', kind)], around);
     assert.deepEqual(causes, [], kind);
   }
 });
 
-test('without a member that is connected with both it is a partition, which is said elsewhere', () => {
+test('a partition is not partial unless a member reaches both sides', () => {
   assert.deepEqual(findPartialPartitionCause([CUT, ...HUB.slice(1)], around).causes, []);
 });

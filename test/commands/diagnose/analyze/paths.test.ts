@@ -79,13 +79,13 @@ function between(a: Said, b: Said) {
   return path;
 }
 
-test('a connection that both ends hold without trouble is one', () => {
+test('a path is connected if both ends have a healthy connection', () => {
   const path = between({ first: [there], second: [there] }, { first: [back], second: [back] });
   assert.equal(path.kind, 'connected');
   assert.equal(between({ first: [], second: [] }, { first: [], second: [] }).kind, 'not-connected');
 });
 
-test('a connection is half-open only where one end lacks it in both reads, 2 s apart', () => {
+test('a connection is half-open only if one end lacks it in two reads that are 2 s apart', () => {
   const none = { first: [], second: [] };
   const held = { first: [there], second: [there] };
   const path = between(held, none);
@@ -104,7 +104,7 @@ test('a connection is half-open only where one end lacks it in both reads, 2 s a
   assert.equal(between(held, { ...none, mesh: 'unknown' }).kind, 'unknown');
 });
 
-test('where NAT is in use, rows of two ends are not compared', () => {
+test('the two ends are not compared if NAT is in use', () => {
   const throughNode: Row = { from: `${B}:2888`, to: '192.168.0.9:31000' };
   const path = between(
     { first: [there], second: [there] },
@@ -114,7 +114,7 @@ test('where NAT is in use, rows of two ends are not compared', () => {
   assert.match(path.reason, /b has a connection with 192\.168\.0\.9/);
 });
 
-test('what is unacknowledged here and not received there is lost in that direction', () => {
+test('unacknowledged data shows packet loss in its direction', () => {
   const path = between(
     { first: [there], second: [again(there)] },
     { first: [back], second: [back] },
@@ -124,7 +124,7 @@ test('what is unacknowledged here and not received there is lost in that directi
   assert.equal(path.otherArrives, false);
 });
 
-test('where both ends send again, both directions may be lost, unless one end saw repeated data', () => {
+test('retransmissions at both ends show loss in both directions, unless one end receives duplicates', () => {
   const lossy = { first: [again(there)], second: [again(there)] };
   const back2 = { first: [again(back)], second: [again(back)] };
   assert.equal(between(lossy, back2).kind, 'cut');
@@ -134,7 +134,7 @@ test('where both ends send again, both directions may be lost, unless one end sa
   assert.equal(path.otherArrives, true);
 });
 
-test('a request that came in and whose answer does not arrive proves one direction', () => {
+test('a received SYN with a lost SYN-ACK proves one-way loss', () => {
   const asked = state({ from: `${B}:50000`, to: `${A}:3888` }, 'syn_sent');
   const answered = state({ from: `${A}:3888`, to: `${B}:50000` }, 'syn_recv');
   const path = between({ first: [], second: [answered] }, { first: [asked], second: [asked] });
@@ -143,7 +143,7 @@ test('a request that came in and whose answer does not arrive proves one directi
   assert.equal(path.otherArrives, true);
 });
 
-test('an attempt of one read alone is none that stays unanswered', () => {
+test('a connection attempt in only one read does not count as unanswered', () => {
   const asked = state({ from: `${A}:50000`, to: `${B}:3888` }, 'syn_sent');
   const none = { first: [], second: [] };
   assert.equal(between({ first: [], second: [asked] }, none).kind, 'not-connected');
@@ -152,13 +152,13 @@ test('an attempt of one read alone is none that stays unanswered', () => {
   assert.deepEqual(path.lost, { from: 'a', to: 'b' });
 });
 
-test('a single loss that is made good is no trouble', () => {
+test('a single successful retransmission is not packet loss', () => {
   const once: Row = { ...there, txQueueBytes: 50, timer: 'retransmit', retransmits: 1 };
   const path = between({ first: [there], second: [once] }, { first: [back], second: [back] });
   assert.equal(path.kind, 'connected');
 });
 
-test('groups are parted by ways that lose packets, and joined by those that are connected or not known', () => {
+test('lossy paths separate groups, and connected or unknown paths join them', () => {
   const path = (a: string, b: string, kind: 'connected' | 'cut' | 'unknown' | 'not-connected') => ({
     between: [a, b] as const,
     kind,

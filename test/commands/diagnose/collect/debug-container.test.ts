@@ -15,14 +15,14 @@ interface Added {
   readonly program: string;
 }
 
-/** What becomes of an ephemeral container: its state as Kubernetes has it, or the refusal of kubectl. */
+/** The resulting state of an ephemeral container, or the error of kubectl debug. */
 type Fate = (added: Added) => object | string;
 
 const RUNNING = { running: {} };
 const ENDED = { terminated: { reason: 'StartError', exitCode: 128 } };
 const REFUSED = { waiting: { reason: 'CreateContainerConfigError' } };
 
-/** A pod to which containers are added. */
+/** Creates a fake pod that accepts ephemeral containers. */
 function podWith(fate: Fate) {
   const added: Added[] = [];
   let nowMs = 0;
@@ -39,7 +39,9 @@ function podWith(fate: Fate) {
       const option = (name: string): string =>
         words.find((word) => word.startsWith(`--${name}=`))?.replace(/^.*?=/, '') ?? '';
       const one = {
-        ...{ name: option('container'), image: option('image'), profile: option('profile') },
+        name: option('container'),
+        image: option('image'),
+        profile: option('profile'),
         program: words[words.indexOf('--') + 1] ?? '',
       };
       added.push(one);
@@ -67,7 +69,7 @@ function podWith(fate: Fate) {
   return { added, add };
 }
 
-test('an image with a sleep is read by its cat, and the container is used again', async () => {
+test('a general-purpose image reads with cat, and its container is reused', async () => {
   const { added, add } = podWith(() => RUNNING);
   const first = await add('busybox');
   assert.equal(typeof first === 'object' && first.program, 'cat');
@@ -79,7 +81,7 @@ test('an image with a sleep is read by its cat, and the container is used again'
   assert.equal(added.length, 1);
 });
 
-test("the project's own image, under whatever registry, is read by its Node.js", async () => {
+test('the quorum-probe image reads with Node.js, regardless of its registry', async () => {
   for (const image of [
     'quorum-probe:1',
     'ghcr.io/a/quorum-probe',
@@ -92,12 +94,12 @@ test("the project's own image, under whatever registry, is read by its Node.js",
       added.map(({ program }) => program),
       ['/nodejs/bin/node'],
     );
-    // A container of another image's way would be taken for what its name says.
+    // The container's name records which program it uses.
     assert.deepEqual(await add('busybox'), first);
   }
 });
 
-test('an image without a sleep is told what it lacks', async () => {
+test('the error for an image without sleep names the required programs', async () => {
   const why = await podWith(() => ENDED).add('scratch');
   assert.equal(
     why,
@@ -105,7 +107,7 @@ test('an image without a sleep is told what it lacks', async () => {
   );
 });
 
-test('an image that runs as root is tried without the restriction', async () => {
+test('an image that runs as root is retried with the baseline profile', async () => {
   const { added, add } = podWith(({ profile }) => (profile === 'baseline' ? RUNNING : REFUSED));
   assert.equal(typeof (await add('busybox')), 'object');
   assert.deepEqual(
@@ -114,14 +116,14 @@ test('an image that runs as root is tried without the restriction', async () => 
   );
 });
 
-test('a right that is missing is told once', async () => {
+test('a missing RBAC permission is reported once', async () => {
   const words =
     'Error from server (Forbidden): pods "zk-0" is forbidden: User "x" cannot patch resource "pods/ephemeralcontainers"';
   const answer = await podWith(() => words).add('busybox');
   assert.equal(String(answer).match(/cannot patch .*ephemeralcontainers/g)?.length, 1);
 });
 
-test('an image that cannot be pulled, and one that never starts, are told', async () => {
+test('a failed image pull and a start timeout are reported', async () => {
   const pull = podWith(() => ({ waiting: { reason: 'ErrImagePull' } }));
   const pulled = await pull.add('nowhere/x');
   assert.match(String(pulled), /ErrImagePull/);

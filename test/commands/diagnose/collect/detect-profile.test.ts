@@ -35,7 +35,7 @@ const probe = (name: string, port: number, profile: string | null): object => ({
   env: profile === null ? [] : [{ name: PROBE_ENV, value: profile }],
 });
 
-test('of two probes in one pod the one of the system is asked', () => {
+test('if a pod has two probes, the one that watches the diagnosed system is queried', () => {
   const both = [
     probe('quorum-probe', 4888, 'nifi'),
     probe('quorum-probe-zookeeper', 4889, 'zookeeper'),
@@ -45,12 +45,12 @@ test('of two probes in one pod the one of the system is asked', () => {
   assert.equal(portIn(both, 'etcd'), null);
 });
 
-test('a probe that names no profile may be of any system, and a pod without one is not asked', () => {
+test('a probe without a profile matches any system, and a pod without a probe has no probe port', () => {
   assert.equal(portIn([probe('quorum-probe', 4890, null)], 'etcd'), 4890);
   assert.equal(portIn([], 'etcd'), null);
 });
 
-test('the ports of a server are those of its configuration, whatever its container declares', () => {
+test('configured ports take precedence over declared container ports', () => {
   const container = { name: 'zk', image: 'zookeeper:3.9', ports: [{ containerPort: 2181 }] };
   const volumes = [{ name: 'conf', configMap: { name: 'zk' } }];
   const pods = selectPods([

@@ -18,7 +18,7 @@ import {
   runDiagnoseWith,
 } from '../fake-cluster.ts';
 
-/** A saved folder of a healthy ensemble. */
+/** Saves a healthy ensemble to a new folder. */
 async function saved(t: Parameters<typeof createTempFolder>[0]): Promise<string> {
   const folder = join(createTempFolder(t), 'saved');
   const { code } = await runDiagnose(loadCapturedCluster('none-basic', 'healthy', 'healthy'), [
@@ -30,7 +30,7 @@ async function saved(t: Parameters<typeof createTempFolder>[0]): Promise<string>
   return folder;
 }
 
-/** Everything that a folder can suffer, what is done to it and the line that says so. */
+/** Each case damages a saved folder and gives the expected message. */
 const DAMAGE: readonly (readonly [string, (folder: string) => void, RegExp])[] = [
   [
     'a pod is missing',
@@ -81,7 +81,7 @@ const DAMAGE: readonly (readonly [string, (folder: string) => void, RegExp])[] =
   ],
   [
     'a table is huge',
-    // A hole of the file system: it takes no room there.
+    // A sparse file takes no disk space.
     (folder) => truncateSync(join(folder, 'pods/zookeeper-0/read-2/net/tcp'), 1_000_000_000_000),
     /read-2\/net\/tcp cannot be read \(.*1000000000000 bytes.*\)$/,
   ],
@@ -97,7 +97,7 @@ const DAMAGE: readonly (readonly [string, (folder: string) => void, RegExp])[] =
 ];
 
 for (const [title, damage, line] of DAMAGE) {
-  test(`a folder of which ${title} is never judged as a whole`, async (t) => {
+  test(`a saved folder gets no verdict if ${title}`, async (t) => {
     const folder = await saved(t);
     damage(folder);
     const { code, first, error } = await runDiagnoseWith(['--from', folder]);
@@ -107,7 +107,7 @@ for (const [title, damage, line] of DAMAGE) {
   });
 }
 
-/** What may stand in `collection.json` in its place, and the line that says so. */
+/** Each case replaces the content of `collection.json` and gives the expected error. */
 const INDEXES: readonly (readonly [string, (text: string) => string, RegExp])[] = [
   ['cut', (text) => text.slice(0, text.length / 2), /is not JSON: it was truncated or modified$/],
   ['empty', () => '', /is not JSON/],
@@ -161,7 +161,7 @@ for (const [title, change, line] of INDEXES) {
   });
 }
 
-test('an index that is elsewhere, or huge, is refused in one line', async (t) => {
+test('an index that is too large or outside the folder is refused', async (t) => {
   const folder = await saved(t);
   const path = join(folder, 'collection.json');
   renameSync(path, `${folder}.json`);
@@ -187,7 +187,7 @@ test('a folder may be given by a symbolic link', async (t) => {
   assert.equal(code, 0);
 });
 
-test('a folder whose tables are of another system than it says is never judged', async (t) => {
+test('a folder whose sockets do not match its profile gets no verdict', async (t) => {
   const folder = await saved(t);
   const path = join(folder, 'collection.json');
   const text = readFileSync(path, 'utf8');
@@ -200,7 +200,7 @@ test('a folder whose tables are of another system than it says is never judged',
   );
 });
 
-test('a folder with a name that would steer the terminal is named plainly', async (t) => {
+test('control characters in the folder name are escaped', async (t) => {
   const { code, error } = await runDiagnoseWith([
     '--from',
     join(createTempFolder(t), '\u001b[2J\nx'),
@@ -210,7 +210,7 @@ test('a folder with a name that would steer the terminal is named plainly', asyn
   assert.doesNotMatch(error.trimEnd(), /\p{C}/u);
 });
 
-test('an index without one of the pods is not healthy, as the StatefulSet has more', async (t) => {
+test('an index that lacks one of the replicas is not healthy', async (t) => {
   const folder = await saved(t);
   const path = join(folder, 'collection.json');
   const index: unknown = JSON.parse(readFileSync(path, 'utf8'));
@@ -222,7 +222,7 @@ test('an index without one of the pods is not healthy, as the StatefulSet has mo
   assert.equal(code, 2);
 });
 
-test('words in a folder cannot steer the terminal', async (t) => {
+test('control characters in a saved folder do not reach the terminal', async (t) => {
   const folder = await saved(t);
   const path = join(folder, 'collection.json');
   const text = readFileSync(path, 'utf8').replace(
@@ -235,7 +235,7 @@ test('words in a folder cannot steer the terminal', async (t) => {
   assert.doesNotMatch(out.replaceAll('\n', ''), /\p{C}/u);
 });
 
-test('whatever is changed in the index, the answer is a diagnosis or one line', async (t) => {
+test('any modified index gives either a diagnosis or a one-line error', async (t) => {
   const folder = await saved(t);
   const path = join(folder, 'collection.json');
   const before = readFileSync(path, 'utf8');

@@ -20,10 +20,13 @@ import {
 const SERVER = { name: 'zookeeper', image: 'zookeeper:3.9' };
 const PROXY = { name: 'istio-proxy', image: 'istio/proxyv2:1.31' };
 
-/** Counters of a pod in which nothing fails. */
+/** The TCP counters of a healthy pod. */
 const QUIET = join(CAPTURES, 'none-basic/healthy/0/net');
 
-/** A captured ensemble, whose proxies are asked through a port-forward or in their own containers. */
+/**
+ * Loads a captured ensemble whose proxies respond either through a port-forward or through kubectl
+ * exec.
+ */
 function inIstio(
   t: TestContext,
   situation: string,
@@ -75,7 +78,7 @@ const TARGET = 'statefulset/zookeeper';
 const RISK = 'NOT HEALTHY  3 of 3 voters are in a quorum that would not survive an election; ';
 const LOST = 'NOT HEALTHY  No quorum: it needs 2 of 3 voters; ';
 const REFUSED = `${LOST}the mesh refuses the members: `;
-const BY_NAME = 'the name or the appProtocol of these Service ports says HTTP';
+const BY_NAME = 'the name or the appProtocol of these Service ports';
 const BY_RULE = 'DestinationRule zookeeper in namespace mesh applies to';
 
 for (const [situation, first, excluded = {}] of [
@@ -84,7 +87,7 @@ for (const [situation, first, excluded = {}] of [
   ['latent-destinationrule-disable', `${RISK}${BY_RULE}`],
   [
     'strict-one-member-without-sidecar',
-    'NOT HEALTHY  2 of 3 voters are in a quorum that would not survive an election; no sidecar in zookeeper-2',
+    'NOT HEALTHY  2 of 3 voters are in a quorum that would not survive an election; there is no sidecar in zookeeper-2',
   ],
   ['loopback-delivery', `${LOST}the mesh delivers peer traffic to loopback on zookeeper-0`],
   ['ports-named-http', `${REFUSED}${BY_NAME}`],
@@ -94,17 +97,17 @@ for (const [situation, first, excluded = {}] of [
     `${REFUSED}the pods exclude these ports from redirection inbound, but not outbound`,
     { inbound: '2888,3888,4888' },
   ],
-  ['strict-one-member-without-sidecar-no-quorum', `${REFUSED}no sidecar in zookeeper-2`],
+  ['strict-one-member-without-sidecar-no-quorum', `${REFUSED}there is no sidecar in zookeeper-2`],
   ['two-servers-down', `${LOST}zookeeper-0 and zookeeper-1 are not running`],
   ['healthy-strict', 'HEALTHY  3 of 3 voters in quorum; it survives one failure'],
 ] as const) {
-  test(`the first line says what the mesh does: ${situation}`, async (t) => {
+  test(`the first line names the mesh fault: ${situation}`, async (t) => {
     const ran = await runDiagnose(inIstio(t, situation, 'forward', excluded), [TARGET]);
     assert.ok(ran.first.startsWith(first), ran.first);
   });
 }
 
-test('a proxy is asked in its own container where there is no port-forward', async (t) => {
+test('a mesh proxy is queried through kubectl exec if port-forwarding is forbidden', async (t) => {
   const cluster = inIstio(t, 'latent-ports-named-http', 'exec');
   const { first, calls, out } = await runDiagnose(cluster, [TARGET]);
   assert.ok(first.startsWith(`${RISK}${BY_NAME}`), first);
@@ -113,7 +116,7 @@ test('a proxy is asked in its own container where there is no port-forward', asy
   assert.doesNotMatch(out, /mesh proxy could not be queried/);
 });
 
-test('what the proxies said is in a saved folder too', async (t) => {
+test('a saved folder includes the responses of the mesh proxies', async (t) => {
   const folder = join(createTempFolder(t), 'saved');
   const cluster = inIstio(t, 'latent-ports-named-http', 'exec');
   const live = await runDiagnose(cluster, [TARGET, '--json', '--save', folder]);

@@ -8,7 +8,7 @@ import { createTempFolder } from '../fake-cluster.ts';
 
 const LIMITS = { timeoutMs: 20_000, maxBytes: 10_000 };
 
-/** A shell script in the place of kubectl. */
+/** Writes a shell script that acts as kubectl. */
 function script(t: TestContext, text: string): string {
   const path = join(createTempFolder(t), 'kubectl');
   writeFileSync(path, `#!/bin/sh\n${text}\n`);
@@ -22,13 +22,13 @@ function kubectl(t: TestContext, text: string, flags: readonly string[] = []) {
   return created;
 }
 
-test('the flags for the cluster stand behind the first word', async (t) => {
+test('the cluster flags follow the kubectl verb', async (t) => {
   const result = await kubectl(t, 'echo "$@"', ['--context=a b']).run(['get', 'pods'], LIMITS);
   assert.equal(result.kind, 'ok');
   assert.equal(result.out.toString(), 'get --context=a b pods\n');
 });
 
-test('a call that does not end is ended, and one that prints too much too', async (t) => {
+test('a call is killed if it exceeds the timeout or the output limit', async (t) => {
   const slow = await kubectl(t, 'exec sleep 600').run(['get'], { ...LIMITS, timeoutMs: 200 });
   assert.deepEqual(slow.kind === 'failed' && [slow.why, slow.reason], [
     'timeout',
@@ -41,7 +41,9 @@ test('a call that does not end is ended, and one that prints too much too', asyn
   ]);
 });
 
-/** What kubectl prints on standard error, the kind of failure and the line that is shown. */
+/**
+ * Each case has kubectl's standard error, the expected kind of failure and the expected message.
+ */
 const FAILURES: readonly (readonly [string, string, string])[] = [
   [
     'Error from server (Forbidden): pods "a" is forbidden: User "x" cannot get resource "pods"',
@@ -80,21 +82,21 @@ const FAILURES: readonly (readonly [string, string, string])[] = [
   ],
 ];
 
-for (const [words, why, reason] of FAILURES) {
-  test(`a failure is told apart by its words: ${why}`, async (t) => {
-    const quoted = words.replaceAll("'", "'\\''");
+for (const [stderr, why, reason] of FAILURES) {
+  test(`a failure is classified by its message: ${why}`, async (t) => {
+    const quoted = stderr.replaceAll("'", "'\\''");
     const text = `printf '%s\\n' '${quoted}' >&2; exit 1`;
     const result = await kubectl(t, text).run(['get'], LIMITS);
     assert.deepEqual(result.kind === 'failed' && [result.why, result.reason], [why, reason]);
   });
 }
 
-test('words that would steer the terminal are made plain', async (t) => {
+test('control characters in an error message are replaced', async (t) => {
   const result = await kubectl(t, "printf 'error: \\033[2Jx\\n' >&2; exit 1").run(['get'], LIMITS);
   assert.equal(result.kind === 'failed' && result.reason, '?[2Jx');
 });
 
-test('a port-forward gives the local port, and is ended when it is closed', async (t) => {
+test('a port-forward reports its local port, and closing it kills kubectl', async (t) => {
   const pidFile = join(createTempFolder(t), 'pid');
   const text = [
     `echo $$ > ${pidFile}`,
@@ -132,7 +134,7 @@ test('a port-forward that is refused or never opens gives its reason', async (t)
   assert.equal(await silent.forward('zk-0', 2181, 200), 'no port-forward within 0.2 s');
 });
 
-test('not more run at a time than are allowed, and all of them run', async (t) => {
+test('calls above the concurrency limit are queued and all complete', async (t) => {
   const own = kubectl(t, 'echo "$1"');
   const results = await Promise.all(
     Array.from({ length: 7 }, (_, at) => own.run([String(at)], LIMITS)),

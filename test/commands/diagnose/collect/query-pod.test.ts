@@ -21,8 +21,8 @@ const PROXY = { name: 'istio-proxy', image: 'istio/proxyv2:1.24' };
 const FORBIDDEN =
   'Error from server (Forbidden): pods "x" is forbidden: User "x" cannot create resource "pods/exec"';
 
-/** The healthy ensemble with other containers beside each server, and other answers of each pod. */
-function beside(
+/** Creates a healthy ensemble with extra containers and changed responses. */
+function createClusterWithSidecars(
   containers: readonly object[],
   change: (before: RecordedPod, name: string) => Partial<RecordedPod>,
 ): FakeCluster {
@@ -44,14 +44,14 @@ function http(body: string, status = '200 OK'): string {
   return `HTTP/1.1 ${status}\r\nContent-Type: application/json\r\n${length}\r\nConnection: close\r\n\r\n${body}`;
 }
 
-function reportOf(name: string, changes: Partial<Report> = {}): string {
+function serializeReport(name: string, changes: Partial<Report> = {}): string {
   const member = { name, addresses: [] };
   return JSON.stringify(createLeaderReport({ member, ...changes }));
 }
 
 test('the report of a probe in the pod comes through the port-forward', async () => {
-  const cluster = beside([PROBE], ({ forward }, name) => ({
-    forward: { ...forward, 4888: http(reportOf(name)) },
+  const cluster = createClusterWithSidecars([PROBE], ({ forward }, name) => ({
+    forward: { ...forward, 4888: http(serializeReport(name)) },
   }));
   const { health, members, gaps } = await diagnoseAsJson(cluster);
   assert.equal(health, 'healthy');
@@ -62,8 +62,10 @@ test('the report of a probe in the pod comes through the port-forward', async ()
   }
 });
 
-test('without a port-forward the tables are judged alone, and what was not asked is told', async () => {
-  const { health, gaps } = await diagnoseAsJson(beside([], () => ({ forward: undefined })));
+test('without port-forwarding, the sockets decide and the skipped queries are listed', async () => {
+  const { health, gaps } = await diagnoseAsJson(
+    createClusterWithSidecars([], () => ({ forward: undefined })),
+  );
   assert.equal(health, 'healthy');
   assert.deepEqual(
     gaps,
@@ -74,8 +76,8 @@ test('without a port-forward the tables are judged alone, and what was not asked
   );
 });
 
-test('a probe that lets nobody in is one line, and the tables are judged without it', async () => {
-  const cluster = beside([PROBE], ({ forward }) => ({
+test('a probe that requires a password is listed as a gap', async () => {
+  const cluster = createClusterWithSidecars([PROBE], ({ forward }) => ({
     forward: { ...forward, 4888: http('', '401 Unauthorized') },
   }));
   const { health, members, gaps } = await diagnoseAsJson(cluster);
@@ -85,10 +87,10 @@ test('a probe that lets nobody in is one line, and the tables are judged without
   assert.equal(gaps[0], 'zookeeper-0: the probe requires a password (HTTP status 401)');
 });
 
-test('where no container may be entered, the probes are heard and nothing is called healthy', async () => {
-  const cluster = beside([PROBE], ({ forward }, name) => ({
+test('without pods/exec, the probe reports are shown but the health is unknown', async () => {
+  const cluster = createClusterWithSidecars([PROBE], ({ forward }, name) => ({
     exec: FORBIDDEN,
-    forward: { ...forward, 4888: http(reportOf(name)) },
+    forward: { ...forward, 4888: http(serializeReport(name)) },
   }));
   const { code, first, out } = await runDiagnose(cluster, [TARGET]);
   assert.equal(code, 2);
@@ -99,10 +101,13 @@ test('where no container may be entered, the probes are heard and nothing is cal
   assert.match(out, /^zookeeper-1 .*\(its probe\) +healthy/m);
 });
 
-test('a probe that reports its member as broken is never overruled by well-looking tables', async () => {
+test('healthy sockets do not overrule a probe that reports a broken member', async () => {
   const broken = { verdict: 'broken', inQuorum: false, role: 'looking' } as const;
-  const cluster = beside([PROBE], ({ forward }, name) => ({
-    forward: { ...forward, 4888: http(reportOf(name, name === 'zookeeper-1' ? broken : {})) },
+  const cluster = createClusterWithSidecars([PROBE], ({ forward }, name) => ({
+    forward: {
+      ...forward,
+      4888: http(serializeReport(name, name === 'zookeeper-1' ? broken : {})),
+    },
   }));
   const { code, first, out } = await runDiagnose(cluster, [TARGET]);
   assert.equal(code, 1);
@@ -110,23 +115,23 @@ test('a probe that reports its member as broken is never overruled by well-looki
   assert.match(out, /its probe reports the role looking, not in the quorum/);
 });
 
-test('where no container has a cat, the tables are read by the Node.js of the probe', async () => {
-  const cluster = beside([PROBE], ({ forward }, name) => ({
+test('the probe container reads the sockets if no container has cat', async () => {
+  const cluster = createClusterWithSidecars([PROBE], ({ forward }, name) => ({
     containers: [],
-    forward: { ...forward, 4888: http(reportOf(name)) },
+    forward: { ...forward, 4888: http(serializeReport(name)) },
   }));
   const { health, members } = await diagnoseAsJson(cluster);
   assert.equal(health, 'healthy');
   assert.ok(members.every(({ container }) => container === 'quorum-probe'));
   const alone = await runDiagnose(
-    beside([], () => ({ containers: [] })),
+    createClusterWithSidecars([], () => ({ containers: [] })),
     [TARGET],
   );
   assert.equal(alone.code, 2);
   assert.match(alone.out, /zookeeper-0 could not be read: container zookeeper: it has no cat/);
 });
 
-test('the admin of the mesh proxy is asked through the port-forward', async () => {
+test('the admin interface of the mesh proxy is queried through a port-forward', async () => {
   const answers: readonly (readonly [RegExp, string])[] = [
     [/^GET \/server_info/, 'server_info'],
     [/^GET \/clusters/, 'cluster-statuses'],
@@ -135,18 +140,20 @@ test('the admin of the mesh proxy is asked through the port-forward', async () =
   ];
   const admin = (request: string): string =>
     http(readEnvoyFixture(answers.find(([asked]) => asked.test(request))?.[1] ?? ''));
-  const cluster = beside([PROXY], ({ forward }) => ({ forward: { ...forward, 15000: admin } }));
+  const cluster = createClusterWithSidecars([PROXY], ({ forward }) => ({
+    forward: { ...forward, 15000: admin },
+  }));
   const { members, gaps } = await diagnoseAsJson(cluster);
   assert.deepEqual(gaps, []);
   assert.ok(members.every(({ report }) => report?.asked.envoy?.state === 'answered'));
-  const silent = beside([PROXY], () => ({}));
+  const silent = createClusterWithSidecars([PROXY], () => ({}));
   const without = await diagnoseAsJson(silent);
   assert.equal(without.gaps.length, 3);
   assert.match(
     without.gaps[0] ?? '',
     /^zookeeper-0: the mesh proxy did not respond on port 15000: /,
   );
-  // The server is asked all the same, through another port-forward.
+  // The server is still queried, because it has its own port-forward.
   assert.ok(without.members.every(({ report }) => report?.asked.srvr?.state === 'serving'));
   const { calls } = await runDiagnose(silent, [TARGET]);
   assert.equal(calls.filter((line) => line.startsWith('port-forward zookeeper-0')).length, 2);

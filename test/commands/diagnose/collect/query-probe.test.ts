@@ -10,7 +10,7 @@ import { skipWithout } from '../../../support/tools.ts';
 
 const skip = skipWithout('openssl');
 
-/** The port of a probe that answers with a status and its report. */
+/** Starts a fake probe that responds with the given status and a report, and returns its port. */
 async function probe(
   t: TestContext,
   { status = 200, clientAuth }: { status?: number; clientAuth?: ClientAuthType },
@@ -22,7 +22,9 @@ async function probe(
       ? undefined
       : createTlsServerFactory({
           config: { clientAuth, minVersion: 'TLSv1.2', maxVersion: 'TLSv1.3' },
-          ...{ cert: signer.textOf(cert), key: signer.textOf(key), ca: signer.textOf(signer.ca) },
+          cert: signer.textOf(cert),
+          key: signer.textOf(key),
+          ca: signer.textOf(signer.ca),
         });
   const server = await listen(
     (_, response) => {
@@ -30,7 +32,9 @@ async function probe(
       response.end(JSON.stringify(createLeaderReport()));
     },
     {
-      ...{ host: '127.0.0.1', port: 0, ...(by && { factory: by }) },
+      host: '127.0.0.1',
+      port: 0,
+      ...(by && { factory: by }),
       onError: (error) => assert.fail(error),
     },
   );
@@ -38,7 +42,7 @@ async function probe(
   return server.port;
 }
 
-test('a probe is asked in plain HTTP, and by TLS where it speaks that', { skip }, async (t) => {
+test('a probe is queried over HTTP, or over HTTPS if it uses TLS', { skip }, async (t) => {
   for (const clientAuth of [undefined, 'NoClientCert', 'RequestClientCert'] as const) {
     const port = await probe(t, clientAuth === undefined ? {} : { clientAuth });
     const answer = await fetchProbeReport('zk-0', port);
@@ -46,7 +50,7 @@ test('a probe is asked in plain HTTP, and by TLS where it speaks that', { skip }
   }
 });
 
-test('what keeps diagnose out of a probe is named', { skip }, async (t) => {
+test('the error says why a probe rejected the request', { skip }, async (t) => {
   const locked = await probe(t, { clientAuth: 'RequireAndVerifyClientCert' });
   const answer = await fetchProbeReport('zk-0', locked);
   assert.match(String(answer), /^the probe requires a client certificate \(/);

@@ -56,7 +56,6 @@ const SIGNATURES = [
   ...new Set([...PROFILES.values()].flatMap(({ logs }) => logs?.signatures ?? [])),
 ];
 
-
 test('a remedy checks the quorum before it moves data, and never deletes data', () => {
   for (const { code, remedy } of SIGNATURES) {
     assert.doesNotMatch(remedy, /\b(?:delete|rm)\b/i, code);

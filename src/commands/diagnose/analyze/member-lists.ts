@@ -1,0 +1,149 @@
+import { findMostFrequent } from '../../../model/collections.ts';
+import { getFirstDnsLabel } from '../../../model/format.ts';
+import type { Profile } from '../../../model/profile.ts';
+import type { ServerMember } from '../../../model/server-status.ts';
+import type { CollectedPod } from '../collect/collection.ts';
+
+/** One member's view of the membership, with host names translated to pod names. */
+export interface MemberList {
+  /** An `assumed` list is inferred from the other pods. */
+  readonly source: 'server' | 'configuration' | 'probe' | 'assumed';
+  /** The voters in this StatefulSet, including those whose pods do not exist. */
+  readonly voters: readonly string[];
+  readonly observers: readonly string[];
+  /** The number of further voters that match no pod, such as members in another cluster. */
+  readonly externalVoters: number;
+}
+
+export interface MemberLists {
+  /** The list that defines the quorum: the leader's, or else the most common one. */
+  readonly reference: MemberList;
+  readonly byPod: ReadonlyMap<string, MemberList>;
+}
+
+/** Determines each pod's member list. Returns null if no server, configuration or probe provides one. */
+export function resolveMemberLists(
+  pods: readonly CollectedPod[],
+  { quorum }: Profile,
+): MemberLists | null {
+  const fromServers = pods.flatMap((pod) => {
+    const entries = pod.server?.status.members;
+    return entries ? [{ pod, list: translateList('server', entries, pod, pods) }] : [];
+  });
+  const byPod = new Map(fromServers.map(({ pod, list }) => [pod.facts.name, list]));
+  // Other systems replicate their membership, so their configuration shows only how the cluster started.
+  for (const pod of quorum.kind === 'hub' ? pods : []) {
+    const { name } = pod.facts;
+    if (byPod.has(name)) continue;
+    // A ConfigMap can change after a pod has read it, so a server of the same revision is the better source.
+    const sibling = fromServers.find(
+      ({ pod: other, list }) => other.revision === pod.revision && includesMember(list, name),
+    );
+    const list = sibling
+      ? { ...sibling.list, source: 'assumed' as const }
+      : readConfiguredList(pod, pods);
+    if (list !== null) byPod.set(name, list);
+  }
+  const leaders = fromServers.filter(({ pod }) => pod.server?.status.role === 'leader');
+  const preferred = (leaders.length === 1 ? leaders : fromServers).map(({ list }) => list);
+  const candidates = preferred.length > 0 ? preferred : [...byPod.values()];
+  const [mostCommon] = findMostFrequent(candidates.map(formatVoters));
+  const reference = candidates.find((list) => formatVoters(list) === mostCommon);
+  return reference === undefined ? null : { reference, byPod };
+}
+
+export function includesMember({ voters, observers }: MemberList, name: string): boolean {
+  return voters.includes(name) || observers.includes(name);
+}
+
+export function formatVoters({ voters, externalVoters }: MemberList): string {
+  return [...voters, ...(externalVoters === 0 ? [] : [`${externalVoters} elsewhere`])].join(', ');
+}
+
+function readConfiguredList(pod: CollectedPod, pods: readonly CollectedPod[]): MemberList | null {
+  const { configuredMembers, report, facts } = pod;
+  if (configuredMembers !== null) {
+    const list = translateList('configuration', configuredMembers, pod, pods);
+    // A list without this pod, or with unknown hosts, is probably a template that a script completes.
+    if (list.externalVoters === 0 && includesMember(list, facts.name)) return list;
+  }
+  if (report === null || report.quorum.size !== report.peers.entries.length + 1) return null;
+  const hosts = [facts.name, ...report.peers.entries.map(({ name }) => name)];
+  const list = translateList(
+    'probe',
+    hosts.map((host) => ({ hosts: [host], voter: true, self: false })),
+    pod,
+    pods,
+  );
+  // After a scale-down, a probe can still be configured with members that the servers have removed.
+  const allExist = list.voters.every((name) => pods.some((other) => other.facts.name === name));
+  return allExist && list.externalVoters === 0 ? list : null;
+}
+
+function translateList(
+  source: MemberList['source'],
+  entries: readonly ServerMember[],
+  owner: CollectedPod,
+  pods: readonly CollectedPod[],
+): MemberList {
+  const names = matchEntriesToPods(entries, owner, pods);
+  const listNames = (voter: boolean) =>
+    entries
+      .flatMap((entry) => (entry.voter === voter ? (names.get(entry) ?? []) : []))
+      .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+  return {
+    source,
+    voters: listNames(true),
+    observers: listNames(false),
+    externalVoters: entries.filter((entry) => entry.voter && !names.has(entry)).length,
+  };
+}
+
+function matchEntriesToPods(
+  entries: readonly ServerMember[],
+  owner: CollectedPod,
+  pods: readonly CollectedPod[],
+): Map<ServerMember, string> {
+  const names = new Map<ServerMember, string>();
+  const unlisted = new Set(pods.map(({ facts }) => facts.name));
+  const assign = (entry: ServerMember | undefined, name: string | undefined): void => {
+    if (entry && name && !names.has(entry) && unlisted.delete(name)) names.set(entry, name);
+  };
+  assign(
+    entries.find(({ self }) => self),
+    owner.facts.name,
+  );
+  for (const { facts } of pods) {
+    const isOwnHost = (host: string) =>
+      facts.addresses.includes(host) || getFirstDnsLabel(host) === facts.name;
+    assign(
+      entries.find(({ hosts }) => hosts.some(isOwnHost)),
+      facts.name,
+    );
+  }
+  // A server may list itself under a wildcard address.
+  assign(
+    entries.find(({ hosts }) => hosts.length === 0),
+    owner.facts.name,
+  );
+  // If as many entries as pods remain, the entries are other names of those pods, such as per-pod Services.
+  const unmatched = entries.filter((entry) => !names.has(entry));
+  const aliases = [unmatched, unmatched.filter(({ voter }) => voter)].find(
+    ({ length }) => length === unlisted.size,
+  );
+  for (const [index, name] of [...unlisted].entries()) assign(aliases?.[index], name);
+  // A host that differs from a pod's host only in its ordinal is a pod that does not exist.
+  const patterns = new Set([...names.keys()].flatMap(({ hosts }) => hosts.map(removeOrdinal)));
+  for (const entry of unmatched.filter((other) => !names.has(other))) {
+    const label = getFirstDnsLabel(
+      entry.hosts.find((host) => patterns.has(removeOrdinal(host))) ?? '',
+    );
+    const isNew = !pods.some(({ facts }) => facts.name === label);
+    if (isNew && removeOrdinal(label) === removeOrdinal(owner.facts.name)) names.set(entry, label);
+  }
+  return names;
+}
+
+function removeOrdinal(host: string): string {
+  return host.replace(/^([^.]+)-\d+(?=\.|$)/, '$1-');
+}

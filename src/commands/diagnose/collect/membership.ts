@@ -1,0 +1,95 @@
+import { quote, UsageError } from '../../../config/usage-error.ts';
+import type { Profile } from '../../../model/profile.ts';
+import type { Ensemble } from '../../../model/settings.ts';
+import { type MemberList, resolveMemberLists } from '../analyze/member-lists.ts';
+import type { Overrides } from '../arguments.ts';
+import type { Collection } from './collection.ts';
+import { createMissingPod } from './pod-details.ts';
+
+export interface Membership extends Pick<Collection, 'pods' | 'size'> {
+  /** The members against which a pod without a list of its own is evaluated. */
+  readonly ensemble: Ensemble;
+  readonly byPod: ReadonlyMap<string, { readonly list: MemberList; readonly ensemble: Ensemble }>;
+}
+
+/**
+ * Determines who belongs to the ensemble. `--members` and `--ensemble-size` take precedence over the members' own
+ * lists, and `replicas` is the fallback. Voters without a pod are added to the pods.
+ */
+export function resolveMembership(
+  collection: Collection,
+  profile: Profile,
+  { observers }: Overrides,
+): Membership {
+  const { size } = collection;
+  const fallback = buildEnsembleFromPods(collection, observers);
+  const isOverridden = size.kind === 'known' && size.by.startsWith('--');
+  const lists = isOverridden ? null : resolveMemberLists(collection.pods, profile);
+  if (lists === null) return { pods: collection.pods, size, ensemble: fallback, byPod: new Map() };
+  const existing = collection.pods.map(({ facts }) => facts.name);
+  const names = [
+    ...new Set([...existing, ...[...lists.byPod.values()].flatMap(({ voters }) => voters)]),
+  ];
+  // If `replicas` is known, the collection already contains every pod that the controller will create.
+  const missing = names
+    .slice(existing.length)
+    .map((name) => ({ ...createMissingPod(name), isSurplus: size.kind === 'known' }));
+  const { reference } = lists;
+  const members = names.length + reference.externalVoters;
+  return {
+    pods: [...collection.pods, ...missing],
+    size:
+      size.kind === 'known' && size.members === members
+        ? size
+        : { kind: 'known', members, by: `member list of the ${reference.source}` },
+    ensemble: buildEnsembleFromList(reference, names),
+    byPod: new Map(
+      [...lists.byPod].map(([name, list]) => [
+        name,
+        { list, ensemble: buildEnsembleFromList(list, names) },
+      ]),
+    ),
+  };
+}
+
+/** A pod that is not in the list is treated as an observer, because it may connect but has no vote. */
+function buildEnsembleFromList(
+  { voters, observers, externalVoters }: MemberList,
+  names: readonly string[],
+): Ensemble {
+  if (externalVoters > 0)
+    return { kind: 'size', voters: voters.length + externalVoters, observers: observers.length };
+  return {
+    kind: 'members',
+    members: names.map((name) => ({ name, literal: false, observer: !voters.includes(name) })),
+  };
+}
+
+/**
+ * Lists the members by name if all of them are known. Otherwise it returns only their number, if
+ * that is known.
+ */
+function buildEnsembleFromPods({ pods, size }: Collection, observers: readonly string[]): Ensemble {
+  const names = pods.map(({ facts }) => facts.name);
+  const unknownName = observers.find((name) => !names.includes(name));
+  if (unknownName !== undefined) {
+    throw new UsageError(
+      `--observers: ${quote(unknownName)} is not a member; the members are ${names.join(', ')}`,
+    );
+  }
+  if (observers.length >= names.length) {
+    throw new UsageError('--observers leaves no voter; name only the observers');
+  }
+  if (size.kind === 'unknown') return { kind: 'unset' };
+  if (size.members !== names.length) {
+    return {
+      kind: 'size',
+      voters: Math.max(1, size.members - observers.length),
+      observers: observers.length,
+    };
+  }
+  return {
+    kind: 'members',
+    members: names.map((name) => ({ name, literal: false, observer: observers.includes(name) })),
+  };
+}
