@@ -20,7 +20,7 @@ inhibit_rules:
   - source_matchers:
       - alertname="QuorumLost"
     target_matchers:
-      - alertname=~"QuorumNoLeader|QuorumTwoLeaders|QuorumMarginZero|QuorumMembersMissing|QuorumAtRisk|QuorumPartialPartition|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumBootstrapReady|QuorumProbeDown"
+      - alertname=~"QuorumNoLeader|QuorumTwoLeaders|QuorumMarginZero|QuorumMembersMissing|QuorumAtRisk|QuorumPartialPartition|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady|QuorumProbeDown"
     equal:
       - cluster
       - namespace
@@ -29,7 +29,7 @@ inhibit_rules:
   - source_matchers:
       - alertname="QuorumNoLeader"
     target_matchers:
-      - alertname=~"QuorumMarginZero|QuorumMembersMissing|QuorumAtRisk|QuorumPartialPartition|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumBootstrapReady"
+      - alertname=~"QuorumMarginZero|QuorumMembersMissing|QuorumAtRisk|QuorumPartialPartition|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady"
     equal:
       - cluster
       - namespace
@@ -38,7 +38,16 @@ inhibit_rules:
   - source_matchers:
       - alertname="QuorumTwoLeaders"
     target_matchers:
-      - alertname=~"QuorumMarginZero|QuorumMembersMissing|QuorumPartialPartition|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumBootstrapReady"
+      - alertname=~"QuorumSplitBrainRisk|QuorumMarginZero|QuorumMembersMissing|QuorumPartialPartition|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady"
+    equal:
+      - cluster
+      - namespace
+      - ensemble
+      - statefulset
+  - source_matchers:
+      - alertname="QuorumSplitBrainRisk"
+    target_matchers:
+      - alertname=~"QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady"
     equal:
       - cluster
       - namespace
@@ -47,7 +56,7 @@ inhibit_rules:
   - source_matchers:
       - alertname="QuorumMarginZero"
     target_matchers:
-      - alertname=~"QuorumMembersMissing|QuorumPartialPartition|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumBootstrapReady|QuorumProbeDown"
+      - alertname=~"QuorumMembersMissing|QuorumPartialPartition|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady|QuorumProbeDown"
     equal:
       - cluster
       - namespace
@@ -122,6 +131,16 @@ inhibit_rules:
       - pod
   - source_matchers:
       - alertname="QuorumProcessHung"
+    target_matchers:
+      - alertname=~"QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumServerDisagrees"
+    equal:
+      - cluster
+      - namespace
+      - ensemble
+      - statefulset
+      - pod
+  - source_matchers:
+      - alertname="QuorumCommitsStalled"
     target_matchers:
       - alertname=~"QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumServerDisagrees"
     equal:

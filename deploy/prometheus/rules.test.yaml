@@ -122,6 +122,14 @@ tests:
       - series: 'quorum_probe_finding{namespace="data",ensemble="zk",pod="zk-2",code="idle-election-links",severity="info"}'
         values: '0x20 1x60'
     alert_rule_test:
+      - eval_time: 20m
+        alertname: QuorumSplitBrainRisk
+      - eval_time: 20m
+        alertname: QuorumCommitsStalled
+      - eval_time: 20m
+        alertname: QuorumServerRejectsWork
+      - eval_time: 20m
+        alertname: QuorumServerLoginRejected
       - eval_time: 15m
         alertname: QuorumCertificateExpiring
       - eval_time: 20m
@@ -2058,3 +2066,93 @@ tests:
         alertname: QuorumMarginZero
       - eval_time: 12m
         alertname: QuorumLost
+  - name: QuorumSplitBrainRisk fires if split-brain-risk persists, but not if it is brief.
+    interval: 15s
+    input_series:
+      - series: 'quorum_probe_finding{namespace="data",ensemble="zk",pod="zk-0",code="split-brain-risk",severity="critical"}'
+        values: '1x48'
+      - series: 'quorum_probe_finding{namespace="data",ensemble="zk",pod="zk-1",code="split-brain-risk",severity="critical"}'
+        values: '1 0x47'
+    alert_rule_test:
+      - eval_time: 15s
+        alertname: QuorumSplitBrainRisk
+      - eval_time: 1m
+        alertname: QuorumSplitBrainRisk
+        exp_alerts:
+          - exp_labels:
+              severity: critical
+              namespace: data
+              ensemble: zk
+            exp_annotations:
+              summary: "data/zk is at risk of a split brain."
+              description: "The members of data/zk have voter lists that allow two separate majorities, so the next election can lose acknowledged writes. Do not restart the leader. Revert the resize."
+              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumsplitbrainrisk
+  - name: QuorumCommitsStalled fires if commits-stalled persists, but not if it is brief.
+    interval: 15s
+    input_series:
+      - series: 'quorum_probe_finding{namespace="data",ensemble="zk",pod="zk-0",code="commits-stalled",severity="critical"}'
+        values: '1x48'
+      - series: 'quorum_probe_finding{namespace="data",ensemble="zk",pod="zk-1",code="commits-stalled",severity="critical"}'
+        values: '1 0x47'
+    alert_rule_test:
+      - eval_time: 15s
+        alertname: QuorumCommitsStalled
+      - eval_time: 1m
+        alertname: QuorumCommitsStalled
+        exp_alerts:
+          - exp_labels:
+              severity: warning
+              namespace: data
+              ensemble: zk
+              pod: zk-0
+              code: commits-stalled
+            exp_annotations:
+              summary: "Writes through data/zk-0 do not commit."
+              description: "Requests are waiting in data/zk-0, but nothing commits. Check for a stalled disk or a hung thread on this member and on the leader."
+              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumcommitsstalled
+  - name: QuorumServerRejectsWork fires if client-connection-limit persists, but not if it is brief.
+    interval: 15s
+    input_series:
+      - series: 'quorum_probe_finding{namespace="data",ensemble="zk",pod="zk-0",code="client-connection-limit",severity="warning"}'
+        values: '1x48'
+      - series: 'quorum_probe_finding{namespace="data",ensemble="zk",pod="zk-1",code="client-connection-limit",severity="warning"}'
+        values: '1 0x47'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: QuorumServerRejectsWork
+      - eval_time: 3m
+        alertname: QuorumServerRejectsWork
+        exp_alerts:
+          - exp_labels:
+              severity: warning
+              namespace: data
+              ensemble: zk
+              pod: zk-0
+              code: client-connection-limit
+            exp_annotations:
+              summary: "The server in data/zk-0 rejects some requests."
+              description: "The server in data/zk-0 has reached a limit and has rejected requests or connections for two minutes (client-connection-limit). The pod stays ready."
+              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumserverrejectswork
+  - name: QuorumServerLoginRejected fires if server-login-rejected persists, but not if it is brief.
+    interval: 15s
+    input_series:
+      - series: 'quorum_probe_finding{namespace="data",ensemble="zk",pod="zk-0",code="server-login-rejected",severity="warning"}'
+        values: '1x48'
+      - series: 'quorum_probe_finding{namespace="data",ensemble="zk",pod="zk-1",code="server-login-rejected",severity="warning"}'
+        values: '1 0x47'
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: QuorumServerLoginRejected
+      - eval_time: 11m
+        alertname: QuorumServerLoginRejected
+        exp_alerts:
+          - exp_labels:
+              severity: warning
+              namespace: data
+              ensemble: zk
+              pod: zk-0
+              code: server-login-rejected
+            exp_annotations:
+              summary: "The server in data/zk-0 rejects the probe's credentials."
+              description: "The probe in data/zk-0 cannot read the server's status, so it cannot detect a server that is connected but not serving."
+              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumserverloginrejected

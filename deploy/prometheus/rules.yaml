@@ -50,6 +50,15 @@ groups:
           summary: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} has {{ $value }} leaders."
           description: Several members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} act as the leader:{{ range printf "quorum_probe_member_role{role=\"leader\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ .Labels.pod }}{{ else }} none seen{{ end }}. Either a network partition separates them, or they have different voter lists and this is a split brain.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumtwoleaders
+      - alert: QuorumSplitBrainRisk
+        expr: max by (cluster, namespace, ensemble, statefulset) (quorum_probe_finding{code="split-brain-risk"}) == 1
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} is at risk of a split brain."
+          description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} have voter lists that allow two separate majorities, so the next election can lose acknowledged writes. Do not restart the leader. Revert the resize.
+          runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumsplitbrainrisk
       - alert: QuorumMarginZero
         expr: |-
           cluster_namespace_ensemble:quorum_probe_quorum_margin:max == 0
@@ -131,7 +140,7 @@ groups:
           description: The probe has reported {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} as not ready for 15 minutes. Findings:{{ range printf "quorum_probe_finding{cluster=%q,namespace=%q,pod=%q} == 1" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "code" }} {{ .Labels.code }}{{ else }} none{{ end }}.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummembernotready
       - alert: QuorumCriticalFinding
-        expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"client-port-closed|peer-port-closed|mesh-refuses-peers|loopback-only-listener|exhausted-passthrough-ports|isolated"}) == 1
+        expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"client-port-closed|peer-port-closed|mesh-refuses-peers|loopback-only-listener|exhausted-passthrough-ports|isolated|server-unresponsive|server-not-serving"}) == 1
         for: 5m
         labels:
           severity: warning
@@ -175,6 +184,33 @@ groups:
           summary: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} reports a role that its connections contradict."
           description: The srvr response of the server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} has contradicted its connections for two minutes.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumserverdisagrees
+      - alert: QuorumCommitsStalled
+        expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"commits-stalled"}) == 1
+        for: 30s
+        labels:
+          severity: warning
+        annotations:
+          summary: Writes through {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} do not commit.
+          description: Requests are waiting in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }}, but nothing commits. Check for a stalled disk or a hung thread on this member and on the leader.
+          runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumcommitsstalled
+      - alert: QuorumServerRejectsWork
+        expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"server-rejects-work|client-connection-limit"}) == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} rejects some requests.
+          description: The server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} has reached a limit and has rejected requests or connections for two minutes ({{ $labels.code }}). The pod stays ready.
+          runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumserverrejectswork
+      - alert: QuorumServerLoginRejected
+        expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"server-login-rejected"}) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} rejects the probe's credentials.
+          description: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} cannot read the server's status, so it cannot detect a server that is connected but not serving.
+          runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumserverloginrejected
       - alert: QuorumBootstrapReady
         expr: max by (cluster, namespace, ensemble, statefulset, pod) (quorum_probe_bootstrap) == 1
         for: 5m
@@ -185,7 +221,7 @@ groups:
           description: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} has no stable quorum, but the probe reports it as ready so that the ensemble can start. Either a pod of its StatefulSet does not exist, or the headless Service does not publish unready pods. GET /readyz gives the reason."
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumbootstrapready
       - alert: QuorumMembersMisnamed
-        expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"service-mismatch|not-a-member|members-unresolved|member-list-mismatch"}) == 1
+        expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"service-mismatch|not-a-member|members-unresolved|member-list-mismatch|configured-voters-differ"}) == 1
         for: 1m
         labels:
           severity: warning

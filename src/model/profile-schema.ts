@@ -101,6 +101,18 @@ const port = z.strictObject(
       .describe(
         "Who else connects to this peer port, such as client agents. If it is set, an inbound connection counts only if it comes from a member's address, or from an address that this server also dials.",
       ),
+    clientLimit: z
+      .strictObject({
+        setting: sentence.describe('The name of the server setting.'),
+        default: z
+          .int('write a whole number')
+          .min(1, 'write a number above 0')
+          .describe('The limit if the setting is absent.'),
+      })
+      .optional()
+      .describe(
+        "The server's limit of connections from one client address. The probe warns if a client reaches it.",
+      ),
     closedWhile: sentence
       .optional()
       .describe('A sentence that says when a running server keeps the port closed.'),

@@ -3,6 +3,7 @@ import { ensembleReportSchema } from './ensemble-schema.ts';
 import { PEER_RESPONSE_KINDS } from './evidence.ts';
 import { FINDING_CODES } from './findings.ts';
 import { LINK_STATES, MESH_INBOUND, MESH_KINDS } from './link.ts';
+import { SERVER_ROLES, SERVER_STATES } from './server-status.ts';
 import {
   CHECK_STATUSES,
   LOOPBACK_CAUSES,
@@ -257,6 +258,25 @@ const askedPeer = z.strictObject({
 
 const asked = z
   .strictObject({
+    server: z
+      .strictObject({
+        state: oneOf(SERVER_STATES).describe(
+          'The result of the latest status request. `unauthorized` and `unknown` do not affect readiness.',
+        ),
+        reason: nullableText.describe('The explanation for a state other than `serving`.'),
+        warning: nullableText.describe(
+          'Why the server rejects some requests although it keeps its quorum.',
+        ),
+        role: oneOf(SERVER_ROLES).nullable().describe('The role that the server reports.'),
+        leader: nullableText.describe(
+          'The name or address of the leader, if the server reports it.',
+        ),
+        clusterId: nullableText.describe('The cluster ID, if the server reports one.'),
+      })
+      .optional()
+      .describe(
+        "The local server's own status. Absent if the server is not queried (`--ask server`).",
+      ),
     srvr: server.nullable(),
     envoy: proxy.nullable(),
     peers: list(askedPeer).nullable().describe("The other members' probes."),

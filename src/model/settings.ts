@@ -61,6 +61,8 @@ export type Ensemble =
       readonly verifier?: QuorumVerifier;
       /** Whether the leader serves clients, if the members file specifies it. */
       readonly leaderServes?: boolean;
+      /** The limit of connections per client address, if the members file specifies it. Zero means no limit. */
+      readonly maxClientConnections?: number;
       /** The heartbeat settings of the quorum port, if the members file specifies them. */
       readonly heartbeat?: Pick<Heartbeat, 'everyMs' | 'bearsMs'>;
     }

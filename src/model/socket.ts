@@ -126,6 +126,8 @@ export interface PortCounts {
   readonly states: Readonly<Record<TcpState, number>>;
   /** ESTABLISHED rows with this local port, by owner's uid (`-1` where the row names none). */
   readonly inboundByUid: ReadonlyMap<number, number>;
+  /** ESTABLISHED connections by client address, for clients that have many. Absent if there is no such client. */
+  readonly busyClients?: ReadonlyMap<Address, number>;
   /** The mesh proxy's sockets from 127.0.0.6 to this port. Each socket occupies one source port. */
   readonly passthrough: { readonly open: number; readonly timeWait: number };
   /** Sum of unread bytes over the connections with this local port. */

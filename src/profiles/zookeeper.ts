@@ -14,7 +14,9 @@ export const zookeeper: Profile = {
   name: 'zookeeper',
   title: 'Apache ZooKeeper',
   ports: [
-    definePort('client', [2181, 2281], 'client port', 'wildcard'),
+    definePort('client', [2181, 2281], 'client port', 'wildcard', {
+      clientLimit: { setting: 'maxClientCnxns', default: 60 },
+    }),
     definePort('quorum', [2888], 'quorum port', 'pod', {
       listens: 'leader',
       links: { kind: 'hub', perPair: { least: 1, usual: 1 } },

@@ -30,18 +30,13 @@ import { countObservers, countVoters, findMemberByAddress } from '../quorum/memb
 import { toInQuorumFlag } from '../quorum/membership.ts';
 import type { QuorumStatus } from '../quorum/quorum-status.ts';
 import { runChecks } from './checks.ts';
-import { buildPartitionFindings, detectEnsembleFindings } from './findings/ensemble.ts';
 import { detectFindings } from './findings/index.ts';
 import { reportObservation } from './observed.ts';
 
 /** Explains an evaluation. Building a report decides nothing about readiness and changes no state. */
 export function buildReport(evaluation: Evaluation): Report {
-  const { observation, settings, sockets, quorumStatus, readiness, view, partition, timeline } =
-    evaluation;
-  const findings = detectFindings(evaluation, [
-    ...buildPartitionFindings(partition, view, settings.profile),
-    ...detectEnsembleFindings(view, timeline, settings.profile.advice),
-  ]);
+  const { observation, settings, sockets, quorumStatus, readiness } = evaluation;
+  const findings = detectFindings(evaluation);
   const checks = runChecks(evaluation, findings);
   return {
     ...reportObservation(observation, settings),

@@ -2,6 +2,7 @@ import type { Link } from '../model/link.ts';
 import { isPeerPort, needsMajority, type PortSpec, type Profile } from '../model/profile.ts';
 import { type Check, type CheckStatus, type Finding, NOT_APPLICABLE } from '../model/report.ts';
 import { coversConnections, coversListener } from '../model/socket.ts';
+import type { ServerFault } from '../model/vocabulary.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import { hasHeartbeatTimedOut } from '../quorum/links.ts';
 import { mustListen } from '../quorum/members.ts';
@@ -13,6 +14,7 @@ import {
   getVotes,
 } from '../quorum/membership.ts';
 import type { QuorumStatus } from '../quorum/quorum-status.ts';
+import { getFreshServerStatus } from '../quorum/server-status.ts';
 import { countPeersWithOpenLinks } from './findings/peer-facts.ts';
 import { formatRolePorts } from './format.ts';
 
@@ -35,6 +37,7 @@ function defineChecks({ ports, quorum }: Profile): readonly CheckDefinition[] {
     ...(needsMajority(quorum) ? [{ name: 'majority', run: checkMajority }] : []),
     { name: 'peers', run: checkPeers },
     { name: 'queues', run: checkQueues },
+    { name: 'server', run: checkServer },
     { name: 'scan', run: checkScan },
   ];
 }
@@ -101,6 +104,27 @@ function checkQueues({ observation }: Evaluation, findings: readonly Finding[]):
     'unknown',
     'gVisor reports no queues and no timers: stalled links, unread bytes and waiting connections are not visible',
   ];
+}
+
+const FAULT_REASONS: Readonly<Partial<Record<ServerFault, string>>> = {
+  hung: 'the server is hung',
+  syncing: 'the server is still syncing with its leader',
+  'not-serving': 'the server reports that it is not serving',
+  'commits-stalled': 'requests are waiting, but nothing commits',
+};
+
+/** Checks that the local server does its work. The port checks cover a server that does not listen. */
+function checkServer({ quorumStatus: { fault }, observation }: Evaluation): Result {
+  const failure = fault && FAULT_REASONS[fault];
+  if (failure) return ['fail', failure];
+  const status = getFreshServerStatus(observation)?.status;
+  if (observation.asked.server === null)
+    return ['pass', `${NOT_APPLICABLE}: the server is not queried (--ask server)`];
+  if (status?.state !== 'serving')
+    return ['unknown', status?.reason ?? 'the status is unavailable'];
+  return status.warning === null
+    ? ['pass', 'the server reports that it is serving']
+    : ['warn', status.warning];
 }
 
 function checkScan({ table, observation, settings }: Evaluation): Result {

@@ -78,5 +78,3 @@ export function formatPeerPorts({ settings }: Evaluation): string {
     .map(({ role, ports }) => `${role} port ${ports.join(' or ')}`)
     .join(' and ');
 }
-
-export { formatNames, truncateList } from '../model/lists.ts';

@@ -1,6 +1,7 @@
 import type { EnvoyResponse, PeerResponse, SrvrResponse } from '../model/evidence.ts';
 import type { Observation } from '../model/observation.ts';
 import type { AskedReport, Report } from '../model/report.ts';
+import type { ServerStatus } from '../model/server-status.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import { SCHEMA_VERSION } from '../model/vocabulary.ts';
 
@@ -16,7 +17,7 @@ export function reportObservation(
   { profile, profileBy }: EvaluationSettings,
 ): Observed {
   const { at, counters, interfaces, node, certificate, asked, scan } = observation;
-  const { srvr, envoy, peers } = asked;
+  const { server, srvr, envoy, peers } = asked;
   return {
     schemaVersion: SCHEMA_VERSION,
     at,
@@ -30,6 +31,7 @@ export function reportObservation(
     // The agent fills in this field, because it tracks the stop requests.
     stopping: null,
     asked: {
+      ...(server && { server: reportServerStatus(server.status) }),
       srvr: srvr === null ? null : reportSrvr(srvr.answer),
       envoy: envoy === null ? null : reportEnvoy(envoy.answer),
       peers:
@@ -38,6 +40,17 @@ export function reportObservation(
           : [...peers.answer.answers].map(([name, response]) => reportPeer(name, response)),
     },
   };
+}
+
+function reportServerStatus({
+  state,
+  reason,
+  warning,
+  role,
+  leader,
+  clusterId,
+}: ServerStatus): NonNullable<AskedReport['server']> {
+  return { state, reason, warning, role, leader, clusterId };
 }
 
 function reportSrvr(answer: SrvrResponse): NonNullable<AskedReport['srvr']> {

@@ -9,6 +9,7 @@ import {
   type SocketTable,
   type TcpState,
 } from '../model/socket.ts';
+import { createClientCounter } from './client-counter.ts';
 import type { TableBuilderOptions, TableRow, WatchedPorts } from './table.ts';
 
 const COUNTED = 1;
@@ -109,6 +110,7 @@ function classifyPorts({ counted, peer, capture }: WatchedPorts): Uint8Array {
 interface MutablePortCounts {
   readonly states: Record<TcpState, number>;
   readonly inboundByUid: Map<number, number>;
+  busyClients?: Map<string, number>;
   readonly passthrough: { open: number; timeWait: number };
   unreadBytes: number;
   unackedBytes: number;
@@ -117,6 +119,8 @@ interface MutablePortCounts {
 /** Counts all rows by port, including the rows that are not kept. */
 function createPortCounter(ports: readonly number[]) {
   const counting = new Map(ports.map((port) => [port, createPortCounts()] as const));
+
+  const countClient = createClientCounter();
 
   function countOn(port: number, state: TcpState): void {
     const one = counting.get(port);
@@ -151,6 +155,11 @@ function createPortCounter(ports: readonly number[]) {
       one.unackedBytes += queues.tx;
       if (row.state === 'established') {
         one.inboundByUid.set(queues.uid, (one.inboundByUid.get(queues.uid) ?? 0) + 1);
+        const client = countClient(row);
+        if (client !== null) {
+          one.busyClients ??= new Map();
+          one.busyClients.set(client.address, client.connections);
+        }
       }
       return null;
     },

@@ -44,7 +44,15 @@ const ENSEMBLES: Readonly<Record<string, readonly Shown[]>> = {
     {
       ...leads,
       stalled: 2,
-      findings: ['accept-queue-backlog', 'srvr-disagrees', 'quorum-at-risk'],
+      findings: [
+        'accept-queue-backlog',
+        'srvr-disagrees',
+        'quorum-at-risk',
+        'split-brain-risk',
+        'commits-stalled',
+        'server-rejects-work',
+        'server-login-rejected',
+      ],
     },
     { role: 'unknown', inQuorum: null, verdict: 'unknown', findings: ['service-mismatch'] },
     {

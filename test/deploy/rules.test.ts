@@ -146,7 +146,13 @@ test('every critical finding is covered by an alert', () => {
 test('only ensemble-wide failures and risks have critical severity', () => {
   assert.deepEqual(
     alerts.filter(({ labels }) => labels.severity === 'critical').map(({ alert }) => alert),
-    ['QuorumLost', 'QuorumNoLeader', 'QuorumTwoLeaders', 'QuorumMarginZero'],
+    [
+      'QuorumLost',
+      'QuorumNoLeader',
+      'QuorumTwoLeaders',
+      'QuorumSplitBrainRisk',
+      'QuorumMarginZero',
+    ],
   );
 });
 

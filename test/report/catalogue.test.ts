@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import type { EnvoyPort, LoopbackCause } from '../../src/model/evidence.ts';
 import { FINDING_CODES, type FindingCode } from '../../src/model/findings.ts';
 import type { Report } from '../../src/model/report.ts';
+import { createServerStatus, type ServerStatus } from '../../src/model/server-status.ts';
 import type { Socket, TcpInfo } from '../../src/model/socket.ts';
 import type { Reach } from '../../src/model/vocabulary.ts';
 import { elasticsearch } from '../../src/profiles/elasticsearch.ts';
@@ -41,6 +42,7 @@ import {
   runScans,
   type Step,
   scanCapture,
+  scanOnce,
   startScans,
 } from '../quorum/scans.ts';
 import {
@@ -210,6 +212,10 @@ function plainUnderStrict() {
   return createEnvoyEvidence(new Map([2888, 3888].map((number) => [number, port])));
 }
 
+function scanWithStatus(status: ServerStatus, rows = LEADER, stalledMs = 0): Report {
+  return once(rows, { asked: { server: { status, atMs: 0, consecutive: 3, stalledMs } } });
+}
+
 /** A scenario that triggers each finding. Real captures are used if they exist. */
 const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'stale-scan': unreadable,
@@ -239,6 +245,34 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'bootstrap-unpublished': unpublished,
   'stalled-link': () => captured('none-cut-follower/cut-4', 2),
   'silent-peer': silentLeader,
+  'server-unresponsive': () => scanWithStatus(createServerStatus('unresponsive')),
+  'server-not-serving': () =>
+    scanWithStatus(createServerStatus('not-serving', { reason: 'the server is sealed' })),
+  'commits-stalled': () =>
+    scanWithStatus(
+      createServerStatus('serving', { commits: { position: '0x10', pending: 3 } }),
+      LEADER,
+      5_000,
+    ),
+  'member-syncing': () => scanWithStatus(createServerStatus('not-serving'), LEARNER),
+  'server-rejects-work': () =>
+    scanWithStatus(createServerStatus('serving', { warning: 'the database is full' })),
+  'server-login-rejected': () => scanWithStatus(createServerStatus('unauthorized')),
+  'server-status-unknown': () => scanWithStatus(createServerStatus('unknown')),
+  'configured-voters-differ': () => {
+    const members = [POD, PEER].map((host) => ({ hosts: [host], voter: true, self: false }));
+    return scanWithStatus(createServerStatus('serving', { members }));
+  },
+  'split-brain-risk': () => {
+    const ensemble = listByAddress(POD, ...PEERS, '10.96.9.1', '10.96.9.2');
+    const resized = scanOnce(
+      member(PEER, 'other'),
+      { ensemble, podName: PEER },
+      { podAddresses: [PEER] },
+    );
+    return once(LEADER, { asked: peers([silent(0, 0)], new Map([[PEER, answered(resized)]])) });
+  },
+  'client-connection-limit': () => once([...MESHED, ...passthroughClients(60)]),
   'cannot-join-leader': () => once(LOOKING, { asked: secondLeader().asked ?? {} }),
   'file-descriptors-exhausted': () => {
     const rows = [listens('*:2181', 1001, 51), ...LEARNER.slice(1)];

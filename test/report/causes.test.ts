@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { NO_TRANSITIONS, recordReport } from '../../src/agent/transitions.ts';
 import { groupFindingsByCause } from '../../src/model/findings.ts';
 import type { Report } from '../../src/model/report.ts';
+import { createServerStatus, type ServerStatus } from '../../src/model/server-status.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { APP, buildTable, listens, member, orphan, PEERS, POD, row } from '../links/rows.ts';
 import { withVitals } from '../links/vitals.ts';
@@ -228,3 +229,63 @@ test('a stuck accept queue means exhausted descriptors only while the server sti
     'accept-queue-backlog',
   ]);
 });
+
+function reportStatus(status: ServerStatus, atMs: number, stalledMs = 0) {
+  return { asked: { server: { status, atMs, consecutive: 3, stalledMs } } };
+}
+
+test('stalled commits stay the first finding after the member leaves the quorum, until it recovers', () => {
+  const scans = startScans();
+  const stalled = createServerStatus('serving', { commits: { position: '0x10', pending: 3 } });
+  scans.scan(0, LEARNER);
+  assert.equal(
+    getFirstCode(scans.scan(5_000, LEARNER, reportStatus(stalled, 5_000, 5_000))),
+    'commits-stalled',
+  );
+  for (const atMs of [10_000, 300_000])
+    assert.equal(getFirstCode(scans.scan(atMs, ELECTING)), 'commits-stalled');
+  for (let atMs = 301_000; atMs < 310_000; atMs += 1_000) scans.scan(atMs, LEARNER);
+  assert.ok(!listCodes(scans.scan(310_000, ELECTING)).includes('commits-stalled'));
+});
+
+test("a finding about a closed port includes the server's own reason", () => {
+  const sealed = createServerStatus('not-serving', { reason: 'the server is sealed' });
+  assert.match(
+    scanOnce([listens('*:2181')], {}, reportStatus(sealed, 0)).readiness.reason,
+    /sealed/,
+  );
+});
+
+test('a rejected login is a warning and leaves the member ready', () => {
+  const report = scanOnce(LEARNER, {}, reportStatus(createServerStatus('unauthorized'), 0));
+  assert.deepEqual(
+    [report.ready, getFirstCode(report), report.asked.server?.state],
+    [true, 'server-login-rejected', 'unauthorized'],
+  );
+});
+
+for (const [counts, limit, isReported] of [
+  [[60], undefined, true],
+  [[59, 59], undefined, false],
+  [[60, 200], undefined, false],
+  [[60], 100, false],
+  [[100, 60], 100, true],
+  [[60], 0, false],
+] as const) {
+  test(`clients with ${counts.join(' and ')} connections are ${isReported ? 'at' : 'not at'} maxClientCnxns=${limit ?? 'default'}`, () => {
+    const clients = counts.flatMap((length, client) =>
+      Array.from({ length }, (_, index) =>
+        row(`${POD}:2181`, `10.9.9.${client + 1}:${40_000 + index}`),
+      ),
+    );
+    const ensemble = {
+      ...AGENT.ensemble,
+      ...(limit !== undefined && { maxClientConnections: limit }),
+    };
+    const report = scanOnce([...LEARNER, ...clients], { ensemble });
+    assert.deepEqual(
+      [report.ready, getFirstCode(report)],
+      [true, isReported ? 'client-connection-limit' : undefined],
+    );
+  });
+}

@@ -98,6 +98,7 @@ test('every report has the same list of checks', () => {
     'majority',
     'peers',
     'queues',
+    'server',
     'scan',
   ];
   for (const rows of [LEARNER, [], member(POD, 'leader')]) {

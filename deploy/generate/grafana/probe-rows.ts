@@ -61,6 +61,31 @@ export function buildOptionalSourcesRow({ select }: QueryScope): Panels {
       },
       RESPONSE_STATES,
     ),
+    buildTimeline(
+      {
+        title: 'Server status',
+        description: 'Whether each server reports that it is serving (--ask server).',
+        columns: 12,
+        queries: [{ expr: `max by (pod) (${select('server_serving')})`, legend: '{{pod}}' }],
+      },
+      [
+        { value: 0, text: 'not serving', color: 'red' },
+        { value: 1, text: 'serving', color: 'green' },
+      ],
+    ),
+    buildTimeline(
+      {
+        title: 'Commits',
+        description:
+          'Commits are stalled if requests are waiting while the server commits nothing (--ask server).',
+        columns: 12,
+        queries: [{ expr: `max by (pod) (${select('commits_stalled')})`, legend: '{{pod}}' }],
+      },
+      [
+        { value: 0, text: 'not stalled', color: 'green' },
+        { value: 1, text: 'stalled', color: 'red' },
+      ],
+    ),
     buildChart({
       title: 'Time until a certificate expires',
       description:

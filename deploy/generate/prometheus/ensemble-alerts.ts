@@ -8,6 +8,7 @@ export function buildEnsembleAlerts(context: AlertContext): readonly Alert[] {
   return [
     buildLostAlert(context),
     ...buildLeaderAlerts(context),
+    buildSplitBrainAlert(context),
     ...buildMarginAlerts(context),
     buildAtRiskAlert(context),
     buildPartitionAlert(context),
@@ -154,5 +155,18 @@ function buildFlappingAlert({ settings, templates }: AlertContext): Alert {
     severity: 'warning',
     summary: `${templates.ensemble} keeps changing leaders.`,
     description: `Leadership in ${templates.ensemble} was taken or lost {{ $value }} times in 15 minutes. Each change stops writes for the duration of an election.`,
+  };
+}
+
+function buildSplitBrainAlert({ settings, templates }: AlertContext): Alert {
+  return {
+    name: 'QuorumSplitBrainRisk',
+    expr: `${maxBy(settings, [], 'quorum_probe_finding{code="split-brain-risk"}')} == 1`,
+    // After a dynamic reconfiguration, the probes learn the new list at slightly different times.
+    for: '30s',
+    severity: 'critical',
+    summary: `${templates.ensemble} is at risk of a split brain.`,
+    description: `The members of ${templates.ensemble} have voter lists that allow two separate majorities, so the next election can lose acknowledged writes. Do not restart the leader. Revert the resize.`,
+    inhibitedByEnsemble: ['QuorumTwoLeaders'],
   };
 }

@@ -1,6 +1,7 @@
 import { FINDING_CODES, type FindingCode } from '../../../src/model/findings.ts';
 import { type Alert, type AlertContext, type AlertName, maxBy } from './alert.ts';
 import { buildCertificateAlert } from './certificate-alert.ts';
+import type { RuleSettings } from './settings.ts';
 import { getGroupingLabels } from './settings.ts';
 
 /** Critical findings that have a dedicated alert. */
@@ -11,6 +12,8 @@ const DEDICATED_ALERTS: Readonly<Partial<Record<FindingCode, AlertName>>> = {
   'duplicate-leader': 'QuorumTwoLeaders',
   'leader-without-quorum': 'QuorumMemberOut',
   'no-quorum': 'QuorumMemberOut',
+  'split-brain-risk': 'QuorumSplitBrainRisk',
+  'commits-stalled': 'QuorumCommitsStalled',
 };
 
 /** Critical findings that the generic QuorumCriticalFinding alert covers. */
@@ -23,9 +26,11 @@ const ENSEMBLE_PAGES: readonly AlertName[] = [
   'QuorumNoLeader',
   'QuorumTwoLeaders',
   'QuorumMarginZero',
+  'QuorumSplitBrainRisk',
 ];
 const CAUSES: readonly AlertName[] = [
   'QuorumMeshLoopbackDelivery',
+  'QuorumCommitsStalled',
   'QuorumProcessHung',
   'QuorumCriticalFinding',
 ];
@@ -35,6 +40,7 @@ export function buildMemberAlerts(context: AlertContext): readonly Alert[] {
   return [
     ...buildSymptomAlerts(context),
     ...buildCauseAlerts(context),
+    ...buildServerAlerts(context),
     ...buildConfigurationAlerts(context),
     buildCertificateAlert(context),
   ];
@@ -99,18 +105,17 @@ function buildCauseAlerts({ settings, templates }: AlertContext): readonly Alert
     shown: '{{ .Labels.peer }}',
     none: 'none known',
   });
-  const selectFindings = (codes: string): string =>
-    `${maxBy(settings, ['pod', 'code'], `quorum_probe_finding{code=~"${codes}"}`)} == 1`;
+
   return [
     {
       name: 'QuorumCriticalFinding',
-      expr: selectFindings(OTHER_CRITICAL_FINDINGS.join('|')),
+      expr: selectFindings(settings, OTHER_CRITICAL_FINDINGS.join('|')),
       for: '5m',
       severity: 'warning',
       summary: `${templates.pod} has the critical finding {{ $labels.code }}.`,
       description: `The probe in ${templates.pod} has reported {{ $labels.code }} for 5 minutes. See the runbook section with that name.`,
       inhibitedByEnsemble: ENSEMBLE_PAGES,
-      inhibitedByPod: ['QuorumMeshLoopbackDelivery'],
+      inhibitedByPod: ['QuorumMeshLoopbackDelivery', 'QuorumProcessHung'],
     },
     {
       name: 'QuorumStalledLink',
@@ -137,7 +142,7 @@ function buildCauseAlerts({ settings, templates }: AlertContext): readonly Alert
     },
     {
       name: 'QuorumProcessHung',
-      expr: selectFindings('accept-queue-backlog|unread-bytes'),
+      expr: selectFindings(settings, 'accept-queue-backlog|unread-bytes'),
       for: '1m',
       severity: 'warning',
       summary: `The server in ${templates.pod} appears to be hung.`,
@@ -156,8 +161,41 @@ function buildCauseAlerts({ settings, templates }: AlertContext): readonly Alert
   ];
 }
 
+function buildServerAlerts({ settings, templates }: AlertContext): readonly Alert[] {
+  return [
+    {
+      name: 'QuorumCommitsStalled',
+      expr: selectFindings(settings, 'commits-stalled'),
+      for: '30s',
+      // If commits stall on every member, QuorumLost sends the page.
+      severity: 'warning',
+      summary: `Writes through ${templates.pod} do not commit.`,
+      description: `Requests are waiting in ${templates.pod}, but nothing commits. Check for a stalled disk or a hung thread on this member and on the leader.`,
+      inhibitedByEnsemble: ENSEMBLE_PAGES,
+    },
+    {
+      name: 'QuorumServerRejectsWork',
+      expr: selectFindings(settings, 'server-rejects-work|client-connection-limit'),
+      for: '2m',
+      severity: 'warning',
+      summary: `The server in ${templates.pod} rejects some requests.`,
+      description: `The server in ${templates.pod} has reached a limit and has rejected requests or connections for two minutes ({{ $labels.code }}). The pod stays ready.`,
+      inhibitedByEnsemble: ENSEMBLE_PAGES,
+    },
+    {
+      name: 'QuorumServerLoginRejected',
+      expr: selectFindings(settings, 'server-login-rejected'),
+      for: '10m',
+      severity: 'warning',
+      summary: `The server in ${templates.pod} rejects the probe's credentials.`,
+      description: `The probe in ${templates.pod} cannot read the server's status, so it cannot detect a server that is connected but not serving.`,
+    },
+  ];
+}
+
 function buildConfigurationAlerts({ settings, templates }: AlertContext): readonly Alert[] {
-  const codes = 'service-mismatch|not-a-member|members-unresolved|member-list-mismatch';
+  const codes =
+    'service-mismatch|not-a-member|members-unresolved|member-list-mismatch|configured-voters-differ';
   return [
     {
       name: 'QuorumBootstrapReady',
@@ -170,11 +208,16 @@ function buildConfigurationAlerts({ settings, templates }: AlertContext): readon
     },
     {
       name: 'QuorumMembersMisnamed',
-      expr: `${maxBy(settings, ['pod', 'code'], `quorum_probe_finding{code=~"${codes}"}`)} == 1`,
+      expr: selectFindings(settings, codes),
       for: '1m',
       severity: 'warning',
       summary: `The probe in ${templates.pod} has an incorrect member list.`,
       description: `The member list of the probe in ${templates.pod} does not match the real ensemble ({{ $labels.code }}). Its reports about missing members and the majority may be wrong.`,
     },
   ];
+}
+
+/** Selects the active findings whose code matches the regular expression, by pod and code. */
+function selectFindings(settings: RuleSettings, codes: string): string {
+  return `${maxBy(settings, ['pod', 'code'], `quorum_probe_finding{code=~"${codes}"}`)} == 1`;
 }

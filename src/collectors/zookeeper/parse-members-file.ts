@@ -64,6 +64,7 @@ export function parseMembersFile(
     const verifier = parseVerifier(properties, servers);
     const leaderServes = getProperty(properties, 'leaderServes');
     const heartbeat = parseHeartbeat(properties);
+    const clientLimit = getProperty(properties, 'maxClientCnxns') ?? '';
     return {
       kind: 'members',
       ensemble: {
@@ -73,6 +74,7 @@ export function parseMembersFile(
         // ZooKeeper's `Leader` treats every value other than "no" as yes.
         ...(leaderServes === null ? {} : { leaderServes: leaderServes !== 'no' }),
         ...(heartbeat === null ? {} : { heartbeat }),
+        ...(/^\d{1,10}$/.test(clientLimit) ? { maxClientConnections: Number(clientLimit) } : {}),
       },
       ports: parsePorts(properties, servers, podName),
     };

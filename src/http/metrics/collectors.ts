@@ -32,8 +32,25 @@ export const collectorMetrics: readonly MetricDefinition[] = [
   ),
   defineGauge(
     'quorum_probe_server_answers',
-    'Whether the server responded to the last srvr request. NaN if the probe does not query the server.',
-    ({ report: { asked } }) => asked.srvr && asked.srvr.state !== 'failed',
+    'Whether the server responded to the last status request. NaN if the probe does not query the server.',
+    ({ report: { asked } }) => {
+      if (asked.srvr) return asked.srvr.state !== 'failed';
+      return asked.server ? !['unresponsive', 'unknown'].includes(asked.server.state) : null;
+    },
+  ),
+  defineGauge(
+    'quorum_probe_server_serving',
+    'Whether the server reports that it is serving (--ask server). NaN if its status is unknown.',
+    ({ report }) => {
+      const state = report.asked.server?.state ?? 'unknown';
+      return state === 'unknown' || state === 'unauthorized' ? null : state === 'serving';
+    },
+  ),
+  defineGauge(
+    'quorum_probe_commits_stalled',
+    'Whether requests are waiting while the server commits nothing. NaN if the server does not report its progress (--ask server).',
+    ({ report }) =>
+      report.asked.srvr?.state === 'serving' ? report.quorum.fault === 'commits-stalled' : null,
   ),
   defineGauge(
     'quorum_probe_server_outstanding_requests',

@@ -1,10 +1,11 @@
 import type { Listener } from '../../model/link.ts';
+import { formatNames, truncateList } from '../../model/lists.ts';
 import type { Socket } from '../../model/socket.ts';
 import { type ConditionTracker, isOneShot } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getRowAge } from '../../quorum/links.ts';
 import { getAcceptQueueKey, getReceiveQueueKey, isQueueStuck } from '../../quorum/queues.ts';
-import { formatEvidence, formatNames, formatPeer } from '../format.ts';
+import { formatEvidence, formatPeer } from '../format.ts';
 import { type Detector, type FindingDraft, HUNG_SERVER_REMEDY } from './finding.ts';
 
 /** Detects a local server that is hung, or that cannot take more connections. */
@@ -12,6 +13,7 @@ export const CAPACITY_DETECTORS: readonly Detector[] = [
   detectAcceptQueueBacklog,
   detectExhaustedDescriptors,
   detectUnreadBytes,
+  detectClientLimit,
 ];
 
 function listStuckListeners({ sockets, history }: Evaluation): Listener[] {
@@ -83,5 +85,41 @@ function detectUnreadBytes(evaluation: Evaluation): FindingDraft | null {
     cause:
       'The server is hung, starved of CPU, in a long garbage collection pause, or blocked on its disk.',
     remedy: HUNG_SERVER_REMEDY,
+  };
+}
+
+/** The kernel also lists the few connections that the server is about to reject. */
+const MAX_REJECTED_CONNECTIONS = 2;
+
+/** Detects a client address that has as many connections as the server allows. */
+function detectClientLimit({
+  settings: { profile, ensemble },
+  table,
+}: Evaluation): FindingDraft | null {
+  const spec = profile.ports.find(({ clientLimit }) => clientLimit !== undefined);
+  if (spec?.clientLimit === undefined) return null;
+  const configured = ensemble.kind === 'members' ? ensemble.maxClientConnections : undefined;
+  const limit = configured ?? spec.clientLimit.default;
+  // A client with many more connections proves that the server has a higher limit, or none.
+  const clients = spec.ports
+    .flatMap((port) => [...(table.ports.get(port)?.busyClients ?? [])])
+    .filter(([, count]) => count >= limit);
+  if (
+    limit === 0 ||
+    clients.length === 0 ||
+    clients.some(([, count]) => count > limit + MAX_REJECTED_CONNECTIONS)
+  )
+    return null;
+  const { setting } = spec.clientLimit;
+  return {
+    code: 'client-connection-limit',
+    certainty: configured === undefined ? 'suspected' : 'confirmed',
+    summary: `These client addresses have reached ${setting} (${limit}${configured === undefined ? ' by default' : ''}), so the server rejects their new connections: ${formatNames(clients.map(([address]) => address))}.`,
+    evidence: truncateList(
+      clients.map(([address, count]) => `${count} established connections from ${address}`),
+    ),
+    cause:
+      'A client leaks connections, or many clients share one source address behind NAT or a mesh proxy.',
+    remedy: `Find the client (kubectl get pod -A -o wide) and fix or restart it. If the connections are legitimate, raise ${setting}.`,
   };
 }

@@ -11,7 +11,15 @@ import {
 } from '../../quorum/ensemble/report-timing.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { Isolation } from '../../quorum/reachability.ts';
-import type { FindingDraft } from './finding.ts';
+import type { Detector, FindingDraft } from './finding.ts';
+
+/** Detects faults from the responses of the peers' probes. */
+export const ENSEMBLE_DETECTORS: readonly Detector[] = [
+  detectIsolatedMember,
+  detectSplitBrainRisk,
+  ({ partition, view, settings }) => buildPartitionFindings(partition, view, settings.profile),
+  ({ view, timeline, settings }) => detectEnsembleFindings(view, timeline, settings.profile.advice),
+];
 
 /** Detects faults that show only when concurrent reports of several members are compared. */
 export function detectEnsembleFindings(
@@ -79,12 +87,12 @@ function detectMemberListMismatch(
     ),
     cause:
       'A resize or reconfiguration has not reached all pods, so the probes and probably the servers have different member lists.',
-    remedy: `Give all servers the same members (${memberList}), and all probes the same --members${memberListChanges === null ? '' : `; ${memberListChanges}`}.`,
+    remedy: `If a resize is stuck, follow "If a resize went wrong" in deploy/ROLLOUT.md. Give all servers the same members (${memberList}), and all probes the same --members${memberListChanges === null ? '' : `; ${memberListChanges}`}.`,
   };
 }
 
 /** Detects a network partition from unanswered requests to peer probes, before TCP notices it. */
-export function detectIsolatedMember(evaluation: Evaluation): FindingDraft | null {
+function detectIsolatedMember(evaluation: Evaluation): FindingDraft | null {
   const { observation, settings, quorumStatus } = evaluation;
   return buildIsolationFinding(quorumStatus.isolation, observation.nowMs, settings.profile.advice);
 }
@@ -151,3 +159,26 @@ export function explainPartition(
 
 export const PARTITION_REMEDY =
   'Repair the network between the members of each pair: compare the nodes that they run on (their switch, rack or zone, routes and firewalls), and the network policies of both. Until then, do not restart a member that is in the quorum.';
+
+/** Detects voter lists that allow two majorities without a common member. */
+function detectSplitBrainRisk({
+  model: { splitBrainRisk },
+  view,
+}: Evaluation): FindingDraft | null {
+  if (splitBrainRisk === null) return null;
+  const shorten = createNameShortener(view.members);
+  const [first, second] = splitBrainRisk.majorities.map((names) => formatNames(names.map(shorten)));
+  return {
+    code: 'split-brain-risk',
+    certainty: 'confirmed',
+    summary: `The members' voter lists allow a split brain: {${first}} and {${second}} can each elect a leader.`,
+    evidence: splitBrainRisk.lists.map(
+      ({ member, voters }) =>
+        `voters according to ${shorten(member)}: ${formatNames(voters.map(shorten))}`,
+    ),
+    cause:
+      'More than one voter was added, removed or replaced in a single step, and only some members have the new list. The next election can produce two leaders and lose acknowledged writes.',
+    remedy:
+      'Do not restart the leader. Apply the previous manifest, which restores the old list and removes any added pods. Then resize by one voter at a time (deploy/ROLLOUT.md).',
+  };
+}

@@ -38,7 +38,7 @@ export function isOutageLasting(evaluation: Evaluation): boolean {
  * The probe must have seen the server start. A server that was already running at the first scan may
  * have been without a quorum for hours.
  */
-function isStarting({ quorumStatus, history }: Evaluation): boolean {
+export function isStarting({ quorumStatus, history }: Evaluation): boolean {
   return (
     quorumStatus.role !== 'absent' &&
     history.conditions.has(STARTING) &&

@@ -3,8 +3,8 @@ import type { Finding } from '../../model/report.ts';
 import { type Condition, isOneShot } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { CAPACITY_DETECTORS } from './capacity.ts';
-import { detectIsolatedMember } from './ensemble.ts';
-import { type Detector, type FindingDraft, finalizeFindings } from './finding.ts';
+import { ENSEMBLE_DETECTORS } from './ensemble.ts';
+import { type Detector, finalizeFindings } from './finding.ts';
 import { isInGracePeriod, listGraceConditions } from './grace-period.ts';
 import { JOIN_DETECTORS } from './join.ts';
 import { LINK_DETECTORS, listLinkConditions } from './links.ts';
@@ -13,26 +13,33 @@ import { listMeshConditions, MESH_DETECTORS } from './mesh.ts';
 import { listNetworkConditions, NETWORK_DETECTORS } from './network.ts';
 import { addNodePressure } from './node-pressure.ts';
 import { QUORUM_DETECTORS } from './quorum.ts';
+import { listReplicationConditions, REPLICATION_DETECTORS } from './replication.ts';
 import { SERVER_DETECTORS } from './server.ts';
-import { listServerStatusConditions, SERVER_STATUS_DETECTORS } from './server-status.ts';
+import {
+  addServerReason,
+  listServerStatusConditions,
+  SERVER_STATUS_DETECTORS,
+} from './server-status.ts';
 
 const DETECTORS: readonly Detector[] = [
   ...QUORUM_DETECTORS,
   ...JOIN_DETECTORS,
   ...SERVER_DETECTORS,
   ...SERVER_STATUS_DETECTORS,
+  ...REPLICATION_DETECTORS,
   ...CAPACITY_DETECTORS,
   ...LINK_DETECTORS,
   ...NETWORK_DETECTORS,
   ...MEMBER_DETECTORS,
   ...MESH_DETECTORS,
-  detectIsolatedMember,
+  ...ENSEMBLE_DETECTORS,
 ];
 
 /** Lists the active conditions whose duration the detectors read. `assess` passes them to the tracker. */
 export function listFindingConditions(evaluation: Evaluation): Condition[] {
   return [
     listGraceConditions,
+    listReplicationConditions,
     listServerStatusConditions,
     listLinkConditions,
     listNetworkConditions,
@@ -42,19 +49,15 @@ export function listFindingConditions(evaluation: Evaluation): Condition[] {
 }
 
 /** Runs all detectors and returns their findings, with the most likely root cause first. */
-export function detectFindings(
-  evaluation: Evaluation,
-  ensembleFindings: readonly FindingDraft[],
-): Finding[] {
+export function detectFindings(evaluation: Evaluation): Finding[] {
   const isTransient = isInGracePeriod(evaluation);
-  const drafts = [
-    ...DETECTORS.flatMap((detect) => detect(evaluation) ?? []),
-    ...ensembleFindings,
-  ].map((draft) =>
-    isTransient && REDUCED_SEVERITIES[draft.code] === 'info'
-      ? { ...draft, hasReducedSeverity: true }
-      : addNodePressure(draft, evaluation.observation.node),
-  );
+  const drafts = DETECTORS.flatMap((detect) => detect(evaluation) ?? [])
+    .map((draft) => addServerReason(draft, evaluation.observation))
+    .map((draft) =>
+      isTransient && REDUCED_SEVERITIES[draft.code] === 'info'
+        ? { ...draft, hasReducedSeverity: true }
+        : addNodePressure(draft, evaluation.observation.node),
+    );
   let findings = finalizeFindings(drafts);
   // Some leaderless systems open their client port only after they have joined a quorum.
   if (evaluation.quorumStatus.role === 'member')

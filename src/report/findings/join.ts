@@ -1,4 +1,5 @@
 import type { Link } from '../../model/link.ts';
+import { formatNames, truncateList } from '../../model/lists.ts';
 import { getQuorumPort } from '../../model/profile.ts';
 import type { Endpoint } from '../../model/socket.ts';
 import { isOneShot } from '../../quorum/conditions.ts';
@@ -13,11 +14,9 @@ import { findMemberByAddress } from '../../quorum/members.ts';
 import {
   formatEndpoint,
   formatLinkEvidence,
-  formatNames,
   formatPeer,
   formatPeerPorts,
   formatSockets,
-  truncateList,
 } from '../format.ts';
 import type { Detector, Explanation, FindingDraft } from './finding.ts';
 import { findWorkingLeader, isMeshUnverified } from './peer-facts.ts';
@@ -161,7 +160,7 @@ export function describeJoinFailure(evaluation: Evaluation): FindingDraft | null
       ...formatLinkEvidence(evaluation),
     ],
     cause: isConnected
-      ? `This member reaches the leader but does not finish syncing with it. Common reasons are a full or stalled disk, a data directory that is damaged or has a newer epoch than the leader, and a transaction that exceeds this server's size limit.${loop === undefined ? ' A firewall may also reject connections to the quorum port.' : ''}${meshNote}`
+      ? `This member reaches the leader but does not finish syncing with it. Common reasons are a full or stalled disk, a data directory that is damaged or has a newer epoch than the leader, a snapshot transfer that times out, and a transaction that exceeds this server's size limit.${loop === undefined ? ' A firewall may also reject connections to the quorum port.' : ''}${meshNote}`
       : `The leader's probe responds, but the servers have no connection. Suspect the TLS or SASL settings, the server ID (such as myid), an outdated address or member list, or a firewall that rejects the peer ports.${meshNote}`,
     remedy: `Read this server's log (kubectl logs, or quorum-probe diagnose)${isConnected ? ' and check the free space and latency of its disk' : " and compare its settings with the leader's"}. Do not restart the other members, because the quorum depends on them.`,
   };

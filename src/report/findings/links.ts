@@ -1,5 +1,6 @@
 import { detectStall } from '../../links/stall.ts';
 import { isOpen } from '../../model/link.ts';
+import { formatNames, truncateList } from '../../model/lists.ts';
 import { dialsBothWays, isPeerPort } from '../../model/profile.ts';
 import type { Counters } from '../../model/report.ts';
 import type { Address, Socket } from '../../model/socket.ts';
@@ -20,11 +21,9 @@ import { type ConfiguredPeer, countMissingVoters } from '../../quorum/quorum-sta
 import {
   formatEvidence,
   formatLinkEvidence,
-  formatNames,
   formatPeer,
   formatRolePorts,
   formatSockets,
-  truncateList,
 } from '../format.ts';
 import {
   type Detector,
@@ -181,7 +180,7 @@ function detectMissingPeers(evaluation: Evaluation): FindingDraft | null {
   return {
     code: 'peer-missing',
     certainty: getAbsenceCertainty(evaluation),
-    summary: `These peers are missing: ${missing}.`,
+    summary: `These peers are missing from the quorum: ${missing}.`,
     evidence: formatLinkEvidence(evaluation),
     cause: `${describeMissingPeers(evaluation, peers)}${isMeshUnverified(evaluation) ? ' The mesh may also reject a peer, for example if its pod has no sidecar.' : ''}${leftover}`,
     remedy: `Check the pods first (kubectl get pod, kubectl logs). If they are running, read their own probes' findings and check the network policies between the pods.${members.length > 0 ? '' : ' Set --members, or --service and --replicas, to see the names of the missing peers.'}`,
@@ -195,7 +194,7 @@ function listMissingPeers(evaluation: Evaluation): ConfiguredPeer[] {
   // Names that never resolved are reported as `members-unresolved`.
   const unresolved = new Set(listUnresolvedMembers(evaluation).map(({ name }) => name));
   return peers.filter(lacksWorkingLink).filter(({ name, addresses, status }) => {
-    if (status === 'stalled' || unresolved.has(name)) return false;
+    if (status === 'stalled' || status === 'syncing' || unresolved.has(name)) return false;
     return isOneShot(history)
       ? !addresses.some((address) => attempts.has(address))
       : hasLasted(history, `finding peer-missing ${name}`, history.persistMs);

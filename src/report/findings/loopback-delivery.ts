@@ -1,18 +1,14 @@
 import type { EnvoyResponse, LoopbackCause, ResourceName } from '../../model/evidence.ts';
 import type { Listener } from '../../model/link.ts';
+import { formatNames } from '../../model/lists.ts';
 import { listPeerPorts } from '../../model/profile.ts';
 import type { Counters } from '../../model/report.ts';
 import { isLoopback, isWildcard, type Socket } from '../../model/socket.ts';
 import { getConditionAge } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import {
-  formatEndpoint,
-  formatEvidence,
-  formatNames,
-  formatSentence,
-  formatSockets,
-} from '../format.ts';
+import { formatEndpoint, formatEvidence, formatSentence, formatSockets } from '../format.ts';
 import type { Explanation, FindingDraft } from './finding.ts';
+import { isStarting } from './grace-period.ts';
 import { adviseExcludingPorts } from './mesh-remedies.ts';
 
 /** A one-shot scan needs at least this number and share of failed connection attempts. */
@@ -183,7 +179,9 @@ function findResetEvidence(evaluation: Evaluation): string[] | null {
   const { nowMs, persistMs } = evaluation.history;
   // Some attempts fail during every startup, so the failures must persist.
   const { sinceMs } = getConditionAge(evaluation.history, `role ${evaluation.quorumStatus.role}`);
-  if (persistMs > 0 && nowMs - sinceMs < persistMs) return null;
+  // The totals since the pod started are meaningful only if no peer connection has ever worked.
+  const usesTotals = persistMs === 0 || (!evaluation.history.everLinked && !isStarting(evaluation));
+  if (!usesTotals && nowMs - sinceMs < persistMs) return null;
   if (counters.attemptFails === null || counters.outRsts === null) {
     // Pasted listings have no counters. The fault is then suspected if the proxy closed the
     // server's connections, or if the user passed --mesh.
@@ -191,13 +189,15 @@ function findResetEvidence(evaluation: Evaluation): string[] | null {
     if (closed.length > 0) return ['no counters in this input', ...closed];
     return evaluation.settings.mesh === 'auto' ? null : ['no counters in this input'];
   }
-  if (persistMs > 0) return findRisingCounters(evaluation, counters, sinceMs);
+  if (!usesTotals) return findRisingCounters(evaluation, counters, sinceMs);
   const opens = counters.activeOpens ?? 0;
   const manyFailed =
     counters.attemptFails >= MIN_FAILED_ATTEMPTS &&
     counters.attemptFails >= opens * MIN_FAILED_RATIO;
   if (!manyFailed || counters.outRsts < counters.attemptFails)
-    return findRisingCounters(evaluation, counters, 0);
+    return nowMs - sinceMs < persistMs
+      ? null
+      : findRisingCounters(evaluation, counters, persistMs === 0 ? 0 : sinceMs);
   return [
     `${counters.attemptFails} of ${opens} connection attempts failed (AttemptFails), ${counters.outRsts} resets were sent (OutRsts) since the pod started`,
   ];

@@ -1,4 +1,5 @@
 import type { Link } from '../../model/link.ts';
+import { formatNames, truncateList } from '../../model/lists.ts';
 import { formatPodFqdn, isOwnService } from '../../model/names.ts';
 import { getQuorumPort } from '../../model/profile.ts';
 import { getReadinessOverride } from '../../model/readiness.ts';
@@ -8,6 +9,7 @@ import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { LinkHistory } from '../../quorum/input.ts';
 import { getLinksByRole, isLinkSeenTwice } from '../../quorum/links.ts';
 import {
+  countVoters,
   DNS_CONFIRMATION_MS,
   type FormerMember,
   findFormerMember,
@@ -17,7 +19,7 @@ import {
 } from '../../quorum/members.ts';
 import { countUnmatchedVotes, isListening } from '../../quorum/membership.ts';
 import { findUnpublishedSelf } from '../../quorum/readiness.ts';
-import { formatEvidence, formatNames, formatRolePorts, truncateList } from '../format.ts';
+import { formatEvidence, formatRolePorts } from '../format.ts';
 import type { Detector, FindingDraft } from './finding.ts';
 
 /** Detects problems with the configured member list and with the members' DNS names. */
@@ -29,6 +31,7 @@ export const MEMBER_DETECTORS: readonly Detector[] = [
   detectRemovedNames,
   detectStaleAddresses,
   detectUnmatchedMembers,
+  detectVoterDifference,
 ];
 
 /** A name may stay unresolved for this long, because its pod may not have been created yet. */
@@ -47,6 +50,8 @@ export function listMemberConditions(evaluation: Evaluation): Condition[] {
   if (isPodUnlisted(evaluation)) conditions.push('finding not-a-member self');
   if (countUnmatchedVotes(evaluation.quorumStatus) > 0)
     conditions.push('finding members-unmatched votes');
+  if (evaluation.voterListDifference !== null)
+    conditions.push('finding configured-voters-differ list');
   return conditions;
 }
 
@@ -106,7 +111,7 @@ function detectUnlistedPod(evaluation: Evaluation): FindingDraft | null {
     cause:
       'The member list is out of date (for example after scaling up), belongs to another ensemble, or has a wrong name or address for this pod.',
     remedy:
-      "List the whole ensemble, including this pod, in --replicas, --members or --members-file. If the list is correct, set --pod-name to this pod's name in the list, or set --pod-ip.",
+      "If kubectl scale added this pod beyond --replicas, scale back and follow the resizing guide (deploy/ROLLOUT.md). Otherwise, list the whole ensemble, including this pod, in --replicas, --members or --members-file. If the list is correct, set --pod-name to this pod's name in the list, or set --pod-ip.",
   };
 }
 
@@ -266,5 +271,34 @@ function detectUnmatchedMembers(evaluation: Evaluation): FindingDraft | null {
       "The members' names do not resolve to the source addresses of their packets. Common reasons are one ClusterIP Service per pod, NAT between the pods, dual-stack addresses and a wrong name.",
     remedy:
       "Configure names that resolve to each member's own pod address (the headless service of the StatefulSet), or the pod addresses themselves.",
+  };
+}
+
+function detectVoterDifference({
+  voterListDifference,
+  configuredEnsemble,
+  size,
+  history,
+}: Evaluation): FindingDraft | null {
+  if (
+    voterListDifference === null ||
+    !hasLasted(history, 'finding configured-voters-differ list', history.persistMs)
+  )
+    return null;
+  const { onlyOnServer, onlyConfigured } = voterListDifference;
+  return {
+    code: 'configured-voters-differ',
+    certainty: 'confirmed',
+    summary:
+      "The server's voter list differs from the probe's configuration. The probe uses the server's list.",
+    evidence: truncateList([
+      `voters according to the server: ${size}; configured: ${countVoters(configuredEnsemble)}`,
+      ...onlyOnServer.map((name) => `${name} is a voter only in the server's list`),
+      ...onlyConfigured.map((name) => `${name} is a voter only in the probe's configuration`),
+    ]),
+    cause:
+      'The ensemble was reconfigured without updating the probe, or the StatefulSet was scaled without reconfiguring the servers.',
+    remedy:
+      "If the server's list is correct, update --replicas, --members or --observers. Otherwise, correct the servers by one voter at a time (deploy/ROLLOUT.md).",
   };
 }

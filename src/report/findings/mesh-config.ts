@@ -1,8 +1,9 @@
 import type { EnvoyPort } from '../../model/evidence.ts';
 import type { FindingCode } from '../../model/findings.ts';
+import { formatNames } from '../../model/lists.ts';
 import { listPeerPorts } from '../../model/profile.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { formatNames, formatSentence } from '../format.ts';
+import { formatSentence } from '../format.ts';
 import type { Explanation, FindingDraft } from './finding.ts';
 import {
   acceptsOnLoopback,

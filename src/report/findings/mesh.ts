@@ -1,4 +1,5 @@
 import type { MeshKind } from '../../model/link.ts';
+import { formatNames, truncateList } from '../../model/lists.ts';
 import { listPeerPorts } from '../../model/profile.ts';
 import { isLoopback } from '../../model/socket.ts';
 import { type Condition, hasLasted } from '../../quorum/conditions.ts';
@@ -7,11 +8,9 @@ import { isLinkSeenTwice } from '../../quorum/links.ts';
 import {
   formatEvidence,
   formatLinkEvidence,
-  formatNames,
   formatPeer,
   formatSentence,
   formatSockets,
-  truncateList,
 } from '../format.ts';
 import type { Detector, FindingDraft } from './finding.ts';
 import { detectLoopbackDelivery, getEnvoyStatus } from './loopback-delivery.ts';

@@ -1,10 +1,11 @@
 import { detectStall } from '../../links/stall.ts';
+import { formatNames, truncateList } from '../../model/lists.ts';
 import { formatFourTuple, type Socket } from '../../model/socket.ts';
 import { type Condition, getConditionAge, isOneShot } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getStallStartMs, groupRowsByPeer } from '../../quorum/links.ts';
 import { getTrafficKey, measureRecentTraffic, type RecentTraffic } from '../../quorum/traffic.ts';
-import { formatNames, formatPeer, formatSockets, truncateList } from '../format.ts';
+import { formatPeer, formatSockets } from '../format.ts';
 import type { Detector, FindingDraft } from './finding.ts';
 
 /** Detects network faults and slow peers from the kernel's per-connection TCP statistics. */

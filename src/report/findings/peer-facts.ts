@@ -1,11 +1,11 @@
 import { groupBy } from '../../model/collections.ts';
 import type { Link } from '../../model/link.ts';
+import { formatNames } from '../../model/lists.ts';
 import { getElectionPort } from '../../model/profile.ts';
 import { getPeerReport } from '../../quorum/connect-failures.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getLinksByRole } from '../../quorum/links.ts';
 import type { ConfiguredPeer } from '../../quorum/quorum-status.ts';
-import { formatNames } from '../format.ts';
 
 /** Facts about the peers that several findings share. */
 
@@ -70,17 +70,23 @@ export function describeMissingPeers(
   peers: readonly ConfiguredPeer[],
 ): string {
   const { observation, settings } = evaluation;
-  const groups = groupBy(peers, ({ name }) => {
+  const groups = groupBy(peers, ({ name, status }) => {
     const report = getPeerReport(observation, name);
+    if (status === 'syncing') return 'faulty';
     if (report === null || report.verdict === 'unknown') return 'unknown';
-    return report.role === 'absent' ? 'stopped' : 'running';
+    if (report.role === 'absent') return 'stopped';
+    return status === 'not-serving' || report.fault === 'hung' ? 'faulty' : 'running';
   });
-  const [stopped, running, unknown] = (['stopped', 'running', 'unknown'] as const).map((state) =>
-    formatNames((groups.get(state) ?? []).map(({ name }) => name)),
-  );
+  const [stopped, faulty, running, unknown] = (
+    ['stopped', 'faulty', 'running', 'unknown'] as const
+  ).map((state) => formatNames((groups.get(state) ?? []).map(({ name }) => name)));
   const { memberList } = settings.profile.advice;
   const sentences: string[] = [];
   if (stopped) sentences.push(`The server is not running on ${stopped}.`);
+  if (faulty)
+    sentences.push(
+      `The server on ${faulty} is running but does not vote, because it is syncing, hung or not serving.`,
+    );
   if (running) {
     sentences.push(
       `The server is running on ${running} and the probe there responds. Suspect the TLS or SASL settings, the server ID (such as myid), the member list (${memberList}), a disk fault, or a firewall on the peer ports.`,
@@ -92,4 +98,14 @@ export function describeMissingPeers(
     );
   }
   return sentences.join(' ');
+}
+
+/** Returns true if this member has no leader but is connected to enough peers to elect one. */
+export function hasElectionMajority(evaluation: Evaluation): boolean {
+  const { quorumStatus, majority } = evaluation;
+  return (
+    quorumStatus.role === 'looking' &&
+    majority !== null &&
+    countElectionPeers(evaluation) + 1 >= majority
+  );
 }

@@ -1,5 +1,6 @@
 import { CAPTURE_PORTS } from '../../links/mesh.ts';
 import type { FindingCode } from '../../model/findings.ts';
+import { formatNames } from '../../model/lists.ts';
 import { dialsBothWays, getElectionPort, listPeerPorts } from '../../model/profile.ts';
 import {
   coversListener,
@@ -11,7 +12,7 @@ import {
 import { getPeerReport } from '../../quorum/connect-failures.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { isLinkSeenTwice, isPendingConnect } from '../../quorum/links.ts';
-import { formatEndpoint, formatNames, formatPeer, formatPeerPorts } from '../format.ts';
+import { formatEndpoint, formatPeer, formatPeerPorts } from '../format.ts';
 import {
   type Explanation,
   HUNG_SERVER_REMEDY,
@@ -32,6 +33,7 @@ import {
   countElectionPeers,
   describeMissingPeers,
   findWorkingLeader,
+  hasElectionMajority,
   isMeshUnverified,
   listUnlinkedPeers,
 } from './peer-facts.ts';
@@ -129,15 +131,6 @@ export function listConnectionsToProxy({ table, sockets, settings }: Evaluation)
   );
 }
 
-function hasElectionMajority(evaluation: Evaluation): boolean {
-  const { quorumStatus, majority } = evaluation;
-  return (
-    quorumStatus.role === 'looking' &&
-    majority !== null &&
-    countElectionPeers(evaluation) + 1 >= majority
-  );
-}
-
 /** Keeps the failed connections that this member needs. One dead peer does not explain a failed election. */
 function selectBlocking(evaluation: Evaluation, targets: readonly Endpoint[]): readonly Endpoint[] {
   const leader = findWorkingLeader(evaluation);
@@ -185,7 +178,7 @@ function explainJoinFailure(evaluation: Evaluation): Explanation | null {
   return {
     cause: failure.cause,
     remedy: failure.remedy,
-    explainedBy: [...CONFIGURATION_CAUSES, failure.code],
+    explainedBy: ['commits-stalled', 'member-list-mismatch', ...CONFIGURATION_CAUSES, failure.code],
   };
 }
 
@@ -197,6 +190,7 @@ function explainElection(evaluation: Evaluation): Explanation | null {
       cause:
         'Enough members are connected for a majority. Either an election is in progress, or this member cannot complete it, for example because a disk is full or stalled.',
       remedy: `An election normally takes a few seconds. If this lasts longer, read the servers' logs, check their disks, and check that the members reach each other on the ${formatPeerPorts(evaluation)}.`,
+      explainedBy: ['commits-stalled'],
     };
   }
   const missing = explainMissingPeers(evaluation);

@@ -2,7 +2,6 @@ import type { Link } from '../../model/link.ts';
 import type { QuorumRule } from '../../model/profile.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { hasHeartbeatTimedOut } from '../../quorum/links.ts';
-import { getVotes } from '../../quorum/membership.ts';
 import { getReceiveQueueKey, isQueueStuck } from '../../quorum/queues.ts';
 import {
   formatEvidence,
@@ -75,7 +74,7 @@ function summarize(evaluation: Evaluation, rule: Exclude<QuorumRule, { kind: 'no
   }
   return rule.kind === 'gossip'
     ? `No other member responds to this member on port ${port}.`
-    : `This member is connected to too few voters for a quorum: ${getVotes(quorumStatus) ?? 0} of ${size ?? '?'} votes, ${majority ?? '?'} needed.`;
+    : `This member is connected to too few working voters for a quorum: ${evaluation.votes ?? 0} of ${size ?? '?'} votes, ${majority ?? '?'} needed.`;
 }
 
 /** Builds the finding for a follower whose connection to its leader has stopped working. */
@@ -109,7 +108,7 @@ function describeLostLeader(evaluation: Evaluation, link: Link): FindingDraft {
 function detectLeaderWithoutQuorum(evaluation: Evaluation): FindingDraft | null {
   const { quorumStatus, majority, size, history } = evaluation;
   if (quorumStatus.role !== 'leader' || quorumStatus.inQuorum.kind !== 'out') return null;
-  const { votes } = quorumStatus;
+  const { votes } = evaluation;
   const hasTooFewVotes =
     majority === null
       ? quorumStatus.inQuorumByLinks.kind === 'out'
@@ -118,7 +117,7 @@ function detectLeaderWithoutQuorum(evaluation: Evaluation): FindingDraft | null 
   const lostFollowers: Explanation = {
     cause: describeMissingPeers(evaluation, listUnlinkedPeers(evaluation)),
     remedy: adviseCheckingPeers(evaluation),
-    explainedBy: NETWORK_CAUSES,
+    explainedBy: ['mtu-black-hole', 'member-syncing', ...NETWORK_CAUSES],
   };
   return {
     code: 'leader-without-quorum',

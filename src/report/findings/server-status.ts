@@ -1,18 +1,152 @@
 import type { ServerMode } from '../../model/evidence.ts';
+import type { FindingCode } from '../../model/findings.ts';
+import type { Observation } from '../../model/observation.ts';
+import type { ServerStatus } from '../../model/server-status.ts';
 import type { MemberRole } from '../../model/vocabulary.ts';
-import { type Condition, hasLasted } from '../../quorum/conditions.ts';
+import { type Condition, hasLasted, isOneShot } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { doesLeaderServeClients } from '../../quorum/members.ts';
 import { toInQuorumFlag } from '../../quorum/membership.ts';
 import { isOutByFaultOnly } from '../../quorum/quorum-status.ts';
-import { formatEvidence } from '../format.ts';
-import type { Detector, FindingDraft } from './finding.ts';
+import { getFreshServerStatus } from '../../quorum/server-status.ts';
+import { formatEvidence, formatSentence } from '../format.ts';
+import { type Detector, type FindingDraft, HUNG_SERVER_REMEDY } from './finding.ts';
 
 /** Detects problems that the local server reports about itself. */
-export const SERVER_STATUS_DETECTORS: readonly Detector[] = [detectSrvrDisagreement];
+export const SERVER_STATUS_DETECTORS: readonly Detector[] = [
+  detectUnresponsiveServer,
+  detectServerNotServing,
+  detectRejectedWork,
+  detectRejectedLogin,
+  detectUnknownStatus,
+  detectSrvrDisagreement,
+];
 
 export function listServerStatusConditions(evaluation: Evaluation): Condition[] {
   return findContradiction(evaluation) === null ? [] : ['finding srvr-disagrees role'];
+}
+
+function detectUnresponsiveServer({
+  observation,
+  quorumStatus,
+  history,
+}: Evaluation): FindingDraft | null {
+  const server = getFreshServerStatus(observation);
+  if (quorumStatus.fault !== 'hung' || server?.status.state !== 'unresponsive') return null;
+  // Some servers block status requests while they wait for a quorum. The missing quorum is then the cause.
+  if (
+    quorumStatus.role === 'member' &&
+    quorumStatus.inQuorumByLinks.kind === 'out' &&
+    !history.isServerHung
+  )
+    return null;
+  return {
+    code: 'server-unresponsive',
+    certainty: 'confirmed',
+    summary: 'The server listens but does not respond to status requests.',
+    evidence: [`consecutive status requests that timed out: ${server.consecutive}`],
+    cause:
+      'The server is hung, starved of CPU, out of memory, in a long garbage collection pause, or out of file descriptors.',
+    remedy: HUNG_SERVER_REMEDY,
+    explainedBy: ['file-descriptors-exhausted'],
+  };
+}
+
+/** If the connections show a fault too, `addServerReason` extends that finding instead. */
+function detectServerNotServing({ observation, quorumStatus }: Evaluation): FindingDraft | null {
+  const status = getFreshServerStatus(observation)?.status;
+  if (
+    quorumStatus.fault !== 'not-serving' ||
+    status === undefined ||
+    quorumStatus.inQuorumByLinks.kind === 'out'
+  )
+    return null;
+  return {
+    code: 'server-not-serving',
+    certainty: 'confirmed',
+    summary: describeRefusal(status),
+    evidence: [formatStatus(status)],
+    cause:
+      "The server's own status shows a problem that its connections do not. It may still be starting, electing a leader or catching up, or it may be sealed or belong to another cluster.",
+    remedy:
+      "If this lasts longer than a startup or an election, read the server's log (kubectl logs, or quorum-probe diagnose) and the runbook section for this system.",
+  };
+}
+
+const CODES_WITH_SERVER_REASON: ReadonlySet<FindingCode> = new Set([
+  'no-quorum',
+  'peer-port-closed',
+  'client-port-closed',
+]);
+
+/** Adds the server's own explanation, such as being sealed, to a finding that is based on sockets. */
+export function addServerReason(draft: FindingDraft, observation: Observation): FindingDraft {
+  const status = getFreshServerStatus(observation)?.status;
+  if (status?.state !== 'not-serving' || !CODES_WITH_SERVER_REASON.has(draft.code)) return draft;
+  return { ...draft, summary: `${draft.summary} ${describeRefusal(status)}` };
+}
+
+function describeRefusal({ reason }: ServerStatus): string {
+  return `According to the server's status, ${reason ?? 'it is not serving'}.`;
+}
+
+function formatStatus({ state, reason }: ServerStatus): string {
+  return `server status: ${state}${reason === null ? '' : ` (${reason})`}`;
+}
+
+function detectRejectedWork({ observation }: Evaluation): FindingDraft | null {
+  const status = getFreshServerStatus(observation)?.status;
+  if (status === undefined || status.warning === null) return null;
+  return {
+    code: 'server-rejects-work',
+    certainty: 'confirmed',
+    summary: formatSentence(status.warning),
+    evidence: [formatStatus(status)],
+    cause:
+      'The server protects itself on purpose, typically after it reaches a storage or memory limit. This does not affect its vote or its readiness.',
+    remedy:
+      "Resolve the reported condition, and then clear any alarm with the system's own tools. A restart usually does not help.",
+  };
+}
+
+function detectRejectedLogin({ observation }: Evaluation): FindingDraft | null {
+  const status = getFreshServerStatus(observation)?.status;
+  if (status?.state !== 'unauthorized') return null;
+  return {
+    code: 'server-login-rejected',
+    certainty: 'confirmed',
+    summary:
+      "The server denies the probe's status request, so the probe checks only the server's connections.",
+    evidence: [formatStatus(status)],
+    cause:
+      'The credentials are missing, wrong or expired, or they lack the permission to read the status.',
+    remedy:
+      'Provide valid read-only credentials with --server-client-config. `inject --server-client-secret` mounts them from a Secret.',
+  };
+}
+
+/** A starting server refuses the first few requests. */
+const MIN_UNKNOWN_RESPONSES = 5;
+
+function detectUnknownStatus({
+  observation,
+  quorumStatus,
+  history,
+}: Evaluation): FindingDraft | null {
+  const server = getFreshServerStatus(observation);
+  if (server?.status.state !== 'unknown' || quorumStatus.fault !== null) return null;
+  if (!isOneShot(history) && server.consecutive < MIN_UNKNOWN_RESPONSES) return null;
+  return {
+    code: 'server-status-unknown',
+    certainty: 'confirmed',
+    summary:
+      "The probe cannot read the server's status, so it checks only the server's connections.",
+    evidence: [formatStatus(server.status)],
+    cause:
+      'The status endpoint is disabled, uses another port, requires TLS, or returns a response that the probe does not understand.',
+    remedy:
+      'Enable the status endpoint, set its port with --server-status-port, or configure TLS with --server-client-config.',
+  };
 }
 
 /** The server's status and its sockets can disagree for this long during an election or a sync. */

@@ -1,10 +1,11 @@
 import { formatDuration } from '../../model/format.ts';
+import { formatNames } from '../../model/lists.ts';
 import { isPeerPort, type PortSpec } from '../../model/profile.ts';
 import { coversListener, formatOwner } from '../../model/socket.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { listRequiredPorts } from '../../quorum/members.ts';
 import { getListenerState } from '../../quorum/membership.ts';
-import { formatEvidence, formatNames, formatRolePorts, formatSockets } from '../format.ts';
+import { formatEvidence, formatRolePorts, formatSockets } from '../format.ts';
 import { type Detector, type FindingDraft, getAbsenceCertainty } from './finding.ts';
 
 /** Detects problems with the local server's listeners, socket owners and certificate. */

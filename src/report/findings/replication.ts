@@ -1,0 +1,92 @@
+import { formatDuration } from '../../model/format.ts';
+import { formatNames } from '../../model/lists.ts';
+import { type Condition, hasLasted } from '../../quorum/conditions.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { getFreshServerStatus } from '../../quorum/server-status.ts';
+import { formatLinkEvidence } from '../format.ts';
+import type { Detector, Explanation, FindingDraft } from './finding.ts';
+import { hasRecovered } from './grace-period.ts';
+import { hasElectionMajority } from './peer-facts.ts';
+
+/** Detects members that are connected but do not replicate writes. */
+export const REPLICATION_DETECTORS: readonly Detector[] = [
+  detectStalledCommits,
+  detectSyncingMembers,
+];
+
+const STALLED: Condition = 'finding commits-stalled unrecovered';
+
+/**
+ * A server whose disk stalls soon leaves the quorum and stops reporting its progress. The condition
+ * therefore stays active until the member recovers or restarts, or a network fault explains the stall.
+ */
+export function listReplicationConditions(evaluation: Evaluation): Condition[] {
+  const { quorumStatus, history, sockets } = evaluation;
+  const { fault, role, inQuorumByLinks } = quorumStatus;
+  if (
+    role === 'absent' ||
+    hasRecovered(evaluation) ||
+    sockets.links.some(({ stall }) => stall === 'retransmission')
+  )
+    return [];
+  const isStalled = fault === 'commits-stalled' && inQuorumByLinks.kind === 'in';
+  return isStalled || history.conditions.has(STALLED) ? [STALLED] : [];
+}
+
+const STALL_EXPLANATION: Explanation = {
+  cause:
+    'A stalled or full disk blocks the transaction log, or a server thread is hung. If the other members still commit, the fault is in this member. Otherwise it is in the leader or in a majority of the voters.',
+  remedy:
+    'Check disk latency and free space on this member and on the leader, look for fsync warnings in their logs, and take a thread dump. Start any stopped member before you restart the stalled one.',
+  explainedBy: ['mtu-black-hole', 'lossy-link'],
+};
+
+function detectStalledCommits(evaluation: Evaluation): FindingDraft | null {
+  const { quorumStatus, observation, history } = evaluation;
+  const server = getFreshServerStatus(observation);
+  if (quorumStatus.fault === 'commits-stalled' && server?.status.commits) {
+    const { position, pending } = server.status.commits;
+    return {
+      code: 'commits-stalled',
+      certainty: 'confirmed',
+      summary: `Writes through this member do not commit. Requests have been waiting for ${formatDuration(server.stalledMs)} without progress.`,
+      evidence: [`outstanding requests: ${pending}`, `last committed transaction: ${position}`],
+      ...STALL_EXPLANATION,
+    };
+  }
+  if (!history.conditions.has(STALLED) || !hasElectionMajority(evaluation)) return null;
+  return {
+    code: 'commits-stalled',
+    certainty: 'suspected',
+    summary:
+      'Commits stalled before this member left the quorum, and it has not rejoined although its peers are connected.',
+    evidence: formatLinkEvidence(evaluation),
+    ...STALL_EXPLANATION,
+  };
+}
+
+function detectSyncingMembers(evaluation: Evaluation): FindingDraft | null {
+  const { quorumStatus, peers, history } = evaluation;
+  const isLocal = quorumStatus.fault === 'syncing';
+  // A short sync is routine, unless the quorum is waiting for it.
+  const syncing = peers.filter(
+    ({ name, status }) =>
+      status === 'syncing' &&
+      (quorumStatus.inQuorum.kind === 'out' ||
+        hasLasted(history, `finding peer-missing ${name}`, history.persistMs)),
+  );
+  if (!isLocal && syncing.length === 0) return null;
+  return {
+    code: 'member-syncing',
+    certainty: 'confirmed',
+    summary: isLocal
+      ? 'This member is still syncing with its leader, so it does not serve clients or vote yet.'
+      : `These peers are still syncing and do not vote yet: ${formatNames(syncing.map(({ name }) => name))}.`,
+    evidence: formatLinkEvidence(evaluation),
+    cause:
+      'A member that joins must first receive and store the missing transactions or a full snapshot. A large snapshot, a slow network or a slow disk prolongs this.',
+    remedy:
+      "Wait for the sync, and do not restart any member until it has finished. If the sync keeps starting over, read the syncing member's log, check its disk and raise the sync timeout.",
+    explainedBy: ['mtu-black-hole'],
+  };
+}
