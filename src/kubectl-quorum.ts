@@ -1,4 +1,4 @@
 #!/usr/bin/env node
-// kubectl runs the program of this name on the PATH for "kubectl quorum", with the words after it.
-process.argv.splice(2, 0, 'diagnose');
+// kubectl runs this program for `kubectl quorum`. The command is `diagnose` unless the first argument names another.
+if (!['diagnose', 'rollout'].includes(process.argv[2] ?? '')) process.argv.splice(2, 0, 'diagnose');
 await import('./main.ts');

@@ -48,6 +48,10 @@ export async function run(
       const { inject } = await import('./inject/inject.ts');
       return await inject(invocation.args, io);
     }
+    case 'rollout': {
+      const { rollout } = await import('./rollout/rollout.ts');
+      return await rollout(invocation.args, io);
+    }
     case 'refused':
       io.error(`quorum-probe: ${invocation.problem}\n`);
       return 2;

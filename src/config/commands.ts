@@ -97,6 +97,23 @@ export const COMMAND_HELP: Readonly<Record<Command, CommandHelp>> = {
       ['Remove it again.', 'quorum-probe inject --remove < injected.yaml'],
     ],
   },
+  rollout: {
+    purpose: 'Replace the pods of a StatefulSet one at a time without losing the quorum.',
+    usage: 'quorum-probe rollout statefulset/NAME [options]',
+    exitCodes:
+      '0 complete, 1 timed out, refused or cancelled, 2 bad usage or missing RBAC permissions',
+    note: 'The command evicts members that are already out first, then the followers, and the leader last. Before each eviction it checks the quorum as diagnose does, so it needs no installed probe. The StatefulSet must have updateStrategy OnDelete. After an interruption, run the command again to continue.',
+    examples: [
+      [
+        'Replace the outdated pods after an apply.',
+        'quorum-probe rollout statefulset/NAME -n NAMESPACE',
+      ],
+      [
+        'Show the plan for a restart of all pods.',
+        'quorum-probe rollout sts/NAME --restart --dry-run',
+      ],
+    ],
+  },
   profiles: {
     purpose: 'List the built-in profiles, or print one as YAML.',
     usage: 'quorum-probe profiles [--show NAME]',

@@ -40,7 +40,7 @@ export type Invocation =
   | { readonly kind: 'schema'; readonly of: SchemaName }
   | { readonly kind: 'completion'; readonly shell: Shell }
   /** These commands parse their own arguments. */
-  | { readonly kind: 'diagnose' | 'inject'; readonly args: readonly string[] }
+  | { readonly kind: 'diagnose' | 'inject' | 'rollout'; readonly args: readonly string[] }
   | { readonly kind: 'serve'; readonly settings: ServeCommand }
   | { readonly kind: 'scan'; readonly settings: ScanCommand }
   | { readonly kind: 'scan-auto'; readonly settings: AutoScan }
@@ -73,7 +73,7 @@ async function parseInvocation(inputs: InvocationInputs): Promise<Invocation> {
   const { argv } = inputs;
   const [first] = argv;
   if (first === 'help') return parseHelpCommand(argv.slice(1));
-  if (first === 'diagnose' || first === 'inject') {
+  if (first === 'diagnose' || first === 'inject' || first === 'rollout') {
     const args = argv.slice(1);
     const asksForHelp = args.includes('--help') || args.includes('-h');
     return asksForHelp ? { kind: 'help', command: first } : { kind: first, args };
@@ -99,6 +99,7 @@ async function parseInvocation(inputs: InvocationInputs): Promise<Invocation> {
       return await resolveAgentCommand(command, given, inputs);
     case 'diagnose':
     case 'inject':
+    case 'rollout':
       throw new UsageError(`${command} must be the first argument; write its options after it`);
     case 'profiles':
       return { kind: 'profiles', show: parseOption(given, SHOW_OPTION) };

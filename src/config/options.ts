@@ -35,6 +35,7 @@ export const COMMANDS = [
   'scan',
   'diagnose',
   'inject',
+  'rollout',
   'profiles',
   'schema',
   'completion',
@@ -349,6 +350,26 @@ export const DIAGNOSE_OPTIONS = {
   }),
 };
 
+export const ROLLOUT_OPTIONS = {
+  restart: defineFlag('restart', {
+    help: 'Replace all pods, not only the outdated ones. If a restart is unfinished, continue it.',
+  }),
+  only: defineOption('only', listType(String, String, 'POD[,POD]'), {
+    help: 'Replace no other pods than these.',
+  }),
+  departing: defineOption('departing', text('POD'), {
+    help: 'The voter that is being removed. Its pod keeps running while the other members get the new voter list.',
+  }),
+  dryRun: defineFlag('dry-run', { help: 'Print the plan and change nothing.' }),
+  yes: defineFlag('yes', { short: 'y', help: 'Do not ask for confirmation.' }),
+  timeoutMs: defineOption('timeout', durationType('1s', '1440m'), {
+    default: '10m',
+    help: 'How long to wait for each step before exiting with 1.',
+  }),
+  ...INSPECT_OPTIONS,
+  debugImage: DIAGNOSE_OPTIONS.debugImage,
+};
+
 export const INJECT_OPTIONS = {
   statefulset: defineOption('statefulset', listType(String, String, 'NAME[,NAME]'), {
     help: 'Change only the StatefulSets with these names; a name that is not in the input is an error. By default, every StatefulSet that runs a known system is changed.',
@@ -445,6 +466,8 @@ export function listCommandOptions(command: Command): readonly Option[] {
       return Object.values(DIAGNOSE_OPTIONS);
     case 'inject':
       return Object.values(INJECT_OPTIONS);
+    case 'rollout':
+      return Object.values(ROLLOUT_OPTIONS);
     case 'profiles':
       return [SHOW_OPTION];
     case 'schema':

@@ -125,12 +125,15 @@ const pod = z.looseObject({
 const statefulSet = z.looseObject({
   kind: z.literal('StatefulSet'),
   metadata,
-  status: maybe(z.looseObject({ updateRevision: text, observedGeneration: number })),
+  status: maybe(
+    z.looseObject({ updateRevision: text, observedGeneration: number, availableReplicas: number }),
+  ),
   spec: z.looseObject({
     serviceName: text,
     replicas: z.int().min(0).nullish(),
     podManagementPolicy: text,
     minReadySeconds: number,
+    template: maybe(z.looseObject({ metadata: maybe(z.looseObject({ annotations: anyValues })) })),
     updateStrategy: maybe(
       z.object({
         type: text,

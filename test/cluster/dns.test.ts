@@ -70,7 +70,7 @@ for (const [index, [quirk, plugins]] of Object.entries(DNS_QUIRKS).entries()) {
     try {
       await eventually({
         what: 'the controller has created zookeeper-1',
-        withinMs: TIMEOUT_MS,
+        withinMs: ONE_BY_ONE_MS,
         ask: async () => {
           const { status } = await api.get(`/api/v1/namespaces/${namespace}/pods/zookeeper-1`);
           return status === 200 ? true : null;

@@ -20,13 +20,20 @@ export interface FaultInjector {
    * undoes it.
    */
   dropPackets(namespace: string, from: string, to: string): Promise<() => Promise<void>>;
+  /** Limits the traffic to a pod to a `tc` rate. Returns a function that removes the limit. */
+  limitBandwidth(namespace: string, pod: string, rate: string): Promise<() => Promise<void>>;
 }
 
 /**
  * Starts the DaemonSet. The DaemonSet and its iptables rules are removed at the end of the test
  * file.
  */
-export async function startFaultInjector(): Promise<FaultInjector> {
+export function startFaultInjector(): Promise<FaultInjector> {
+  injector ??= createFaultInjector();
+  return injector;
+}
+
+async function createFaultInjector(): Promise<FaultInjector> {
   const namespace = await makeNamespace('faults', 'privileged');
   await runKubectl(namespace, ['apply', '--filename=-'], JSON.stringify(MANIFEST));
   await runKubectl(namespace, ['rollout', 'status', 'daemonset/faults', '--timeout=60s']);
@@ -61,6 +68,22 @@ export async function startFaultInjector(): Promise<FaultInjector> {
   return {
     kill: (victim, name, container) => signalContainer(victim, name, container, 'KILL'),
     signal: signalContainer,
+    async limitBandwidth(victim, name, rate) {
+      const { spec } = await getPod(victim, name);
+      const index = await runKubectl(victim, [
+        'exec',
+        name,
+        '--',
+        'cat',
+        '/sys/class/net/eth0/iflink',
+      ]);
+      const veth = `$(${NODE} ip -oneline link | sed -n 's/^${index.trim()}: \\([^@]*\\)@.*/\\1/p')`;
+      await onNode(
+        spec.nodeName,
+        `${NODE} tc qdisc add dev ${veth} root tbf rate ${rate} burst 16kb latency 2s`,
+      );
+      return () => onNode(spec.nodeName, `${NODE} tc qdisc delete dev ${veth} root`);
+    },
     async isolate(victim, name, exceptDns) {
       const { spec, status } = await getPod(victim, name);
       const rules = [
@@ -79,6 +102,8 @@ export async function startFaultInjector(): Promise<FaultInjector> {
     },
   };
 }
+
+let injector: Promise<FaultInjector> | undefined;
 
 const NODE = 'nsenter --target 1 --mount --net --';
 

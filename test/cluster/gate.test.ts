@@ -45,7 +45,7 @@ clusterCase('quick', 'the gated example starts one member after the other', asyn
 });
 
 clusterCase(
-  'quick',
+  'whole',
   'a rolling update right after the first start replaces one pod at a time',
   async () => {
     const { gap, away } = await measure(rollOut);

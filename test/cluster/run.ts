@@ -26,7 +26,7 @@ const { values: options, positionals: wanted } = parseArgs({
 });
 
 /** The files that contain the quick cases. */
-const QUICK = ['simulation.test.ts', 'gate.test.ts'];
+const QUICK = ['simulation.test.ts', 'gate.test.ts', 'rollout.test.ts'];
 
 /** The add-ons that each test file needs. */
 const EXTRAS: ReadonlyMap<string, readonly Extra[]> = new Map([

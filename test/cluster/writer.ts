@@ -1,33 +1,24 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { eventually } from '../support/eventually.ts';
-import { IMAGES } from './images.ts';
+import { startClientPod } from './client-pod.ts';
 import { runKubectl } from './kubernetes.ts';
 
-/** What a client of the client service saw while it wrote every 50 ms. */
+/** The measurements of a client that writes every 50 ms. */
 export interface Written {
   readonly writes: number;
   readonly longestGapMs: number;
 }
 
-const FILES = ['writer.ts', 'jute.ts'];
-
-/** Starts the lab's writing client as a pod, through the client service; gives what ends it. `labels` are its pod's. */
+/** Starts a pod that writes through the client Service. Returns a function that stops it. */
 export async function startWriter(
   namespace: string,
   labels: Readonly<Record<string, string>> = {},
 ): Promise<() => Promise<Written>> {
-  const lab = join(import.meta.dirname, '../lab');
-  const data = Object.fromEntries(
-    FILES.map((name) => [name, readFileSync(join(lab, name), 'utf8')]),
-  );
-  const files = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'writer' }, data };
-  const list = {
-    apiVersion: 'v1',
-    kind: 'List',
-    items: [files, { ...POD, metadata: { ...POD.metadata, labels } }],
-  };
-  await runKubectl(namespace, ['apply', '--filename=-'], JSON.stringify(list));
+  await startClientPod(namespace, {
+    name: 'writer',
+    program: 'lab/writer.ts',
+    args: ['2181', 'zookeeper'],
+    labels,
+  });
   const times = async (): Promise<number[]> => {
     const log = await runKubectl(namespace, ['logs', 'writer', '--container=writer', '--tail=-1']);
     return log.split('\n').filter(Boolean).map(Number).filter(Number.isFinite);
@@ -44,23 +35,3 @@ export async function startWriter(
     return { writes: written.length, longestGapMs: Math.max(...gaps) };
   };
 }
-
-/** The project's own image has a Node.js that runs TypeScript as it is. */
-const POD = {
-  apiVersion: 'v1',
-  kind: 'Pod',
-  metadata: { name: 'writer' },
-  spec: {
-    securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
-    containers: [
-      {
-        name: 'writer',
-        image: IMAGES.probe,
-        command: ['/nodejs/bin/node', '/writer/writer.ts', '2181', 'zookeeper'],
-        securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
-        volumeMounts: [{ name: 'files', mountPath: '/writer' }],
-      },
-    ],
-    volumes: [{ name: 'files', configMap: { name: 'writer' } }],
-  },
-};

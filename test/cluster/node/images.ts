@@ -50,7 +50,7 @@ const RECIPES: readonly Recipe[] = [
   { file: 'pause-1.tar', name: 'registry.k8s.io/pause:3.10', fill: installPause },
   { file: 'coredns-2.tar', name: 'localhost/coredns:test', fill: installCoreDns },
   { file: `zookeeper-${ZOOKEEPER}-2.tar`, name: IMAGES.zookeeper, fill: installZooKeeper },
-  { file: 'etcd-1.tar', name: IMAGES.etcd, fill: createInstaller(['etcd', 'etcdctl']) },
+  { file: 'etcd-2.tar', name: IMAGES.etcd, fill: createInstaller(['etcd', 'etcdctl', 'cat']) },
   { file: 'redis-1.tar', name: IMAGES.redis, fill: createInstaller(['redis-server', 'redis-cli']) },
   {
     file: 'prometheus-2.tar',

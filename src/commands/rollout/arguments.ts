@@ -1,0 +1,59 @@
+import { ROLLOUT_OPTIONS } from '../../config/options.ts';
+import { parseCommandLine, parseOptions } from '../../config/sources.ts';
+import { UsageError } from '../../config/usage-error.ts';
+import {
+  buildKubectlFlags,
+  type Overrides,
+  parseTarget,
+  readOverrides,
+} from '../diagnose/arguments.ts';
+
+/** The parsed command line of `rollout`. */
+export interface RolloutSettings {
+  /** The name of the StatefulSet. */
+  readonly name: string;
+  readonly restart: boolean;
+  readonly only: readonly string[] | null;
+  readonly departing: string | null;
+  readonly dryRun: boolean;
+  readonly yes: boolean;
+  readonly timeoutMs: number;
+  /** Flags that are passed to every kubectl call. */
+  readonly flags: readonly string[];
+  readonly overrides: Overrides;
+  readonly debugImage: string | null;
+}
+
+/** Parses the arguments of `rollout`. Rejects with a UsageError if they are invalid. */
+export async function readRolloutArguments(args: readonly string[]): Promise<RolloutSettings> {
+  const { given, positionals } = parseCommandLine(args, 'rollout');
+  const options = parseOptions(given, ROLLOUT_OPTIONS);
+  const { restart, only, departing, dryRun, yes, timeoutMs, debugImage } = options;
+  // kubectl accepts both `statefulset/NAME` and `statefulset NAME`.
+  const reference = positionals.join('/');
+  const target = reference.split('/').length === 2 ? parseTarget([reference], null) : null;
+  if (target?.kind !== 'statefulset') {
+    throw new UsageError(
+      'rollout needs exactly one StatefulSet; write rollout statefulset/NAME, and add --restart to replace all its pods',
+    );
+  }
+  if (dryRun && debugImage !== null) {
+    throw new UsageError(
+      '--dry-run and --debug-image exclude each other, because an ephemeral container changes the pod; give one of them',
+    );
+  }
+  const flags = buildKubectlFlags(options);
+  const overrides = await readOverrides(options);
+  return {
+    name: target.name,
+    restart,
+    only,
+    departing,
+    dryRun,
+    yes,
+    timeoutMs,
+    flags,
+    overrides,
+    debugImage,
+  };
+}

@@ -1,0 +1,85 @@
+/** The reads and the two writes that `rollout` performs through kubectl. */
+import { UsageError } from '../../config/usage-error.ts';
+import { CALL_LIMITS } from '../../kubernetes/kubectl.ts';
+import { resolveProfile } from '../diagnose/collect/detect-profile.ts';
+import { locateEnsemble } from '../diagnose/collect/locate.ts';
+import type { CollectDependencies } from '../diagnose/collect/read-pod.ts';
+import { inspectEnsemble } from '../diagnose/inspect.ts';
+import type { RolloutSettings } from './arguments.ts';
+import {
+  buildRolloutState,
+  fingerprintObjects,
+  RESTARTED_AT,
+  type RolloutPod,
+  type RolloutState,
+} from './state.ts';
+
+export interface Cluster {
+  /** Rejects with a UsageError if the StatefulSet or its pods cannot be read. */
+  readState(): Promise<RolloutState>;
+  /** Changes the template's restart annotation, which makes every pod outdated. */
+  markRestart(): Promise<void>;
+  /** Resolves to `null` if the pod was evicted, or to a reason to try again later. */
+  evict(pod: RolloutPod, state: RolloutState): Promise<string | null>;
+}
+
+export function connectToCluster(
+  { name, overrides, debugImage }: RolloutSettings,
+  dependencies: CollectDependencies,
+): Cluster {
+  const { kubectl, wallClock } = dependencies;
+  const target = { kind: 'statefulset', name } as const;
+  return {
+    async readState() {
+      const request = { target, overrides, debugImage, explain: false };
+      const inspection = await inspectEnsemble(request, dependencies);
+      return buildRolloutState(
+        inspection,
+        resolveProfile(inspection.collection.profile, overrides).quorum,
+      );
+    },
+
+    async markRestart() {
+      const annotations = { [RESTARTED_AT]: wallClock().toISOString() };
+      const patch = JSON.stringify({ spec: { template: { metadata: { annotations } } } });
+      const result = await kubectl.run(
+        ['patch', 'statefulset', name, '--type=merge', '-p', patch],
+        CALL_LIMITS,
+      );
+      if (result.kind === 'failed') {
+        throw new UsageError(
+          `cannot patch statefulset/${name}: ${result.reason}; --restart needs the RBAC permission to patch statefulsets`,
+        );
+      }
+    },
+
+    async evict(pod, { namespace, fingerprint }) {
+      // Reading the members takes several seconds, in which a drain or a crash may have removed one.
+      const latest = await locateEnsemble(kubectl, target).catch(keepUsageError);
+      if (latest instanceof UsageError) return latest.message;
+      if (fingerprintObjects(latest) !== fingerprint)
+        return 'the pods changed while they were being checked';
+      const input = JSON.stringify({
+        apiVersion: 'policy/v1',
+        kind: 'Eviction',
+        metadata: { name: pod.name, namespace },
+        deleteOptions: { preconditions: { uid: pod.uid } },
+      });
+      const path = `/api/v1/namespaces/${namespace}/pods/${pod.name}/eviction`;
+      const result = await kubectl.run(['create', '--raw', path, '-f', '-'], {
+        ...CALL_LIMITS,
+        input,
+      });
+      if (result.kind === 'ok') return null;
+      const failure = `cannot evict ${pod.name}: ${result.reason}`;
+      if (result.why !== 'forbidden') return failure;
+      throw new UsageError(`${failure}; request the RBAC permission to create pods/eviction`);
+    },
+  };
+}
+
+/** Returns a UsageError as a value. Any other error is a bug and is rethrown. */
+export function keepUsageError(error: unknown): UsageError {
+  if (error instanceof UsageError) return error;
+  throw error;
+}

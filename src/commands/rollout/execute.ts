@@ -1,0 +1,168 @@
+/** Runs a rollout: prints the plan, asks for confirmation, and replaces one pod at a time. */
+import { quote, UsageError } from '../../config/usage-error.ts';
+import { formatDuration } from '../../model/format.ts';
+import type { RolloutSettings } from './arguments.ts';
+import { type Cluster, keepUsageError } from './cluster.ts';
+import { describeMember, formatPlan } from './format.ts';
+import { chooseNextStep, isSelected, listPendingPods, type Selection, type Step } from './plan.ts';
+import type { RolloutState } from './state.ts';
+
+export interface RolloutDependencies {
+  readonly cluster: Cluster;
+  /** Returns the monotonic time in milliseconds. */
+  readonly clock: () => number;
+  readonly delay: (ms: number) => Promise<unknown>;
+  readonly print: (line: string) => void;
+  readonly confirm: () => Promise<boolean>;
+}
+
+export type RolloutOptions = Omit<RolloutSettings, 'flags' | 'overrides' | 'debugImage'>;
+
+/** Stops a rollout that is unsafe, was declined or has timed out. The command then exits with 1. */
+export class RolloutStoppedError extends Error {}
+
+const POLL_INTERVAL_MS = 2_000;
+/** The precondition of an eviction must last this long, which is longer than an election takes. */
+const PRECONDITION_DURATION_MS = 30_000;
+
+const NO_STATUS_WARNING = `Warning: no server reports its status, so a member that is still syncing would count as working. The members must stay connected for ${formatDuration(PRECONDITION_DURATION_MS)} before each eviction. Set minReadySeconds if they need longer to sync.`;
+
+const ON_DELETE_PATCH = '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}';
+
+export async function executeRollout(
+  options: RolloutOptions,
+  dependencies: RolloutDependencies,
+): Promise<void> {
+  const { cluster, print, confirm } = dependencies;
+  const state = await readObservedState(options, dependencies);
+  requireOnDelete(state, options);
+  const selection = selectPods(state, options);
+  const step = chooseNextStep(state, selection);
+  if (step.kind === 'refuse') throw createRefusal(step.reason);
+  const pending = listPendingPods(state, selection);
+  print(`statefulset/${options.name} in namespace ${state.namespace}: ${state.summary}`);
+  if (options.restart && selection.restartUids.size === 0)
+    print('Continuing the restart that is in progress.');
+  for (const line of formatPlan(pending, step)) print(line);
+  if (!state.hasServerStatus && pending.length > 0) print(NO_STATUS_WARNING);
+  if (options.dryRun) print('This was a dry run. Nothing was changed.');
+  if (options.dryRun || step.kind === 'done') return;
+  if (!options.yes && !(await confirm()))
+    throw new RolloutStoppedError('the rollout was cancelled; nothing was changed');
+  if (selection.restartUids.size > 0 && options.only === null) await cluster.markRestart();
+  await replacePods(selection, options, dependencies);
+}
+
+/** Right after an apply, the StatefulSet's status still names the previous revision. */
+async function readObservedState(
+  { timeoutMs }: RolloutOptions,
+  { cluster, clock, delay }: RolloutDependencies,
+): Promise<RolloutState> {
+  const deadlineMs = clock() + timeoutMs;
+  do {
+    const state = await cluster.readState();
+    if (state.isObserved) return state;
+    await delay(POLL_INTERVAL_MS);
+  } while (clock() < deadlineMs);
+  throw createTimeout(timeoutMs, 'the controller has not seen the latest template');
+}
+
+function requireOnDelete({ isOnDelete, namespace }: RolloutState, { name }: RolloutOptions): void {
+  if (isOnDelete) return;
+  throw new UsageError(
+    `statefulset/${name} needs updateStrategy OnDelete, because the controller would otherwise replace pods in its own order; use inject --on-delete, or run kubectl patch statefulset ${name} -n ${namespace} --type=merge -p '${ON_DELETE_PATCH}'`,
+  );
+}
+
+function selectPods(
+  { pods }: RolloutState,
+  { name, only, departing, restart }: RolloutOptions,
+): Selection {
+  const names = pods.map((pod) => pod.name);
+  const unknown = [...(only ?? []), departing].find((pod) => pod !== null && !names.includes(pod));
+  if (typeof unknown === 'string') {
+    throw new UsageError(
+      `${quote(unknown)} is not a pod of statefulset/${name}; choose from ${names.join(', ')}`,
+    );
+  }
+  const outdated: Selection = { only, departing, restartUids: new Set() };
+  const selected = pods.filter((pod) => isSelected(pod, outdated));
+  const isResuming = only === null && selected.some(({ awaitsRestart }) => awaitsRestart);
+  if (!restart || isResuming) return outdated;
+  return { only, departing, restartUids: new Set(selected.map(({ uid }) => uid)) };
+}
+
+async function replacePods(
+  selection: Selection,
+  options: RolloutOptions,
+  { cluster, clock, delay, print }: RolloutDependencies,
+): Promise<void> {
+  const startMs = clock();
+  const report = (message: string): void =>
+    print(`[${formatDuration(clock() - startMs)}] ${message}`);
+  const debounce = createDebouncer(clock);
+  let deadlineMs = startMs + options.timeoutMs;
+  let evicted = 0;
+  let lastReason = '';
+
+  function reportWait(reason: string): void {
+    if (clock() >= deadlineMs) throw createTimeout(options.timeoutMs, reason);
+    if (reason !== lastReason) report(`Waiting: ${reason}`);
+    lastReason = reason;
+  }
+
+  for (; ; await delay(POLL_INTERVAL_MS)) {
+    // The first read has succeeded, so a failure here is probably a temporary problem of the API server.
+    const state = await cluster.readState().catch(keepUsageError);
+    if (state instanceof UsageError) {
+      reportWait(state.message);
+      continue;
+    }
+    requireOnDelete(state, options);
+    const step = debounce(chooseNextStep(state, selection));
+    if (step.kind === 'done') {
+      report(`The rollout is complete: ${state.summary}`);
+      return;
+    }
+    if (step.kind === 'refuse') throw createRefusal(step.reason);
+    if (step.kind === 'wait') {
+      reportWait(step.reason);
+      continue;
+    }
+    const rejection = await cluster.evict(step.pod, state);
+    if (rejection !== null) {
+      reportWait(rejection);
+      continue;
+    }
+    const total = evicted + listPendingPods(state, selection).length;
+    evicted += 1;
+    deadlineMs = clock() + options.timeoutMs;
+    lastReason = '';
+    report(`Evicted ${step.pod.name} (${describeMember(step.pod)}), ${evicted} of ${total}`);
+  }
+}
+
+/** Returns a function that turns an eviction into a wait until its precondition has lasted long enough. */
+function createDebouncer(clock: () => number): (step: Step) => Step {
+  let candidate: { readonly uid: string; readonly sinceMs: number } | null = null;
+  return (step) => {
+    if (step.kind !== 'evict' || step.precondition === null) {
+      candidate = null;
+      return step;
+    }
+    if (candidate?.uid !== step.pod.uid) candidate = { uid: step.pod.uid, sinceMs: clock() };
+    if (clock() - candidate.sinceMs >= PRECONDITION_DURATION_MS) return step;
+    const reason = `${step.precondition}; ${step.pod.name} is replaced if that lasts for ${formatDuration(PRECONDITION_DURATION_MS)}`;
+    return { kind: 'wait', reason };
+  };
+}
+
+function createRefusal(reason: string): RolloutStoppedError {
+  return new RolloutStoppedError(`refusing to replace pods: ${reason}`);
+}
+
+function createTimeout(timeoutMs: number, reason: string): RolloutStoppedError {
+  return new RolloutStoppedError(
+    `timed out after ${formatDuration(timeoutMs)}: ${reason}. Run diagnose to find the cause, and then run rollout again to continue`,
+  );
+}

@@ -1,0 +1,23 @@
+import type { Step } from './plan.ts';
+import type { RolloutPod } from './state.ts';
+
+/** Describes a member's role or state in a few words. */
+export function describeMember({ state, isLeader, isVoter }: RolloutPod): string {
+  if (state === 'out') return 'not in the quorum';
+  if (state === 'syncing') return 'syncing';
+  if (state === 'unknown') return 'state unknown';
+  if (isLeader) return 'leader';
+  return isVoter ? 'voter' : 'non-voter';
+}
+
+export function formatPlan(pending: readonly RolloutPod[], firstStep: Step): string[] {
+  const heading =
+    pending.length === 0
+      ? 'No pod needs to be replaced.'
+      : 'These pods will be evicted one at a time, with a quorum check before each:';
+  return [
+    heading,
+    ...pending.map((pod, index) => `  ${index + 1}. ${pod.name} (${describeMember(pod)})`),
+    ...(firstStep.kind === 'wait' ? [`The rollout has to wait first: ${firstStep.reason}`] : []),
+  ];
+}

@@ -1,0 +1,142 @@
+/** Decides which pod to replace next. The decision depends only on the current state of the cluster. */
+import type { RolloutPod, RolloutState } from './state.ts';
+
+/** Selects the pods that a rollout replaces. */
+export interface Selection {
+  /** If this is not `null`, all other pods are left alone. */
+  readonly only: readonly string[] | null;
+  /** The pod that is leaving the ensemble. It keeps running with the old voter list. */
+  readonly departing: string | null;
+  /** The UIDs of the pods that are replaced even if they are up to date. */
+  readonly restartUids: ReadonlySet<string>;
+}
+
+export type Step =
+  | { readonly kind: 'done' }
+  | { readonly kind: 'wait'; readonly reason: string }
+  | { readonly kind: 'refuse'; readonly reason: string }
+  | {
+      readonly kind: 'evict';
+      readonly pod: RolloutPod;
+      /** A condition that justifies the eviction only if it lasts, because it can also be transient. */
+      readonly precondition: string | null;
+    };
+
+export function isSelected(
+  { name, isSurplus }: RolloutPod,
+  { only, departing }: Selection,
+): boolean {
+  return !isSurplus && name !== departing && (only === null || only.includes(name));
+}
+
+/** Lists the pods to replace: members that are out, then followers, then the leader, each by ordinal. */
+export function listPendingPods({ pods }: RolloutState, selection: Selection): RolloutPod[] {
+  return pods
+    .filter((pod) => isSelected(pod, selection) && pod.lifecycle === 'present')
+    .filter(({ isOutdated, uid }) => isOutdated || selection.restartUids.has(uid))
+    .sort((a, b) => rankPod(a) - rankPod(b));
+}
+
+function rankPod(pod: RolloutPod): number {
+  if (isOut(pod)) return pod.isRunning ? 1 : 0;
+  if (pod.isLeader) return 5;
+  if (pod.state === 'unknown') return 2;
+  return pod.isReady ? 4 : 3;
+}
+
+function isOut({ state }: RolloutPod): boolean {
+  return state === 'out' || state === 'syncing';
+}
+
+export function chooseNextStep(state: RolloutState, selection: Selection): Step {
+  if (!state.isObserved) return wait('the controller has not seen the latest template yet');
+  const pending = listPendingPods(state, selection);
+  const refusal = state.splitBrain ?? findResizeMistake(state, pending, selection);
+  if (refusal !== null) return { kind: 'refuse', reason: refusal };
+  const terminating = state.pods.find(({ lifecycle }) => lifecycle === 'terminating');
+  if (terminating !== undefined) return wait(`${terminating.name} is terminating`);
+
+  // A member that is out does not wait for the other pods, because its replacement may be the repair.
+  const [next] = pending;
+  if (next !== undefined && isOut(next)) return replaceFailedMember(state, next);
+
+  const unfinished = state.pods
+    .filter((pod) => !pending.includes(pod) && pod.name !== selection.departing)
+    .flatMap((pod) => describeUnfinishedPod(pod) ?? []);
+  if (unfinished.length > 0) return wait(unfinished.join('; '));
+  if (next === undefined) return { kind: 'done' };
+  if (!state.areReadyPodsAvailable) return wait('a pod has not been ready for minReadySeconds yet');
+  return replaceWorkingMember(state, next, pending);
+}
+
+function wait(reason: string): Step {
+  return { kind: 'wait', reason };
+}
+
+/** Detects the two ways in which removing a voter would leave a replaced pod unable to join. */
+function findResizeMistake(
+  { pods }: RolloutState,
+  pending: readonly RolloutPod[],
+  { departing, only }: Selection,
+): string | null {
+  if (pending.length > 0 && pods.some(({ name, isLeader }) => name === departing && isLeader)) {
+    return `the departing member ${departing} is the leader, and members with the new voter list cannot follow it. Apply the previous manifest, run rollout with --restart --only ${departing}, and then apply the new manifest again`;
+  }
+  const newVoters = pods.find(({ isOutdated, voters }) => !isOutdated && voters !== null)?.voters;
+  const removed = pending.find(
+    ({ name, voters }) => voters?.includes(name) === true && newVoters?.includes(name) === false,
+  );
+  return removed === undefined || only !== null
+    ? null
+    : `${removed.name} is not a voter in the new configuration. Add --departing ${removed.name} to keep it running until the other members have the new voter list`;
+}
+
+/** Explains why the rollout must wait for a pod that it will not replace, or returns `null`. */
+function describeUnfinishedPod(pod: RolloutPod): string | null {
+  const { name, state, problem } = pod;
+  if (pod.isSurplus) return `${name} is being removed by a scale-down`;
+  if (pod.lifecycle === 'missing') return `${name} has not been created yet`;
+  if (state === 'working' && pod.isReady) return null;
+  const descriptions = {
+    working: `${name} is not ready`,
+    syncing: `${name} is syncing`,
+    out: `${name} is not in the quorum`,
+    unknown: `the state of ${name} is unknown`,
+  };
+  return problem === null ? descriptions[state] : `${descriptions[state]} (${problem})`;
+}
+
+function replaceFailedMember({ pods }: RolloutState, pod: RolloutPod): Step {
+  if (pod.quorumWithout === 'kept') return { kind: 'evict', pod, precondition: null };
+  // Without a quorum, healthy members are out too. They may only be waiting for a replacement to
+  // start, and if the new template is broken, replacing them would prolong the outage.
+  const starting = pods.find(
+    ({ lifecycle, isOutdated, isRunning }) => lifecycle === 'present' && !isOutdated && !isRunning,
+  );
+  if (pod.isRunning && starting !== undefined)
+    return wait(`there is no quorum, and the server in ${starting.name} is not running`);
+  return { kind: 'evict', pod, precondition: `${pod.name} is not in a quorum` };
+}
+
+function replaceWorkingMember(
+  state: RolloutState,
+  next: RolloutPod,
+  pending: readonly RolloutPod[],
+): Step {
+  // An OrderedReady StatefulSet would not recreate the pod while one with a lower ordinal is unready.
+  const lowerPods = state.isOrdered ? state.pods.slice(0, state.pods.indexOf(next)) : [];
+  const blocker = lowerPods.find(({ isReady }) => !isReady);
+  const pod = blocker ?? next;
+  let precondition: string | null = null;
+  if (blocker !== undefined) {
+    precondition = `${blocker.name} is not ready, so the controller would not recreate ${next.name}`;
+    if (!pending.includes(blocker)) return wait(precondition);
+  } else if (pod.state === 'unknown') {
+    precondition = describeUnfinishedPod(pod);
+  } else if (!state.hasServerStatus) {
+    precondition = 'the members are connected';
+  }
+  if (pod.quorumWithout === 'kept') return { kind: 'evict', pod, precondition };
+  const outcome = pod.quorumWithout === 'lost' ? 'would be lost' : 'is not known to hold';
+  return wait(`the quorum ${outcome} without ${pod.name}: ${state.summary}`);
+}

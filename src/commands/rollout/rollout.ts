@@ -1,0 +1,66 @@
+import { createInterface } from 'node:readline';
+import { UsageError } from '../../config/usage-error.ts';
+import type { TerminalOutput } from '../../util/terminal.ts';
+import { createCollectDependencies } from '../diagnose/inspect.ts';
+import { readRolloutArguments } from './arguments.ts';
+import { connectToCluster } from './cluster.ts';
+import { executeRollout, RolloutStoppedError } from './execute.ts';
+
+interface RolloutIo extends Pick<TerminalOutput, 'out' | 'error'> {
+  /** Resolves when the process receives a stop signal. */
+  readonly stopSignal: () => Promise<unknown>;
+  /** Replaces the progress line. It is `null` if standard error is not a terminal. */
+  readonly progress?: ((line: string) => void) | null;
+}
+
+/** The exit code that shells report after Ctrl-C. */
+const INTERRUPTED = 130;
+
+/** Runs the `rollout` command. Resolves to 0 if it completed, 1 if it stopped, and 2 on a usage error. */
+export async function rollout(args: readonly string[], io: RolloutIo): Promise<number> {
+  try {
+    return await runUntilInterrupted(args, io);
+  } catch (error) {
+    if (!(error instanceof UsageError || error instanceof RolloutStoppedError)) throw error;
+    printError(error.message, io);
+    return error instanceof UsageError ? 2 : 1;
+  }
+}
+
+async function runUntilInterrupted(args: readonly string[], io: RolloutIo): Promise<number> {
+  const settings = await readRolloutArguments(args);
+  const dependencies = createCollectDependencies(settings.flags, (text) => io.progress?.(text));
+  const completed = executeRollout(settings, {
+    cluster: connectToCluster(settings, dependencies),
+    clock: dependencies.clock,
+    delay: dependencies.delay,
+    confirm: () => askForConfirmation(io),
+    print(line) {
+      io.progress?.('');
+      io.out(`${line}\n`);
+    },
+  });
+  try {
+    const code = await Promise.race([
+      completed.then(() => 0),
+      io.stopSignal().then(() => INTERRUPTED),
+    ]);
+    if (code === INTERRUPTED) printError('interrupted; run rollout again to continue', io);
+    return code;
+  } finally {
+    dependencies.kubectl.end();
+  }
+}
+
+async function askForConfirmation(io: RolloutIo): Promise<boolean> {
+  io.error('Continue? [y/N] ');
+  for await (const line of createInterface({ input: process.stdin }))
+    return /^y(?:es)?$/i.test(line.trim());
+  io.error('\n');
+  throw new UsageError('standard input ended without a confirmation; add --yes to run without one');
+}
+
+function printError(message: string, io: RolloutIo): void {
+  io.progress?.('');
+  io.error(`quorum-probe: ${message}\n`);
+}

@@ -1,0 +1,211 @@
+/** Combines the Kubernetes objects and the quorum model into the state that a rollout acts on. */
+import { UsageError } from '../../config/usage-error.ts';
+import type { PodObject, StatefulSetObject } from '../../kubernetes/objects.ts';
+import type { QuorumRule } from '../../model/profile.ts';
+import {
+  buildQuorumModel,
+  checkQuorumWithout,
+  type MemberState,
+  type QuorumCheck,
+  type QuorumModel,
+} from '../../quorum/ensemble/quorum-model.ts';
+import type { DiagnosedMember, EnsembleDiagnosis } from '../diagnose/analyze/schema.ts';
+import type { LocatedEnsemble } from '../diagnose/collect/locate.ts';
+import type { Inspection } from '../diagnose/inspect.ts';
+
+interface PodStatus {
+  readonly uid: string;
+  readonly lifecycle: 'present' | 'terminating' | 'missing';
+  /** True if the pod's ordinal is outside the StatefulSet's range, as during a scale-down. */
+  readonly isSurplus: boolean;
+  readonly isOutdated: boolean;
+  /** True if the pod was created before the template's restart annotation last changed. */
+  readonly awaitsRestart: boolean;
+  readonly isReady: boolean;
+}
+
+interface MemberStatus extends Pick<MemberState, 'state' | 'isLeader' | 'isVoter'> {
+  readonly isRunning: boolean;
+  /** The member's own voter list, as pod names. */
+  readonly voters: readonly string[] | null;
+  /** What happens to the quorum if this member stops. */
+  readonly quorumWithout: QuorumCheck['outcome'];
+  /** A short description of what is wrong with the member. */
+  readonly problem: string | null;
+}
+
+export interface RolloutPod extends PodStatus, MemberStatus {
+  readonly name: string;
+}
+
+export interface RolloutState {
+  readonly namespace: string;
+  /** The pods in ordinal order, including those that the controller has yet to create. */
+  readonly pods: readonly RolloutPod[];
+  readonly isOnDelete: boolean;
+  readonly isOrdered: boolean;
+  /** False until the StatefulSet's status reflects its latest spec. */
+  readonly isObserved: boolean;
+  /** True if every ready pod has been ready for `minReadySeconds`. */
+  readonly areReadyPodsAvailable: boolean;
+  /** False if the only evidence is socket tables, in which a syncing member looks like a working one. */
+  readonly hasServerStatus: boolean;
+  /** Describes a split brain or the risk of one, with its remedy. */
+  readonly splitBrain: string | null;
+  readonly summary: string;
+  /** The result of `fingerprintObjects` for the objects that this state is based on. */
+  readonly fingerprint: string;
+}
+
+export const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
+const REVISION_LABEL = 'controller-revision-hash';
+
+const SPLIT_BRAIN_CODES = ['split-brain', 'split-brain-risk'];
+/** `diagnose` finds these faults by comparing socket tables, before the members' own reports show them. */
+const EARLY_FAULT_CODES = ['hung', 'partition', 'partial-partition', 'one-way-loss'];
+
+export function buildRolloutState(
+  { located, collection, diagnosis }: Inspection,
+  rule: QuorumRule,
+): RolloutState {
+  const { set, namespace, names } = located;
+  if (set === null || namespace === null) {
+    throw new UsageError(
+      `cannot read ${diagnosis.target}; request the RBAC permission to get statefulsets`,
+    );
+  }
+  const { spec, status, metadata } = set;
+  const model = diagnosis.ensemble === null ? null : buildQuorumModel(diagnosis.ensemble, rule);
+  const responding = collection.pods
+    .filter(
+      ({ server }) => server?.status.state === 'serving' || server?.status.state === 'not-serving',
+    )
+    .map(({ facts }) => facts.name);
+  const suspects = listSuspects(diagnosis, responding);
+  const splitBrain = diagnosis.causes.find(({ code }) => SPLIT_BRAIN_CODES.includes(code));
+  const pods = names.map((name) => ({
+    name,
+    ...readPodStatus(
+      name,
+      located.pods.find((pod) => pod.metadata.name === name),
+      set,
+    ),
+    ...readMemberStatus(name, diagnosis, model, suspects),
+  }));
+  return {
+    namespace,
+    pods,
+    isOnDelete: spec.updateStrategy?.type === 'OnDelete',
+    isOrdered: spec.podManagementPolicy !== 'Parallel',
+    isObserved: (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0),
+    // The controller's count is used because the clocks of this machine and of the nodes may differ.
+    areReadyPodsAvailable:
+      (spec.minReadySeconds ?? 0) === 0 ||
+      (status?.availableReplicas ?? 0) >= pods.filter(({ isReady }) => isReady).length,
+    hasServerStatus: responding.length > 0,
+    splitBrain:
+      splitBrain === undefined
+        ? null
+        : `${splitBrain.code}: ${splitBrain.summary} ${splitBrain.remedy}`,
+    summary: diagnosis.summary,
+    fingerprint: fingerprintObjects(located),
+  };
+}
+
+/** Returns a value that changes if the StatefulSet's spec changes, or if a pod is replaced, restarts or changes readiness. */
+export function fingerprintObjects({ set, pods }: LocatedEnsemble): string {
+  const states = pods.map(({ metadata, status }) => [
+    metadata.uid,
+    metadata.deletionTimestamp,
+    status.containerStatuses?.map(({ ready, restartCount }) => [ready, restartCount]),
+  ]);
+  return JSON.stringify([set?.metadata.generation, states]);
+}
+
+function readPodStatus(
+  name: string,
+  pod: PodObject | undefined,
+  { spec, status }: StatefulSetObject,
+): PodStatus {
+  if (pod === undefined) {
+    return {
+      uid: '',
+      lifecycle: 'missing',
+      isSurplus: false,
+      isOutdated: false,
+      awaitsRestart: false,
+      isReady: false,
+    };
+  }
+  const { uid, deletionTimestamp, labels, annotations } = pod.metadata;
+  const index = Number(name.split('-').at(-1)) - (spec.ordinals?.start ?? 0);
+  const restartedAt = spec.template?.metadata?.annotations?.[RESTARTED_AT];
+  return {
+    uid: uid ?? '',
+    lifecycle: deletionTimestamp ? 'terminating' : 'present',
+    isSurplus: index < 0 || index >= (spec.replicas ?? 1),
+    isOutdated: labels?.[REVISION_LABEL] !== status?.updateRevision,
+    awaitsRestart: restartedAt !== undefined && annotations?.[RESTARTED_AT] !== restartedAt,
+    isReady: pod.status.conditions?.find(({ type }) => type === 'Ready')?.status === 'True',
+  };
+}
+
+/** Lists the members whose votes a rollout must not rely on, even if the quorum model counts them. */
+function listSuspects(
+  { causes, members }: EnsembleDiagnosis,
+  responding: readonly string[],
+): string[] {
+  const faulty = causes
+    .filter(({ code }) => EARLY_FAULT_CODES.includes(code))
+    .flatMap((cause) => cause.members);
+  const unverified = members.filter(({ name, seenBy }) =>
+    responding.length > 0 ? !responding.includes(name) : seenBy === 'nothing',
+  );
+  return [...faulty, ...unverified.map(({ name }) => name)];
+}
+
+function readMemberStatus(
+  name: string,
+  diagnosis: EnsembleDiagnosis,
+  model: QuorumModel | null,
+  suspects: readonly string[],
+): MemberStatus {
+  const member = diagnosis.members.find((each) => each.name === name);
+  const modeled = model?.members.find((each) => each.name === name);
+  const report = member?.report ?? member?.probe;
+  const isRunning = report
+    ? report.role !== 'absent'
+    : member?.phase === 'Running' && member.troubles.length === 0;
+  // The model lacks a pod that a resize has added, until the leader has the new voter list.
+  const ownState = toMemberState(isRunning ? report?.inQuorum : false);
+  const state = modeled?.state ?? ownState;
+  const quorumWithout =
+    model === null ? 'unknown' : checkQuorumWithout(model, [name, ...suspects]).outcome;
+  // A member that is out may be evicted without a quorum, so its own report must then agree.
+  const isDisputed =
+    state === 'working' ? suspects.includes(name) : ownState !== 'out' && quorumWithout !== 'kept';
+  return {
+    state: isDisputed ? 'unknown' : state,
+    isLeader: modeled?.isLeader ?? false,
+    isVoter: modeled?.isVoter ?? false,
+    isRunning,
+    voters: member?.voters ?? null,
+    quorumWithout,
+    problem: member === undefined ? null : describeProblem(member, diagnosis),
+  };
+}
+
+function toMemberState(inQuorum: boolean | null | undefined): MemberState['state'] {
+  if (inQuorum === true) return 'working';
+  return inQuorum === false ? 'out' : 'unknown';
+}
+
+function describeProblem(
+  { name, troubles, unread }: DiagnosedMember,
+  { causes }: EnsembleDiagnosis,
+): string | null {
+  const cause = causes.find(
+    ({ members, severity }) => severity !== 'info' && members.includes(name),
+  );
+  return troubles[0] ?? cause?.headline ?? unread;
+}
