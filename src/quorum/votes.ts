@@ -254,13 +254,16 @@ export function countVotes(
   const dialled = new Set(sockets.links.filter(isPendingConnect).map(({ peer }) => peer));
   const isAccountedFor = (address: Address): boolean =>
     confirmedAddresses.has(address) || dialled.has(address);
-  const missing = leads
+  // A serving leader has a majority, so some unknown addresses must be voters if the known ones are too few.
+  const hasUnknownVoters = leads && (majority === null || matched < majority);
+  const missing = hasUnknownVoters
     ? linked.missing
     : linked.missing.filter(({ addresses }) => !addresses.some(isAccountedFor));
   const possible = Math.min(linked.unknownAddresses.length, missing.length);
   const needed = majority === null ? possible : majority - matched;
   const isUnmatched =
-    possible > 0 && (leads || areAddressesTranslated(input, { ...linked, missing }, needed));
+    possible > 0 &&
+    (hasUnknownVoters || areAddressesTranslated(input, { ...linked, missing }, needed));
   const unmatched = isUnmatched ? possible : 0;
   const votes = matched + unmatched;
   return { votes, unmatched, inQuorum: compareWithMajority(votes, majority) };

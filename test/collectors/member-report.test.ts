@@ -37,6 +37,7 @@ test('only the fields that the ensemble view needs are kept', () => {
     name: 'zk-0.zk',
     addresses: ['10.96.8.0'],
     reach: 'unknown',
+    status: 'linked',
   });
   assert.ok(report.links.isWhole && report.peers.isWhole);
   assert.equal(report.schema, 'same');
@@ -89,6 +90,7 @@ test('a missing or malformed field becomes unknown without affecting the others'
   for (const key of Object.keys(createLeaderReport())) {
     if (key === 'schemaVersion') continue;
     const expected = { ...understood(REPORT), ...UNKNOWN[key] };
+    if (key === 'ensemble') delete expected.voters;
     assert.deepEqual(understood({ ...createLeaderReport(), [key]: undefined }), expected, key);
     assert.deepEqual(understood({ ...createLeaderReport(), [key]: 17 }), expected, key);
   }

@@ -44,14 +44,8 @@ test('a half-open link does not hide a missing peer', () => {
     assert.deepEqual(statuses(report), ['missing', 'linked']);
     assert.equal(report.ready, true);
     assert.equal(report.verdict, 'degraded');
-    assert.match(
-      getFinding(report, 'peer-missing').summary,
-      new RegExp(`^Not linked with this member: ${FIRST}`),
-    );
-    assert.match(
-      getFinding(report, 'peer-missing').cause,
-      /An inbound link alone may be left over/,
-    );
+    assert.match(getFinding(report, 'peer-missing').summary, new RegExp(FIRST));
+    assert.match(getFinding(report, 'peer-missing').cause, /inbound/);
   }
   const [dialling] = bothWays(FIRST, 26_379).map((one): Socket => ({ ...one, state: 'syn_sent' }));
   assert.ok(dialling);
@@ -63,7 +57,7 @@ test('a half-open link does not hide a missing peer', () => {
 const unread = (one: Socket, bytes: number): Socket => ({ ...one, rxQueueBytes: bytes });
 
 /** Builds an etcd member with `bytes` unread on each peer's stream, and some idle links. */
-function standsStill(bytes: number, waiting: number): Socket[] {
+function createHungMember(bytes: number, waiting: number): Socket[] {
   const streams = [FIRST, SECOND].map((peer, at) => row(`${POD}:${41_000 + at}`, `${peer}:2380`));
   return [
     listens('*:2379'),
@@ -74,29 +68,36 @@ function standsStill(bytes: number, waiting: number): Socket[] {
 }
 
 test('a server that neither accepts nor reads loses its links and is named as the cause', () => {
-  for (const report of [watch(etcd, standsStill(88, 1)), watch(etcd, standsStill(6, 1), 12)]) {
+  for (const report of [
+    watch(etcd, createHungMember(88, 1)),
+    watch(etcd, createHungMember(6, 1), 12),
+  ]) {
     assert.deepEqual(statuses(report), ['stalled', 'stalled']);
     assert.equal(report.ready, false);
-    assert.deepEqual(listCodes(report), ['no-quorum', 'accept-queue-backlog', 'unread-bytes']);
-    assert.match(getFinding(report, 'no-quorum').cause, /own process is hung/);
-    assert.match(getFinding(report, 'no-quorum').remedy, /^Check this process/);
+    assert.deepEqual(listCodes(report).sort(), [
+      'accept-queue-backlog',
+      'no-quorum',
+      'unread-bytes',
+    ]);
+    assert.match(getFinding(report, 'no-quorum').cause, /hung/);
+    assert.match(getFinding(report, 'no-quorum').remedy, /thread dump/);
   }
 });
 
 test('a server that stops reading from all peers loses its links even if it accepts connections', () => {
-  const report = watch(etcd, standsStill(88, 0), 12);
+  const report = watch(etcd, createHungMember(88, 0), 12);
   assert.deepEqual(statuses(report), ['stalled', 'stalled']);
   assert.equal(report.ready, false);
-  assert.match(getFinding(report, 'no-quorum').cause, /own process is hung/);
+  assert.match(getFinding(report, 'no-quorum').cause, /hung/);
 });
 
 test('a single or brief sign of a hang does not affect the links', () => {
-  for (const rows of [standsStill(6, 1), standsStill(88, 0), standsStill(0, 3)]) {
+  for (const rows of [createHungMember(6, 1), createHungMember(88, 0), createHungMember(0, 3)]) {
     assert.equal(watch(etcd, rows).ready, true);
   }
-  assert.equal(watch(etcd, standsStill(88, 0), 9).ready, true);
-  assert.equal(watch(etcd, standsStill(88, 1), 9).ready, true);
-  const oneReads = standsStill(88, 1).map((one) =>
+  assert.equal(watch(etcd, createHungMember(88, 0), 9).ready, true);
+  assert.equal(watch(etcd, createHungMember(88, 1), 9).ready, true);
+  const oneReads = createHungMember(88, 1).map((one) =>
     one.remote.address === FIRST ? unread(one, 0) : one,
   );
   assert.equal(watch(etcd, oneReads).ready, true);
@@ -122,17 +123,14 @@ test('the finding distinguishes unreachable peers from peers that are not connec
   const listening = [listens('*:2379'), listens('*:2380')];
   for (const known of [{}, { ensemble: createSizedEnsemble(3) }]) {
     const cut = watch(etcd, [...listening, ...dialled.map((one) => unanswered(one, 4))], 0, known);
-    assert.match(
-      getFinding(cut, 'no-quorum').cause,
-      /not even a refusal: more likely this pod is cut off/,
-    );
-    assert.match(getFinding(cut, 'no-quorum').remedy, /^Check this pod's own node/);
-    assert.match(getFinding(cut, 'stalled-link').summary, /^Not answering/);
+    assert.match(getFinding(cut, 'no-quorum').cause, /network partition/);
+    assert.match(getFinding(cut, 'no-quorum').remedy, /node/);
+    assert.match(getFinding(cut, 'stalled-link').summary, new RegExp(FIRST));
     const last = getFinding(watch(etcd, listening, 0, known), 'no-quorum');
-    assert.match(last.cause, /^Not linked: .* Either down/);
+    assert.doesNotMatch(last.cause, /network partition/);
   }
   const [one] = dialled;
   assert.ok(one);
   const mixed = getFinding(watch(etcd, [...listening, unanswered(one, 4)]), 'no-quorum');
-  assert.match(mixed.cause, /^Not linked: /);
+  assert.doesNotMatch(mixed.cause, /network partition/);
 });

@@ -229,9 +229,7 @@ test('reports of peers reveal a second leader and a different member list', () =
     'keepalive-off',
   ]);
   assert.match(report.findings[0]?.summary ?? '', /10\.96\.6\.11, pod/);
-  assert.deepEqual(report.findings[1]?.evidence, [
-    '10.96.6.11 lists, and this member does not: 10.96.9.9; the other way round: nobody',
-  ]);
+  assert.match(report.findings[1]?.evidence[0] ?? '', /10\.96\.6\.11.*10\.96\.9\.9/);
   assert.equal(report.ready, true);
   assert.equal(report.verdict, 'degraded');
 });

@@ -4,6 +4,7 @@ import type { DnsAnswer, PodIdentity } from '../../src/model/names.ts';
 import type { EvaluationSettings } from '../../src/model/settings.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { member, row } from '../links/rows.ts';
+import { srvr } from './asked-evidence.ts';
 import { published, unpublished } from './observation.ts';
 import { getFinding, listByName, listCodes, type ScanSequence, startScans } from './scans.ts';
 
@@ -79,11 +80,7 @@ test('a server that says it does not serve yet keeps the readiness that its peer
   const zk = probe();
   zk.scan(30_000, ALONE, own(unpublished(30_000, 0)));
   for (let nowMs = 31_000; nowMs < 45_000; nowMs += 1_000) {
-    const asked = {
-      srvr: { answer: { kind: 'not-serving' }, atMs: nowMs },
-      envoy: null,
-      peers: null,
-    } as const;
+    const asked = srvr({ kind: 'not-serving' }, nowMs);
     assert.equal(zk.scan(nowMs, LEARNER, { ...own(published(31_000, A)), asked }).ready, true);
   }
 });

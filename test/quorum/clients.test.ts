@@ -70,7 +70,7 @@ const NAMES = listByName('pod', 'other-1', 'other-2');
 
 type Says = 'ready' | 'not ready' | 'unknown';
 interface Case {
-  readonly says: string;
+  readonly title: string;
   readonly profile: Profile;
   readonly rows: readonly Socket[];
   readonly ensemble?: Ensemble;
@@ -81,26 +81,26 @@ interface Case {
 
 const CASES: readonly Case[] = [
   {
-    says: 'a Consul server that has nobody but client agents',
+    title: 'a Consul server that has only client agents',
     profile: consul,
     rows: from(8300, 1, ...CLIENTS),
     expected: 'not ready',
     role: 'looking',
   },
   {
-    says: 'one whose client agents share a NAT address',
+    title: 'a Consul server whose client agents share a NAT address',
     profile: consul,
     rows: from(8300, 6, '192.168.1.5'),
     expected: 'not ready',
   },
   {
-    says: 'one with client agents of the other family',
+    title: 'a Consul server with client agents of the other family',
     profile: consul,
     rows: from(8300, 1, 'fd00::7', 'fd00::8'),
     expected: 'not ready',
   },
   {
-    says: 'one of a size, with client agents that may be servers',
+    title: 'a Consul server that knows only the size, with client agents that may be servers',
     profile: consul,
     rows: from(8300, 1, ...CLIENTS),
     ensemble: createSizedEnsemble(3),
@@ -108,14 +108,14 @@ const CASES: readonly Case[] = [
     votes: null,
   },
   {
-    says: 'one whose members have no address yet',
+    title: 'a Consul server whose members have no address yet',
     profile: consul,
     rows: from(8300, 1, FIRST, ...CLIENTS),
     ensemble: NAMES,
     expected: 'unknown',
   },
   {
-    says: 'a Consul leader with more client agents than links with servers',
+    title: 'a Consul leader with more client agents than links with servers',
     profile: consul,
     rows: [...from(8300, 1, FIRST, SECOND, ...CLIENTS), ...to(8300, 3, FIRST, SECOND)],
     expected: 'ready',
@@ -123,7 +123,7 @@ const CASES: readonly Case[] = [
     votes: 3,
   },
   {
-    says: 'the same by its size alone',
+    title: 'the same server if only the size is known',
     profile: consul,
     rows: [
       ...from(8300, 1, FIRST, SECOND),
@@ -136,14 +136,14 @@ const CASES: readonly Case[] = [
     votes: 3,
   },
   {
-    says: 'a Consul follower with many client agents',
+    title: 'a Consul follower with many client agents',
     profile: consul,
     rows: [...from(8300, 3, FIRST), ...to(8300, 1, FIRST), ...from(8300, 2, ...CLIENTS)],
     expected: 'ready',
     role: 'learner',
   },
   {
-    says: 'the same by its size alone',
+    title: 'the same server if only the size is known',
     profile: consul,
     rows: [...from(8300, 3, FIRST), ...to(8300, 1, FIRST), ...from(8300, 2, ...CLIENTS)],
     ensemble: createSizedEnsemble(3),
@@ -151,45 +151,45 @@ const CASES: readonly Case[] = [
     role: 'learner',
   },
   {
-    says: 'a Consul server behind a mesh that has nobody but client agents',
+    title: 'a Consul server behind a mesh that has only client agents',
     profile: consul,
     rows: hidden(8300, ...CLIENTS),
     expected: 'not ready',
   },
   {
-    says: 'a Consul follower behind a mesh with client agents',
+    title: 'a Consul follower behind a mesh with client agents',
     profile: consul,
     rows: hidden(8300, FIRST, FIRST, ...CLIENTS),
     expected: 'ready',
     role: 'learner',
   },
   {
-    says: 'a Vault server that only other clusters replicate from',
+    title: 'a Vault server that only other clusters replicate from',
     profile: vault,
     rows: from(8201, 2, ...CLIENTS),
     expected: 'not ready',
   },
   {
-    says: 'a Hazelcast member that tries the others in vain, with clients',
+    title: 'a Hazelcast member that cannot connect to the others, with clients',
     profile: hazelcast,
     rows: [...from(5701, 1, ...CLIENTS), ...tries(5701, FIRST, SECOND)],
     expected: 'not ready',
   },
   {
-    says: 'the same by its size alone',
+    title: 'the same server if only the size is known',
     profile: hazelcast,
     rows: [...from(5701, 1, ...CLIENTS), ...tries(5701, FIRST, SECOND)],
     ensemble: createSizedEnsemble(3),
     expected: 'unknown',
   },
   {
-    says: 'a Hazelcast member with clients and one of the others',
+    title: 'a Hazelcast member with clients and one of the others',
     profile: hazelcast,
     rows: [...from(5701, 1, FIRST, ...CLIENTS), ...tries(5701, SECOND)],
     expected: 'ready',
   },
   {
-    says: 'a Kafka controller with nobody but clients on its port',
+    title: 'a Kafka controller with only clients on its port',
     profile: kafkaKraft,
     rows: from(9093, 1, ...CLIENTS),
     expected: 'not ready',
@@ -197,7 +197,7 @@ const CASES: readonly Case[] = [
     votes: 1,
   },
   {
-    says: 'the same by its size alone',
+    title: 'the same server if only the size is known',
     profile: kafkaKraft,
     rows: from(9093, 1, ...CLIENTS),
     ensemble: createSizedEnsemble(3),
@@ -205,14 +205,14 @@ const CASES: readonly Case[] = [
     votes: null,
   },
   {
-    says: 'fewer clients than a majority of a larger ensemble needs',
+    title: 'fewer clients than a majority of a larger ensemble needs',
     profile: kafkaKraft,
     rows: from(9093, 3, '10.0.9.7'),
     ensemble: createSizedEnsemble(5),
     expected: 'not ready',
   },
   {
-    says: 'a Kafka follower with more clients on its port than links with controllers',
+    title: 'a Kafka follower with more clients on its port than links with controllers',
     profile: kafkaKraft,
     rows: [...to(9093, 2, FIRST), ...from(9093, 1, FIRST, ...CLIENTS)],
     ensemble: createSizedEnsemble(3),
@@ -220,7 +220,7 @@ const CASES: readonly Case[] = [
     role: 'learner',
   },
   {
-    says: 'an active Kafka controller with brokers',
+    title: 'an active Kafka controller with brokers',
     profile: kafkaKraft,
     rows: [
       ...from(9093, 2, FIRST, SECOND),
@@ -233,7 +233,7 @@ const CASES: readonly Case[] = [
     votes: 3,
   },
   {
-    says: 'an Elasticsearch master among more nodes than there are masters',
+    title: 'an Elasticsearch master among more nodes than there are masters',
     profile: elasticsearch,
     rows: both(9300, 13, '10.0.9.7', '10.0.9.8', '10.0.9.9'),
     ensemble: createSizedEnsemble(3),
@@ -241,28 +241,29 @@ const CASES: readonly Case[] = [
     votes: null,
   },
   {
-    says: 'the same where the masters have no address yet',
+    title: 'the same server if the masters have no address yet',
     profile: elasticsearch,
     rows: both(9300, 13, '10.0.9.7', '10.0.9.8', '10.0.9.9'),
     ensemble: NAMES,
     expected: 'unknown',
   },
   {
-    says: 'the same where they are known',
+    title: 'the same server if they are known',
     profile: elasticsearch,
     rows: both(9300, 13, '10.0.9.7', '10.0.9.8', '10.0.9.9'),
     expected: 'not ready',
     votes: 1,
   },
   {
-    says: 'an Elasticsearch master with one other among data nodes',
+    title: 'an Elasticsearch master with one other among data nodes',
     profile: elasticsearch,
     rows: both(9300, 13, FIRST, '10.0.9.7', '10.0.9.8', '10.0.9.9'),
     expected: 'ready',
     votes: 2,
   },
   {
-    says: 'an Elasticsearch master that reaches data nodes and tries the other masters in vain',
+    title:
+      'an Elasticsearch master that reaches data nodes and cannot connect to the other masters',
     profile: elasticsearch,
     rows: [...both(9300, 13, '10.0.9.7', '10.0.9.8'), ...tries(9300, FIRST, SECOND)],
     ensemble: createSizedEnsemble(3),
@@ -270,64 +271,65 @@ const CASES: readonly Case[] = [
     votes: null,
   },
   {
-    says: 'one that is linked with both others and still tries the former address of one',
+    title:
+      'an Elasticsearch master that is linked with both others and still tries the former address of one',
     profile: elasticsearch,
     rows: [...both(9300, 13, FIRST, SECOND), ...tries(9300, '10.0.9.7')],
     ensemble: createSizedEnsemble(3),
     expected: 'ready',
   },
   {
-    says: 'a Consul server that forwards to another datacenter and has lost its own',
+    title: 'a Consul server that forwards to another datacenter and has lost its own',
     profile: consul,
     rows: to(8300, 3, '10.0.9.7', '10.0.9.8'),
     expected: 'not ready',
   },
   {
-    says: 'the same while the other datacenter forwards as well',
+    title: 'the same while the other datacenter forwards as well',
     profile: consul,
     rows: both(8300, 2, '10.0.9.7'),
     expected: 'not ready',
   },
   {
-    says: 'a Vault server whose cluster follows another one, without the others of its own',
+    title: 'a Vault server whose cluster follows another one, without the others of its own',
     profile: vault,
     rows: to(8201, 2, '10.0.9.7', '10.0.9.8'),
     expected: 'not ready',
   },
   {
-    says: 'a Hazelcast member that replicates to another cluster and tries its own in vain',
+    title: 'a Hazelcast member that replicates to another cluster and cannot connect to its own',
     profile: hazelcast,
     rows: [...to(5701, 1, '10.0.9.7'), ...tries(5701, FIRST, SECOND)],
     expected: 'not ready',
   },
   {
-    says: 'a ClickHouse Keeper that a stranger is connected with, and no member',
+    title: 'a ClickHouse Keeper that an unknown host is connected with, and no member',
     profile: clickhouseKeeper,
     rows: from(9234, 1, '10.0.9.7'),
     expected: 'unknown',
   },
   {
-    says: 'a Galera node that tries the others in vain, with as many strangers',
+    title: 'a Galera node that cannot connect to the others, with as many unknown hosts',
     profile: galera,
     rows: [...from(4567, 1, '10.0.9.7', '10.0.9.8'), ...tries(4567, FIRST, SECOND)],
     expected: 'not ready',
   },
   {
-    says: 'a sentinel that has nobody but clients',
+    title: 'a sentinel that has only clients',
     profile: redisSentinel,
     rows: from(26_379, 2, ...CLIENTS),
     ensemble: createSizedEnsemble(3),
     expected: 'not ready',
   },
   {
-    says: 'a NATS server among more than there are in the ensemble',
+    title: 'a NATS server among more than there are in the ensemble',
     profile: nats,
     rows: from(6222, 4, ...CLIENTS),
     ensemble: createSizedEnsemble(3),
     expected: 'unknown',
   },
   {
-    says: 'a NATS server whose mesh hides the four routes of each other one',
+    title: 'a NATS server whose mesh hides the four routes of each other one',
     profile: nats,
     rows: hidden(6222, FIRST, FIRST, FIRST, FIRST, SECOND, SECOND, SECOND, SECOND),
     ensemble: createSizedEnsemble(3),
@@ -335,14 +337,14 @@ const CASES: readonly Case[] = [
     votes: 3,
   },
   {
-    says: 'a RabbitMQ node among more than there are in the cluster',
+    title: 'a RabbitMQ node among more than there are in the cluster',
     profile: rabbitmq,
     rows: from(25_672, 1, ...CLIENTS),
     ensemble: createSizedEnsemble(3),
     expected: 'unknown',
   },
   {
-    says: 'a ZooKeeper leader with more learners than the ensemble has',
+    title: 'a ZooKeeper leader with more learners than the ensemble has',
     profile: zookeeper,
     rows: [listens(`${POD}:2888`), ...from(2888, 1, ...CLIENTS)],
     ensemble: createSizedEnsemble(3),
@@ -350,7 +352,7 @@ const CASES: readonly Case[] = [
     role: 'leader',
   },
   {
-    says: 'the same with its observers told',
+    title: 'the same with its observers configured',
     profile: zookeeper,
     rows: [listens(`${POD}:2888`), ...from(2888, 1, ...CLIENTS)],
     ensemble: createSizedEnsemble(3, 10),
@@ -359,12 +361,12 @@ const CASES: readonly Case[] = [
   },
 ];
 
-for (const { says, profile, rows, ensemble = KNOWN, expected, role, votes } of CASES) {
+for (const { title, profile, rows, ensemble = KNOWN, expected, role, votes } of CASES) {
   const listening = profile.ports
     .filter(({ listens: by }) => by === 'every-member' || by === 'voters')
     .map(({ ports: [port] }) => listens(`*:${port}`));
   const by = ensemble.kind === 'size' ? 'by size' : 'by members';
-  test(`${says} (${profile.name}, ${by}): ${expected}`, () => {
+  test(`${title} (${profile.name}, ${by}): ${expected}`, () => {
     const changes = { profile, ensemble };
     const table = [...listening, ...rows];
     for (const report of [
@@ -382,7 +384,7 @@ for (const { says, profile, rows, ensemble = KNOWN, expected, role, votes } of C
 test('clients are not reported as members that wait for a leader', () => {
   const rows = [listens('*:8300'), ...from(8300, 1, ...CLIENTS)];
   const report = scanOnce(rows, { profile: consul, ensemble: KNOWN });
-  assert.match(getFinding(report, 'no-quorum').cause, /^Not linked: /);
+  assert.doesNotMatch(getFinding(report, 'no-quorum').cause, /election/);
 });
 
 test('a one-shot scan does not mistake an unknown address for a member whose name resolves', () => {

@@ -221,7 +221,10 @@ test('a probe that cannot read its sockets reports an unknown ensemble', async (
   assert.ok(own);
   const blind: Report = {
     ...own,
-    ...{ role: 'unknown', inQuorum: null, verdict: 'unknown', links: [] },
+    role: 'unknown',
+    inQuorum: null,
+    verdict: 'unknown',
+    links: [],
   };
   assert.match(
     lineOf({ ...buildEvidence([own]), own: blind, answers: null }),

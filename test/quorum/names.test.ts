@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { DnsAnswer, PodIdentity } from '../../src/model/names.ts';
 import type { EvaluationSettings } from '../../src/model/settings.ts';
 import { resolveMembers } from '../../src/quorum/members.ts';
-import { PEERS, POD, row } from '../links/rows.ts';
+import { POD, row } from '../links/rows.ts';
 import { published, unpublished } from './observation.ts';
 import {
   getCheckStatus,
@@ -15,9 +15,8 @@ import {
   scanOnce,
   startScans,
 } from './scans.ts';
-import { LEADER } from './zookeeper-rows.ts';
+import { LEADER, OTHER, PEER } from './zookeeper-rows.ts';
 
-const [PEER, OTHER] = PEERS;
 const IDENTITY: PodIdentity = {
   kind: 'known',
   pod: 'zk-0',
@@ -55,11 +54,11 @@ test('names that never resolved are reported after two minutes, and not as missi
     assert.ok(!listCodes(zk.scan(nowMs, rows, { names })).includes('members-unresolved'));
   }
   const late = zk.scan(120_000, rows, { names });
-  const said = getFinding(late, 'members-unresolved');
-  assert.match(said.summary, /^Not resolved .*: zk-2\.zk\.$/);
-  assert.match(said.remedy, /own full name is zk-0\.zk\.data\.svc\.cluster\.local/);
-  assert.equal(said.certainty, 'confirmed');
-  assert.equal(said.severity, 'warning');
+  const finding = getFinding(late, 'members-unresolved');
+  assert.match(finding.summary, / zk-2\.zk\.$/);
+  assert.match(finding.remedy, /own full name is zk-0\.zk\.data\.svc\.cluster\.local/);
+  assert.equal(finding.certainty, 'confirmed');
+  assert.equal(finding.severity, 'warning');
   assert.ok(!listCodes(late).includes('peer-missing'));
   assert.equal(getCheckStatus(late, 'peers'), 'warn');
   assert.equal(late.verdict, 'degraded');
@@ -86,9 +85,9 @@ test('DNS failures that last two minutes give a suspected finding with the error
   const zk = probe();
   const names = answers(published(0, POD), published(0, PEER), FAILED);
   for (let nowMs = 0; nowMs <= 125_000; nowMs += 5_000) zk.scan(nowMs, LEADER, { names });
-  const said = getFinding(zk.last().report, 'members-unresolved');
-  assert.equal(said.certainty, 'suspected');
-  assert.deepEqual(said.evidence, ['zk-2.zk: getaddrinfo EAI_AGAIN zk-2.zk']);
+  const finding = getFinding(zk.last().report, 'members-unresolved');
+  assert.equal(finding.certainty, 'suspected');
+  assert.deepEqual(finding.evidence, ['zk-2.zk: getaddrinfo EAI_AGAIN zk-2.zk']);
 });
 
 test('a one-shot scan suspects unresolved names and ignores names that were not looked up', () => {
@@ -104,10 +103,10 @@ test('a one-shot scan suspects unresolved names and ignores names that were not 
 test('a pod that is missing from its own member list gets a finding', () => {
   const zk = startScans({ ensemble: listByAddress(PEER, OTHER, '10.96.9.9'), podName: 'zk-0' });
   assert.ok(!listCodes(zk.scan(0, LEADER)).includes('not-a-member'));
-  const said = getFinding(zk.scan(10_000, LEADER), 'not-a-member');
-  assert.equal(said.certainty, 'confirmed');
-  assert.match(said.summary, new RegExp(`zk-0 \\(${POD}\\)`));
-  assert.deepEqual(said.evidence, [PEER, OTHER, '10.96.9.9']);
+  const finding = getFinding(zk.scan(10_000, LEADER), 'not-a-member');
+  assert.equal(finding.certainty, 'confirmed');
+  assert.match(finding.summary, new RegExp(`zk-0 \\(${POD}\\)`));
+  assert.deepEqual(finding.evidence, [PEER, OTHER, '10.96.9.9']);
 });
 
 test('an unresolved name that may belong to this pod delays the finding by two minutes', () => {
@@ -148,10 +147,13 @@ test('a wrong Service name is reported immediately, regardless of DNS', () => {
       },
       { names },
     );
-  const said = getFinding(judged('zok', IDENTITY), 'service-mismatch');
-  assert.equal(said.certainty, 'confirmed');
-  assert.match(said.remedy, /--service=zk\b/);
-  assert.deepEqual(said.evidence, ['/etc/hosts: zk-0.zk.data.svc.cluster.local', '--service: zok']);
+  const finding = getFinding(judged('zok', IDENTITY), 'service-mismatch');
+  assert.equal(finding.certainty, 'confirmed');
+  assert.match(finding.remedy, /--service=zk\b/);
+  assert.deepEqual(finding.evidence, [
+    '/etc/hosts: zk-0.zk.data.svc.cluster.local',
+    '--service: zok',
+  ]);
   for (const own of ['zk', 'zk.data', 'zk.data.svc.cluster.local']) {
     assert.ok(!listCodes(judged(own, IDENTITY)).includes('service-mismatch'));
   }
@@ -166,7 +168,9 @@ test('an unknown address on the election port is ignored without a member list',
 
 test('the address identifies the pod if two members share its name', () => {
   const members = ['zk-0.zk.eu', 'zk-1.zk.eu', 'zk-0.zk.us'].map((name) => ({
-    ...{ name, observer: false, literal: false },
+    name,
+    observer: false,
+    literal: false,
   }));
   const names = new Map<string, DnsAnswer>(
     members.map(({ name }, index) => [

@@ -56,8 +56,11 @@ function viewOf(says: Saying, members: Members = {}): EnsembleView {
       peers: names
         .filter((to) => to !== from)
         .map((to) => ({
-          ...{ name: to, addresses: [addressOf(from, to)], status: 'unknown' as const },
-          ...{ reach: says(from, to), vitals: null },
+          name: to,
+          addresses: [addressOf(from, to)],
+          status: 'unknown' as const,
+          reach: says(from, to),
+          vitals: null,
         })),
     });
   const answers = names
@@ -115,7 +118,7 @@ test('the only member that reaches all four others reports the six partitioned p
     'zk-2 and zk-3, zk-2 and zk-4, zk-2 and zk-5, zk-3 and zk-4, zk-3 and zk-5, zk-4 and zk-5 cannot reach each other, but zk-1 can reach them.',
   );
   assert.equal(finding.hasReducedSeverity, false, 'no quorum is seen: critical');
-  assert.ok(finding.evidence.includes('zk-2 on zk-3: probe-unanswered'));
+  assert.match(finding.evidence.join('\n'), /zk-2.*zk-3.*probe-unanswered/);
 });
 
 test('the finding has a lower severity while the quorum holds', () => {
@@ -273,7 +276,10 @@ test('pairs are not enumerated for thousands of members', () => {
     member: { name: 'zk-0', addresses: ['10.0.0.0'] },
     links: [],
     peers: names.slice(1).map((name, index) => ({
-      ...{ name, addresses: [], status: 'unknown' as const, vitals: null },
+      name,
+      addresses: [],
+      status: 'unknown' as const,
+      vitals: null,
       reach: index === 0 ? ('probe-unanswered' as const) : ('unknown' as const),
     })),
   });

@@ -22,8 +22,8 @@ import {
   scanOnce,
   startScans,
 } from './scans.ts';
+import { OTHER, PEER } from './zookeeper-rows.ts';
 
-const [PEER, OTHER] = PEERS;
 const UNSET: Ensemble = { kind: 'unset' };
 const THREE = createSizedEnsemble(3);
 
@@ -34,7 +34,7 @@ const FROM = (peer: string, port = 1): Socket => row(`${POD}:2888`, `${peer}:${p
 const TO = (peer: string): Socket => row(`${POD}:40000`, `${peer}:2888`);
 
 interface Case {
-  readonly says: string;
+  readonly title: string;
   readonly rows: readonly Socket[];
   readonly ensemble?: Ensemble;
   readonly role: string;
@@ -44,117 +44,122 @@ interface Case {
 }
 
 const CASES: readonly Case[] = [
-  { says: 'nothing listens', rows: [], role: 'absent', inQuorum: false },
+  { title: 'nothing listens', rows: [], role: 'absent', inQuorum: false },
   {
-    says: 'nothing listens, size unknown',
+    title: 'nothing listens, size unknown',
     rows: [],
     ensemble: UNSET,
     role: 'absent',
     inQuorum: false,
   },
   {
-    says: 'the client port alone, one voter',
+    title: 'the client port alone, one voter',
     rows: [CLIENT],
     ensemble: createSizedEnsemble(1),
     role: 'standalone',
     inQuorum: true,
     votes: 1,
   },
-  { says: 'the client port alone, three voters', rows: [CLIENT], role: 'unknown', inQuorum: false },
   {
-    says: 'the client port alone, size unknown',
+    title: 'the client port alone, three voters',
+    rows: [CLIENT],
+    role: 'unknown',
+    inQuorum: false,
+  },
+  {
+    title: 'the client port alone, size unknown',
     rows: [CLIENT],
     ensemble: UNSET,
     role: 'unknown',
     inQuorum: null,
   },
-  { says: 'client and election port', rows: [CLIENT, ELECTION], role: 'looking', inQuorum: false },
+  { title: 'client and election port', rows: [CLIENT, ELECTION], role: 'looking', inQuorum: false },
   {
-    says: 'client and election port, size unknown',
+    title: 'client and election port, size unknown',
     rows: [CLIENT, ELECTION],
     ensemble: UNSET,
     role: 'looking',
     inQuorum: false,
   },
   {
-    says: 'client and election port, one voter',
+    title: 'client and election port, one voter',
     rows: [CLIENT, ELECTION],
     ensemble: createSizedEnsemble(1),
     role: 'looking',
     inQuorum: false,
   },
   {
-    says: 'a link to a leader',
+    title: 'a link to a leader',
     rows: [CLIENT, ELECTION, TO(PEER)],
     role: 'learner',
     inQuorum: true,
   },
   {
-    says: 'a link to a leader, size unknown',
+    title: 'a link to a leader, size unknown',
     rows: [CLIENT, ELECTION, TO(PEER)],
     ensemble: UNSET,
     role: 'learner',
     inQuorum: true,
   },
   {
-    says: 'a stalled link to a leader',
+    title: 'a stalled link to a leader',
     rows: [CLIENT, ELECTION, unanswered(TO(PEER), 3)],
     role: 'learner',
     inQuorum: false,
   },
   {
-    says: 'an unanswered dial to a leader',
+    title: 'an unanswered dial to a leader',
     rows: [CLIENT, ELECTION, { ...TO(PEER), state: 'syn_sent' }],
     role: 'learner',
     inQuorum: false,
   },
   {
-    says: 'a link that the leader has closed',
+    title: 'a link that the leader has closed',
     rows: [CLIENT, ELECTION, { ...TO(PEER), state: 'close_wait' }],
     role: 'learner',
     inQuorum: false,
   },
   {
-    says: 'an old stalled link and a new one',
+    title: 'an old stalled link and a new one',
     rows: [CLIENT, ELECTION, unanswered(TO(PEER), 5), row(`${POD}:40001`, `${OTHER}:2888`)],
     role: 'learner',
     inQuorum: true,
   },
   {
-    says: 'a link to a leader, the client port closed',
+    title: 'a link to a leader, the client port closed',
     rows: [ELECTION, TO(PEER)],
     role: 'learner',
     inQuorum: false,
   },
   {
-    says: 'a link of the pod with its own quorum port',
+    title: 'a link of the pod with its own quorum port',
     rows: [CLIENT, ELECTION, TO(POD)],
     role: 'looking',
     inQuorum: false,
   },
   {
-    says: 'the quorum port with nobody',
+    title: 'the quorum port with nobody',
     rows: member(POD, 'leader'),
     role: 'leader',
     inQuorum: false,
     votes: 1,
   },
   {
-    says: 'the quorum port with one of two others',
+    title: 'the quorum port with one of two others',
     rows: [...member(POD, 'leader'), FROM(PEER)],
     role: 'leader',
     inQuorum: true,
     votes: 2,
   },
   {
-    says: 'the quorum port with both others',
+    title: 'the quorum port with both others',
     rows: [...member(POD, 'leader'), FROM(PEER), FROM(OTHER)],
     role: 'leader',
     inQuorum: true,
     votes: 3,
   },
   {
-    says: 'two links of one peer',
+    title: 'two links of one peer',
     rows: [...member(POD, 'leader'), FROM(PEER), FROM(PEER, 2)],
     ensemble: createSizedEnsemble(5),
     role: 'leader',
@@ -162,7 +167,7 @@ const CASES: readonly Case[] = [
     votes: 2,
   },
   {
-    says: 'the quorum port with two of four others',
+    title: 'the quorum port with two of four others',
     rows: [...member(POD, 'leader'), FROM(PEER), FROM(OTHER)],
     ensemble: createSizedEnsemble(5),
     role: 'leader',
@@ -170,7 +175,7 @@ const CASES: readonly Case[] = [
     votes: 3,
   },
   {
-    says: 'an ensemble of two with the other',
+    title: 'an ensemble of two with the other',
     rows: [...member(POD, 'leader'), FROM(PEER)],
     ensemble: createSizedEnsemble(2),
     role: 'leader',
@@ -178,7 +183,7 @@ const CASES: readonly Case[] = [
     votes: 2,
   },
   {
-    says: 'an ensemble of two without the other',
+    title: 'an ensemble of two without the other',
     rows: member(POD, 'leader'),
     ensemble: createSizedEnsemble(2),
     role: 'leader',
@@ -186,7 +191,7 @@ const CASES: readonly Case[] = [
     votes: 1,
   },
   {
-    says: 'an ensemble of one that elects itself',
+    title: 'an ensemble of one that elects itself',
     rows: member(POD, 'leader'),
     ensemble: createSizedEnsemble(1),
     role: 'leader',
@@ -194,7 +199,7 @@ const CASES: readonly Case[] = [
     votes: 1,
   },
   {
-    says: 'the quorum port, size unknown',
+    title: 'the quorum port, size unknown',
     rows: [...member(POD, 'leader'), FROM(PEER), FROM(OTHER)],
     ensemble: UNSET,
     role: 'leader',
@@ -202,14 +207,14 @@ const CASES: readonly Case[] = [
     votes: 3,
   },
   {
-    says: 'one usable link and one stalled',
+    title: 'one usable link and one stalled',
     rows: [...member(POD, 'leader'), unanswered(FROM(PEER), 4), unanswered(FROM(OTHER), 2)],
     role: 'leader',
     inQuorum: true,
     votes: 2,
   },
   {
-    says: 'an observer is no voter, by number',
+    title: 'an observer is not a voter, by number',
     rows: [...member(POD, 'leader'), FROM(PEER)],
     ensemble: createSizedEnsemble(3, 1),
     role: 'leader',
@@ -217,7 +222,7 @@ const CASES: readonly Case[] = [
     votes: 1,
   },
   {
-    says: 'an observer is no voter, by address',
+    title: 'an observer is not a voter, by address',
     rows: [...member(POD, 'leader'), FROM(OTHER)],
     ensemble: listByAddress(POD, PEER, '10.96.8.12', `*${OTHER}`),
     role: 'leader',
@@ -225,7 +230,7 @@ const CASES: readonly Case[] = [
     votes: 1,
   },
   {
-    says: 'an address that is no member is no voter',
+    title: 'an address that is not a member is not a voter',
     rows: [...member(POD, 'leader'), FROM('10.99.9.9')],
     ensemble: listByAddress(POD, ...PEERS),
     role: 'leader',
@@ -233,7 +238,7 @@ const CASES: readonly Case[] = [
     votes: 1,
   },
   {
-    says: "a script of the pod's own on loopback is no voter",
+    title: "a script of the pod's own on loopback is not a voter",
     rows: [
       CLIENT,
       ELECTION,
@@ -247,7 +252,7 @@ const CASES: readonly Case[] = [
     votes: 1,
   },
   {
-    says: 'a member with two addresses is one voter',
+    title: 'a member with two addresses is one voter',
     rows: [...member(POD, 'leader'), FROM('10.1.1.1'), FROM('10.1.1.2')],
     ensemble: listByName('zk-0', 'zk-1', 'zk-2', 'zk-3', 'zk-4'),
     seen: { names: new Map([['zk-1', published(0, '10.1.1.1', '10.1.1.2')]]) },
@@ -256,7 +261,7 @@ const CASES: readonly Case[] = [
     votes: 2,
   },
   {
-    says: 'a new address may be that of a member whose name is not looked up yet',
+    title: 'a new address may be that of a member whose name is not looked up yet',
     rows: [...member(POD, 'leader'), FROM('10.1.1.9')],
     ensemble: listByName('zk-0', 'zk-1', 'zk-2'),
     role: 'leader',
@@ -264,7 +269,7 @@ const CASES: readonly Case[] = [
     votes: 2,
   },
   {
-    says: 'a stranger is no voter because the name of a member is not published',
+    title: 'an unknown address is not a voter because the name of a member is not published',
     rows: [...member(POD, 'leader'), FROM('10.1.1.9')],
     ensemble: listByName('zk-0', 'zk-1', 'zk-2'),
     seen: {
@@ -278,7 +283,7 @@ const CASES: readonly Case[] = [
     votes: 1,
   },
   {
-    says: 'of more strangers than members are missing none is a voter',
+    title: 'unknown addresses do not vote if they outnumber the missing members',
     rows: [
       ...member(POD, 'leader'),
       FROM('10.1.1.7'),
@@ -294,8 +299,8 @@ const CASES: readonly Case[] = [
   },
 ];
 
-for (const { says, rows, ensemble = THREE, role, inQuorum, votes, seen = {} } of CASES) {
-  test(`${says}: ${role}, in quorum ${inQuorum}`, () => {
+for (const { title, rows, ensemble = THREE, role, inQuorum, votes, seen = {} } of CASES) {
+  test(`${title}: ${role}, in quorum ${inQuorum}`, () => {
     const report = scanOnce(rows, { ensemble, podName: 'zk-0' }, seen);
     assert.deepEqual([report.role, report.inQuorum], [role, inQuorum]);
     assert.equal(report.ready, inQuorum === true);

@@ -4,6 +4,7 @@ import type { DnsAnswer } from '../../src/model/names.ts';
 import type { Ensemble, EvaluationSettings } from '../../src/model/settings.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { member, PEERS, POD, row, unanswered } from '../links/rows.ts';
+import { SERVING, srvr } from './asked-evidence.ts';
 import { type ObservationOverrides, published, unpublished } from './observation.ts';
 import {
   getFinding,
@@ -13,8 +14,8 @@ import {
   type ScanSequence,
   startScans,
 } from './scans.ts';
+import { OTHER, PEER } from './zookeeper-rows.ts';
 
-const [PEER, OTHER] = PEERS;
 const ALONE = member(POD, 'other');
 const LEARNER = [...ALONE, row(`${POD}:40000`, `${PEER}:2888`)];
 const LEADER = [
@@ -70,38 +71,18 @@ test('a leader that loses one of two learners stays ready', () => {
   assert.equal(zk.scan(11_000, LEADER.slice(0, -1)).ready, true);
 });
 
-const SERVING: ObservationOverrides['asked'] = {
-  srvr: {
-    atMs: 2_000,
-    answer: {
-      kind: 'serving',
-      mode: 'follower',
-      version: '3.9.3',
-      zxid: '0x1',
-      outstanding: 0,
-      connections: 1,
-      nodeCount: 5,
-      latencyMs: { min: 0, avg: 0, max: 0 },
-      received: 1,
-      sent: 1,
-    },
-  },
-  envoy: null,
-  peers: null,
-};
-
-test("the server's own word makes ready at once, and keeps it when it is not heard again", () => {
+test('a serving status grants readiness immediately, and readiness outlasts the status', () => {
   const zk = startScans();
   zk.scan(0, LEARNER);
   zk.scan(1_000, LEARNER);
-  assert.equal(zk.scan(2_000, LEARNER, { asked: SERVING }).ready, true);
+  assert.equal(zk.scan(2_000, LEARNER, { asked: srvr(SERVING, 2_000) }).ready, true);
   assert.equal(zk.scan(3_000, LEARNER).ready, true);
 });
 
 test("the server's word from before the member joined says nothing", () => {
   const zk = startScans();
-  zk.scan(2_500, LEARNER, { asked: SERVING });
-  assert.equal(zk.scan(3_500, LEARNER, { asked: SERVING }).ready, false);
+  zk.scan(2_500, LEARNER, { asked: srvr(SERVING, 2_000) });
+  assert.equal(zk.scan(3_500, LEARNER, { asked: srvr(SERVING, 2_000) }).ready, false);
 });
 
 const NAMES = listByName('zk-0', 'zk-1', 'zk-2');
@@ -193,7 +174,7 @@ for (const [how, changes] of [
     const zk = startScans(changes);
     let report = zk.scan(0, LEADER);
     for (let nowMs = 1_000; nowMs <= 60_000; nowMs += 1_000) {
-      const asked = { srvr: { atMs: nowMs, answer: { kind: 'not-serving' as const } } };
+      const asked = srvr({ kind: 'not-serving' }, nowMs);
       report = zk.scan(nowMs, LEADER, { asked });
     }
     assert.equal(report.ready, true);
@@ -203,7 +184,7 @@ for (const [how, changes] of [
   test(`a follower that says it does not serve is not ready, where ${how} of leaders`, () => {
     const zk = startScans(changes);
     for (let nowMs = 0; nowMs <= 60_000; nowMs += 1_000) {
-      const asked = { srvr: { atMs: nowMs, answer: { kind: 'not-serving' as const } } };
+      const asked = srvr({ kind: 'not-serving' }, nowMs);
       assert.equal(zk.scan(nowMs, LEARNER, { asked }).ready, false);
     }
   });
@@ -212,7 +193,7 @@ for (const [how, changes] of [
 test('the option outranks the members file', () => {
   const zk = startScans({ leaderServes: true, ensemble: muteLeader() });
   for (let nowMs = 0; nowMs <= 60_000; nowMs += 1_000) {
-    const asked = { srvr: { atMs: nowMs, answer: { kind: 'not-serving' as const } } };
+    const asked = srvr({ kind: 'not-serving' }, nowMs);
     assert.equal(zk.scan(nowMs, LEADER, { asked }).ready, false);
   }
 });

@@ -90,7 +90,8 @@ export async function scanCapture(
     },
   );
   return scanOnce(table, changes, {
-    ...{ podAddresses: [podAddress], counters: readCounters(root) },
+    podAddresses: [podAddress],
+    counters: readCounters(root),
     ...overrides,
   });
 }

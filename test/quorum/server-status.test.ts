@@ -139,3 +139,18 @@ test('an outbound link to one voter does not make a Vault server the leader unle
     ['member', 'looking', 'leader', 'learner'],
   );
 });
+
+test('an unlisted follower does not replace a lost voter of a leader that still has a majority', () => {
+  const scans = startScans();
+  const status = withStatus('serving', { role: 'leader' });
+  const rows = [...LEADER, row(`${POD}:2888`, '10.0.0.4:1')];
+  scans.scan(0, rows, status);
+  assert.equal(
+    scans.scan(
+      1_000,
+      rows.filter(({ remote }) => remote.address !== PEER),
+      status,
+    ).quorum.votes,
+    2,
+  );
+});

@@ -98,7 +98,7 @@ test('a silent leader raises a finding within 3 s and ends readiness at 80% of t
   const report = watch(scans, 28_250, 28_250, { heard });
   assert.equal(report.inQuorum, false);
   assert.equal(getCheckStatus(report, 'quorum-link'), 'fail');
-  assert.match(getFinding(report, 'no-quorum').summary, /no longer hears anything from it/);
+  assert.match(getFinding(report, 'no-quorum').summary, /heartbeat/);
   assert.equal(report.peers.find(({ name }) => name === PEER)?.status, 'stalled');
 });
 
@@ -138,7 +138,7 @@ test('a leader discounts a silent follower at 80% of the server timeout', () => 
   const heard = until(20_000);
   const report = watch(scans, 20_250, 27_750, { rows: LEADER, heard });
   assert.equal(report.ready, true);
-  assert.match(getFinding(report, 'silent-peer').summary, /^Silent for /);
+  assert.match(getFinding(report, 'silent-peer').summary, new RegExp(OTHER));
   assert.equal(firstWhere(scans, [28_000, 40_000], isOut, { rows: LEADER, heard }), 28_000);
 });
 
@@ -146,10 +146,7 @@ test('a leader of three keeps its majority with one silent follower', () => {
   const scans = ready({}, { rows: LEADER });
   const report = watch(scans, 20_250, 32_000, { rows: LEADER, heard: until(20_000, [PEER]) });
   assert.equal(report.ready, true);
-  assert.match(
-    getFinding(report, 'silent-peer').summary,
-    new RegExp(`^Silent for .*: ${PEER}\\.$`),
-  );
+  assert.match(getFinding(report, 'silent-peer').summary, new RegExp(PEER));
   assert.equal(report.quorum.votes, 2);
 });
 

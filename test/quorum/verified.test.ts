@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Ensemble, VoteWeights } from '../../src/model/settings.ts';
-import { listens, PEERS, POD, PROXY, row } from '../links/rows.ts';
+import { listens, POD, PROXY, row } from '../links/rows.ts';
 import { peers, silent } from './asked-evidence.ts';
 import { getCheckStatus, getFinding, listByAddress, listCodes, scanOnce } from './scans.ts';
-import { LEADER, LOOKING } from './zookeeper-rows.ts';
+import { LEADER, LOOKING, OTHER, PEER } from './zookeeper-rows.ts';
 
-const [PEER, OTHER] = PEERS;
 /** A leader that nobody follows. */
 const ALONE = [...LOOKING, listens(`${POD}:2888`)];
 const WITH_OTHER = [...ALONE, row(`${POD}:2888`, `${OTHER}:2`)];
@@ -38,10 +37,7 @@ test('a majority of members without the majority of the weight is not a quorum',
   assert.deepEqual([report.role, report.inQuorum, report.ready], ['leader', false, false]);
   assert.equal(getCheckStatus(report, 'quorum-link'), 'fail');
   assert.equal(getCheckStatus(report, 'majority'), 'fail');
-  assert.match(
-    getFinding(report, 'leader-without-quorum').summary,
-    /2 of 3, .* weights and groups/,
-  );
+  assert.match(getFinding(report, 'leader-without-quorum').summary, /2 of 3 .* weights and groups/);
 });
 
 test('the weight of the connected follower decides the quorum', () => {

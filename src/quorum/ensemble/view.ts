@@ -186,20 +186,8 @@ function createLinkObserver(
   resolveName: NameResolver,
   rule: QuorumRule,
 ): (from: string, to: string, role: string) => ObservedLinkState {
-  const toKey = (role: string, peer: string | null): string => `${role} ${peer ?? ''}`;
   const indexes = new Map(
-    [...reports].map(([name, report]) => [
-      name,
-      {
-        report,
-        links: groupBy(report.links.entries, ({ role, peer }) =>
-          toKey(role, peer && resolveName(peer)),
-        ),
-        statuses: new Map(
-          report.peers.entries.map((peer) => [resolveName(peer.name), peer.status]),
-        ),
-      },
-    ]),
+    [...reports].map(([name, report]) => [name, indexReport(report, resolveName)]),
   );
   return (from, to, role) => {
     const index = indexes.get(from);
@@ -210,23 +198,36 @@ function createLinkObserver(
     const status = hasStatus ? statuses.get(to) : undefined;
     const byStatus = LINK_STATE_BY_PEER_STATUS[status ?? 'unknown'];
     if (byStatus !== undefined) return byStatus;
-    const own = links.get(toKey(role, to)) ?? [];
+    const own = links.get(toLinkKey(role, to)) ?? [];
     if (own.some(({ state }) => state === 'up')) return status === 'missing' ? 'troubled' : 'up';
     if (own.some(({ state }) => state !== 'unknown')) return 'troubled';
-    if (!report.links.isWhole || own.length > 0 || links.has(toKey(role, null))) return 'unknown';
+    if (!report.links.isWhole || own.length > 0 || links.has(toLinkKey(role, null)))
+      return 'unknown';
     // A link with an unknown address may lead to this member through a Service or NAT.
     const mayBeTranslated =
-      (status !== 'missing' || hasUnnamedVotes(report)) &&
-      report.links.entries.some(
-        (link) =>
-          link.role === role && link.state === 'up' && !statuses.has(resolveName(link.peer ?? '')),
-      );
+      (status !== 'missing' || index.hasUnnamedVotes) && index.rolesWithUnknownPeers.has(role);
     return mayBeTranslated ? 'unknown' : 'none';
   };
 }
 
-function hasUnnamedVotes({ quorum, peers }: MemberReport): boolean {
-  return (quorum.votes ?? 0) > 1 + peers.entries.filter(({ status }) => status === 'linked').length;
+function toLinkKey(role: string, peer: string | null): string {
+  return `${role} ${peer ?? ''}`;
+}
+
+function indexReport(report: MemberReport, resolveName: NameResolver) {
+  const { links, peers, quorum } = report;
+  const statuses = new Map(peers.entries.map(({ name, status }) => [resolveName(name), status]));
+  const withUnknownPeers = links.entries.filter(
+    ({ state, peer }) => state === 'up' && !statuses.has(resolveName(peer ?? '')),
+  );
+  return {
+    report,
+    statuses,
+    links: groupBy(links.entries, ({ role, peer }) => toLinkKey(role, peer && resolveName(peer))),
+    rolesWithUnknownPeers: new Set(withUnknownPeers.map(({ role }) => role)),
+    hasUnnamedVotes:
+      (quorum.votes ?? 0) > 1 + peers.entries.filter(({ status }) => status === 'linked').length,
+  };
 }
 
 /**
