@@ -1,7 +1,7 @@
 import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../links/mesh.ts';
 import type { ScanReason } from '../model/agent-view.ts';
+import { getErrorMessage } from '../model/errors.ts';
 import { NO_QUERY_RESULTS } from '../model/evidence.ts';
-import { getErrorMessage } from '../model/format.ts';
 import type { Observation } from '../model/observation.ts';
 import type { Profile } from '../model/profile.ts';
 import type { Counters, ScanReport } from '../model/report.ts';

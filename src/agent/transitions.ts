@@ -1,5 +1,5 @@
-import type { Transition } from '../model/format.ts';
 import type { Report } from '../model/report.ts';
+import type { Transition } from '../model/transition.ts';
 import type { Severity } from '../model/vocabulary.ts';
 
 /** A report value whose changes are tracked, with the text that describes a change to it. */

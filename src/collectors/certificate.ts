@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { getErrorMessage } from '../model/format.ts';
+import { getErrorMessage } from '../model/errors.ts';
 import type { Certificate } from '../model/report.ts';
 import { MAX_CONFIG_BYTES, readRegularFile } from '../util/regular-file.ts';
 

@@ -1,5 +1,5 @@
 import { stat } from 'node:fs/promises';
-import { getErrorMessage } from '../model/format.ts';
+import { getErrorMessage } from '../model/errors.ts';
 import type { Pem } from '../model/web-config.ts';
 import { readRegularFile } from '../util/regular-file.ts';
 

@@ -1,6 +1,6 @@
 import { Resolver, lookup as systemLookup } from 'node:dns/promises';
 import { toCanonicalAddress } from '../config/hosts.ts';
-import { getErrorMessage } from '../model/format.ts';
+import { getErrorMessage } from '../model/errors.ts';
 import {
   type DnsAnswer,
   type DnsAnswers,

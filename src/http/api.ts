@@ -2,8 +2,8 @@ import { readFile } from 'node:fs/promises';
 import { Router } from 'express';
 import type { AgentView } from '../model/agent-view.ts';
 import type { EnsembleDocument } from '../model/ensemble.ts';
-import type { Transition } from '../model/format.ts';
 import type { Report } from '../model/report.ts';
+import type { Transition } from '../model/transition.ts';
 import { createEventStreams } from './event-streams.ts';
 import { memoizeLast } from './memoize.ts';
 

@@ -1,6 +1,6 @@
 import type * as z from 'zod';
+import { formatDuration } from './duration.ts';
 import type { ensembleDocumentSchema } from './ensemble-schema.ts';
-import { formatDuration } from './format.ts';
 import type { Report } from './report.ts';
 import type { Immutable } from './vocabulary.ts';
 

@@ -1,5 +1,5 @@
 import { groupBy } from '../model/collections.ts';
-import { getFirstDnsLabel } from '../model/format.ts';
+import { getFirstDnsLabel } from '../model/member-names.ts';
 import type { DnsAnswers } from '../model/names.ts';
 import type { Observation } from '../model/observation.ts';
 import type { Ensemble, EvaluationSettings, HostName, MemberName } from '../model/settings.ts';

@@ -1,4 +1,4 @@
-import { compareNames } from '../model/format.ts';
+import { compareNames } from '../model/member-names.ts';
 import type { StopState } from '../model/vocabulary.ts';
 import { checkQuorumWithout, type QuorumModel } from './ensemble/quorum-model.ts';
 import { countMajority } from './members.ts';

@@ -1,4 +1,4 @@
-import { getErrorMessage } from '../model/format.ts';
+import { getErrorMessage } from '../model/errors.ts';
 import type { SocketSourceName } from '../model/settings.ts';
 import { formatFourTuple, type SocketTable } from '../model/socket.ts';
 import { type OpenedNetlink, openNetlink } from './netlink.ts';

@@ -5,8 +5,8 @@ import {
   NO_TRANSITIONS,
   recordReport,
 } from '../../src/agent/transitions.ts';
-import type { Transition } from '../../src/model/format.ts';
 import type { Report } from '../../src/model/report.ts';
+import type { Transition } from '../../src/model/transition.ts';
 import { createLeaderReport, createLookingReport } from '../http/sample-report.ts';
 
 /** Records reports one second apart and returns the transitions of each. */

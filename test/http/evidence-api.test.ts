@@ -3,7 +3,7 @@ import { type ClientRequest, type IncomingMessage, request } from 'node:http';
 import { type TestContext, test } from 'node:test';
 import { createEnsembleApiRouter } from '../../src/http/api.ts';
 import type { EnsembleDocument } from '../../src/model/ensemble.ts';
-import type { Transition } from '../../src/model/format.ts';
+import type { Transition } from '../../src/model/transition.ts';
 import { createFakeView, createLeaderReport } from './sample-report.ts';
 import { serve, type TestServer, waitUntil } from './test-server.ts';
 

@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
 import { quote } from '../../config/usage-error.ts';
-import { getErrorMessage } from '../../model/format.ts';
+import { getErrorMessage } from '../../model/errors.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { Ensemble } from '../../model/settings.ts';
 import { MAX_CONFIG_BYTES, readRegularFile } from '../../util/regular-file.ts';

@@ -2,7 +2,7 @@ import { Lexer } from 'yaml';
 import * as z from 'zod';
 import { findPasteArtifact } from '../../config/config-file.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { getErrorMessage } from '../../model/format.ts';
+import { getErrorMessage } from '../../model/errors.ts';
 import { formatObjectName, parseStatefulSet, type StatefulSet } from './manifest.ts';
 import { parseYamlSource, type YamlPath } from './yaml/source.ts';
 

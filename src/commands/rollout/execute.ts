@@ -1,6 +1,6 @@
 /** Runs a rollout: prints the plan, asks for confirmation, and replaces one pod at a time. */
 import { quote, UsageError } from '../../config/usage-error.ts';
-import { formatDuration } from '../../model/format.ts';
+import { formatDuration } from '../../model/duration.ts';
 import type { RolloutSettings } from './arguments.ts';
 import { type Cluster, keepUsageError } from './cluster.ts';
 import { describeMember, formatPlan } from './format.ts';

@@ -6,7 +6,7 @@ import {
   getLinkStatus,
   type LinkStatus,
 } from '../../model/ensemble.ts';
-import { createNameShortener, type NameShortener } from '../../model/format.ts';
+import { createNameShortener, type NameShortener } from '../../model/member-names.ts';
 import { formatRole } from '../../model/vocabulary.ts';
 import {
   alignColumns,
@@ -124,7 +124,8 @@ function formatMatrix(
   const rows = names.map((from): readonly Cell[] => [
     [formatName(from)],
     ...names.map(
-      (to): Cell => (from === to ? ['.', 'dim'] : STATUS_CELLS[getLinkStatus(view, role, from, to)]),
+      (to): Cell =>
+        from === to ? ['.', 'dim'] : STATUS_CELLS[getLinkStatus(view, role, from, to)],
     ),
   ]);
   const head: readonly Cell[] = [

@@ -4,8 +4,12 @@ import sonic from 'sonic-boom';
 import { NO_FINDING, type TransitionHistory } from '../../agent/transitions.ts';
 import type { ServeCommand } from '../../config/settings.ts';
 import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../model/findings.ts';
-import { formatTransitionValue, isNotableTransition, type Transition } from '../../model/format.ts';
 import type { Finding, Report } from '../../model/report.ts';
+import {
+  formatTransitionValue,
+  isNotableTransition,
+  type Transition,
+} from '../../model/transition.ts';
 
 export type Log = Logger;
 

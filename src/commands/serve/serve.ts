@@ -6,7 +6,7 @@ import { trackTransitions } from '../../agent/transitions.ts';
 import { waitUntilUnmodified } from '../../collectors/zookeeper/members-file.ts';
 import { isHostProc, type ServeCommand } from '../../config/settings.ts';
 import type { ScanError } from '../../model/agent-view.ts';
-import { getErrorMessage } from '../../model/format.ts';
+import { getErrorMessage } from '../../model/errors.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
 import { assertReadable, readKernel } from '../../sockets/proc.ts';
 import { openSource } from '../../sockets/source.ts';

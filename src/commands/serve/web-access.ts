@@ -3,7 +3,7 @@ import { type ReadText, readSecretText, watchFiles } from '../../collectors/file
 import type { ServeCommand } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import type { TlsMaterial, TlsServerFactory } from '../../http/tls.ts';
-import { getErrorMessage } from '../../model/format.ts';
+import { getErrorMessage } from '../../model/errors.ts';
 import type { TlsServerConfig, WebConfig } from '../../model/web-config.ts';
 import { MAX_CONFIG_BYTES } from '../../util/regular-file.ts';
 

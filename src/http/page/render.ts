@@ -1,4 +1,4 @@
-import { getFirstDnsLabel } from '../../model/format.ts';
+import { getFirstDnsLabel } from '../../model/member-names.ts';
 import type { Verdict } from '../../model/report.ts';
 import { renderDocument } from './document.ts';
 import { createFaviconUrl, TITLE_SYMBOLS } from './icons.ts';

@@ -1,5 +1,5 @@
 import { Marked, Renderer } from 'marked';
-import { getFirstDnsLabel } from '../../model/format.ts';
+import { getFirstDnsLabel } from '../../model/member-names.ts';
 import type { Report } from '../../model/report.ts';
 import { COPY_BUTTON } from './components.ts';
 import { renderDocument } from './document.ts';

@@ -1,9 +1,9 @@
 import type { AgentView } from '../../model/agent-view.ts';
 import type { EnsembleView } from '../../model/ensemble.ts';
 import type { QueryResults } from '../../model/evidence.ts';
-import type { Transition } from '../../model/format.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { Report } from '../../model/report.ts';
+import type { Transition } from '../../model/transition.ts';
 import { buildEnsembleView } from '../../quorum/ensemble/view.ts';
 import { EMPTY_TIMELINE, recordSamples, sampleMembers, type Timeline } from './timeline.ts';
 

@@ -1,6 +1,6 @@
 import type { EnsembleView, MemberReach } from '../../model/ensemble.ts';
-import type { NameShortener } from '../../model/format.ts';
 import { formatNames } from '../../model/lists.ts';
+import type { NameShortener } from '../../model/member-names.ts';
 import type { Reach } from '../../model/vocabulary.ts';
 import { type Condition, type ConditionTracker, hasLasted, isOneShot } from '../conditions.ts';
 

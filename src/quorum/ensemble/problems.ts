@@ -7,8 +7,8 @@ import {
   getCombinedLinkStatus,
   type ProbeRequestResult,
 } from '../../model/ensemble.ts';
-import { compareNames, createNameShortener } from '../../model/format.ts';
 import { formatNames } from '../../model/lists.ts';
+import { compareNames, createNameShortener } from '../../model/member-names.ts';
 import { needsMajority, type QuorumRule } from '../../model/profile.ts';
 import { describePartition, type PartialPartition } from './partition.ts';
 import { isFailedLink, type MemberState, type QuorumModel } from './quorum-model.ts';

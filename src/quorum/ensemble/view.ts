@@ -13,7 +13,7 @@ import { compareNames } from '../../model/format.ts';
 import { isPeerPort, type PortSpec, type Profile, type QuorumRule } from '../../model/profile.ts';
 import type { PeerReport, Report } from '../../model/report.ts';
 import type { Address } from '../../model/socket.ts';
-import { createNameResolver, type NameResolver } from './member-names.ts';
+import { createNameResolver, type NameResolver } from './name-resolver.ts';
 import { isUnanswered, MAX_MATRIX_MEMBERS } from './partition.ts';
 
 /** A report whose ensemble summary may not have been computed yet. */

@@ -1,6 +1,6 @@
 import type { EnsembleView } from '../../model/ensemble.ts';
-import { createNameShortener } from '../../model/format.ts';
 import { formatNames, truncateList } from '../../model/lists.ts';
+import { createNameShortener } from '../../model/member-names.ts';
 import type { Advice, Profile } from '../../model/profile.ts';
 import { describePartition, type PartialPartition } from '../../quorum/ensemble/partition.ts';
 import { reportsQuorum } from '../../quorum/ensemble/quorum-model.ts';

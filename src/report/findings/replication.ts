@@ -1,4 +1,4 @@
-import { formatDuration } from '../../model/format.ts';
+import { formatDuration } from '../../model/duration.ts';
 import { formatNames } from '../../model/lists.ts';
 import { type Condition, hasLasted } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { logTransitions } from '../../../src/commands/serve/log.ts';
-import type { Transition } from '../../../src/model/format.ts';
+import type { Transition } from '../../../src/model/transition.ts';
 import { createFakeClock } from '../../agent/fakes.ts';
 import { createLookingReport } from '../../http/sample-report.ts';
 

@@ -6,11 +6,8 @@ import {
   formatClockTime,
   formatHeadline,
 } from '../../../src/http/page/text.ts';
-import {
-  createNameShortener,
-  formatDuration,
-  getFirstDnsLabel,
-} from '../../../src/model/format.ts';
+import { formatDuration } from '../../../src/model/duration.ts';
+import { createNameShortener, getFirstDnsLabel } from '../../../src/model/member-names.ts';
 import { createPageState, STATES } from './states.ts';
 
 test('durations have at most two units', () => {

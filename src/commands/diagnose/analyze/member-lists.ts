@@ -1,5 +1,5 @@
 import { findMostFrequent } from '../../../model/collections.ts';
-import { getFirstDnsLabel } from '../../../model/format.ts';
+import { getFirstDnsLabel } from '../../../model/member-names.ts';
 import type { Profile } from '../../../model/profile.ts';
 import type { ServerMember } from '../../../model/server-status.ts';
 import type { CollectedPod } from '../collect/collection.ts';

@@ -1,9 +1,9 @@
+import { formatDuration } from '../../../model/duration.ts';
 import {
-  formatDuration,
   formatTransitionValue,
   isNotableTransition,
   type Transition,
-} from '../../../model/format.ts';
+} from '../../../model/transition.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
 import { formatClockTime, formatCount } from '../text.ts';
 import type { PageState } from '../view.ts';

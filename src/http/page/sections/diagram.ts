@@ -1,4 +1,5 @@
-import { formatDuration, type NameShortener } from '../../../model/format.ts';
+import { formatDuration } from '../../../model/duration.ts';
+import type { NameShortener } from '../../../model/member-names.ts';
 import { formatRole } from '../../../model/vocabulary.ts';
 import { renderOmitted } from '../components.ts';
 import { LEADER_ICON } from '../icons.ts';

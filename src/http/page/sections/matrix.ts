@@ -4,7 +4,7 @@ import {
   getLinkStatus,
   type LinkStatus,
 } from '../../../model/ensemble.ts';
-import type { NameShortener } from '../../../model/format.ts';
+import type { NameShortener } from '../../../model/member-names.ts';
 import { renderOmitted, renderStatus, renderTable } from '../components.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
 import { createNameFormatter, listMembers } from '../members.ts';

@@ -1,5 +1,5 @@
+import { formatDuration } from '../../../model/duration.ts';
 import { formatEnsembleLine } from '../../../model/ensemble.ts';
-import { formatDuration } from '../../../model/format.ts';
 import { renderProse } from '../components.ts';
 import { renderIcon } from '../icons.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
