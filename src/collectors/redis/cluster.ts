@@ -22,9 +22,10 @@ export function createRedisClusterAdapter(): StatusAdapter {
 }
 
 async function queryCluster(send: SendCommands): Promise<ServerStatus> {
-  const [info, nodeList] = await send([
+  const [info, nodeList, replication] = await send([
     ['CLUSTER', 'INFO'],
     ['CLUSTER', 'NODES'],
+    ['INFO', 'replication'],
   ]);
   if (typeof info !== 'string' || !/^cluster_state:(?:ok|fail)$/m.test(info)) {
     return convertUnexpectedReply('CLUSTER INFO', info);
@@ -37,7 +38,7 @@ async function queryCluster(send: SendCommands): Promise<ServerStatus> {
     return createServerStatus('serving', {
       members,
       warning: slotProblem,
-      stopRisk: describeStopRisk(nodes),
+      stopRisk: describeStopRisk(nodes, typeof replication === 'string' ? replication : ''),
     });
   }
   const cause = slotProblem ?? 'the node has not rejoined a majority of the masters';
@@ -55,7 +56,7 @@ function describeSlotProblem(info: string): string | null {
 }
 
 /** A master that never had a replica is not reported, because waiting would not make its stop any safer. */
-function describeStopRisk(nodes: readonly ClusterNode[]): string | null {
+function describeStopRisk(nodes: readonly ClusterNode[], replication: string): string | null {
   const self = nodes.find(({ member }) => member.self);
   if (self === undefined) return null;
   const masterId = self.member.voter ? self.id : self.masterId;
@@ -63,7 +64,11 @@ function describeStopRisk(nodes: readonly ClusterNode[]): string | null {
     (node) =>
       node !== self && masterId !== '-' && (node.id === masterId || node.masterId === masterId),
   );
-  return shardPeers.length > 0 && shardPeers.every(({ isFailing }) => isFailing)
+  // A restarted replica looks healthy on the cluster bus long before it has the master's data.
+  const lacksSyncedReplica =
+    replication.includes('role:master') && !replication.includes('state=online');
+  return shardPeers.length > 0 &&
+    (lacksSyncedReplica || shardPeers.every(({ isFailing }) => isFailing))
     ? 'this node is the last working copy of its hash slots'
     : null;
 }

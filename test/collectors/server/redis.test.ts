@@ -24,7 +24,7 @@ for (const [authorization, login] of [
     const status = await queryStatus('redis-cluster', port, {
       client: { tls: null, authorization },
     });
-    assert.deepEqual(commands, [login, 'CLUSTER INFO', 'CLUSTER NODES']);
+    assert.deepEqual(commands, [login, 'CLUSTER INFO', 'CLUSTER NODES', 'INFO replication']);
     assert.equal(status.state, 'unauthorized');
     assert.doesNotMatch(JSON.stringify(status), /cret/);
   });
@@ -74,3 +74,22 @@ test('a sentinel that can still fail over one of two masters is serving, with a 
   assert.equal(state, 'serving');
   assert.match(warning ?? '', /\btwo\b/);
 });
+
+for (const [state, mayStop] of [
+  ['send_bulk', false],
+  ['online', true],
+] as const) {
+  test(`a master whose only replica is in state ${state} ${mayStop ? 'may' : 'must not'} stop`, async (t) => {
+    const replies: Record<string, string> = {
+      'CLUSTER INFO': 'cluster_state:ok\r\n',
+      'CLUSTER NODES':
+        'a :6379@16379 myself,master - 0 0 1 connected 0-16383\nb 192.0.2.2:6379@16379 slave a 0 0 1 connected\n',
+      'INFO replication': `role:master\r\nslave0:ip=192.0.2.2,port=6379,state=${state}\r\n`,
+    };
+    const { stopRisk } = await queryStatus(
+      'redis-cluster',
+      await serveRedis(t, (command) => replies[command] ?? '-ERR'),
+    );
+    assert.equal(stopRisk === null, mayStop);
+  });
+}
