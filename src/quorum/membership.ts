@@ -57,7 +57,8 @@ export function describeUnknownReason(reason: UnknownReason): string {
  */
 type RoleDetails =
   | { readonly role: 'leader'; readonly votes: number | null; readonly unmatched: number }
-  | { readonly role: 'learner'; readonly leader: Link }
+  /** `leader` is null for an observer that follows through a port that the probe does not watch. */
+  | { readonly role: 'learner'; readonly leader: Link | null }
   | { readonly role: 'member'; readonly votes: number | null; readonly unmatched: number }
   | { readonly role: 'looking' | 'standalone' | 'absent' | 'unknown' };
 

@@ -190,7 +190,7 @@ function createStatusReader(
   const hasUnknownSource = links.some(
     ({ peer }) => findMemberByAddress(input.members, peer ?? '') === undefined,
   );
-  return ({ addresses, literal, observer }) => {
+  return ({ name, addresses, literal, observer }) => {
     const own = links.filter(({ peer }) => peer !== null && addresses.includes(peer));
     if (own.length > 0) {
       const status = combineLinkStatus(input, own, spec);
@@ -198,6 +198,7 @@ function createStatusReader(
     }
     // A follower needs a link to its leader only.
     if (quorumStatus.role === 'learner') return 'unknown';
+    if (observer && quorumStatus.role === 'leader' && mayUseRelay(input, name)) return 'unknown';
     if (input.hasServiceAddresses && hasUnknownSource)
       return hasAllVotes && !observer ? 'linked' : 'unknown';
     // If members dial each other, a connected peer would have an outbound link with its address.
@@ -211,6 +212,14 @@ function createStatusReader(
     // If the proxy has more peers than the server has links, it is unknown which peer lacks a link.
     return usableHidden >= behindProxy ? 'linked' : 'unknown';
   };
+}
+
+/** Returns true if an observer may receive its commits from a follower, so that it needs no link to the leader. */
+function mayUseRelay({ settings, observation }: RuleInput, name: string): boolean {
+  const { quorum } = settings.profile;
+  const response = observation.asked.peers?.answer.answers.get(name);
+  const reportsQuorum = response?.kind === 'answered' && response.report.inQuorum === true;
+  return quorum.kind === 'hub' && (quorum.relayPort !== undefined || reportsQuorum);
 }
 
 /**

@@ -98,7 +98,7 @@ export function evaluateIsolation(input: EvaluationInput, result: RuleResult): I
   if (asked.peers === null) return { kind: 'connected' };
   const { history } = asked.peers.answer;
   const leader =
-    result.role === 'learner' ? findMemberByAddress(members, result.leader.peer ?? '') : undefined;
+    result.role === 'learner' ? findMemberByAddress(members, result.leader?.peer ?? '') : undefined;
   if (leader !== undefined && history.get(leader.name)?.timeouts === 0)
     return { kind: 'connected' };
   const isolation = detectIsolation(

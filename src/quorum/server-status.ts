@@ -64,7 +64,10 @@ export function detectServerFault(
     result.inQuorum.kind === 'in' &&
     settings.profile.quorum.kind === 'hub'
   ) {
-    return state === 'not-serving' || history.syncingLinks.has(result.leader) ? 'syncing' : null;
+    return state === 'not-serving' ||
+      (result.leader !== null && history.syncingLinks.has(result.leader))
+      ? 'syncing'
+      : null;
   }
   // A leader that is configured not to serve clients always reports that it is not serving.
   const refusesByDesign = result.role === 'leader' && !doesLeaderServeClients(settings);

@@ -219,6 +219,8 @@ function countExpectedLinks(
   const others = (size - 1 + countObservers(settings.ensemble)) * perPair.usual;
   if (spec.links.kind !== 'hub') return dialsBothWays(spec) ? 2 * others : others;
   if (rule.kind !== 'hub' || rule.port !== spec.role) return null;
+  // With a relay port, an observer's link can end at any voter.
+  if (rule.relayPort !== undefined) return null;
   const byRole: Partial<Record<MemberRole, number>> = { leader: others, learner: 1, standalone: 0 };
   return byRole[quorumStatus.role] ?? null;
 }

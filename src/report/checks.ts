@@ -195,7 +195,9 @@ function checkQuorumLink(evaluation: Evaluation): Result {
       return checkMembership(quorumStatus, `other members linked: ${others}`);
     }
     case 'learner':
-      return checkLeaderLink(evaluation, quorumStatus.leader);
+      return quorumStatus.leader === null
+        ? ['pass', 'the server reports that it is a serving observer']
+        : checkLeaderLink(evaluation, quorumStatus.leader);
     case 'standalone':
       return ['pass', 'an ensemble of one needs no link'];
     default:

@@ -27,7 +27,7 @@ interface Proxy {
   shown(): readonly ConnectFailures[] | null;
 }
 
-function answered(
+function createResponse(
   connectFailures: readonly ConnectFailures[] | null,
   tooLong: readonly EnvoyPart[] = [],
 ): EnvoyResponse {
@@ -44,11 +44,11 @@ function answered(
 }
 
 /** Creates a poller with a fake proxy and a fake clock. */
-function proxy(): Proxy {
+function startPoller(): Proxy {
   const time = createFakeClock();
   const one: Proxy = {
     matters: false,
-    all: answered([]),
+    all: createResponse([]),
     failures: { kind: 'shown', failures: [] },
     asked: [],
     askedAllMs: [],
@@ -90,7 +90,7 @@ function proxy(): Proxy {
 }
 
 test('connection failures are polled every 3 s while they matter, and the configuration every 15 s', async () => {
-  const one = proxy();
+  const one = startPoller();
   await one.pass(15_000);
   assert.deepEqual(one.askedFailuresMs, []);
   one.matters = true;
@@ -100,7 +100,7 @@ test('connection failures are polled every 3 s while they matter, and the config
 });
 
 test('the highest failure count is kept after the proxy has forgotten it', async () => {
-  const one = proxy();
+  const one = startPoller();
   one.matters = true;
   const shown: number[] = [];
   for (const failures of [0, 4, 2, 7, 0]) {
@@ -117,7 +117,7 @@ test('the highest failure count is kept after the proxy has forgotten it', async
 });
 
 test('the failure counter adds increases, and restarts from zero if the proxy forgot the peer', async () => {
-  const one = proxy();
+  const one = startPoller();
   one.matters = true;
   for (const failures of [[0], [3], [3], [], [4], [6]]) {
     one.failures = {
@@ -130,13 +130,13 @@ test('the failure counter adds increases, and restarts from zero if the proxy fo
 });
 
 test('failures expire ten minutes after the proxy last reported them', async () => {
-  const one = proxy();
-  one.all = answered([
+  const one = startPoller();
+  one.all = createResponse([
     { ...PEER, failures: 4 },
     { ...OTHER, failures: 1 },
   ]);
   await one.pass(0);
-  one.all = answered([{ ...OTHER, failures: 1 }]);
+  one.all = createResponse([{ ...OTHER, failures: 1 }]);
   await one.pass(570_000);
   assert.equal(one.shown()?.length, 2);
   await one.pass(60_000);
@@ -144,18 +144,18 @@ test('failures expire ten minutes after the proxy last reported them', async () 
 });
 
 test('failures are unknown if the request fails and none are remembered', async () => {
-  const one = proxy();
-  one.all = answered(null);
+  const one = startPoller();
+  one.all = createResponse(null);
   await one.pass(0);
   assert.equal(one.shown(), null);
 });
 
 test('an oversized request is skipped for half an hour, and so is the failure poll', async () => {
-  const one = proxy();
+  const one = startPoller();
   one.matters = true;
-  one.all = answered(null, ['peers']);
+  one.all = createResponse(null, ['peers']);
   await one.pass(0);
-  one.all = answered([]);
+  one.all = createResponse([]);
   await one.pass(1_830_000);
   assert.deepEqual(one.asked[0]?.skip, []);
   assert.ok(one.asked.slice(1, 120).every(({ skip }) => skip?.join() === 'peers'));
@@ -164,18 +164,18 @@ test('an oversized request is skipped for half an hour, and so is the failure po
 });
 
 test('all parts are requested again after the proxy was unavailable', async () => {
-  const one = proxy();
-  one.all = answered(null, ['peers']);
+  const one = startPoller();
+  one.all = createResponse(null, ['peers']);
   await one.pass(0);
   one.all = { kind: 'failed', reason: 'ECONNREFUSED' };
   await one.pass(30_000);
-  one.all = answered([]);
+  one.all = createResponse([]);
   await one.pass(30_000);
   assert.deepEqual(one.asked.at(-1)?.skip, []);
 });
 
 test('the frequent poll stops if the proxy ignores the filter', async () => {
-  const one = proxy();
+  const one = startPoller();
   one.matters = true;
   one.failures = { kind: 'too-long' };
   await one.pass(120_000);
@@ -184,7 +184,7 @@ test('the frequent poll stops if the proxy ignores the filter', async () => {
 });
 
 test('failures are not polled while the admin interface is unavailable', async () => {
-  const one = proxy();
+  const one = startPoller();
   one.matters = true;
   one.all = { kind: 'failed', reason: 'ECONNREFUSED' };
   await one.pass(14_000);

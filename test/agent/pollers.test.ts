@@ -28,22 +28,24 @@ const SERVING: ServingResponse = {
   received: 1,
   sent: 1,
 };
-const DUMB: SrvrResponse = { kind: 'failed', reason: 'timeout', detail: '' };
+const TIMED_OUT: SrvrResponse = { kind: 'failed', reason: 'timeout', detail: '' };
 
 const MEMBERS: readonly QueryableMember[] = [
   { name: 'zk-1', addresses: ['10.96.6.11'], voter: true },
   { name: 'zk-2', addresses: ['10.96.7.10'], voter: true },
 ];
 const TIMEOUT: PeerResponse = { kind: 'timeout', reason: 'no answer' };
-const answered = (changes: Parameters<typeof createLeaderReport>[0] = {}): PeerResponse => ({
+const createPeerResponse = (
+  changes: Parameters<typeof createLeaderReport>[0] = {},
+): PeerResponse => ({
   kind: 'answered',
   rttMs: 1,
   report: toMemberReport(createLeaderReport(changes)),
 });
-const both = (answer: PeerResponse): ReadonlyMap<string, PeerResponse> =>
+const respondFromBoth = (answer: PeerResponse): ReadonlyMap<string, PeerResponse> =>
   new Map(MEMBERS.map(({ name }) => [name, answer]));
 
-function proxyDelivering(kind: 'loopback' | 'unknown'): EnvoyResponse {
+function createEnvoyResponse(kind: 'loopback' | 'unknown'): EnvoyResponse {
   const delivery =
     kind === 'unknown' ? ({ kind } as const) : { kind, address: '127.0.0.1', port: 3888 };
   return {
@@ -61,7 +63,7 @@ function proxyDelivering(kind: 'loopback' | 'unknown'): EnvoyResponse {
 }
 
 /** A proxy that fails the test if the poller requests only the connection failures. */
-function proxy(all: EnvoyQueries['all']): EnvoyQueries {
+function createEnvoyQueries(all: EnvoyQueries['all']): EnvoyQueries {
   return { all, failures: () => assert.fail('asked for failures') };
 }
 
@@ -69,7 +71,7 @@ function createServerQuery(query: () => Promise<SrvrResponse>): PollerDependenci
   return () => query().then((srvr) => ({ srvr, status: convertSrvrToStatus(srvr) }));
 }
 
-function asking(time: FakeClock, sources: Partial<PollerDependencies>): Pollers {
+function createTestPollers(time: FakeClock, sources: Partial<PollerDependencies>): Pollers {
   return createPollers({
     onFault(error) {
       throw error;
@@ -93,7 +95,7 @@ function asking(time: FakeClock, sources: Partial<PollerDependencies>): Pollers 
 
 test('no source is queried unless it is enabled', async () => {
   const time = createFakeClock();
-  const nothing = asking(time, {
+  const nothing = createTestPollers(time, {
     isAnswered: () => assert.fail('tried'),
     members: () => assert.fail('looked for members'),
   });
@@ -106,11 +108,11 @@ test('no source is queried unless it is enabled', async () => {
 test('the server is polled every 2 s, the proxy every 15 s and the peers every second', async () => {
   const time = createFakeClock();
   const srvr = createFakeSource<SrvrResponse>(time, SERVING);
-  const envoy = createFakeSource<EnvoyResponse>(time, proxyDelivering('unknown'));
-  const peers = createFakeSource(time, both(answered()));
-  asking(time, {
+  const envoy = createFakeSource<EnvoyResponse>(time, createEnvoyResponse('unknown'));
+  const peers = createFakeSource(time, respondFromBoth(createPeerResponse()));
+  createTestPollers(time, {
     server: createServerQuery(srvr.ask),
-    envoy: proxy(envoy.ask),
+    envoy: createEnvoyQueries(envoy.ask),
     peers: peers.ask,
   }).start(4888);
   await time.pass(30_000);
@@ -130,9 +132,9 @@ test('a hanging source gets no second request and does not delay the other sourc
   const srvr = createFakeSource<SrvrResponse>(time, null);
   const envoy = createFakeSource<EnvoyResponse>(time, null);
   const peers = createFakeSource<ReadonlyMap<string, PeerResponse>>(time, null);
-  const asked = asking(time, {
+  const asked = createTestPollers(time, {
     server: createServerQuery(srvr.ask),
-    envoy: proxy(envoy.ask),
+    envoy: createEnvoyQueries(envoy.ask),
     peers: peers.ask,
   });
   asked.start(4888);
@@ -141,7 +143,7 @@ test('a hanging source gets no second request and does not delay the other sourc
     await time.pass(1_000);
   }
   for (const source of [srvr, envoy, peers]) assert.deepEqual(source.askedAtMs, [0]);
-  peers.says(both(answered()));
+  peers.says(respondFromBoth(createPeerResponse()));
   await time.pass(5_000);
   assert.deepEqual(peers.askedAtMs, [0, 61_000, 62_000, 63_000, 64_000, 65_000]);
   assert.deepEqual(srvr.askedAtMs, [0]);
@@ -151,7 +153,7 @@ test('a hanging source gets no second request and does not delay the other sourc
 test('a refresh queries the server immediately', async () => {
   const time = createFakeClock();
   const srvr = createFakeSource<SrvrResponse>(time, SERVING);
-  const asked = asking(time, { server: createServerQuery(srvr.ask) });
+  const asked = createTestPollers(time, { server: createServerQuery(srvr.ask) });
   asked.start(4888);
   await time.pass(1_234);
   asked.refreshServer();
@@ -163,7 +165,7 @@ test('a refresh queries the server immediately', async () => {
 test('a refresh during a request queries the server again after the response', async () => {
   const time = createFakeClock();
   const srvr = createFakeSource<SrvrResponse>(time, null);
-  const asked = asking(time, { server: createServerQuery(srvr.ask) });
+  const asked = createTestPollers(time, { server: createServerQuery(srvr.ask) });
   asked.start(4888);
   await time.pass(500);
   asked.refreshServer();
@@ -177,10 +179,14 @@ test('a refresh during a request queries the server again after the response', a
 test('every response is recorded with its time, including a failure', async () => {
   const time = createFakeClock();
   const srvr = createFakeSource<SrvrResponse>(time, SERVING);
-  const asked = asking(time, { server: createServerQuery(srvr.ask) });
+  const asked = createTestPollers(time, { server: createServerQuery(srvr.ask) });
   asked.start(4888);
   await time.pass(0);
-  for (const answer of [{ ...SERVING, mode: 'leader' }, { kind: 'not-serving' }, DUMB] as const) {
+  for (const answer of [
+    { ...SERVING, mode: 'leader' },
+    { kind: 'not-serving' },
+    TIMED_OUT,
+  ] as const) {
     srvr.says(answer);
     await time.pass(2_000);
     assert.deepEqual(asked.getResults().srvr, { answer, atMs: time.clock() });
@@ -189,9 +195,9 @@ test('every response is recorded with its time, including a failure', async () =
 
 test('silent peers are retried immediately, and the second timeout means isolation', async () => {
   const time = createFakeClock();
-  const peers = createFakeSource(time, both(answered()));
+  const peers = createFakeSource(time, respondFromBoth(createPeerResponse()));
   const attempts: string[] = [];
-  const asked = asking(time, {
+  const asked = createTestPollers(time, {
     peers: peers.ask,
     isAnswered: async (address, port) => {
       attempts.push(`${time.clock()} ${address}:${port}`);
@@ -200,22 +206,22 @@ test('silent peers are retried immediately, and the second timeout means isolati
   });
   asked.start(4888);
   await time.pass(2_000);
-  peers.says(both(TIMEOUT));
+  peers.says(respondFromBoth(TIMEOUT));
   await time.pass(1_000);
-  assert.equal(isolation(asked, time), 'connected');
+  assert.equal(getIsolation(asked, time), 'connected');
   assert.deepEqual(attempts, []);
   await time.pass(100);
   assert.deepEqual(peers.askedAtMs.slice(-2), [3_000, 3_100]);
   assert.deepEqual(attempts, ['3100 10.96.6.11:2181', '3100 10.96.7.10:2181']);
-  assert.equal(isolation(asked, time), 'isolated');
+  assert.equal(getIsolation(asked, time), 'isolated');
   await time.pass(1_000);
   assert.equal(peers.askedAtMs.at(-1), 4_100);
 });
 
 test('no connection is attempted if the system has no client port', async () => {
   const time = createFakeClock();
-  const peers = createFakeSource(time, both(TIMEOUT));
-  const asked = asking(time, {
+  const peers = createFakeSource(time, respondFromBoth(TIMEOUT));
+  const asked = createTestPollers(time, {
     clientPort: null,
     peers: peers.ask,
     isAnswered: () => assert.fail('tried'),
@@ -229,53 +235,53 @@ test('no connection is attempted if the system has no client port', async () => 
 
 test('timeouts stop counting as isolation 30 s after the last response', async () => {
   const time = createFakeClock();
-  const peers = createFakeSource(time, both(answered()));
-  const asked = asking(time, { peers: peers.ask });
+  const peers = createFakeSource(time, respondFromBoth(createPeerResponse()));
+  const asked = createTestPollers(time, { peers: peers.ask });
   asked.start(4888);
   await time.pass(0);
-  peers.says(both(TIMEOUT));
+  peers.says(respondFromBoth(TIMEOUT));
   await time.pass(29_000);
-  assert.equal(isolation(asked, time), 'isolated');
+  assert.equal(getIsolation(asked, time), 'isolated');
   await time.pass(3_000);
-  assert.equal(isolation(asked, time), 'connected');
+  assert.equal(getIsolation(asked, time), 'connected');
 });
 
 test('a blocked probe port is not isolation if the client port responds', async () => {
   const time = createFakeClock();
-  const peers = createFakeSource(time, both(answered()));
-  const asked = asking(time, { peers: peers.ask, isAnswered: async () => true });
+  const peers = createFakeSource(time, respondFromBoth(createPeerResponse()));
+  const asked = createTestPollers(time, { peers: peers.ask, isAnswered: async () => true });
   asked.start(4888);
   await time.pass(2_000);
-  peers.says(both(TIMEOUT));
+  peers.says(respondFromBoth(TIMEOUT));
   for (let tenths = 0; tenths < 400; tenths += 1) {
     await time.pass(100);
-    assert.equal(isolation(asked, time), 'connected');
+    assert.equal(getIsolation(asked, time), 'connected');
   }
 });
 
 test('one of three members is not isolated if the client port of one peer responds', async () => {
   const time = createFakeClock();
-  const peers = createFakeSource(time, both(answered()));
+  const peers = createFakeSource(time, respondFromBoth(createPeerResponse()));
   const isAnswered = async (address: string): Promise<boolean> => address === '10.96.7.10';
-  const asked = asking(time, { peers: peers.ask, isAnswered });
+  const asked = createTestPollers(time, { peers: peers.ask, isAnswered });
   asked.start(4888);
   await time.pass(2_000);
-  peers.says(both(TIMEOUT));
+  peers.says(respondFromBoth(TIMEOUT));
   await time.pass(10_000);
-  assert.equal(isolation(asked, time), 'connected');
+  assert.equal(getIsolation(asked, time), 'connected');
 });
 
 test('observers are queried, but their timeouts do not count as isolation', async () => {
   const time = createFakeClock();
-  const peers = createFakeSource(time, both(answered()));
+  const peers = createFakeSource(time, respondFromBoth(createPeerResponse()));
   const members = MEMBERS.map((member) => ({ ...member, voter: false }));
-  const asked = asking(time, { peers: peers.ask, members: () => members });
+  const asked = createTestPollers(time, { peers: peers.ask, members: () => members });
   asked.start(4888);
   await time.pass(1_000);
-  peers.says(both(TIMEOUT));
+  peers.says(respondFromBoth(TIMEOUT));
   await time.pass(10_000);
-  assert.deepEqual(asked.getResults().peers?.answer.answers, both(TIMEOUT));
-  assert.equal(isolation(asked, time), 'connected');
+  assert.deepEqual(asked.getResults().peers?.answer.answers, respondFromBoth(TIMEOUT));
+  assert.equal(getIsolation(asked, time), 'connected');
 });
 
 test('members are queried on the probe port of their first address, if they have one', async () => {
@@ -285,7 +291,7 @@ test('members are queried on the probe port of their first address, if they have
     { name: 'zk-1', addresses: ['10.96.6.11', 'fd00::1'], voter: true },
     { name: 'zk-2', addresses: [], voter: true },
   ];
-  asking(time, {
+  createTestPollers(time, {
     members: () => members,
     peers: async (targets) => {
       asked.push(...targets.map(({ name, address, port }) => `${name} ${address} ${port}`));
@@ -299,11 +305,11 @@ test('members are queried on the probe port of their first address, if they have
 test('no source is queried after stop', async () => {
   const time = createFakeClock();
   const srvr = createFakeSource<SrvrResponse>(time, SERVING);
-  const envoy = createFakeSource<EnvoyResponse>(time, proxyDelivering('unknown'));
-  const peers = createFakeSource(time, both(answered()));
-  const asked = asking(time, {
+  const envoy = createFakeSource<EnvoyResponse>(time, createEnvoyResponse('unknown'));
+  const peers = createFakeSource(time, respondFromBoth(createPeerResponse()));
+  const asked = createTestPollers(time, {
     server: createServerQuery(srvr.ask),
-    envoy: proxy(envoy.ask),
+    envoy: createEnvoyQueries(envoy.ask),
     peers: peers.ask,
   });
   asked.start(4888);
@@ -316,7 +322,7 @@ test('no source is queried after stop', async () => {
   assert.deepEqual(peers.askedAtMs, [0, 1_000]);
 });
 
-function isolation(asked: Pollers, time: FakeClock): string {
+function getIsolation(asked: Pollers, time: FakeClock): string {
   const history = asked.getResults().peers?.answer.history;
   assert.ok(history);
   return detectIsolation(history, time.clock(), 'hub', null).kind;

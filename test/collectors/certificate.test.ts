@@ -16,7 +16,7 @@ const LEAF = {
   notAfter: '2027-02-24T03:08:09.000Z',
 };
 
-function file(t: TestContext, text: string): string {
+function writeTemporaryFile(t: TestContext, text: string): string {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-certificate-'));
   t.after(() => rmSync(folder, { recursive: true }));
   writeFileSync(join(folder, 'tls.crt'), text);
@@ -25,13 +25,16 @@ function file(t: TestContext, text: string): string {
 
 test('the certificate that expires first is chosen from any position in a chain', async (t) => {
   assert.deepEqual(await readCertificate(CHAIN), LEAF);
-  assert.deepEqual(await readCertificate(file(t, authority + leaf)), LEAF);
-  const { subject } = await readCertificate(file(t, authority));
+  assert.deepEqual(await readCertificate(writeTemporaryFile(t, authority + leaf)), LEAF);
+  const { subject } = await readCertificate(writeTemporaryFile(t, authority));
   assert.equal(subject, 'O=Lab, CN=quorum CA');
 });
 
 test('the text that openssl prints around a certificate is ignored', async (t) => {
-  const path = file(t, `Certificate:\r\n    Data:\r\n${leaf.replaceAll('\n', '\r\n')}`);
+  const path = writeTemporaryFile(
+    t,
+    `Certificate:\r\n    Data:\r\n${leaf.replaceAll('\n', '\r\n')}`,
+  );
   assert.deepEqual(await readCertificate(path), LEAF);
 });
 
@@ -55,7 +58,7 @@ for (const [what, text, complaint] of [
   ],
 ] as const) {
   test(`${what} is refused with a reason`, async (t) => {
-    await assert.rejects(readCertificate(file(t, text)), complaint);
+    await assert.rejects(readCertificate(writeTemporaryFile(t, text)), complaint);
   });
 }
 
@@ -67,7 +70,7 @@ test('the error for a missing file names the file', async () => {
 });
 
 test('any text is either parsed or rejected with a one-line error', async (t) => {
-  const path = file(t, '');
+  const path = writeTemporaryFile(t, '');
   const pieces = fc.oneof(
     fc.constantFrom(...leaf.split('\n'), '-----BEGIN CERTIFICATE-----'),
     fc.string(),
@@ -85,7 +88,7 @@ test('any text is either parsed or rejected with a one-line error', async (t) =>
 });
 
 test('a renewed file is reloaded after a minute, and an invalid file clears the certificate', async (t) => {
-  const path = file(t, leaf);
+  const path = writeTemporaryFile(t, leaf);
   let nowMs = 0;
   const told: string[] = [];
   const watch = await watchCertificate(path, {
@@ -109,5 +112,8 @@ test('a renewed file is reloaded after a minute, and an invalid file clears the 
 
 test('an invalid file is rejected at start-up', async (t) => {
   const edges = { clock: () => 0, onError: assert.fail };
-  await assert.rejects(watchCertificate(file(t, 'nothing'), edges), /holds no certificate/);
+  await assert.rejects(
+    watchCertificate(writeTemporaryFile(t, 'nothing'), edges),
+    /holds no certificate/,
+  );
 });

@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { watchFiles } from '../../src/collectors/file-watcher.ts';
 
 /** A settings file that names a certificate. */
-function twoFiles(t: TestContext): { settings: string; certificate: string } {
+function writeTwoFiles(t: TestContext): { settings: string; certificate: string } {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-followed-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   const files = { settings: join(folder, 'web.yaml'), certificate: join(folder, 'tls.crt') };
@@ -16,7 +16,7 @@ function twoFiles(t: TestContext): { settings: string; certificate: string } {
 
 test('a change right after a read is loaded by the next poll', async (t) => {
   for (const written of ['settings', 'certificate'] as const) {
-    const files = twoFiles(t);
+    const files = writeTwoFiles(t);
     let writes = true;
     const file = await watchFiles(
       async (read) => {
@@ -34,7 +34,7 @@ test('a change right after a read is loaded by the next poll', async (t) => {
 });
 
 test('an invalid change is reported once, and the previous value stays', async (t) => {
-  const { settings, certificate } = twoFiles(t);
+  const { settings, certificate } = writeTwoFiles(t);
   const troubles: string[] = [];
   const file = await watchFiles(
     async (read) => `${await read(settings, 99)} ${await read(certificate, 99)}`,

@@ -12,7 +12,7 @@ import { type SystemEnsemble, startSystem } from './systems/system.ts';
 const skip = await checkRequirements(NEEDS.elasticsearch);
 
 /** A node that was not elected. */
-async function follower(ensemble: SystemEnsemble): Promise<number> {
+async function findFollower(ensemble: SystemEnsemble): Promise<number> {
   return ((await findElectedMaster(ensemble)) + 1) % ensemble.members.length;
 }
 
@@ -25,7 +25,7 @@ describe('three nodes of Elasticsearch', { skip }, () => {
   after(() => ensemble.stop());
 
   it('detects a killed member and its recovery', async () =>
-    testKilledMember(ensemble, await follower(ensemble), {
+    testKilledMember(ensemble, await findFollower(ensemble), {
       notReadyWithinMs: 1500,
       timeoutMs: 3000,
     }));
@@ -34,7 +34,7 @@ describe('three nodes of Elasticsearch', { skip }, () => {
   it('detects an isolated node from missing heartbeats before the node starts an election', async () =>
     testIsolatedMember(
       ensemble,
-      await follower(ensemble),
+      await findFollower(ensemble),
       {
         notReadyWithinMs: 26_000,
         timeoutMs: 60_000,
@@ -49,7 +49,7 @@ describe('three nodes of Elasticsearch', { skip }, () => {
       othersReadyMs: 20_000,
     }));
   it('detects a hung server', async () =>
-    testHungMember(ensemble, await follower(ensemble), {
+    testHungMember(ensemble, await findFollower(ensemble), {
       notReadyWithinMs: 45_000,
       timeoutMs: 45_000,
     }));
@@ -65,7 +65,7 @@ describe('three Elasticsearch nodes with --ask peers', { skip }, () => {
   after(() => ensemble.stop());
 
   it('detects an isolated node within seconds', async () =>
-    testIsolationWithPeerQueries(ensemble, await follower(ensemble), {
+    testIsolationWithPeerQueries(ensemble, await findFollower(ensemble), {
       notReadyWithinMs: 4000,
       timeoutMs: 8000,
     }));

@@ -26,14 +26,22 @@ const KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-node
 /** The certificates only need to outlast the test. */
 const DAYS = ['-days', '2'];
 
-const authority = (name: string): string => join(getWorkspace().directory, `${name}.pem`);
+const getAuthorityPath = (name: string): string => join(getWorkspace().directory, `${name}.pem`);
 
 /** Creates a certificate authority, with its key next to its certificate. */
 async function makeAuthority(name: string): Promise<void> {
-  const file = authority(name);
+  const file = getAuthorityPath(name);
   await run('openssl', [
-    ...['req', '-x509', ...KEY, ...DAYS, '-subj', `/CN=${name}`],
-    ...['-keyout', `${file}.key`, '-out', file],
+    'req',
+    '-x509',
+    ...KEY,
+    ...DAYS,
+    '-subj',
+    `/CN=${name}`,
+    '-keyout',
+    `${file}.key`,
+    '-out',
+    file,
   ]);
 }
 
@@ -45,16 +53,35 @@ async function certify({ directory, pod }: Place, by: string): Promise<void> {
   const at = (name: string): string => join(directory, 'tls', name);
   await mkdir(join(directory, 'tls'), { recursive: true });
   await run('openssl', [
-    ...['req', ...KEY, '-new', '-subj', `/CN=${pod.name}`],
-    ...['-addext', `subjectAltName=IP:${pod.address}`],
-    ...['-keyout', at('key.pem'), '-out', at('request.pem')],
+    'req',
+    ...KEY,
+    '-new',
+    '-subj',
+    `/CN=${pod.name}`,
+    '-addext',
+    `subjectAltName=IP:${pod.address}`,
+    '-keyout',
+    at('key.pem'),
+    '-out',
+    at('request.pem'),
   ]);
   await run('openssl', [
-    ...['x509', '-req', '-in', at('request.pem'), '-out', at('cert.pem'), ...DAYS],
-    ...['-CA', authority(by), '-CAkey', `${authority(by)}.key`, '-CAcreateserial'],
-    ...['-copy_extensions', 'copy'],
+    'x509',
+    '-req',
+    '-in',
+    at('request.pem'),
+    '-out',
+    at('cert.pem'),
+    ...DAYS,
+    '-CA',
+    getAuthorityPath(by),
+    '-CAkey',
+    `${getAuthorityPath(by)}.key`,
+    '-CAcreateserial',
+    '-copy_extensions',
+    'copy',
   ]);
-  await run('cp', [authority('lab'), at('ca.pem')]);
+  await run('cp', [getAuthorityPath('lab'), at('ca.pem')]);
   await run('chown', ['-R', `${UIDS.application}:${UIDS.application}`, join(directory, 'tls')]);
 }
 
@@ -70,14 +97,24 @@ const secured: System = {
       logFile: join(directory, 'etcd.log'),
       command: [
         'etcd',
-        ...['--name', pod.name, '--data-dir', join(directory, 'data')],
-        ...['--listen-peer-urls', `https://${pod.address}:2380`],
-        ...['--initial-advertise-peer-urls', `https://${pod.address}:2380`],
-        ...['--listen-client-urls', 'http://0.0.0.0:2379'],
-        ...['--advertise-client-urls', `http://${pod.address}:2379`],
-        ...['--peer-cert-file', join(directory, 'tls', 'cert.pem')],
-        ...['--peer-key-file', join(directory, 'tls', 'key.pem')],
-        ...['--peer-trusted-ca-file', join(directory, 'tls', 'ca.pem')],
+        '--name',
+        pod.name,
+        '--data-dir',
+        join(directory, 'data'),
+        '--listen-peer-urls',
+        `https://${pod.address}:2380`,
+        '--initial-advertise-peer-urls',
+        `https://${pod.address}:2380`,
+        '--listen-client-urls',
+        'http://0.0.0.0:2379',
+        '--advertise-client-urls',
+        `http://${pod.address}:2379`,
+        '--peer-cert-file',
+        join(directory, 'tls', 'cert.pem'),
+        '--peer-key-file',
+        join(directory, 'tls', 'key.pem'),
+        '--peer-trusted-ca-file',
+        join(directory, 'tls', 'ca.pem'),
         '--peer-client-cert-auth',
         '--initial-cluster',
         fabric.pods.map(({ name, address }) => `${name}=https://${address}:2380`).join(','),

@@ -7,7 +7,7 @@ import { type SystemEnsemble, startSystem } from './systems/system.ts';
 const skip = await checkRequirements(NEEDS.elasticsearch);
 
 /** A node that was not elected. */
-async function follower(ensemble: SystemEnsemble): Promise<number> {
+async function findFollower(ensemble: SystemEnsemble): Promise<number> {
   return ((await findClusterManager(ensemble)) + 1) % ensemble.members.length;
 }
 
@@ -20,7 +20,7 @@ describe('three nodes of OpenSearch', { skip }, () => {
   after(() => ensemble.stop());
 
   it('detects a killed member and its recovery', async () =>
-    testKilledMember(ensemble, await follower(ensemble), {
+    testKilledMember(ensemble, await findFollower(ensemble), {
       notReadyWithinMs: 1500,
       timeoutMs: 3000,
     }));
@@ -29,12 +29,12 @@ describe('three nodes of OpenSearch', { skip }, () => {
   it('detects an isolated member', async () =>
     testIsolatedMember(
       ensemble,
-      await follower(ensemble),
+      await findFollower(ensemble),
       { notReadyWithinMs: 26_000, timeoutMs: 60_000 },
       'some',
     ));
   it('detects a hung server', async () =>
-    testHungMember(ensemble, await follower(ensemble), {
+    testHungMember(ensemble, await findFollower(ensemble), {
       notReadyWithinMs: 45_000,
       timeoutMs: 45_000,
     }));

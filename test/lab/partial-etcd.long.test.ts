@@ -22,7 +22,7 @@ const TOOL_PATIENCE_S = 5;
 const LEADER_TRIES = 10;
 
 /** Returns the index of the member that reports itself as the leader, or -1. */
-async function leaderOf({ members }: SystemEnsemble): Promise<number> {
+async function findLeader({ members }: SystemEnsemble): Promise<number> {
   const command = ['etcdctl', '--command-timeout=4s', 'endpoint', 'status', '--write-out=simple'];
   for (let tries = 0; tries < LEADER_TRIES; tries += 1) {
     const leads = await Promise.all(
@@ -42,7 +42,7 @@ interface Roles {
   readonly others: readonly number[];
 }
 
-function rolesOf(size: number, leader: number): Roles {
+function describeRoles(size: number, leader: number): Roles {
   const [hub = 0, ...others] = Array.from({ length: size }, (_, index) => index).filter(
     (index) => index !== leader,
   );
@@ -99,10 +99,13 @@ const OF_FIVE: readonly Scenario[] = [
   ],
 ];
 
-async function play(ensemble: SystemEnsemble, [name, finds, severed]: Scenario): Promise<void> {
+async function runPartition(
+  ensemble: SystemEnsemble,
+  [name, finds, severed]: Scenario,
+): Promise<void> {
   await waitUntilHealthy(ensemble);
   const { watch, serverStatus: word, fabric, members, system } = ensemble;
-  const roles = rolesOf(members.length, await leaderOf(ensemble));
+  const roles = describeRoles(members.length, await findLeader(ensemble));
   assert.ok(roles.leader >= 0, 'nobody leads');
   const follow = trackPartitionFindings(watch);
   const lost = members.map(({ pod }) => word.when(pod.index, WATCHED_MS, false));
@@ -111,7 +114,7 @@ async function play(ensemble: SystemEnsemble, [name, finds, severed]: Scenario):
   const refused = (await Promise.all(lost)).map((ms, at) =>
     ms === null ? '' : ` zk-${at} after ${(ms / 1000).toFixed(1)} s`,
   );
-  const now = await leaderOf(ensemble);
+  const now = await findLeader(ensemble);
   console.log(
     `${system.label}, ${name}: leader zk-${roles.leader}, hub zk-${roles.hub}\n${formatRaised(follow.raised)}\n  no word of health:${refused.join('') || ' none'}; leader at the end: ${now < 0 ? 'none' : `zk-${now}`}`,
   );
@@ -134,7 +137,7 @@ describe('etcd members in a partial network partition', { skip }, () => {
   it('three in a chain, as in the outage of 2020-11-02', async () => {
     const ensemble = await startSystem({ ...etcd, label: 'etcd3' }, ['--ask=peers']);
     try {
-      await play(ensemble, CHAINED);
+      await runPartition(ensemble, CHAINED);
     } finally {
       await ensemble.stop();
     }
@@ -143,7 +146,7 @@ describe('etcd members in a partial network partition', { skip }, () => {
   it('five members', async () => {
     const ensemble = await startSystem({ ...etcd, label: 'etcd5', size: 5 }, ['--ask=peers']);
     try {
-      for (const scenario of OF_FIVE) await play(ensemble, scenario);
+      for (const scenario of OF_FIVE) await runPartition(ensemble, scenario);
     } finally {
       await ensemble.stop();
     }

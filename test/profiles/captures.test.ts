@@ -56,7 +56,7 @@ for (const line of expectations) {
       known,
       ['--ensemble-size', String(MEMBERS.length)],
     ]) {
-      const { code, report } = await look(system, folder, args);
+      const { code, report } = await scanFault(system, folder, args);
       assert.equal(report.role, role);
       assert.equal(String(report.ready), ready);
       assert.equal(code, report.ready ? 0 : 1);
@@ -82,10 +82,10 @@ test('the captures cover each kind of fault', () => {
 });
 
 function scan(profile: string, folder: string, address: string) {
-  return look(profile, folder, ['--pod-ip', address, '--members', MEMBERS.join(',')]);
+  return scanFault(profile, folder, ['--pod-ip', address, '--members', MEMBERS.join(',')]);
 }
 
-async function look(profile: string, folder: string, args: readonly string[]) {
+async function scanFault(profile: string, folder: string, args: readonly string[]) {
   const output: string[] = [];
   const code = await run(
     ['scan', '--json', '--profile', profile, '--proc', folder, ...args],

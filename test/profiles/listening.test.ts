@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { listConfigurablePorts } from '../../src/model/profile.ts';
 import type { Owner } from '../../src/model/socket.ts';
 import { DETECTION_PORTS, detectFromListeners, type Listener } from '../../src/profiles/detect.ts';
 import { DETECTION_RULES, PROFILES } from '../../src/profiles/index.ts';
@@ -8,15 +9,15 @@ import { DETECTION_RULES, PROFILES } from '../../src/profiles/index.ts';
 const SERVER: Owner = { kind: 'uid', uid: 1_000 };
 const OTHER: Owner = { kind: 'uid', uid: 1_001 };
 
-function on(ports: readonly number[], owner: Owner = SERVER): Listener[] {
+function listenOn(ports: readonly number[], owner: Owner = SERVER): Listener[] {
   return ports.map((port) => ({ local: { address: '*', port }, owner }));
 }
 
-const known = (name: string, by: string) => ({ kind: 'known', name, by });
+const detectName = (name: string, by: string) => ({ kind: 'known', name, by });
 
 test('the detection rules use only roles that the profile has', () => {
   for (const [name, { listening, ports }] of DETECTION_RULES) {
-    const roles = PROFILES.get(name)?.ports.map(({ role }) => role) ?? [];
+    const roles = listConfigurablePorts(PROFILES.get(name) ?? assert.fail(name)).map(({ role }) => role);
     for (const sign of [...listening.flat(), ...Object.keys(ports)]) {
       assert.ok(typeof sign === 'number' || roles.includes(sign), `${name}: ${sign}`);
     }
@@ -27,7 +28,7 @@ test('each system is detected by its ports, unless other programs share them', (
   const shared = new Map<string, readonly string[]>();
   for (const profile of PROFILES.values()) {
     const ports = profile.ports.map((spec) => spec.ports[0] ?? 0);
-    const found = detectFromListeners([on(ports)]);
+    const found = detectFromListeners([listenOn(ports)]);
     if (found.kind === 'known') assert.equal(found.name, profile.name);
     else if (found.kind === 'unclear') shared.set(profile.name, found.profiles);
     else assert.fail(profile.name);
@@ -37,55 +38,61 @@ test('each system is detected by its ports, unless other programs share them', (
 });
 
 test('an additional port of the same owner distinguishes two systems with the same ports', () => {
-  assert.deepEqual(detectFromListeners([on([9200, 9300])]), {
+  assert.deepEqual(detectFromListeners([listenOn([9200, 9300])]), {
     kind: 'unclear',
     profiles: ['elasticsearch', 'opensearch'],
     why: 'ports 9200 and 9300 listen, which elasticsearch and opensearch use',
   });
   assert.deepEqual(
-    detectFromListeners([on([9200, 9300, 9600])]),
-    known('opensearch', 'ports 9200, 9300 and 9600 listen'),
+    detectFromListeners([listenOn([9200, 9300, 9600])]),
+    detectName('opensearch', 'ports 9200, 9300 and 9600 listen'),
   );
   // Another program, such as Logstash, owns port 9600.
-  assert.equal(detectFromListeners([[...on([9200, 9300]), ...on([9600], OTHER)]]).kind, 'unclear');
+  assert.equal(
+    detectFromListeners([[...listenOn([9200, 9300]), ...listenOn([9600], OTHER)]]).kind,
+    'unclear',
+  );
 });
 
 test('ports that belong to different owners do not identify a system', () => {
-  assert.deepEqual(detectFromListeners([[...on([2379]), ...on([2380], OTHER)]]), {
+  assert.deepEqual(detectFromListeners([[...listenOn([2379]), ...listenOn([2380], OTHER)]]), {
     kind: 'unclear',
     profiles: ['etcd'],
     why: 'ports 2379 and 2380 listen, which is not enough to recognize the system',
   });
   const unowned: Owner = { kind: 'unknown' };
-  assert.equal(detectFromListeners([[...on([2379]), ...on([2380], unowned)]]).kind, 'known');
+  assert.equal(
+    detectFromListeners([[...listenOn([2379]), ...listenOn([2380], unowned)]]).kind,
+    'known',
+  );
 });
 
 test('two systems in one pod or in two members are both reported', () => {
-  const both = detectFromListeners([on([2181, 3888, 8443, 11_443])]);
+  const both = detectFromListeners([listenOn([2181, 3888, 8443, 11_443])]);
   assert.deepEqual(both, {
     kind: 'unclear',
     profiles: ['zookeeper', 'nifi'],
     why: 'ports 3888, 8443 and 11443 listen, which zookeeper and nifi use',
   });
-  const apart = detectFromListeners([on([2181, 3888]), on([2379, 2380])]);
+  const apart = detectFromListeners([listenOn([2181, 3888]), listenOn([2379, 2380])]);
   assert.equal(apart.kind, 'unclear');
 });
 
 test('a member without listeners does not prevent detection', () => {
   assert.deepEqual(
-    detectFromListeners([on([2181, 3888]), on([]), on([2181, 2888, 3888])]),
-    known('zookeeper', 'ports 2181, 2888 and 3888 listen'),
+    detectFromListeners([listenOn([2181, 3888]), listenOn([]), listenOn([2181, 2888, 3888])]),
+    detectName('zookeeper', 'ports 2181, 2888 and 3888 listen'),
   );
 });
 
 test('a port that other programs also use does not identify a system', () => {
-  assert.deepEqual(detectFromListeners([on([4369])]), {
+  assert.deepEqual(detectFromListeners([listenOn([4369])]), {
     kind: 'unclear',
     profiles: ['rabbitmq'],
     why: 'port 4369 listens, which is not enough to recognize the system',
   });
-  assert.equal(detectFromListeners([on([9092, 9093])]).kind, 'unclear');
-  assert.deepEqual(detectFromListeners([on([22, 80])]), { kind: 'nothing' });
+  assert.equal(detectFromListeners([listenOn([9092, 9093])]).kind, 'unclear');
+  assert.deepEqual(detectFromListeners([listenOn([22, 80])]), { kind: 'nothing' });
   assert.deepEqual(detectFromListeners([]), { kind: 'nothing' });
 });
 
@@ -95,10 +102,10 @@ test('overridden ports replace the default ports in detection', () => {
     ['peer', [2480]],
   ]);
   assert.deepEqual(
-    detectFromListeners([on([2479, 2480])], moved),
-    known('etcd', 'ports 2479 and 2480 listen'),
+    detectFromListeners([listenOn([2479, 2480])], moved),
+    detectName('etcd', 'ports 2479 and 2480 listen'),
   );
-  assert.deepEqual(detectFromListeners([on([2379, 2380])], moved), { kind: 'nothing' });
+  assert.deepEqual(detectFromListeners([listenOn([2379, 2380])], moved), { kind: 'nothing' });
 });
 
 test('a port with an unknown owner counts for every owner, in any order', () => {

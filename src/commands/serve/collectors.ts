@@ -33,11 +33,11 @@ interface CollectorDependencies {
   /** A monotonic clock in milliseconds. */
   readonly clock: () => number;
   /** Receives a failure to read a file or to resolve a name. */
-  readonly onError: (error: ScanError, what: string, reason: string) => void;
+  readonly onError: (error: ScanError, source: string, reason: string) => void;
   /** Receives unexpected errors, which are bugs in the probe. */
   readonly onFault: (error: unknown) => void;
   /** Receives the increase in the mesh proxy's failed connection attempts to an address. */
-  readonly onFailedConnects: (address: Address, more: number) => void;
+  readonly onFailedConnects: (address: Address, increase: number) => void;
 }
 
 /**
@@ -122,8 +122,8 @@ export async function createCollectors(
     schedule: (work, afterMs) => void setTimeout(work, afterMs).unref(),
     // A local mesh proxy accepts connections for any destination, so a successful connect proves
     // something only after a scan has ruled out a mesh.
-    isAnswered: async (...where) =>
-      last?.report.mesh.kind === 'none' && (await isReachable(...where)),
+    isAnswered: async (...endpoint) =>
+      last?.report.mesh.kind === 'none' && (await isReachable(...endpoint)),
     clientPort: getClientPort(profile),
     watchedPorts: profile.ports.flatMap((spec) => spec.ports),
     peerPorts: listPeerPorts(profile),
@@ -164,11 +164,11 @@ export async function createCollectors(
       node,
       certificate: certificate.certificate(),
     }),
-    onScan(seen) {
-      if (seen.unknownAddresses.length > 0) isUrgent = true;
-      last = seen;
+    onScan(scan) {
+      if (scan.unknownAddresses.length > 0) isUrgent = true;
+      last = scan;
       if (server === null) return;
-      const current = describeTopology(seen, pollers.getResults());
+      const current = describeTopology(scan, pollers.getResults());
       if (current === topology) return;
       topology = current;
       server.invalidate();
@@ -251,15 +251,15 @@ async function openCertificateSource(path: string | null, dependencies: Certific
 export async function applyMembersFile<Command extends Settings>(
   command: Command,
 ): Promise<Command> {
-  const { membersFile, evaluation: judge, givenPorts } = command;
+  const { membersFile, evaluation, givenPorts } = command;
   if (membersFile === null) return command;
-  const { ensemble, ports } = await readMembersFile(membersFile, judge.podName, readSettings);
-  const { profile } = judge;
+  const { ensemble, ports } = await readMembersFile(membersFile, evaluation.podName, readSettings);
+  const { profile } = evaluation;
   try {
     const override = resolveFilePorts(profile, ports, givenPorts);
     return {
       ...command,
-      evaluation: { ...judge, ensemble, profile: overridePorts(profile, override) },
+      evaluation: { ...evaluation, ensemble, profile: overridePorts(profile, override) },
     };
   } catch (error) {
     const reason = getErrorMessage(error);

@@ -68,7 +68,8 @@ function findLeaders({ report, profile: { quorum }, ensemble }: PageState): read
   if (ensemble.leaders.length > 0 || quorum.kind !== 'hub' || report.role !== 'learner')
     return ensemble.leaders;
   const link = report.links.find(
-    ({ role, direction }) => role === quorum.port && direction === 'outbound',
+    ({ role, port, direction }) =>
+      role === quorum.port && port !== quorum.relayPort && direction === 'outbound',
   );
   return report.peers.filter((peer) => link && connectsToPeer(peer, link)).map(({ name }) => name);
 }

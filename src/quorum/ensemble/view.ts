@@ -112,6 +112,13 @@ export function mergeReports(
   const specs = profile.ports.filter(isPeerPort);
   const observeLink = createLinkObserver(reports, resolveName, profile.quorum);
   const pairs = listComparedPairs(members, local.name, answers !== null);
+  // An observer can receive its commits from a follower instead of the leader.
+  const isRelayed = (name: string, role: string): boolean =>
+    observers.has(name) &&
+    profile.quorum.kind === 'hub' &&
+    (profile.quorum.relayPort !== undefined ||
+      (reports.get(name)?.inQuorum === true &&
+        leaders.every((leader) => observeLink(name, leader, role) === 'none')));
   const links = specs.flatMap((spec) =>
     pairs.map((between): EnsembleLink => {
       const [a, b] = between;
@@ -125,7 +132,10 @@ export function mergeReports(
         between,
         sight,
         oneSided,
-        need: getLinkNeed(spec, between, reports, leaders),
+        need:
+          spec.links.kind === 'hub' && between.some((name) => isRelayed(name, spec.role))
+            ? 'not-needed'
+            : getLinkNeed(spec, between, reports, leaders),
       };
     }),
   );

@@ -18,6 +18,7 @@ import {
   type RuleResult,
 } from '../membership.ts';
 import { countUsableHiddenLinks, listPeerLinks, type RuleInput } from '../peers.ts';
+import { getFreshServerStatus } from '../server-status.ts';
 import { countVotes } from '../votes.ts';
 
 /**
@@ -47,7 +48,16 @@ export function applyHubRule(
     const inQuorum = usable === undefined ? OUT_OF_QUORUM : IN_QUORUM;
     return { role: 'learner', inQuorum, basis: `learner ${leader.key}`, leader };
   }
-  if (isListening(sockets, rule.election)) return LOOKING_RESULT;
+  if (isListening(sockets, rule.election)) {
+    // A serving observer without a link to the leader must use a relay port that the probe was not told about.
+    const isRelayed =
+      rule.relayPort === undefined &&
+      outbound.length === 0 &&
+      getFreshServerStatus(input.observation)?.status.role === 'observer';
+    return isRelayed
+      ? { role: 'learner', inQuorum: IN_QUORUM, basis: 'relayed', leader: null }
+      : LOOKING_RESULT;
+  }
   if (sockets.listeners.length === 0) return ABSENT_RESULT;
   if (size === 1) return { role: 'standalone', inQuorum: IN_QUORUM, basis: 'standalone' };
   const inQuorum = size === null ? createUnknownMembership('ensemble-size') : OUT_OF_QUORUM;

@@ -40,7 +40,8 @@ function detectNoQuorum(evaluation: Evaluation): FindingDraft[] {
   const { quorumStatus, settings, sockets } = evaluation;
   const rule = settings.profile.quorum;
   if (quorumStatus.inQuorumByLinks.kind !== 'out' || rule.kind === 'none') return [];
-  if (quorumStatus.role === 'learner') return [describeLostLeader(evaluation, quorumStatus.leader)];
+  if (quorumStatus.role === 'learner' && quorumStatus.leader !== null)
+    return [describeLostLeader(evaluation, quorumStatus.leader)];
   if (quorumStatus.role !== 'looking' && quorumStatus.role !== 'member') return [];
   const listeners = quorumStatus.role === 'looking' ? formatEvidence(sockets.listeners) : [];
   const otherSockets = [

@@ -25,7 +25,7 @@ interface Admin {
 }
 
 /** Serves recorded admin responses, except for the path that the test breaks. */
-async function admin(
+async function startAdmin(
   t: TestContext,
   spoilt: string | null,
   spoil: (socket: Socket) => void = () => undefined,
@@ -46,12 +46,12 @@ async function admin(
   return { server, requests };
 }
 
-const ask = (port: number, timeoutMs = 3000): Promise<EnvoyResponse> =>
+const query = (port: number, timeoutMs = 3000): Promise<EnvoyResponse> =>
   queryEnvoy({ watchedPorts: [2181, 2888, 3888], timeoutMs, maxBytes: 524_288, port });
 
 test('the responses yield the delivery, the mTLS mode, failures, versions and causes', async (t) => {
-  const { server, requests } = await admin(t, null);
-  const answer = await ask(server.port);
+  const { server, requests } = await startAdmin(t, null);
+  const answer = await query(server.port);
   assert.ok(answer.kind === 'answered');
   assert.equal(answer.version, '1.28.1');
   assert.equal(answer.istioVersion, '1.20.3');
@@ -99,8 +99,8 @@ const spoilers: readonly (readonly [string, (socket: Socket) => void])[] = [
 
 for (const [title, spoil] of spoilers) {
   test(`a clusters response that ${title} leaves the delivery unknown`, async (t) => {
-    const { server } = await admin(t, 'dynamic_active_clusters', spoil);
-    const answer = await ask(server.port, 1_000);
+    const { server } = await startAdmin(t, 'dynamic_active_clusters', spoil);
+    const answer = await query(server.port, 1_000);
     assert.ok(answer.kind === 'answered');
     const port = answer.ports.get(3888);
     assert.deepEqual(port?.delivery, { kind: 'unknown' });
@@ -112,9 +112,9 @@ for (const [title, spoil] of spoilers) {
   });
 
   test(`the query fails within its timeout if the first response ${title}`, async (t) => {
-    const { server } = await admin(t, '/', spoil);
+    const { server } = await startAdmin(t, '/', spoil);
     const started = performance.now();
-    const answer = await ask(server.port, 200);
+    const answer = await query(server.port, 200);
     assert.equal(answer.kind, 'failed');
     assert.ok(performance.now() - started < 1500);
     await waitUntilClosed(server);
@@ -127,8 +127,8 @@ test('the cheapest request is sent first, and a hanging request leaves time for 
     ['dynamic_active_clusters', { delivery: 'unknown', mtls: 'strict', failures: 2 }],
     ['/clusters', { delivery: 'loopback', mtls: 'strict', failures: undefined }],
   ] as const) {
-    const { server, requests } = await admin(t, spoilt);
-    const answer = await ask(server.port, 400);
+    const { server, requests } = await startAdmin(t, spoilt);
+    const answer = await query(server.port, 400);
     assert.ok(answer.kind === 'answered');
     const port = answer.ports.get(2888);
     assert.deepEqual(
@@ -153,10 +153,10 @@ test('the cheapest request is sent first, and a hanging request leaves time for 
 });
 
 test('an oversized part is reported, and it can be skipped', async (t) => {
-  const { server, requests } = await admin(t, '/clusters', (socket) =>
+  const { server, requests } = await startAdmin(t, '/clusters', (socket) =>
     socket.write('HTTP/1.1 200 OK\r\nContent-Length: 9999999\r\n\r\n'),
   );
-  const answer = await ask(server.port);
+  const answer = await query(server.port);
   assert.ok(answer.kind === 'answered');
   assert.deepEqual(answer.tooLong, ['peers']);
   const question = { watchedPorts: [3888], timeoutMs: 1000, maxBytes: 524_288, port: server.port };
@@ -172,10 +172,10 @@ test('too many JSON values count as oversized, but truncated JSON does not', asy
     [`{"configs":[${'{},'.repeat(100_000)}{}]}`, ['clusters']],
     ['{"configs":[{"cluster":{"name":"inbound|3888||","ty', []],
   ] as const) {
-    const { server } = await admin(t, 'dynamic_active_clusters', (socket) =>
+    const { server } = await startAdmin(t, 'dynamic_active_clusters', (socket) =>
       socket.end(`HTTP/1.1 200 OK\r\n\r\n${body}`),
     );
-    const answer = await ask(server.port);
+    const answer = await query(server.port);
     assert.ok(answer.kind === 'answered');
     assert.deepEqual(answer.tooLong, tooLong);
     assert.deepEqual(answer.ports.get(3888)?.delivery, { kind: 'unknown' });
@@ -183,7 +183,7 @@ test('too many JSON values count as oversized, but truncated JSON does not', asy
 });
 
 test('the request for connection failures filters by peer port', async (t) => {
-  const { server, requests } = await admin(t, null);
+  const { server, requests } = await startAdmin(t, null);
   const shown = await queryConnectFailures({
     watchedPorts: [2181, 2888, 3888],
     peerPorts: [3888],
@@ -212,22 +212,22 @@ test('the request for connection failures filters by peer port', async (t) => {
 });
 
 test('an admin interface on ::1 is found', async (t) => {
-  const { server } = await admin(t, null, undefined, '::1');
-  assert.equal((await ask(server.port)).kind, 'answered');
+  const { server } = await startAdmin(t, null, undefined, '::1');
+  assert.equal((await query(server.port)).kind, 'answered');
 });
 
 test('JSON from another server is not mistaken for Envoy', async (t) => {
-  const { server } = await admin(t, '/server_info', (socket) =>
+  const { server } = await startAdmin(t, '/server_info', (socket) =>
     socket.write('HTTP/1.1 200 OK\r\nContent-Length: 16\r\n\r\n{"version":"x1"}'),
   );
-  assert.equal((await ask(server.port)).kind, 'failed');
+  assert.equal((await query(server.port)).kind, 'failed');
 });
 
 test('the delivery is unknown without clusters and an inbound listener', async (t) => {
-  const { server } = await admin(t, '/config_dump', (socket) =>
+  const { server } = await startAdmin(t, '/config_dump', (socket) =>
     socket.write('HTTP/1.1 200 OK\r\nContent-Length: 14\r\n\r\n{"configs":[]}'),
   );
-  const answer = await ask(server.port);
+  const answer = await query(server.port);
   assert.ok(answer.kind === 'answered');
   assert.deepEqual(answer.ports.get(3888), {
     delivery: { kind: 'unknown' },
@@ -243,5 +243,5 @@ test('the delivery is unknown without clusters and an inbound listener', async (
 test('the query fails if nothing listens', async () => {
   const server = await startHostileServer(() => undefined);
   await server.close();
-  assert.equal((await ask(server.port)).kind, 'failed');
+  assert.equal((await query(server.port)).kind, 'failed');
 });

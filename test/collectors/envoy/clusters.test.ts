@@ -11,7 +11,7 @@ import type { LoopbackCause } from '../../../src/model/evidence.ts';
 import { LOOPBACK_CAUSES } from '../../../src/model/vocabulary.ts';
 import { parseBothSpellings, readEnvoyFixture } from './fixture.ts';
 
-function clusters(name: string): InboundClusters {
+function readClusters(name: string): InboundClusters {
   const [first, second] = parseBothSpellings(name).map(readInboundClusters);
   assert.ok(first);
   assert.deepEqual(first, second);
@@ -19,17 +19,17 @@ function clusters(name: string): InboundClusters {
 }
 
 test('passthrough clusters deliver to the original destination from 127.0.0.6', () => {
-  const passthrough = clusters('clusters-passthrough');
+  const passthrough = readClusters('clusters-passthrough');
   assert.deepEqual(passthrough.get(3888), {
     kind: 'original-destination',
     source: '127.0.0.6',
   });
-  assert.deepEqual(causes(passthrough, 20), []);
+  assert.deepEqual(findCauses(passthrough, 20), []);
 });
 
 test('static clusters for 127.0.0.1 deliver to loopback, with old and new cluster names', () => {
   for (const name of ['clusters-loopback', 'clusters-before-1.8']) {
-    assert.deepEqual(clusters(name).get(3888), {
+    assert.deepEqual(readClusters(name).get(3888), {
       kind: 'loopback',
       address: '127.0.0.1',
       port: 3888,
@@ -38,13 +38,13 @@ test('static clusters for 127.0.0.1 deliver to loopback, with old and new cluste
 });
 
 test('static clusters for the pod address deliver to that address', () => {
-  const fixed = clusters('clusters-pod-address');
+  const fixed = readClusters('clusters-pod-address');
   assert.deepEqual(fixed.get(2888), {
     kind: 'fixed-address',
     address: '10.96.8.10',
     port: 2888,
   });
-  assert.deepEqual(causes(fixed, 9, 2888), []);
+  assert.deepEqual(findCauses(fixed, 9, 2888), []);
 });
 
 test('a static cluster for a Unix socket is recognized', () => {
@@ -54,7 +54,7 @@ test('a static cluster for a Unix socket is recognized', () => {
   assert.deepEqual(readInboundClusters({ configs: [{ cluster }] })?.get(2181), { kind: 'unix' });
 });
 
-function causes(
+function findCauses(
   clusters: InboundClusters,
   proxyMinor: number | null,
   port = 3888,
@@ -65,7 +65,7 @@ function causes(
 }
 
 test('the loopback causes cover every istiod version that supports the proxy', () => {
-  const loopback = clusters('clusters-loopback');
+  const loopback = readClusters('clusters-loopback');
   const [old, off, policy, sidecar] = LOOPBACK_CAUSES;
   for (const [minor, expected] of [
     [7, [old]],
@@ -78,26 +78,26 @@ test('the loopback causes cover every istiod version that supports the proxy', (
     [32, [policy, sidecar]],
     [null, [old, off, policy, sidecar]],
   ] as const) {
-    assert.deepEqual(causes(loopback, minor), expected, `1.${minor}`);
+    assert.deepEqual(findCauses(loopback, minor), expected, `1.${minor}`);
   }
 });
 
 test('a Sidecar endpoint is recognized by a different port or by mixed deliveries', () => {
   const only = ['sidecar-default-endpoint'];
-  assert.deepEqual(causes(clusters('clusters-sidecar'), 22), only);
-  const [port = 0] = clusters('clusters-sidecar-port').keys();
-  assert.deepEqual(causes(clusters('clusters-sidecar-port'), 22, port), only);
+  assert.deepEqual(findCauses(readClusters('clusters-sidecar'), 22), only);
+  const [port = 0] = readClusters('clusters-sidecar-port').keys();
+  assert.deepEqual(findCauses(readClusters('clusters-sidecar-port'), 22, port), only);
 });
 
 test('the cause is exact if istiod records source resources', () => {
-  const mixed = clusters('clusters-sidecar');
+  const mixed = readClusters('clusters-sidecar');
   const origin = { kind: 'no-sidecar' } as const;
   const policy = ['inbound-traffic-policy-localhost'];
-  assert.deepEqual(causes(mixed, 24, 3888, { origin }), policy);
-  assert.deepEqual(causes(mixed, 22, 3888, { origin, configsNamed: true }), policy);
-  assert.deepEqual(causes(mixed, 22, 3888, { origin }), ['sidecar-default-endpoint']);
+  assert.deepEqual(findCauses(mixed, 24, 3888, { origin }), policy);
+  assert.deepEqual(findCauses(mixed, 22, 3888, { origin, configsNamed: true }), policy);
+  assert.deepEqual(findCauses(mixed, 22, 3888, { origin }), ['sidecar-default-endpoint']);
   const sidecar = { kind: 'sidecar', sidecar: { namespace: 'lab', name: 'zk' } } as const;
-  assert.deepEqual(causes(clusters('clusters-loopback'), 30, 3888, { origin: sidecar }), [
+  assert.deepEqual(findCauses(readClusters('clusters-loopback'), 30, 3888, { origin: sidecar }), [
     'sidecar-default-endpoint',
   ]);
 });

@@ -26,13 +26,13 @@ interface Case {
   };
 }
 
-function recorded(name: string): Case {
+function readRecording(name: string): Case {
   return JSON.parse(readFileSync(new URL(name, CASES), 'utf8'));
 }
 
 type Answered = Extract<EnvoyResponse, { readonly kind: 'answered' }>;
 
-async function askOf(
+async function queryRecording(
   t: TestContext,
   one: Case,
   changes: Partial<FakeAdminResponses> & {
@@ -64,14 +64,14 @@ const address = ({ delivery }: EnvoyPort): string | null | undefined =>
       ? delivery.address
       : undefined;
 
-const kinds = ({ ports }: Answered): string[] =>
+const listDeliveryKinds = ({ ports }: Answered): string[] =>
   PORTS.map((port) => `${ports.get(port)?.delivery.kind} ${ports.get(port)?.mtls}`);
 
 for (const name of readdirSync(CASES).filter((file) => file.endsWith('.json'))) {
-  const one = recorded(name);
+  const one = readRecording(name);
 
   test(`the delivery, the mTLS mode and the causes match: ${name}`, async (t) => {
-    const answer = await askOf(t, one);
+    const answer = await queryRecording(t, one);
     assert.deepEqual(answer.missing, []);
     for (const [port, expected] of Object.entries(one.expected.ports)) {
       const read = answer.ports.get(Number(port));
@@ -92,7 +92,7 @@ for (const name of readdirSync(CASES).filter((file) => file.endsWith('.json'))) 
 
 const EXCLUDE = 'traffic.sidecar.istio.io/excludeInboundPorts';
 const INCLUDE = 'traffic.sidecar.istio.io/includeInboundPorts';
-const strict = recorded('exclude-inbound-ports.json');
+const strict = readRecording('exclude-inbound-ports.json');
 const captured = 'original-destination strict';
 const past = 'not-captured not-captured';
 const unknown = 'unknown unknown';
@@ -114,7 +114,7 @@ for (const [title, annotations, expected] of [
   for (const mode of ['REDIRECT', 'TPROXY', undefined]) {
     test(`annotations that give ${title}, mode ${mode ?? 'not given'}`, async (t) => {
       const metadata = { ANNOTATIONS: annotations, INTERCEPTION_MODE: mode };
-      assert.deepEqual(kinds(await askOf(t, strict, { metadata })), expected);
+      assert.deepEqual(listDeliveryKinds(await queryRecording(t, strict, { metadata })), expected);
     });
   }
 }
@@ -122,14 +122,24 @@ for (const [title, annotations, expected] of [
 test('the interception mode falls back to the annotation, and an unrecognized mode is unknown', async (t) => {
   const annotation = { 'sidecar.istio.io/interceptionMode': 'NONE' };
   const none = { ANNOTATIONS: annotation, INTERCEPTION_MODE: undefined };
-  assert.deepEqual(kinds(await askOf(t, strict, { metadata: none })), [past, past, past]);
+  assert.deepEqual(listDeliveryKinds(await queryRecording(t, strict, { metadata: none })), [
+    past,
+    past,
+    past,
+  ]);
   const other = { INTERCEPTION_MODE: 'EBPF' };
-  assert.deepEqual(kinds(await askOf(t, strict, { metadata: other })), [unknown, unknown, unknown]);
+  assert.deepEqual(listDeliveryKinds(await queryRecording(t, strict, { metadata: other })), [
+    unknown,
+    unknown,
+    unknown,
+  ]);
 });
 
 test('without interception a cluster whose listener was not seen leaves the port unknown', async (t) => {
-  const answer = await askOf(t, recorded('interception-none.json'), { listeners: 'cut' });
-  assert.deepEqual(kinds(answer), [past, unknown, past]);
+  const answer = await queryRecording(t, readRecording('interception-none.json'), {
+    listeners: 'cut',
+  });
+  assert.deepEqual(listDeliveryKinds(answer), [past, unknown, past]);
 });
 
 test('the redirection is known if the proxy reports annotations', async (t) => {
@@ -142,14 +152,18 @@ test('the redirection is known if the proxy reports annotations', async (t) => {
     [{ ...bare, ISTIO_VERSION: undefined }, 'not-told'],
     [{ ISTIO_VERSION: '1.11.8' }, 'told'],
   ] as const) {
-    assert.equal((await askOf(t, strict, { metadata })).redirection, redirection);
+    assert.equal((await queryRecording(t, strict, { metadata })).redirection, redirection);
   }
 });
 
 test('server_info needs only a version', async (t) => {
-  const { version, istioVersion, ports } = await askOf(t, recorded('sidecar-unix.json'), {
-    serverInfo: { node: { metadata: { ISTIO_VERSION: '1.30.0' } } },
-  });
+  const { version, istioVersion, ports } = await queryRecording(
+    t,
+    readRecording('sidecar-unix.json'),
+    {
+      serverInfo: { node: { metadata: { ISTIO_VERSION: '1.30.0' } } },
+    },
+  );
   assert.deepEqual([version, istioVersion], [null, '1.30.0']);
   assert.equal(ports.get(2181)?.delivery.kind, 'unix');
   const port = await startFakeAdmin(t, { serverInfo: { node: {} }, clusters: {}, listeners: {} });
@@ -158,7 +172,7 @@ test('server_info needs only a version', async (t) => {
 });
 
 /** Realistic names of the other services in a large mesh. */
-function crowd(services: number): readonly string[] {
+function createLargeMesh(services: number): readonly string[] {
   return Array.from(
     { length: services },
     (_, at) => `outbound|2888||zk-${at}.ns.svc.cluster.local`,
@@ -166,19 +180,22 @@ function crowd(services: number): readonly string[] {
 }
 
 test('the filters exclude the clusters and listeners of thousands of other services', async (t) => {
-  const one = recorded('sidecar-capture-none.json');
-  const clusters = crowd(10_000).map((name) => ({ cluster: { name, type: 'EDS' } }));
-  const listeners = crowd(5_000).map((_, at) => ({
+  const one = readRecording('sidecar-capture-none.json');
+  const clusters = createLargeMesh(10_000).map((name) => ({ cluster: { name, type: 'EDS' } }));
+  const listeners = createLargeMesh(5_000).map((_, at) => ({
     name: `10.${at >> 8}.${at & 255}.7_2888`,
     active_state: { listener: { traffic_direction: 'OUTBOUND', filter_chains: [{}] } },
   }));
   const host = { address: { socket_address: { address: '10.96.0.12', port_value: 3888 } } };
   const failed = { ...host, stats: [{ name: 'cx_connect_fail', value: '4' }] };
   const statuses = [
-    ...crowd(5_000).map((name) => ({ name: name.replace('2888', '8080'), host_statuses: [host] })),
+    ...createLargeMesh(5_000).map((name) => ({
+      name: name.replace('2888', '8080'),
+      host_statuses: [host],
+    })),
     { name: 'outbound|3888||zk-headless.lab.svc.cluster.local', host_statuses: [failed] },
   ];
-  const answer = await askOf(t, one, {
+  const answer = await queryRecording(t, one, {
     serverInfo: {
       ...one.server_info,
       node: { ...one.server_info.node, id: 'sidecar~10.96.0.11~zk-0.lab~lab.svc.cluster.local' },
@@ -188,36 +205,36 @@ test('the filters exclude the clusters and listeners of thousands of other servi
     statuses: { cluster_statuses: statuses },
   });
   assert.deepEqual(answer.missing, []);
-  assert.deepEqual(kinds(answer), [captured, 'loopback disable', 'catch-all strict']);
+  assert.deepEqual(listDeliveryKinds(answer), [captured, 'loopback disable', 'catch-all strict']);
   assert.deepEqual(answer.connectFailures, [{ address: '10.96.0.12', port: 3888, failures: 4 }]);
 });
 
 test('the filter matches a listener on an IPv6 address', async (t) => {
-  const one = recorded('sidecar-capture-none.json');
+  const one = readRecording('sidecar-capture-none.json');
   const text = JSON.stringify(one.listeners_answer_all_inbound).replaceAll(
     '10.96.0.11',
     'fd00::11',
   );
-  const answer = await askOf(t, one, {
+  const answer = await queryRecording(t, one, {
     metadata: { INSTANCE_IPS: '10.96.0.11,fd00::11' },
     listeners: JSON.parse(text),
   });
-  assert.deepEqual(kinds(answer), [captured, 'loopback disable', 'catch-all strict']);
+  assert.deepEqual(listDeliveryKinds(answer), [captured, 'loopback disable', 'catch-all strict']);
 });
 
 test('the Sidecar that set a delivery is named', async (t) => {
-  const answer = await askOf(t, recorded('interception-none.json'));
+  const answer = await queryRecording(t, readRecording('interception-none.json'));
   assert.deepEqual(answer.ports.get(2888)?.sidecar, { namespace: 'lab', name: 'zk' });
 });
 
 test('the ports of a pod without a Service use the catch-all cluster', async (t) => {
   const caught = 'catch-all strict';
-  const answer = await askOf(t, strict, {
+  const answer = await queryRecording(t, strict, {
     clusters: { configs: [] },
     metadata: { ANNOTATIONS: {} },
   });
   // The chains match specific ports, as they would with a Service, but the mTLS mode is the same.
-  assert.deepEqual(kinds(answer), [caught, caught, caught]);
+  assert.deepEqual(listDeliveryKinds(answer), [caught, caught, caught]);
   assert.deepEqual(answer.missing, []);
   assert.deepEqual(answer.connectFailures, []);
 });

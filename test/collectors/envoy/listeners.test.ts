@@ -10,32 +10,32 @@ import { parseBothSpellings, readEnvoyFixture } from './fixture.ts';
 
 const readInboundChains = (dump: unknown): FilterChains | null =>
   readInboundListeners(dump)?.virtualInbound ?? null;
-const mtlsOf = (port: number, chains: FilterChains, meshCertificate = 'default') =>
+const readMtlsMode = (port: number, chains: FilterChains, meshCertificate = 'default') =>
   readChains(port, chains, meshCertificate).mtls;
 
 test("a port's chains determine its mTLS mode, in both key spellings", () => {
   for (const dump of parseBothSpellings('listeners')) {
     const chains = readInboundChains(dump);
     assert.ok(chains);
-    assert.equal(mtlsOf(2888, chains), 'strict');
-    assert.equal(mtlsOf(3888, chains), 'permissive');
-    assert.equal(mtlsOf(2181, chains), 'disable');
+    assert.equal(readMtlsMode(2888, chains), 'strict');
+    assert.equal(readMtlsMode(3888, chains), 'permissive');
+    assert.equal(readMtlsMode(2181, chains), 'disable');
   }
 });
 
 test('a port without its own chains uses the catch-all chains', () => {
   const chains = readInboundChains(JSON.parse(readEnvoyFixture('listeners')));
   assert.ok(chains);
-  assert.equal(mtlsOf(2281, chains), 'permissive');
+  assert.equal(readMtlsMode(2281, chains), 'permissive');
   const strict = chains.filter((chain) => {
     const text = JSON.stringify(chain);
     return text.includes('"virtualInbound"') ? text.includes('require_client') : true;
   });
-  assert.equal(mtlsOf(2281, strict), 'strict');
+  assert.equal(readMtlsMode(2281, strict), 'strict');
 });
 
 test('without any chain the mode is not known', () => {
-  assert.equal(mtlsOf(2888, []), 'unknown');
+  assert.equal(readMtlsMode(2888, []), 'unknown');
 });
 
 test('TLS without a client certificate is neither mutual nor plain', () => {
@@ -43,10 +43,10 @@ test('TLS without a client certificate is neither mutual nor plain', () => {
     filter_chain_match: { destination_port: 2888 },
     transport_socket: { typed_config: { require_client_certificate: false } },
   };
-  assert.equal(mtlsOf(2888, [chain]), 'unknown');
+  assert.equal(readMtlsMode(2888, [chain]), 'unknown');
 });
 
-function tls(name: string, required = true): object {
+function createTlsChain(name: string, required = true): object {
   const secrets = [{ name }];
   return {
     filter_chain_match: { destination_port: 2888 },
@@ -61,14 +61,15 @@ function tls(name: string, required = true): object {
 
 test("TLS with a certificate other than the mesh's does not count as mesh mTLS", () => {
   const own = 'file-cert:/etc/cert.pem~/etc/key.pem';
-  for (const required of [true, false]) assert.equal(mtlsOf(2888, [tls(own, required)]), 'disable');
-  assert.equal(mtlsOf(2888, [tls('default')]), 'strict');
-  assert.equal(mtlsOf(2888, [tls('default'), tls(own)]), 'permissive');
-  assert.equal(mtlsOf(2888, [tls(own)], own), 'strict');
+  for (const required of [true, false])
+    assert.equal(readMtlsMode(2888, [createTlsChain(own, required)]), 'disable');
+  assert.equal(readMtlsMode(2888, [createTlsChain('default')]), 'strict');
+  assert.equal(readMtlsMode(2888, [createTlsChain('default'), createTlsChain(own)]), 'permissive');
+  assert.equal(readMtlsMode(2888, [createTlsChain(own)], own), 'strict');
 });
 
 /** A listener that is bound to 2888 on the pod's own address. */
-const bound = (more: object): object => ({
+const createBoundListener = (more: object): object => ({
   name: '10.96.0.11_2888',
   active_state: {
     listener: {
@@ -93,19 +94,19 @@ test('a bound inbound listener is distinguished from outbound listeners', () => 
     [{ bind_to_port: false }, false],
     [{ address: { socket_address: { address: '127.0.0.1', port_value: 2888 } } }, false],
   ] as const) {
-    const listeners = readInboundListeners({ configs: [bound(more)] });
+    const listeners = readInboundListeners({ configs: [createBoundListener(more)] });
     assert.equal(listeners?.byPort.has(2888), isInbound, JSON.stringify(more));
     assert.equal(listeners?.virtualInbound, null);
   }
 });
 
 test('the default chain applies if no other chain matches', () => {
-  const chains = { filter_chains: [tls('default')], default_filter_chain: {} };
+  const chains = { filter_chains: [createTlsChain('default')], default_filter_chain: {} };
   const listener = { name: 'virtualInbound', ...chains };
   const read = readInboundChains({ configs: [{ active_state: { listener } }] });
   assert.ok(read);
-  assert.equal(mtlsOf(2888, read), 'strict');
-  assert.equal(mtlsOf(3888, read), 'disable');
+  assert.equal(readMtlsMode(2888, read), 'strict');
+  assert.equal(readMtlsMode(3888, read), 'disable');
 });
 
 test('only a well-formed name of a Sidecar is taken from the metadata', () => {
@@ -147,7 +148,7 @@ test('arbitrary JSON never throws', () => {
     fc.property(fc.jsonValue(), (value) => {
       const listener = { name: 'virtualInbound', filter_chains: [value] };
       const chains = readInboundChains({ configs: [value, { active_state: { listener } }] });
-      mtlsOf(2888, chains ?? []);
+      readMtlsMode(2888, chains ?? []);
     }),
   );
 });

@@ -8,15 +8,15 @@ import { readChains, readInboundListeners } from '../../../src/collectors/envoy/
 import { readEnvoyFixture } from './fixture.ts';
 
 /** Reads a response recorded from the lab's Envoy, which has mTLS on the peer ports only. */
-function recorded(name: string): unknown {
+function readRecording(name: string): unknown {
   return JSON.parse(readEnvoyFixture(`1.40.0/${name}`));
 }
 
 const PORTS = [2181, 2888, 3888];
 
 test('a recorded cluster dump yields the delivery', () => {
-  const passthrough = readInboundClusters(recorded('clusters-passthrough')) ?? new Map();
-  const loopback = readInboundClusters(recorded('clusters-loopback')) ?? new Map();
+  const passthrough = readInboundClusters(readRecording('clusters-passthrough')) ?? new Map();
+  const loopback = readInboundClusters(readRecording('clusters-loopback')) ?? new Map();
   assert.deepEqual([...passthrough.keys()].sort(), PORTS);
   for (const port of PORTS) {
     const original = { kind: 'original-destination', source: '127.0.0.6' };
@@ -27,7 +27,7 @@ test('a recorded cluster dump yields the delivery', () => {
 });
 
 test('a recorded listener dump yields the ports that require mTLS', () => {
-  const chains = readInboundListeners(recorded('listeners'))?.virtualInbound ?? [];
+  const chains = readInboundListeners(readRecording('listeners'))?.virtualInbound ?? [];
   assert.deepEqual(
     PORTS.map((port) => readChains(port, chains, 'default').mtls),
     ['disable', 'strict', 'strict'],
@@ -35,7 +35,7 @@ test('a recorded listener dump yields the ports that require mTLS', () => {
 });
 
 test('a recorded host list yields the connection failures although zeros are omitted', () => {
-  const failures = readConnectFailures(recorded('cluster-statuses'), PORTS);
+  const failures = readConnectFailures(readRecording('cluster-statuses'), PORTS);
   assert.deepEqual(failures, [
     { address: '10.96.7.10', port: 2888, failures: 0 },
     { address: '10.96.8.10', port: 3888, failures: 0 },

@@ -23,7 +23,7 @@ import { makeFifo } from '../../support/pipe.ts';
 const TWO = 'server.1=zk-0:2888:3888\nserver.2=zk-1:2888:3888\n';
 const THREE = `${TWO}server.3=zk-2:2888:3888\n`;
 
-function file(t: TestContext, text: string): string {
+function writeZooCfg(t: TestContext, text: string): string {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-members-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   writeFileSync(join(folder, 'zoo.cfg'), text);
@@ -40,7 +40,7 @@ async function follow(path: string, onTrouble: (reason: string) => void = assert
     givenPorts: [],
   });
   return {
-    members: () => members(watch.ensemble()),
+    members: () => countMembers(watch.ensemble()),
     ensemble: watch.ensemble,
     /** Polls once a second for `ms`, as the agent does. */
     async polls(ms: number) {
@@ -55,12 +55,12 @@ function replace(path: string, text: string): void {
   renameSync(`${path}.new`, path);
 }
 
-function members(ensemble: Ensemble): number {
+function countMembers(ensemble: Ensemble): number {
   return ensemble.kind === 'members' ? ensemble.members.length : -1;
 }
 
 test('a replaced file is reloaded immediately, as in a mounted ConfigMap', async (t) => {
-  const path = file(t, TWO);
+  const path = writeZooCfg(t, TWO);
   const followed = await follow(path);
   assert.equal(followed.members(), 2);
   replace(path, THREE);
@@ -69,7 +69,7 @@ test('a replaced file is reloaded immediately, as in a mounted ConfigMap', async
 });
 
 test('a deleted or invalid file is reported once, and the previous members stay', async (t) => {
-  const path = file(t, TWO);
+  const path = writeZooCfg(t, TWO);
   const troubles: string[] = [];
   const followed = await follow(path, (reason) => troubles.push(reason));
   rmSync(path);
@@ -86,7 +86,7 @@ test('a deleted or invalid file is reported once, and the previous members stay'
 });
 
 test('a file that is rewritten in place is applied once it stops changing', async (t) => {
-  const path = file(t, TWO);
+  const path = writeZooCfg(t, TWO);
   const followed = await follow(path);
   writeFileSync(path, '');
   await followed.polls(1_000);
@@ -98,7 +98,7 @@ test('a file that is rewritten in place is applied once it stops changing', asyn
 });
 
 test('a half-written file never becomes a smaller ensemble', async (t) => {
-  const path = file(t, THREE);
+  const path = writeZooCfg(t, THREE);
   const troubles: string[] = [];
   const followed = await follow(path, (reason) => troubles.push(reason));
   for (const half of [TWO.slice(0, -1), TWO.slice(0, 23), 'server.1=zk-0:2888:38']) {
@@ -114,7 +114,7 @@ test('a half-written file never becomes a smaller ensemble', async (t) => {
 });
 
 test('a complete, smaller list is applied after ten seconds', async (t) => {
-  const path = file(t, THREE);
+  const path = writeZooCfg(t, THREE);
   const followed = await follow(path);
   writeFileSync(path, TWO);
   await followed.polls(9_000);
@@ -124,7 +124,7 @@ test('a complete, smaller list is applied after ten seconds', async (t) => {
 });
 
 test('a replaced file is applied even without a final line break', async (t) => {
-  const path = file(t, THREE);
+  const path = writeZooCfg(t, THREE);
   const followed = await follow(path);
   replace(path, TWO.slice(0, -1));
   await followed.polls(11_000);
@@ -132,7 +132,7 @@ test('a replaced file is applied even without a final line break', async (t) => 
 });
 
 test('a list with unwatched ports is reported, and the previous members stay', async (t) => {
-  const path = file(t, TWO);
+  const path = writeZooCfg(t, TWO);
   const troubles: string[] = [];
   const followed = await follow(path, (reason) => troubles.push(reason));
   replace(path, `${TWO}server.3=zk-2:2890:3888\n`);
@@ -146,11 +146,11 @@ test('a list with unwatched ports is reported, and the previous members stay', a
 });
 
 test('at the start a file without members is refused', async (t) => {
-  await assert.rejects(follow(file(t, '')), /members file .*zoo\.cfg/);
+  await assert.rejects(follow(writeZooCfg(t, '')), /members file .*zoo\.cfg/);
 });
 
 test('a special or oversized file is reported in one line and does not block', async (t) => {
-  const path = file(t, TWO);
+  const path = writeZooCfg(t, TWO);
   for (const [place, expected] of [
     [() => makeFifo(path), /zoo\.cfg is a pipe; give a regular file/],
     [() => mkdirSync(path), /zoo\.cfg is a folder; give a regular file/],
@@ -172,7 +172,7 @@ test('a special or oversized file is reported in one line and does not block', a
 });
 
 test('nested symbolic links are followed, as in a mounted ConfigMap', async (t) => {
-  const path = file(t, TWO);
+  const path = writeZooCfg(t, TWO);
   const folder = dirname(path);
   mkdirSync(join(folder, '..v1'));
   renameSync(path, join(folder, '..v1', 'zoo.cfg'));
@@ -182,7 +182,7 @@ test('nested symbolic links are followed, as in a mounted ConfigMap', async (t) 
 });
 
 test('start-up waits until the file has been unchanged for two seconds', async (t) => {
-  const path = file(t, TWO);
+  const path = writeZooCfg(t, TWO);
   const writtenMs = 1_800_000_000_000;
   const times = (ms: number) => utimesSync(path, ms / 1_000, ms / 1_000);
   const waited = async (startMs: number, rewrites: number): Promise<number> => {
@@ -207,7 +207,7 @@ test('start-up waits until the file has been unchanged for two seconds', async (
 });
 
 test('start-up does not wait for a missing file', async (t) => {
-  const path = file(t, TWO);
+  const path = writeZooCfg(t, TWO);
   rmSync(path);
   await waitUntilUnmodified(path, { wallMs: () => 0, pause: () => assert.fail() });
 });
@@ -220,7 +220,7 @@ function reconfigure(path: string, version: string, servers: string, serverPath 
 
 for (const suffix of ['', '.dynamic.100000000']) {
   test(`zoo.cfg${suffix} follows each reconfiguration without a delay`, async (t) => {
-    const path = file(t, '');
+    const path = writeZooCfg(t, '');
     reconfigure(path, '100000000', TWO);
     const followed = await follow(`${path}${suffix}`);
     assert.equal(followed.members(), 2);
@@ -234,7 +234,7 @@ for (const suffix of ['', '.dynamic.100000000']) {
 }
 
 test('a dynamic file is found next to zoo.cfg if the server mounts the volume elsewhere', async (t) => {
-  const path = file(t, '');
+  const path = writeZooCfg(t, '');
   reconfigure(path, '100000000', THREE, join(dirname(path), 'server-mount', 'zoo.cfg'));
   const { ensemble } = await readMembersFile(path, 'zk-0');
   assert.equal(ensemble.members.length, 3);
@@ -242,7 +242,7 @@ test('a dynamic file is found next to zoo.cfg if the server mounts the volume el
 });
 
 test('a missing dynamic file is reported once and applied when it appears', async (t) => {
-  const path = file(t, TWO);
+  const path = writeZooCfg(t, TWO);
   const errors: string[] = [];
   const followed = await follow(path, (reason) => errors.push(reason));
   replace(path, 'dynamicConfigFile=members.cfg\n');

@@ -33,12 +33,12 @@ function read(text: string, podName = 'zk-0') {
   return file;
 }
 
-function membersIn(text: string, podName: string) {
+function parseMembers(text: string, podName: string) {
   return read(text, podName).ensemble.members;
 }
 
 test('the members come from the server lines, and other lines are ignored', () => {
-  assert.deepEqual(membersIn(ZOO_CFG, 'zk-0'), [
+  assert.deepEqual(parseMembers(ZOO_CFG, 'zk-0'), [
     { name: 'zk-0.zk', literal: false, observer: false },
     { name: 'zk-1.zk', literal: false, observer: false },
     { name: '10.0.0.3', literal: true, observer: true },
@@ -56,13 +56,13 @@ test('a dynamic file can have CRLF line breaks and no final one', () => {
   const text =
     'server.1=a:2888:3888:participant;0.0.0.0:2181\r\nserver.2=b:2888:3888\r\nversion=100000000';
   assert.deepEqual(
-    membersIn(text, 'a').map(({ name }) => name),
+    parseMembers(text, 'a').map(({ name }) => name),
     ['a', 'b'],
   );
 });
 
 test('a server at the wildcard address is this member itself', () => {
-  assert.deepEqual(membersIn('server.1=0.0.0.0:2888:3888\nserver.2=b:2888:3888', 'zoo1'), [
+  assert.deepEqual(parseMembers('server.1=0.0.0.0:2888:3888\nserver.2=b:2888:3888', 'zoo1'), [
     { name: 'zoo1', literal: false, observer: false },
     { name: 'b', literal: false, observer: false },
   ]);
@@ -192,7 +192,7 @@ test('any member list survives a round trip through server lines', () => {
             `server.${index + 1}=${name}:2888:3888:${observer ? 'observer' : 'participant'};2181`,
         );
         assert.deepEqual(
-          membersIn(lines.join('\n'), 'self').map(({ name, observer }) => [name, observer]),
+          parseMembers(lines.join('\n'), 'self').map(({ name, observer }) => [name, observer]),
           all.map(([name, observer]) => [name === '0.0.0.0' ? 'self' : name, observer]),
         );
       },
@@ -229,7 +229,7 @@ test('arbitrary text never throws', () => {
 test('a blank can end a key, and a trailing backslash continues a line', () => {
   const text = 'server.1 a:2888:3888\nserver.2:b:2888:\\\n   3888\n! server.3=c:2888:3888\n';
   assert.deepEqual(
-    membersIn(text, 'a').map(({ name }) => name),
+    parseMembers(text, 'a').map(({ name }) => name),
     ['a', 'b'],
   );
 });
@@ -237,7 +237,7 @@ test('a blank can end a key, and a trailing backslash continues a line', () => {
 test('a server type applies to all addresses of that server', () => {
   const text = 'server.1=a:2888:3888:observer|b:2889:3889\nserver.2=c:2888:3888';
   assert.deepEqual(
-    membersIn(text, 'c').map(({ observer }) => observer),
+    parseMembers(text, 'c').map(({ observer }) => observer),
     [true, false],
   );
 });

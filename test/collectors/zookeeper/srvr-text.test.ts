@@ -4,11 +4,11 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { parseSrvr } from '../../../src/collectors/zookeeper/srvr.ts';
 
-const fixture = (name: string): string =>
+const readFixture = (name: string): string =>
   readFileSync(new URL(`../../fixtures/srvr/${name}.txt`, import.meta.url), 'utf8');
 
 test("every field of a real follower's response is parsed", () => {
-  assert.deepEqual(parseSrvr(fixture('follower')), {
+  assert.deepEqual(parseSrvr(readFixture('follower')), {
     kind: 'serving',
     mode: 'follower',
     version: '3.8.0',
@@ -24,13 +24,13 @@ test("every field of a real follower's response is parsed", () => {
 
 for (const mode of ['leader', 'observer'] as const) {
   test(`the mode of a real ${mode} is recognized`, () => {
-    const answer = parseSrvr(fixture(mode));
+    const answer = parseSrvr(readFixture(mode));
     assert.equal(answer?.kind === 'serving' && answer.mode, mode);
   });
 }
 
 test('a server without a quorum says that it does not serve', () => {
-  assert.deepEqual(parseSrvr(fixture('not-serving')), { kind: 'not-serving' });
+  assert.deepEqual(parseSrvr(readFixture('not-serving')), { kind: 'not-serving' });
 });
 
 test('a whitelist rejection is distinguished from a server that does not serve', () => {
@@ -40,7 +40,7 @@ test('a whitelist rejection is distinguished from a server that does not serve',
 });
 
 test('read-only mode prints one more line and its own mode', () => {
-  const text = fixture('follower')
+  const text = readFixture('follower')
     .replace('\n', '\nREAD-ONLY mode; serving only read-only clients\n')
     .replace('Mode: follower', 'Mode: read-only');
   const answer = parseSrvr(text);
@@ -56,7 +56,7 @@ test('an average is read as Java prints it, however small or large', () => {
     ['0/3/9', 3],
   ] as const;
   for (const [latency, avg] of printed) {
-    const answer = parseSrvr(fixture('follower').replace(/(avg\/max: ).*/, `$1${latency}`));
+    const answer = parseSrvr(readFixture('follower').replace(/(avg\/max: ).*/, `$1${latency}`));
     assert.equal(answer?.kind === 'serving' && answer.latencyMs.avg, avg, latency);
   }
 });
@@ -68,14 +68,14 @@ test('the version keeps its release and drops the commit', () => {
     ['3.9.2-e454e8c7283100c7caec6dcae2bc82aaecb63023, built on 2024-02-12', '3.9.2'],
   ];
   for (const [printed, release] of versions) {
-    const text = fixture('leader').replace(/version: .*/, `version: ${printed}`);
+    const text = readFixture('leader').replace(/version: .*/, `version: ${printed}`);
     const answer = parseSrvr(text);
     assert.equal(answer?.kind === 'serving' && answer.version, release);
   }
 });
 
 test('a response with a missing or invalid line is rejected', () => {
-  const whole = fixture('follower');
+  const whole = readFixture('follower');
   for (const line of whole.trimEnd().split('\n')) {
     assert.equal(parseSrvr(whole.replace(`${line}\n`, '')), null, line);
     assert.equal(parseSrvr(whole.replace(line, line.replace(/: .*/, ': ~'))), null, line);
@@ -83,7 +83,7 @@ test('a response with a missing or invalid line is rejected', () => {
 });
 
 test('a truncated response never counts as serving', () => {
-  const whole = fixture('leader');
+  const whole = readFixture('leader');
   const complete = whole.indexOf('Node count: 5') + 'Node count: 5'.length;
   fc.assert(
     fc.property(fc.integer({ min: 0, max: complete - 1 }), (length) => {

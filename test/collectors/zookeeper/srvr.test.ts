@@ -20,7 +20,7 @@ async function serve(t: TestContext, behave: (socket: Socket) => void): Promise<
   return server;
 }
 
-const ask = (port: number, timeoutMs = 2000): Promise<SrvrResponse> =>
+const query = (port: number, timeoutMs = 2000): Promise<SrvrResponse> =>
   querySrvr({ host: '127.0.0.1', port, timeoutMs, maxBytes: 8192 });
 
 test("srvr is sent without a line break, and a leader's response is parsed", async (t) => {
@@ -31,7 +31,7 @@ test("srvr is sent without a line break, and a leader's response is parsed", asy
       socket.end(leader);
     });
   });
-  const answer = await ask(server.port);
+  const answer = await query(server.port);
   assert.equal(answer.kind === 'serving' && answer.mode, 'leader');
   assert.deepEqual(asked, ['srvr']);
   await waitUntilClosed(server);
@@ -45,7 +45,7 @@ test('a response in many chunks is reassembled', async (t) => {
     }
     socket.end();
   });
-  assert.equal((await ask(server.port)).kind, 'serving');
+  assert.equal((await query(server.port)).kind, 'serving');
 });
 
 const refusals: readonly {
@@ -104,7 +104,7 @@ const refusals: readonly {
 for (const { title, behave, reason, timeoutMs } of refusals) {
   test(`${title} is a failure (${reason}) and its connection is dropped`, async (t) => {
     const server = await serve(t, behave);
-    const answer = await ask(server.port, timeoutMs);
+    const answer = await query(server.port, timeoutMs);
     assert.equal(answer.kind === 'failed' && answer.reason, reason);
     await waitUntilClosed(server);
     assert.ok(server.sentBytes() < 8_000_000, `took ${server.sentBytes()} bytes`);
@@ -114,6 +114,6 @@ for (const { title, behave, reason, timeoutMs } of refusals) {
 test('a closed port is reported as refused', async () => {
   const server = await startHostileServer(() => undefined);
   await server.close();
-  const answer = await ask(server.port);
+  const answer = await query(server.port);
   assert.equal(answer.kind === 'failed' && answer.reason, 'refused');
 });

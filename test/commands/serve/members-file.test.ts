@@ -33,7 +33,7 @@ function scanWith(
   return scan('--json', ...files, ...more);
 }
 
-function reportIn({ out, error }: ScanResult): Report {
+function parseReport({ out, error }: ScanResult): Report {
   assert.equal(error, '');
   return JSON.parse(out);
 }
@@ -46,7 +46,7 @@ server.3=10.0.0.3:2890:3890
 
 test('a follower is evaluated on the ports of its members file', async (t) => {
   const scanned = await scanWith(t, LEARNER, OTHER_PORTS);
-  const { role, inQuorum, ports } = reportIn(scanned);
+  const { role, inQuorum, ports } = parseReport(scanned);
   assert.deepEqual([role, inQuorum, scanned.code], ['learner', true, 0]);
   assert.deepEqual(
     ports.map(({ port, role: of }) => `${of} ${port}`),
@@ -56,7 +56,7 @@ test('a follower is evaluated on the ports of its members file', async (t) => {
 
 test('--ports takes precedence over the members file', async (t) => {
   const scanned = await scanWith(t, LEARNER, OTHER_PORTS, '--ports=quorum=2888');
-  assert.equal(reportIn(scanned).role, 'looking');
+  assert.equal(parseReport(scanned).role, 'looking');
 });
 
 test("a follower can connect to a leader's second address and port", async (t) => {
@@ -68,7 +68,7 @@ server.3=10.0.0.3:2888:3888
     `${SELF}:2888 10.0.0.1:40000`,
     `${SELF}:40000 10.1.0.1:2889`,
   );
-  const { role, inQuorum, peers } = reportIn(await scanWith(t, listing, members));
+  const { role, inQuorum, peers } = parseReport(await scanWith(t, listing, members));
   assert.deepEqual([role, inQuorum], ['learner', true]);
   assert.deepEqual(peers[0]?.addresses, ['10.0.0.1', '10.1.0.1']);
   assert.equal(peers[0]?.status, 'linked');
@@ -81,10 +81,10 @@ server.3=10.0.0.3:2888:3888
 group.1=1:2:3
 `;
   const light = await scanWith(t, LEADER, `${servers}weight.3=3\n`);
-  assert.equal(reportIn(light).inQuorum, false);
-  assert.deepEqual(reportIn(light).quorum, { size: 3, majority: null, votes: 2, margin: null });
+  assert.equal(parseReport(light).inQuorum, false);
+  assert.deepEqual(parseReport(light).quorum, { size: 3, majority: null, votes: 2, margin: null });
   const heavy = await scanWith(t, LEADER, `${servers}weight.1=3\n`);
-  assert.deepEqual([reportIn(heavy).inQuorum, heavy.code], [true, 0]);
+  assert.deepEqual([parseReport(heavy).inQuorum, heavy.code], [true, 0]);
 });
 
 for (const [what, members, line] of [

@@ -69,7 +69,10 @@ function startNode({ directory, pod }: Place, modules: readonly string[]): Runni
       ...HEAP,
       // The JVM unpacks native libraries here and does not remove them if it is killed.
       `-Djava.io.tmpdir=${directory}`,
-      ...['--module-path', modules.join(':'), '--add-modules', 'ALL-MODULE-PATH,jdk.net'],
+      '--module-path',
+      modules.join(':'),
+      '--add-modules',
+      'ALL-MODULE-PATH,jdk.net',
       PROGRAM,
       directory,
     ],

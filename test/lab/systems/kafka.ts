@@ -24,8 +24,12 @@ export async function fetchKafka(roles: 'controller' | 'broker,controller'): Pro
       await writeFile(join(place.directory, 'server.properties'), renderConfig(place, roles));
       const format = ['kafka.tools.StorageTool', 'format', '--cluster-id', CLUSTER_ID];
       await run('java', [
-        ...['-Xmx128m', '-cp', classPath, ...format],
-        ...['--config', join(place.directory, 'server.properties')],
+        '-Xmx128m',
+        '-cp',
+        classPath,
+        ...format,
+        '--config',
+        join(place.directory, 'server.properties'),
       ]);
     },
     start: (place) => startKafka(place, classPath),

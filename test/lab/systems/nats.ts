@@ -11,8 +11,14 @@ const VERSION = '2.15.1';
 export async function fetchNats(): Promise<System> {
   const [program = ''] = await fetchPinnedFiles('nats', VERSION, (home, directory) =>
     run('pip', [
-      ...['install', '--quiet', '--no-deps', '--only-binary=:all:', '--target', directory],
-      ...['--requirement', join(home, 'requirements.txt')],
+      'install',
+      '--quiet',
+      '--no-deps',
+      '--only-binary=:all:',
+      '--target',
+      directory,
+      '--requirement',
+      join(home, 'requirements.txt'),
     ]),
   );
   return {

@@ -73,7 +73,10 @@ function startNiFi({ directory, pod }: Place, classPath: string): RunningProcess
       'java',
       ...HEAP,
       '-Dorg.slf4j.simpleLogger.showDateTime=true',
-      ...['-cp', classPath, 'Node', join(directory, 'nifi.properties')],
+      '-cp',
+      classPath,
+      'Node',
+      join(directory, 'nifi.properties'),
     ],
   });
 }
@@ -117,8 +120,11 @@ async function prepare({ directory, pod, fabric }: Place): Promise<void> {
   await writeFile(
     join(directory, 'nifi.properties'),
     joinLines(
-      ...['flow.configuration.file=./flow.xml.gz', 'flow.configuration.json.file=./flow.json.gz'],
-      ...['nar.library.directory=.', 'nar.working.directory=work', 'database.directory=database'],
+      'flow.configuration.file=./flow.xml.gz',
+      'flow.configuration.json.file=./flow.json.gz',
+      'nar.library.directory=.',
+      'nar.working.directory=work',
+      'database.directory=database',
       'flowcontroller.graceful.shutdown.period=10 sec',
       'flowfile.repository.directory=flowfiles',
       'content.repository.directory.default=content',
@@ -131,13 +137,15 @@ async function prepare({ directory, pod, fabric }: Place): Promise<void> {
         'sensitive.props.key=quorum-probe-lab',
         'sensitive.props.algorithm=NIFI_PBKDF2_AES_GCM_256',
       ],
-      ...[`web.http.host=${pod.address}`, `web.http.port=${PORTS.web}`],
+      `web.http.host=${pod.address}`,
+      `web.http.port=${PORTS.web}`,
       'cluster.is.node=true',
       `cluster.node.address=${pod.address}`,
       `cluster.node.protocol.port=${PORTS.protocol}`,
       // By default, the first start waits five minutes for more nodes.
       `cluster.flow.election.max.candidates=${fabric.pods.length}`,
-      ...[`zookeeper.connect.string=${zookeepers}`, 'zookeeper.root.node=/nifi'],
+      `zookeeper.connect.string=${zookeepers}`,
+      'zookeeper.root.node=/nifi',
     ).replaceAll(/^(?=.)/gm, 'nifi.'),
   );
 }

@@ -36,7 +36,10 @@ export async function fetchOpenSearch(): Promise<System> {
           ...HEAP,
           // The JVM unpacks native libraries here and does not remove them if it is killed.
           `-Djava.io.tmpdir=${directory}`,
-          ...['-cp', classPath, PROGRAM, directory],
+          '-cp',
+          classPath,
+          PROGRAM,
+          directory,
         ],
       }),
     form: async () => {},

@@ -128,7 +128,12 @@ export async function createMember(
   const list = (pods: readonly Pod[]): string => pods.map(getHost).join(',');
   const observers = fabric.pods.filter(({ index }) => system.observers.includes(index));
   const args = [
-    ...['--profile', system.profile, '--members', list(fabric.pods), '--pod-ip', pod.address],
+    '--profile',
+    system.profile,
+    '--members',
+    list(fabric.pods),
+    '--pod-ip',
+    pod.address,
     ...(observers.length > 0 ? ['--observers', list(observers)] : []),
     ...options,
   ];

@@ -1,0 +1,69 @@
+import { test } from 'node:test';
+import { stageAgent } from './agent.ts';
+import { createFabric } from './fabric.ts';
+import { checkRequirements, NEEDS } from './requirements.ts';
+import { getPodDnsName, startResolver } from './resolver.ts';
+import { fetchConsul } from './systems/consul.ts';
+import { fetchElasticsearch } from './systems/elasticsearch.ts';
+import { etcd } from './systems/etcd.ts';
+import { fetchNats } from './systems/nats.ts';
+import { fetchOpenSearch } from './systems/opensearch.ts';
+import { defineRedisCluster, redisSentinel } from './systems/redis.ts';
+import { createMember, type System } from './systems/system.ts';
+import { fetchVault } from './systems/vault.ts';
+import { startWatch } from './watch.ts';
+
+const GATE_ARGUMENTS = ['--ask=server,peers', '--bootstrap=false'];
+const TIMEOUT_MS = 180_000;
+
+const SYSTEMS = [
+  ['etcd', NEEDS.etcd, () => etcd],
+  ['Redis Cluster', NEEDS.redis, () => ({ ...defineRedisCluster(1), observers: [] })],
+  ['Redis Sentinel', NEEDS.sentinel, () => redisSentinel],
+  ['NATS', NEEDS.nats, fetchNats],
+  ['Consul', NEEDS.conda, fetchConsul],
+  ['Vault', NEEDS.conda, fetchVault],
+  ['Elasticsearch', NEEDS.elasticsearch, fetchElasticsearch],
+  ['OpenSearch', NEEDS.elasticsearch, fetchOpenSearch],
+] as const;
+
+for (const [title, needs, getSystem] of SYSTEMS) {
+  const skip = await checkRequirements([...NEEDS.names, ...needs]);
+  test(`a gated ${title} StatefulSet starts under OrderedReady`, { skip }, async () =>
+    startInOrder(await getSystem()),
+  );
+}
+
+/** Creates each pod only after all earlier pods are ready, and initializes the cluster once all pods exist. */
+async function startInOrder(system: System): Promise<void> {
+  const code = await stageAgent();
+  const fabric = await createFabric(system.label, system.size);
+  const resolver = await startResolver(fabric);
+  const members = await Promise.all(
+    fabric.pods.map((pod) =>
+      createMember(system, code, fabric, pod, GATE_ARGUMENTS, getPodDnsName),
+    ),
+  );
+  const watch = startWatch(fabric, null);
+  try {
+    for (const { pod, server, agent } of members) {
+      await watch.until(`the pods before ${pod.name} are ready`, TIMEOUT_MS, (states) =>
+        states.slice(0, pod.index).every(({ readyz }) => readyz === 200),
+      );
+      await resolver.publish(fabric.pods.slice(0, pod.index + 1));
+      await Promise.all([server.start(), agent.start()]);
+    }
+    await system.form(members);
+    await watch.until('every member is ready, healthy and serving', TIMEOUT_MS, (states) =>
+      states.every(
+        ({ readyz, report }) =>
+          readyz === 200 &&
+          report?.verdict === 'healthy' &&
+          report.asked.server?.state === 'serving',
+      ),
+    );
+  } finally {
+    await watch.stop();
+    fabric.remove();
+  }
+}
