@@ -17,7 +17,9 @@ const detectName = (name: string, by: string) => ({ kind: 'known', name, by });
 
 test('the detection rules use only roles that the profile has', () => {
   for (const [name, { listening, ports }] of DETECTION_RULES) {
-    const roles = listConfigurablePorts(PROFILES.get(name) ?? assert.fail(name)).map(({ role }) => role);
+    const roles = listConfigurablePorts(PROFILES.get(name) ?? assert.fail(name)).map(
+      ({ role }) => role,
+    );
     for (const sign of [...listening.flat(), ...Object.keys(ports)]) {
       assert.ok(typeof sign === 'number' || roles.includes(sign), `${name}: ${sign}`);
     }
