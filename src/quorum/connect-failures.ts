@@ -98,7 +98,8 @@ function keepsClosing(input: FailureInput, { name }: ConfiguredPeer, target: End
   const { history, quorumStatus, lastStableLinks, observation } = input;
   const isStuck =
     quorumStatus.inQuorum.kind === 'out' &&
-    hasLasted(history, `role ${quorumStatus.role}`, REJOIN_MS);
+    hasLasted(history, 'server-running', REJOIN_MS) &&
+    hasLasted(history, `role ${quorumStatus.role}`, history.persistMs);
   if (isStuck && getPeerReport(observation, name)?.inQuorum === true) {
     return countClosedConnections(input, target) >= MIN_CLOSED_WITH_HEALTHY_PEER;
   }

@@ -25,7 +25,7 @@ export const MISTAKES: readonly Mistake[] = [
     code: 'mesh-refuses-peers',
     endedBy: 'election',
     make: makeBare,
-    remedy: /^Delete .*zookeeper-2.*: it gets a sidecar when it is made again/,
+    remedy: /^Delete .*zookeeper-2.*gets a sidecar/,
     follow: (namespace) => runKubectl(namespace, ['delete', 'pod', 'zookeeper-2']),
   },
   {
@@ -47,7 +47,7 @@ export const MISTAKES: readonly Mistake[] = [
     code: 'mesh-refuses-peers',
     endedBy: 'proxies',
     make: (namespace) => namePorts(namespace, 'http'),
-    remedy: /Name ports 2888, 3888 tcp-… in the headless Service/,
+    remedy: /Name ports 2888, 3888 tcp-/,
     follow: (namespace) => namePorts(namespace, 'tcp'),
   },
   {

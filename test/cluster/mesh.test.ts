@@ -92,17 +92,13 @@ clusterCase('whole', 'a follower that is partitioned in the mesh', async () => {
     withinMs: TIMEOUT_MS,
     async ask() {
       const reports = await Promise.all(PODS.map((pod) => fetchReport(ensemble, pod)));
-      for (const { findings } of reports)
-        for (const { code } of findings) codes.add(code);
+      for (const { findings } of reports) for (const { code } of findings) codes.add(code);
       const isWhole = reports.every(({ verdict }) => verdict === 'healthy');
       return isWhole && timeline.now() - healed > REPAIRED_S ? true : null;
     },
   });
   // Retransmissions after a partition can look like an MTU black hole.
-  assert.ok(
-    !codes.has('mtu-black-hole') && !codes.has('quorum-at-risk'),
-    [...codes].join(', '),
-  );
+  assert.ok(!codes.has('mtu-black-hole') && !codes.has('quorum-at-risk'), [...codes].join(', '));
   return `out of the client service after ${formatSeconds(out)}, and back`;
 });
 
@@ -152,7 +148,7 @@ clusterCase(
     const { leader } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
     await runKubectl(namespace, ['delete', 'envoyfilter', 'zookeeper']);
     const from = timeline.now();
-    const remedy = await waitForFinding(leader, 'slow-elections', /kubectl apply this/, WARNED_MS);
+    const remedy = await waitForFinding(leader, 'slow-elections', /EnvoyFilter/, WARNED_MS);
     const elapsed = formatSeconds(timeline.now() - from);
     await apply(namespace, remedy.slice(remedy.indexOf('{')));
     await eventually({

@@ -61,45 +61,68 @@ function older(): Report[] {
   return JSON.parse(readFileSync(file, 'utf8'));
 }
 
-const peersOf = (reports: readonly unknown[]) =>
+const keyByPeer = (reports: readonly unknown[]) =>
   new Map(reports.map((report, index) => [PODS[index + 1] ?? '', report]));
-const sightsOf = (view: EnsembleView) => view.links.map(({ role, sight }) => `${role} ${sight}`);
+const listLinkStates = (view: EnsembleView) =>
+  view.links.map(({ role, sight }) => `${role} ${sight}`);
+
+/** The order of a voter list has no meaning. */
+function sortVoters(view: EnsembleView) {
+  const members = view.members.map((member) => ({
+    ...member,
+    report: { ...member.report, voters: member.report?.voters?.toSorted() },
+  }));
+  return { ...view, members };
+}
 
 test('reports of the previous release give the same view', async () => {
   const [own, ...now] = await capturedReports('none-basic/healthy');
   assert.ok(own);
-  const before = evaluateWithPeers(own, peersOf(older().slice(1)));
-  const same = evaluateWithPeers(own, peersOf(now));
+  const before = evaluateWithPeers(own, keyByPeer(older().slice(1)));
+  const same = evaluateWithPeers(own, keyByPeer(now));
   assert.deepEqual(before.codes, []);
-  assert.deepEqual(before.view, same.view);
+  assert.deepEqual(sortVoters(before.view), sortVoters(same.view));
 });
 
 test('unknown values in a report of a newer release are treated as unknown', async () => {
   const [own, learner, leader] = await capturedReports('none-basic/healthy');
   assert.ok(own && learner && leader);
   const newer = {
-    ...{ schemaVersion: 2, at: learner.at, member: { id: 'x', name: 'pod' }, role: 'witness' },
-    ...{ inQuorum: 'yes', ready: true, verdict: 'healthy', standing: { kind: 'learner' } },
+    schemaVersion: 2,
+    at: learner.at,
+    member: { id: 'x', name: 'pod' },
+    role: 'witness',
+    inQuorum: 'yes',
+    ready: true,
+    verdict: 'healthy',
+    standing: { kind: 'learner' },
     links: [],
     peers: [{ name: 'somebody', weight: 2 }],
   };
-  const { view, codes } = evaluateWithPeers(own, peersOf([newer, leader]));
+  const { view, codes } = evaluateWithPeers(own, keyByPeer([newer, leader]));
   assert.deepEqual(codes, []);
   assert.deepEqual(view.mismatches, []);
   assert.deepEqual(view.leaders, ['10.96.7.10']);
   const member = view.members.find(({ name }) => name === '10.96.6.11');
   assert.deepEqual(member?.report, {
-    ...{ schema: 'other', role: 'unknown', inQuorum: null, ready: true, verdict: 'healthy' },
-    ...{ votes: null, size: null },
+    schema: 'other',
+    role: 'unknown',
+    inQuorum: null,
+    ready: true,
+    verdict: 'healthy',
+    votes: null,
+    size: null,
+    fault: null,
+    voters: null,
   });
-  assert.ok(sightsOf(view).includes('election unknown,up'));
+  assert.ok(listLinkStates(view).includes('election unknown,up'));
   assert.ok(view.links.every(({ oneSided }) => !oneSided));
   const answers = new Map(
-    [...peersOf([newer, leader])].map(([name, one]) => [name, answerWith(one)]),
+    [...keyByPeer([newer, leader])].map(([name, one]) => [name, answerWith(one)]),
   );
   const document = buildDocument({ own, answers, profile: zookeeper, observers: new Set() });
   const text = formatEnsembleTable(document, { colour: false, width: 100 });
-  assert.match(text, /^10\.96\.6\.11: its probe is of another release; /m);
+  assert.match(text, /^10\.96\.6\.11: .*different release/m);
 });
 
 test('a leader with another schema version is not a duplicate leader', async () => {

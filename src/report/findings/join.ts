@@ -161,7 +161,7 @@ export function describeJoinFailure(evaluation: Evaluation): FindingDraft | null
     ],
     cause: isConnected
       ? `This member reaches the leader but does not finish syncing with it. Common reasons are a full or stalled disk, a data directory that is damaged or has a newer epoch than the leader, a snapshot transfer that times out, and a transaction that exceeds this server's size limit.${loop === undefined ? ' A firewall may also reject connections to the quorum port.' : ''}${meshNote}`
-      : `The leader's probe responds, but the servers have no connection. Suspect the TLS or SASL settings, the server ID (such as myid), an outdated address or member list, or a firewall that rejects the peer ports.${meshNote}`,
+      : `The leader's probe responds, but the servers have no connection. Suspect the TLS or SASL settings, the server ID (such as myid), an outdated address or member list, or a firewall that rejects the peer ports. After a network fault, the server may also just be waiting for its next attempt.${meshNote}`,
     remedy: `Read this server's log (kubectl logs, or quorum-probe diagnose)${isConnected ? ' and check the free space and latency of its disk' : " and compare its settings with the leader's"}. Do not restart the other members, because the quorum depends on them.`,
   };
 }

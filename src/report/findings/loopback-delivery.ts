@@ -4,7 +4,7 @@ import { formatNames } from '../../model/lists.ts';
 import { listPeerPorts } from '../../model/profile.ts';
 import type { Counters } from '../../model/report.ts';
 import { isLoopback, isWildcard, type Socket } from '../../model/socket.ts';
-import { getConditionAge } from '../../quorum/conditions.ts';
+import { type Condition, getConditionAge, hasLasted, isOneShot } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { formatEndpoint, formatEvidence, formatSentence, formatSockets } from '../format.ts';
 import type { Explanation, FindingDraft } from './finding.ts';
@@ -14,6 +14,8 @@ import { adviseExcludingPorts } from './mesh-remedies.ts';
 /** A one-shot scan needs at least this number and share of failed connection attempts. */
 const MIN_FAILED_ATTEMPTS = 3;
 const MIN_FAILED_RATIO = 0.2;
+/** Captures of this fault have about two resets per failed attempt. A healthy startup had eleven. */
+const MAX_RESETS_PER_FAILURE = 3;
 /** A healthy election leaves one or two closed connections per pair, so more are required. */
 const MIN_CLOSED_ATTEMPTS = 3;
 
@@ -170,37 +172,38 @@ function listAllRemedies({ settings: { profile } }: Evaluation): string {
   return `Upgrade Istiod to Istio 1.10 or later and remove the setting that restores the old delivery. Or let the server listen on all addresses (${profile.advice.listenEverywhere}). Or ${adviseExcludingPorts(listPeerPorts(profile))}.`;
 }
 
-/**
- * Returns evidence that the proxy's connection attempts are being reset, or `null` if there is
- * none.
- */
+/** Returns evidence that the proxy's connection attempts are being reset, or `null` if there is none. */
 function findResetEvidence(evaluation: Evaluation): string[] | null {
+  const { history, quorumStatus, settings } = evaluation;
   const { counters } = evaluation.observation;
-  const { nowMs, persistMs } = evaluation.history;
-  // Some attempts fail during every startup, so the failures must persist.
-  const { sinceMs } = getConditionAge(evaluation.history, `role ${evaluation.quorumStatus.role}`);
-  // The totals since the pod started are meaningful only if no peer connection has ever worked.
-  const usesTotals = persistMs === 0 || (!evaluation.history.everLinked && !isStarting(evaluation));
-  if (!usesTotals && nowMs - sinceMs < persistMs) return null;
-  if (counters.attemptFails === null || counters.outRsts === null) {
+  const { attemptFails, outRsts } = counters;
+  const role: Condition = `role ${quorumStatus.role}`;
+  // Some attempts fail during every startup and election, so weak evidence must persist.
+  const hasPersisted = hasLasted(history, role, history.persistMs);
+  if (attemptFails === null || outRsts === null) {
     // Pasted listings have no counters. The fault is then suspected if the proxy closed the
     // server's connections, or if the user passed --mesh.
     const closed = findClosedAttempts(evaluation);
-    if (closed.length > 0) return ['no counters in this input', ...closed];
-    return evaluation.settings.mesh === 'auto' ? null : ['no counters in this input'];
+    const isSuspected = closed.length > 0 || settings.mesh !== 'auto';
+    return hasPersisted && isSuspected ? ['no counters in this input', ...closed] : null;
   }
-  if (!usesTotals) return findRisingCounters(evaluation, counters, sinceMs);
   const opens = counters.activeOpens ?? 0;
-  const manyFailed =
-    counters.attemptFails >= MIN_FAILED_ATTEMPTS &&
-    counters.attemptFails >= opens * MIN_FAILED_RATIO;
-  if (!manyFailed || counters.outRsts < counters.attemptFails)
-    return nowMs - sinceMs < persistMs
-      ? null
-      : findRisingCounters(evaluation, counters, persistMs === 0 ? 0 : sinceMs);
-  return [
-    `${counters.attemptFails} of ${opens} connection attempts failed (AttemptFails), ${counters.outRsts} resets were sent (OutRsts) since the pod started`,
-  ];
+  const haveManyFailed =
+    attemptFails >= Math.max(MIN_FAILED_ATTEMPTS, opens * MIN_FAILED_RATIO) &&
+    outRsts >= attemptFails;
+  // A running probe trusts the pod's lifetime totals only if no peer connection has ever worked.
+  const areTotalsConclusive =
+    !history.everLinked &&
+    !isStarting(evaluation) &&
+    outRsts <= attemptFails * MAX_RESETS_PER_FAILURE;
+  if (haveManyFailed && (isOneShot(history) || areTotalsConclusive)) {
+    return [
+      `${attemptFails} of ${opens} connection attempts failed (AttemptFails), ${outRsts} resets were sent (OutRsts) since the pod started`,
+    ];
+  }
+  return hasPersisted
+    ? findRisingCounters(evaluation, counters, getConditionAge(history, role).sinceMs)
+    : null;
 }
 
 /** Returns evidence that the proxy accepted and then closed every connection to a peer. */

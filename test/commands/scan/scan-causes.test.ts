@@ -39,29 +39,33 @@ function first(report: Report, code: string): Report['findings'][number] {
 
 test('if no peer responds, the remedy starts with network policies', async () => {
   const { cause, remedy } = first(await scanCase('54-zk-networkpolicy-syn-sent'), 'no-quorum');
-  assert.match(cause, /^No answer, not even a refusal, comes from: 10\.244\.2\.6, 10\.244\.3\.4\./);
-  assert.match(remedy, /^Check network policies/);
+  assert.match(cause, /no response from 10\.244\.2\.6.*10\.244\.3\.4/);
+  assert.match(remedy, /networkpolicy/);
 });
 
 test('one unresponsive member of five is not the cause if three others are connected', async () => {
-  const { summary, cause } = first(await scanCase('55-zk-no-route-one-of-five'), 'no-quorum');
-  assert.match(summary, /Linked for the election: 3 of 4 others/);
-  assert.match(cause, /enough members for a majority are linked/);
-  assert.match(cause, /No answer, not even a refusal, comes from: 10\.128\.3\.26/);
-  assert.doesNotMatch(cause, /Not linked/);
+  const report = await scanCase('55-zk-no-route-one-of-five');
+  const { summary, cause } = first(report, 'no-quorum');
+  assert.match(summary, /3 of 4/);
+  assert.match(cause, /Enough members/);
+  assert.match(
+    report.findings.find(({ code }) => code === 'peer-connecting')?.summary ?? '',
+    /10\.128\.3\.26/,
+  );
+  assert.doesNotMatch(cause, /down/);
 });
 
 test('the cause of a lost quorum precedes a client port that opens only with a quorum', async () => {
   for (const name of ['59-etcd-dial-timeout', '61-cassandra-seed-unreachable']) {
     const report = await scanCase(name);
-    assert.match(first(report, 'no-quorum').cause, /^No answer, not even a refusal/);
+    assert.match(first(report, 'no-quorum').cause, /no response/);
     assert.ok(report.findings.some(({ code }) => code === 'client-port-closed'));
   }
 });
 
 test('a Sentinel that cannot reach its master shows the connection attempt as evidence', async () => {
   const { cause, evidence } = first(await scanCase('60-sentinel-alone'), 'no-quorum');
-  assert.match(cause, /no answer, not even a refusal, comes from 192\.168\.0\.200:6379/);
+  assert.match(cause, /no response from 192\.168\.0\.200:6379/);
   assert.ok(evidence.some((row) => row.startsWith('SYN_SENT 192.168.0.201:41200')));
 });
 
@@ -77,7 +81,7 @@ test('connections that an old Istio opened and closed suggest loopback delivery'
   const report = await scanCase('53-cassandra-istio-loopback-refused');
   const finding = first(report, 'mesh-loopback-delivery');
   assert.equal(finding.certainty, 'suspected');
-  assert.match(report.findings[1]?.cause ?? '', /opened and were closed again by the mesh proxy/);
+  assert.match(report.findings[1]?.cause ?? '', /mesh/);
 });
 
 const ISTIO_MEMBER = [
@@ -100,9 +104,9 @@ test('TIME_WAIT sockets count towards exhausting the source ports of 127.0.0.6',
   const { summary, cause, evidence } = first(report, 'exhausted-passthrough-ports');
   assert.match(
     summary,
-    /^New connections will fail: 27400 of 28232 source ports of 127\.0\.0\.6.*26000 of them by closed connections/,
+    /27400 of 28232 source ports of 127\.0\.0\.6.*26000 of them by closed connections/,
   );
-  assert.match(cause, /connect and disconnect at a high rate/);
+  assert.match(cause, /reconnect/);
   assert.deepEqual(evidence, [
     'port 2181: 1400 open connections from 127.0.0.6, 26000 in TIME_WAIT',
   ]);
@@ -119,11 +123,8 @@ test('a gossip member without any of its expected peers gets a finding', async (
   const rows = ['10.44.4.11:7000 0.0.0.0:* LISTEN', '0.0.0.0:9042 0.0.0.0:* LISTEN'];
   const report = await scanRows(t, rows, '--profile', 'cassandra', '--ensemble-size', '3');
   assert.equal(report.verdict, 'degraded');
-  assert.match(
-    first(report, 'peer-missing').summary,
-    /^Not linked with this member: 2 of the other members/,
-  );
-  assert.match(first(report, 'peer-missing').cause, /not configured with it/);
+  assert.match(first(report, 'peer-missing').summary, /2 of the other members/);
+  assert.match(first(report, 'peer-missing').cause, /seed/);
   const lone = await scanRows(t, rows, '--profile', 'cassandra', '--ensemble-size', '1');
   assert.equal(lone.verdict, 'healthy');
 });

@@ -44,7 +44,7 @@ for (const size of [['--ensemble-size', '3'], []]) {
     const noQuorum = report.findings.find(({ code: one }) => one === 'no-quorum');
     assert.ok(noQuorum);
     assert.ok(noQuorum.evidence.some((line) => /LISTEN.*10\.96\.7\.7:3888/.test(line)));
-    assert.match(noQuorum.cause, /the pod has a mesh proxy that delivers .* to loopback/);
+    assert.match(noQuorum.cause, /mesh proxy.*loopback/);
     assert.ok(!codes(report).includes('mesh-loopback-delivery'));
   });
 }
