@@ -14,7 +14,7 @@ const RECOVERY_TIMEOUT_MS = 90_000;
 /** Long enough that a probe that stays unready after a recovery counts as a lasting error. */
 const READY_TIMEOUT_MS = (MAX_WRONG_SECONDS + 3) * 1000;
 /** After an approved stop, the remaining members get this long to elect a leader and commit. */
-const FAILOVER_TIMEOUT_MS = 30_000;
+const FAILOVER_TIMEOUT_MS = MAX_WRONG_SECONDS * 1000;
 const POLL_MS = 200;
 
 /** Runs one scenario's ensemble, and records what is needed to score it. */

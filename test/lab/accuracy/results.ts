@@ -25,6 +25,8 @@ export interface PhaseResult {
   readonly detection: Readonly<Record<ProbeName, Detection>> | null;
   /** For each other member whose writes were interrupted: how late its gated probe was ready again. */
   readonly readyDelaysSeconds: readonly number[];
+  /** The distinct ways in which a report contradicted itself. */
+  readonly contradictions: readonly string[];
   readonly timeline: string;
 }
 
@@ -56,12 +58,22 @@ export interface ScenarioResult {
   readonly error: string | null;
 }
 
+const LOST_QUORUM_CODES = new Set([
+  'no-quorum',
+  'leader-without-quorum',
+  'cannot-join-leader',
+  'isolated',
+]);
+
 export function scorePhase(phase: Phase, samplers: readonly Sampler[]): PhaseResult {
   const victim = samplers.find(({ member }) => member === phase.victim);
   const rejectsWork = phase.rejectsWork ?? false;
   const histories = rejectsWork
     ? samplers.map(({ checks }) => ({ checks, writes: [{ atMs: 0, value: true }] }))
     : samplers;
+  const reports = samplers
+    .flatMap((sampler) => Object.values(sampler.reports).flat())
+    .filter(({ atMs }) => atMs >= phase.startMs && atMs < phase.endMs);
   return {
     label: phase.label ?? '',
     rejectsWork,
@@ -77,8 +89,31 @@ export function scorePhase(phase: Phase, samplers: readonly Sampler[]): PhaseRes
     readyDelaysSeconds: samplers
       .filter((sampler) => sampler !== victim)
       .flatMap((sampler) => measureReadyDelay(sampler, 'gated', getFaultInterval(phase)) ?? []),
+    contradictions: [...new Set(reports.flatMap(({ value }) => findContradictions(value)))],
     timeline: drawPhase(phase, samplers),
   };
+}
+
+function findContradictions({
+  ready,
+  bootstrap,
+  inQuorum,
+  quorum,
+  ensemble,
+  findings,
+}: Report): string[] {
+  const codes = findings.map(({ code }) => code);
+  const voters = ensemble?.inQuorum ?? null;
+  const isReady = ready && !bootstrap;
+  const contradictions = {
+    'ready, but not in the quorum': isReady && inQuorum === false,
+    'ready, but a finding reports a lost quorum':
+      isReady && codes.some((code) => LOST_QUORUM_CODES.has(code)),
+    'ready, but the ensemble has no quorum': isReady && (ensemble?.spare ?? 0) < 0,
+    'the vote count differs from the ensemble summary':
+      inQuorum && quorum.votes !== null && voters !== null && quorum.votes !== voters,
+  };
+  return Object.entries(contradictions).flatMap(([text, applies]) => (applies ? text : []));
 }
 
 function getFaultInterval({ startMs, seconds }: Phase): Interval {

@@ -4,7 +4,7 @@ import type { PhaseResult, ScenarioResult, StopResult } from './results.ts';
 import { hasLastingError, MAX_WRONG_SECONDS } from './score.ts';
 import { PROBES, type ProbeName } from './types.ts';
 
-/** Lists a probe's lasting wrong verdicts, unsafe approved stops, and incomplete scenarios. */
+/** Lists lasting wrong verdicts, contradictions, unsafe approved stops and incomplete scenarios. */
 export function listFailures(
   results: readonly ScenarioResult[],
   probe: ProbeName = 'gated',
@@ -18,6 +18,9 @@ export function listFailures(
       const verdict = ready > unready ? `ready for ${ready}` : `unready for ${unready}`;
       return `${formatName(result, label)}: the ${probe} probe was falsely ${verdict} s`;
     }),
+    ...result.phases.flatMap(({ label, contradictions }) =>
+      contradictions.map((text) => `${formatName(result, label)}: contradictory report: ${text}`),
+    ),
     ...result.stops
       .filter(({ outcome }) => outcome === 'quorum-lost')
       .map(

@@ -11,7 +11,7 @@ import {
 } from '../network.ts';
 import type { Lab, Scenario } from '../types.ts';
 import { startEnsemble, useConfigFile } from './ensemble.ts';
-import { NETWORK_CAUSES } from './random.ts';
+import { blockPort, NETWORK_CAUSES } from './random.ts';
 
 export const NETWORK_SCENARIOS: Readonly<Record<string, Scenario>> = {
   async ipv6(lab) {
@@ -41,8 +41,16 @@ export const NETWORK_SCENARIOS: Readonly<Record<string, Scenario>> = {
     });
     await lab.recover({ repair: false });
   },
-  'policy-4888': (lab) => blockPorts(lab, [AGENT_PORT]),
-  'policy-4888-2181': (lab) => blockPorts(lab, [AGENT_PORT, PORTS.client]),
+  async 'election-port'(lab) {
+    const { leader, follower } = await startEnsemble(lab);
+    await blockPort(follower, PORTS.election);
+    await lab.observe({ seconds: 18, victim: follower });
+    // The two followers could not elect a new leader.
+    await lab.stopFirstAllowed([leader]);
+    await lab.recover();
+  },
+  'policy-4888': (lab) => applyPolicy(lab, [AGENT_PORT]),
+  'policy-4888-2181': (lab) => applyPolicy(lab, [AGENT_PORT, PORTS.client]),
   async 'no-whitelist'(lab) {
     await startEnsemble(lab, { configuration: ['4lw.commands.whitelist=ruok'] });
     await lab.observe({ seconds: 18 });
@@ -50,7 +58,7 @@ export const NETWORK_SCENARIOS: Readonly<Record<string, Scenario>> = {
 };
 
 /** Imitates a NetworkPolicy. Some network plugins also apply a new policy to open connections. */
-async function blockPorts(lab: Lab, ports: readonly number[]): Promise<void> {
+async function applyPolicy(lab: Lab, ports: readonly number[]): Promise<void> {
   await startEnsemble(lab);
   for (const [label, match] of Object.entries({
     'new connections': '-p tcp --syn',

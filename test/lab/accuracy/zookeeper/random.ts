@@ -84,7 +84,7 @@ const FAULTS: readonly Fault[] = [
   },
 ];
 
-async function blockPort(victim: ZooKeeperMember, port: number): Promise<void> {
+export async function blockPort(victim: ZooKeeperMember, port: number): Promise<void> {
   for (const side of ['--sport', '--dport'])
     await filterPodTraffic(victim, `-p tcp ${side} ${port} -j DROP`);
 }
