@@ -45,6 +45,7 @@ export const FINDING_CODES = [
   { code: 'client-connection-limit', severity: 'warning' },
   { code: 'server-login-rejected', severity: 'warning' },
   { code: 'srvr-disagrees', severity: 'warning' },
+  { code: 'client-port-loopback', severity: 'warning' },
   { code: 'mixed-owners', severity: 'warning' },
   { code: 'members-unmatched', severity: 'warning' },
   { code: 'member-list-mismatch', severity: 'warning' },

@@ -48,7 +48,7 @@ export function createMember(
     sockets.set(role, tracked.add(socket));
     socket.on('error', () => socket.destroy());
     socket.on('close', () => tracked.delete(socket));
-    socket.resume();
+    socket.setKeepAlive(true).resume();
   }
 
   async function listen(role: Role, onLink: (socket: Socket) => void): Promise<void> {

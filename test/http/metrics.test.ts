@@ -5,6 +5,8 @@ import { test } from 'node:test';
 import { SCAN_ERRORS } from '../../src/model/agent-view.ts';
 import { FINDING_CODES, FINDING_SEVERITIES } from '../../src/model/findings.ts';
 import { TCP_STATES } from '../../src/model/socket.ts';
+import { zookeeper } from '../../src/profiles/zookeeper.ts';
+import { listCheckNames } from '../../src/report/checks.ts';
 import { skipWithout, toolPath } from '../support/tools.ts';
 import { formatSeriesKey, parseExposition } from './metrics/parse.ts';
 import { connectRawClient, formatRequest, type RawClient } from './raw-client.ts';
@@ -115,17 +117,20 @@ test('unknown values before the first scan are not reported as 0', async (t) => 
   assert.equal(values.get('quorum_probe_last_scan_timestamp_seconds'), '0');
 });
 
-test('a ZooKeeper of three takes no more than 310 series, the same in every state, and 10 more for each further member', async (t) => {
+test('the number of series does not depend on the state and stays within the documented limit', async (t) => {
+  const ports = zookeeper.ports.flatMap(({ role, ports }) => ports.map((port) => ({ port, role })));
   const seriesWith = async (peers: readonly string[]): Promise<number> => {
     const view = createFakeView();
-    const { get } = await serve(t, view, { watched: { ...WATCHED, peers } });
+    const { get } = await serve(t, view, {
+      watched: { ports, checks: listCheckNames(zookeeper), peers },
+    });
     const leader = parseExposition((await get('/metrics')).body).map(formatSeriesKey);
     view.current = createLookingReport();
     assert.deepEqual(parseExposition((await get('/metrics')).body).map(formatSeriesKey), leader);
     return leader.length;
   };
   const three = await seriesWith(PEERS.slice(0, 2));
-  assert.ok(three <= 310, `${three} series`);
+  assert.ok(three <= 380, `${three} series`);
   assert.equal(await seriesWith(PEERS.slice(0, 4)), three + 2 * 10);
 });
 

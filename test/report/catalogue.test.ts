@@ -223,6 +223,7 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'peer-port-closed': () => once([listens('*:2181')]),
   'mesh-loopback-delivery': () => captured('loopback-podip/16s', 1),
   'mesh-refuses-peers': () => istio('excluded-inbound-only', 0),
+  'client-port-loopback': () => once([listens('127.0.0.1:2181'), listens('*:3888')]),
   'loopback-only-listener': () => once([listens('*:2181'), listens('127.0.0.1:3888')]),
   'exhausted-passthrough-ports': () => once([...MESHED, ...passthroughClients(25_500)]),
   isolated: () => once(LEARNER, { asked: peers([silent(0, 2), silent(0, 2)]) }),

@@ -3,6 +3,7 @@ import type { ScanCommand } from '../../config/settings.ts';
 import type { Observation } from '../../model/observation.ts';
 import {
   type Coverage,
+  isLoopback,
   isPassthroughSource,
   type Socket,
   type SocketTable,
@@ -11,9 +12,9 @@ import { parseCounters } from '../../sockets/counters.ts';
 import type { WatchedPorts } from '../../sockets/table.ts';
 import { createTableBuilder } from '../../sockets/table-builder.ts';
 import { decodeText } from '../../util/regular-file.ts';
-import { isForwarded } from './listings/contradictions.ts';
 import { computeCoverage } from './listings/coverage.ts';
 import { explainUnsupportedInput } from './listings/formats.ts';
+import { isForwarded } from './listings/host-setups.ts';
 import { groupByHost, type HostListing } from './listings/hosts.ts';
 import { detectBinaryFormat } from './listings/lines.ts';
 import { parseListing } from './listings/listing.ts';
@@ -77,7 +78,7 @@ function explainEmptyListing(hosts: readonly HostListing[], text: string): strin
 
 function observe(
   host: HostListing,
-  { evaluation: judge, podAddresses }: ScanCommand,
+  { evaluation: judge, podAddresses, listen }: ScanCommand,
   startMs: number,
 ): Observation {
   const watched = getWatchedPorts(judge.profile);
@@ -87,7 +88,9 @@ function observe(
   const at = new Date().toISOString();
   return {
     ...EMPTY_CONTEXT,
-    podAddresses,
+    podAddresses:
+      podAddresses ??
+      (reading.gaps.has('several-members') ? findLoopbackAddresses(host, watched) : null),
     nowMs: startMs,
     at,
     table,
@@ -99,7 +102,7 @@ function observe(
       source: 'listing',
       durationMs: performance.now() - startMs,
       truncated: reading.gaps.has('cut'),
-      listing: buildListingReport(host, reading, judge.profile),
+      listing: buildListingReport(host, reading, judge.profile, listen.port),
     },
   };
 }
@@ -137,4 +140,15 @@ export function buildHostTable(
     // If the row limit truncated the table, that takes precedence over the coverage of the listing.
     coverage: table.coverage.kind === 'whole' ? coverage : table.coverage,
   };
+}
+
+/**
+ * Members that share a host reach each other through loopback. If all peer listeners are on loopback,
+ * their addresses count as the member's own, so that the listeners are not reported as unreachable.
+ */
+function findLoopbackAddresses({ sockets }: HostListing, watched: WatchedPorts): string[] | null {
+  const addresses = sockets
+    .filter(({ state, local }) => state === 'listen' && watched.peer.includes(local.port))
+    .map(({ local }) => local.address);
+  return addresses.length > 0 && addresses.every(isLoopback) ? [...new Set(addresses)] : null;
 }

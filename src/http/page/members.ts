@@ -2,18 +2,8 @@ import type { EnsembleMember } from '../../model/ensemble.ts';
 import { createNameShortener, type NameShortener } from '../../model/format.ts';
 import type { PeerReport, Report } from '../../model/report.ts';
 import { formatRole } from '../../model/vocabulary.ts';
-import { getMemberStatus, type MemberStatus } from './timeline.ts';
+import { type DisplayedVoterState, getVoterState } from './timeline.ts';
 import type { PageState } from './view.ts';
-
-export const STATUS_LABELS: Readonly<Record<MemberStatus, string>> = {
-  ready: 'ready',
-  settling: 'settling',
-  unknown: 'unknown',
-  unreported: 'no report',
-  syncing: 'syncing',
-  out: 'not ready',
-  absent: 'absent',
-};
 
 /** A member of the ensemble, with the labels that all sections of the page use for it. */
 export interface DisplayedMember extends EnsembleMember {
@@ -22,7 +12,7 @@ export interface DisplayedMember extends EnsembleMember {
   /** The member's role, or an empty string if it is unknown or the server is not running. */
   readonly roleLabel: string;
   /** Whether the member contributes to the quorum. The value is both a label and a CSS class. */
-  readonly state: string;
+  readonly state: DisplayedVoterState;
   readonly isFaulty: boolean;
 }
 
@@ -38,14 +28,15 @@ export function listMembers(
   const leaders = findLeaders(state);
   const members = state.ensemble.members.map((member): DisplayedMember => {
     const isLeader = leaders.includes(member.name);
-    const memberState = getMemberStatus(member, state.report.ensemble);
+    const memberState =
+      getVoterState(state.report.ensemble, member.name) ?? getObserverState(member);
     return {
       ...member,
       shortName: formatName(member.name),
       isLeader,
       roleLabel: isLeader ? 'leader' : describeRole(member),
       state: memberState,
-      isFaulty: memberState === 'out' || memberState === 'absent' || memberState === 'syncing',
+      isFaulty: memberState !== 'working' && memberState !== 'unknown',
     };
   });
   const rank = ({ self, isLeader, isFaulty }: DisplayedMember) =>
@@ -54,6 +45,11 @@ export function listMembers(
     .sort((a, b) => rank(b) - rank(a))
     .slice(0, limit)
     .sort((a, b) => compareNames(a.shortName, b.shortName));
+}
+
+function getObserverState({ report }: EnsembleMember): DisplayedVoterState {
+  if (report === null || report.inQuorum === null) return 'unknown';
+  return report.inQuorum ? 'working' : 'out';
 }
 
 function describeRole({ voter, report }: EnsembleMember): string {

@@ -1,4 +1,5 @@
 import type { EnsembleMember } from '../../model/ensemble.ts';
+import type { Report } from '../../model/report.ts';
 import { renderCommand } from './components.ts';
 import { type Markup, markup } from './markup.ts';
 
@@ -12,11 +13,34 @@ export function parsePodName(host: string): string | null {
 }
 
 /** Returns the namespace in `POD.SERVICE.NAMESPACE[.svc…]` or `SERVICE.NAMESPACE.svc…`, or `null`. */
-export function parseNamespace(host: string): string | null {
+function parseNamespace(host: string): string | null {
   const labels = host.split('.');
   const svcIndex = labels.indexOf('svc', 2);
   const namespace = svcIndex === -1 && labels.length === 3 ? labels[2] : labels[svcIndex - 1];
   return namespace !== undefined && DNS_LABEL.test(namespace) ? namespace : null;
+}
+
+/** Returns this pod's namespace if all members' DNS names agree on it, or else `null`. */
+export function findNamespace({ member, peers }: Report): string | null {
+  const [namespace = null, another] = new Set(
+    [member, ...peers].flatMap(({ name }) => parseNamespace(name) ?? []),
+  );
+  return another === undefined ? namespace : null;
+}
+
+/** Replaces the placeholder in the `kubectl exec POD` commands of a remedy with this pod's name. */
+export function fillInPodName(remedy: string, report: Report): string {
+  const pod = parsePodName(report.member.name);
+  return pod === null
+    ? remedy
+    : remedy.replaceAll(
+        'kubectl exec POD ',
+        `kubectl exec ${formatNamespaceFlag(findNamespace(report))}${pod} `,
+      );
+}
+
+function formatNamespaceFlag(namespace: string | null): string {
+  return namespace === null ? '' : `-n ${namespace} `;
 }
 
 /**
@@ -31,8 +55,8 @@ export function renderPortForwards(
     // With a Service per pod, the configured name is not the pod's name.
     const pod = parsePodName(reportedPod ?? '') ?? parsePodName(name);
     if (pod === null) return [];
-    const namespace = parseNamespace(name);
-    const command = `kubectl port-forward ${namespace === null ? '' : `-n ${namespace} `}pod/${pod} :${port}`;
+
+    const command = `kubectl port-forward ${formatNamespaceFlag(parseNamespace(name))}pod/${pod} :${port}`;
     return [markup`<p class="command">${renderCommand(command)}</p>`];
   });
 }

@@ -4,7 +4,7 @@ import type { Report } from '../../model/report.ts';
 import { COPY_BUTTON } from './components.ts';
 import { renderDocument } from './document.ts';
 import { EMPTY_MARKUP, type Markup, markup, trustMarkup } from './markup.ts';
-import { parseNamespace, parsePodName } from './pod-commands.ts';
+import { findNamespace, parsePodName } from './pod-commands.ts';
 import { type RunbookSection, readRunbookSection } from './runbook.ts';
 
 const markdown = new Marked({
@@ -65,15 +65,13 @@ function renderSection(section: RunbookSection, report: Report): Markup {
 }
 
 /** Replaces the example values of the shell variables with this pod's validated names. */
-function fillInVariables({ text }: Markup, { member, peers }: Report): Markup {
-  const pod = parsePodName(member.name);
-  const [namespace, another] = new Set(
-    [member, ...peers].flatMap(({ name }) => parseNamespace(name) ?? []),
-  );
+function fillInVariables({ text }: Markup, report: Report): Markup {
+  const pod = parsePodName(report.member.name);
+
   const values = new Map([
     ['POD', pod],
     ['ENSEMBLE', pod?.replace(/-\d+$/, '')],
-    ['NAMESPACE', another === undefined ? namespace : null],
+    ['NAMESPACE', findNamespace(report)],
   ]);
   return trustMarkup(
     text.replace(/\b([A-Z]+)=[\w-]+ */g, (example, name: string) => {

@@ -4,6 +4,7 @@ import { groupFindingsByCause, REDUCED_SEVERITIES } from '../../model/findings.t
 import type { Profile } from '../../model/profile.ts';
 import { describeReadiness } from '../../model/readiness.ts';
 import type { CheckStatus, Finding, MemberRole, Report } from '../../model/report.ts';
+import type { ServerFault } from '../../model/vocabulary.ts';
 import type { Tone } from './icons.ts';
 
 export const LINK_STATUS_LABELS: Readonly<Record<LinkStatus, string>> = {
@@ -19,7 +20,7 @@ export const LINK_STATUS_LABELS: Readonly<Record<LinkStatus, string>> = {
 export const FAULTY_LINK_STATUSES: readonly LinkStatus[] = ['missing', 'one-sided', 'troubled'];
 
 export function formatRtt(ms: number): string {
-  return `${ms.toFixed(ms < 10 ? 1 : 0)} ms`;
+  return `${ms.toFixed(ms < 10 ? 2 : 0)} ms`;
 }
 
 /** Formats a size in binary units. */
@@ -51,7 +52,16 @@ const OUT_OF_QUORUM: Readonly<Partial<Record<MemberRole, string>>> = {
   learner: 'Following, but the connection to the leader does not work',
   looking: 'Not in the quorum: looking for a leader',
   standalone: 'Running alone, outside its quorum',
-  absent: 'Not running: the server listens on none of its ports',
+  absent: 'The server is not running',
+};
+
+const FAULT_HEADLINES: Readonly<Record<ServerFault, string>> = {
+  'not-running': 'The server is not running',
+  'port-closed': 'A required port is closed or unreachable',
+  hung: 'The server is not responding',
+  syncing: 'Syncing with the leader',
+  'not-serving': 'The server is not serving requests',
+  'commits-stalled': 'Writes are not being committed',
 };
 
 /** Returns whether the last scan of the socket table succeeded. */
@@ -82,6 +92,10 @@ export function formatHeadline(report: Report): string {
       : 'Unknown: the probe cannot read the sockets';
   }
   if (report.bootstrap) return 'Ready without a quorum, so that the other pods can start';
+  const { fault } = report.quorum;
+  // A server never serves during an election, so the election is the more useful headline.
+  const isElecting = report.role === 'looking' && fault === 'not-serving';
+  if (fault !== undefined && !isElecting) return FAULT_HEADLINES[fault];
   if (report.verdict === 'broken' || report.inQuorum === false) {
     return OUT_OF_QUORUM[report.role] ?? 'Not in the quorum';
   }

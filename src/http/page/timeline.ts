@@ -4,6 +4,7 @@
  */
 import type { MemberReport, PeerResponse } from '../../model/evidence.ts';
 import type { Report } from '../../model/report.ts';
+import type { VoterState } from '../../model/vocabulary.ts';
 
 export const RETENTION_SECONDS = 30 * 60;
 /** If no report arrives for this long, the timeline shows a gap instead of the last status. */
@@ -59,6 +60,19 @@ export function sampleMembers(
   );
 }
 
+/** `absent` is the case of `out` in which the server is not running or has no connection. */
+export type DisplayedVoterState = VoterState | 'absent';
+
+/** Returns a member's state in the quorum model, or `null` if the model lists no such voter. */
+export function getVoterState(
+  { voters, troubles }: Report['ensemble'],
+  name: string,
+): DisplayedVoterState | null {
+  if (troubles.some(({ kind, members }) => kind === 'absent' && members.includes(name)))
+    return 'absent';
+  return voters.find((voter) => voter.name === name)?.state ?? null;
+}
+
 interface ReportingMember {
   readonly name: string;
   /** The report of the member's own probe, or `null` if there is none. */
@@ -66,16 +80,13 @@ interface ReportingMember {
 }
 
 /** Combines a member's own report with this probe's evaluation of the ensemble. */
-export function getMemberStatus(
+function getMemberStatus(
   { name, report }: ReportingMember,
   ensemble: Report['ensemble'],
 ): MemberStatus {
-  if (report === null) {
-    const isAbsent = ensemble.troubles.some(
-      ({ kind, members }) => kind === 'absent' && members.includes(name),
-    );
-    return isAbsent ? 'absent' : 'unreported';
-  }
+  const state = getVoterState(ensemble, name);
+  if (state === 'syncing') return state;
+  if (report === null) return state === 'absent' ? state : 'unreported';
   if (report.ready === true) return 'ready';
   if (report.verdict === 'unknown' || report.inQuorum === null) return 'unknown';
   if (report.role === 'absent') return 'absent';

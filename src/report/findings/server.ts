@@ -14,6 +14,7 @@ export const SERVER_DETECTORS: readonly Detector[] = [
   detectClosedClientPort,
   detectClosedPeerPorts,
   detectLoopbackListeners,
+  detectLoopbackClientPort,
   detectMixedOwners,
   detectForeignSockets,
   detectExpiringCertificate,
@@ -122,6 +123,32 @@ function detectLoopbackListeners({
       ? `${title} listens on loopback by default.`
       : 'The server is bound to localhost, most often because its own host name resolves to a loopback address in the pod.',
     remedy: `Bind the server to the pod address or to all addresses (${advice.listenEverywhere}).`,
+  };
+}
+
+/** Such a member keeps its vote and stays ready, but clients in other pods cannot use it. */
+function detectLoopbackClientPort({ sockets, settings, members }: Evaluation): FindingDraft | null {
+  // A mesh proxy may forward clients to loopback, unless it is known to use the pod's address.
+  if (sockets.mesh.inbound === 'loopback' || sockets.mesh.inbound === 'unknown') return null;
+  const spec = listRequiredPorts(settings.profile, members).find((port) => !isPeerPort(port));
+  const listeners = sockets.listeners.filter(({ role }) => role === spec?.role);
+  if (
+    spec === undefined ||
+    listeners.length === 0 ||
+    listeners.some(({ reach }) => reach !== 'loopback')
+  )
+    return null;
+  return {
+    code: 'client-port-loopback',
+    // A proxy container in the pod could accept the clients on another port.
+    certainty: 'suspected',
+    summary: `The ${spec.title} ${formatNames(listeners.map(({ port }) => String(port)))} is bound only to loopback, so clients in other pods cannot connect to it.`,
+    evidence: formatEvidence(listeners),
+    cause:
+      spec.defaultBind === 'loopback'
+        ? `${settings.profile.title} binds this port to loopback by default.`
+        : "The server's client address is set to localhost, or to a name that resolves to loopback.",
+    remedy: `Bind the ${spec.title} to the pod address or to all addresses. If a proxy in this pod forwards clients to it on purpose, no action is needed.`,
   };
 }
 

@@ -13,6 +13,9 @@ export interface Expectation {
   readonly exit: 0 | 1 | 2;
   /** If set, the input must be rejected with an error that matches this pattern. */
   readonly refused?: string;
+  /** Patterns that the JSON output must and must not match. */
+  readonly matches?: string;
+  readonly doesNotMatch?: string;
   readonly hosts?: readonly HostExpectation[];
 }
 
@@ -84,7 +87,7 @@ export async function checkCase(name: string): Promise<void> {
   const { code, out, error } = await scanInput(
     `${CASES}${name}/input.txt`,
     '--json',
-    ...expected.args,
+    ...expected.args.map((arg) => arg.replace('{case}', `${CASES}${name}`)),
   );
   assert.equal(code, expected.exit, error);
   if (expected.refused !== undefined) {
@@ -93,6 +96,9 @@ export async function checkCase(name: string): Promise<void> {
     return;
   }
   assert.equal(error, '');
+  if (expected.matches !== undefined) assert.match(out, new RegExp(expected.matches));
+  if (expected.doesNotMatch !== undefined)
+    assert.doesNotMatch(out, new RegExp(expected.doesNotMatch));
   const hosts = parseHostReports(out);
   assert.equal(hosts.length, expected.hosts?.length);
   for (const [at, host] of (expected.hosts ?? []).entries()) checkHost(hosts[at], host);

@@ -203,3 +203,37 @@ test('the tables list every peer and connection', () => {
   assert.equal(html.match(/scope="row"/g)?.length, peers.length + links.length);
   assert.match(html, /stalled for 12 s.*?468 B/);
 });
+
+test('a command in a remedy names this pod and has a copy button', () => {
+  const findings = [
+    createFinding('no-quorum', 'critical', { remedy: 'Run `kubectl exec POD -- id`.' }),
+  ];
+  assert.match(
+    renderSection(createPageState({ findings }), 'findings'),
+    /<code>kubectl exec -n prod zk-0 -- id<\/code> <button/,
+  );
+});
+
+test("the page shows a syncing voter and the server's status", () => {
+  const { report } = STATES.learner;
+  const state = createPageState({
+    role: 'learner',
+    verdict: 'broken',
+    ready: false,
+    inQuorum: false,
+    quorum: { ...report.quorum, fault: 'syncing' },
+    asked: {
+      ...report.asked,
+      server: {
+        state: 'not-serving',
+        reason: 'a reason',
+        warning: null,
+        role: null,
+        leader: null,
+        clusterId: null,
+      },
+    },
+  });
+  assert.match(renderSection(state, 'verdict'), /<h1>Syncing/);
+  assert.match(renderSection(state, 'graph'), /class="node syncing self".*not serving.*a reason/s);
+});

@@ -1,18 +1,17 @@
 import type { Profile } from '../../../model/profile.ts';
 import type { Coverage, CoveredPorts, Socket } from '../../../model/socket.ts';
+import { type CoverageGap, removeContradictedCoverage } from './contradictions.ts';
+import type { SocketSelection } from './filters.ts';
 import {
-  type CoverageGap,
+  findLoopbackPeerPorts,
   findNonVoterPorts,
   findPortForwarders,
   findShiftedClientPorts,
-  groupProfilePorts,
-  hasRequiredListener,
+  hasLoopbackPeers,
   hasSeveralMembers,
-  type PortGroups,
-  removeContradictedCoverage,
-} from './contradictions.ts';
-import type { SocketSelection } from './filters.ts';
+} from './host-setups.ts';
 import type { HostListing } from './hosts.ts';
+import { groupProfilePorts, hasRequiredListener, type PortGroups } from './port-groups.ts';
 import { hasRows } from './section.ts';
 import { coversPort, type SectionWithKnownSelection } from './selection.ts';
 
@@ -115,14 +114,22 @@ function isUsable(
 
 function computeStatedExtents(
   sections: readonly SectionWithKnownSelection[],
-  { all: own, roles }: PortGroups,
+  { all: own, roles, required, links }: PortGroups,
   capture: readonly number[],
   gaps: Set<CoverageGap>,
 ): Extents {
+  const server = sections
+    .flatMap(({ sockets }) => sockets)
+    .flatMap(({ state, local, owner }) =>
+      state === 'listen' && required.has(local.port) && owner.kind === 'process' ? [owner] : [],
+    )
+    .at(0);
+  // Optional ports and proxy ports may belong to other processes.
+  const getOwner = (port: number) => (required.has(port) || links.has(port) ? server : undefined);
   const shown = (listens: boolean): Set<number> => {
     const ports = new Set(
       [...own, ...capture].filter((port) =>
-        sections.some((section) => coversPort(section, port, listens)),
+        sections.some((section) => coversPort(section, port, listens, getOwner(port))),
       ),
     );
     // A user filters by the ports that are in use, so one port covers a role that has alternative
@@ -159,7 +166,9 @@ function computeAssumedExtents(
   if (!connects) gaps.add('no-connections');
   if (!listens || !connects || !hasRequiredListener(sockets, ports)) {
     gaps.add('fragment');
-    return { listeners: new Set(), connections: new Set() };
+    // Someone who pastes a loopback listener would also paste the other listeners on that port.
+    const covered = connects ? [] : findLoopbackPeerPorts(sockets, ports);
+    return { listeners: new Set(covered), connections: new Set() };
   }
   const touched = ports.all.filter((port) =>
     sockets.some(({ local, remote }) => local.port === port || remote.port === port),
@@ -191,14 +200,19 @@ function removeUncertainCoverage(
     ['unread', sections.some((one) => one.unread.some(({ reason }) => reason !== 'name')), all],
     ['parted', parted, [listeners]],
     ['forwarded', findPortForwarders(sockets, ports).length > 0, all],
-    ['several-members', hasSeveralMembers(sockets, profile, ports), [connections]],
+    [
+      'several-members',
+      hasSeveralMembers(sockets, profile, ports) || hasLoopbackPeers(sockets, ports),
+      [connections],
+    ],
   ];
   for (const [gap, applies, lost] of unsure) {
     if (!applies) continue;
     gaps.add(gap);
     for (const extent of lost) extent.clear();
   }
-  const cutPorts = sections.flatMap((section) => [...section.truncatedPorts]);
-  if (cutPorts.length > 0) gaps.add('cut');
-  for (const port of cutPorts) connections.delete(port);
+
+  const truncatedPorts = sections.flatMap((section) => [...section.truncatedPorts]);
+  if (truncatedPorts.length > 0) gaps.add('cut');
+  for (const port of truncatedPorts) connections.delete(port);
 }

@@ -1,24 +1,25 @@
+import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../../../links/mesh.ts';
 import { findMostFrequent } from '../../../model/collections.ts';
 import { isPeerPort, type Profile } from '../../../model/profile.ts';
 import type { ListingReport } from '../../../model/report.ts';
 import type { Coverage } from '../../../model/socket.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
-import {
-  type CoverageGap,
-  findPortForwarders,
-  findShiftedClientPorts,
-  groupProfilePorts,
-} from './contradictions.ts';
+import { type CoverageGap } from './contradictions.ts';
 import type { ListingCoverage } from './coverage.ts';
 import { type ListingTool, SUPPORTED_FORMATS } from './formats.ts';
+import { findPortForwarders, findShiftedClientPorts } from './host-setups.ts';
 import type { HostListing } from './hosts.ts';
+import { groupProfilePorts } from './port-groups.ts';
 import { hasRows } from './section.ts';
+
+const FIRST_UNPRIVILEGED_PORT = 1024;
 
 /** Builds the part of the report that describes a host's listing and its gaps. */
 export function buildListingReport(
   host: HostListing,
   { coverage, gaps, filtered }: ListingCoverage,
   profile: Profile,
+  probePort: number,
 ): ListingReport {
   const unread = host.sections.flatMap((section) => section.unread);
   const tools = [...new Set(host.sections.flatMap((section) => [...section.tools]))];
@@ -33,7 +34,7 @@ export function buildListingReport(
     host.earlier > 0 &&
       'The text lists this host more than once. Only the last listing is evaluated.',
     ...describeGaps(host, gaps, profile, filtered),
-    offPorts && describeUnmatchedPorts(host, profile),
+    offPorts && describeUnmatchedPorts(host, profile, probePort),
     isAssumed &&
       `The text does not include the command, so the listing is assumed to be complete for ports ${formatList(ports)}.`,
     run !== null &&
@@ -52,9 +53,19 @@ export function buildListingReport(
 /**
  * Explains that no row uses a profile port, and suggests the most frequent port as the peer port.
  */
-function describeUnmatchedPorts({ sockets }: HostListing, profile: Profile): string {
-  const ports = sockets.flatMap(({ local, remote }) => [...new Set([local.port, remote.port])]);
-  const [shared, another] = findMostFrequent(ports.filter((one) => one !== 0));
+function describeUnmatchedPorts(
+  { sockets }: HostListing,
+  profile: Profile,
+  probePort: number,
+): string {
+  // The probe, a mesh proxy and system services such as SSH keep running while the server is down.
+  const unrelated = [probePort, ...CAPTURE_PORTS, ...MESH_MARKER_PORTS];
+  const isCandidate = (port: number) =>
+    port >= FIRST_UNPRIVILEGED_PORT && !unrelated.includes(port);
+  const ports = sockets
+    .filter(({ local, remote }) => isCandidate(local.port) && isCandidate(remote.port))
+    .flatMap(({ local, remote }) => [...new Set([local.port, remote.port])]);
+  const [shared, another] = findMostFrequent(ports);
   const role = profile.ports.find(isPeerPort)?.role ?? 'ROLE';
   const port = another === undefined ? 'PORT' : shared;
   const own = formatList(groupProfilePorts(profile).all);

@@ -6,6 +6,11 @@ const LOCAL_ADDRESS = '198.51.100.7';
 const REMOTE_ADDRESS = '203.0.113.9';
 const EPHEMERAL_PORT = 40_001;
 
+export interface SampleProcess {
+  readonly program: string;
+  readonly pid: number;
+}
+
 type Endpoints = Pick<FilterInput, 'local' | 'remote'>;
 
 /**
@@ -14,7 +19,7 @@ type Endpoints = Pick<FilterInput, 'local' | 'remote'>;
  */
 export function createSampleRows(
   tool: ListingTool,
-  { port, listens, program }: { port: number; listens: boolean; program: string },
+  { port, listens, process }: { port: number; listens: boolean; process: SampleProcess },
 ): readonly FilterInput[] {
   const connect = (localPort: number, remotePort: number): Endpoints => ({
     local: { address: LOCAL_ADDRESS, port: localPort },
@@ -28,11 +33,15 @@ export function createSampleRows(
     ? ['0.0.0.0', '::', LOCAL_ADDRESS].map(listen)
     : [connect(port, EPHEMERAL_PORT), connect(EPHEMERAL_PORT, port)];
   return sockets.flatMap((socket) =>
-    formatRows(tool, socket, program).map((text) => ({ ...socket, text })),
+    formatRows(tool, socket, process).map((text) => ({ ...socket, text })),
   );
 }
 
-function formatRows(tool: ListingTool, { local, remote }: Endpoints, program: string): string[] {
+function formatRows(
+  tool: ListingTool,
+  { local, remote }: Endpoints,
+  { program, pid }: SampleProcess,
+): string[] {
   const listens = remote.port === 0;
   const state = listens ? 'LISTEN' : 'ESTABLISHED';
   const [from, to] = [formatEndpoint(tool, local), formatEndpoint(tool, remote)];
@@ -40,16 +49,20 @@ function formatRows(tool: ListingTool, { local, remote }: Endpoints, program: st
     case 'netstat':
     case 'columns':
       // A dual-stack server's rows start with tcp6.
-      return ['tcp', 'tcp6'].map((family) => `${family} 0 0 ${from} ${to} ${state} 1/${program}`);
+      return ['tcp', 'tcp6'].map(
+        (family) => `${family} 0 0 ${from} ${to} ${state} ${pid}/${program}`,
+      );
     case 'bsd-netstat':
       return [`tcp4 0 0 ${from} ${to} ${state}`];
     case 'windows-netstat':
-      return [`  TCP ${from} ${to} ${listens ? 'LISTENING' : state} 1`];
+      return [`  TCP ${from} ${to} ${listens ? 'LISTENING' : state} ${pid}`];
     case 'ss':
-      return [`${listens ? state : 'ESTAB'} 0 50 ${from} ${to} users:(("${program}",pid=1,fd=2))`];
+      return [
+        `${listens ? state : 'ESTAB'} 0 50 ${from} ${to} users:(("${program}",pid=${pid},fd=2))`,
+      ];
     case 'lsof':
       return [
-        `${program} 1 root 23u IPv4 23787 0t0 TCP ${from}${listens ? '' : `->${to}`} (${state})`,
+        `${program} ${pid} root 23u IPv4 23787 0t0 TCP ${from}${listens ? '' : `->${to}`} (${state})`,
       ];
     case 'proc':
       return [

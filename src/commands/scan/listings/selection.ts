@@ -1,5 +1,5 @@
 import type { SocketSelection } from './filters.ts';
-import { createSampleRows } from './sample-rows.ts';
+import { createSampleRows, type SampleProcess } from './sample-rows.ts';
 import { hasRows, type ListingSection } from './section.ts';
 
 /**
@@ -35,11 +35,15 @@ function inferSelection(section: ListingSection): SocketSelection | null {
 /** Maximum number of program names against which filters are tested. */
 const MAX_PROGRAMS = 6;
 
-/** Returns whether the section would include every listener (or every connection) on the port. */
+/**
+ * Returns whether the section would include every listener (or every connection) on the port.
+ * `server` is the process that would own them, if it is known. This supports filters like `grep PID`.
+ */
 export function coversPort(
   { selection, sockets, tools, command }: SectionWithKnownSelection,
   port: number,
   listens: boolean,
+  server: SampleProcess | undefined,
 ): boolean {
   if (!(listens ? selection.listeners : selection.connections)) return false;
   if (selection.filters.length === 0) return true;
@@ -47,9 +51,10 @@ export function coversPort(
     sockets.flatMap(({ owner }) => (owner.kind === 'process' ? [owner.program] : [])),
   );
   const [tool = command?.tool ?? 'netstat'] = tools;
-  const tried = ['-', ...programs].slice(0, MAX_PROGRAMS);
-  return tried.some((program) =>
-    createSampleRows(tool, { port, listens, program }).every((row) =>
+  const tried = ['-', ...programs].slice(0, MAX_PROGRAMS).map((program) => ({ program, pid: 1 }));
+  if (server !== undefined) tried.push(server);
+  return tried.some((process) =>
+    createSampleRows(tool, { port, listens, process }).every((row) =>
       selection.filters.every((filter) => filter?.(row) === true),
     ),
   );

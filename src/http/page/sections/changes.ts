@@ -35,6 +35,7 @@ function describeChange({ kind, from, to, lastedMs }: Transition): Markup {
       ? EMPTY_MARKUP
       : markup` <span class="muted">after ${formatDuration(lastedMs)}</span>`;
   if (kind === 'finding') {
+    if (from === to) return markup`<strong>${to}</strong> changed its severity${after}`;
     return to === 'none'
       ? markup`<strong>${from}</strong> resolved${after}`
       : markup`<strong>${to}</strong> found`;

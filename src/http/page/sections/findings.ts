@@ -4,7 +4,7 @@ import { renderOmitted, renderProse } from '../components.ts';
 import { renderIcon } from '../icons.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
 import { listMembers } from '../members.ts';
-import { renderPortForwards } from '../pod-commands.ts';
+import { fillInPodName, renderPortForwards } from '../pod-commands.ts';
 import { canReadSockets, findMainFinding, formatCount } from '../text.ts';
 import { MAX_MEMBERS } from '../timeline.ts';
 import type { PageState } from '../view.ts';
@@ -23,10 +23,10 @@ export function renderFindings(state: PageState): Markup {
   const remaining = [...others, ...notes].filter((finding) => finding !== main);
   const visible = remaining.slice(0, MAX_FINDINGS - 1);
   const renderCard = (finding: Finding) => markup`<article class="finding ${finding.severity}">
-<h3>${renderIcon(finding.severity)} ${renderProse(finding.summary)}</h3>${renderDetails(finding, runbookUrl)}</article>`;
+<h3>${renderIcon(finding.severity)} ${renderProse(finding.summary)}</h3>${renderDetails(finding, state)}</article>`;
   const collapsed = visible.filter(({ severity }) => severity === 'info').map(renderCard);
   return markup`<h2 class="sr-only">Findings</h2>
-${main === null ? renderNoFinding(state) : markup`<article class="finding">${renderDetails(main, runbookUrl)}${renderSymptoms(following, runbookUrl)}</article>`}
+${main === null ? renderNoFinding(state) : markup`<article class="finding">${renderDetails(main, state)}${renderSymptoms(following, runbookUrl)}</article>`}
 ${renderFaultyPeers(state, main)}
 ${visible.filter(({ severity }) => severity !== 'info').map(renderCard)}
 ${collapsed.length === 0 ? EMPTY_MARKUP : markup`<details id="notes"><summary>${formatCount(collapsed.length, 'informational finding')}</summary>${collapsed}</details>`}
@@ -53,10 +53,10 @@ function renderFaultyPeers(state: PageState, main: Finding | null): Markup {
 
 function renderDetails(
   { code, severity, certainty, evidence, cause, remedy }: Finding,
-  runbookUrl: string | null,
+  { report, runbookUrl }: PageState,
 ): Markup {
   return markup`<dl><dt>Cause</dt><dd>${renderProse(cause)}</dd>
-<dt>Remedy</dt><dd>${renderProse(remedy)}</dd>
+<dt>Remedy</dt><dd>${renderProse(fillInPodName(remedy, report))}</dd>
 ${evidence.length === 0 ? EMPTY_MARKUP : markup`<dt>Evidence</dt><dd>${renderEvidence(evidence)}</dd>`}
 <dt>Runbook</dt><dd>${renderRunbookLink(code, runbookUrl)} <span class="badge ${severity}">${severity}</span> <span class="muted">${certainty}</span></dd></dl>`;
 }

@@ -9,7 +9,7 @@ export function renderQuorum(state: PageState): Markup {
   const { report } = state;
   const { size, inQuorum, spare } = report.ensemble;
   const facts = {
-    Voters: size ?? 'unknown',
+    Voters: `${size ?? 'unknown'}${report.quorum.source === 'server' ? ' (from the server)' : ''}`,
     Working: inQuorum,
     Majority: report.quorum.majority,
     Tolerates: spare === null ? null : formatCount(spare, 'failure'),
@@ -22,8 +22,13 @@ export function renderQuorum(state: PageState): Markup {
   return markup`<h2>Quorum</h2>${drawEnsembleGraph(state)}<dl class="facts">${items}</dl>`;
 }
 
-function describeServer({ asked: { srvr } }: Report): string | null {
-  return srvr && [srvr.state, srvr.mode, srvr.version].filter(Boolean).join(', ');
+function describeServer({ asked: { server, srvr } }: Report): string | null {
+  if (!server) return null;
+  const status = [server.state.replace('-', ' '), server.role, srvr?.version]
+    .filter(Boolean)
+    .join(', ');
+  const detail = server.reason ?? server.warning;
+  return detail === null ? status : `${status} (${detail})`;
 }
 
 function describeMesh({ mesh: { kind, inbound } }: Report): string | null {

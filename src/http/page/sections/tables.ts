@@ -21,7 +21,7 @@ function renderPeers(state: PageState): Markup {
     const { name, addresses, status, role, member } = peer;
     const probe = member?.rttMs == null ? member?.probe : formatRtt(member.rttMs);
     return [
-      name,
+      addresses.includes(name) ? (member?.shortName ?? name) : name,
       member ? renderStatus(member.state) : '–',
       role || '–',
       renderStatus(status, describePeerStatus(peer)),

@@ -1,6 +1,6 @@
 import { formatDuration } from '../../../model/format.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
-import { compareNames, createNameFormatter, STATUS_LABELS } from '../members.ts';
+import { compareNames, createNameFormatter } from '../members.ts';
 import {
   extendPeriod,
   MEMBER_STATUSES,
@@ -17,7 +17,18 @@ const MAX_COLUMNS = 300;
 const MIN_RANGE_SECONDS = 10;
 const ROW_HEIGHT = 18;
 
+const STATUS_LABELS: Readonly<Record<MemberStatus, string>> = {
+  ready: 'ready',
+  settling: 'settling',
+  unknown: 'unknown',
+  unreported: 'no report',
+  syncing: 'syncing',
+  out: 'not ready',
+  absent: 'absent',
+};
+
 type Bar = MemberStatus | 'leads';
+const BARS: readonly Bar[] = [...MEMBER_STATUSES, 'leads'];
 
 /** The bars differ in position and, through the style sheet, in thickness, so colour is not their only cue. */
 const BAR_Y: Readonly<Record<Bar, number>> = {
@@ -83,8 +94,6 @@ export function renderTimeline(state: PageState): Markup {
 <div class="timeline">${tracks}<p class="scale">${scale}<span>now</span></p></div>
 <p class="legend">${legend.map(drawLegendItem)}</p>`;
 }
-
-const BARS: readonly Bar[] = [...MEMBER_STATUSES, 'leads'];
 
 /** The worst sample in each column, oldest first. `null` is a column without data. */
 type Columns = readonly (MemberSample | null)[];

@@ -1,0 +1,152 @@
+/** Recognizes setups in which a listing looks faulty although the server may be healthy. */
+import { groupBy } from '../../../model/collections.ts';
+import { type Profile } from '../../../model/profile.ts';
+import { isLoopback, type Socket } from '../../../model/socket.ts';
+import { findLocalConnectionPorts } from './contradictions.ts';
+import type { PortGroups } from './port-groups.ts';
+
+/**
+ * Returns the voter-only ports that this host connects to but does not listen on, provided that it
+ * serves clients. A non-voting member looks like this, so without a member list the missing
+ * listener does not prove a fault.
+ */
+export function findNonVoterPorts(sockets: readonly Socket[], { ports }: Profile): number[] {
+  const listens = (port: number): boolean =>
+    sockets.some(({ state, local }) => state === 'listen' && local.port === port);
+  const serves = ports
+    .filter(({ links }) => links.kind === 'clients')
+    .some((spec) => spec.ports.some(listens));
+  if (!serves) return [];
+  return ports
+    .filter((spec) => spec.listens === 'voters' && !spec.ports.some(listens))
+    .filter((spec) =>
+      sockets.some(
+        ({ state, remote }) => state === 'established' && spec.ports.includes(remote.port),
+      ),
+    )
+    .flatMap((spec) => spec.ports);
+}
+
+/**
+ * Returns the closed client ports for which the server listens on the next higher port. This
+ * numbering is common if a proxy runs in front of each server.
+ */
+export function findShiftedClientPorts(
+  sockets: readonly Socket[],
+  { all, requiredClient }: PortGroups,
+): number[] {
+  const listeners = sockets.flatMap(({ state, local: { port }, owner }) =>
+    state === 'listen' ? [{ port, program: owner.kind === 'process' ? owner.program : null }] : [],
+  );
+  const isServer = (program: string | null): boolean =>
+    program !== null && listeners.some((one) => one.program === program && all.includes(one.port));
+  const moved = listeners.filter(({ port, program }) => !all.includes(port) && isServer(program));
+  return requiredClient
+    .flat()
+    .filter((own) => listeners.every(({ port }) => port !== own))
+    .filter((own) => moved.some(({ port }) => port === own + 1));
+}
+
+/**
+ * Programs that forward a host's port to a container or another host: Docker, Podman, Docker
+ * Desktop, WSL, `kubectl port-forward` and `ssh -L`. Some tools truncate these names.
+ */
+const FORWARDERS = [
+  'docker-proxy',
+  'com.docker.backend',
+  'com.docke',
+  'rootlessport',
+  'rootlesskit',
+  'slirp4netns',
+  'vpnkit',
+  'pasta',
+  'gvproxy',
+  'wslrelay',
+  'kubectl',
+  'ssh',
+];
+
+/** Tools that truncate program names keep at least this many characters. */
+const MIN_CHARS = 8;
+
+/** Returns whether the socket belongs to a port-forwarding program. */
+export function isForwarded({ owner }: Socket): boolean {
+  return owner.kind === 'process' && isForwarder(owner.program);
+}
+
+/**
+ * Returns the names of the port-forwarding programs if they own all required listeners. The server
+ * then runs in a container or on another host, and its sockets are not in the listing.
+ */
+export function findPortForwarders(sockets: readonly Socket[], { required }: PortGroups): string[] {
+  const listeners = sockets.filter(
+    ({ state, local }) => state === 'listen' && required.has(local.port),
+  );
+  if (!listeners.every(isForwarded)) return [];
+  return [
+    ...new Set(listeners.flatMap(({ owner }) => (owner.kind === 'process' ? [owner.program] : []))),
+  ];
+}
+
+function isForwarder(program: string): boolean {
+  const name = program.toLowerCase().replace(/\.exe$/, '');
+  return FORWARDERS.some(
+    (full) => name === full || (name.length >= MIN_CHARS && full.startsWith(name)),
+  );
+}
+
+/**
+ * Returns whether several members seem to share this host, as in a local test setup. The evidence
+ * is a connection from the host to one of its own peer ports. Some systems connect to their own
+ * port, so for those a second local connection to a listener outside the profile is also required.
+ */
+export function hasSeveralMembers(
+  sockets: readonly Socket[],
+  profile: Profile,
+  ports: PortGroups,
+): boolean {
+  const listening = new Set(
+    sockets.filter(({ state }) => state === 'listen').map(({ local }) => local.port),
+  );
+  const inside = findLocalConnectionPorts(
+    sockets.filter(({ state }) => state === 'established'),
+  ).whole;
+  const { quorum } = profile;
+  const linked = [...inside].filter((port) => ports.links.has(port) && listening.has(port));
+  if (linked.length === 0 || quorum.kind === 'star') return false;
+  if (quorum.kind === 'hub') return true;
+  return [...inside].some((port) => !ports.all.includes(port) && listening.has(port));
+}
+
+/** Returns the peer ports whose listeners are all bound to a loopback address. */
+export function findLoopbackPeerPorts(sockets: readonly Socket[], { links }: PortGroups): number[] {
+  const listeners = sockets.filter(
+    ({ state, local }) => state === 'listen' && links.has(local.port),
+  );
+  return [...groupBy(listeners, ({ local }) => local.port)]
+    .filter(([, rows]) => rows.every(({ local }) => isLoopback(local.address)))
+    .map(([port]) => port);
+}
+
+/** Members on one host usually get consecutive port numbers, such as 3888, 3889 and 3890. */
+const MAX_PORT_DISTANCE = 9;
+
+/**
+ * Returns whether a member that listens on loopback is connected to peers on the same host, even
+ * though a process filter hides their sockets.
+ */
+export function hasLoopbackPeers(sockets: readonly Socket[], ports: PortGroups): boolean {
+  const loopbackPorts = findLoopbackPeerPorts(sockets, ports);
+  const connections = sockets.filter(
+    ({ state, remote }) => state === 'established' && isLoopback(remote.address),
+  );
+  const { half } = findLocalConnectionPorts(connections);
+  return loopbackPorts.some(
+    (port) =>
+      half.has(port) ||
+      connections.some(
+        ({ remote }) =>
+          !ports.all.includes(remote.port) && Math.abs(remote.port - port) <= MAX_PORT_DISTANCE,
+      ),
+  );
+}

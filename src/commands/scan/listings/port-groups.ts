@@ -1,0 +1,34 @@
+import { getLinksPerPair, isPeerPort, type Profile } from '../../../model/profile.ts';
+import { type Socket } from '../../../model/socket.ts';
+
+export type PortGroups = ReturnType<typeof groupProfilePorts>;
+
+/** Groups a profile's ports by the conclusions that their sockets allow. */
+export function groupProfilePorts({ ports }: Profile) {
+  const required = ports.filter(
+    ({ listens }) => listens === 'every-member' || listens === 'voters',
+  );
+  const shortLived = ports.filter(({ links }) => links.kind === 'short-lived');
+  const links = ports.filter((spec) => isPeerPort(spec) && !shortLived.includes(spec));
+  return {
+    all: ports.flatMap((spec) => spec.ports),
+    roles: ports.map((spec) => spec.ports),
+    /** Every serving member listens on at least one of these ports per role. */
+    required: new Set(required.flatMap((spec) => spec.ports)),
+    /** The required client ports, grouped by role. */
+    requiredClient: required.filter((spec) => !isPeerPort(spec)).map((spec) => spec.ports),
+    /** Ports with long-lived connections between members. */
+    links: new Set(links.flatMap((spec) => spec.ports)),
+    /** The minimum number of connections between two members on each of those ports. */
+    minConnections: new Map(
+      links.flatMap((spec) => spec.ports.map((port) => [port, getLinksPerPair(spec)?.least ?? 1])),
+    ),
+    /** Ports with only short-lived connections. People omit these when they copy selected rows. */
+    shortLived: new Set(shortLived.flatMap((spec) => spec.ports)),
+  };
+}
+
+/** Returns whether the host listens on at least one port that every member needs. */
+export function hasRequiredListener(sockets: readonly Socket[], { required }: PortGroups): boolean {
+  return sockets.some(({ state, local }) => state === 'listen' && required.has(local.port));
+}
