@@ -114,8 +114,8 @@ clusterCase('whole', 'the gate stops 3→5 in one apply, and reverting recovers'
       what: 'the added pod reports the split-brain risk',
       withinMs: TIMEOUT_MS,
       ask: async () =>
-        (await fetchReport(ensemble, 'zookeeper-3')).findings.find(({ code }) =>
-          code.startsWith('split-brain'),
+        (await fetchReport(ensemble, 'zookeeper-3')).findings.find(
+          ({ code }) => code === 'split-brain-risk',
         ) ?? null,
     });
     await waitForCause(namespace, 'split-brain-risk');

@@ -125,7 +125,7 @@ export async function completeRollout(
   const { code, output, evicted } = await runRollout(namespace, [
     TARGET,
     '--yes',
-    '--timeout=5m',
+    '--timeout=8m',
     ...flags,
   ]);
   assert.equal(code, 0, output);

@@ -1,6 +1,7 @@
 /** The reads and the two writes that `rollout` performs through kubectl. */
 import { UsageError } from '../../config/usage-error.ts';
-import { CALL_LIMITS } from '../../kubernetes/kubectl.ts';
+import { CALL_LIMITS, getObjects } from '../../kubernetes/kubectl.ts';
+import { selectPods } from '../../kubernetes/objects.ts';
 import { resolveProfile } from '../diagnose/collect/detect-profile.ts';
 import { locateEnsemble } from '../diagnose/collect/locate.ts';
 import type { CollectDependencies } from '../diagnose/collect/read-pod.ts';
@@ -21,6 +22,8 @@ export interface Cluster {
   markRestart(): Promise<void>;
   /** Resolves to `null` if the pod was evicted, or to a reason to try again later. */
   evict(pod: RolloutPod, state: RolloutState): Promise<string | null>;
+  /** Returns true once a new pod with the same name is running. This is much cheaper than `readState`. */
+  isReplaced(pod: RolloutPod): Promise<boolean>;
 }
 
 export function connectToCluster(
@@ -29,13 +32,22 @@ export function connectToCluster(
 ): Cluster {
   const { kubectl, wallClock } = dependencies;
   const target = { kind: 'statefulset', name } as const;
+  // After a server has reported its status, a failed request must not weaken the check.
+  let requiresStatus = false;
   return {
     async readState() {
       const request = { target, overrides, debugImage, explain: false };
       const inspection = await inspectEnsemble(request, dependencies);
-      return buildRolloutState(
-        inspection,
-        resolveProfile(inspection.collection.profile, overrides).quorum,
+      const { quorum } = resolveProfile(inspection.collection.profile, overrides);
+      const state = buildRolloutState(inspection, quorum, requiresStatus);
+      requiresStatus = state.hasServerStatus;
+      return state;
+    },
+
+    async isReplaced(pod) {
+      const { objects } = await getObjects(kubectl, ['pods', pod.name], selectPods);
+      return objects.some(
+        ({ metadata, status }) => metadata.uid !== pod.uid && status.phase === 'Running',
       );
     },
 

@@ -5,7 +5,7 @@ import type { RolloutSettings } from './arguments.ts';
 import { type Cluster, keepUsageError } from './cluster.ts';
 import { describeMember, formatPlan } from './format.ts';
 import { chooseNextStep, isSelected, listPendingPods, type Selection, type Step } from './plan.ts';
-import type { RolloutState } from './state.ts';
+import type { RolloutPod, RolloutState } from './state.ts';
 
 export interface RolloutDependencies {
   readonly cluster: Cluster;
@@ -22,6 +22,8 @@ export type RolloutOptions = Omit<RolloutSettings, 'flags' | 'overrides' | 'debu
 export class RolloutStoppedError extends Error {}
 
 const POLL_INTERVAL_MS = 2_000;
+/** If a replacement is not running after this time, the full state is read to explain why. */
+const MAX_REPLACEMENT_WAIT_MS = 60_000;
 /** The precondition of an eviction must last this long, which is longer than an election takes. */
 const PRECONDITION_DURATION_MS = 30_000;
 
@@ -50,7 +52,9 @@ export async function executeRollout(
   if (!options.yes && !(await confirm()))
     throw new RolloutStoppedError('the rollout was cancelled; nothing was changed');
   if (selection.restartUids.size > 0 && options.only === null) await cluster.markRestart();
-  await replacePods(selection, options, dependencies);
+  // The state is stale after a prompt or a change of the template.
+  const freshState = options.yes && !options.restart ? state : null;
+  await replacePods(freshState, selection, options, dependencies);
 }
 
 /** Right after an apply, the StatefulSet's status still names the previous revision. */
@@ -93,6 +97,7 @@ function selectPods(
 }
 
 async function replacePods(
+  initialState: RolloutState | null,
   selection: Selection,
   options: RolloutOptions,
   { cluster, clock, delay, print }: RolloutDependencies,
@@ -111,9 +116,18 @@ async function replacePods(
     lastReason = reason;
   }
 
-  for (; ; await delay(POLL_INTERVAL_MS)) {
+  async function readNextState(): Promise<RolloutState | UsageError> {
+    await delay(POLL_INTERVAL_MS);
     // The first read has succeeded, so a failure here is probably a temporary problem of the API server.
-    const state = await cluster.readState().catch(keepUsageError);
+    return await cluster.readState().catch(keepUsageError);
+  }
+
+  async function waitForReplacement(pod: RolloutPod): Promise<void> {
+    const untilMs = Math.min(deadlineMs, clock() + MAX_REPLACEMENT_WAIT_MS);
+    while (clock() < untilMs && !(await cluster.isReplaced(pod))) await delay(POLL_INTERVAL_MS);
+  }
+
+  for (let state = initialState ?? (await readNextState()); ; state = await readNextState()) {
     if (state instanceof UsageError) {
       reportWait(state.message);
       continue;
@@ -139,6 +153,7 @@ async function replacePods(
     deadlineMs = clock() + options.timeoutMs;
     lastReason = '';
     report(`Evicted ${step.pod.name} (${describeMember(step.pod)}), ${evicted} of ${total}`);
+    await waitForReplacement(step.pod);
   }
 }
 

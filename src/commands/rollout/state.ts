@@ -64,11 +64,13 @@ const SPLIT_BRAIN_CODES = ['split-brain', 'split-brain-risk'];
 /** `diagnose` finds these faults by comparing socket tables, before the members' own reports show them. */
 const EARLY_FAULT_CODES = ['hung', 'partition', 'partial-partition', 'one-way-loss'];
 
+/** If `requiresStatus` is true, a member counts as working only if its server has reported its status. */
 export function buildRolloutState(
   { located, collection, diagnosis }: Inspection,
   rule: QuorumRule,
+  requiresStatus: boolean,
 ): RolloutState {
-  const { set, namespace, names } = located;
+  const { set, namespace } = located;
   if (set === null || namespace === null) {
     throw new UsageError(
       `cannot read ${diagnosis.target}; request the RBAC permission to get statefulsets`,
@@ -76,14 +78,13 @@ export function buildRolloutState(
   }
   const { spec, status, metadata } = set;
   const model = diagnosis.ensemble === null ? null : buildQuorumModel(diagnosis.ensemble, rule);
-  const responding = collection.pods
-    .filter(
-      ({ server }) => server?.status.state === 'serving' || server?.status.state === 'not-serving',
-    )
+  const withoutStatus = collection.pods
+    .filter(({ server }) => server === null)
     .map(({ facts }) => facts.name);
-  const suspects = listSuspects(diagnosis, responding);
+  const hasServerStatus = requiresStatus || withoutStatus.length < collection.pods.length;
+  const suspects = [...listSuspects(diagnosis), ...(hasServerStatus ? withoutStatus : [])];
   const splitBrain = diagnosis.causes.find(({ code }) => SPLIT_BRAIN_CODES.includes(code));
-  const pods = names.map((name) => ({
+  const pods = collection.pods.map(({ facts: { name } }) => ({
     name,
     ...readPodStatus(
       name,
@@ -102,7 +103,7 @@ export function buildRolloutState(
     areReadyPodsAvailable:
       (spec.minReadySeconds ?? 0) === 0 ||
       (status?.availableReplicas ?? 0) >= pods.filter(({ isReady }) => isReady).length,
-    hasServerStatus: responding.length > 0,
+    hasServerStatus,
     splitBrain:
       splitBrain === undefined
         ? null
@@ -151,17 +152,12 @@ function readPodStatus(
 }
 
 /** Lists the members whose votes a rollout must not rely on, even if the quorum model counts them. */
-function listSuspects(
-  { causes, members }: EnsembleDiagnosis,
-  responding: readonly string[],
-): string[] {
+function listSuspects({ causes, members }: EnsembleDiagnosis): string[] {
   const faulty = causes
     .filter(({ code }) => EARLY_FAULT_CODES.includes(code))
     .flatMap((cause) => cause.members);
-  const unverified = members.filter(({ name, seenBy }) =>
-    responding.length > 0 ? !responding.includes(name) : seenBy === 'nothing',
-  );
-  return [...faulty, ...unverified.map(({ name }) => name)];
+  const unread = members.filter(({ seenBy }) => seenBy === 'nothing');
+  return [...faulty, ...unread.map(({ name }) => name)];
 }
 
 function readMemberStatus(
