@@ -111,6 +111,10 @@ const vitals = z.strictObject({
     "How long data waited for room in the peer's receive window, since the connection was opened.",
   ),
   bufferLimitedMs: nullableMs.describe('How long data waited for room in the send buffer.'),
+  duplicateSegments: count
+    .nullable()
+    .exactOptional()
+    .describe('Retransmitted segments that the peer had already received (DSACK).'),
 });
 
 const link = z.strictObject({

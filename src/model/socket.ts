@@ -79,6 +79,8 @@ export interface TcpInfo {
   /** The data segments sent, including retransmissions. */
   readonly sentSegments: number | null;
   readonly retransmittedSegments: number | null;
+  /** Retransmissions that the peer reported as duplicates (DSACK), because it already had the data. */
+  readonly duplicateSegments?: number | null;
   /** The segments in flight that the peer has selectively acknowledged (SACK). */
   readonly sackedSegments: number | null;
   /** The maximum segment size (MSS). */

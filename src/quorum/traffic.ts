@@ -10,6 +10,7 @@ interface TrafficCounters {
   readonly retransmittedBytes: number;
   readonly sentSegments: number;
   readonly retransmittedSegments: number;
+  readonly duplicateSegments: number;
   /** How long sending was limited by the peer's receive window. */
   readonly windowLimitedMs: number;
 }
@@ -21,6 +22,7 @@ function buildCounters(of: (counter: keyof TrafficCounters) => number): TrafficC
     retransmittedBytes: of('retransmittedBytes'),
     sentSegments: of('sentSegments'),
     retransmittedSegments: of('retransmittedSegments'),
+    duplicateSegments: of('duplicateSegments'),
     windowLimitedMs: of('windowLimitedMs'),
   };
 }
@@ -105,7 +107,9 @@ function readCountersByPeer({
 /** Returns null if the kernel does not provide all counters. */
 function readCounters({ vitals }: Socket): TrafficCounters | null {
   if (vitals === undefined) return null;
-  const counters = buildCounters((counter) => vitals[counter] ?? Number.NaN);
+  const counters = buildCounters(
+    (counter) => vitals[counter] ?? (counter === 'duplicateSegments' ? 0 : Number.NaN),
+  );
   return Object.values(counters).some(Number.isNaN) ? null : counters;
 }
 

@@ -195,6 +195,7 @@ function readTcpInfo(
       lastAckMs: word(56), // tcpi_last_ack_recv
       sentSegments: word(156), // tcpi_data_segs_out
       retransmittedSegments: word(100), // tcpi_total_retrans
+      duplicateSegments: word(216), // tcpi_dsack_dups
       sackedSegments: word(28), // tcpi_sacked
       segmentBytes: discardZero(word(16)), // tcpi_snd_mss
       windowLimitedMs: toMillis(long(176)), // tcpi_rwnd_limited

@@ -12,6 +12,7 @@ export const VITALS: TcpInfo = {
   lastAckMs: 620,
   sentSegments: 20,
   retransmittedSegments: 0,
+  duplicateSegments: 0,
   sackedSegments: 0,
   segmentBytes: 1_448,
   windowLimitedMs: 0,

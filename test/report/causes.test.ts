@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import fc from 'fast-check';
 import { NO_TRANSITIONS, recordReport } from '../../src/agent/transitions.ts';
 import { groupFindingsByCause } from '../../src/model/findings.ts';
 import type { Report } from '../../src/model/report.ts';
@@ -22,6 +23,7 @@ import {
   scanOnce,
   startScans,
 } from '../quorum/scans.ts';
+import { simulate } from '../quorum/simulated-ensemble.ts';
 import { LEADER, LEARNER, LOOKING, OTHER, PEER } from '../quorum/zookeeper-rows.ts';
 import { answered } from './captured-ensemble.ts';
 
@@ -289,3 +291,46 @@ for (const [counts, limit, isReported] of [
     );
   });
 }
+
+test('a firewall is suspected if probes that used to respond refuse connections', () => {
+  const refused = new Map(
+    PEERS.map((name) => [name, { kind: 'refused', reason: 'refused' } as const]),
+  );
+  const explain = (lastAnswerMs: number | null): string => {
+    const asked = peers(
+      PEERS.map(() => silent(lastAnswerMs, 0)),
+      refused,
+    );
+    return getFinding(scanOnce(LOOKING, {}, { asked }), 'no-quorum').cause;
+  };
+  assert.match(explain(0), /firewall/);
+  assert.doesNotMatch(explain(null), /firewall/);
+});
+
+test('the findings explain every unready member and agree with the responses of its peers', () => {
+  const index = fc.nat(2);
+  const scenarios = fc.record({
+    conditions: fc.array(fc.constantFrom('healthy', 'healthy', 'dead', 'looking', 'not-serving'), {
+      minLength: 3,
+      maxLength: 3,
+    }),
+    stalls: fc.array(fc.tuple(index, index), { maxLength: 2 }),
+  });
+  fc.assert(
+    fc.property(scenarios, index, (scenario, self) => {
+      const { report } = simulate(scenario)(self);
+      const { first } = groupFindingsByCause(report.findings);
+      assert.ok(report.ready || first !== null, 'an unready member has a finding');
+      assert.equal(
+        report.checks.some(({ status }) => status === 'fail'),
+        !report.ready,
+      );
+      const text = `${first?.summary} ${first?.cause}`;
+      const responses = report.asked.peers ?? [];
+      if (responses.some(({ role, ready }) => role === 'leader' && ready))
+        assert.doesNotMatch(text, /looking for a leader|election is in progress/);
+      if (responses.every(({ role }) => role !== 'absent')) assert.doesNotMatch(text, /\bdown\b/);
+    }),
+    { seed: 1, numRuns: 150 },
+  );
+});

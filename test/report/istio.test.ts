@@ -155,8 +155,8 @@ test('the member without a sidecar is named with --ask peers', async (t) => {
   const asked = { ...(await askedOf(t, member)), ...others };
   const seen = { asked, podAddresses: [member.address], ...NO_COUNTERS };
   const ensemble = listByAddress(member.address, follower[0].address, address);
-  const said = scanOnce(tableOfMember(member), { ensemble }, seen);
-  assert.match(getFinding(said, 'quorum-at-risk').cause, new RegExp(`no sidecar in ${address}`));
+  const result = scanOnce(tableOfMember(member), { ensemble }, seen);
+  assert.match(getFinding(result, 'quorum-at-risk').cause, new RegExp(`no sidecar in ${address}`));
 });
 
 /** Findings that are accurate during a startup, an election or a recovery. */

@@ -44,12 +44,12 @@ test('a connection that bypasses the proxy lowers the certainty', () => {
 
 test('excluded ports are never reported as delivered to loopback', () => {
   const more = { ...DEFAULT_ENVOY_PORT, causes: [], sidecar: null };
-  const said: EnvoyPort = { ...more, delivery: toLoopback, mtls: 'strict' };
-  const past: EnvoyPort = { ...said, delivery: { kind: 'not-captured' }, mtls: 'not-captured' };
+  const captured: EnvoyPort = { ...more, delivery: toLoopback, mtls: 'strict' };
+  const past: EnvoyPort = { ...captured, delivery: { kind: 'not-captured' }, mtls: 'not-captured' };
   for (const ports of [
     new Map([[3888, past]]),
     new Map([
-      [2181, said],
+      [2181, captured],
       [2888, past],
       [3888, past],
     ]),

@@ -225,3 +225,27 @@ test('accept-queue-backlog gives the length and the limit of the queue', () => {
     'Connections are waiting to be accepted: 25 of at most 50 on the client port 2181.',
   );
 });
+
+test('lossy-link ignores a few retransmissions that the peer reports as duplicates', () => {
+  const isLossy = (segmentsPerSecond: number, duplicatesPerSecond: number): boolean =>
+    listCodes(
+      watch(startScans(), [0, 30], (second) => ({
+        ...sent(second * segmentsPerSecond, second),
+        duplicateSegments: second * duplicatesPerSecond,
+      })),
+    ).includes('lossy-link');
+  assert.deepEqual([isLossy(40, 0), isLossy(40, 1), isLossy(10, 1)], [true, false, true]);
+});
+
+test('mtu-black-hole is reported as soon as the link stalls if small packets got through before', () => {
+  const scans = startScans();
+  const scanAt = (retransmits: number): Report =>
+    watch(scans, [retransmits, retransmits], () => ({ sackedSegments: 1 }), [
+      ...member(POD, 'other'),
+      unanswered(LINK, retransmits, 5_000),
+    ]);
+  assert.deepEqual(
+    [1, 2, 3].map((count) => listCodes(scanAt(count))[0] === 'mtu-black-hole'),
+    [false, false, true],
+  );
+});

@@ -28,7 +28,7 @@ type MtuEvidence = 'sacked' | 'heard' | null;
 
 function findMtuEvidence({ history }: Evaluation, row: Socket): MtuEvidence {
   const { vitals } = row;
-  if (vitals === undefined || detectStall(row) !== 'retransmission') return null;
+  if (vitals === undefined || row.retransmits === 0) return null;
   const { segmentBytes, sackedSegments, lastHeardMs } = vitals;
   if (segmentBytes === null || row.txQueueBytes < segmentBytes) return null;
   if ((sackedSegments ?? 0) > 0) return 'sacked';
@@ -43,7 +43,7 @@ function findMtuEvidence({ history }: Evaluation, row: Socket): MtuEvidence {
  */
 export function confirmMtuEvidence(evaluation: Evaluation, row: Socket): MtuEvidence {
   const { history } = evaluation;
-  const evidence = findMtuEvidence(evaluation, row);
+  const evidence = detectStall(row) === 'retransmission' ? findMtuEvidence(evaluation, row) : null;
   if (evidence === null || isOneShot(history)) return evidence;
   const [suspected, retransmitted] = getMtuConditions(row);
   const isLostAgain =
@@ -124,13 +124,20 @@ const LOSS_WINDOW_MS = 60_000;
 const MIN_SENT_SEGMENTS = 100;
 const MIN_RETRANSMISSIONS = 5;
 const MIN_LOSS_RATIO = 0.02;
+const MIN_DUPLICATE_RATIO = 0.05;
 /** A short outage causes one burst of retransmissions, but packet loss causes them repeatedly. */
 const MIN_LOSSY_INTERVALS = 3;
 
+/**
+ * A late acknowledgement triggers a tail loss probe, which the peer reports as a duplicate. A few duplicates
+ * therefore do not count as loss. A large share of them does, because it means that acknowledgements are lost.
+ */
 function isLossy({ recent }: PeerActivity): boolean {
+  const isAckLoss = recent.duplicateSegments >= MIN_DUPLICATE_RATIO * recent.sentSegments;
+  const lostSegments = recent.retransmittedSegments - (isAckLoss ? 0 : recent.duplicateSegments);
   return (
     recent.sentSegments >= MIN_SENT_SEGMENTS &&
-    recent.retransmittedSegments >= MIN_RETRANSMISSIONS &&
+    lostSegments >= MIN_RETRANSMISSIONS &&
     recent.lossyIntervals >= MIN_LOSSY_INTERVALS &&
     getLossRatio(recent) >= MIN_LOSS_RATIO
   );

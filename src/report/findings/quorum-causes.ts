@@ -72,6 +72,7 @@ const EXPLAINERS: readonly ((evaluation: Evaluation) => Explanation | null)[] = 
   explainDiscoveryTimeouts,
   explainOneWayLinks,
   explainFromPeerProbes,
+  explainRejectedProbes,
   explainMesh,
   explainClosedConnections,
 ];
@@ -247,6 +248,25 @@ function explainFromPeerProbes(evaluation: Evaluation): Explanation | null {
     cause: describeMissingPeers(evaluation, peers),
     remedy:
       'Find out why those servers are down (kubectl describe pod, kubectl logs --previous, or quorum-probe diagnose), and start them on their existing volumes.',
+  };
+}
+
+/** A stopped server leaves its probe running, so refusals on the probe port too suggest a firewall. */
+function explainRejectedProbes(evaluation: Evaluation): Explanation | null {
+  const { peers, observation } = evaluation;
+  const results = observation.asked.peers?.answer;
+  const areAllRejected =
+    peers.length > 1 &&
+    peers.every(
+      ({ name }) =>
+        results?.answers.get(name)?.kind === 'refused' &&
+        (results.history.get(name)?.lastAnswerMs ?? null) !== null,
+    );
+  if (!areAllRejected) return null;
+  return {
+    cause:
+      "Connections to every peer are refused, even those to the peers' probes, which responded earlier. Either a firewall or network policy rejects this pod's traffic, or all other pods are restarting.",
+    remedy: ISOLATED_POD_REMEDY,
   };
 }
 

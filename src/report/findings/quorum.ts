@@ -93,7 +93,7 @@ function describeLostLeader(evaluation: Evaluation, link: Link): FindingDraft {
   const lostConnection: Explanation = {
     cause: isClosed
       ? 'The leader closed the connection because it stepped down, was stopped, or dropped this member.'
-      : 'The leader does not respond. It is hung or down, or the network drops packets to or from it.',
+      : `The leader does not respond on this connection. It is hung${findWorkingLeader(evaluation) === undefined ? ' or has failed' : ''}, or the network drops packets to or from it.`,
     remedy: `Check that ${leader} is running and reachable from this pod (network policy, node, proxy). If it has failed, the remaining members elect a new leader automatically.`,
     explainedBy: NETWORK_CAUSES,
   };

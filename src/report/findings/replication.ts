@@ -38,7 +38,7 @@ const STALL_EXPLANATION: Explanation = {
     'A stalled or full disk blocks the transaction log, or a server thread is hung. If the other members still commit, the fault is in this member. Otherwise it is in the leader or in a majority of the voters.',
   remedy:
     'Check disk latency and free space on this member and on the leader, look for fsync warnings in their logs, and take a thread dump. Start any stopped member before you restart the stalled one.',
-  explainedBy: ['mtu-black-hole', 'lossy-link'],
+  explainedBy: ['mtu-black-hole'],
 };
 
 function detectStalledCommits(evaluation: Evaluation): FindingDraft | null {

@@ -379,3 +379,10 @@ test('a long line of backslashes is not parsed in quadratic time', () => {
   parseMembersFile(`server.1=zk-0:2888:3888${'a\\\n'.repeat(200_000)}`, 'zk-0');
   assert.ok(process.cpuUsage().user - started < 2_000_000);
 });
+
+test('maxClientCnxns is read if it is a number', () => {
+  const limits = ['100', '0', 'many'].map(
+    (value) => read(`maxClientCnxns=${value}\nserver.1=a:2888:3888`).ensemble.maxClientConnections,
+  );
+  assert.deepEqual(limits, [100, 0, undefined]);
+});
