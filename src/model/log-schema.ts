@@ -49,6 +49,11 @@ export const logRulesSchema = z
       joined: pattern
         .optional()
         .describe('Matches a line that shows a successful join. It supersedes all earlier errors.'),
+      reachedLeader: pattern
+        .optional()
+        .describe(
+          'Matches a line that shows contact with the leader. It supersedes earlier symptoms.',
+        ),
       left: pattern
         .optional()
         .describe('Matches a line that shows that the member is out of the cluster.'),

@@ -136,8 +136,10 @@ function formatMemberTable(
 }
 
 function formatServerStatus({ report }: DiagnosedMember): string {
+  const status = report?.asked.server;
   const server = report?.asked.srvr ?? null;
-  if (server === null) return '-';
+  if (server === null)
+    return (status?.state === 'serving' ? status.role : null) ?? status?.state ?? '-';
   return server.mode ?? (server.detail === '' ? server.state : `${server.state}: ${server.detail}`);
 }
 

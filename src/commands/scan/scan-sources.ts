@@ -1,6 +1,6 @@
 import { pollPeers } from '../../agent/peer-poller.ts';
 import { EMPTY_CONTEXT, observeSockets } from '../../agent/socket-poller.ts';
-import { PROXY_LIMITS, SERVER_LIMITS } from '../../collectors/bounded.ts';
+import { PROXY_LIMITS } from '../../collectors/bounded.ts';
 import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
 import type { EnvoyQuery } from '../../collectors/envoy/admin.ts';
 import { readNodeLoad, watchInterfaces } from '../../collectors/interfaces.ts';
@@ -145,11 +145,6 @@ async function queryOnce(
       : null,
   ]);
   return { envoy, peers };
-}
-
-export async function queryLocalServer(port: number) {
-  const { querySrvr: askSrvr } = await import('../../collectors/zookeeper/srvr.ts');
-  return await askSrvr({ host: '127.0.0.1', port, ...SERVER_LIMITS });
 }
 
 export async function queryMeshProxy(profile: Profile, admin: Partial<EnvoyQuery>) {

@@ -13,6 +13,7 @@ export const ZOOKEEPER_LOGS: LogRules = {
   joined:
     /(?:leading|following|observing) - broadcast|Have quorum of supporters|Learner received UPTODATE|Learner@\d+\] - Getting a (?:diff|snapshot)|Committing global session/
       .source,
+  reachedLeader: /n\.state:LEADING|LEADING \(n\.state\)|LEADER ELECTION TOOK/.source,
   left: /Peer state changed: looking|PeerState set to LOOKING|New election\. My id|Notification time out/
     .source,
   signatures: [
@@ -118,7 +119,7 @@ export const ZOOKEEPER_LOGS: LogRules = {
     },
     {
       code: 'own-name-unresolved',
-      pattern: /SocketException: Unresolved address|UnresolvedAddressException/.source,
+      pattern: /Unresolved address|UnresolvedAddressException/.source,
       title: "the member's own DNS name does not resolve",
       cause:
         'The server cannot listen for peers because DNS does not know the name in its server.N line.',
@@ -126,7 +127,9 @@ export const ZOOKEEPER_LOGS: LogRules = {
     },
     {
       code: 'own-address-not-local',
-      pattern: /BindException: (?:Cannot assign requested address|Address not available)/.source,
+      pattern:
+        /(?<!(?:Connect|NoRouteToHost)Exception: )(?:Cannot assign requested address|Address not available)/
+          .source,
       title: "myid selects an address that is not this pod's",
       cause:
         "myid is wrong or a duplicate of another member's, or the server.N line names a Service IP.",
@@ -135,7 +138,7 @@ export const ZOOKEEPER_LOGS: LogRules = {
     },
     {
       code: 'port-in-use',
-      pattern: /BindException: Address (?:already )?in use/.source,
+      pattern: /Address (?:already )?in use/.source,
       title: 'a port is already in use',
       cause:
         'Another container, a process on the host network, or a second setting uses the same port.',

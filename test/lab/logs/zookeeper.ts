@@ -7,6 +7,10 @@ import type { Launcher, LogScenario, Server } from './recorder.ts';
 
 const VERSION = '3.9.5';
 const NETTY_BUG_VERSION = '3.6.2';
+const NETTY_BUG_ARTIFACTS = [
+  `org.apache.zookeeper:zookeeper:${NETTY_BUG_VERSION}`,
+  'commons-lang:commons-lang:2.6',
+];
 const JOINED = /- broadcast/;
 const EXITED = /Exiting JVM/;
 
@@ -173,17 +177,19 @@ export const ZOOKEEPER_SCENARIOS: Readonly<Record<string, LogScenario>> = {
     await a.save('too-many-open-files', /Too many open files/);
   },
   async nettyBug(a) {
-    const [jar] = await fetchPinnedFiles('logs', NETTY_BUG_VERSION, (_, directory) =>
-      run('mvn', [
-        '--quiet',
-        '--batch-mode',
-        'dependency:copy',
-        `-Dartifact=org.apache.zookeeper:zookeeper:${NETTY_BUG_VERSION}`,
-        `-DoutputDirectory=${directory}`,
-      ]),
-    );
+    const jars = await fetchPinnedFiles('logs', NETTY_BUG_VERSION, async (_, directory) => {
+      for (const artifact of NETTY_BUG_ARTIFACTS) {
+        await run('mvn', [
+          '--quiet',
+          '--batch-mode',
+          'dependency:copy',
+          `-Dartifact=${artifact}`,
+          `-DoutputDirectory=${directory}`,
+        ]);
+      }
+    });
     await configure(a, 'serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory');
-    await a.start(jar ?? '');
+    await a.start(...jars);
     await a.waitFor(/Notification time out: 1600/);
     const request = String.raw`exec 3<>/dev/tcp/127.0.0.1/2181; printf '\0\0\0\55' >&3; timeout 5 cat <&3 || true`;
     await run('ip', ['netns', 'exec', a.pod.namespace, 'bash', '-c', request]);

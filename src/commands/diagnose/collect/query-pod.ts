@@ -33,7 +33,7 @@ interface PodQuery extends CollectDependencies {
   readonly reportGap: (message: string) => void;
 }
 
-const PORT_FORWARD_TIMEOUT_MS = 8_000;
+const PORT_FORWARD_TIMEOUT_MS = 12_000;
 const SERVER_TIMEOUT_MS = 3_000;
 const STATUS_POLL_INTERVAL_MS = 1_000;
 

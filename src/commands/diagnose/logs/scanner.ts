@@ -34,7 +34,12 @@ const STACK_FRAME = /^\s+at /;
 
 /** Creates a scanner for the log of one server. Its memory use does not depend on the length of the log. */
 export function createLogScanner(rules: LogRules): LogScanner {
-  const [started, joined, left] = [rules.started, rules.joined, rules.left].map(compile);
+  const [started, joined, left, reachedLeader] = [
+    rules.started,
+    rules.joined,
+    rules.left,
+    rules.reachedLeader,
+  ].map(compile);
   const matchers = rules.signatures.map((signature, rank) => ({
     signature,
     rank,
@@ -69,6 +74,8 @@ export function createLogScanner(rules: LogRules): LogScanner {
       symptoms = [];
     } else if (left?.test(line)) {
       state = 'out';
+    } else if (reachedLeader?.test(line)) {
+      symptoms = [];
     }
   }
 

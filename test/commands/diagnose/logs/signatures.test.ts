@@ -107,3 +107,11 @@ test('the quoted line is short, contains the match, and has no control character
   const [quoted = ''] = (await scan([Buffer.from(line)])).match?.lines ?? [];
   assert.match(quoted, /^\P{C}{0,100}No space left on device\P{C}{0,200}$/u);
 });
+
+test('connection errors are superseded once the member reaches the leader', async () => {
+  const elected = /.*LEADER ELECTION TOOK.*/.exec(readLogFixture('epoch-ahead-of-leader'))?.[0];
+  const { state, match } = await scan([
+    Buffer.from(readLogFixture('peer-name-unresolved') + elected),
+  ]);
+  assert.deepEqual([state, match], ['out', null]);
+});
