@@ -6,15 +6,20 @@ import type { Observation } from '../model/observation.ts';
 import type { Profile } from '../model/profile.ts';
 import type { Counters, ScanReport } from '../model/report.ts';
 import type { ScanSettings } from '../model/settings.ts';
-import { type Kernel, type RowFilter, type SocketTable } from '../model/socket.ts';
+import type { Kernel, RowFilter, SocketTable } from '../model/socket.ts';
 import {
   listTablesInUse,
   readConnectionCounters,
   readCounters,
   TABLE_FILES,
 } from '../sockets/proc.ts';
-import type { SocketSource, SourceReading, TableFile, WatchedPorts } from '../sockets/table.ts';
-import { groupWatchedPorts } from '../sockets/table.ts';
+import {
+  groupWatchedPorts,
+  type SocketSource,
+  type SourceReading,
+  type TableFile,
+  type WatchedPorts,
+} from '../sockets/table.ts';
 import type { CpuMeter } from '../sockets/timing.ts';
 import { createChangeDetector } from './change-detector.ts';
 import type { OwnConnections } from './outbound-connections.ts';
@@ -221,7 +226,12 @@ export function createSocketPoller(
       expectsMore ||
       fingerprint === null ||
       fingerprint !== last.fingerprint;
-    const isDue = clock() - last.atMs >= computeScanIntervalMs(isChanged, costsMs, scan);
+    // A server that has just started serving has new connections. Only the CPU budget delays that scan.
+    const { server } = asked;
+    const hasRecovered =
+      server?.status.state === 'serving' && server.consecutive === 1 && server.atMs > last.atMs;
+    const limits = hasRecovered ? { ...scan, minIntervalMs: 0 } : scan;
+    const isDue = clock() - last.atMs >= computeScanIntervalMs(isChanged, costsMs, limits);
     // A refresh cannot find a row that a full scan missed, so a full scan is confirmed by another.
     if (confirms && (isDue || wasWhole || !sockets.canRefresh())) return 'confirm';
     if (!isDue) return 'tick';

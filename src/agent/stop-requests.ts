@@ -9,6 +9,8 @@ import { decideStop, type StopDecision, type StopEvidence } from '../quorum/stop
 const POLL_INTERVAL_MS = 200;
 /** If the server is still running this long after the response, the stop is considered cancelled. */
 const STOP_EXPIRY_MS = 120_000;
+/** How long a voter must work again after a failure before another member may rely on it and stop. */
+const MIN_STABLE_MS = 5_000;
 
 /**
  * The response to a stop request. `timed-out` and `given-up` are not approvals, but Kubernetes stops the pod
@@ -72,6 +74,7 @@ interface Stop {
 /** Holds stop requests until the ensemble can spare this member, and announces the stop in the report. */
 export function createStopRequests(dependencies: StopDependencies): StopRequests {
   const { clock, wallClock, asked } = dependencies;
+  const listRejoined = trackRejoinedVoters(dependencies);
   const waiting = new Set<PendingRequest>();
   let stop: Stop | null = null;
   let stopReading: () => void = () => {};
@@ -105,7 +108,7 @@ export function createStopRequests(dependencies: StopDependencies): StopRequests
 
   /** Answers the requests that are allowed or have timed out. */
   function settle(now: Stop): void {
-    const { kind, reason } = decide(dependencies, now);
+    const { kind, reason } = decide(dependencies, now, listRejoined());
     for (const request of [...waiting]) {
       const isLate = clock() >= request.untilMs;
       if (kind === 'held' && !isLate) continue;
@@ -137,7 +140,7 @@ export function createStopRequests(dependencies: StopDependencies): StopRequests
   });
 
   return {
-    decide: () => decide(dependencies, stop),
+    decide: () => decide(dependencies, stop, listRejoined()),
     hold(waitMs, answer) {
       stop ??= begin();
       const request: PendingRequest = { untilMs: clock() + waitMs, waitMs, answer };
@@ -163,7 +166,11 @@ export function createStopRequests(dependencies: StopDependencies): StopRequests
 }
 
 /** Decides from the latest evidence. `stop` is null if no stop has been requested. */
-function decide(dependencies: StopDependencies, stop: Stop | null): StopDecision {
+function decide(
+  dependencies: StopDependencies,
+  stop: Stop | null,
+  rejoined: readonly string[],
+): StopDecision {
   const asked = dependencies.asked();
   const own = dependencies.report();
   const { profile } = dependencies;
@@ -181,6 +188,7 @@ function decide(dependencies: StopDependencies, stop: Stop | null): StopDecision
     outForMs: measureTimeOutOfQuorum(own, dependencies.wallClock()),
     stopping: stopping.filter(({ name }) => !observers.has(name)),
     unresponsive: listUnresponsivePeers(asked),
+    rejoined,
     // The first round may have begun before the others could see this stop.
     rounds: asked.peers === null || stop === null ? null : Math.max(0, stop.roundEnds - 1),
   });
@@ -217,4 +225,18 @@ function listUnresponsivePeers({ peers }: QueryResults): string[] {
   return [...(peers?.answer.history ?? [])]
     .filter(([, { timeouts, lastAnswerMs }]) => timeouts > 0 && lastAnswerMs !== null)
     .map(([name]) => name);
+}
+
+/** Returns a function that lists the voters that a report has shown as failed within the last `MIN_STABLE_MS`. */
+function trackRejoinedVoters({ onReport, clock }: StopDependencies): () => string[] {
+  let stableAtMs = new Map<string, number>();
+  onReport(({ ensemble: { voters } }) => {
+    stableAtMs = new Map(
+      voters.map(({ name, state }) => {
+        if (state === 'out' || state === 'syncing') return [name, Number.POSITIVE_INFINITY];
+        return [name, Math.min(stableAtMs.get(name) ?? 0, clock() + MIN_STABLE_MS)];
+      }),
+    );
+  });
+  return () => [...stableAtMs].filter(([, atMs]) => atMs > clock()).map(([name]) => name);
 }

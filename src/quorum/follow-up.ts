@@ -40,23 +40,25 @@ export function planFollowUp(evaluation: Evaluation): FollowUp {
   };
 }
 
+/** How long after a change of role the sockets are polled faster if the server already reports that it serves. */
+const REJOIN_WINDOW_MS = 3_000;
+
 function planRescan({
   sockets,
   history,
   heartbeats,
   readiness,
   observation,
+  timeline,
 }: Evaluation): FollowUp['rescan'] {
   const needsConfirmation = listPeerRows(sockets).some(
     (row) => getRowAge(history, row).scans === 1 || isStalling(row),
   );
   if (needsConfirmation || [...heartbeats.values()].some(isFallingSilent)) return 'soon';
-  // The next status response ends the settling time early.
-  if (
-    readiness.kind === 'settling' &&
-    getFreshServerStatus(observation)?.status.state === 'serving'
-  )
-    return 'soon';
+  const isServing = getFreshServerStatus(observation)?.status.state === 'serving';
+  const isRejoining =
+    readiness.kind === 'out' && history.nowMs - timeline.roleSinceMs < REJOIN_WINDOW_MS;
+  if (isServing && (isRejoining || readiness.kind === 'settling')) return 'soon';
   const isAlmostReady = readiness.kind === 'settling' || readiness.kind === 'awaiting-server';
   return isAlmostReady || hasUndecidedQueue(history.queues, history.persistMs) ? 'later' : 'none';
 }

@@ -21,6 +21,8 @@ export interface StopEvidence {
   }[];
   /** Voters whose probes responded before and time out now. The leader may not have noticed their loss yet. */
   readonly unresponsive: readonly string[];
+  /** Voters that rejoined moments ago. A voter in a rejoin loop appears to work for a second at a time. */
+  readonly rejoined: readonly string[];
   /** The complete rounds of peer requests since the stop was requested. Null if the peers are not queried. */
   readonly rounds: number | null;
 }
@@ -65,7 +67,7 @@ export function decideStop(evidence: StopEvidence): StopDecision {
 }
 
 function decideByRemainingVoters(
-  { model, name, stopping, unresponsive }: StopEvidence,
+  { model, name, stopping, unresponsive, rejoined }: StopEvidence,
   majority: number,
 ): StopDecision {
   const ahead = stopping.filter(
@@ -73,6 +75,12 @@ function decideByRemainingVoters(
   );
   const leaving = [name, ...unresponsive, ...ahead.map((member) => member.name)];
   const { outcome, remaining } = checkQuorumWithout(model, leaving);
+  if (
+    outcome !== 'lost' &&
+    checkQuorumWithout(model, [...leaving, ...rejoined]).outcome === 'lost'
+  ) {
+    return hold('a voter that the quorum needs rejoined only moments ago');
+  }
   if (outcome === 'kept')
     return allow(`${remaining} working voters remain, and a majority needs ${majority}`);
   if (outcome === 'unknown')

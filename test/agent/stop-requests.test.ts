@@ -263,3 +263,15 @@ test('all members may stop together even if the first is already gone', () => {
   for (let count = 0; count < 3; count += 1) round({ 'zk-2': STOPPING }, 'refused');
   assert.match(answers[0]?.reason ?? '', /3 of the 3 voters stop/);
 });
+
+test('a stop is held until a voter that rejoined has worked for five seconds', () => {
+  const { requests, becomes, report, pass } = member();
+  for (const state of ['out', 'working'] as const) {
+    pass(10_000);
+    becomes({ ensemble: { ...report().ensemble, voters: [{ name: 'zk-0', state }] } });
+  }
+  pass(4_000);
+  assert.equal(requests.decide().kind, 'held');
+  pass(1_000);
+  assert.equal(requests.decide().kind, 'allowed');
+});

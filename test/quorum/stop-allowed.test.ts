@@ -19,6 +19,7 @@ function decide(scenario: Scenario, self: number, changes: Partial<StopEvidence>
     outForMs: null,
     stopping: [],
     unresponsive: [],
+    rejoined: [],
     rounds: 2,
     ...changes,
   }).kind;

@@ -12,8 +12,8 @@ import { readMembersFile, watchMembersFile } from '../../collectors/zookeeper/me
 import { resolveFilePorts } from '../../collectors/zookeeper/parse-members-file.ts';
 import type { ServeCommand, Settings } from '../../config/settings.ts';
 import type { ScanError } from '../../model/agent-view.ts';
+import { getErrorMessage } from '../../model/errors.ts';
 import type { QueryableMember, QueryResults } from '../../model/evidence.ts';
-import { getErrorMessage } from '../../model/format.ts';
 import { getClientPort, listPeerPorts } from '../../model/profile.ts';
 import type { NodeLoad } from '../../model/report.ts';
 import { listServerHostNames } from '../../model/server-status.ts';

@@ -47,18 +47,23 @@ export function isReportNewerThan({ sights }: ReportTimeline, name: string, atMs
   return (sights.get(name)?.madeAfterMs ?? NEVER) >= atMs;
 }
 
-/** Returns the leaders whose terms are known to overlap. This excludes stale reports of a former leader. */
+/**
+ * Returns the leaders whose terms are known to overlap. This excludes stale reports of a former leader, and a hung
+ * leader, which only holds its port open.
+ */
 export function findConcurrentLeaders(
   leaders: readonly EnsembleMember[],
   timeline: ReportTimeline,
 ): readonly EnsembleMember[] {
   // A peer was certainly leading from the receipt of its first report as leader until its latest report was
   // created.
-  const leads = leaders.map((leader) => {
-    const timing = timeline.sights.get(leader.name);
-    const fromMs = timing?.leadsSinceMs ?? Number.POSITIVE_INFINITY;
-    return { leader, fromMs, toMs: timing?.madeAfterMs ?? NEVER };
-  });
+  const leads = leaders
+    .filter(({ report }) => report?.fault !== 'hung')
+    .map((leader) => {
+      const timing = timeline.sights.get(leader.name);
+      const fromMs = timing?.leadsSinceMs ?? Number.POSITIVE_INFINITY;
+      return { leader, fromMs, toMs: timing?.madeAfterMs ?? NEVER };
+    });
   const overlaps = (one: (typeof leads)[number], other: (typeof leads)[number]): boolean => {
     // The local member is leading now, so any peer that has led since it took the role overlaps with it.
     if (one.leader.self) return other.toMs >= timeline.roleSinceMs;

@@ -9,7 +9,7 @@ import type {
   ObservedLinkState,
 } from '../../model/ensemble.ts';
 import type { MemberPeer, MemberReport, PeerResponse } from '../../model/evidence.ts';
-import { compareNames } from '../../model/format.ts';
+import { compareNames } from '../../model/member-names.ts';
 import { isPeerPort, type PortSpec, type Profile, type QuorumRule } from '../../model/profile.ts';
 import type { PeerReport, Report } from '../../model/report.ts';
 import type { Address } from '../../model/socket.ts';
@@ -152,10 +152,12 @@ export function mergeReports(
   };
 }
 
-/** A leader in a report of another schema version counts only if there is no other leader. */
+/** A hung leader, or a leader in a report of another schema version, counts only if there is no other leader. */
 function listLeaders(members: readonly EnsembleMember[]): string[] {
   const leading = members.filter(({ report }) => report?.role === 'leader');
-  const certain = leading.filter(({ report }) => report?.schema === 'same');
+  const certain = leading.filter(
+    ({ report }) => report?.schema === 'same' && report.fault !== 'hung',
+  );
   return (certain.length > 0 ? certain : leading).map(({ name }) => name);
 }
 
