@@ -143,7 +143,10 @@ function canAwaitPod(
 ): boolean {
   // With the bootstrap rule, an unpublished name may belong to a pod that exists but is not ready.
   if (settings.bootstrap || kind === 'ready' || kind === 'unknown') return false;
-  const peerPorts = listRequiredPorts(settings.profile, members).filter(isPeerPort);
+  // Some servers open their peer port only after an operator has initialized the cluster, which needs its pods first.
+  const peerPorts = listRequiredPorts(settings.profile, members).filter(
+    (spec) => isPeerPort(spec) && spec.closedWhile === undefined,
+  );
   return (
     quorumStatus.role !== 'absent' &&
     peerPorts.every(({ role }) => isListening(sockets, role)) &&

@@ -41,7 +41,14 @@ async function startInOrder(system: System): Promise<void> {
   const resolver = await startResolver(fabric);
   const members = await Promise.all(
     fabric.pods.map((pod) =>
-      createMember(system, code, fabric, pod, GATE_ARGUMENTS, getPodDnsName),
+      createMember(
+        system,
+        code,
+        fabric,
+        pod,
+        [...GATE_ARGUMENTS, `--pod-name=${pod.name}`],
+        getPodDnsName,
+      ),
     ),
   );
   const watch = startWatch(fabric, null);

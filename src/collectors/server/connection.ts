@@ -55,7 +55,7 @@ export function convertErrorToStatus(error: unknown): ServerStatus {
   });
 }
 
-/** If a timer fires this late, the probe itself was not running and the server is not to blame. */
+/** If a timer fires this late, the probe itself was not running, so the timeout restarts once. */
 const MAX_TIMER_DELAY_MS = 500;
 
 /** Calls `onExpired` with the error to report once the timeout has passed. */
@@ -63,14 +63,16 @@ export function startDeadline(
   timeoutMs: number,
   onExpired: (error: RequestError) => void,
 ): NodeJS.Timeout {
-  const dueMs = performance.now() + timeoutMs;
-  return setTimeout(() => {
-    onExpired(
-      performance.now() - dueMs > MAX_TIMER_DELAY_MS
-        ? new RequestError('unreachable', 'the probe was suspended while it waited')
-        : new RequestError('timeout', `the server did not respond within ${timeoutMs} ms`),
-    );
+  let lateAfterMs = performance.now() + timeoutMs + MAX_TIMER_DELAY_MS;
+  const timer = setTimeout(() => {
+    if (performance.now() > lateAfterMs) {
+      lateAfterMs = Number.POSITIVE_INFINITY;
+      timer.refresh();
+      return;
+    }
+    onExpired(new RequestError('timeout', `the server did not respond within ${timeoutMs} ms`));
   }, timeoutMs);
+  return timer;
 }
 
 export function createSizeError(maxBytes: number): RequestError {

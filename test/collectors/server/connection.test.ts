@@ -10,8 +10,6 @@ const TLS_CLIENT = { tls: { serverName: null, isUnverified: true }, authorizatio
 
 for (const system of ['etcd', 'redis-cluster', 'redis-sentinel', 'zookeeper']) {
   test(`a silent ${system} server is unresponsive`, async (t) => {
-    // A frozen clock keeps a busy test machine from looking like a suspended probe.
-    t.mock.method(performance, 'now', () => 0);
     const port = await serveTcp(t, () => {});
     assert.equal((await queryStatus(system, port, { timeoutMs: 20 })).state, 'unresponsive');
   });
