@@ -1,6 +1,6 @@
 /**
- * `npm run screenshots`: pictures of the status page for the documentation, written to `deploy/images/`. What
- * they show are captures of real ensembles in `test/fixtures`, judged as the agent judges them.
+ * `npm run screenshots` writes the documentation's images of the status page to `deploy/images/`.
+ * It evaluates the captures of real ensembles in `test/fixtures` with the probe's own code.
  */
 import { mkdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -22,22 +22,34 @@ const IMAGES = fileURLToPath(new URL('../../deploy/images/', import.meta.url));
 const MEMBERS = PODS.map((_, pod) => `zk-${pod}.zk-headless.prod.svc.cluster.local`);
 const WIDTH = 1080;
 
-/** A picture: the capture, which of its pods is seen, whether it asks the others, and how much of the page. */
+/** Each image shows one pod of a capture, from the top of the page to the end of `lastSection`. */
 const PICTURES = [
-  { file: 'ensemble.png', moment: 'none-basic/follower-down-3s', pod: 1, asks: true, height: 640 },
-  { file: 'mesh.png', moment: 'loopback-podip/16s', pod: 0, asks: false, height: 630 },
+  {
+    file: 'ensemble.png',
+    capture: 'none-basic/follower-down-3s',
+    pod: 1,
+    queriesPeers: true,
+    lastSection: 'graph',
+  },
+  {
+    file: 'mesh.png',
+    capture: 'loopback-podip/16s',
+    pod: 0,
+    queriesPeers: false,
+    lastSection: 'ports',
+  },
 ] as const;
 
 mkdirSync(IMAGES, { recursive: true });
 const browser = await launch();
 for (const picture of PICTURES) {
-  const state = await stateOf(picture.moment, picture.pod, picture.asks);
-  await shoot(browser, state, picture.file, picture.height);
+  const state = await loadState(picture.capture, picture.pod, picture.queriesPeers);
+  await takeScreenshot(browser, state, picture.file, picture.lastSection);
 }
 await browser.close();
 
-/** What a pod's page shows at a captured moment. */
-async function stateOf(moment: string, pod: number, asks: boolean): Promise<PageState> {
+/** Builds the page state of one pod from a capture. */
+async function loadState(capture: string, pod: number, queriesPeers: boolean): Promise<PageState> {
   const names = new Map(
     MEMBERS.map((name, at) => [
       name,
@@ -47,7 +59,7 @@ async function stateOf(moment: string, pod: number, asks: boolean): Promise<Page
   const reports = await Promise.all(
     PODS.map((address, at) =>
       scanCapture(
-        `${CAPTURES}/zookeeper/${moment}/${at}`,
+        `${CAPTURES}/zookeeper/${capture}/${at}`,
         address,
         { ensemble: listByName(...MEMBERS), podName: `zk-${at}` },
         { names, at: NOW },
@@ -55,18 +67,18 @@ async function stateOf(moment: string, pod: number, asks: boolean): Promise<Page
     ),
   );
   const own: Report | undefined = reports[pod];
-  if (own === undefined) throw new Error(`${moment} has no pod ${pod}`);
+  if (own === undefined) throw new Error(`${capture} has no pod ${pod}`);
   const others = reports.flatMap((report, at) =>
     at === pod ? [] : [[MEMBERS[at] ?? '', answered(report)] as const],
   );
-  const answers = asks ? new Map(others) : null;
+  const answers = queriesPeers ? new Map(others) : null;
   const ensemble = buildEnsembleView({ own, answers, profile: zookeeper, observers: new Set() });
-  const { ensemble: judged } = reportEnsemble(ensemble, zookeeper.quorum, {
+  const { ensemble: summary } = reportEnsemble(ensemble, zookeeper.quorum, {
     at: NOW,
   });
   return {
     nowMs: NOW_MS,
-    report: { ...own, ensemble: judged, scan: { ...own.scan, at: NOW } },
+    report: { ...own, ensemble: summary, scan: { ...own.scan, at: NOW } },
     profile: zookeeper,
     timeline: EMPTY_TIMELINE,
     transitions: [],
@@ -76,17 +88,19 @@ async function stateOf(moment: string, pod: number, asks: boolean): Promise<Page
   };
 }
 
-async function shoot(
+async function takeScreenshot(
   browser: Browser,
   state: PageState,
   file: string,
-  height: number,
+  lastSection: string,
 ): Promise<void> {
   const server = await servePage(state, {}, () => NOW_MS);
-  const page = await browser.newPage({ viewport: { width: WIDTH, height } });
+  const page = await browser.newPage({ viewport: { width: WIDTH, height: 800 } });
   await page.goto(server.url);
   await page.locator('html[data-stream=live]').waitFor();
-  await page.screenshot({ path: `${IMAGES}${file}` });
+  const { y = 0, height = 0 } = (await page.locator(`#${lastSection}`).boundingBox()) ?? {};
+  const clip = { x: 0, y: 0, width: WIDTH, height: y + height + 12 };
+  await page.screenshot({ fullPage: true, clip, path: `${IMAGES}${file}` });
   await page.close();
   await server.close();
 }

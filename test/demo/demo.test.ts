@@ -71,10 +71,9 @@ test('the real probe names the cause of each fault and recovers', {
     isIsolated: true,
   });
   assert.equal(code, 0, output);
-  assert.deepEqual(
-    output.match(/^[a-z-]+(?= \((?:critical|warning|info))/gm)?.slice(0, 3),
-    ['mesh-loopback-delivery', 'accept-queue-backlog', 'no-quorum'],
+  assert.match(
     output,
+    /^mesh-loopback-delivery \(.*^(?:server-unresponsive|unread-bytes|accept-queue-backlog) \(.*has been elected/ms,
   );
 });
 

@@ -65,7 +65,7 @@ export const SCENARIOS: readonly Scenario[] = [
       try {
         await show(
           `The process of ${watched.name} is frozen. Its ports stay open and its connections stay ESTABLISHED, so a TCP check would pass.`,
-          isUnreadyWith('unread-bytes'),
+          isUnreadyWith('server-unresponsive'),
         );
         await hold();
       } finally {

@@ -1,4 +1,5 @@
 import { isHostName, isWildcard, toCanonicalAddress } from '../../config/hosts.ts';
+import { isLoopback } from '../../model/socket.ts';
 
 const MAX_ENDPOINT_LENGTH = 512;
 
@@ -40,6 +41,8 @@ export function chooseEndpoint(
     .map(({ address }) => address);
   const host = bound.includes('*')
     ? undefined
-    : ['127.0.0.1', '::1', ...localAddresses].find((address) => bound.includes(address));
+    : ['127.0.0.1', '::1', ...localAddresses, ...bound.filter(isLoopback)].find((address) =>
+        bound.includes(address),
+      );
   return { host: host ?? '127.0.0.1', port: port ?? fallbackPort };
 }

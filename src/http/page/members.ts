@@ -1,5 +1,5 @@
 import type { EnsembleMember } from '../../model/ensemble.ts';
-import { createNameShortener, type NameShortener } from '../../model/format.ts';
+import { compareNames, createNameShortener, type NameShortener } from '../../model/format.ts';
 import type { PeerReport, Report } from '../../model/report.ts';
 import { formatRole } from '../../model/vocabulary.ts';
 import { type DisplayedVoterState, getVoterState } from './timeline.ts';
@@ -77,10 +77,4 @@ export function connectsToPeer(peer: PeerReport, link: Report['links'][number]):
 /** Returns a function that shortens a member's name to its pod name, if that is unambiguous. */
 export function createNameFormatter({ report, ensemble }: PageState): NameShortener {
   return createNameShortener([...report.peers, report.member, ...ensemble.members]);
-}
-
-/** Sorts `zk-2` before `zk-10`, without loading the ICU collation data that `localeCompare` needs. */
-export function compareNames(a: string, b: string): number {
-  const pad = (name: string) => name.replace(/\d+/g, (digits) => digits.padStart(5, '0'));
-  return Number(pad(a) > pad(b)) - Number(pad(a) < pad(b));
 }

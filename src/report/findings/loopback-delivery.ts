@@ -55,7 +55,7 @@ export function detectLoopbackDelivery(evaluation: Evaluation): FindingDraft | n
       certainty: 'suspected',
       evidence: resets,
       cause: GENERIC_CAUSE,
-      remedy: `${listAllRemedies(evaluation)} To confirm the cause first, run quorum-probe diagnose, set --ask envoy, or look for 127.0.0.1 in the output of: kubectl exec POD -c istio-proxy -- pilot-agent request GET clusters | grep "^inbound"`,
+      remedy: `${listAllRemedies(evaluation)} To confirm the cause first, run quorum-probe diagnose, set --ask envoy, or look for 127.0.0.1 in the output of \`kubectl exec POD -c istio-proxy -- pilot-agent request GET clusters | grep "^inbound"\`.`,
     });
   }
   const looped = own.filter(({ port }) => {

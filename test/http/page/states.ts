@@ -294,7 +294,14 @@ export function createEnsembleMember(
   role: Report['role'],
   ready: boolean | null = true,
 ): EnsembleMember {
-  const known = { inQuorum: true, verdict: 'healthy', votes: null, size: 3, voters: null, fault: null } as const;
+  const known = {
+    inQuorum: true,
+    verdict: 'healthy',
+    votes: null,
+    size: 3,
+    voters: null,
+    fault: null,
+  } as const;
   return {
     name,
     self: probe === 'self',

@@ -1,5 +1,5 @@
 import { groupBy } from '../../../model/collections.ts';
-import { type Socket } from '../../../model/socket.ts';
+import type { Socket } from '../../../model/socket.ts';
 import type { HostListing } from './hosts.ts';
 import type { PortGroups } from './port-groups.ts';
 

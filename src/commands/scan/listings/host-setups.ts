@@ -1,6 +1,6 @@
 /** Recognizes setups in which a listing looks faulty although the server may be healthy. */
 import { groupBy } from '../../../model/collections.ts';
-import { type Profile } from '../../../model/profile.ts';
+import type { Profile } from '../../../model/profile.ts';
 import { isLoopback, type Socket } from '../../../model/socket.ts';
 import { findLocalConnectionPorts } from './contradictions.ts';
 import type { PortGroups } from './port-groups.ts';

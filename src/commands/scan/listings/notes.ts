@@ -4,7 +4,7 @@ import { isPeerPort, type Profile } from '../../../model/profile.ts';
 import type { ListingReport } from '../../../model/report.ts';
 import type { Coverage } from '../../../model/socket.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
-import { type CoverageGap } from './contradictions.ts';
+import type { CoverageGap } from './contradictions.ts';
 import type { ListingCoverage } from './coverage.ts';
 import { type ListingTool, SUPPORTED_FORMATS } from './formats.ts';
 import { findPortForwarders, findShiftedClientPorts } from './host-setups.ts';

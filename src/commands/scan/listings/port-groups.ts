@@ -1,5 +1,5 @@
 import { getLinksPerPair, isPeerPort, type Profile } from '../../../model/profile.ts';
-import { type Socket } from '../../../model/socket.ts';
+import type { Socket } from '../../../model/socket.ts';
 
 export type PortGroups = ReturnType<typeof groupProfilePorts>;
 

@@ -56,9 +56,15 @@ function renderDetails(
   { report, runbookUrl }: PageState,
 ): Markup {
   return markup`<dl><dt>Cause</dt><dd>${renderProse(cause)}</dd>
-<dt>Remedy</dt><dd>${renderProse(fillInPodName(remedy, report))}</dd>
+<dt>Remedy</dt><dd>${renderRemedy(fillInPodName(remedy, report))}</dd>
 ${evidence.length === 0 ? EMPTY_MARKUP : markup`<dt>Evidence</dt><dd>${renderEvidence(evidence)}</dd>`}
 <dt>Runbook</dt><dd>${renderRunbookLink(code, runbookUrl)} <span class="badge ${severity}">${severity}</span> <span class="muted">${certainty}</span></dd></dl>`;
+}
+
+/** Puts each sentence on its own line, because each one is usually a step or an alternative. */
+function renderRemedy(remedy: string): readonly Markup[] {
+  const sentences = remedy.match(/(?:`[^`]*`|.)+?(?:\. (?=[A-Z])|$)/gs) ?? [];
+  return sentences.map((sentence) => markup`<p>${renderProse(sentence)}</p>`);
 }
 
 function renderSymptoms(symptoms: readonly Finding[], runbookUrl: string | null): Markup {

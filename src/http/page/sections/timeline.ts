@@ -1,6 +1,7 @@
 import { formatDuration } from '../../../model/format.ts';
+import { compareNames } from '../../../model/member-names.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
-import { compareNames, createNameFormatter } from '../members.ts';
+import { createNameFormatter } from '../members.ts';
 import {
   extendPeriod,
   MEMBER_STATUSES,
