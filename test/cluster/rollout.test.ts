@@ -72,7 +72,7 @@ clusterCase('quick', 'rollout installs the probe without the gate', () =>
   }),
 );
 
-clusterCase('quick', 'rollout restarts a Parallel set that has no probe', () =>
+clusterCase('whole', 'rollout restarts a Parallel set that has no probe', () =>
   withLedger('rollout-parallel', 3, async (fixture) => {
     await apply(fixture.namespace, await renderZooKeeper({ spec: PARALLEL }));
     return await assertSafeRollout(fixture, () => completeRollout(fixture.namespace, '--restart'));

@@ -103,7 +103,9 @@ function describeUnfinishedPod(pod: RolloutPod): string | null {
     out: `${name} is not in the quorum`,
     unknown: `the state of ${name} is unknown`,
   };
-  return problem === null ? descriptions[state] : `${descriptions[state]} (${problem})`;
+  return problem === null || state === 'syncing'
+    ? descriptions[state]
+    : `${descriptions[state]} (${problem})`;
 }
 
 function replaceFailedMember({ pods }: RolloutState, pod: RolloutPod): Step {
@@ -111,9 +113,12 @@ function replaceFailedMember({ pods }: RolloutState, pod: RolloutPod): Step {
   // Without a quorum, healthy members are out too. They may only be waiting for a replacement to
   // start, and if the new template is broken, replacing them would prolong the outage.
   const starting = pods.find(
-    ({ lifecycle, isOutdated, isRunning }) => lifecycle === 'present' && !isOutdated && !isRunning,
+    // A missing pod may be blocked by this one, unless this one is ready.
+    ({ lifecycle, isOutdated, isRunning }) =>
+      lifecycle === 'missing' ? pod.isReady : !isOutdated && !isRunning,
   );
-  if (pod.isRunning && starting !== undefined)
+  // If a ready pod seems to have no server, the server may be working on ports that were not detected.
+  if ((pod.isRunning || pod.isReady) && starting !== undefined && starting !== pod)
     return wait(`there is no quorum, and the server in ${starting.name} is not running`);
   return { kind: 'evict', pod, precondition: `${pod.name} is not in a quorum` };
 }
@@ -136,6 +141,7 @@ function replaceWorkingMember(
   } else if (!state.hasServerStatus) {
     precondition = 'the members are connected';
   }
+  if (pod.stopRisk !== null) return wait(`${pod.name} cannot stop safely: ${pod.stopRisk}`);
   if (pod.quorumWithout === 'kept') return { kind: 'evict', pod, precondition };
   const outcome = pod.quorumWithout === 'lost' ? 'would be lost' : 'is not known to hold';
   return wait(`the quorum ${outcome} without ${pod.name}: ${state.summary}`);

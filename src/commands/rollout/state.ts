@@ -36,6 +36,8 @@ interface MemberStatus extends Pick<MemberState, 'state' | 'isLeader' | 'isVoter
 
 export interface RolloutPod extends PodStatus, MemberStatus {
   readonly name: string;
+  /** The server's own reason why it must not stop, even if a majority remains. */
+  readonly stopRisk: string | null;
 }
 
 export interface RolloutState {
@@ -84,8 +86,9 @@ export function buildRolloutState(
   const hasServerStatus = requiresStatus || withoutStatus.length < collection.pods.length;
   const suspects = [...listSuspects(diagnosis), ...(hasServerStatus ? withoutStatus : [])];
   const splitBrain = diagnosis.causes.find(({ code }) => SPLIT_BRAIN_CODES.includes(code));
-  const pods = collection.pods.map(({ facts: { name } }) => ({
+  const pods = collection.pods.map(({ facts: { name }, server }) => ({
     name,
+    stopRisk: server?.status.stopRisk ?? null,
     ...readPodStatus(
       name,
       located.pods.find((pod) => pod.metadata.name === name),

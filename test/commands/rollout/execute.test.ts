@@ -27,6 +27,7 @@ interface Scenario {
 const LEADER = { isLeader: true };
 const UPDATED = { isOutdated: false };
 const OUT = { state: 'out' } as const;
+const UNDETECTED = { state: 'out', isRunning: false } as const;
 const CRASHED = { state: 'out', isRunning: false, isReady: false } as const;
 
 function createPod(fields: PodFields, ordinal: number): RolloutPod {
@@ -45,6 +46,7 @@ function createPod(fields: PodFields, ordinal: number): RolloutPod {
     voters: null,
     quorumWithout: 'unknown',
     problem: null,
+    stopRisk: null,
     ...fields,
   };
 }
@@ -177,6 +179,18 @@ const CASES: readonly (readonly [
     { pods: [{ state: 'unknown' }, LEADER, { state: 'unknown' }] },
     1,
     [],
+  ],
+  [
+    'a server that reports a risk in stopping is not evicted',
+    { pods: [{ stopRisk: 'no replica' }, LEADER, {}] },
+    1,
+    [],
+  ],
+  [
+    'at most one ready pod is evicted if no server is detected',
+    { pods: [UNDETECTED, UNDETECTED, UNDETECTED], replacement: UNDETECTED },
+    1,
+    [0],
   ],
   ['neither of two voters is evicted', { pods: [{}, LEADER] }, 1, []],
   [
