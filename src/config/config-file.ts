@@ -90,12 +90,15 @@ export function parseYamlFile(file: string, text: string): unknown {
 }
 
 /**
- * Detects code fences and no-break spaces in YAML that was pasted from a web page or a chat,
- * because the parser's own error for them is misleading. Returns `null` if there are none.
+ * Detects code fences, no-break spaces and bare carriage returns, which come from pasting YAML, because
+ * the parser's own error for them is misleading. Returns `null` if there are none.
  */
 export function findPasteArtifact(text: string): string | null {
   const lines = text.split(/\r?\n/);
   const findLine = (pattern: RegExp) => lines.findIndex((line) => pattern.test(line)) + 1;
+  const carriageReturn = findLine(/\r/);
+  if (carriageReturn > 0)
+    return `line ${carriageReturn} ends with a bare carriage return; convert the line endings to LF`;
   const fence = findLine(/^\s*(?:```|~~~)/);
   if (fence > 0) return `line ${fence} is a Markdown code fence; remove it`;
   const space = findLine(/\u00A0/);

@@ -63,7 +63,7 @@ for (const [text, message] of [
     '"server.1=zk-0:2888:3888" is a line of zoo.cfg; write only the name, or name the file with --members-file',
   ],
   ['fe80::1%eth0', '"fe80::1%eth0" names an interface; leave out the part from the % on'],
-  ['0.0.0.0', '"0.0.0.0" is a wildcard address; use the member\'s own'],
+  ['0.0.0.0', '"0.0.0.0" is a wildcard address; use the member\'s own address'],
   [
     '10.0.0.256',
     '"10.0.0.256" is neither an IP address nor a host name; write it as 10.0.0.7, fd00::7 or zk-0.zk',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
@@ -9,10 +9,24 @@ import { followLog } from '../support/agent-log.ts';
 import { CAPTURES } from '../support/captures.ts';
 
 const GIT_URL = `git+file://${join(import.meta.dirname, '../..')}`;
+const GIT_SPEC = ['--allow-git=all', GIT_URL];
 const POD = join(CAPTURES, 'zookeeper/none-ipv4/healthy/0');
 
 /** Runs one version of npm in a folder and returns its standard output. */
 export type RunNpm = (args: readonly string[], cwd: string) => string;
+
+let tarball: Buffer | undefined;
+
+/** Writes the packed package into a folder. Packing builds the program, so the result is cached. */
+function writeTarball(runNpm: RunNpm, folder: string): string {
+  if (tarball === undefined) {
+    const output = runNpm(['pack', '--prefer-offline', ...GIT_SPEC], folder);
+    tarball = readFileSync(join(folder, output.trim().split('\n').at(-1) ?? ''));
+  }
+  const path = join(folder, 'package.tgz');
+  writeFileSync(path, tarball);
+  return path;
+}
 
 /** Declares a test that installs the last commit with npm and runs the installed commands. */
 export function testInstall(
@@ -24,15 +38,9 @@ export function testInstall(
   test(`${npmName} makes a working ${scope} install from a ${source}`, async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-install-'));
     t.after(() => rmSync(folder, { recursive: true, force: true }));
-    const fromGit = ['--prefer-offline', '--allow-git=all', GIT_URL];
-    const pack = () =>
-      runNpm(['pack', ...fromGit], folder)
-        .trim()
-        .split('\n')
-        .at(-1);
-    const spec = source === 'tarball' ? ['--prefer-offline', `./${pack()}`] : fromGit;
+    const spec = source === 'tarball' ? [writeTarball(runNpm, folder)] : GIT_SPEC;
     const target = scope === 'global' ? ['--global', `--prefix=${folder}`] : [];
-    runNpm(['install', '--no-audit', '--no-fund', ...target, ...spec], folder);
+    runNpm(['install', '--no-audit', '--no-fund', '--prefer-offline', ...target, ...spec], folder);
 
     const bin = join(folder, scope === 'global' ? 'bin' : 'node_modules/.bin');
     const program = join(bin, 'quorum-probe');

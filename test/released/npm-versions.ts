@@ -7,7 +7,7 @@ import { run } from '../deploy/tools.ts';
 import { fetchNode } from '../image/bases.ts';
 import { type RunNpm, testInstall } from './npm-install.ts';
 
-for (const major of [11, 12]) {
+for (const major of [12, 11]) {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-npm-'));
   after(() => rmSync(folder, { recursive: true }));
   run('npm', ['install', '--prefer-offline', `--prefix=${folder}`, `npm@${major}`]);

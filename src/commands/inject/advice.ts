@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { getBuiltInProfile } from '../../config/values.ts';
 import type { ContainerObject } from '../../kubernetes/objects.ts';
 import { needsMajority } from '../../model/profile.ts';
-import type { Manifests } from './declared-config.ts';
+import { listMissingConfigMaps, type Manifests } from './declared-config.ts';
 import {
   findServerContainer,
   formatObjectName,
@@ -36,6 +36,7 @@ export function listAdvice(
     ...adviseOnService(set, plan, manifests),
     ...adviseOnRollout(set, plan, switchesToOnDelete),
     ...adviseOnNetworkPolicies(set, plan, networkPolicies),
+    adviseOnConfigMaps(set, plan, manifests),
     adviseOnKustomizeNames(objects),
     adviseOnAutoscaler(set, objects),
     adviseOnNonVotingReplicas(plan),
@@ -106,6 +107,15 @@ export function adviseOnUngatedRollout(set: StatefulSet): string | null {
 
 function hasMajority(profile: string): boolean {
   return needsMajority(getBuiltInProfile(profile).quorum);
+}
+
+function adviseOnConfigMaps(set: StatefulSet, plan: SidecarPlan, manifests: Manifests): Advice {
+  const missing = listMissingConfigMaps(set, manifests);
+  return (
+    missing.length > 0 &&
+    plan.overrides.QUORUM_PROBE_MEMBERS === undefined &&
+    `ConfigMap ${missing.join(', ')} is not in the input. If it sets other members or ports, add it to the input, or set --members and --ports`
+  );
 }
 
 const kustomizationSchema = z.object({

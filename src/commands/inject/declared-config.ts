@@ -332,3 +332,10 @@ export function explainNonVoting(
   });
   return found.find((one) => one !== null) ?? null;
 }
+
+/** Lists the ConfigMaps that a StatefulSet uses but the input does not contain. */
+export function listMissingConfigMaps(set: StatefulSet, { configMaps }: Manifests): string[] {
+  return listConfigMapNames(set.spec.template).filter(
+    (name) => !configMaps.some((map) => map.metadata.name === name && isSameNamespace(map, set)),
+  );
+}

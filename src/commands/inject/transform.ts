@@ -154,7 +154,7 @@ function summarizeInjection(
     members === undefined
       ? `The ensemble has ${replicas} ${replicas === 1 ? 'member' : 'members'} behind ${domain}`
       : `The members are ${members}`,
-    'Changing replicas in one apply can lose writes, so follow "Resizing" in deploy/READINESS.md',
+    'Changing replicas in one apply can lose writes, so follow "Resizing" in deploy/ROLLOUT.md',
   ]
     .filter((sentence) => sentence !== false)
     .join('. ');

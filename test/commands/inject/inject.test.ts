@@ -258,6 +258,11 @@ const ADVICE: readonly (readonly [string, string, RegExp, ...string[]])[] = [
     'rabbitmq-operator.yaml',
     /--on-delete.*quorum-probe rollout statefulset\/queue-server/,
   ],
+  [
+    'a ConfigMap that is not in the input',
+    'zookeeper/statefulset.yaml',
+    /ConfigMap zookeeper is not/,
+  ],
   ['a name prefix', 'kustomize-input.yaml', /namePrefix: prod-/],
   ['the network of the host', 'rabbitmq-operator.yaml', /hostNetwork: true/],
   [
@@ -380,6 +385,7 @@ const REFUSED: readonly (readonly [string, string | Uint8Array, readonly string[
     [],
     /not YAML or JSON.*rendered manifests/,
   ],
+  ['bare carriage returns', 'a: 1\rb: 2\r', [], /carriage return/],
   ['two JSON texts', '{"a":1}\n{"b":2}\n', [], /not YAML or JSON/],
   ['invalid UTF-8', new Uint8Array([0x61, 0xe9, 0x0a]), [], /is neither UTF-8 nor UTF-16/],
   [

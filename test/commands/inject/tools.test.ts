@@ -55,6 +55,10 @@ test('a bad manifest leaves standard output empty, with exit code 2', () => {
   assert.match(stderr, /did you mean --gate/);
 });
 
+test('a fresh build is executable without an npm install', () => {
+  assert.match(run(program, ['version']), /^\d+\.\d+/);
+});
+
 test('a file is read and printed with the probe', () => {
   const file = join(deployFolder, 'examples/zookeeper/statefulset.yaml');
   const { status, stdout, stderr } = buildProgram().run(['inject', file]);
