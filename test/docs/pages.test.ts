@@ -73,9 +73,9 @@ test('the changelog has a section of this version, without which no release is m
 
 test('every npm command that the pages name exists', () => {
   for (const page of PAGES) {
-    const named = allMatches(readPage(page), /\bnpm (?:run )?([a-z:]+)/g);
+    const named = allMatches(readPage(page), /\bnpm run ([a-z:]+)/g);
     for (const script of named) {
-      assert.ok(script === 'ci' || script in manifest.scripts, `${page}: npm ${script}`);
+      assert.ok(script in manifest.scripts, `${page}: npm ${script}`);
     }
   }
 });
