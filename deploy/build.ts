@@ -21,7 +21,8 @@ function runNode(...argv: readonly string[]): string {
 }
 
 rmSync(dist, { recursive: true, force: true });
-runNode(tsc, '-p', join(root, 'tsconfig.build.json'), '--outDir', dist);
+// `npm run types` checks the types. Skipping that here makes installs and test builds faster.
+runNode(tsc, '-p', join(root, 'tsconfig.build.json'), '--noCheck', '--outDir', dist);
 copyFileSync(join(root, 'src/http/page/style.css'), join(dist, 'http/page/style.css'));
 // npm sets the executable bit only when it installs, so a rebuild would break a linked checkout.
 for (const command of ['main.js', 'kubectl-quorum.js']) chmodSync(join(dist, command), 0o755);
