@@ -153,7 +153,7 @@ test('the core uses no files, network, clock or timers', () => {
     for (const { from, isPackage } of imports) {
       if (isPackage) assert.ok(allowed.includes(from), `${path} imports ${from}`);
     }
-    const edge = /\b(?:Date\.now|new Date\(\)|performance\.|set(?:Timeout|Interval)|process\.)/;
+    const edge = /\b(?:Date\.now|new Date\(\)|performance\.|set(?:Timeout|Interval)|process\.\w)/;
     assert.doesNotMatch(text, edge, path);
   }
 });

@@ -4,6 +4,8 @@ import { formatProfilesTable } from '../../src/commands/profiles.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 
 test('profiles are printed as aligned columns within a terminal', () => {
+  const ready =
+    'the member leads with a majority of voters linked, or holds a working link to the leader, and its client port is open';
   const short = {
     ...zookeeper,
     name: 'x',
@@ -11,7 +13,7 @@ test('profiles are printed as aligned columns within a terminal', () => {
     ports: zookeeper.ports.slice(0, 1),
   };
   assert.equal(
-    formatProfilesTable([zookeeper, short], 100),
+    formatProfilesTable([{ ...zookeeper, ready }, short], 100),
     `PROFILE    PORTS                                       READY WHEN
 zookeeper  client=2181+2281,quorum=2888,election=3888  the member leads with a majority of voters
                                                        linked, or holds a working link to the

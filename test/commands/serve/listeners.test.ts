@@ -54,7 +54,7 @@ test('if the health port is in use, the error names its option and the main list
   const listen = { host: '127.0.0.1', port: address.port };
   const opening = open({ listen, listenHealth: { ...FREE, port: other.port } });
   await assert.rejects(opening, {
-    message: `cannot listen on 127.0.0.1:${other.port}: the port is in use; end the other listener or choose another port with --listen-health`,
+    message: `cannot listen on 127.0.0.1:${other.port}: the port is in use; stop the other listener or choose another port with --listen-health`,
   });
   await assert.rejects(ask(address.port));
 });
