@@ -96,7 +96,7 @@ export function createAgent(
   let memory: EvaluatorState = INITIAL_STATE;
   /** Whether the last result is withheld until the next scan confirms it. */
   let needsConfirmation = false;
-  let more: FollowUp['rescan'] = 'none';
+  let rescan: FollowUp['rescan'] = 'none';
   let polledMs = clock();
   let [publishedMs, awakeSinceMs] = [polledMs, polledMs];
   let stopping = false;
@@ -113,14 +113,14 @@ export function createAgent(
     const observation = await pollSockets({
       context,
       rowFilter,
-      expectsMore: more !== 'none',
+      expectsMore: rescan !== 'none',
       confirms: needsConfirmation,
     });
     if (observation === null) return;
     const assessment = assess(observation, memory, settings);
     const isFirst = observation.scan.reason === 'start';
     needsConfirmation = !needsConfirmation && (isFirst || isWorse(assessment.report, published));
-    ({ rescan: more } = assessment);
+    ({ rescan: rescan } = assessment);
     memory = needsConfirmation ? mergeUnconfirmedState(memory, assessment.state) : assessment.state;
     const report = needsConfirmation ? published : assessment.report;
     const { unattributed, unknownAddresses: unknownAddresses } = assessment;
@@ -153,7 +153,7 @@ export function createAgent(
   function scheduleNextPoll(): void {
     if (stopping) return;
     const intervalMs =
-      more === 'soon' ? scan.hintIntervalMs / FAST_POLL_FACTOR : scan.hintIntervalMs;
+      rescan === 'soon' ? scan.hintIntervalMs / FAST_POLL_FACTOR : scan.hintIntervalMs;
     const afterMs = needsConfirmation ? scan.confirmDelayMs : intervalMs;
     const poll = (): void => {
       if (scheduledPoll !== poll || stopping) return;

@@ -37,8 +37,8 @@ export async function run(
       return await scan(invocation.settings, { ...io, width: width() });
     }
     case 'scan-auto': {
-      const { scanWithDetectedProfile: scanAuto } = await import('./scan/scan.ts');
-      return await scanAuto(invocation.settings, { ...io, width: width() });
+      const { scanWithDetectedProfile: scanWithDetectedProfile } = await import('./scan/scan.ts');
+      return await scanWithDetectedProfile(invocation.settings, { ...io, width: width() });
     }
     case 'diagnose': {
       const { diagnose } = await import('./diagnose/diagnose.ts');
@@ -89,19 +89,21 @@ async function renderStaticOutput(
 async function loadSchema(name: SchemaName): Promise<unknown> {
   const {
     hostsReportSchema,
-    toPublishedJsonSchema: publishedSchema,
+    toPublishedJsonSchema: toPublishedJsonSchema,
     reportSchema,
   } = await import('../model/report-schema.ts');
   switch (name) {
     case 'profile':
       return (await import('../model/profile-schema.ts')).buildProfileJsonSchema();
     case 'hosts':
-      return publishedSchema(hostsReportSchema);
+      return toPublishedJsonSchema(hostsReportSchema);
     case 'ensemble':
-      return publishedSchema((await import('../model/ensemble-schema.ts')).ensembleDocumentSchema);
+      return toPublishedJsonSchema(
+        (await import('../model/ensemble-schema.ts')).ensembleDocumentSchema,
+      );
     case 'diagnosis':
-      return publishedSchema((await import('./diagnose/analyze/schema.ts')).diagnosisSchema);
+      return toPublishedJsonSchema((await import('./diagnose/analyze/schema.ts')).diagnosisSchema);
     case 'report':
-      return publishedSchema(reportSchema);
+      return toPublishedJsonSchema(reportSchema);
   }
 }

@@ -78,10 +78,10 @@ async function parseInvocation(inputs: InvocationInputs): Promise<Invocation> {
     const asksForHelp = args.includes('--help') || args.includes('-h');
     return asksForHelp ? { kind: 'help', command: first } : { kind: first, args };
   }
-  const { command, given, positionals: others, infoFlag: asks } = parseCommandLine(argv);
-  const [word, argument, ...more] = others;
+  const { command, given, positionals: positionals, infoFlag: infoFlag } = parseCommandLine(argv);
+  const [word, argument, ...more] = positionals;
   checkCommand(word);
-  if (asks === 'help') return { kind: 'help', command: word === command ? command : null };
+  if (infoFlag === 'help') return { kind: 'help', command: word === command ? command : null };
   // Options are checked first, because the value of a mistyped option looks like an extra argument.
   const takesArgument = command === 'schema' || command === 'completion';
   const [extra] = takesArgument ? more : [argument];
@@ -92,7 +92,7 @@ async function parseInvocation(inputs: InvocationInputs): Promise<Invocation> {
         : 'write options after the command, as --name=value';
     throw new UsageError(`unexpected argument ${quote(extra)}; ${remedy}`);
   }
-  if (asks === 'version' || word === 'version') return { kind: 'version' };
+  if (infoFlag === 'version' || word === 'version') return { kind: 'version' };
   switch (command) {
     case 'serve':
     case 'scan':
@@ -160,23 +160,24 @@ function parseHelpCommand([word, more]: readonly string[]): Invocation {
   return { kind: 'help', command: COMMANDS.find((command) => command === word) ?? null };
 }
 
-function checkCommand(word: string | undefined): void {
+function checkCommand(command: string | undefined): void {
   const known: readonly string[] = [...COMMANDS, 'help', 'version'];
-  if (word === undefined || known.includes(word)) return;
-  const hint = didYouMean(word, known, '"quorum-probe help" lists them');
-  throw new UsageError(`unknown command ${quote(word)}; ${hint}`);
+  if (command === undefined || known.includes(command)) return;
+  const hint = didYouMean(command, known, '"quorum-probe help" lists them');
+  throw new UsageError(`unknown command ${quote(command)}; ${hint}`);
 }
 
-function parseSchemaName(word = 'report'): SchemaName {
-  const name = SCHEMAS.find((candidate) => candidate === word);
+function parseSchemaName(command = 'report'): SchemaName {
+  const name = SCHEMAS.find((candidate) => candidate === command);
   if (name !== undefined) return name;
-  throw new UsageError(`there is no schema of ${quote(word)}; write ${SCHEMAS.join(' or ')}`);
+  throw new UsageError(`there is no schema of ${quote(command)}; write ${SCHEMAS.join(' or ')}`);
 }
 
-function parseShellName(word: string | undefined): Shell {
-  const shell = SHELLS.find((candidate) => candidate === word);
+function parseShellName(command: string | undefined): Shell {
+  const shell = SHELLS.find((candidate) => candidate === command);
   if (shell !== undefined) return shell;
-  const problem = word === undefined ? 'no shell is named' : `${quote(word)} is not supported`;
+  const problem =
+    command === undefined ? 'no shell is named' : `${quote(command)} is not supported`;
   throw new UsageError(
     `completion: ${problem}; write completion ${SHELLS.join(' or completion ')}`,
   );

@@ -84,8 +84,8 @@ export function readDeclaredConfig(
   const {
     ports,
     unclear,
-    unresolved: unfilled,
-    isDeclared: isSaid,
+    unresolved: unresolved,
+    isDeclared: isDeclared,
   } = readDeclaredPorts(profile, settings, listDeclaredPorts(server));
   const text = formatPorts(ports);
   const roles = profile.ports.map(({ role }) => `${role}=PORT`).join(',');
@@ -99,14 +99,14 @@ export function readDeclaredConfig(
           : [
               `${container} declares ${unclear.join(', ')}, but the role of each port is unknown; set --ports=${roles}`,
             ]),
-        ...unfilled.map(
+        ...unresolved.map(
           ([role, name]) =>
             `${name} of ${container} has a value that is not in the input; set --ports=${role}=PORT`,
         ),
       ],
     },
     members: deriveMembers(set, profileName, settings.flat(), manifests),
-    namesPorts: isSaid || unclear.length > 0,
+    namesPorts: isDeclared || unclear.length > 0,
   };
 }
 

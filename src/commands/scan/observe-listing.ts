@@ -78,12 +78,12 @@ function explainEmptyListing(hosts: readonly HostListing[], text: string): strin
 
 function observe(
   host: HostListing,
-  { evaluation: judge, podAddresses, listen }: ScanCommand,
+  { evaluation: evaluation, podAddresses, listen }: ScanCommand,
   startMs: number,
 ): Observation {
-  const watched = getWatchedPorts(judge.profile);
-  const votersKnown = judge.ensemble.kind === 'members';
-  const reading = computeCoverage(host, judge.profile, watched.capture, votersKnown);
+  const watched = getWatchedPorts(evaluation.profile);
+  const votersKnown = evaluation.ensemble.kind === 'members';
+  const reading = computeCoverage(host, evaluation.profile, watched.capture, votersKnown);
   const table = buildHostTable(host, watched, reading.coverage);
   const at = new Date().toISOString();
   return {
@@ -102,7 +102,7 @@ function observe(
       source: 'listing',
       durationMs: performance.now() - startMs,
       truncated: reading.gaps.has('cut'),
-      listing: buildListingReport(host, reading, judge.profile, listen.port),
+      listing: buildListingReport(host, reading, evaluation.profile, listen.port),
     },
   };
 }

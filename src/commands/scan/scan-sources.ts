@@ -148,8 +148,8 @@ async function queryOnce(
 }
 
 export async function queryMeshProxy(profile: Profile, admin: Partial<EnvoyQuery>) {
-  const { queryEnvoy: askEnvoy } = await import('../../collectors/envoy/admin.ts');
-  return await askEnvoy({
+  const { queryEnvoy: queryEnvoy } = await import('../../collectors/envoy/admin.ts');
+  return await queryEnvoy({
     watchedPorts: profile.ports.flatMap((spec) => spec.ports),
     peerPorts: listPeerPorts(profile),
     ...PROXY_LIMITS,
@@ -162,7 +162,7 @@ async function queryPeerProbes(
   port: number,
   peerClientConfig: string | null,
 ): Promise<PeerQueryResults> {
-  const { queryPeers: askPeers, PEER_LIMITS } = await import('../../collectors/peers.ts');
+  const { queryPeers: queryPeers, PEER_LIMITS } = await import('../../collectors/peers.ts');
   const client = peerClientConfig === null ? undefined : await loadClient(peerClientConfig);
   return await pollPeers(
     {
@@ -173,13 +173,13 @@ async function queryPeerProbes(
       clientPort: null,
       isAnswered: () => Promise.resolve(false),
     },
-    (targets) => askPeers(targets, PEER_LIMITS, client),
+    (targets) => queryPeers(targets, PEER_LIMITS, client),
     port,
     null,
   );
 }
 
 async function loadClient(path: string): Promise<HttpClientConfig> {
-  const { loadClientConfig: readPeerClient } = await import('../../collectors/peer-client.ts');
-  return await readPeerClient(path);
+  const { loadClientConfig: loadClientConfig } = await import('../../collectors/peer-client.ts');
+  return await loadClientConfig(path);
 }

@@ -45,10 +45,10 @@ export async function scan(
     return 2;
   }
   for (const reason of command.ignored) io.error(`quorum-probe: ${reason}\n`);
-  const { evaluation: judge } = command;
+  const { evaluation: evaluation } = command;
   const reports = hosts.map(({ name, observation }) => ({
     name,
-    report: assess(observation, INITIAL_STATE, judge).report,
+    report: assess(observation, INITIAL_STATE, evaluation).report,
   }));
   const [first] = reports;
   const [own] = hosts;
@@ -70,9 +70,11 @@ async function observeHosts(
   command: ScanCommand,
   read: typeof readInput,
 ): Promise<readonly ObservedHost[]> {
-  const { evaluation: judge, source } = command;
+  const { evaluation: evaluation, source } = command;
   if (source.kind === 'proc') {
-    return [{ name: judge.podName, observation: await observeProc(command, judge, source) }];
+    return [
+      { name: evaluation.podName, observation: await observeProc(command, evaluation, source) },
+    ];
   }
   const { observeListing } = await import('./observe-listing.ts');
   return observeListing(command, source.path, await read(source.path));
@@ -121,12 +123,12 @@ function formatShort(name: string, { ready, findings, checks }: Report): string 
 
 /** Formats the state of the ensemble, based on this member's scan and the peers' reports. */
 function formatEnsemble(
-  { evaluation: judge, allowDegraded, output }: ScanCommand,
+  { evaluation: evaluation, allowDegraded, output }: ScanCommand,
   { asked, names, podAddresses }: Observation,
   own: Report,
   form: TerminalFormat,
 ): string {
-  const { ensemble, podName, profile } = judge;
+  const { ensemble, podName, profile } = evaluation;
   const answers = asked.peers?.answer.answers ?? null;
   const observers = listObservers(podName, { asked, ensemble, names, podAddresses });
   const document = buildEnsembleDocument(
@@ -183,10 +185,10 @@ export async function scanWithDetectedProfile(auto: AutoScan, io: TerminalOutput
     io.error(`quorum-probe: ${describeFileError(error)}\n`);
     return 2;
   }
-  const { evaluation: judge, output, ensemble } = command;
+  const { evaluation: evaluation, output, ensemble } = command;
   // These output formats do not include the profile, so it goes to standard error.
   if (ensemble || output === 'short') {
-    io.error(`quorum-probe: the profile is ${judge.profile.name}: ${judge.profileBy}\n`);
+    io.error(`quorum-probe: the profile is ${evaluation.profile.name}: ${evaluation.profileBy}\n`);
   }
   if (bytes === null) return await scan(command, io);
   const given = bytes;
@@ -218,8 +220,8 @@ interface ReadListeners {
 async function readListeners({ source, ports }: AutoScan): Promise<ReadListeners> {
   if (source.kind === 'input') {
     const bytes = await readInput(source.path);
-    const { parseListeners: listenersIn } = await import('./observe-listing.ts');
-    return { hosts: listenersIn(source.path, bytes), bytes };
+    const { parseListeners: parseListeners } = await import('./observe-listing.ts');
+    return { hosts: parseListeners(source.path, bytes), bytes };
   }
   assertReadable(source.root);
   const counted = [...DETECTION_PORTS, ...[...ports.values()].flat()];

@@ -38,9 +38,9 @@ export interface Listeners extends HttpServer {
 export async function openListeners(
   { listen: mainPlace, listenHealth: healthPlace }: Pick<ServeCommand, 'listen' | 'listenHealth'>,
   { app, healthApp }: Apps,
-  { onError, by }: ListenersOptions,
+  { onError, by: factory }: ListenersOptions,
 ): Promise<Listeners> {
-  const main = await listen(app, { ...mainPlace, onError, ...(by && { factory: by }) });
+  const main = await listen(app, { ...mainPlace, onError, ...(factory && { factory: factory }) });
   if (healthPlace === null) return { ...main, healthPort: null };
   const option = '--listen-health';
   const health = await listen(healthApp, { ...healthPlace, option, onError }).catch(
@@ -73,9 +73,15 @@ interface AppDependencies
 /** Creates the request handlers for the main listener and the health listener. */
 export function createApps(sources: AppDependencies): Apps {
   const { agent, history, podContext, profile, stopSignal } = sources;
-  const { getQueryResults: asked, listObservers: observers } = podContext;
+  const { getQueryResults: getQueryResults, listObservers: listObservers } = podContext;
   const { transitions, onTransition } = history;
-  const shown = { ...sources, view: agent, transitions, asked, observers };
+  const shown = {
+    ...sources,
+    view: agent,
+    transitions,
+    asked: getQueryResults,
+    observers: listObservers,
+  };
   const page = createPageView({ ...shown, onReport: agent.onReport });
   const watched = {
     ports: profile.ports.flatMap(({ role, ports }) => ports.map((port) => ({ port, role }))),
@@ -85,7 +91,9 @@ export function createApps(sources: AppDependencies): Apps {
     },
   };
   const ensemble = () =>
-    asked().peers === null ? null : buildEnsembleDocument(agent.report(), readEnsembleView(shown));
+    getQueryResults().peers === null
+      ? null
+      : buildEnsembleDocument(agent.report(), readEnsembleView(shown));
   return {
     app: createApp(agent, {
       ...sources,

@@ -52,9 +52,9 @@ export async function serve(command: ServeCommand, io: ServeIo): Promise<number>
 
 async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<Running> {
   const command = await loadMembersFile(given);
-  const { evaluation: judge, procRoot } = command;
+  const { evaluation: evaluation, procRoot } = command;
   const clock = (): number => performance.now();
-  const totals = createTotals(judge.profile);
+  const totals = createTotals(evaluation.profile);
   const logError = createChangeWarner(log);
   const onError = (error: ScanError, what: string, reason: string): void => {
     totals.countError(error);
@@ -83,7 +83,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
   });
   const outbound = trackOutboundConnections();
   let listeners: Listeners | null = null;
-  const agent = createAgent(judge, command.scan, {
+  const agent = createAgent(evaluation, command.scan, {
     procRoot,
     sockets,
     clock,
@@ -107,14 +107,14 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
   });
   const history = trackTransitions(agent, clock);
   logTransitions(history, agent.report, log, (work, afterMs) => setTimeout(work, afterMs).unref());
-  const { getQueryResults: asked, listObservers: observers } = podContext;
+  const { getQueryResults: getQueryResults, listObservers: listObservers } = podContext;
   const stops = createStopRequests({
-    asked,
-    observers,
+    asked: getQueryResults,
+    observers: listObservers,
     clock,
     report: agent.report,
     onReport: agent.onReport,
-    profile: judge.profile,
+    profile: evaluation.profile,
     publish: agent.setStopping,
     wallClock: () => new Date(),
     every(ms, work) {
@@ -128,7 +128,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
     history,
     podContext,
     stops,
-    profile: judge.profile,
+    profile: evaluation.profile,
     authenticate: access.authenticate,
     runbookUrl: command.runbookUrl,
     probePort: () => listeners?.port ?? command.listen.port,
@@ -142,7 +142,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
     onError: (error) => logError('listener', error.message),
   });
   listeners = opened;
-  logStartup(log, opened, judge);
+  logStartup(log, opened, evaluation);
   for (const reason of command.ignored) log.warn({}, reason);
   podContext.start();
   await agent.start();
@@ -162,8 +162,12 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
   };
 }
 
-function logStartup(log: Log, { port, healthPort }: Listeners, judge: EvaluationSettings): void {
-  const { profile, podName: member, service } = judge;
+function logStartup(
+  log: Log,
+  { port, healthPort }: Listeners,
+  evaluation: EvaluationSettings,
+): void {
+  const { profile, podName: member, service } = evaluation;
   const name = service.from === 'none' ? null : service.name;
   const fields = { profile: profile.name, member, service: name, serviceFrom: service.from };
   log.info({ port, healthPort: healthPort ?? undefined, ...fields }, 'watching');

@@ -101,17 +101,17 @@ async function createAuthenticator(
   onError: (error: unknown) => void,
 ): Promise<RequestHandler> {
   const {
-    createBasicAuth: basicAuth,
-    createPasswordChecker: createPasswordChecks,
+    createBasicAuth: createBasicAuth,
+    createPasswordChecker: createPasswordChecker,
     verifyInThread,
   } = await import('../../http/auth/passwords.ts');
-  const checks = createPasswordChecks({
+  const checks = createPasswordChecker({
     verify: verifyInThread,
     nowMs: () => performance.now(),
     pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms).unref()),
     onError,
   });
-  return basicAuth(users, checks);
+  return createBasicAuth(users, checks);
 }
 
 /** A web configuration together with the contents of the files that it references. */
@@ -144,9 +144,9 @@ async function readTlsMaterial(
     key: await readSecretText(key, read),
     ca: clientCa === null ? null : await readSecretText(clientCa, read),
   };
-  const { validateTlsMaterial: checkMaterial } = await import('../../http/tls.ts');
+  const { validateTlsMaterial: validateTlsMaterial } = await import('../../http/tls.ts');
   try {
-    checkMaterial(material);
+    validateTlsMaterial(material);
   } catch (error) {
     const reason = getErrorMessage(error);
     throw new UsageError(

@@ -70,8 +70,13 @@ export function evaluateMember(
     const observation = { ...read.observation, asked: { ...read.observation.asked, ...asked } };
     // Only the counter samples are kept between reads. All other state starts empty.
     const sample = { atMs: observation.nowMs, counters: observation.counters };
-    const samples = state.counterSamples.length === 0 ? [] : [...state.counterSamples, sample];
-    ({ state, report } = assess(observation, { ...INITIAL_STATE, counterSamples: samples }, own));
+    const counterSamples =
+      state.counterSamples.length === 0 ? [] : [...state.counterSamples, sample];
+    ({ state, report } = assess(
+      observation,
+      { ...INITIAL_STATE, counterSamples: counterSamples },
+      own,
+    ));
   }
   return { ...member, report };
 }

@@ -160,7 +160,10 @@ export function findPartialPartitionCause(
   const partition = findPartialPartition(pairs);
   // If only one end shows the loss, it may affect only one direction. The caller reports such paths
   // individually.
-  if (partition === null || !partition.pairs.some(({ reachability: word }) => word === 'cut')) {
+  if (
+    partition === null ||
+    !partition.pairs.some(({ reachability: reachability }) => reachability === 'cut')
+  ) {
     return { causes: [], paths: [] };
   }
   const cut = partition.pairs.map(({ between }) => between);

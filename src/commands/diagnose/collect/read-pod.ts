@@ -115,10 +115,10 @@ async function readPod(
 ): Promise<PodRead> {
   const reasons: string[] = [];
   const failures: (KubectlFailure | null)[] = [];
-  for (const { container, program: by } of readers) {
+  for (const { container, program: program } of readers) {
     const startMs = clock();
     const files = PROC_FILES.map((file) => `/proc/${file}`);
-    const command = ['exec', pod, '-c', container, '--', ...CAT_COMMANDS[by], ...files];
+    const command = ['exec', pod, '-c', container, '--', ...CAT_COMMANDS[program], ...files];
     const result = await kubectl.run(command, READ_LIMITS);
     const endMs = clock();
     const texts = splitFiles(result.out);
@@ -126,7 +126,7 @@ async function readPod(
       const at = wallClock().toISOString();
       return { kind: 'read', startMs, endMs, at, container, files: texts };
     }
-    reasons.push(`container ${container}: ${describeReadFailure(result, by)}`);
+    reasons.push(`container ${container}: ${describeReadFailure(result, program)}`);
     failures.push(result.kind === 'failed' ? result.why : null);
     // These failures affect the whole pod, so another container would fail in the same way.
     if (result.kind === 'failed' && ['forbidden', 'timeout', 'not-found'].includes(result.why))
@@ -146,9 +146,9 @@ function isCompleteRead(result: KubectlResult, files: ReadonlyMap<ProcFile, Buff
   return result.kind === 'ok' || (result.why === 'failed' && files.has('net/snmp'));
 }
 
-function describeReadFailure(result: KubectlResult, by: ProcReader['program']): string {
+function describeReadFailure(result: KubectlResult, program: ProcReader['program']): string {
   if (result.kind === 'ok') return 'it printed no socket table';
-  return result.why === 'no-such-program' ? `it has no ${by}` : result.reason;
+  return result.why === 'no-such-program' ? `it has no ${program}` : result.reason;
 }
 
 /** An ephemeral container cannot be removed, so it exits by itself after this time. */
@@ -176,7 +176,7 @@ export async function startDebugContainer(
     };
   }
   const isOwnImage = /(?:^|\/)quorum-probe(?:[:@]|$)/.test(image);
-  const by = isOwnImage ? 'node' : 'cat';
+  const program = isOwnImage ? 'node' : 'cat';
   const idle = isOwnImage
     ? [NODE, ...SMALL_HEAP_FLAGS, '-e', `setTimeout(() => {}, ${SLEEP_SECONDS * 1_000})`]
     : ['sleep', String(SLEEP_SECONDS)];
@@ -184,7 +184,7 @@ export async function startDebugContainer(
   // The restricted Pod Security level admits only the first profile, but an image that runs as root
   // needs the second.
   for (const profile of ['restricted', 'baseline']) {
-    const container = `${PREFIX}${by}-${randomBytes(3).toString('hex')}`;
+    const container = `${PREFIX}${program}-${randomBytes(3).toString('hex')}`;
     const options = [`--image=${image}`, `--container=${container}`, `--profile=${profile}`];
     const added = await dependencies.kubectl.run(
       ['debug', pod, ...options, '--attach=false', '--quiet', '--', ...idle],
@@ -192,7 +192,7 @@ export async function startDebugContainer(
     );
     const reason =
       added.kind === 'failed' ? added.reason : await waitForContainer(dependencies, pod, container);
-    if (reason === null) return { container, program: by };
+    if (reason === null) return { container, program: program };
     reasons.add(reason);
   }
   return `no ephemeral container of ${sanitizeLine(image)} could be started: ${[...reasons].join('; ')}`;

@@ -186,7 +186,7 @@ function computeAssumedExtents(
  * Reduces the coverage if rows were omitted or unreadable, or may belong to another host or member.
  */
 function removeUncertainCoverage(
-  { sections, sockets, wasSplit: parted }: HostListing,
+  { sections, sockets, wasSplit: wasSplit }: HostListing,
   profile: Profile,
   ports: PortGroups,
   { listeners, connections }: Extents,
@@ -198,7 +198,7 @@ function removeUncertainCoverage(
     // Any unresolved name could be a relevant port or peer.
     ['names', sections.some(({ namedRows }) => namedRows > 0), all],
     ['unread', sections.some((one) => one.unread.some(({ reason }) => reason !== 'name')), all],
-    ['parted', parted, [listeners]],
+    ['parted', wasSplit, [listeners]],
     ['forwarded', findPortForwarders(sockets, ports).length > 0, all],
     [
       'several-members',
