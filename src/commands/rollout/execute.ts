@@ -3,7 +3,7 @@ import { quote, UsageError } from '../../config/usage-error.ts';
 import { formatDuration } from '../../model/duration.ts';
 import type { RolloutSettings } from './arguments.ts';
 import { type Cluster, keepUsageError } from './cluster.ts';
-import { describeMember, formatPlan } from './format.ts';
+import { describeMember, formatElapsed, formatPlan } from './format.ts';
 import { chooseNextStep, isSelected, listPendingPods, type Selection, type Step } from './plan.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 
@@ -104,7 +104,7 @@ async function replacePods(
 ): Promise<void> {
   const startMs = clock();
   const report = (message: string): void =>
-    print(`[${formatDuration(clock() - startMs)}] ${message}`);
+    print(`[${formatElapsed(clock() - startMs)}] ${message}`);
   const debounce = createDebouncer(clock);
   let deadlineMs = startMs + options.timeoutMs;
   let evicted = 0;
@@ -178,6 +178,6 @@ function createRefusal(reason: string): RolloutStoppedError {
 
 function createTimeout(timeoutMs: number, reason: string): RolloutStoppedError {
   return new RolloutStoppedError(
-    `timed out after ${formatDuration(timeoutMs)}: ${reason}. Run diagnose to find the cause, and then run rollout again to continue`,
+    `timed out after ${formatDuration(timeoutMs)}: ${reason.replace(/\.$/, '')}. Run diagnose to find the cause, and then run rollout again to continue`,
   );
 }

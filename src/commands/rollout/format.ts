@@ -21,3 +21,9 @@ export function formatPlan(pending: readonly RolloutPod[], firstStep: Step): str
     ...(firstStep.kind === 'wait' ? [`The rollout has to wait first: ${firstStep.reason}`] : []),
   ];
 }
+
+/** Formats an elapsed time as minutes and seconds, such as `1:05`. */
+export function formatElapsed(ms: number): string {
+  const seconds = Math.floor(ms / 1000);
+  return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
+}

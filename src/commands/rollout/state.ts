@@ -201,10 +201,18 @@ function toMemberState(inQuorum: boolean | null | undefined): MemberState['state
 
 function describeProblem(
   { name, troubles, unread }: DiagnosedMember,
-  { causes }: EnsembleDiagnosis,
+  { causes, gaps }: EnsembleDiagnosis,
 ): string | null {
   const cause = causes.find(
-    ({ members, severity }) => severity !== 'info' && members.includes(name),
+    // The voter lists differ throughout a resize, so that does not explain one member's state.
+    ({ code, members, severity }) =>
+      severity !== 'info' && code !== 'voter-lists-differ' && members.includes(name),
   );
-  return troubles[0] ?? cause?.headline ?? unread;
+  return (
+    troubles[0] ??
+    cause?.headline ??
+    unread ??
+    gaps.find((gap) => gap.startsWith(`${name}:`)) ??
+    null
+  );
 }
