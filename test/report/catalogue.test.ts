@@ -56,7 +56,7 @@ import {
 } from '../quorum/zookeeper-rows.ts';
 import { CAPTURES } from '../support/captures.ts';
 import { answered, capturedReports, PODS } from './captured-ensemble.ts';
-import { momentsOf, tableOfMember } from './istio-captures.ts';
+import { parseCapturedTable, readIstioCaptures } from './istio-captures.ts';
 
 const once = (rows: readonly Socket[], step: Partial<Step> = {}): Report =>
   getLastReport([{ rows, ...step }], ONE_SHOT);
@@ -191,10 +191,10 @@ const SOON = {
 
 /** Evaluates a member's sockets that were captured in a real Istio mesh. */
 function istio(situation: string, pod: number): Report {
-  const [moment] = momentsOf(situation);
+  const [moment] = readIstioCaptures(situation);
   const one = moment?.members[pod];
   assert.ok(one);
-  const table = tableOfMember(one);
+  const table = parseCapturedTable(one);
   return once([], { table, podAddresses: [one.address] });
 }
 

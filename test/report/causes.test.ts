@@ -6,7 +6,18 @@ import { groupFindingsByCause } from '../../src/model/findings.ts';
 import type { Report } from '../../src/model/report.ts';
 import { createServerStatus, type ServerStatus } from '../../src/model/server-status.ts';
 import type { Socket } from '../../src/model/socket.ts';
-import { APP, buildTable, listens, member, orphan, PEERS, POD, row } from '../links/rows.ts';
+import { etcd } from '../../src/profiles/etcd.ts';
+import {
+  APP,
+  buildTable,
+  listens,
+  member,
+  orphan,
+  PEERS,
+  POD,
+  row,
+  unanswered,
+} from '../links/rows.ts';
 import { withVitals } from '../links/vitals.ts';
 import { peers, silent } from '../quorum/asked-evidence.ts';
 import {
@@ -15,6 +26,7 @@ import {
   getCheckStatus,
   getFinding,
   getLastReport,
+  listByAddress,
   listByName,
   listCodes,
   repeatScan,
@@ -333,4 +345,47 @@ test('the findings explain every unready member and agree with the responses of 
     }),
     { seed: 1, numRuns: 150 },
   );
+});
+
+test('an observer does not count toward an election majority', () => {
+  const rows = [
+    ...LOOKING,
+    row(`${POD}:3888`, '10.96.9.9:1'),
+    unanswered(row(`${POD}:3888`, `${PEER}:1`), 5),
+  ];
+  const report = getLastReport(repeatScan(rows, 2), {
+    ensemble: listByAddress(POD, ...PEERS, '*10.96.9.9'),
+  });
+  assert.deepEqual(
+    [getFirstCode(report), getFinding(report, 'no-quorum').severity],
+    ['stalled-link', 'critical'],
+  );
+});
+
+test('a partitioned leader gets no election grace period, and its disk is not blamed', () => {
+  const rows = LEADER.map((socket) =>
+    socket.local.port === 2888 && socket.state !== 'listen' ? unanswered(socket, 5) : socket,
+  );
+  const stalled = createServerStatus('serving', { commits: { position: '0x10', pending: 3 } });
+  const report = getLastReport(repeatScan(rows, 2, reportStatus(stalled, 0, 5_000)));
+  assert.equal(getFinding(report, 'leader-without-quorum').severity, 'critical');
+  assert.ok(!listCodes(report).includes('commits-stalled'));
+});
+
+test('an etcd member that has accepted no client yet is not out of descriptors', () => {
+  const links = PEERS.flatMap((peer) =>
+    [1, 2].flatMap((index) => [
+      row(`${POD}:2380`, `${peer}:5000${index}`),
+      row(`${POD}:4000${index}`, `${peer}:2380`),
+    ]),
+  );
+  const client = row(`${POD}:2379`, '10.9.9.9:1');
+  const isReported = (socket: Socket): boolean => {
+    const rows = [listens('*:2379', APP, 5), listens('*:2380'), ...links, socket];
+    const table = withVitals(buildTable(rows, 4_096, etcd), () => ({}));
+    return listCodes(getLastReport(repeatScan(rows, 11, { table }), { profile: etcd })).includes(
+      'file-descriptors-exhausted',
+    );
+  };
+  assert.deepEqual([orphan(client, 'established'), client].map(isReported), [false, true]);
 });

@@ -42,7 +42,7 @@ export interface Moment {
 }
 
 /** Reads the captures of a scenario in chronological order. Most scenarios have one. */
-export function momentsOf(situation: string): readonly Moment[] {
+export function readIstioCaptures(situation: string): readonly Moment[] {
   const text = readFileSync(new URL(`${situation}.json`, FIXTURES), 'utf8');
   const seconds: Record<string, Record<string, Recorded>> = JSON.parse(text);
   return Object.entries(seconds).map(([second, members]) => ({
@@ -54,7 +54,7 @@ export function momentsOf(situation: string): readonly Moment[] {
 /**
  * Builds the member's Envoy admin responses. `excluded` lists the ports in its pod's annotations.
  */
-export function adminOfMember(
+export function buildAdminResponses(
   { name, address, listeners = [], clusters = [], statuses = [] }: CapturedMember,
   excluded: { readonly inbound?: string; readonly outbound?: string } = {},
 ): FakeAdminResponses {
@@ -63,7 +63,7 @@ export function adminOfMember(
     serverInfo: {
       version: '0/1.40.0/Clean/RELEASE/BoringSSL',
       node: {
-        id: `sidecar~${address}~${name}.mesh~${namespaceOf(clusters)}.svc.cluster.local`,
+        id: `sidecar~${address}~${name}.mesh~${findNamespace(clusters)}.svc.cluster.local`,
         metadata: {
           ISTIO_VERSION: '1.31.0',
           ANNOTATIONS: {
@@ -79,13 +79,16 @@ export function adminOfMember(
   };
 }
 
-function namespaceOf(clusters: readonly unknown[]): string {
+function findNamespace(clusters: readonly unknown[]): string {
   return /zookeeper-headless\.([a-z-]+)\.svc/.exec(JSON.stringify(clusters))?.[1] ?? 'mesh';
 }
 
 /** Serves these responses and queries them with the real Envoy collector. */
-export async function askedOf(t: TestCleanup, ...given: Parameters<typeof adminOfMember>) {
-  const port = await startFakeAdmin(t, adminOfMember(...given));
+export async function queryCapturedEnvoy(
+  t: TestCleanup,
+  ...given: Parameters<typeof buildAdminResponses>
+) {
+  const port = await startFakeAdmin(t, buildAdminResponses(...given));
   const watchedPorts = zookeeper.ports.flatMap((spec) => spec.ports);
   const question = { watchedPorts, peerPorts: listPeerPorts(zookeeper), ...PROXY_LIMITS, port };
   return { envoy: { answer: await queryEnvoy(question), atMs: 0 } };
@@ -98,14 +101,14 @@ const HEADINGS = [
 ];
 
 /** Both tables as the kernel prints them. */
-export function tablesOf({ tcp, tcp6 }: CapturedMember): readonly string[] {
+export function formatProcTables({ tcp, tcp6 }: CapturedMember): readonly string[] {
   return [tcp, tcp6].map((rows, at) => `${[HEADINGS[at], ...rows].join('\n')}\n`);
 }
 
-export function tableOfMember(member: CapturedMember): SocketTable {
+export function parseCapturedTable(member: CapturedMember): SocketTable {
   const watched = groupWatchedPorts(zookeeper, CAPTURE_PORTS, MESH_MARKER_PORTS);
   const scanner = createTableScanner({ watched, rowCap: 4_096, littleEndian: true });
-  for (const text of tablesOf(member)) {
+  for (const text of formatProcTables(member)) {
     scanner.push(Buffer.from(text));
     scanner.end();
   }

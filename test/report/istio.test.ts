@@ -6,11 +6,11 @@ import { counters } from '../quorum/observation.ts';
 import { getFinding, listByAddress, listCodes, scanOnce, startScans } from '../quorum/scans.ts';
 import { answered } from './captured-ensemble.ts';
 import {
-  askedOf,
   type CapturedMember,
-  momentsOf,
+  parseCapturedTable,
+  queryCapturedEnvoy,
+  readIstioCaptures,
   type TestCleanup,
-  tableOfMember,
 } from './istio-captures.ts';
 
 /** Pasted listings have no kernel counters. */
@@ -20,17 +20,17 @@ const NO_COUNTERS = { counters: counters({ attemptFails: null, outRsts: null }) 
 async function evaluateCapture(
   situation: string,
   t: TestCleanup | null = null,
-  excluded: Parameters<typeof askedOf>[2] = {},
+  excluded: Parameters<typeof queryCapturedEnvoy>[2] = {},
 ): Promise<readonly (readonly [CapturedMember, Report])[]> {
-  const [moment] = momentsOf(situation);
+  const [moment] = readIstioCaptures(situation);
   assert.ok(moment);
   const ensemble = listByAddress(...moment.members.map(({ address }) => address));
   return Promise.all(
     moment.members.map(async (member) => {
       const isAsked = t !== null && member.listeners !== undefined;
-      const asked = isAsked ? await askedOf(t, member, excluded) : {};
+      const asked = isAsked ? await queryCapturedEnvoy(t, member, excluded) : {};
       const seen = { asked, podAddresses: [member.address], ...NO_COUNTERS };
-      return [member, scanOnce(tableOfMember(member), { ensemble }, seen)] as const;
+      return [member, scanOnce(parseCapturedTable(member), { ensemble }, seen)] as const;
     }),
   );
 }
@@ -152,10 +152,10 @@ test('the member without a sidecar is named with --ask peers', async (t) => {
   const [member] = leader;
   const [{ address }, report] = bare;
   const others = peers([silent(0, 0)], new Map([[address, answered(report)]]));
-  const asked = { ...(await askedOf(t, member)), ...others };
+  const asked = { ...(await queryCapturedEnvoy(t, member)), ...others };
   const seen = { asked, podAddresses: [member.address], ...NO_COUNTERS };
   const ensemble = listByAddress(member.address, follower[0].address, address);
-  const result = scanOnce(tableOfMember(member), { ensemble }, seen);
+  const result = scanOnce(parseCapturedTable(member), { ensemble }, seen);
   assert.match(getFinding(result, 'quorum-at-risk').cause, new RegExp(`no sidecar in ${address}`));
 });
 
@@ -172,9 +172,9 @@ const SEEN_BY = {
 for (const situation of ['starting', 'electing', 'after-cut-healed']) {
   for (const [who, { mesh, attemptFails, outRsts, ...more }] of Object.entries(SEEN_BY)) {
     test(`no scan blames the mesh or the network: ${situation}, by ${who}`, async (t) => {
-      const [proxy] = momentsOf('healthy-strict')[0]?.members ?? [];
-      const asked = 'asks' in more && proxy !== undefined ? await askedOf(t, proxy) : {};
-      const moments = momentsOf(situation);
+      const [proxy] = readIstioCaptures('healthy-strict')[0]?.members ?? [];
+      const asked = 'asks' in more && proxy !== undefined ? await queryCapturedEnvoy(t, proxy) : {};
+      const moments = readIstioCaptures(situation);
       const ensemble = listByAddress(
         ...(moments.at(-1)?.members ?? []).map(({ address }) => address),
       );
@@ -188,7 +188,7 @@ for (const situation of ['starting', 'electing', 'after-cut-healed']) {
           if (!runs.has(member.name) && situation === 'starting') scans.scan(atMs - 1, []);
           runs.set(member.name, scans);
           const seen = { asked, podAddresses: [member.address], counters: known };
-          const report = scans.scan(atMs, tableOfMember(member), seen);
+          const report = scans.scan(atMs, parseCapturedTable(member), seen);
           const blamed = listProblems(report).filter((code) => !STATES.includes(code));
           assert.deepEqual(blamed, [], `${member.name} at ${atMs}`);
           if (situation !== 'starting') continue;

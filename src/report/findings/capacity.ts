@@ -44,7 +44,9 @@ const RECENT_SEND_MS = 3_000;
 /** Without free descriptors, accept(2) fails with EMFILE while existing connections keep working. */
 function detectExhaustedDescriptors(evaluation: Evaluation): FindingDraft | null {
   const { sockets, history, quorumStatus } = evaluation;
-  const listeners = listStuckListeners(evaluation);
+  const listeners = listStuckListeners(evaluation).filter(({ port }) =>
+    hasStartedAccepting(evaluation, port),
+  );
   if (listeners.length === 0 || isOneShot(history) || quorumStatus.inQuorumByLinks.kind !== 'in')
     return null;
   const active = sockets.links.filter(
@@ -60,6 +62,14 @@ function detectExhaustedDescriptors(evaluation: Evaluation): FindingDraft | null
       'The server has reached its limit of open file descriptors, usually because clients leak connections. Less often, only its accept thread is stuck.',
     remedy: `Look for "Too many open files" in the server's log, and compare the number of entries in /proc/PID/fd with /proc/PID/limits. Stop the client that leaks connections, or raise the limit (ulimit -n).`,
   };
+}
+
+/** Some servers listen early but accept clients only after they have joined their cluster. */
+function hasStartedAccepting({ settings, table }: Evaluation, port: number): boolean {
+  // Under the `hub` rule, a working quorum connection proves that the server has joined.
+  if (settings.profile.quorum.kind === 'hub') return true;
+  // A connection has no owner until the server accepts it.
+  return [...(table.ports.get(port)?.inboundByUid.keys() ?? [])].some((uid) => uid >= 0);
 }
 
 /** A new socket reports its own age as the time since the last send, so it proves nothing. */

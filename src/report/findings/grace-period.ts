@@ -1,6 +1,6 @@
 import { type Condition, hasLasted } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { countPeersWithOpenLinks } from './peer-facts.ts';
+import { countReachableVoters } from './peer-facts.ts';
 
 /** The time that a server may need to find its peers after it starts. */
 const STARTUP_GRACE_MS = 30_000;
@@ -50,6 +50,6 @@ export function isStarting({ quorumStatus, history }: Evaluation): boolean {
 function isElecting(evaluation: Evaluation): boolean {
   const { quorumStatus, majority, sockets } = evaluation;
   if (quorumStatus.role !== 'looking' && quorumStatus.role !== 'leader') return false;
-  const connected = countPeersWithOpenLinks(evaluation, sockets.links) + 1;
+  const connected = countReachableVoters(evaluation, sockets.links);
   return connected >= (majority ?? 2) && !isOutageLasting(evaluation);
 }

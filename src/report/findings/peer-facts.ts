@@ -7,8 +7,6 @@ import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getLinksByRole } from '../../quorum/links.ts';
 import type { ConfiguredPeer } from '../../quorum/quorum-status.ts';
 
-/** Facts about the peers that several findings share. */
-
 /** Counts the peers that have an open link. Each link whose peer a proxy hides counts as one. */
 export function countPeersWithOpenLinks(
   { quorumPeers }: Evaluation,
@@ -19,11 +17,36 @@ export function countPeersWithOpenLinks(
   return new Set(open.map((link) => link.peer ?? link)).size;
 }
 
+/**
+ * Counts the voters that could take part in an election with this member, including itself. An idle
+ * connection stays open during a network partition, so a peer that is known to be unreachable is excluded.
+ */
+export function countReachableVoters(evaluation: Evaluation, links: readonly Link[]): number {
+  const { members, peers, sockets } = evaluation;
+  const excluded = new Set([
+    ...members.filter(({ observer }) => observer).flatMap(({ addresses }) => addresses),
+    ...peers
+      .filter(({ reach }) => reach === 'probe-unanswered')
+      .flatMap(({ addresses }) => addresses),
+    ...sockets.links.flatMap(({ state, peer }) => (state === 'stalled' ? (peer ?? []) : [])),
+  ]);
+  const ownVotes = members.some(({ self, observer }) => self && observer) ? 0 : 1;
+  return (
+    ownVotes +
+    countPeersWithOpenLinks(
+      evaluation,
+      links.filter(({ peer }) => !excluded.has(peer ?? '')),
+    )
+  );
+}
+
+function listElectionLinks({ settings, sockets }: Evaluation): readonly Link[] {
+  const port = getElectionPort(settings.profile);
+  return port === null ? [] : getLinksByRole(sockets, port.role);
+}
+
 export function countElectionPeers(evaluation: Evaluation): number {
-  const port = getElectionPort(evaluation.settings.profile);
-  return port === null
-    ? 0
-    : countPeersWithOpenLinks(evaluation, getLinksByRole(evaluation.sockets, port.role));
+  return countPeersWithOpenLinks(evaluation, listElectionLinks(evaluation));
 }
 
 /** Returns the peer whose own probe reports that it leads a quorum. */
@@ -106,6 +129,6 @@ export function hasElectionMajority(evaluation: Evaluation): boolean {
   return (
     quorumStatus.role === 'looking' &&
     majority !== null &&
-    countElectionPeers(evaluation) + 1 >= majority
+    countReachableVoters(evaluation, listElectionLinks(evaluation)) >= majority
   );
 }

@@ -198,7 +198,7 @@ function explainElection(evaluation: Evaluation): Explanation | null {
   const election =
     majority === null
       ? 'An election is in progress, or too few members are connected for a majority.'
-      : `An election needs a majority of ${majority} connected members, including this one.`;
+      : `An election needs a majority of ${majority} voters that reach each other.`;
   return { ...missing, cause: `${election} ${missing.cause}` };
 }
 

@@ -44,6 +44,8 @@ const STALL_EXPLANATION: Explanation = {
 function detectStalledCommits(evaluation: Evaluation): FindingDraft | null {
   const { quorumStatus, observation, history } = evaluation;
   const server = getFreshServerStatus(observation);
+  // Commits also stall after the connections have failed, and the disk is then not the cause.
+  if (quorumStatus.inQuorumByLinks.kind === 'out' && !history.conditions.has(STALLED)) return null;
   if (quorumStatus.fault === 'commits-stalled' && server?.status.commits) {
     const { position, pending } = server.status.commits;
     return {

@@ -46,7 +46,7 @@ function detectUnresponsiveServer({
     summary: 'The server listens but does not respond to status requests.',
     evidence: [`consecutive status requests that timed out: ${server.consecutive}`],
     cause:
-      'The server is hung, starved of CPU, out of memory, in a long garbage collection pause, or out of file descriptors.',
+      'The server is hung, starved of CPU, out of memory, in a long garbage collection pause, or out of file descriptors. Some servers also do not respond until they have joined their cluster.',
     remedy: HUNG_SERVER_REMEDY,
     explainedBy: ['file-descriptors-exhausted'],
   };

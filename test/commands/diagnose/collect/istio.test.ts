@@ -3,7 +3,11 @@ import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { buildResponse } from '../../../collectors/envoy/fake-admin.ts';
-import { adminOfMember, momentsOf, tablesOf } from '../../../report/istio-captures.ts';
+import {
+  buildAdminResponses,
+  formatProcTables,
+  readIstioCaptures,
+} from '../../../report/istio-captures.ts';
 import { CAPTURES } from '../../scan/captures.ts';
 import {
   createDisruptionBudget,
@@ -31,9 +35,9 @@ function inIstio(
   t: TestContext,
   situation: string,
   by: 'forward' | 'exec',
-  excluded: Parameters<typeof adminOfMember>[1] = {},
+  excluded: Parameters<typeof buildAdminResponses>[1] = {},
 ): FakeCluster {
-  const [moment] = momentsOf(situation);
+  const [moment] = readIstioCaptures(situation);
   const folder = createTempFolder(t);
   const members = moment?.members ?? [];
   return {
@@ -51,13 +55,13 @@ function inIstio(
       members.map((member): [string, RecordedPod] => {
         const net = join(folder, member.name, 'net');
         mkdirSync(net, { recursive: true });
-        const [tcp = '', tcp6 = ''] = tablesOf(member);
+        const [tcp = '', tcp6 = ''] = formatProcTables(member);
         writeFileSync(join(net, 'tcp'), tcp);
         writeFileSync(join(net, 'tcp6'), tcp6);
         for (const file of ['snmp', 'netstat']) cpSync(join(QUIET, file), join(net, file));
         const admin = (path: string): string => {
           const url = new URL(path, 'http://127.0.0.1');
-          return JSON.stringify(buildResponse(url, adminOfMember(member, excluded)) ?? {});
+          return JSON.stringify(buildResponse(url, buildAdminResponses(member, excluded)) ?? {});
         };
         const http = (request: string): string => {
           const body = admin(request.split(' ')[1] ?? '/');
