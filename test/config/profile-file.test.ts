@@ -34,7 +34,7 @@ for (const name of ['zookeeper', 'rabbitmq', 'etcd'] as const) {
       ...(now.ownWord === null ? {} : { status }),
       ready: read.ready,
       checkedAgainst: null,
-      ports: now.ports.map((port) => ({ ...port, heartbeat: null })),
+      ports: now.ports.map(({ clientLimit, ...port }) => ({ ...port, heartbeat: null })),
       advice: {
         listenEverywhere,
         memberList,
