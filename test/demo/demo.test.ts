@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { STATES } from '../http/page/states.ts';
 import { buildProgram } from '../support/built-program.ts';
 import { pickRandomPorts } from './network.ts';
 
@@ -49,7 +50,9 @@ async function runDemo(
   ];
   const child = isIsolated
     ? spawn('unshare', [...UNSHARE_ARGS, process.execPath, ...argv])
-    : spawn(process.execPath, argv);
+    : spawn(process.execPath, argv, {
+        env: { ...process.env, FAKE_REPORT: JSON.stringify(STATES.leader.report) },
+      });
   const pending = [...actions];
   const exited = once(child, 'exit');
   let output = '';
@@ -62,7 +65,7 @@ async function runDemo(
   return { code, output: output + stderr };
 }
 
-const FAKE_PROBE = `--program=${resolvePath('always-ready.ts')}`;
+const FAKE_PROBE = `--program=${resolvePath('always-ready.mjs')}`;
 
 test('the real probe names the cause of each fault and recovers', {
   skip: !canUnshare && process.env['CI'] !== 'true' && 'needs unshare and ip',
@@ -85,7 +88,7 @@ test('the demo fails if the probe stays ready without a leader', async () => {
     FAKE_PROBE,
   ]);
   assert.equal(code, 1, output);
-  assert.match(output, /did not report the expected state/);
+  assert.match(output, /has crashed.*did not report the expected state/s);
 });
 
 test('keys select a scenario and quit', async () => {

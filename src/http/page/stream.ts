@@ -25,7 +25,7 @@ export function createStreamHandler(
 ): RequestHandler {
   /** The content that all connected clients have. Later events include only changed sections. */
   let current: PageUpdate | null = null;
-  let timer: NodeJS.Timeout | null = null;
+  let isUpdateScheduled = false;
 
   const formatEvent = (name: 'page' | 'beat' | 'changed' | 'alive', update?: PageUpdate) =>
     `event: ${name}\ndata: ${JSON.stringify({ nowMs: getNowMs(), ...update })}\n\n`;
@@ -39,11 +39,13 @@ export function createStreamHandler(
   });
 
   function scheduleUpdate(): void {
-    timer ??= setTimeout(sendUpdate, limits.debounceMs).unref();
+    if (isUpdateScheduled) return;
+    isUpdateScheduled = true;
+    setTimeout(sendUpdate, limits.debounceMs).unref();
   }
 
   function sendUpdate(): void {
-    timer = null;
+    isUpdateScheduled = false;
     try {
       const next = render();
       const changed = Object.entries(next.sections).filter(

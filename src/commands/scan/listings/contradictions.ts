@@ -31,7 +31,7 @@ export type CoverageGap =
 export function removeContradictedCoverage(
   host: HostListing,
   ports: PortGroups,
-  how: { readonly stated: boolean; readonly unfiltered: boolean },
+  origin: { readonly stated: boolean; readonly unfiltered: boolean },
   extents: { readonly listeners: Set<number>; readonly connections: Set<number> },
   gaps: Set<CoverageGap>,
 ): void {
@@ -55,12 +55,12 @@ export function removeContradictedCoverage(
   for (const port of lacking) extents.connections.delete(port);
   // If no filter explains the missing rows, someone removed them by hand and may have removed
   // others.
-  if (lacking.length > 0 && how.unfiltered) extents.connections.clear();
+  if (lacking.length > 0 && origin.unfiltered) extents.connections.clear();
   const linked = established.some(
     ({ local, remote }) => ports.links.has(local.port) || ports.links.has(remote.port),
   );
   // A connected member has at least one listener, so a listing without any has been trimmed.
-  const bare = how.unfiltered && linked && listening.size === 0 && extents.listeners.size > 0;
+  const bare = origin.unfiltered && linked && listening.size === 0 && extents.listeners.size > 0;
   const isTrimmed = bare || proven.some((port) => extents.listeners.has(port));
   const clientMissing = ports.requiredClient.some(
     (role) =>
@@ -71,11 +71,11 @@ export function removeContradictedCoverage(
   // closed.
   const isOther = (port: number): boolean => !watched.has(port) || ports.shortLived.has(port);
   const others = sockets.some(({ local, remote }) => isOther(local.port) && isOther(remote.port));
-  const isTrusted = how.stated && (!how.unfiltered || others);
+  const isTrusted = origin.stated && (!origin.unfiltered || others);
   if (!isTrimmed && !(linked && clientMissing && !isTrusted)) return;
   gaps.add('contradicted');
   extents.listeners.clear();
-  if (how.stated) {
+  if (origin.stated) {
     // Someone who removed listeners by hand may also have removed connections.
     extents.connections.clear();
     return;

@@ -144,6 +144,8 @@ export function isOptionalPeer({ status, lines }: DiagramPeer): boolean {
 export function describePeerStatus(peer: DiagramPeer): string {
   if (peer.status === 'unlisted') return 'not a member';
   if (peer.status === 'linked') return 'connected';
+  // Either end can cause a stall, so the label must not blame the peer.
+  if (peer.status === 'stalled') return 'connection stalled';
   if (!isOptionalPeer(peer)) return peer.status;
   if (peer.lines.some(({ state }) => state === 'up')) return 'connected';
   return peer.member?.isFaulty ? 'not connected' : 'no connection needed';

@@ -27,7 +27,7 @@ export function renderFindings(state: PageState): Markup {
   const collapsed = visible.filter(({ severity }) => severity === 'info').map(renderCard);
   return markup`<h2 class="sr-only">Findings</h2>
 ${main === null ? renderNoFinding(state) : markup`<article class="finding">${renderDetails(main, state)}${renderSymptoms(following, runbookUrl)}</article>`}
-${renderFaultyPeers(state, main)}
+${renderFaultyPeers(state)}
 ${visible.filter(({ severity }) => severity !== 'info').map(renderCard)}
 ${collapsed.length === 0 ? EMPTY_MARKUP : markup`<details id="notes"><summary>${formatCount(collapsed.length, 'informational finding')}</summary>${collapsed}</details>`}
 ${renderOmitted(remaining.length - visible.length)}`;
@@ -42,8 +42,8 @@ function renderNoFinding({ report }: PageState): Markup {
 }
 
 /** If the fault is in another member, that member's own page shows its cause. */
-function renderFaultyPeers(state: PageState, main: Finding | null): Markup {
-  if (main?.severity === 'critical') return EMPTY_MARKUP;
+function renderFaultyPeers(state: PageState): Markup {
+  if (state.report.verdict === 'broken') return EMPTY_MARKUP;
   const faulty = listMembers(state, MAX_MEMBERS).filter(({ self, isFaulty }) => isFaulty && !self);
   const commands = renderPortForwards(faulty, state.probePort);
   if (commands.length === 0) return EMPTY_MARKUP;
