@@ -155,7 +155,7 @@ export function measureRecentTraffic(
 }
 
 /** A link that stays open for this long has completed the application's handshake. */
-export const MIN_STABLE_LINK_MS = 1_000;
+const MIN_STABLE_LINK_MS = 1_000;
 
 /** For each member name, the last time that a link older than `MIN_STABLE_LINK_MS` existed. */
 export type LastStableLinks = ReadonlyMap<string, number>;

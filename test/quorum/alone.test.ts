@@ -74,11 +74,10 @@ test('a server that neither accepts nor reads loses its links and is named as th
   ]) {
     assert.deepEqual(statuses(report), ['stalled', 'stalled']);
     assert.equal(report.ready, false);
-    assert.deepEqual(listCodes(report).sort(), [
-      'accept-queue-backlog',
-      'no-quorum',
-      'unread-bytes',
-    ]);
+    assert.deepEqual(
+      listCodes(report).sort((a, b) => a.localeCompare(b)),
+      ['accept-queue-backlog', 'no-quorum', 'unread-bytes'],
+    );
     assert.match(getFinding(report, 'no-quorum').cause, /hung/);
     assert.match(getFinding(report, 'no-quorum').remedy, /thread dump/);
   }

@@ -1,5 +1,5 @@
 import type { EnsembleMember } from '../../model/ensemble.ts';
-import { compareNames, createNameShortener, type NameShortener } from '../../model/format.ts';
+import { compareNames, createNameShortener, type NameShortener } from '../../model/member-names.ts';
 import type { PeerReport, Report } from '../../model/report.ts';
 import { formatRole } from '../../model/vocabulary.ts';
 import { type DisplayedVoterState, getVoterState } from './timeline.ts';

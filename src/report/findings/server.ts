@@ -1,4 +1,4 @@
-import { formatDuration } from '../../model/format.ts';
+import { formatDuration } from '../../model/duration.ts';
 import { formatNames } from '../../model/lists.ts';
 import { isPeerPort, type PortSpec } from '../../model/profile.ts';
 import { coversListener, formatOwner } from '../../model/socket.ts';

@@ -1,4 +1,4 @@
-import { formatDuration } from '../../../model/format.ts';
+import { formatDuration } from '../../../model/duration.ts';
 import { compareNames } from '../../../model/member-names.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
 import { createNameFormatter } from '../members.ts';
