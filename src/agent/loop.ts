@@ -123,7 +123,7 @@ export function createAgent(
     ({ rescan: rescan } = assessment);
     memory = needsConfirmation ? mergeUnconfirmedState(memory, assessment.state) : assessment.state;
     const report = needsConfirmation ? published : assessment.report;
-    const { unattributed, unknownAddresses: unknownAddresses } = assessment;
+    const { unattributed, unknownAddresses } = assessment;
     podContext.onScan({ report, unattributed, unknownAddresses });
     if (needsConfirmation) return;
     if (observation.table !== null) totals.recordLinks(assessment.links);

@@ -1,4 +1,5 @@
 import { parseArgs } from 'node:util';
+import { joinWithAnd } from '../util/terminal.ts';
 import {
   ALL_OPTIONS,
   COMMANDS,
@@ -210,7 +211,7 @@ function createUnknownOptionError(command: Command, word: string): UsageError {
   );
   if (owners.length > 0) {
     return new UsageError(
-      `${written} is not supported by ${command}; it is an option of ${owners.join(' and ')}`,
+      `${written} is not supported by ${command}; it is an option of ${joinWithAnd(owners)}`,
     );
   }
   const flags = [

@@ -24,7 +24,7 @@ const MAX_PENDING_CONNECTS = 32;
 
 /** Builds a `SocketTable` of bounded size. The /proc and netlink readers share this builder. */
 export function createTableBuilder(options: TableBuilderOptions) {
-  const { watched, rowCap, rowFilter: rowFilter = KEEP_ALL_ROWS } = options;
+  const { watched, rowCap, rowFilter = KEEP_ALL_ROWS } = options;
   const kindOfPort = classifyPorts(watched);
   const ports = createPortCounter([...watched.counted, ...watched.peer, ...watched.capture]);
   const listeners = createListenerStore(rowCap, watched);

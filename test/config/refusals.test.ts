@@ -55,7 +55,7 @@ const REFUSALS: readonly (readonly [TestInputs, string])[] = [
   [flags('--json'), '--json is not supported by serve; it is an option of scan and diagnose'],
   [
     flags('profiles', '--mesh=none'),
-    '--mesh is not supported by profiles; it is an option of serve and scan and diagnose',
+    '--mesh is not supported by profiles; it is an option of serve, scan, diagnose and rollout',
   ],
   [
     flags('--members', '--json'),

@@ -138,7 +138,7 @@ function partsOf(page: string): readonly { readonly text: string; readonly secti
 }
 
 test('every endpoint that the sources serve is in the reference, and no other', () => {
-  const served = allMatches(sources, /\brouter\.get\('([^']+)'/g);
+  const served = allMatches(sources, /\brouter\.get\(\s*'([^']+)'/g);
   assert.ok(served.includes('/readyz/:check'));
   assert.deepEqual(new Set(firstCells(reference, 'Endpoints')), new Set(served));
 });

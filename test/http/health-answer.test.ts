@@ -47,13 +47,14 @@ test('reasons, findings and query parameters cannot add lines to the response', 
   );
 });
 
-test('the main finding is the first critical finding, or else the first warning', () => {
+test('the main finding is the cause rather than its symptom, and never informational', () => {
   const [info, warning, critical] = [
     createFinding('keepalive-off', 'info'),
     createFinding('stalled-link', 'warning'),
     createFinding('no-quorum', 'critical'),
   ];
-  assert.match(formatPrimaryFinding([info, warning, critical]) ?? '', /^no-quorum: /);
+  assert.match(formatPrimaryFinding([info, warning, critical]) ?? '', /^stalled-link: /);
+  assert.match(formatPrimaryFinding([info, critical]) ?? '', /^no-quorum: /);
   assert.match(formatPrimaryFinding([info, warning]) ?? '', /^stalled-link: /);
   assert.equal(formatPrimaryFinding([info]), null);
 });

@@ -33,7 +33,10 @@ test('a member without a quorum responds with 503 and starts with the cause and 
   const lines = body.split('\n');
   assert.ok(lines.includes('[-]quorum-link failed: no link to a leader on port 2888'), body);
   assert.ok(lines.includes('[+]client-port ok'), body);
-  assert.equal(lines[0], 'no-quorum: The no-quorum of 10.96.6.11. Remedy: Undo the no-quorum.');
+  assert.equal(
+    lines[0],
+    'peer-connecting: The peer-connecting of 10.96.6.11. Remedy: Undo the peer-connecting.',
+  );
   assert.equal(lines.at(-2), 'readyz check failed');
   assert.equal(lines.at(-1), '');
 });
@@ -169,7 +172,7 @@ test('excluding a check hides it but never makes a member ready', async (t) => {
   assert.equal(status, 503);
   assert.match(body, /^\[\+\]quorum-link excluded: ok$/m);
   assert.match(body, /^\[\+\]peers excluded: ok$/m);
-  assert.match(body, /^no-quorum: /m);
+  assert.match(body, /^peer-connecting: /m);
   assert.match(body, /^warn: excluding a check hides its line; it never turns a failure/m);
 });
 
@@ -204,7 +207,7 @@ test('the JSON response has the same content as the text', async (t) => {
   assert.match(String(headers['content-type']), /^application\/json/);
   const answer = JSON.parse(body);
   assert.equal(answer.status, 'failed');
-  assert.match(answer.reason, /^no-quorum: /);
+  assert.match(answer.reason, /^peer-connecting: /);
   assert.equal(answer.warnings.length, 2);
   assert.deepEqual(
     answer.checks.find(({ name }: { name: string }) => name === 'peers'),

@@ -103,7 +103,7 @@ test('a port in use produces a one-line error with the remedy', async (t) => {
     onError: assert.fail,
   });
   await assert.rejects(again, {
-    message: `cannot listen on 127.0.0.1:${server.port}: the port is in use; end the other listener or choose another port with --listen`,
+    message: `cannot listen on 127.0.0.1:${server.port}: the port is in use; stop the other listener or choose another port with --listen`,
   });
 });
 

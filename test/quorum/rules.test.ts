@@ -438,7 +438,7 @@ test('short-lived links are not required and do not count as churn', () => {
   assert.equal(report.verdict, 'healthy');
   assert.deepEqual(
     report.checks.map(({ name }) => name),
-    ['client-port', 'cluster-port', 'load-balance-port', 'peers', 'queues', 'scan'],
+    ['client-port', 'cluster-port', 'load-balance-port', 'peers', 'queues', 'server', 'scan'],
   );
 });
 

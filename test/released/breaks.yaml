@@ -1,5 +1,19 @@
 # Incompatible changes. `gone` lists the affected paths in the release records in this folder.
 # `npm run docs` copies the list into CHANGELOG.md.
+- what: The gate, the hold component and the examples now set `--ask server` instead of `--ask srvr`.
+  why: The value `server` includes `srvr`, and also queries the other supported systems. The value `srvr` still works.
+  do: Update the image together with these manifests, because earlier images reject the new value.
+  gone:
+    - /manifests/components/hold/QUORUM_PROBE_ASK
+    - /manifests/examples/zookeeper-istio/QUORUM_PROBE_ASK
+- what: "`inject --policy --gate` refuses operators whose pods cannot be gated safely."
+  why: Their StatefulSets would hang at the first pod, or lose the quorum in a rollout.
+  do: Follow the error message, or omit `--gate`.
+  gone: []
+- what: "`inject --gate` always gives a Parallel StatefulSet `OnDelete` instead of a partition."
+  why: A later apply could reset the partition without notice.
+  do: Replace pods with `quorum-probe rollout`. In a Helm post-renderer, confirm the change with `--on-delete`.
+  gone: []
 - what: The gate no longer sets `podManagementPolicy`.
   why: >-
     With `Parallel`, Kubernetes 1.37 may delete all members at once in a rollout. A StatefulSet that was gated

@@ -43,7 +43,7 @@ export async function readContract(release: Release): Promise<Readonly<Record<st
 /** Reads each command's options from its help. `value` stands for any placeholder such as FILE. */
 async function readCommands(release: Release): Promise<Contract> {
   const overview = (await runRelease(release, ['--help'])).stdout;
-  const usage = overview.matchAll(/^ {2}quorum-probe \[?([a-z]+)\]? .*\[options\]$/gm);
+  const usage = overview.matchAll(/^ {2}quorum-probe \[?([a-z]+)\]? .*(?:\n {6}.*)*\[options\]$/gm);
   const names = [...usage].map(([, name = '']) => name);
   const helps = await Promise.all(
     names.map(async (name) => (await runRelease(release, [name, '--help'])).stdout),

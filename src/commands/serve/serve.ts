@@ -72,7 +72,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
   });
   const podContext = await createCollectors(command, {
     clock,
-    onError: onError,
+    onError,
     onFault,
     onFailedConnects: totals.countFailedConnects,
   });
