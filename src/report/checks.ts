@@ -2,7 +2,7 @@ import type { Link } from '../model/link.ts';
 import { isPeerPort, needsMajority, type PortSpec, type Profile } from '../model/profile.ts';
 import { type Check, type CheckStatus, type Finding, NOT_APPLICABLE } from '../model/report.ts';
 import { coversConnections, coversListener } from '../model/socket.ts';
-import type { ServerFault } from '../model/vocabulary.ts';
+import { formatRole, type ServerFault } from '../model/vocabulary.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import { hasHeartbeatTimedOut } from '../quorum/links.ts';
 import { mustListen } from '../quorum/members.ts';
@@ -205,7 +205,7 @@ function checkQuorumLink(evaluation: Evaluation): Result {
   }
 }
 
-function checkLeaderLink({ history }: Evaluation, link: Link): Result {
+function checkLeaderLink({ history, quorumStatus }: Evaluation, link: Link): Result {
   const to = `link to ${link.peer ?? 'the leader'}:${link.port}`;
   if (hasHeartbeatTimedOut(link, history)) {
     return ['fail', `${to} is ${link.state}, and nothing arrives on it any more`];
@@ -213,6 +213,7 @@ function checkLeaderLink({ history }: Evaluation, link: Link): Result {
   if (link.state !== 'up' && link.stall !== 'zero-window') {
     return ['fail', `${to} is ${link.state}`];
   }
+  if (quorumStatus.inQuorumByLinks.kind === 'out') return ['fail', `${to} is open but not working`];
   return link.path === 'unattributed'
     ? [
         'warn',
@@ -233,7 +234,7 @@ function checkMajority(
   return checkMembership(
     quorumStatus,
     votes === null || majority === null
-      ? `${inQuorumByLinks.kind === 'in' ? '' : 'not '}linked with a majority (${role})`
+      ? `${inQuorumByLinks.kind === 'in' ? '' : 'not '}linked with a majority (${formatRole(role)})`
       : `${votes} of ${size ?? votes} voters, ${majority} needed`,
   );
 }

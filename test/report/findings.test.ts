@@ -345,6 +345,7 @@ test('unread-bytes: a server that does not read for 10 s', () => {
   assert.deepEqual(listCodes(scanRepeatedly(rows, 9_000)), []);
   // A server that has stopped reading is also out of the quorum.
   assert.deepEqual(listCodes(scanRepeatedly(rows, 11_000)), ['unread-bytes', 'no-quorum']);
+  assert.equal(getCheckStatus(scanRepeatedly(rows, 11_000), 'quorum-link'), 'fail');
   const ping = [...ALONE, { ...TO_LEADER, rxQueueBytes: 26 }, ...ELECTION];
   assert.deepEqual(listCodes(scanOnce(ping)), []);
 });

@@ -184,11 +184,10 @@ export function logTransitions(
 }
 
 function describeChange({ kind, from, to }: Transition): string {
-  // The message uses the same role names as the `from` and `to` fields.
-  if (kind === 'role')
-    return `role: ${from} to ${to}${to === 'learner' ? ' (follower or observer)' : ''}`;
   const now = formatTransitionValue(kind, to);
-  return kind === 'ready' ? now : `${kind}: ${formatTransitionValue(kind, from)} to ${now}`;
+  if (kind === 'ready') return now;
+  const note = to === 'learner' ? ' (fields and metrics call this role learner)' : '';
+  return `${kind}: ${formatTransitionValue(kind, from)} to ${now}${note}`;
 }
 
 function isWorse({ kind, to }: Transition, severity: Finding['severity'] | undefined): boolean {

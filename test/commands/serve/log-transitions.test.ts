@@ -84,8 +84,8 @@ test('a finding that escalates to critical is logged as a warning', () => {
   assert.match(lines.join(), /^warn /);
 });
 
-test('a role change uses the role names of the log fields', () => {
+test('the message for a new follower explains the role name in its fields', () => {
   const { lines, changes } = logging();
   changes('role', 'unknown', 'learner');
-  assert.match(lines.join(), /unknown to learner/);
+  assert.match(lines.join(), /unknown to follower .*learner/);
 });
