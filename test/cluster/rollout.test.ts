@@ -180,9 +180,9 @@ clusterCase('whole', 'rollout restarts etcd', async () => {
   const timeline = startTimeline({ api: await startApi(), namespace, pods: [] });
   const from = timeline.now();
   const writes: { key: string; at: number }[] = [];
-  let isWriting = true;
+  const writing = new AbortController();
   const writers = pods.map(async (pod) => {
-    for (let count = 0; isWriting; count += 1) {
+    for (let count = 0; !writing.signal.aborted; count += 1) {
       const key = `${pod}/${count}`;
       await etcdctl(pod, 'put', key, 'value').then(
         () => writes.push({ key, at: timeline.now() }),
@@ -192,7 +192,7 @@ clusterCase('whole', 'rollout restarts etcd', async () => {
     }
   });
   const { code, evicted, output } = await runRollout(namespace, [...args, '--restart']);
-  isWriting = false;
+  writing.abort();
   await Promise.all(writers);
   assert.deepEqual([code, [...evicted].sort()], [0, pods]);
   assert.match(output, /\(leader\), 3 of 3/);
