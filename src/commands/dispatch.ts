@@ -37,7 +37,7 @@ export async function run(
       return await scan(invocation.settings, { ...io, width: width() });
     }
     case 'scan-auto': {
-      const { scanWithDetectedProfile: scanWithDetectedProfile } = await import('./scan/scan.ts');
+      const { scanWithDetectedProfile } = await import('./scan/scan.ts');
       return await scanWithDetectedProfile(invocation.settings, { ...io, width: width() });
     }
     case 'diagnose': {
@@ -87,11 +87,9 @@ async function renderStaticOutput(
 }
 
 async function loadSchema(name: SchemaName): Promise<unknown> {
-  const {
-    hostsReportSchema,
-    toPublishedJsonSchema: toPublishedJsonSchema,
-    reportSchema,
-  } = await import('../model/report-schema.ts');
+  const { hostsReportSchema, toPublishedJsonSchema, reportSchema } = await import(
+    '../model/report-schema.ts'
+  );
   switch (name) {
     case 'profile':
       return (await import('../model/profile-schema.ts')).buildProfileJsonSchema();

@@ -29,7 +29,9 @@ function formatOverview(width: number): readonly string[] {
     ),
     formatSection(
       'Usage',
-      Object.values(COMMAND_HELP).flatMap(({ usage }) => wrapWithIndent('  ', '      ', usage, width)),
+      Object.values(COMMAND_HELP).flatMap(({ usage }) =>
+        wrapWithIndent('  ', '      ', usage, width),
+      ),
     ),
     formatSection('Commands', [
       ...formatTwoColumns(

@@ -78,7 +78,7 @@ async function parseInvocation(inputs: InvocationInputs): Promise<Invocation> {
     const asksForHelp = args.includes('--help') || args.includes('-h');
     return asksForHelp ? { kind: 'help', command: first } : { kind: first, args };
   }
-  const { command, given, positionals: positionals, infoFlag: infoFlag } = parseCommandLine(argv);
+  const { command, given, positionals, infoFlag } = parseCommandLine(argv);
   const [word, argument, ...more] = positionals;
   checkCommand(word);
   if (infoFlag === 'help') return { kind: 'help', command: word === command ? command : null };

@@ -33,9 +33,7 @@ async function loadReportSchema(): Promise<Buffer> {
     return await readFile(BUILT_SCHEMA_FILE);
   } catch {
     // The file does not exist if the program runs from its TypeScript sources.
-    const { toPublishedJsonSchema: toPublishedJsonSchema, reportSchema } = await import(
-      '../model/report-schema.ts'
-    );
+    const { toPublishedJsonSchema, reportSchema } = await import('../model/report-schema.ts');
     return Buffer.from(JSON.stringify(toPublishedJsonSchema(reportSchema)));
   }
 }

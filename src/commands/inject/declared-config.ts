@@ -81,12 +81,11 @@ export function readDeclaredConfig(
     return { ports: NO_OVERRIDES, members: NO_OVERRIDES, namesPorts: false };
   }
   const settings = readSettings(set, server, manifests);
-  const {
-    ports,
-    unclear,
-    unresolved: unresolved,
-    isDeclared: isDeclared,
-  } = readDeclaredPorts(profile, settings, listDeclaredPorts(server));
+  const { ports, unclear, unresolved, isDeclared } = readDeclaredPorts(
+    profile,
+    settings,
+    listDeclaredPorts(server),
+  );
   const text = formatPorts(ports);
   const roles = profile.ports.map(({ role }) => `${role}=PORT`).join(',');
   const container = `container ${server.name}`;

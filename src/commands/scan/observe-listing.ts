@@ -78,7 +78,7 @@ function explainEmptyListing(hosts: readonly HostListing[], text: string): strin
 
 function observe(
   host: HostListing,
-  { evaluation: evaluation, podAddresses, listen }: ScanCommand,
+  { evaluation, podAddresses, listen }: ScanCommand,
   startMs: number,
 ): Observation {
   const watched = getWatchedPorts(evaluation.profile);

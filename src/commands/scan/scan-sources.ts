@@ -148,7 +148,7 @@ async function queryOnce(
 }
 
 export async function queryMeshProxy(profile: Profile, admin: Partial<EnvoyQuery>) {
-  const { queryEnvoy: queryEnvoy } = await import('../../collectors/envoy/admin.ts');
+  const { queryEnvoy } = await import('../../collectors/envoy/admin.ts');
   return await queryEnvoy({
     watchedPorts: profile.ports.flatMap((spec) => spec.ports),
     peerPorts: listPeerPorts(profile),
@@ -162,7 +162,7 @@ async function queryPeerProbes(
   port: number,
   peerClientConfig: string | null,
 ): Promise<PeerQueryResults> {
-  const { queryPeers: queryPeers, PEER_LIMITS } = await import('../../collectors/peers.ts');
+  const { queryPeers, PEER_LIMITS } = await import('../../collectors/peers.ts');
   const client = peerClientConfig === null ? undefined : await loadClient(peerClientConfig);
   return await pollPeers(
     {
@@ -180,6 +180,6 @@ async function queryPeerProbes(
 }
 
 async function loadClient(path: string): Promise<HttpClientConfig> {
-  const { loadClientConfig: loadClientConfig } = await import('../../collectors/peer-client.ts');
+  const { loadClientConfig } = await import('../../collectors/peer-client.ts');
   return await loadClientConfig(path);
 }

@@ -45,7 +45,7 @@ export async function scan(
     return 2;
   }
   for (const reason of command.ignored) io.error(`quorum-probe: ${reason}\n`);
-  const { evaluation: evaluation } = command;
+  const { evaluation } = command;
   const reports = hosts.map(({ name, observation }) => ({
     name,
     report: assess(observation, INITIAL_STATE, evaluation).report,
@@ -70,7 +70,7 @@ async function observeHosts(
   command: ScanCommand,
   read: typeof readInput,
 ): Promise<readonly ObservedHost[]> {
-  const { evaluation: evaluation, source } = command;
+  const { evaluation, source } = command;
   if (source.kind === 'proc') {
     return [
       { name: evaluation.podName, observation: await observeProc(command, evaluation, source) },
@@ -123,7 +123,7 @@ function formatShort(name: string, { ready, findings, checks }: Report): string 
 
 /** Formats the state of the ensemble, based on this member's scan and the peers' reports. */
 function formatEnsemble(
-  { evaluation: evaluation, allowDegraded, output }: ScanCommand,
+  { evaluation, allowDegraded, output }: ScanCommand,
   { asked, names, podAddresses }: Observation,
   own: Report,
   form: TerminalFormat,
@@ -185,7 +185,7 @@ export async function scanWithDetectedProfile(auto: AutoScan, io: TerminalOutput
     io.error(`quorum-probe: ${describeFileError(error)}\n`);
     return 2;
   }
-  const { evaluation: evaluation, output, ensemble } = command;
+  const { evaluation, output, ensemble } = command;
   // These output formats do not include the profile, so it goes to standard error.
   if (ensemble || output === 'short') {
     io.error(`quorum-probe: the profile is ${evaluation.profile.name}: ${evaluation.profileBy}\n`);
@@ -220,7 +220,7 @@ interface ReadListeners {
 async function readListeners({ source, ports }: AutoScan): Promise<ReadListeners> {
   if (source.kind === 'input') {
     const bytes = await readInput(source.path);
-    const { parseListeners: parseListeners } = await import('./observe-listing.ts');
+    const { parseListeners } = await import('./observe-listing.ts');
     return { hosts: parseListeners(source.path, bytes), bytes };
   }
   assertReadable(source.root);

@@ -73,7 +73,7 @@ interface AppDependencies
 /** Creates the request handlers for the main listener and the health listener. */
 export function createApps(sources: AppDependencies): Apps {
   const { agent, history, podContext, profile, stopSignal } = sources;
-  const { getQueryResults: getQueryResults, listObservers: listObservers } = podContext;
+  const { getQueryResults, listObservers } = podContext;
   const { transitions, onTransition } = history;
   const shown = {
     ...sources,

@@ -52,7 +52,7 @@ export async function serve(command: ServeCommand, io: ServeIo): Promise<number>
 
 async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<Running> {
   const command = await loadMembersFile(given);
-  const { evaluation: evaluation, procRoot } = command;
+  const { evaluation, procRoot } = command;
   const clock = (): number => performance.now();
   const totals = createTotals(evaluation.profile);
   const logError = createChangeWarner(log);
@@ -107,7 +107,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
   });
   const history = trackTransitions(agent, clock);
   logTransitions(history, agent.report, log, (work, afterMs) => setTimeout(work, afterMs).unref());
-  const { getQueryResults: getQueryResults, listObservers: listObservers } = podContext;
+  const { getQueryResults, listObservers } = podContext;
   const stops = createStopRequests({
     asked: getQueryResults,
     observers: listObservers,

@@ -100,11 +100,9 @@ async function createAuthenticator(
   users: () => ReadonlyMap<string, string>,
   onError: (error: unknown) => void,
 ): Promise<RequestHandler> {
-  const {
-    createBasicAuth: createBasicAuth,
-    createPasswordChecker: createPasswordChecker,
-    verifyInThread,
-  } = await import('../../http/auth/passwords.ts');
+  const { createBasicAuth, createPasswordChecker, verifyInThread } = await import(
+    '../../http/auth/passwords.ts'
+  );
   const checks = createPasswordChecker({
     verify: verifyInThread,
     nowMs: () => performance.now(),
@@ -144,7 +142,7 @@ async function readTlsMaterial(
     key: await readSecretText(key, read),
     ca: clientCa === null ? null : await readSecretText(clientCa, read),
   };
-  const { validateTlsMaterial: validateTlsMaterial } = await import('../../http/tls.ts');
+  const { validateTlsMaterial } = await import('../../http/tls.ts');
   try {
     validateTlsMaterial(material);
   } catch (error) {

@@ -160,10 +160,7 @@ export function findPartialPartitionCause(
   const partition = findPartialPartition(pairs);
   // If only one end shows the loss, it may affect only one direction. The caller reports such paths
   // individually.
-  if (
-    partition === null ||
-    !partition.pairs.some(({ reachability: reachability }) => reachability === 'cut')
-  ) {
+  if (partition === null || !partition.pairs.some(({ reachability }) => reachability === 'cut')) {
     return { causes: [], paths: [] };
   }
   const cut = partition.pairs.map(({ between }) => between);

@@ -115,7 +115,7 @@ async function readPod(
 ): Promise<PodRead> {
   const reasons: string[] = [];
   const failures: (KubectlFailure | null)[] = [];
-  for (const { container, program: program } of readers) {
+  for (const { container, program } of readers) {
     const startMs = clock();
     const files = PROC_FILES.map((file) => `/proc/${file}`);
     const command = ['exec', pod, '-c', container, '--', ...CAT_COMMANDS[program], ...files];

@@ -186,7 +186,7 @@ function computeAssumedExtents(
  * Reduces the coverage if rows were omitted or unreadable, or may belong to another host or member.
  */
 function removeUncertainCoverage(
-  { sections, sockets, wasSplit: wasSplit }: HostListing,
+  { sections, sockets, wasSplit }: HostListing,
   profile: Profile,
   ports: PortGroups,
   { listeners, connections }: Extents,
