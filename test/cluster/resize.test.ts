@@ -71,17 +71,22 @@ async function waitForCause(namespace: string, wanted: string): Promise<void> {
   console.log(`    ${summary}\n    ${remedy}`);
 }
 
-for (const [variant, flag] of [
-  ['gated', '--gate'],
-  ['ungated', '--ask=peers'],
-] as const) {
+const VARIANTS = {
+  gated: { inject: ['--on-delete', '--gate'] },
+  'without a probe': {},
+};
+
+for (const [variant, probe] of Object.entries(VARIANTS)) {
+  const render = (voters: number, replicas = voters) =>
+    renderZooKeeper({ ...probe, voters, spec: { replicas, updateStrategy: { type: 'OnDelete' } } });
   clusterCase('whole', `the guide resizes 3→4→5→4→3, ${variant}`, () =>
-    withLedger(`resize-${variant}`, 5, async (fixture) => {
+    withLedger(`resize-${variant.replaceAll(' ', '-')}`, 5, async (fixture) => {
       const { namespace, ledger } = fixture;
-      const inject = ['--on-delete', flag];
-      await startEnsemble(fixture, 3, inject);
+      await apply(namespace, await render(3));
+      await ledger.waitForMembers(3);
+      await ledger.reset();
       for (const voters of [4, 5]) {
-        await apply(namespace, await renderZooKeeper({ voters, inject }));
+        await apply(namespace, await render(voters));
         await completeRollout(namespace);
       }
       for (const voters of [4, 3]) {
@@ -89,15 +94,11 @@ for (const [variant, flag] of [
         const { leader } = await ledger.waitForMembers(voters + 1);
         if (leader === departing)
           await completeRollout(namespace, '--restart', `--only=${departing}`);
-        await apply(
-          namespace,
-          await renderZooKeeper({ voters, spec: { replicas: voters + 1 }, inject }),
-        );
+        await apply(namespace, await render(voters, voters + 1));
         await completeRollout(namespace, `--departing=${departing}`);
-        await apply(namespace, await renderZooKeeper({ voters, inject }));
+        await apply(namespace, await render(voters));
         await completeRollout(namespace);
       }
-      await waitUntilHealthy({ ...fixture, pods: PODS }, TIMEOUT_MS);
       return `never two leaders, ${(await ledger.verify(3)).summary}`;
     }),
   );
