@@ -14,7 +14,7 @@ export interface HttpClientConfig {
     readonly ca?: string | undefined;
     readonly cert?: string | undefined;
     readonly key?: string | undefined;
-    /** The name that the certificate must have. `null` means the server's own name. */
+    /** The name that the remote certificate must have. If null, the requested host name is used. */
     readonly serverName: string | null;
     /** Whether certificate verification is skipped. */
     readonly isUnverified: boolean;
@@ -59,7 +59,10 @@ export type GetResult =
 
 const MAX_HEADER_BYTES = 8192;
 
-/** If the timer fires this late, the process was suspended and may have missed the response. */
+/**
+ * If the request's timeout fires more than this long after it was due, this process was suspended
+ * and may have missed the response. The timeout is then not blamed on the remote host.
+ */
 const LATE_MS = 100;
 
 /**
@@ -84,8 +87,8 @@ export function boundedGet(request: BoundedGet): Promise<GetResult> {
     );
 
     outgoing.on('error', (error: NodeJS.ErrnoException) => settle(classifyError(error)));
-    // A probe never sends 1xx responses, and an endless stream of them would keep this process
-    // busy.
+    // The quorum-probe sidecars never send 1xx responses. The request fails on the first one,
+    // because an endless stream of them would keep this process busy.
     outgoing.on('information', () =>
       settle({ kind: 'invalid', reason: 'an informational answer' }),
     );

@@ -3,7 +3,10 @@ import { getErrorMessage } from '../model/errors.ts';
 import type { Certificate } from '../model/report.ts';
 import { MAX_CONFIG_BYTES, readRegularFile } from '../util/regular-file.ts';
 
-/** The kubelet takes a minute or two to update a mounted Secret. */
+/**
+ * How often the certificate file is read again. A shorter interval would gain little, because the
+ * kubelet takes a minute or two to update a mounted Secret.
+ */
 const RELOAD_INTERVAL_MS = 60_000;
 
 const PEM = /-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----/g;

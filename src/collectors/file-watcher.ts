@@ -7,8 +7,9 @@ import { readRegularFile } from '../util/regular-file.ts';
 export type ReadText = typeof readRegularFile;
 
 /**
- * Loads a value with `read`, and reloads it when any file changes that `read` has opened through
- * its argument. Rejects if the first load fails.
+ * Loads a value by calling `read` with a function that reads files. The watcher records the files
+ * that were read, and its `poll` method loads the value again if any of them has changed. Rejects
+ * if the first load fails.
  */
 export async function watchFiles<Value>(
   read: (text: ReadText) => Promise<Value>,

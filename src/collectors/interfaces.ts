@@ -18,7 +18,10 @@ export function watchInterfaces(
   list: typeof networkInterfaces = networkInterfaces,
   sysRoot = '/sys',
 ) {
-  /** The list is cached because it rarely changes and costs more than a socket scan. */
+  /**
+   * The pod's network interfaces. They are cached because they rarely change, and listing them
+   * costs more than reading the TCP sockets.
+   */
   let listed: InterfaceInfo[] | null = null;
 
   function refresh(): InterfaceInfo[] {
@@ -30,8 +33,8 @@ export function watchInterfaces(
   }
 
   /**
-   * Node.js lists interfaces over netlink. If netlink is denied, the caller falls back to the
-   * socket table's addresses.
+   * Returns the network interfaces, or an empty list if the container may not use netlink, which
+   * Node.js needs to list them. The pod's addresses are then derived from its TCP sockets.
    */
   function listOrEmpty(): InterfaceInfo[] {
     try {

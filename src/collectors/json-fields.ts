@@ -14,7 +14,10 @@ export function getString(value: unknown, ...path: readonly string[]): string | 
   return typeof found === 'string' ? found : null;
 }
 
-/** 64-bit integers are strings in protobuf's JSON. */
+/**
+ * Returns the non-negative integer at `path`, or null. A string of digits is also accepted, because
+ * protobuf encodes 64-bit integers as strings in JSON.
+ */
 export function getCount(value: unknown, ...path: readonly string[]): number | null {
   const found = getField(value, ...path);
   const count = typeof found === 'string' && /^\d{1,15}$/.test(found) ? Number(found) : found;

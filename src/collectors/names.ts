@@ -41,8 +41,9 @@ export function createDnsPoller({ lookup, isPodMissing, clock, onFailure }: DnsP
 
   async function resolveName(name: string, waiting: boolean): Promise<DnsAnswer> {
     const previous = received.get(name);
-    // A pod without an address is checked first, because `getaddrinfo` waits for both address
-    // families and may take longer than an NXDOMAIN stays valid.
+    // If the name did not resolve last time, the direct DNS check for a missing pod runs before the
+    // normal lookup. `getaddrinfo` waits for both address families, and can take so long that the
+    // previous NXDOMAIN result expires in the meantime.
     const checkFirst = waiting && previous !== undefined && previous.kind !== 'published';
     if (checkFirst && (await isPodMissing(name))) return markUnpublished(previous, clock(), true);
     const atMs = clock();
@@ -110,7 +111,10 @@ function isNotFound(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'ENOTFOUND';
 }
 
-/** Calls `getaddrinfo` for both address families, as the server does for its peers. */
+/**
+ * Resolves a name to its IPv4 and IPv6 addresses with `getaddrinfo`, so that the result matches
+ * what the monitored server gets when it resolves its peers.
+ */
 export async function lookupName(name: string): Promise<readonly Address[]> {
   const found = await systemLookup(name, { all: true, verbatim: true });
   return [...new Set(found.map(({ address }) => address))];
@@ -150,7 +154,7 @@ export function createMissingPodCheck(
   return async (name) => {
     const sibling = toSiblingPodName(name, identity);
     if (sibling === null || (await lookupAlias(name)).length > 0) return false;
-    // A new resolver has an empty cache.
+    // Each check creates a new resolver, so that it never gets a cached response.
     const resolver = createResolver();
     const [own, other] = await Promise.all([
       queryBothFamilies(resolver, `${formatPodFqdn(identity)}.`),

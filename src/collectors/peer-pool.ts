@@ -3,14 +3,17 @@ import type { HttpClientConfig } from './bounded-get.ts';
 import { PEER_LIMITS, type PeerTarget, queryPeer, queryPeers, toPeerResponse } from './peers.ts';
 import { openReportChannel, type ReportChannel } from './report-channel.ts';
 
-/** Older probes and some mesh proxies reject the upgrade, so it is retried only after this many polls. */
+/**
+ * The number of polls to wait before retrying a failed HTTP upgrade to a persistent connection.
+ * Older quorum-probe releases and some mesh proxies always reject the upgrade.
+ */
 const UPGRADE_RETRY_POLLS = 60;
 
 const TIMESTAMP = /^[\dT:.-]{19,32}Z$/;
 
 /**
- * Creates a variant of `queryPeers` that keeps a report channel open to each peer. It falls back to
- * plain HTTP requests whenever a peer has no working channel.
+ * Creates a function that fetches the reports of the other members' sidecars over one persistent
+ * connection to each. It falls back to a plain HTTP request if a peer has no working connection.
  */
 export function createPeerPool(): typeof queryPeers {
   const connections = new Map<string, PeerConnection>();

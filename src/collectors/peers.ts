@@ -16,7 +16,7 @@ import { parseBoundedJson } from './bounded.ts';
 import { boundedGet, type GetResult, type HttpClientConfig } from './bounded-get.ts';
 import { getField, getList } from './json-fields.ts';
 
-/** The address of another member's probe. */
+/** The address of the quorum-probe sidecar in another member's pod. */
 export interface PeerTarget {
   readonly name: string;
   readonly address: Address;
@@ -57,22 +57,31 @@ export async function queryPeer(
   return toPeerResponse(await boundedGet({ host, name, port, path, client, timeoutMs, maxBytes }));
 }
 
-/** Converts the result of a request for a peer's report. */
+/**
+ * Parses the report in a successful response from another member's sidecar, or returns the reason
+ * why the request failed.
+ */
 export function toPeerResponse(result: GetResult): PeerResponse {
   if (result.kind === 'body') return readReport(result.text, result.elapsedMs);
   return result.kind === 'too-long' ? { kind: 'invalid', reason: result.reason } : result;
 }
 
-/** Summarizes the fields that other probes read from a report, except for its timestamp. */
+/**
+ * Serializes the report fields that other members' sidecars read, without the timestamp. If two
+ * reports give the same string, the second does not need to be sent to the peers in full.
+ */
 export function fingerprintReport(report: Report): string {
   return JSON.stringify(readMemberReport({ ...report, at: null }));
 }
 
-/** Even a report with hundreds of members and connections stays below these limits. */
+/**
+ * Size limits for a report from another member's sidecar. Even a report with hundreds of members
+ * and connections stays below them.
+ */
 const MAX_REPORT_VALUES = 8_192;
 const MAX_REPORT_ENTRIES = 256;
 
-/** Parses the response body of a peer's probe. */
+/** Parses the JSON report that another member's sidecar returned. */
 export function readReport(text: string, rttMs: number): PeerResponse {
   const json = parseBoundedJson(text, MAX_REPORT_VALUES);
   if (json.kind === 'refused') return { kind: 'invalid', reason: json.reason };
@@ -141,7 +150,10 @@ export function readMemberReport(value: unknown): ReadMemberReport {
   return hasKnownField(report) ? { kind: 'report', report } : { kind: 'not-understood' };
 }
 
-/** Earlier releases report a server that is not serving only in their readiness state. */
+/**
+ * Reads from a peer's report why that peer's server does not work. Earlier quorum-probe releases
+ * have no `quorum.fault`, so their readiness state `awaiting-server` is read as `not-serving`.
+ */
 function readFault(report: unknown): ServerFault | null {
   const awaitsServer = getField(report, 'readiness', 'state') === 'awaiting-server';
   return (

@@ -3,7 +3,10 @@ import { REPORT_CHANNEL } from '../model/report-channel.ts';
 import { createBoundedBuffer } from './bounded.ts';
 import { type BoundedGet, classifyTimeout, createRequest, type GetResult } from './bounded-get.ts';
 
-/** The client side of the protocol that `REPORT_CHANNEL` describes. Calls must not overlap. */
+/**
+ * A persistent connection for polling the report of another member's sidecar. The client sends a
+ * newline and receives one line in response. Calls to `poll` must not overlap.
+ */
 export interface ReportChannel {
   /**
    * Requests one line. Resolves to `null` if the connection is closed or the peer violates the
@@ -17,7 +20,10 @@ type ChannelOptions = Omit<BoundedGet, 'path'>;
 
 const NEWLINE = 0x0a;
 
-/** Opens a channel. Resolves to `null` if the peer, or a proxy in between, does not upgrade. */
+/**
+ * Opens a persistent connection to another member's sidecar with an HTTP upgrade. Resolves to
+ * `null` if that sidecar, or a proxy in between, does not accept the upgrade.
+ */
 export function openReportChannel(options: ChannelOptions): Promise<ReportChannel | null> {
   return new Promise((resolve) => {
     const { path, protocol } = REPORT_CHANNEL;

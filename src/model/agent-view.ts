@@ -3,7 +3,10 @@ import type { Address } from './socket.ts';
 
 export type ScanReason = ScanReport['reason'];
 
-/** Why a whole table was read. */
+/**
+ * The reason why the sidecar read all TCP sockets, instead of refreshing only the listeners and the
+ * connections that it already knew.
+ */
 export type FullScanReason = Exclude<ScanReason, 'tick'>;
 
 /** The reasons why a scan, or one of its data sources, can fail. */
@@ -28,11 +31,14 @@ export type ScanError = (typeof SCAN_ERRORS)[number];
 export interface AgentTotals {
   readonly scans: Readonly<Record<FullScanReason, number>>;
   readonly scanErrors: Readonly<Record<ScanError, number>>;
-  /** The number of opened links, by port. */
+  /** The number of connections with other members that were opened, by port. */
   readonly linksOpened: ReadonlyMap<number, number>;
-  /** The number of closed links, by port. */
+  /** The number of connections with other members that were closed, by port. */
   readonly linksLost: ReadonlyMap<number, number>;
-  /** The number of verdict changes, keyed by `toVerdictChangeKey`. */
+  /**
+   * How often the health verdict has changed. Each key is the old and the new verdict, such as
+   * `healthy degraded`.
+   */
   readonly verdictChanges: ReadonlyMap<string, number>;
   /** The number of failed upstream connections that the mesh proxy reported, by peer address. */
   readonly failedConnects: ReadonlyMap<Address, number>;
@@ -44,12 +50,18 @@ export function toVerdictChangeKey(from: Verdict, to: Verdict): string {
 
 /** The agent's interface for the health endpoints, the metrics and the status page. No method triggers a scan. */
 export interface AgentView {
-  /** The newest report; `unknown` and not ready once it is older than twice the interval cap. */
+  /**
+   * Returns the latest report. If it is older than twice the maximum scan interval
+   * (`intervalCapMs`), its verdict becomes `unknown` and the member is reported as not ready.
+   */
   report(): Report;
   totals(): AgentTotals;
   /** Whether the scan loop began an attempt in the last 60 s. */
   alive(): boolean;
-  /** True from the first stop signal on: readiness is refused while connections drain. */
+  /**
+   * Returns true once the sidecar has received a termination signal. Readiness checks then fail
+   * while connections drain.
+   */
   stopping(): boolean;
   /** Counts an error that occurred outside the scan loop, such as a metric that could not be collected. */
   countError(error: ScanError): void;

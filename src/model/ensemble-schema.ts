@@ -23,24 +23,28 @@ const trouble = z.strictObject({
     'members',
     'unseen',
   ]).describe(
-    '`leaders`: more than one leads; `absent`: a member does not run, or has no link where it needs one; `out`: it runs, but is not in a quorum; `uncounted`: the leader counts fewer voters, and a mesh hides which; `link`: a needed link is missing, troubled or seen by only one end; `members`: a member has a different list of members; `cut`: members cannot reach each other while another one reaches them; `unseen`: nothing is known about a member.',
+    'The type of problem. `leaders`: more than one member claims to be the leader. `absent`: a member is not running or lacks a required connection. `out`: a member is running but is not in a quorum. `uncounted`: the leader is missing voters, and a service mesh hides which ones. `link`: a required connection is missing, unhealthy or reported by only one end. `members`: a member has a different member list. `cut`: some members cannot reach each other, although a third member reaches them. `unseen`: nothing is known about a member.',
   ),
-  members: list(text).describe('The members that it concerns, as configured here.'),
+  members: list(text).describe(
+    'The affected members, named as in the configuration of the reporting sidecar.',
+  ),
   text: text.describe('A short description, such as `zk-2 absent`.'),
   since: time.describe('When this probe first saw the current occurrence of the problem.'),
 });
 
-/** The state of the ensemble as a part of every report. */
+/** The `ensemble` field of a report, which summarizes the health of the whole cluster. */
 export const ensembleReportSchema = z
   .strictObject({
     verdict: oneOf(VERDICTS).describe(
-      '`healthy`: every voter is in the quorum and every needed link is up; `degraded`: the quorum holds, and something is wrong; `broken`: there is no quorum; `unknown`: not enough is seen to decide.',
+      'The health of the whole cluster. `healthy`: every voter is in the quorum and every required connection is up. `degraded`: the cluster has a quorum but also a problem. `broken`: the cluster has no quorum. `unknown`: there is too little evidence.',
     ),
     summary: text.describe('How many voters are in the quorum, and how many failures it survives.'),
-    size: nullableCount.describe('Voters.'),
-    inQuorum: nullableCount.describe('Voters that are seen in the quorum; null if unknown.'),
+    size: nullableCount.describe('The number of voting members; null if unknown.'),
+    inQuorum: nullableCount.describe(
+      'The number of voting members that are known to be in the quorum; null if unknown.',
+    ),
     spare: nullableCount.describe(
-      'How many more voters may fail before the quorum is lost; null if unknown, and without a quorum.',
+      'How many more voters may fail before the quorum is lost; null if the number is unknown or there is no quorum.',
     ),
     voters: list(
       z.strictObject({
@@ -48,10 +52,12 @@ export const ensembleReportSchema = z
         state: oneOf(VOTER_STATES).describe('Only `working` voters count toward the quorum.'),
       }),
     ).describe('The state of each voter that is known by name.'),
-    troubles: list(trouble).describe('What is wrong or not seen, worst first; limited in number.'),
+    troubles: list(trouble).describe(
+      "The cluster's problems, including members whose state is unknown, with the most severe first. A long list is truncated.",
+    ),
   })
   .describe(
-    'The whole ensemble: from the links of this member and, with `--ask peers`, from the reports of the others.',
+    "The health of the whole cluster, derived from the local member's connections and, with `--ask peers`, from the reports of the other members' sidecars.",
   );
 
 const sight = oneOf(['up', 'troubled', 'none', 'unknown']);
@@ -59,42 +65,54 @@ const pair = z.tuple([text, text]);
 
 const member = z.strictObject({
   name: text.describe("The member's configured name."),
-  self: flag.describe('Whether it is this member.'),
+  self: flag.describe('True for the member whose sidecar produced this document.'),
   voter: flag.describe('False for a member without a vote.'),
-  pod: nullableText.describe('Its pod, as its own probe names it; null without a report.'),
-  probe: oneOf(['self', ...PEER_RESPONSE_KINDS]).describe(
-    "The result of the request to the member's probe; `self` for the local member.",
+  pod: nullableText.describe(
+    "The pod name that the member's sidecar reports; null if no report was received.",
   ),
-  rttMs: ms.nullable().describe('Round-trip time of the answer.'),
+  probe: oneOf(['self', ...PEER_RESPONSE_KINDS]).describe(
+    "The result of the request to the member's quorum-probe sidecar; `self` for the local member.",
+  ),
+  rttMs: ms
+    .nullable()
+    .describe("The round-trip time of the request to the member's sidecar, in milliseconds."),
   syncing: flag.describe('Whether the member or its leader reports that it is still syncing.'),
   report: z
     .strictObject({
       schema: oneOf(['same', 'other']).describe(
-        '`other`: from a probe of another release, which may not be fully understood.',
+        'Whether the report has the same schema version as the local sidecar. With `other`, some fields may not be understood.',
       ),
       role: oneOf(MEMBER_ROLES).describe('The role that the member reports.'),
       inQuorum: nullableFlag.describe('Whether the member is in a quorum; null if unknown.'),
       ready: nullableFlag.describe('Whether the member is ready; null if unknown.'),
       verdict: oneOf(VERDICTS).describe("The verdict of the member's own report."),
-      votes: nullableCount.describe('Voters linked with it, including itself; null: unknown.'),
-      size: nullableCount.describe('Voters in its configuration.'),
+      votes: nullableCount.describe(
+        'The number of voters connected to the member, including the member itself; null if unknown.',
+      ),
+      size: nullableCount.describe("The number of voters in the member's own configuration."),
       voters: list(text).nullable().describe("The member's own voter list; null if unknown."),
       fault: oneOf(SERVER_FAULTS)
         .nullable()
-        .describe('Why its server does not work; null if no fault is reported.'),
+        .describe("Why the member's server does not work; null if no fault is reported."),
     })
     .nullable()
-    .describe('What its own probe reports; null if there is no report.'),
+    .describe("The report from the member's own sidecar; null if no report was received."),
 });
 
 const link = z.strictObject({
-  role: text.describe('The role of its port.'),
-  between: pair.describe('The two members.'),
-  sight: z.tuple([sight, sight]).describe('What each of them sees of the link.'),
+  role: text.describe('The purpose of the port that the connection uses, such as `election`.'),
+  between: pair.describe('The names of the members at the two ends of the connection.'),
+  sight: z
+    .tuple([sight, sight])
+    .describe(
+      'The state of the connection as each of the two members reports it, in the order of `between`.',
+    ),
   oneSided: flag.describe(
     'True if one member reports the link as up and the other has no such link.',
   ),
-  need: oneOf(['needed', 'not-needed', 'unknown']).describe('Whether the two members need it.'),
+  need: oneOf(['needed', 'not-needed', 'unknown']).describe(
+    'Whether a healthy cluster requires a connection between these two members.',
+  ),
 });
 
 /** What `scan --ensemble --json` prints and `/api/v1/ensemble` serves. */
@@ -107,32 +125,36 @@ export const ensembleDocumentSchema = z
       ),
     ...ensembleReportSchema.shape,
     at: time.describe("When this member's own report was made."),
-    asked: flag.describe("Whether the other members' probes were asked."),
+    asked: flag.describe("Whether reports were requested from the other members' sidecars."),
     quorum: z.strictObject({
-      size: nullableCount.describe('Voters.'),
+      size: nullableCount.describe('The number of voting members; null if unknown.'),
       majority: nullableCount.describe('Voters needed for a quorum.'),
     }),
-    roles: list(text).describe('Roles of the ports between members.'),
+    roles: list(text).describe(
+      'The names of the ports on which members connect to each other, such as `election`.',
+    ),
     members: list(member),
     links: list(link).describe(
       "One entry for each pair of members and port role. Above 64 members, only the local member's links are listed.",
     ),
-    leaders: list(text).describe('Members that lead, by their own reports.'),
+    leaders: list(text).describe('The members that report themselves as the leader.'),
     reaches: list(
       z.strictObject({
-        from: text.describe('The member that reports it.'),
-        to: text.describe('The member that it sends to.'),
-        reach: oneOf(REACHES).describe("As in that member's report (`peers[].reach`)."),
+        from: text.describe('The member that reports whether it can reach `to`.'),
+        to: text.describe('The member that `from` tries to reach.'),
+        reach: oneOf(REACHES).describe(
+          'Whether `from` can reach `to`. The values are those of `peers[].reach` in a report.',
+        ),
       }),
     ).describe(
       'The reachability that each member reports. The list is empty unless some member is unreachable.',
     ),
     mismatches: list(
       z.strictObject({
-        name: text.describe('The member.'),
+        name: text.describe('The name of the member that has a different member list.'),
         more: list(text).describe('Names that only the other member lists.'),
         fewer: list(text).describe('Names that only the local member lists.'),
       }),
-    ).describe('Members whose list of members differs from the one here.'),
+    ).describe('The members whose member list differs from that of the local member.'),
   })
   .meta({ title: 'quorum-probe state of the ensemble' });

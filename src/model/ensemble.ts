@@ -7,22 +7,31 @@ import type { Immutable } from './vocabulary.ts';
 /** What `scan --ensemble --json` prints and `/api/v1/ensemble` serves; the schema describes each field. */
 export type EnsembleDocument = Immutable<z.infer<typeof ensembleDocumentSchema>>;
 
-/** The members' reports, merged under one set of names. The quorum model is built from this view. */
+/**
+ * The members of the cluster and the connections between them, merged from all members' reports so
+ * that each member has one name. The cluster's quorum state is computed from this data.
+ */
 export type EnsembleView = Omit<
   EnsembleDocument,
   'schemaVersion' | 'verdict' | 'summary' | 'size' | 'inQuorum' | 'spare' | 'voters' | 'troubles'
 >;
 export type EnsembleMember = EnsembleView['members'][number];
-/** The result of the latest request to a member's probe. */
+/** The result of the latest request to a member's quorum-probe sidecar. */
 export type ProbeRequestResult = EnsembleMember['probe'];
-/** The connection between two members on the ports of one role. Each pair appears once. */
+/**
+ * The connection between two members for one purpose, such as leader election. It represents both
+ * directions, so each pair of members appears once for each port role.
+ */
 export type EnsembleLink = EnsembleView['links'][number];
 /**
  * The state of a link as one member reports it. `troubled` means stalled, opening or closing. `unknown` means that
  * the member's report is missing or that the link's peer cannot be identified.
  */
 export type ObservedLinkState = EnsembleLink['sight'][number];
-/** Whether a healthy ensemble has this link. It is `unknown` if it depends on an unknown leader. */
+/**
+ * Whether a healthy cluster requires a connection between two members. The value is `unknown` if
+ * that depends on which member is the leader, and the leader is not known.
+ */
 export type LinkNeed = EnsembleLink['need'];
 /** Whether one member reports that it can reach another. */
 export type MemberReach = EnsembleView['reaches'][number];
@@ -81,7 +90,10 @@ function deriveLinkStatus(
   }
 }
 
-/** The state of the whole ensemble, as a report holds it; times are ISO 8601. */
+/**
+ * The `ensemble` field of a report, which summarizes the health of the whole cluster. Its times are
+ * in ISO 8601.
+ */
 export type EnsembleReport = Report['ensemble'];
 export type EnsembleProblem = EnsembleReport['troubles'][number];
 
@@ -99,7 +111,10 @@ export function formatEnsembleLine({ summary, troubles }: EnsembleReport, nowMs:
   return [summary, ...texts, ...(left > 0 ? [`${left} more`] : [])].join('; ');
 }
 
-/** Appends the duration, unless it is under a second or the problem is only missing information. */
+/**
+ * Formats a problem with its duration, such as "zk-2 absent for 4 min". The duration is omitted if
+ * it is under a second, or if the problem is only that a member's state is unknown.
+ */
 function formatProblem({ kind, text, since }: EnsembleProblem, nowMs: number): string {
   const durationMs = nowMs - Date.parse(since);
   return durationMs < 1_000 || kind === 'unseen'

@@ -91,11 +91,15 @@ const resource = z.strictObject({ namespace: printableText, name: printableText 
 const envoyPort = z.strictObject({
   delivery,
   mtls: z.enum(MTLS_MODES),
-  /** The settings that may have caused delivery to loopback. Empty for any other delivery. */
+  /**
+   * The Istio settings that may make the proxy forward this port's connections to localhost. Empty
+   * if the proxy forwards them elsewhere.
+   */
   causes: z.array(z.enum(LOOPBACK_CAUSES)).max(8),
   /** The Sidecar resource whose ingress defines the port's listener, or null if none is known. */
   sidecar: resource.nullable(),
-  // The following fields have defaults because folders saved by earlier releases lack them.
+  // The following fields have defaults so that diagnostic data saved by earlier quorum-probe
+  // releases, which lacks them, can still be loaded.
   /** The protocol that the proxy expects on inbound connections. */
   protocol: z.enum(['tcp', 'http', 'unknown']).default('unknown'),
   /**
@@ -145,11 +149,11 @@ export const envoyResponseSchema = z.discriminatedUnion('kind', [
       .array(z.strictObject({ address: addressSchema, port, failures: countSchema }))
       .max(512)
       .nullable(),
-    /** The parts that could not be read, each with the reason. */
+    /** The admin API requests that failed, each with the reason. */
     missing: printableLines,
     /**
-     * The missing parts whose responses exceeded the size limit, so that an early retry is
-     * pointless.
+     * The admin API requests whose responses exceeded the size limit. Repeating them soon would
+     * fail in the same way.
      */
     tooLong: z.array(z.enum(['listeners', 'clusters', 'peers'])).max(3),
   }),
@@ -157,8 +161,8 @@ export const envoyResponseSchema = z.discriminatedUnion('kind', [
 ]);
 
 /**
- * The entries of a list that could be parsed. An absent entry is meaningful only if `isWhole` is
- * true.
+ * Builds the schema of a list from which invalid entries may have been dropped. `isWhole` is true
+ * if the list is complete. Only then may a reader draw conclusions from a missing entry.
  */
 const definePartialList = <Entry extends z.ZodType>(entry: Entry) =>
   z.strictObject({ entries: z.array(entry).max(512), isWhole: z.boolean() });

@@ -18,18 +18,21 @@ export type ServingResponse = Extract<SrvrResponse, { kind: 'serving' }>;
 export type ServerMode = ServingResponse['mode'];
 export type SrvrFailure = Extract<SrvrResponse, { kind: 'failed' }>['reason'];
 
-/** The fields that a probe uses from another member's report. */
+/** The fields that quorum-probe reads from the report of another member's sidecar. */
 export type MemberReport = Immutable<z.infer<typeof memberReportSchema>>;
 export type MemberPeer = MemberReport['peers']['entries'][number];
 
-/** The entries of a list that could be parsed. */
+/** A list from another member's report, without the entries that could not be parsed. */
 export interface PartialList<Entry> {
   readonly entries: readonly Entry[];
-  /** Whether every entry could be parsed. Otherwise an absent entry proves nothing. */
+  /**
+   * True if the list is complete. If false, the peer may have reported an entry that is missing
+   * here.
+   */
   readonly isWhole: boolean;
 }
 
-/** The result of a request to another member's probe. */
+/** The result of requesting a report from another member's quorum-probe sidecar. */
 export type PeerResponse =
   | { readonly kind: 'answered'; readonly rttMs: number; readonly report: MemberReport }
   /** The peer sent a report that could not be parsed. This proves only that the network works. */
@@ -55,7 +58,10 @@ export const PEER_RESPONSE_KINDS = [
 export type EnvoyResponse = Immutable<z.infer<typeof envoyResponseSchema>>;
 type EnvoyStatus = Extract<EnvoyResponse, { kind: 'answered' }>;
 export type EnvoyPort = EnvoyStatus['ports'] extends ReadonlyMap<number, infer Port> ? Port : never;
-/** The admin requests that follow `/server_info`. Each can fail independently. */
+/**
+ * Names one of the Envoy admin API requests that are sent after `/server_info`. Each can fail
+ * without affecting the others.
+ */
 export type EnvoyPart = EnvoyStatus['tooLong'][number];
 export type ConnectFailures = NonNullable<EnvoyStatus['connectFailures']>[number];
 /** Where the mesh proxy forwards a port's inbound connections. */
@@ -67,7 +73,10 @@ export type LoopbackCause = EnvoyPort['causes'][number];
 /** A resource of the mesh, such as a Sidecar. */
 export type ResourceName = NonNullable<EnvoyPort['sidecar']>;
 
-/** A source's latest response, with its arrival time on the monotonic clock. */
+/**
+ * The latest response from the local server, the mesh proxy or the other members' sidecars, with
+ * its arrival time on the monotonic clock.
+ */
 export interface TimedResponse<Answer> {
   readonly answer: Answer;
   readonly atMs: number;
@@ -84,7 +93,10 @@ export interface PeerQueryHistory {
   readonly silentSinceMs: number | null;
 }
 
-/** Bounds the age of a peer's latest report. Times come from this probe's monotonic clock. */
+/**
+ * The times from which the age of another member's latest report is estimated. Fields that end in
+ * `Ms` use the local monotonic clock, so clock skew between pods does not affect them.
+ */
 export interface PeerReportTiming {
   /**
    * The report's own timestamp, which distinguishes it from the previous report. Null if it has
@@ -126,7 +138,7 @@ export const NO_QUERY_RESULTS: QueryResults = {
   peers: null,
 };
 
-/** Another member whose probe can be queried. */
+/** Another member from whose quorum-probe sidecar a report can be requested. */
 export interface QueryableMember {
   readonly name: string;
   readonly addresses: readonly Address[];

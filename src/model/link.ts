@@ -1,17 +1,30 @@
 import type { Address, Coverage, Owner, Socket } from './socket.ts';
 
-/** `stalled`: ESTABLISHED, but unacknowledged data is being retransmitted or a zero window probed. */
+/**
+ * The states of a TCP connection between members. `stalled` means that the connection is
+ * ESTABLISHED but makes no progress, because data is being retransmitted or the receiver's window
+ * is full.
+ */
 export const LINK_STATES = ['up', 'connecting', 'stalled', 'closing'] as const;
 export type LinkState = (typeof LINK_STATES)[number];
 
 export type Direction = 'inbound' | 'outbound';
 
-/** `retransmission` means that repeated data or keepalive probes are not acknowledged. */
+/**
+ * Why a TCP connection makes no progress. `retransmission`: the peer does not acknowledge repeated
+ * data or keepalive probes. `zero-window`: the peer's receive buffer is full.
+ */
 export type StallKind = 'retransmission' | 'zero-window';
 
-/** One logical TCP connection between the application and a peer, after a proxy's extra sockets are folded into it. */
+/**
+ * One logical TCP connection between the local server and a peer. A mesh proxy splits such a
+ * connection into several sockets, which together count as one link.
+ */
 export interface Link {
-  /** Stable over the connection's life: the four-tuple of the application's own socket. */
+  /**
+   * Identifies the connection across scans by the local and remote address and port of the local
+   * server's socket.
+   */
   readonly key: string;
   readonly role: string;
   readonly port: number;
@@ -60,7 +73,10 @@ export type MeshInbound = (typeof MESH_INBOUND)[number];
 export interface Mesh {
   readonly kind: MeshKind;
   readonly inbound: MeshInbound;
-  /** The owner of the proxy's capture listener. */
+  /**
+   * The user or process that runs the mesh proxy, taken from the listening socket to which the mesh
+   * redirects traffic.
+   */
   readonly proxyOwner: Owner;
 }
 
@@ -78,7 +94,10 @@ export interface Listener {
   readonly rows: readonly Socket[];
 }
 
-/** A peer's connections to the mesh proxy's capture port. They do not show which server port the peer uses. */
+/**
+ * A peer's connections to the port to which the mesh redirects all inbound traffic, such as 15006
+ * in Istio. These sockets show the peer's address, but not which server port the peer dialed.
+ */
 export interface CapturedPeer {
   readonly address: Address;
   readonly rows: readonly Socket[];
@@ -90,10 +109,16 @@ export type ServerOwner =
   | {
       readonly kind: 'known';
       readonly names: ReadonlySet<string>;
-      /** `link`: the listeners' owner was seen on a connection with a peer port. */
+      /**
+       * How the owner was determined. `option`: the user configured it. `link`: the owner of the
+       * listening sockets also owns a connection on a port that members use among themselves.
+       */
       readonly by: 'option' | 'link';
     }
-  /** Either `others` own the connections instead of the listeners' owner, or the listeners have several owners. */
+  /**
+   * The server's user or process is uncertain. Either the connections have different owners
+   * (`others`) than the listening sockets (`names`), or the listening sockets have several owners.
+   */
   | {
       readonly kind: 'unproven';
       readonly names: ReadonlySet<string>;
@@ -104,7 +129,7 @@ export type ServerOwner =
        */
       readonly trusted: boolean;
     }
-  /** No row names an owner, as in a pasted listing. */
+  /** No socket has a known owner, for example in the output of `netstat` without `-p`. */
   | { readonly kind: 'unnamed' };
 
 /** The server's listeners and links in one scan, with the mesh proxy's sockets merged into the links. */
@@ -112,11 +137,14 @@ export interface ServerSockets {
   readonly podAddresses: readonly Address[];
   readonly mesh: Mesh;
   readonly listeners: readonly Listener[];
-  /** Port roles whose listeners the scan did not cover, but which have an inbound connection. */
+  /**
+   * The roles of ports, such as `client`, that must be open because they have an inbound
+   * connection, although the scanned data does not include their listening sockets.
+   */
   readonly provenRoles: ReadonlySet<string>;
   readonly links: readonly Link[];
   readonly coverage: Coverage;
-  /** Peers seen on the proxy's inbound capture port. */
+  /** The peers that are connected to the mesh proxy's inbound port, such as 15006 in Istio. */
   readonly capturedPeers: readonly CapturedPeer[];
   readonly owner: ServerOwner;
   /** Sockets of other processes on the watched ports. The evaluation ignores them. */

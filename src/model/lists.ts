@@ -1,4 +1,7 @@
-/** Lists are limited because anyone who can connect to the pod can add addresses to them. */
+/**
+ * The maximum number of items that a message lists. Without a limit, anyone who can connect to the
+ * pod could inflate the messages that list remote addresses.
+ */
 const MAX_LISTED_ITEMS = 12;
 
 /** Joins names with commas, without duplicates. A long list ends with `and N more`. */

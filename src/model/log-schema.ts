@@ -24,19 +24,23 @@ export const logSignatureSchema = z.strictObject(
     code: z
       .string()
       .regex(/^[a-z][a-z0-9-]{0,62}$/, 'write lowercase letters, digits and dashes')
-      .describe('The code of the cause in the output of diagnose.'),
+      .describe(
+        'The identifier that `quorum-probe diagnose` prints for this problem, such as disk-full.',
+      ),
     pattern: pattern.describe('A regular expression that matches one log line.'),
     context: pattern
       .optional()
       .describe('If set, this expression must also match the same line or the line before it.'),
-    title: text.describe('A short clause for the first line, such as "the data volume is full".'),
+    title: text.describe(
+      'A short clause that names the problem in the first line of the diagnosis, such as "the data volume is full".',
+    ),
     cause: text.describe('Why the server logs this line.'),
     remedy: text.describe('How to fix the problem.'),
     onlyWhileOut: flag.describe(
       'Ignore the line while the member is in the cluster, because healthy members also log it.',
     ),
     symptom: flag.describe(
-      'The line can result from a fault elsewhere, so every other cause is reported first.',
+      'Set this to true if the log line can result from a fault elsewhere. Every other cause is then reported first.',
     ),
   },
   'write a mapping with code, pattern, title, cause and remedy',
@@ -48,11 +52,13 @@ export const logRulesSchema = z
       started: pattern.optional().describe('Matches a line that the server logs when it starts.'),
       joined: pattern
         .optional()
-        .describe('Matches a line that shows a successful join. It supersedes all earlier errors.'),
+        .describe(
+          'Matches a log line that shows that the member has joined the cluster. Errors before that line are treated as resolved.',
+        ),
       reachedLeader: pattern
         .optional()
         .describe(
-          'Matches a line that shows contact with the leader. It supersedes earlier symptoms.',
+          'Matches a log line that shows contact with the leader. Earlier errors that are marked as symptom are treated as resolved.',
         ),
       left: pattern
         .optional()

@@ -9,20 +9,28 @@ export interface Observation {
   readonly nowMs: number;
   /** Wall-clock time of the scan, ISO 8601. */
   readonly at: string;
-  /** `null` when the table could not be read. */
+  /** The pod's TCP sockets, or `null` if they could not be read. */
   readonly table: SocketTable | null;
   readonly counters: Counters;
   readonly names: DnsAnswers;
-  /** The pod's own addresses, or `null` to read them from the table. */
+  /**
+   * The pod's IP addresses. If `null`, they are derived from the local addresses of its sockets.
+   */
   readonly podAddresses: readonly Address[] | null;
   readonly interfaces: readonly InterfaceReport[];
   /** The CPU load and free memory of the pod's node, or null if they are unknown. */
   readonly node: NodeLoad | null;
   readonly asked: QueryResults;
-  /** The server's certificate that expires first; `null` where none was given, or none could be read. */
+  /**
+   * The certificate in the `--certificate` file that expires first, or `null` if the flag is not
+   * set or the file is unreadable.
+   */
   readonly certificate: Certificate | null;
   readonly scan: ScanReport;
-  /** The kernel matters because gVisor does not report queues and timers. */
+  /**
+   * The kind of kernel on which the pod runs. gVisor does not report socket queues and TCP timers,
+   * so zero values from it prove nothing.
+   */
   readonly kernel: Kernel;
   /** When the probe started or last resumed after a pause, on the monotonic clock. Null in a one-shot scan. */
   readonly awakeSinceMs: number | null;

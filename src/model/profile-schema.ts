@@ -81,8 +81,8 @@ const port = z.strictObject(
       .array(portNumber, 'write a list of port numbers, such as [2181]')
       .min(1, 'is empty; write the port numbers')
       .describe('The port numbers. A listener on any one of them is enough.'),
-    // With `leader`, followers can dial the port before it opens, which causes another election
-    // behind a mesh proxy.
+    // `leader` means that only the elected leader opens the port, so a follower can dial it too
+    // early. Behind a mesh proxy, such an early attempt causes another election.
     listens: defineEnum(['every-member', 'voters', 'leader', 'optional']).describe(
       'Which members listen on the port.',
     ),
@@ -131,11 +131,12 @@ const rule = z
         relayPort: portNumber
           .optional()
           .describe(
-            'One of the numbers of port on which followers listen to relay commits to observers. A listener on it does not identify the leader.',
+            'The port number on which followers relay commits to observers. It must be one of the numbers of the role that `port` names. A member that listens on it is not necessarily the leader.',
           ),
       }),
-      // The leader has mostly inbound connections if the followers dial, and mostly outbound ones
-      // otherwise.
+      // With the `star` rule, every voter listens, so the direction of the connections identifies
+      // the leader. The leader has mostly inbound connections if the followers dial, and mostly
+      // outbound ones otherwise.
       z.strictObject({
         kind: z.literal('star'),
         port: identifier,
@@ -172,7 +173,7 @@ const advice = z
         "A sentence that says how to make the server forget a peer's old address.",
       ),
       givesUp: optional.describe(
-        'When a server without a majority stops serving. The phrase starts with after or when.',
+        'A phrase that says when a server without a majority stops serving, such as "after its election timeout". It must start with "after" or "when".',
       ),
       withoutQuorum: sentence
         .default('Writes and consistent reads fail.')
@@ -203,7 +204,9 @@ export const profileSchema = z
           'How --ask server queries the status of the local server. Without it, the probe checks connectivity only.',
         ),
       logs: logRulesSchema.optional(),
-      ready: sentence.describe('What readiness means, in one sentence.'),
+      ready: sentence.describe(
+        'One sentence that states the conditions under which a member of this system is ready.',
+      ),
       checkedAgainst: optional.describe('The real servers with which the profile was tested.'),
     },
     'write a mapping with name, title, ports, quorum, advice and ready',

@@ -29,7 +29,10 @@ export function dialsBothWays({ links }: PortSpec): boolean {
   return links.kind === 'pairwise' && links.bothWays;
 }
 
-/** Returns null for client ports and for ports with short-lived connections. */
+/**
+ * Returns the minimum and the usual number of connections between two healthy members on a port.
+ * Returns null for client ports and for ports with short-lived connections.
+ */
 export function getLinksPerPair({ links }: PortSpec): PairLinks | null {
   return 'perPair' in links ? links.perPair : null;
 }
@@ -64,7 +67,8 @@ export function getClientPort({ ports }: Profile): number | null {
 }
 
 /**
- * Whether the profile was tested against real servers. Only a tested profile may gate readiness.
+ * Returns true if the profile was tested against real servers. Only a tested profile may be used to
+ * control a pod's readiness.
  */
 export function isTestedProfile({ checkedAgainst }: Profile): boolean {
   return checkedAgainst !== null;
@@ -84,7 +88,10 @@ export function listStatusPorts(profile: Profile): readonly number[] {
   return typeof port === 'number' ? [port] : getPortSpec(profile, port).ports;
 }
 
-/** The name under which `--ports` sets the relay port of a profile with the `hub` rule. */
+/**
+ * The key in `--ports` for the port on which followers relay commits to observers, as in `--ports
+ * observer-master=2191`.
+ */
 export const RELAY_ROLE = 'observer-master';
 
 /** Returns the port on which followers relay commits to observers, or null if observers connect to the leader. */
@@ -92,7 +99,10 @@ export function getRelayPort(rule: QuorumRule): number | null {
   return rule.kind === 'hub' ? (rule.relayPort ?? null) : null;
 }
 
-/** Lists the ports that `--ports` can set. The relay port is listed apart from the quorum port that includes it. */
+/**
+ * Lists the ports that `--ports` can set, by role. The port on which followers relay commits to
+ * observers gets its own entry, although the profile stores it among the quorum ports.
+ */
 export function listConfigurablePorts({
   ports,
   quorum,

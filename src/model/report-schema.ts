@@ -33,14 +33,14 @@ const nullableCount = count.nullable();
 const addresses = list(text);
 
 const check = z.strictObject({
-  name: text.describe('One of a fixed list, such as `quorum-link`.'),
-  status: oneOf(CHECK_STATUSES).describe('The result.'),
-  reason: text.describe('What was expected, and what was found.'),
+  name: text.describe('The name of the check, such as `quorum-link`. The set of names is fixed.'),
+  status: oneOf(CHECK_STATUSES).describe('The result of the check.'),
+  reason: text.describe('What the check expected and what it found.'),
 });
 
 const finding = z.strictObject({
   code: oneOf(FINDING_CODES.map(({ code }) => code)).describe(
-    'Stable name; the runbook has a section of that name.',
+    'The stable identifier of the problem. The runbook has a section for each code.',
   ),
   severity: oneOf(SEVERITIES).describe(
     'Each code has a fixed severity. It is lowered for `partial-partition` while a quorum exists, and for findings that a start or an election explains. `info` does not affect the verdict.',
@@ -48,7 +48,9 @@ const finding = z.strictObject({
   certainty: oneOf(['suspected', 'confirmed']).describe(
     '`suspected` if the evidence also has other explanations.',
   ),
-  summary: text.describe('One sentence that names the addresses.'),
+  summary: text.describe(
+    'One sentence that describes the problem and names the affected addresses.',
+  ),
   evidence: list(text).describe('The sockets or counters that support the finding.'),
   cause: text.describe('The most likely cause.'),
   remedy: text.describe('What to do, with the exact setting if there is one.'),
@@ -56,32 +58,46 @@ const finding = z.strictObject({
 
 const port = z.strictObject({
   port: count.describe('The port number.'),
-  role: text.describe("The profile's name for it, such as `client`."),
+  role: text.describe('The purpose of the port as the profile names it, such as `client`.'),
   listener: z
     .strictObject({
       reach: oneOf(['wildcard', 'pod', 'loopback']).describe(
         'Whether the listener is bound to all addresses, the pod address or loopback.',
       ),
       addresses: addresses.describe('The bind addresses; `*` means all.'),
-      acceptQueue: count.describe('Connections not yet accepted.'),
+      acceptQueue: count.describe(
+        'The number of connections that are waiting for the local server to accept them.',
+      ),
       acceptQueueLimit: nullableCount.describe(
         "The total backlog limit of the port's listeners; null if the source, such as /proc, does not provide it.",
       ),
     })
     .nullable()
-    .describe('null if nothing listens.'),
+    .describe('The listening sockets on this port; null if nothing listens.'),
   links: z.strictObject({
-    inbound: count.describe('ESTABLISHED links, including stalled ones.'),
-    outbound: count.describe('ESTABLISHED links, including stalled ones.'),
-    stalled: count.describe('Links whose data is not acknowledged, or not accepted.'),
-    connecting: count.describe('Attempts that have no answer yet.'),
+    inbound: count.describe(
+      'The number of established inbound connections, including stalled ones.',
+    ),
+    outbound: count.describe(
+      'The number of established outbound connections, including stalled ones.',
+    ),
+    stalled: count.describe(
+      'The number of connections on which the peer does not acknowledge data or has a full receive window.',
+    ),
+    connecting: count.describe('The number of connection attempts that have not completed yet.'),
     expected: nullableCount.describe(
-      'Links that a healthy member of this role has; null if unknown.',
+      'The number of connections that a healthy member in the same role has on this port; null if unknown.',
     ),
   }),
-  unreadBytes: count.describe('Received, and not read by the server.'),
-  unackedBytes: count.describe('Sent, and not acknowledged by the other end.'),
-  states: z.record(text, count).describe('Socket rows by lower-case kernel state.'),
+  unreadBytes: count.describe(
+    'The number of received bytes that the local server has not read yet.',
+  ),
+  unackedBytes: count.describe(
+    'The number of sent bytes that the remote end has not acknowledged yet.',
+  ),
+  states: z
+    .record(text, count)
+    .describe('The number of sockets in each TCP state, such as `established` or `time_wait`.'),
 });
 
 const ms = z.number().nonnegative();
@@ -118,15 +134,21 @@ const vitals = z.strictObject({
 });
 
 const link = z.strictObject({
-  role: text.describe('The role of its port.'),
+  role: text.describe('The purpose of the port that the connection uses, such as `election`.'),
   port: count.describe('The port of the listening end.'),
-  direction: oneOf(['inbound', 'outbound']).describe('Which end connected; `outbound`: this one.'),
-  peer: nullableText.describe('Member name or address; null if a mesh proxy hides it.'),
+  direction: oneOf(['inbound', 'outbound']).describe(
+    '`outbound` if the local member opened the connection, and `inbound` if the peer did.',
+  ),
+  peer: nullableText.describe(
+    'The member name or IP address of the remote end; null if a mesh proxy hides it.',
+  ),
   state: oneOf(LINK_STATES).describe(
     'The state of the connection, including any mesh proxy on the path.',
   ),
-  unackedBytes: count.describe('Sent, and not acknowledged.'),
-  stalledMs: nullableMs.describe('How long it has been stalled; null if it is not.'),
+  unackedBytes: count.describe('The number of sent bytes that the peer has not acknowledged yet.'),
+  stalledMs: nullableMs.describe(
+    'How long the connection has been unable to deliver data, in milliseconds; null if it is not stalled.',
+  ),
   vitals: vitals
     .nullable()
     .describe(
@@ -163,22 +185,26 @@ const peer = z.strictObject({
 });
 
 const traffic = z.strictObject({
-  bytes: count.describe('Bytes since the interface was created.'),
+  bytes: count.describe(
+    'The number of bytes transferred in this direction since the interface was created.',
+  ),
   errors: count.describe('Packets with errors.'),
   drops: count.describe('Packets that were dropped.'),
 });
 
 const networkInterface = z.strictObject({
-  name: text.describe('Such as `eth0`.'),
+  name: text.describe('The name of the network interface, such as `eth0`.'),
   addresses: addresses.describe('The IPv4 and IPv6 addresses.'),
-  mtu: nullableCount.describe('Largest packet in bytes.'),
-  state: text.describe('Operational state, or `unknown`.'),
+  mtu: nullableCount.describe('The MTU of the interface in bytes.'),
+  state: text.describe(
+    'The operational state of the interface, such as `up`, `down` or `unknown`.',
+  ),
   receive: traffic,
   transmit: traffic,
 });
 
 const nodeLoad = z.strictObject({
-  load: ms.describe('Tasks that ran or waited to run, averaged over the last minute.'),
+  load: ms.describe('The one-minute load average of the Kubernetes node.'),
   cpus: count.describe('The number of CPUs.'),
   availableBytes: count.describe('Memory that is available without swapping.'),
   memoryBytes: count.describe("The node's total memory."),
@@ -187,33 +213,43 @@ const nodeLoad = z.strictObject({
 const server = z
   .strictObject({
     state: oneOf(['serving', 'not-serving', 'not-whitelisted', 'failed']).describe(
-      'How the request ended.',
+      'The result of the status request to the local server.',
     ),
-    detail: text.describe('Why there is no answer; empty if there is one.'),
-    mode: oneOf(SERVER_MODES).nullable().describe('The role that it reports.'),
+    detail: text.describe('Why the status request failed; empty if the server responded.'),
+    mode: oneOf(SERVER_MODES)
+      .nullable()
+      .describe('The role that the local server reports for itself.'),
     version: nullableText.describe("The server's version."),
-    zxid: nullableText.describe('The last transaction that it has processed.'),
-    outstanding: nullableCount.describe('Requests waiting.'),
-    connections: nullableCount.describe('Clients connected.'),
+    zxid: nullableText.describe(
+      'The ID of the last transaction that the local server has processed.',
+    ),
+    outstanding: nullableCount.describe(
+      'The number of requests that are queued in the local server.',
+    ),
+    connections: nullableCount.describe('The number of client connections to the local server.'),
     latencyMs: z
       .strictObject({
-        min: z.number().describe('Minimum.'),
-        avg: z.number().describe('Mean.'),
-        max: z.number().describe('Maximum.'),
+        min: z.number().describe('The minimum request latency in milliseconds.'),
+        avg: z.number().describe('The mean request latency in milliseconds.'),
+        max: z.number().describe('The maximum request latency in milliseconds.'),
       })
       .nullable()
       .describe('Request latency since the server started or its statistics were reset.'),
   })
-  .describe("The server's own report: `srvr` on the client port.");
+  .describe("The local server's response to the `srvr` command on its client port.");
 
 const proxy = z
   .strictObject({
-    state: oneOf(['answered', 'failed']).describe('How the request ended.'),
-    detail: text.describe('What is missing from the answer, and why; empty if nothing is.'),
-    version: nullableText.describe('As the proxy reports it.'),
+    state: oneOf(['answered', 'failed']).describe(
+      "The result of querying the mesh proxy's admin API.",
+    ),
+    detail: text.describe(
+      'The admin API requests that failed, with the reasons; empty if all succeeded.',
+    ),
+    version: nullableText.describe('The version that the mesh proxy reports.'),
     ports: list(
       z.strictObject({
-        port: count.describe('A watched port.'),
+        port: count.describe('The number of a server port that quorum-probe monitors.'),
         delivery: oneOf([
           'loopback',
           'original-destination',
@@ -229,24 +265,24 @@ const proxy = z
           "Whether peers must use the mesh's mutual TLS; `not-captured` if they do not reach the proxy.",
         ),
         causes: list(oneOf(LOOPBACK_CAUSES)).describe(
-          'Which settings may have led to the delivery `loopback`; empty for any other.',
+          'The Istio settings that may make the proxy forward this port to localhost; empty unless `delivery` is `loopback`.',
         ),
         sidecar: nullableText.describe(
-          'The Sidecar whose ingress gave the port its listener, as `NAMESPACE/NAME`; null if there is none, or if Istiod (before 1.24) does not name it.',
+          'The Istio Sidecar resource that defines the ingress listener of this port, as `NAMESPACE/NAME`; null if there is none, or if istiod is older than 1.24 and does not report it.',
         ),
       }),
     ),
     connectFailures: list(
       z.strictObject({
-        address: text.describe('The peer.'),
+        address: text.describe('The IP address of the peer that the proxy tried to connect to.'),
         port: count.describe("The peer's port."),
         failures: count.describe(
-          'Failed connects: the most that the proxy reported in the last ten minutes. It forgets the peers of a headless service about 5 s after their last use.',
+          'The highest count of failed connection attempts that the proxy reported in the last ten minutes. The peak is kept because the proxy discards the count for a pod of a headless Service about 5 s after its last use.',
         ),
       }),
     ),
   })
-  .describe("The mesh proxy's own report: its admin interface on the pod's loopback address.");
+  .describe('The configuration and statistics from the admin API of the mesh proxy in this pod.');
 
 const askedPeer = z.strictObject({
   name: text.describe("The member's configured name."),
@@ -256,8 +292,12 @@ const askedPeer = z.strictObject({
   roundTripMs: nullableMs.describe('The duration of the request, if it got a response.'),
   role: oneOf(MEMBER_ROLES)
     .nullable()
-    .describe('As its own probe reports it; `unknown` for a value that is not known here.'),
-  ready: nullableFlag.describe('As its own probe reports it; null if unknown.'),
+    .describe(
+      "The role that the peer's sidecar reports; `unknown` if this release does not recognize the value.",
+    ),
+  ready: nullableFlag.describe(
+    "Whether the peer's sidecar reports the peer as ready; null if unknown.",
+  ),
 });
 
 const asked = z
@@ -283,24 +323,38 @@ const asked = z
       ),
     srvr: server.nullable(),
     envoy: proxy.nullable(),
-    peers: list(askedPeer).nullable().describe("The other members' probes."),
+    peers: list(askedPeer)
+      .nullable()
+      .describe("The results of the requests to the other members' quorum-probe sidecars."),
   })
-  .describe('Evidence beyond the sockets; null for a source that is not asked (`--ask`).');
+  .describe(
+    "The responses of the local server, the mesh proxy and the other members' sidecars. A source is null or absent unless `--ask` enables it.",
+  );
 
 const extent = z.union([z.literal('every-port'), list(z.int().min(0).max(65_535))]);
 
 const listing = z.strictObject({
-  rows: count.describe('Rows of TCP sockets that were read, repeated ones included.'),
-  unread: count.describe('Lines that look like rows and were not read.'),
-  formats: list(text).describe('The tools whose rows were read.'),
-  listeners: extent.describe('The ports whose listeners the listing covers.'),
-  connections: extent.describe('The ports whose connections the listing covers completely.'),
-  basis: oneOf(['stated', 'assumed']).describe(
-    '`stated` if a pasted command or header shows the coverage; `assumed` if it is inferred.',
+  rows: count.describe(
+    'The number of input lines that were parsed as TCP sockets, including duplicates.',
   ),
-  notes: list(text).describe('Explanations of what the listing omits and how to get it.'),
+  unread: count.describe(
+    'The number of input lines that appear to describe a socket but could not be parsed.',
+  ),
+  formats: list(text).describe(
+    'The tools whose output format was recognized in the input, such as netstat or ss.',
+  ),
+  listeners: extent.describe(
+    'The ports for which the input would show a listening socket if one existed.',
+  ),
+  connections: extent.describe('The ports for which the input includes every connection.'),
+  basis: oneOf(['stated', 'assumed']).describe(
+    'How `listeners` and `connections` were determined: `stated` if the input includes a command line or header that shows them, and `assumed` if they were inferred from the sockets.',
+  ),
+  notes: list(text).describe(
+    'Explanations of which socket information the input lacks and how to collect it.',
+  ),
   run: nullableText.describe(
-    'A command that prints a complete listing; null if nothing is missing.',
+    'A command that prints all the required socket information; null if the input is already complete.',
   ),
 });
 
@@ -310,20 +364,36 @@ const scan = z.strictObject({
     'What triggered the scan: start-up, changed kernel counters, the age of the last scan, or a worse result that needs confirmation. `tick` refreshes only listeners and known links, which netlink does once a second.',
   ),
   source: oneOf(['proc', 'netlink', 'listing']).describe(
-    'Where the rows came from: `/proc/net/tcp` and `tcp6`, netlink `sock_diag`, or a pasted listing.',
+    'Where the sockets were read from: `/proc/net/tcp` and `tcp6`, netlink `sock_diag`, or the saved output of a tool such as netstat (`listing`).',
   ),
   durationMs: ms.describe('The elapsed time of the scan.'),
-  cpuMs: ms.describe('CPU time that it took.'),
-  longestHoldMs: ms.describe('The longest time that the event loop was blocked in one piece.'),
-  rows: count.describe('Socket rows read; netlink gives only listeners and rows of watched ports.'),
-  malformed: z.record(text, count).describe('Rows left out, by reason.'),
-  duplicates: count.describe('Rows that the kernel reported twice.'),
-  truncated: flag.describe('Rows beyond `--scan-row-cap` are missing, or addresses cut short.'),
-  error: nullableText.describe('Why the last attempt failed.'),
-  listing: listing.nullable().describe('What was read of a pasted listing; null for a live scan.'),
+  cpuMs: ms.describe('The CPU time that the scan used, in milliseconds.'),
+  longestHoldMs: ms.describe(
+    'The longest time for which the scan blocked the event loop without yielding, in milliseconds.',
+  ),
+  rows: count.describe(
+    'The number of sockets that were read. Netlink returns only listening sockets and the sockets on monitored ports.',
+  ),
+  malformed: z
+    .record(text, count)
+    .describe('The number of socket entries that were skipped as invalid, by reason.'),
+  duplicates: count.describe(
+    'The number of sockets that the kernel reported twice during the scan.',
+  ),
+  truncated: flag.describe(
+    'True if sockets were dropped because there were more than `--scan-row-cap`, or if the input has truncated addresses.',
+  ),
+  error: nullableText.describe('Why the latest scan failed; null if it succeeded.'),
+  listing: listing
+    .nullable()
+    .describe(
+      'Details about the input if it is the saved output of a tool such as netstat or ss; null for a live scan.',
+    ),
 });
 
-/** The report that a probe publishes after each scan. */
+/**
+ * The health report that the quorum-probe sidecar publishes after each scan of the pod's sockets.
+ */
 export const reportSchema = z
   .strictObject({
     schemaVersion: z
@@ -336,7 +406,7 @@ export const reportSchema = z
       name: text.describe("The pod's name, as in `--pod-name`."),
       addresses: addresses.describe("The pod's addresses."),
     }),
-    profile: text.describe('The clustered system.'),
+    profile: text.describe('The name of the profile that describes the monitored system.'),
     profileBy: nullableText.describe(
       'The evidence from which `scan --profile auto` detected the system; null if the user chose the profile.',
     ),
@@ -348,34 +418,34 @@ export const reportSchema = z
     readiness: z
       .strictObject({
         state: oneOf(['out', 'unknown', 'settling', 'awaiting-server', 'ready']).describe(
-          'Anything but `ready` counts as not ready.',
+          "The member's readiness state. Every value other than `ready` counts as not ready.",
         ),
         by: oneOf(['settled', 'server', 'bootstrap', 'missing-pod'])
           .nullable()
-          .describe('What makes it ready; null if it is not.'),
+          .describe('The rule by which the member is ready; null if the member is not ready.'),
         since: nullableTime.describe('When this state began.'),
         until: nullableTime.describe(
-          'When `settling` becomes `ready` if nothing changes; else null.',
+          'The time at which a `settling` member becomes ready if it stays in the quorum; null in other states.',
         ),
-        reason: text.describe('Why, in one line.'),
+        reason: text.describe('A one-line explanation of the readiness state.'),
       })
       .describe('Whether clients may be sent to this member, and why.'),
     bootstrap: flag.describe(
       'True if the member is ready without a quorum so that its peers can be published in DNS or created. `readiness.by` names the rule.',
     ),
-    verdict: oneOf(VERDICTS).describe('The result in one word.'),
+    verdict: oneOf(VERDICTS).describe('The overall health of this member.'),
     stopping: z
       .strictObject({
-        since: time.describe('When `/stop-allowed` was first asked.'),
+        since: time.describe('The time of the first request to `/stop-allowed`.'),
         state: oneOf(STOP_STATES).describe(
-          'Whether the answer is held until the ensemble can spare this member, or was given and the server is expected to stop.',
+          '`held`: the preStop hook is waiting until the cluster can tolerate the loss of this member. `going`: the hook has received its response, and the server is expected to stop.',
         ),
-        reason: text.describe('Why, in one line.'),
+        reason: text.describe('A one-line explanation of why the shutdown is delayed or allowed.'),
       })
       .nullable()
       .describe("The stop that the server's preStop hook has requested; null if there is none."),
     quorum: z.strictObject({
-      size: nullableCount.describe('Voters.'),
+      size: nullableCount.describe('The number of voting members; null if unknown.'),
       majority: nullableCount.describe('Voters needed for a quorum.'),
       votes: nullableCount.describe(
         'Working voters that are connected with this member, including itself.',
@@ -383,7 +453,9 @@ export const reportSchema = z
       margin: z
         .int()
         .nullable()
-        .describe('Voters that can still be lost; negative if some are missing.'),
+        .describe(
+          'How many more voters can fail before the quorum is lost; negative if there are already too few for a quorum.',
+        ),
       fault: oneOf(SERVER_FAULTS)
         .optional()
         .describe('Why the local server does not work. Absent if no fault is observed.'),
@@ -404,7 +476,9 @@ export const reportSchema = z
     ensemble: ensembleReportSchema,
     mesh: z.strictObject({
       kind: oneOf(MESH_KINDS).describe('The service mesh of this pod.'),
-      inbound: oneOf(MESH_INBOUND).describe('How it delivers connections to the server.'),
+      inbound: oneOf(MESH_INBOUND).describe(
+        'How the service mesh forwards inbound connections to the local server.',
+      ),
     }),
     counters: z
       .record(
@@ -422,16 +496,20 @@ export const reportSchema = z
         ]),
         nullableCount,
       )
-      .describe("The kernel's raw values of this network namespace; null if unreadable."),
+      .describe(
+        "The kernel's TCP counters for the pod's network namespace. A counter is null if it could not be read.",
+      ),
     interfaces: list(networkInterface),
     node: nodeLoad
       .nullable()
-      .describe('The machine that the pod runs on; null where it is not known, as for a capture.'),
+      .describe(
+        "The load and memory of the pod's Kubernetes node; null if unknown, for example if the report was made from saved data.",
+      ),
     certificate: z
       .strictObject({
         subject: text.describe("The certificate's subject."),
-        notBefore: time.describe('When it begins to be valid.'),
-        notAfter: time.describe('When it expires.'),
+        notBefore: time.describe('The time at which the certificate becomes valid.'),
+        notAfter: time.describe('The time at which the certificate expires.'),
       })
       .nullable()
       .describe('The certificate from --certificate that expires first; null if none is readable.'),
@@ -440,7 +518,7 @@ export const reportSchema = z
   })
   .meta({ title: 'quorum-probe report' });
 
-/** What `scan --json` prints for a listing that holds rows of several hosts. */
+/** The output of `scan --json` if its input contains the netstat or ss output of several hosts. */
 export const hostsReportSchema = z
   .strictObject({
     schemaVersion: z
@@ -449,13 +527,15 @@ export const hostsReportSchema = z
     hosts: list(
       z.strictObject({
         name: text.describe(
-          'The host name from a prompt or heading in the listing, or else its address or position.',
+          "The host name from a shell prompt or heading in the input. If there is none, the host's address or position in the input is used.",
         ),
         report: reportSchema,
       }),
     )
       .min(2)
-      .describe('The hosts in the order of the listing. Each host is evaluated separately.'),
+      .describe(
+        'The hosts in the order in which they appear in the input. Each host is evaluated separately.',
+      ),
   })
   .meta({ title: 'quorum-probe reports of several hosts' });
 

@@ -16,9 +16,12 @@ export type NodeLoad = NonNullable<Report['node']>;
 /** The subject and validity period of a server certificate. */
 export type Certificate = NonNullable<Report['certificate']>;
 export type ScanReport = Report['scan'];
-/** What was read from a pasted listing, and how much of the host's sockets it shows. */
+/**
+ * Describes netstat, ss or similar output that the user supplied: how many lines were parsed, and
+ * for which ports the output is complete.
+ */
 export type ListingReport = NonNullable<ScanReport['listing']>;
-/** The report of one of several hosts in a listing. */
+/** The report for one host, if the user supplied the netstat or ss output of several hosts. */
 export type HostReport = Immutable<z.infer<typeof hostsReportSchema>>['hosts'][number];
 export type AskedReport = Report['asked'];
 export type Counters = Report['counters'];

@@ -15,7 +15,10 @@ export type ServerState = (typeof SERVER_STATES)[number];
 export const SERVER_ROLES = ['leader', 'follower', 'observer', 'standalone'] as const;
 export type ServerRole = (typeof SERVER_ROLES)[number];
 
-/** The probe ignores a longer member list. No supported system recommends more members. */
+/**
+ * The maximum length of a member list that a server reports. A longer list is ignored, because no
+ * supported system recommends more members.
+ */
 export const MAX_SERVER_MEMBERS = 1_000;
 
 /** One entry of the server's own member list. */
@@ -23,11 +26,14 @@ export interface ServerMember {
   /** DNS names or normalized IP addresses. Empty if the server has none, or only a wildcard address. */
   readonly hosts: readonly string[];
   readonly voter: boolean;
-  /** True if the server marks this entry as itself. If no entry is marked, the addresses decide. */
+  /**
+   * True if the queried server marks this entry as itself. If no entry is marked, the local member
+   * is found by comparing `hosts` with the pod's addresses.
+   */
   readonly self: boolean;
 }
 
-/** The counters that show whether a server commits. */
+/** The counters that show whether the monitored server is still committing transactions. */
 export interface CommitProgress {
   /** The last committed transaction. */
   readonly position: string;
@@ -35,7 +41,10 @@ export interface CommitProgress {
   readonly pending: number;
   /** The number of responses that the server has sent since it started. */
   readonly responses?: number | undefined;
-  /** True if a request of the probe that needs a commit has timed out at this position. */
+  /**
+   * True if quorum-probe sent a request that requires a commit, and that request timed out while
+   * the last committed transaction was still `position`.
+   */
   readonly isBlocked?: boolean | undefined;
 }
 
@@ -116,12 +125,17 @@ export function recordServerStatus(
   };
 }
 
-/** A read takes well under a millisecond, so at this rate consecutive polls do not each find one in flight. */
+/**
+ * The response rate up to which a server counts as lightly loaded. A read takes well under a
+ * millisecond, so at this rate, pending requests in consecutive polls indicate a stall and not read
+ * traffic.
+ */
 const MAX_QUIET_RESPONSES_PER_SECOND = 50;
 
 /**
- * Reads do not advance the commit position, so a server under heavy read-only load also has waiting requests at an
- * unchanged position. A busy server therefore counts as stalled only if the probe's own request is blocked too.
+ * Returns true if requests were pending in two consecutive polls and the server committed nothing
+ * in between. Heavy read-only load looks the same, because reads commit nothing. A busy server
+ * therefore counts as stalled only if quorum-probe's own request for a commit has timed out too.
  */
 function isStalled(
   before: CommitProgress | null,

@@ -59,19 +59,32 @@ export type Ensemble =
       readonly members: readonly MemberName[];
       /** Absent if a simple majority forms a quorum. */
       readonly verifier?: QuorumVerifier;
-      /** Whether the leader serves clients, if the members file specifies it. */
+      /**
+       * Whether the leader serves clients, if the server configuration in `--members-file` says so.
+       */
       readonly leaderServes?: boolean;
-      /** The limit of connections per client address, if the members file specifies it. Zero means no limit. */
+      /**
+       * The limit of connections per client address, if the server configuration in
+       * `--members-file` sets one. Zero means no limit.
+       */
       readonly maxClientConnections?: number;
-      /** The heartbeat settings of the quorum port, if the members file specifies them. */
+      /**
+       * The heartbeat interval and timeout between members, if the server configuration in
+       * `--members-file` sets them.
+       */
       readonly heartbeat?: Pick<Heartbeat, 'everyMs' | 'bearsMs'>;
     }
   | { readonly kind: 'size'; readonly voters: number; readonly observers: number }
   | { readonly kind: 'unset' };
 
-/** The intervals and CPU budgets of adaptive scanning. */
+/**
+ * Controls how often the sidecar scans the pod's TCP sockets, and how much CPU the scans may use.
+ */
 export interface ScanSettings {
-  /** How often the cheap counters are read. */
+  /**
+   * How often the kernel's TCP counters are read. They are cheap to read, and a change in them
+   * triggers a socket scan.
+   */
   readonly hintIntervalMs: number;
   /** The minimum interval between scans that a change triggers. */
   readonly minIntervalMs: number;
@@ -79,13 +92,15 @@ export interface ScanSettings {
   readonly maxIntervalMs: number;
   /** The maximum interval between scans, regardless of their cost. */
   readonly intervalCapMs: number;
-  /** The delay before a second scan confirms a worse result. */
+  /**
+   * If a scan finds that the member's health got worse, a second scan confirms it after this delay.
+   */
   readonly confirmDelayMs: number;
   /** How long a scan may block the event loop before it yields. */
   readonly sliceMs: number;
-  /** The share of one core a scan may use while things change. */
+  /** The fraction of one CPU core that scans may use while the pod's connections are changing. */
   readonly busyShare: number;
-  /** The share of one core a scan may use while nothing changes. */
+  /** The fraction of one CPU core that scans may use while the pod's connections are stable. */
   readonly idleShare: number;
   /** The maximum number of connections that one scan keeps. */
   readonly rowCap: number;
@@ -94,15 +109,21 @@ export interface ScanSettings {
 /** The headless Service that publishes the members' names, and the source of its name. */
 export type ServiceName =
   | { readonly from: 'option' | 'hosts-file'; readonly name: string }
-  /** The members are not given by a service. */
+  /** The members' names are not derived from a headless Service. */
   | { readonly from: 'none' };
 
-/** How the socket table is read: `auto` begins with /proc and goes on with netlink once both agree. */
+/**
+ * The kernel interface from which TCP sockets are read. `auto` starts with /proc, and switches to
+ * netlink once both have returned matching results.
+ */
 export type SocketSourceName = 'auto' | 'proc' | 'netlink';
 
 export type QuerySource = 'server' | 'srvr' | 'envoy' | 'peers';
 
-/** The settings that the evaluation reads, in both the agent and a one-shot scan. */
+/**
+ * The settings for evaluating a member's health, in both the long-running sidecar and the `scan`
+ * command.
+ */
 export interface EvaluationSettings {
   readonly profile: Profile;
   /** The evidence from which the profile was detected. Absent if the user chose the profile. */
@@ -112,18 +133,29 @@ export interface EvaluationSettings {
   /** The pod's DNS identity, from the hosts file that the kubelet writes. */
   readonly identity: PodIdentity;
   readonly service: ServiceName;
-  /** Whether a leader serves clients. If null, the members file decides, and the default is true. */
+  /**
+   * Whether the leader serves clients. If null, the value comes from the server configuration in
+   * `--members-file`, and defaults to true.
+   */
   readonly leaderServes: boolean | null;
-  /** `auto`: recognise the mesh by its listeners. */
+  /**
+   * The pod's service mesh. With `auto`, it is detected from the ports on which its proxy listens.
+   */
   readonly mesh: 'auto' | MeshKind;
   /** How long a member must be in the quorum before it becomes ready. Zero in a one-shot scan. */
   readonly settleMs: number;
-  /** How long a backlog or a missing peer must last before it counts. Zero in a one-shot scan. */
+  /**
+   * How long a queue backlog or a missing peer must last before it is reported as a problem. Zero
+   * for a command that scans only once.
+   */
   readonly persistMs: number;
   readonly bootstrap: boolean;
   /** The server's uids. If the list is empty, they are inferred from the listeners. */
   readonly serverUids: readonly number[];
 }
 
-/** A one-shot scan cannot wait, so every observation counts immediately. */
+/**
+ * The settings for commands that scan only once. Such a command cannot observe whether a state
+ * lasts, so it reports readiness and problems without the usual delays.
+ */
 export const ONE_SHOT_SETTINGS = { settleMs: 0, persistMs: 0, bootstrap: false } as const;

@@ -25,8 +25,9 @@ export function createStateCounts(): Record<TcpState, number> {
 }
 
 /**
- * An IP address in its shortest text form, IPv4-mapped IPv6 addresses as plain IPv4; `*` for the wildcard of
- * either family. A pasted listing may have a host's name, or the beginning of an address, in its place.
+ * An IP address in its shortest text form. An IPv4-mapped IPv6 address is written as plain IPv4,
+ * and `*` stands for 0.0.0.0 or ::. If the socket was parsed from the output of a tool such as
+ * netstat, the value can also be a host name or a truncated address.
  */
 export type Address = string;
 
@@ -35,7 +36,10 @@ export interface Endpoint {
   readonly port: number;
 }
 
-/** What the row's timer column says (`Documentation/networking/proc_net_tcp.rst`). */
+/**
+ * The TCP timer that is active on a socket, from the timer column of /proc/net/tcp
+ * (`Documentation/networking/proc_net_tcp.rst`).
+ */
 export type SocketTimer = 'none' | 'retransmit' | 'keepalive' | 'time-wait' | 'window-probe';
 
 /** The user or process that owns a socket. */
@@ -43,7 +47,7 @@ export type Owner =
   | { readonly kind: 'uid'; readonly uid: number }
   /** Only pasted output of `netstat -p`, `ss -p` or `lsof` names a process. The name may be truncated. */
   | { readonly kind: 'process'; readonly pid: number; readonly program: string }
-  /** The listing has no owner column, or the socket has no owner (inode 0). */
+  /** The input does not show socket owners, or no process holds the socket (inode 0). */
   | { readonly kind: 'unknown' };
 
 /** Formats an owner, such as `uid 1000`. Returns null if the owner is unknown. */
@@ -97,7 +101,7 @@ export interface BriefConnection extends Pick<Socket, 'local' | 'remote'> {
   readonly goneMs: number;
 }
 
-/** One row of the kernel's socket table. */
+/** One TCP socket, with the information of one line in /proc/net/tcp. */
 export interface Socket {
   readonly local: Endpoint;
   readonly remote: Endpoint;
@@ -122,11 +126,17 @@ export interface Socket {
   readonly kernelId?: Uint8Array;
 }
 
-/** Sockets that one scan counted by port without keeping their rows. */
+/**
+ * Totals for the sockets on one port. They include sockets that the scan does not store
+ * individually, such as client connections.
+ */
 export interface PortCounts {
   /** Sockets with this local or remote port, by state. A connection within the pod counts twice. */
   readonly states: Readonly<Record<TcpState, number>>;
-  /** ESTABLISHED rows with this local port, by owner's uid (`-1` where the row names none). */
+  /**
+   * The number of ESTABLISHED sockets with this local port, by the owner's UID. The key is `-1` if
+   * the owner is unknown.
+   */
   readonly inboundByUid: ReadonlyMap<number, number>;
   /** ESTABLISHED connections by client address, for clients that have many. Absent if there is no such client. */
   readonly busyClients?: ReadonlyMap<Address, number>;
@@ -141,7 +151,10 @@ export interface PortCounts {
 /** The relevant sockets and counts from one scan of the kernel's TCP tables. */
 export interface SocketTable {
   readonly listeners: readonly Socket[];
-  /** The connections on peer ports, and a few per remote address on mesh capture ports. TIME_WAIT is excluded. */
+  /**
+   * The connections on the ports that members use among themselves, and a few per remote address on
+   * the ports to which a mesh redirects traffic. Sockets in TIME_WAIT are excluded.
+   */
   readonly connections: readonly Socket[];
   /** A sample of the TIME_WAIT sockets on peer ports, which show recently closed connections. */
   readonly timeWaits: readonly Socket[];
@@ -149,11 +162,14 @@ export interface SocketTable {
   readonly attempts: readonly Socket[];
   readonly ports: ReadonlyMap<number, PortCounts>;
   readonly rowsRead: number;
-  /** Rows left out, by reason. */
+  /** The number of socket entries that were skipped as invalid, by reason. */
   readonly malformed: Readonly<Record<string, number>>;
   readonly duplicates: number;
   readonly coverage: Coverage;
-  /** True if the mesh capture ports had so many connections that some were dropped from the table. */
+  /**
+   * True if the ports to which a mesh redirects traffic, such as 15006 in Istio, had so many
+   * connections that some are omitted from `connections`.
+   */
   readonly captureCrowd: boolean;
   /** A sample of the last minute's short connections on peer ports. Only netlink provides them. */
   readonly brief?: readonly BriefConnection[];
@@ -174,37 +190,55 @@ export function formatFourTuple(row: Pick<Socket, 'local' | 'remote'>): string {
   return `${row.local.address}|${row.local.port}|${row.remote.address}|${row.remote.port}`;
 }
 
-/** Returns the key of the opposite socket of a connection within the pod. */
+/**
+ * Returns a socket's key with the local and remote endpoints swapped. If both ends of a connection
+ * are in this pod, the result identifies the socket at the other end.
+ */
 export function formatReversedTuple({ local, remote }: Pick<Socket, 'local' | 'remote'>): string {
   return formatFourTuple({ local: remote, remote: local });
 }
 
-/** The ports for which a scan covered the listeners or the connections. */
+/** The ports for which a scan is known to include all listening sockets, or all connections. */
 export type CoveredPorts = 'every-port' | ReadonlySet<number>;
 
-/** Describes how much of the socket table a scan covered. A socket outside the coverage is unknown, not absent. */
+/**
+ * Describes how complete a scan's list of sockets is. For example, `ss -l` prints no connections,
+ * so a connection that is missing from its output may still exist.
+ */
 export type Coverage =
   | { readonly kind: 'whole' }
-  /** The table exceeded the row limit, so some sockets were dropped. */
+  /** The pod had more sockets than `--scan-row-cap` allows, so some were dropped. */
   | { readonly kind: 'truncated'; readonly listenersMissing: boolean }
-  /** A pasted listing, which may leave out a kind of row or all rows of a port. */
+  /**
+   * The sockets come from the output of a tool such as netstat or ss, which may omit the listening
+   * sockets, the connections or some ports.
+   */
   | {
       readonly kind: 'listing';
       readonly listeners: CoveredPorts;
       readonly connections: CoveredPorts;
-      /** `stated`: the pasted command line shows the coverage. `assumed`: the coverage is inferred from the rows. */
+      /**
+       * How the two sets of ports were determined. `stated`: the input includes the command that
+       * produced it. `assumed`: they were inferred from the sockets in the input.
+       */
       readonly basis: 'stated' | 'assumed';
     };
 
 export const FULL_COVERAGE: Coverage = { kind: 'whole' };
 
-/** Whether a listener of the port would have been seen, had there been one. */
+/**
+ * Returns true if the scan includes all listening sockets on `port`, so that finding none proves
+ * that the port is closed.
+ */
 export function coversListener(coverage: Coverage, port: number): boolean {
   if (coverage.kind === 'listing') return covers(coverage.listeners, port);
   return coverage.kind === 'whole' || !coverage.listenersMissing;
 }
 
-/** Whether every connection of the port would have been seen. */
+/**
+ * Returns true if the scan includes all connections on `port`, so that a connection that it did not
+ * find does not exist.
+ */
 export function coversConnections(coverage: Coverage, port: number): boolean {
   if (coverage.kind === 'listing') return covers(coverage.connections, port);
   return coverage.kind === 'whole';

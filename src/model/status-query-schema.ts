@@ -1,7 +1,10 @@
 import * as z from 'zod';
 import { SERVER_ROLES } from './server-status.ts';
 
-/** The protocol that `ownWord: srvr` implies. */
+/**
+ * The status protocol for a profile file that sets the older field `ownWord: srvr` instead of a
+ * `status` section.
+ */
 export const SRVR_PROTOCOL = 'zookeeper';
 
 const text = z.string('write a text').trim().min(1, 'is empty; write a text');
@@ -32,7 +35,9 @@ const port = z
 
 const request = z.strictObject(
   {
-    name: text.describe('The name by which fields refer to the response.'),
+    name: text.describe(
+      'The name of the request. Rules use it to refer to the response, as in health.json.state for a request named health.',
+    ),
     path: z
       .string('write a path, such as /health')
       .regex(/^\/[!-~]*$/, 'write a path that starts with / and has no spaces'),
@@ -41,7 +46,9 @@ const request = z.strictObject(
       .int('write a whole number of milliseconds')
       .min(0, 'write at least 0')
       .optional()
-      .describe('How long the response is reused. The first request is sent with every poll.'),
+      .describe(
+        'How long the response is cached, in milliseconds. The first request in the list is never cached.',
+      ),
   },
   'write a mapping with name and path',
 );
@@ -50,14 +57,20 @@ const rule = z.strictObject(
   {
     when: z
       .record(field, pattern, 'write REQUEST.code, REQUEST.text or REQUEST.json.KEY as each key')
-      .describe('Fields and the regular expressions that their whole values must match.'),
+      .describe(
+        'Maps response fields, such as health.code, to regular expressions. The rule applies if each expression matches the whole value of its field.',
+      ),
     state: z
       .enum(
         ['serving', 'not-serving', 'unauthorized', 'unknown'],
         'write one of serving, not-serving, unauthorized, unknown',
       )
       .optional(),
-    reason: text.optional().describe('Explains the state, as a clause.'),
+    reason: text
+      .optional()
+      .describe(
+        'A clause that explains why the server is in this state, such as "the server has no leader".',
+      ),
     role: z.enum(SERVER_ROLES, `write one of ${SERVER_ROLES.join(', ')}`).optional(),
     warning: text.optional().describe('Explains why the server rejects work although it serves.'),
     stopRisk: text.optional().describe('Explains why the server must not be stopped now.'),
@@ -68,12 +81,20 @@ const rule = z.strictObject(
 const members = z.strictObject(
   {
     list: field.describe('The field that holds the list of members.'),
-    address: text.describe("The key of an entry's URL or HOST:PORT, or of a list of them."),
-    id: text.optional().describe("The key of an entry's ID, to compare with selfId and leaderId."),
+    address: text.describe(
+      'The JSON key that holds the address in each entry of the member list. Its value can be a URL, HOST:PORT, or a list of either.',
+    ),
+    id: text
+      .optional()
+      .describe(
+        'The JSON key that holds the ID in each entry of the member list. The ID is compared with selfId and leaderId.',
+      ),
     nonVoterWhen: z
       .record(text, pattern)
       .optional()
-      .describe('Keys and regular expressions that match an entry without a vote.'),
+      .describe(
+        'Maps JSON keys of a member list entry to regular expressions. If all of them match, the member does not vote.',
+      ),
   },
   'write a mapping with list and address',
 );
@@ -85,11 +106,15 @@ const httpQuery = z.strictObject({
     .array(request, 'write a list of requests')
     .min(1, 'is empty; write at least one request')
     .max(8, 'write at most 8 requests')
-    .describe('The first request decides the state. The others add details and may fail.'),
+    .describe(
+      'The HTTP requests to send to the local server. The first one must get a response. The others add details and may fail.',
+    ),
   rules: z
     .array(rule, 'write a list of rules')
     .min(1, 'is empty; write at least one rule')
-    .describe('Each result comes from the first matching rule that sets it.'),
+    .describe(
+      'The rules that derive the server status from the responses. Each of state, role, warning and stopRisk comes from the first matching rule that sets it.',
+    ),
   clusterId: field.optional().describe("The field that holds the cluster's ID."),
   leader: field.optional().describe("The field that holds the leader's URL or HOST:PORT."),
   selfId: field.optional().describe("The field that holds this server's member ID."),

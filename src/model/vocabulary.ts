@@ -25,7 +25,10 @@ export function formatRole(role: string): string {
 export const CHECK_STATUSES = ['pass', 'warn', 'fail', 'unknown'] as const;
 export const SEVERITIES = ['info', 'warning', 'critical'] as const;
 export type Severity = (typeof SEVERITIES)[number];
-/** `held`: a stop request is waiting. `going`: the request was answered and the server is about to stop. */
+/**
+ * The states of a shutdown that the server's preStop hook has requested. `held`: the sidecar is
+ * delaying the shutdown. `going`: the sidecar has responded, and the server is about to stop.
+ */
 export const STOP_STATES = ['held', 'going'] as const;
 export type StopState = (typeof STOP_STATES)[number];
 /**
@@ -68,10 +71,16 @@ export type ServerFault = (typeof SERVER_FAULTS)[number];
 
 export const SERVER_MODES = ['leader', 'follower', 'observer', 'standalone', 'read-only'] as const;
 
-/** `disable` refers to the mesh's mutual TLS. A Sidecar resource may still terminate TLS on its ingress. */
+/**
+ * The mesh's mutual TLS modes for an inbound port. `not-captured` means that the traffic bypasses
+ * the proxy. With `disable`, an Istio Sidecar resource may still terminate the user's own TLS.
+ */
 export const MTLS_MODES = ['strict', 'permissive', 'disable', 'not-captured', 'unknown'] as const;
 
-/** The four settings that make Istiod deliver to loopback, as it did before 1.10. */
+/**
+ * The possible reasons why an Istio proxy forwards inbound connections to localhost instead of the
+ * pod's IP address. That was the default before Istio 1.10.
+ */
 export const LOOPBACK_CAUSES = [
   'istio-before-1.10',
   'inbound-passthrough-disabled',

@@ -8,10 +8,10 @@ export const CLIENT_AUTH_TYPES = [
 ] as const;
 export type ClientAuthType = (typeof CLIENT_AUTH_TYPES)[number];
 
-/** The version names of Node.js. */
+/** The supported TLS versions, spelled as Node.js expects them. */
 type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
 
-/** A PEM text, or the file that has it. */
+/** A certificate, key or other secret, given either inline or as the path of a file. */
 export type Pem =
   | { readonly kind: 'file'; readonly path: string }
   | { readonly kind: 'inline'; readonly text: string };
@@ -21,7 +21,7 @@ export interface TlsServerConfig {
   readonly cert: Pem;
   readonly key: Pem;
   readonly clientAuth: ClientAuthType;
-  /** `null` where no client's certificate is verified. */
+  /** The CA that verifies client certificates, or `null` if they are not verified. */
   readonly clientCa: Pem | null;
   readonly minVersion: TlsVersion;
   readonly maxVersion: TlsVersion;
@@ -29,7 +29,7 @@ export interface TlsServerConfig {
 
 /** The contents of a web configuration file in the format of the Prometheus exporter toolkit. */
 export interface WebConfig {
-  /** `null`: plain HTTP. */
+  /** The TLS settings, or `null` to serve plain HTTP. */
   readonly tls: TlsServerConfig | null;
   /** The bcrypt hash of each user's password. Empty if basic authentication is off. */
   readonly users: ReadonlyMap<string, string>;

@@ -35,7 +35,9 @@ export const consul: Profile = {
     port: 'client',
     requests: [
       { name: 'leader', path: '/v1/status/leader' },
-      // A returning server has a leader before autopilot gives it a vote. With ACLs, this needs operator:read.
+      // The Raft configuration shows which servers vote. It is needed because a server that rejoins
+      // knows the leader before Consul's autopilot promotes it to a voter. If ACLs are enabled,
+      // this request requires the operator:read permission.
       { name: 'raft', path: '/v1/operator/raft/configuration?stale' },
     ],
     rules: [

@@ -25,7 +25,9 @@ export interface ContainerSummary {
 }
 
 export type ContainerDetection =
-  /** `by` describes the evidence. */
+  /**
+   * Exactly one system matches. `by` tells the user what identified it, such as `image etcd:3.5`.
+   */
   | { readonly kind: 'known'; readonly profile: string; readonly by: string }
   | { readonly kind: 'unknown' }
   /** Several systems match, so the user must choose one. */
@@ -90,7 +92,10 @@ export type ListenerDetection =
       readonly kind: 'known';
       readonly name: string;
       readonly by: string;
-      /** The ports of a detected distribution, if they differ from the profile's. */
+      /**
+       * The ports that the detected operator or chart uses, if they differ from the system's
+       * defaults.
+       */
       readonly ports?: PortOverride;
     }
   /** Several systems match, or the ports could belong to another program. `why` names the ports. */
@@ -112,11 +117,17 @@ export const DETECTION_PORTS: readonly number[] = [
   ]),
 ].filter((port) => typeof port === 'number');
 
-/** Matches if one owner listens on at least one port of each list. */
+/**
+ * A combination of listening ports that identifies a system. It matches if a single user or program
+ * listens on at least one port from each list in `ports`.
+ */
 interface PortSignature {
   readonly name: string;
   readonly ports: readonly (readonly number[])[];
-  /** The distribution's ports by role, or null for the system's defaults. */
+  /**
+   * The ports, by role, of the operator or chart that this signature identifies. Null if the
+   * signature is for the system's default ports.
+   */
   readonly own: PortOverride | null;
 }
 
@@ -131,7 +142,7 @@ function listSignatures(profile: Profile, hasDefaultPorts: boolean): PortSignatu
     );
   return [
     ...resolvePorts(listening).map((ports) => ({ name, ports, own: null })),
-    // Distributions do not apply if the user has overridden ports.
+    // The port numbers of known operators and charts are not tried if the user has set `--ports`.
     ...(hasDefaultPorts ? distributions : []).flatMap((entry) => {
       const own = new Map(Object.entries(entry.ports));
       return resolvePorts(entry.detectedBy).map((ports) => ({ name, ports, own }));
@@ -188,8 +199,8 @@ interface SignatureMatch extends Pick<PortSignature, 'name' | 'own'> {
 }
 
 /**
- * Returns the signatures that one owner's ports satisfy. A port with an unknown owner counts for
- * every owner.
+ * Returns the port combinations (signatures) for which a single user or program has all the
+ * required listening sockets. A socket whose owner is unknown may belong to any of them.
  */
 function matchSignatures(
   listeners: readonly Listener[],

@@ -33,7 +33,8 @@ export const etcd: Profile = {
     protocol: 'http',
     port: 'client',
     requests: [
-      // A member with a full database keeps its quorum, and an operator must reach it to free space.
+      // The health request ignores the NOSPACE alarm. A member with a full database keeps its
+      // quorum, and must stay ready so that an administrator can reach it to free space.
       { name: 'health', path: '/health?exclude=NOSPACE' },
       { name: 'status', path: '/v3/maintenance/status', body: '{}' },
       { name: 'members', path: '/v3/cluster/member/list', body: '{}', intervalMs: 5_000 },

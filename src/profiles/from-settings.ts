@@ -49,7 +49,10 @@ export function readDeclaredPorts(
   const settings = groups.flat();
   const { listed } = readDeclaredVoters(profile.name, settings);
   const found = new Map<string, readonly number[]>();
-  /** The first assignment wins, and a port can have only one role. */
+  /**
+   * Assigns port numbers to a role such as `client`, unless the role already has some. Numbers that
+   * belong to another role are skipped.
+   */
   const assign = (role: string, ports: readonly number[]): void => {
     const taken = [...found.values()].flat();
     const free = [...new Set(ports)].filter(
@@ -65,7 +68,8 @@ export function readDeclaredPorts(
     assign(role, findListenerPorts(role, rules, settings));
   }
   for (const { role, name } of roles) {
-    // Service meshes use a prefix of the port name to select the protocol.
+    // The prefix `tcp-` is ignored, because it only tells a service mesh which protocol the port
+    // uses.
     const named = declared.filter((entry) => name?.test(entry.name.replace(/^tcp-/, '')));
     assign(role, listPortNumbers(named));
   }

@@ -71,7 +71,8 @@ export function overridePorts(profile: Profile, override: PortOverride): Profile
     ? undefined
     : numbers.get(RELAY_ROLE)?.[0];
   if (quorum.kind !== 'hub' || relayPort === undefined) return { ...profile, ports };
-  // A relay connection has the protocol and heartbeats of the quorum port, so it is watched as part of that port.
+  // The port on which followers relay commits to observers is added to the quorum ports, because
+  // its connections use the same protocol and heartbeats.
   return {
     ...profile,
     quorum: { ...quorum, relayPort },

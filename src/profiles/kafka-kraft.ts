@@ -37,8 +37,8 @@ export const kafkaKraft: Profile = {
 };
 
 export const kafkaKraftDetectionRules: DetectionRules = {
-  // Port 9093 proves nothing, because Alertmanager and the TLS listeners of older brokers use it
-  // too.
+  // Kafka is not detected from its default ports, because Alertmanager and the TLS listeners of
+  // older brokers also use the controller port, 9093.
   listening: [],
   containers: [
     {

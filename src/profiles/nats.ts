@@ -35,7 +35,9 @@ export const nats: Profile = {
     requests: [{ name: 'health', path: '/healthz?js-meta-only=true' }],
     rules: [
       { when: { 'health.json.status': 'ok' }, state: 'serving' },
-      // Older releases ignore js-meta-only and also fail for a single stream, which must not make the server unready.
+      // Only errors about JetStream's cluster-wide (meta) Raft group count. Older NATS releases
+      // ignore js-meta-only and also report a single unhealthy stream, which must not make the pod
+      // unready.
       {
         when: { 'health.json.error': '.* meta (leader|layer).*' },
         state: 'not-serving',

@@ -34,7 +34,8 @@ export const nifi: Profile = {
     // NiFi 2 runs its management server on this loopback port (`HealthClusterHttpHandler`).
     port: 52_020,
     requests: [{ name: 'health', path: '/health/cluster' }],
-    // The status code is 200 while the node is still connecting, so the body decides.
+    // The rules match the response body, because NiFi returns HTTP 200 even while the node is still
+    // connecting to its cluster.
     rules: [
       { when: { 'health.text': 'Cluster Status: CONNECTED' }, state: 'serving' },
       {

@@ -25,9 +25,15 @@ export interface OperatorKind {
     resource: CustomResource,
     all: readonly CustomResource[],
   ) => readonly string[] | null;
-  /** The command that prints the live resources, if their status tells more than the manifests. */
+  /**
+   * The kubectl command that prints the deployed custom resources. It is set if their `status` has
+   * information that the manifests lack, such as node IDs.
+   */
   readonly getCommand?: string;
-  /** Set if only some resources of this kind create such pods. */
+  /**
+   * Returns true if the operator creates pods of the monitored system for this resource. If the
+   * function is absent, every resource of this kind qualifies.
+   */
   readonly appliesTo?: (resource: CustomResource) => boolean;
   /** Explains why readiness must not depend on the quorum, or returns `null` if it may. */
   readonly findGateObstacle: (resource: CustomResource) => string | null;
@@ -82,7 +88,10 @@ function listNodeIds({ value }: CustomResource, isOnlyPool: boolean): readonly u
   return [...new Set([...requested, ...ordinals])].slice(0, ordinals.length);
 }
 
-/** Source: `pkg/zk/generators.go` in the operator's code. */
+/**
+ * The reason why the readiness of the Pravega operator's pods must not depend on the quorum.
+ * Source: `pkg/zk/generators.go` in the operator's code.
+ */
 const PRAVEGA_GATE_OBSTACLE =
   "the Pravega operator's headless Service lacks publishNotReadyAddresses and its pods start in order, so a new cluster would never get past the first pod";
 
@@ -119,7 +128,8 @@ export const OPERATORS: readonly OperatorKind[] = [
         (ids ?? []).map((id) => `${name}-${pool.name}-${String(id)}.${name}-kafka-brokers`),
       );
     },
-    // The operator creates all pods at once, publishes unready ones in DNS, and restarts them itself.
+    // Readiness can safely depend on the quorum, because Strimzi creates all pods at once,
+    // publishes unready pods in DNS, and restarts pods itself.
     findGateObstacle: () => null,
     createsNetworkPolicy: true,
     getCommand: 'kubectl get kafka,kafkanodepool -o yaml',
@@ -190,7 +200,8 @@ export const OPERATORS: readonly OperatorKind[] = [
     kind: 'Elasticsearch',
     operator: 'ECK',
     profile: 'elasticsearch',
-    // The operator's StatefulSets are Parallel with OnDelete, and its Services publish unready pods.
+    // Readiness can safely depend on the quorum, because ECK's StatefulSets use Parallel pod
+    // management and the OnDelete update strategy, and its Services publish unready pods.
     findGateObstacle: () => null,
     labels: (name) => ({
       'elasticsearch.k8s.elastic.co/cluster-name': name,

@@ -1,6 +1,9 @@
 import type { Advice, PortSpec } from '../model/profile.ts';
 
-/** Defaults for the optional phrases in a profile's advice. */
+/**
+ * Sets the optional fields of a profile's `advice`, the system-specific hints in problem messages,
+ * to null. A profile spreads this object and overrides the hints that it has.
+ */
 export const NO_ADVICE = {
   keepalive: null,
   memberListChanges: null,
@@ -65,8 +68,9 @@ export interface ContainerMatcher {
 }
 
 /**
- * An operator or chart that runs the system on other ports than its defaults. It is used if only
- * the listeners are known, because a manifest's ports and settings are more exact.
+ * An operator or chart that runs the system on non-default ports, such as Strimzi for Kafka. These
+ * ports are assumed only if the system is detected from listening sockets. If a manifest is
+ * available, its ports and settings are used instead.
  */
 export interface Distribution {
   readonly name: string;
@@ -79,7 +83,10 @@ interface PortMatcher {
   /** Names of container ports. */
   readonly name: RegExp;
   readonly key?: RegExp;
-  /** By default, the port is at this offset from the first port of another role or of a setting. */
+  /**
+   * Derives the port from another role's port or from a setting, if it is not set explicitly. For
+   * example, `['client', 10_000]` means the client port plus 10000.
+   */
   readonly offset?: readonly [of: string | RegExp, by: number];
 }
 
@@ -89,7 +96,10 @@ interface PortMatcher {
  */
 interface ListenersSetting {
   readonly key: RegExp;
-  /** The role whose listener names come from the setting `key`. */
+  /**
+   * Identifies the listeners of one port role by name. For example, Kafka's setting
+   * `controller.listener.names` (`key`) names the listeners of the role `controller`.
+   */
   readonly named: { readonly role: string; readonly key: RegExp; readonly defaultName: string };
   /**
    * The role of the remaining listeners. The listener that `internalKey` names is excluded unless

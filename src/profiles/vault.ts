@@ -61,7 +61,9 @@ export const vault: Profile = {
         state: 'serving',
         role: 'leader',
       },
-      // A deposed leader omits ha_connection_healthy. Releases that never send it also lack removed_from_cluster.
+      // A missing ha_connection_healthy counts as unhealthy, because a server that has lost its
+      // leadership omits the field. Older releases never send it, so the rule also requires
+      // removed_from_cluster, which those releases lack too.
       {
         when: {
           'health.code': '429|474',

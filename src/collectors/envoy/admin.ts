@@ -19,7 +19,8 @@ type GetLimits = Pick<BoundedGet, 'timeoutMs' | 'maxBytes'>;
 export interface EnvoyQuery {
   readonly watchedPorts: readonly number[];
   /**
-   * The ports for which failed connection attempts are requested. Defaults to all watched ports.
+   * The ports on which members connect to each other. The query reads Envoy's counts of failed
+   * outbound connections for these ports. Defaults to `watchedPorts`.
    */
   readonly peerPorts?: readonly number[];
   /**
@@ -35,7 +36,7 @@ export interface EnvoyQuery {
   readonly port?: number;
   /** Replaces the HTTP client. It is called once for each path. */
   readonly get?: (path: string, limits: GetLimits) => Promise<GetResult>;
-  /** The parts to skip because their last response was too large. */
+  /** The admin API requests to skip, because their previous response exceeded `maxBytes`. */
   readonly skip?: readonly EnvoyPart[];
 }
 
@@ -46,8 +47,8 @@ export interface EnvoyQuery {
 export async function queryEnvoy(query: EnvoyQuery): Promise<EnvoyResponse> {
   const endMs = performance.now() + query.timeoutMs;
   const leftMs = (): number => endMs - performance.now();
-  // The other responses cannot be interpreted without this one, which says which ports are
-  // redirected.
+  // `/server_info` is requested first because it says which ports are redirected to the proxy. The
+  // listeners and clusters cannot be interpreted without that information.
   const first = await getFromLoopback(query, SERVER_INFO_PATH, () => leftMs() / 2);
   if (first.kind !== 'json')
     return { kind: 'failed', reason: `${SERVER_INFO_PATH}: ${first.reason}` };
@@ -93,7 +94,10 @@ export type ConnectFailuresResponse =
   | { readonly kind: 'too-long' }
   | { readonly kind: 'missing' };
 
-/** Requests only the failed connection attempts, which the proxy forgets within seconds. */
+/**
+ * Reads only Envoy's counts of failed connections to other members. Envoy discards these counts
+ * within seconds, so they must be polled more often than its configuration.
+ */
 export async function queryConnectFailures(query: EnvoyQuery): Promise<ConnectFailuresResponse> {
   const peerPorts = query.peerPorts ?? query.watchedPorts;
   const json = await getFromLoopback(query, buildClustersPath(peerPorts), () => query.timeoutMs);
@@ -103,7 +107,8 @@ export async function queryConnectFailures(query: EnvoyQuery): Promise<ConnectFa
 }
 
 /**
- * Tries each loopback address until one has a listener. `timeoutMs` is evaluated for each attempt.
+ * Requests `path` from Envoy's admin API, trying each loopback address until one accepts the
+ * connection. `timeoutMs` is called before each attempt to get that attempt's timeout.
  */
 async function getFromLoopback(query: EnvoyQuery, path: string, timeoutMs: () => number) {
   const reasons = new Set<string>();
@@ -128,7 +133,10 @@ interface RequestFailure {
   readonly reason: string;
 }
 
-/** A timer can fire a millisecond early, and the remainder is too short for another request. */
+/**
+ * A request is skipped if less than this much time remains. A timer can fire a millisecond early,
+ * so a little time can remain even after the previous request has timed out.
+ */
 const MIN_TIMEOUT_MS = 5;
 
 async function getJson(
@@ -201,7 +209,8 @@ export function buildEnvoyPaths(
 }
 
 /**
- * Selects the outbound clusters of the peer ports, and the cluster for ports that no Service
+ * Builds the `/clusters` request path. Its filter selects Envoy's outbound clusters for
+ * `peerPorts`, and `PassthroughCluster`, which carries the traffic to ports that no Service
  * declares.
  */
 function buildClustersPath(peerPorts: readonly number[]): string {

@@ -4,7 +4,10 @@ import { parseAddress } from '../../sockets/printed-address.ts';
 import { getCount, getField, getList, getRootList, getString } from '../json-fields.ts';
 import { findSourceResource } from './listeners.ts';
 
-/** The destination of each `inbound|PORT||` cluster, by port. */
+/**
+ * Maps each inbound port to the destination to which Envoy forwards its connections, as configured
+ * in the Envoy cluster `inbound|PORT||`.
+ */
 export type InboundClusters = ReadonlyMap<number, InboundDelivery>;
 
 /**
@@ -22,7 +25,10 @@ export function readInboundClusters(dump: unknown): InboundClusters | null {
   return deliveries;
 }
 
-/** Before Istio 1.8, the last two parts of the name were not empty. */
+/**
+ * Extracts the port from an Envoy cluster name such as `inbound|8080||`. The last two parts may
+ * contain text, because Istio filled them in before 1.8.
+ */
 function parseInboundPort(name: string | null): number | null {
   const match = /^inbound\|(\d{1,5})\|[^|]*\|[^|]*$/.exec(name ?? '');
   return match === null ? null : Number(match[1]);

@@ -2,7 +2,10 @@ import type { Address } from '../../model/socket.ts';
 import { parseAddress } from '../../sockets/printed-address.ts';
 import { getField, getString } from '../json-fields.ts';
 
-/** The parts of `/server_info` that are needed to interpret the other responses. */
+/**
+ * The proxy's version, pod identity and port redirection, from Envoy's `/server_info` endpoint.
+ * They are needed to interpret the proxy's listeners and clusters.
+ */
 export interface EnvoyInfo {
   readonly version: string | null;
   readonly istioVersion: string | null;
@@ -46,12 +49,12 @@ function parseVersion(text: string | null): string | null {
   );
 }
 
-/** Even a dual-stack pod has fewer addresses than this. */
+/** The maximum number of pod addresses to read. Even a dual-stack pod has fewer. */
 const MAX_ADDRESSES = 8;
 
 /**
- * The node ID is `sidecar~ADDRESS~POD.NAMESPACE~DOMAIN`. `INSTANCE_IPS` adds the other address
- * family.
+ * Reads the pod's IP addresses from Envoy's node ID, `sidecar~ADDRESS~POD.NAMESPACE~DOMAIN`, and
+ * from `INSTANCE_IPS`, which also has the second address of a dual-stack pod.
  */
 function readPodAddresses(info: unknown): readonly Address[] {
   const [, first = ''] = getString(info, 'node', 'id')?.split('~') ?? [];
@@ -63,15 +66,15 @@ function readPodAddresses(info: unknown): readonly Address[] {
   return [...new Set(addresses)];
 }
 
-/** The last part of the node ID is `NAMESPACE.svc.cluster.local`. */
+/** Reads the pod's namespace from Envoy's node ID, which ends in `NAMESPACE.svc.cluster.local`. */
 function readNamespace(info: unknown): string | null {
   const domain = getString(info, 'node', 'id')?.split('~')[3] ?? '';
   return /^([a-z\d-]{1,63})\.svc\./.exec(domain)?.[1] ?? null;
 }
 
 /**
- * The secret is named `default` unless the certificate comes from files (Istio's
- * `SdsCertificateConfig`).
+ * Returns the name of the Envoy secret that holds the proxy's mTLS certificate. The name is
+ * `default` unless the certificate comes from files (Istio's `SdsCertificateConfig`).
  */
 function readMeshCertificateName(metadata: unknown): string {
   const chain = getString(metadata, 'TLS_SERVER_CERT_CHAIN') ?? '';
@@ -136,7 +139,10 @@ export function isRedirected(redirection: Redirection, port: number): boolean | 
 /** Envoy's metadata includes the pod's annotations since Istio 1.12. */
 const ANNOTATIONS_SINCE = 12;
 
-/** Whether an annotation that is missing from the metadata is also missing from the pod. */
+/**
+ * Returns true if Envoy's metadata can be trusted to include the pod's annotations. Older proxies
+ * omit them, so an annotation could exclude a port from redirection without showing here.
+ */
 function isRedirectionKnown(metadata: unknown, proxyMinor: number | null): boolean {
   const annotated = getField(metadata, 'ANNOTATIONS') !== undefined;
   return annotated || (proxyMinor !== null && proxyMinor >= ANNOTATIONS_SINCE);

@@ -65,7 +65,10 @@ function isLoopback(host: string): boolean {
   return host === '::1' || host.startsWith('127.');
 }
 
-/** The proxy's inbound capture port. Its filter chain only rejects direct connections. */
+/**
+ * The port to which Istio's iptables rules redirect inbound traffic. The filter chain for this port
+ * only rejects connections that address the port directly.
+ */
 const CAPTURE_PORT = 15_006;
 
 /** Determines how a listener's filter chains handle connections to `port`. */
@@ -101,8 +104,9 @@ function detectMtlsMode(chains: FilterChains, meshCertificate: string): MtlsMode
 }
 
 /**
- * A Service port named `http-…` gets only HTTP chains, which reject any other protocol. A port
- * whose name declares no protocol gets both HTTP and TCP chains.
+ * Returns `http` if all of a port's filter chains expect HTTP, in which case Envoy rejects any
+ * other protocol. Istio generates such chains for a Service port named `http-…`. A port whose name
+ * declares no protocol gets both HTTP and TCP chains, and counts as `tcp`.
  */
 function detectProtocol(chains: FilterChains): InboundProtocol {
   if (chains.length === 0) return 'unknown';
@@ -167,7 +171,10 @@ function findOrigin(chains: FilterChains): ChainOrigin {
   return { kind: chains.length === 0 ? 'unknown' : 'no-sidecar' };
 }
 
-/** Whether any chain names its source resource, which shows that istiod is 1.24 or later. */
+/**
+ * Returns true if the metadata of any filter chain names the Istio resource from which the chain
+ * was generated. Only istiod 1.24 and later write this metadata.
+ */
 export function hasSourceMetadata({ virtualInbound, byPort }: InboundListeners): boolean {
   return [...(virtualInbound ?? []), ...[...byPort.values()].flat()].some(
     (chain) => readSourcePath(chain) !== null,

@@ -75,14 +75,17 @@ function describeInbound(
 }
 
 /**
- * Without interception, an inbound cluster implies a bound listener even if the listeners could not
- * be read.
+ * Returns true if Envoy may listen on `port` itself although its listeners could not be read. With
+ * `interceptionMode: NONE`, Envoy binds each port for which it has an inbound cluster.
  */
 function mayBeBound({ info, listeners, clusters }: ProxyConfiguration, port: number): boolean {
   return info.redirection.kind === 'none' && listeners === null && clusters?.has(port) !== false;
 }
 
-/** A port without a cluster uses the catch-all cluster, which keeps the original destination. */
+/**
+ * Determines where Envoy forwards inbound connections on `port`. A port without its own Envoy
+ * cluster uses Istio's catch-all cluster, which keeps the original destination address.
+ */
 function findDelivery({ listeners, clusters }: ProxyConfiguration, port: number): InboundDelivery {
   const named = clusters?.get(port);
   if (named !== undefined) return named;
@@ -93,7 +96,10 @@ function findDelivery({ listeners, clusters }: ProxyConfiguration, port: number)
   return { kind: catches ? 'catch-all' : 'unknown' };
 }
 
-/** The facts that narrow down why the proxy delivers to loopback. */
+/**
+ * The facts that help identify which Istio setting makes Envoy forward inbound connections to
+ * localhost instead of the pod's IP address.
+ */
 interface CauseHints {
   readonly clusters: InboundClusters;
   /** The proxy's Istio minor version, or null if unknown. */
@@ -106,7 +112,10 @@ interface CauseHints {
 /** How many minor releases Istiod may be ahead of its proxies (Istio's support policy). */
 const MAX_VERSION_SKEW = 2;
 
-/** The first and last minor version of istiod in which each mesh-wide cause applies. */
+/**
+ * For each mesh-wide reason why Envoy forwards inbound connections to localhost, the first and last
+ * minor version of istiod that can have it. `[10, 20]` means 1.10 to 1.20.
+ */
 const AFFECTED_MINOR_VERSIONS: Readonly<
   Record<Exclude<LoopbackCause, 'sidecar-default-endpoint'>, readonly [number, number]>
 > = {
@@ -117,7 +126,10 @@ const AFFECTED_MINOR_VERSIONS: Readonly<
   'inbound-traffic-policy-localhost': [22, Number.POSITIVE_INFINITY],
 };
 
-/** Istiod names the resource of each Sidecar's ingress since 1.24 (istio#52903). */
+/**
+ * Since Istio 1.24, a filter chain that was generated from a Sidecar resource names that resource
+ * in its metadata (istio#52903).
+ */
 const SOURCE_METADATA_SINCE = 24;
 
 /**

@@ -55,7 +55,11 @@ function describeSlotProblem(info: string): string | null {
   return failed > 0 ? `failed masters own ${failed} of the ${SLOT_COUNT} hash slots` : null;
 }
 
-/** A master that never had a replica is not reported, because waiting would not make its stop any safer. */
+/**
+ * Returns a warning if stopping this Redis node would leave its hash slots without a working copy,
+ * and null otherwise. A master without any replica gets no warning, because delaying its shutdown
+ * would not make the shutdown safer.
+ */
 function describeStopRisk(nodes: readonly ClusterNode[], replication: string): string | null {
   const self = nodes.find(({ member }) => member.self);
   if (self === undefined) return null;

@@ -5,7 +5,10 @@ export type Reply = string | null | { readonly error: string } | Reply[];
 
 export type Command = readonly string[];
 
-/** `SENTINEL MASTERS`, a list of lists, has the deepest reply. */
+/**
+ * The maximum nesting of lists in a reply. The deepest reply that is needed, that of `SENTINEL
+ * MASTERS`, is a list of lists.
+ */
 const MAX_DEPTH = 2;
 
 export function encodeCommand(command: Command): string {

@@ -5,7 +5,10 @@ import { getErrorCode, type Reply } from './resp.ts';
 
 interface MonitoredMaster {
   readonly name: string;
-  /** A sentinel remembers dead sentinels until `SENTINEL RESET`, and they count towards the majority. */
+  /**
+   * The number of sentinels known to monitor this master. It includes dead sentinels until
+   * `SENTINEL RESET` is run, so they still raise the size of the majority.
+   */
   readonly knownSentinels: number;
   /** A failover needs both the configured quorum and a majority of the known sentinels. */
   readonly requiredSentinels: number;

@@ -21,7 +21,10 @@ export interface StatusAdapter {
   close?(): void;
 }
 
-/** Returns null for a list that cannot define a quorum, so that the configured members apply. */
+/**
+ * Returns the member list that a server reported, or null if the list is too long or has no voter.
+ * With null, quorum-probe uses the members from its own configuration.
+ */
 export function validateMembers(members: readonly ServerMember[]): readonly ServerMember[] | null {
   return members.length <= MAX_SERVER_MEMBERS && members.some(({ voter }) => voter)
     ? members

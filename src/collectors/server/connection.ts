@@ -6,7 +6,7 @@ import { createServerStatus, type ServerStatus } from '../../model/server-status
 import { createBoundedBuffer } from '../bounded.ts';
 import type { HttpClientConfig } from '../bounded-get.ts';
 
-/** Where and how to query the server. */
+/** The address, credentials and limits for status requests to the monitored server. */
 export interface ServerTarget {
   readonly host: string;
   readonly port: number;
@@ -42,7 +42,10 @@ export function toRequestError(error: unknown): RequestError {
 /** The TLS alerts with which a server rejects a missing or untrusted client certificate. */
 const REJECTED_CERTIFICATE = /ALERT_(?:BAD_CERTIFICATE|CERTIFICATE_|UNKNOWN_CA)/;
 
-/** Converts a failed request to a status. Only a timeout is evidence against the server. */
+/**
+ * Converts a failed status request to a server status. Only a timeout marks the server as
+ * `unresponsive`. Other errors give `unauthorized` or `unknown`, which do not affect readiness.
+ */
 export function convertErrorToStatus(error: unknown): ServerStatus {
   const { reason, message } = toRequestError(error);
   if (REJECTED_CERTIFICATE.test(message)) {
@@ -55,7 +58,10 @@ export function convertErrorToStatus(error: unknown): ServerStatus {
   });
 }
 
-/** If a timer fires this late, the probe itself was not running, so the timeout restarts once. */
+/**
+ * If a request's timeout fires more than this long after it was due, this process was suspended and
+ * may have missed the response. The timeout then restarts once.
+ */
 const MAX_TIMER_DELAY_MS = 500;
 
 /** Calls `onExpired` with the error to report once the timeout has passed. */
@@ -87,7 +93,7 @@ export function isSameTarget(a: ServerTarget, b: ServerTarget): boolean {
 /** Opens a TCP or TLS socket. Throws if the TLS key or certificate is invalid. */
 export function openSocket({ host, port, client }: ServerTarget): Socket {
   if (client?.tls == null) return connect({ host, port });
-  // Most probes never use TLS, so they should not pay for the module's memory.
+  // The TLS module is loaded on demand to save memory, because most sidecars never use it.
   const tls: typeof Tls = createRequire(import.meta.url)('node:tls');
   const { ca, cert, key, serverName, isUnverified } = client.tls;
   const expectedName = serverName ?? host;
@@ -142,7 +148,9 @@ export function openConnection(target: ServerTarget): Connection {
   async function request<Value>(data: string | Buffer, parse: ResponseParser<Value>) {
     if (!socket.writable) throw new RequestError('reset', 'the server closed the connection');
     const received = createBoundedBuffer(maxBytes);
-    // A healthy plaintext server can ignore a TLS handshake, and that mistake must not make it unready.
+    // A timeout during the TLS handshake is reported as `unreachable`, which does not affect
+    // readiness. If TLS is configured by mistake, a healthy plaintext server may ignore the
+    // handshake.
     const deadline = startDeadline(timeoutMs, (error) =>
       fail(isHandshaking ? new RequestError('unreachable', 'the TLS handshake timed out') : error),
     );

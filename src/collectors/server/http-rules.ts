@@ -9,7 +9,10 @@ import { getField } from '../json-fields.ts';
 import { validateMembers } from './adapter.ts';
 import { extractHost } from './hosts.ts';
 
-/** A response as the fields of a profile address it. */
+/**
+ * The response to a status request. A profile refers to its parts with paths such as `health.code`
+ * or `health.json.state`, where `health` is the name of the request.
+ */
 export interface HttpResponse {
   readonly code: number;
   readonly text: string;
@@ -38,7 +41,8 @@ export function evaluateHttpResponses(
   const entries = readMembers(query, responses, selfId);
   const clusterId = readId(responses, query.clusterId);
   const members = validateMembers(entries.map(({ member }) => member));
-  // A server that has lost its quorum can still name its last leader, so only a serving one is believed.
+  // The role and the leader are read only from a server that is serving, because a server that has
+  // lost its quorum can still report its previous leader.
   if (state !== 'serving') return createServerStatus(state, { reason, clusterId, members });
   const leaderEntry = entries.find(({ id }) => id !== null && id === leaderId);
   return createServerStatus(state, {
@@ -56,7 +60,10 @@ function deriveRole(selfId: string | null, leaderId: string | null): ServerRole 
   return selfId === leaderId ? 'leader' : 'follower';
 }
 
-/** Returns no entries if one has no usable address, because a partial list would give a wrong majority. */
+/**
+ * Reads the cluster's member list from the status responses. Returns an empty list if any other
+ * member has no usable address, because a partial list would give a wrong majority.
+ */
 function readMembers(
   { members }: HttpStatusQuery,
   responses: HttpResponses,
@@ -84,7 +91,10 @@ function readValue(root: unknown, path: string | undefined): unknown {
   return path === undefined ? undefined : getField(root, ...path.split('.'));
 }
 
-/** A missing value and an object read as the empty string, and a list reads as its items joined with commas. */
+/**
+ * Returns the value at `path` as text for pattern matching. A missing value or an object becomes
+ * the empty string, and the items of a list are joined with commas.
+ */
 function readText(root: unknown, path: string | undefined): string {
   return [readValue(root, path)]
     .flat()
@@ -92,7 +102,10 @@ function readText(root: unknown, path: string | undefined): string {
     .join(',');
 }
 
-/** Elasticsearch reports `_na_` as the ID of a cluster that has not formed yet. */
+/**
+ * Returns the member or cluster ID at `path`, or null if it is missing or invalid. `_na_` counts as
+ * missing, because Elasticsearch reports it for a cluster that has not formed yet.
+ */
 function readId(root: unknown, path: string | undefined): string | null {
   const text = readText(root, path);
   return /^[!-~]{1,128}$/.test(text) && text !== '_na_' ? text : null;

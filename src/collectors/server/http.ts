@@ -18,10 +18,15 @@ import { evaluateHttpResponses, type HttpResponse } from './http-rules.ts';
 type StatusRequest = HttpStatusQuery['requests'][number];
 
 const MAX_JSON_VALUES = 32_768;
-/** A server can log every denied request, so the probe rarely retries one that it can do without. */
+/**
+ * How long to wait before repeating an optional status request that got HTTP 401 or 403. The delay
+ * is long because the monitored server may log every denied request.
+ */
 const DENIED_RETRY_MS = 300_000;
 
-/** A persistent connection to one target, and the responses that are not due again yet. */
+/**
+ * A persistent HTTP connection to the monitored server, with its cached responses by request name.
+ */
 interface Session {
   readonly target: ServerTarget;
   readonly agent: Agent;

@@ -10,7 +10,10 @@ export interface AdapterOptions {
   readonly clock: () => number;
   /** True for `--ask srvr`, which sends that one command and never opens a session. */
   readonly srvrOnly: boolean;
-  /** True if there is no later query that could deliver a slow member list. */
+  /**
+   * True if the server is queried only once. The adapter then waits for a slow member list instead
+   * of returning it with the next query.
+   */
   readonly isOneShot: boolean;
 }
 
@@ -36,7 +39,10 @@ export async function loadStatusAdapter(
   }
 }
 
-/** Builds the target for the server in this pod. Profiles list a TLS port after the plaintext port. */
+/**
+ * Chooses the address and port for status requests to the server in this pod. If the client uses
+ * TLS, later ports are preferred, because profiles list the TLS port after the plaintext port.
+ */
 export function buildLocalTarget(
   profile: Profile,
   portOverride: number | null,

@@ -7,7 +7,10 @@ import { convertSrvrToStatus, querySrvr } from './srvr.ts';
 
 /** How often the member list is read. Each read opens and closes a session, which costs the ensemble two transactions. */
 const CONFIG_INTERVAL_MS = { static: 600_000, dynamic: 30_000, outdated: 5_000 };
-/** A session waits for a commit, so a slow one continues in the background instead of delaying the status. */
+/**
+ * How long a status query waits for the member list. Reading the list opens a ZooKeeper session,
+ * which needs a commit and can be slow. After this time the read continues in the background.
+ */
 const CONFIG_WAIT_MS = 300;
 
 /** Creates an adapter that sends only `srvr`. */
@@ -32,7 +35,10 @@ export function createZooKeeperAdapter({
   let readAtMs = Number.NEGATIVE_INFINITY;
   let isOutdated = true;
   let previous: ServingResponse | null = null;
-  /** The zxid at which the last session timed out, or null if it did not. */
+  /**
+   * The server's last transaction ID (zxid) when reading the member list timed out, or null if the
+   * latest read did not time out.
+   */
   let blockedZxid: string | null = null;
 
   async function refreshConfig(target: ServerTarget, zxid: string): Promise<void> {
@@ -60,8 +66,10 @@ export function createZooKeeperAdapter({
         previous = null;
         return { status, srvr };
       }
-      // A server that has just started to serve may have a new list. If requests wait at an unchanged zxid, the
-      // session distinguishes a stall from read-only load, because only a working server commits it.
+      // The member list is read again in two cases. A server that has just started to serve may
+      // have a new list. And if requests are waiting while the transaction ID (zxid) stays the
+      // same, the read tests for a stall: opening a session needs a commit, which succeeds under
+      // read-only load but times out on a stalled server.
       isOutdated ||=
         previous === null ||
         (previous.zxid === srvr.zxid && previous.outstanding > 0 && srvr.outstanding > 0);

@@ -13,7 +13,10 @@ const PASSWORD_BYTES = 16;
 const ERROR_OFFSET = 12;
 const REPLY_HEADER_BYTES = 16;
 
-/** Stands for a server at a wildcard address, which is how container images list the local server. */
+/**
+ * A placeholder host name for a `server.N` line with a wildcard address such as 0.0.0.0. Container
+ * images use that address for the local server's own line.
+ */
 const SELF = 'self.invalid';
 
 export interface ServerConfig {
@@ -54,7 +57,10 @@ export async function readConfigNode(target: ServerTarget): Promise<ServerConfig
   }
 }
 
-/** Parses the node's data, which has the format of a dynamic configuration file. */
+/**
+ * Parses the member list in the znode `/zookeeper/config`, which consists of `server.N=` lines and
+ * a `version=` line.
+ */
 export function parseConfigNode(text: string): ServerConfig {
   const isDynamic = /^version=0*[1-9a-f]/m.test(text);
   const file = parseMembersFile(text, SELF);

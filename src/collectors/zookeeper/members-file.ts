@@ -11,7 +11,10 @@ import { getProperty, type Property, readProperties } from './properties.ts';
 
 /** A file that is rewritten in place must stay unchanged for this long, because it may be incomplete. */
 const IN_PLACE_DELAY_MS = 2_000;
-/** A list that has lost members must stay unchanged for this long. */
+/**
+ * If members disappear from the configuration file, the change is applied only after the file has
+ * been unchanged for this long, because the file may be half-written.
+ */
 const SHRINK_DELAY_MS = 10_000;
 
 /** ZooKeeper names a dynamic file after its static file, followed by the version in hexadecimal. */
@@ -30,9 +33,15 @@ interface MembersFileDependencies {
   readonly clock: () => number;
   /** Called once for each change that cannot be applied. */
   readonly onError: (reason: string) => void;
-  /** The watched ports. The probe must restart to apply a list that uses other ports. */
+  /**
+   * The profile with the ports that the sidecar monitors. If the file changes to other ports, the
+   * sidecar must restart to apply it.
+   */
   readonly profile: Profile;
-  /** The roles whose ports `--ports` has set. The file's ports for these roles are ignored. */
+  /**
+   * The port roles, such as `client`, that the user has set with `--ports`. The flag takes
+   * precedence over the ports in the file.
+   */
   readonly givenPorts: readonly string[];
 }
 
@@ -93,8 +102,9 @@ function parseFile(
 }
 
 /**
- * Watches a members file and its dynamic file. Rejects if the first read fails. Some changes are applied
- * with a delay, because a half-written file looks like a smaller ensemble with a smaller majority.
+ * Watches the member list in the ZooKeeper configuration that `--members-file` names, including its
+ * dynamic configuration file. Rejects if the first read fails. Some changes are applied with a
+ * delay, because a half-written file looks like a smaller ensemble with a smaller majority.
  */
 export async function watchMembersFile(
   path: string,

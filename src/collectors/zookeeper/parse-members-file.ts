@@ -143,7 +143,10 @@ export function describeUnwatchedPort(
   return null;
 }
 
-/** Whether the profile has ZooKeeper's two peer port roles. */
+/**
+ * Returns true if the profile has both a `quorum` and an `election` port, so that the ports in a
+ * zoo.cfg apply to it.
+ */
 function hasFileRoles({ ports }: Profile): boolean {
   return ['quorum', 'election'].every((role) => ports.some((spec) => spec.role === role));
 }
@@ -154,7 +157,8 @@ function groupPortsByRole(ports: FilePorts): ReadonlyMap<string, readonly number
 }
 
 /**
- * The plaintext port comes first. The profile's other client ports stay unless the file sets
+ * Combines the client ports from zoo.cfg with the profile's client ports (`known`), with the
+ * plaintext port first. The profile's additional ports are kept unless zoo.cfg sets
  * `secureClientPort`.
  */
 function mergeClientPorts(
@@ -197,7 +201,11 @@ function runWithLineNumber<T>(line: number, read: () => T): T {
   }
 }
 
-/** An oracle takes precedence over groups, and it has an effect only with exactly two voters. */
+/**
+ * Parses the settings that replace the simple majority, or returns null if none applies.
+ * `oraclePath`, ZooKeeper's tie-breaker, takes precedence over weighted groups, and has an effect
+ * only with exactly two voters.
+ */
 function parseVerifier(
   properties: readonly Property[],
   servers: readonly Server[],
@@ -292,8 +300,9 @@ const DEFAULT_TICK_MS = 3_000;
 const USUAL_SYNC_LIMIT = 5;
 
 /**
- * The leader pings its learners every half tick, and either side disconnects after `syncLimit`
- * silent ticks. Returns null if the file sets neither value, or if a value is invalid.
+ * Derives the heartbeat interval and timeout from `tickTime` and `syncLimit`. The leader pings its
+ * followers and observers every half tick, and either side disconnects after `syncLimit` ticks
+ * without a message. Returns null if the file sets neither value, or if a value is invalid.
  */
 function parseHeartbeat(
   properties: readonly Property[],

@@ -83,7 +83,10 @@ export function parseSrvr(text: string): ParsedSrvrResponse | null {
   };
 }
 
-/** Older releases of Keeper print the zxid in decimal. */
+/**
+ * Parses a transaction ID (zxid) and returns it in hexadecimal. Decimal input is accepted because
+ * older releases of ClickHouse Keeper print it that way.
+ */
 function parseZxid(text: string): string | null {
   if (/^\d{1,19}$/.test(text)) return `0x${BigInt(text).toString(16)}`;
   return /^0x[\da-f]{1,16}$/.test(text) ? text : null;
@@ -95,7 +98,10 @@ function parseVersion(text: string | null): string | null {
   );
 }
 
-/** Since ZooKeeper 3.6 the average is a Java double, which can be printed as `6.0E-4`. */
+/**
+ * Parses a `min/avg/max` latency such as `0/1.5/12`. Since ZooKeeper 3.6 the average is a Java
+ * double, which can be printed as `6.0E-4`.
+ */
 function parseLatency(text: string | null): ServingResponse['latencyMs'] | null {
   const match = /^(\d{1,15})\/(\d{1,15}(?:\.\d{1,17}(?:E-?\d)?)?)\/(\d{1,15})$/.exec(text ?? '');
   if (match === null) return null;

@@ -27,7 +27,10 @@ export const TOO_MANY_OPEN_FILES: LogSignature = {
     'Find and restart the client with the most connections, or raise the nofile limit of the container.',
 };
 
-/** Each system adds its own pattern, because errors about other unwritable files are often harmless. */
+/**
+ * The diagnosis for an unwritable data directory. Each system adds its own log pattern, because a
+ * generic "Permission denied" would also match harmless errors about other files.
+ */
 export const DATA_DIR_NOT_WRITABLE: Omit<LogSignature, 'pattern'> = {
   code: 'data-dir-not-writable',
   title: 'the data directory is not writable',

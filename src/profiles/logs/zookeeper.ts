@@ -7,7 +7,11 @@ const RESYNC =
 const CHECK_NAMES =
   'Correct the Service name, the namespace and the cluster domain (usually cluster.local) in the server.N lines. The headless Service needs publishNotReadyAddresses: true.';
 
-/** Releases before 3.6 do not log the broadcast phase, so `joined` also matches their messages. */
+/**
+ * The patterns that identify problems in a ZooKeeper log. Since 3.6, a member logs a line such as
+ * "following - broadcast" when it joins a quorum. `joined` also matches the equivalent lines of
+ * older releases.
+ */
 export const ZOOKEEPER_LOGS: LogRules = {
   started: /Reading configuration from/.source,
   joined:
@@ -264,7 +268,8 @@ export const ZOOKEEPER_LOGS: LogRules = {
         'Start the new members and wait until they have synced. Then add or remove one voter at a time.',
       symptom: true,
     },
-    // A longer number is the start of another protocol, such as an HTTP health check.
+    // The pattern accepts lengths of up to eight digits. A longer number means that ZooKeeper
+    // misread the first bytes of another protocol, such as an HTTP health check, as a length.
     {
       code: 'request-too-large',
       pattern: /Len error(?:.{0,120} length of)? \d{1,8}\b/.source,
