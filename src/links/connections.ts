@@ -20,7 +20,10 @@ import {
   pickWorseState,
 } from './stall.ts';
 
-/** The sockets that may form links, and a function that tells which process holds each socket. */
+/**
+ * The sockets that may be connections with other members, and a function that tells whether each
+ * socket belongs to the local server or to the service mesh proxy.
+ */
 interface ClassifiedRows extends MeshTableContext {
   readonly rows: readonly Socket[];
   readonly classifyRow: (row: Socket) => SocketHolder;
@@ -28,7 +31,11 @@ interface ClassifiedRows extends MeshTableContext {
 
 type Port = Pick<Link, 'role' | 'port'>;
 
-/** Creates a link from the server's socket and, behind a mesh, the proxy's socket that leads to the peer. */
+/**
+ * Creates a link, which is one logical connection between the local server and another member.
+ * `row` is the server's socket. In a service mesh, `proxyRow` is the proxy's socket that carries
+ * the connection on to the other pod.
+ */
 function createLink(
   { role, port }: Port,
   row: Socket,
@@ -54,7 +61,10 @@ function createLink(
   };
 }
 
-/** Finds the links that peers opened to a port. A link includes the proxy's socket if its peer is known. */
+/**
+ * Finds the connections that other members opened to one port of the local server. If a mesh proxy
+ * preserves the source address, each result also includes the proxy's socket with that member.
+ */
 export function findInboundLinks(
   { rows, classifyRow, mesh }: ClassifiedRows,
   target: Port,
@@ -62,19 +72,25 @@ export function findInboundLinks(
   const onPort = rows.filter(
     (row) => row.local.port === target.port && classifyRow(row) !== 'other-pod',
   );
-  /** For connections within the pod: the holder of the dialing socket, by the accepted socket's four-tuple. */
+  /**
+   * For a connection whose two ends are both in this pod, this map tells which process opened it.
+   * The key is the addresses and ports of the socket that accepted the connection.
+   */
   const dialled = new Map(
     rows
       .filter((row) => row.remote.port === target.port)
       .map((row) => [formatReversedTuple(row), classifyRow(row)] as const),
   );
-  // A proxy that preserves the peer's source address also accepts connections on the server's port. The proxy's
-  // socket has no counterpart in the table, whereas the server's socket has one.
+  // If a mesh proxy preserves the peer's source address, two sockets appear on the server's port:
+  // one for the hop from the peer to the proxy (the "outer half"), and one for the hop from the
+  // proxy to the server. Only the second hop has both of its ends in this pod's socket table, which
+  // tells the two apart.
   const isOuterHalf = (row: Socket): boolean =>
     mesh.inbound === 'original-source' &&
     (classifyRow(row) === 'proxy' ||
       (classifyRow(row) === 'unsure' && !dialled.has(formatFourTuple(row))));
-  // A proxy hides the peer if it connects from 127.0.0.6, from loopback or, like Linkerd, from the pod address.
+  // The server's socket does not show the real peer address if the mesh proxy connects from
+  // 127.0.0.6, from loopback or, like Linkerd, from the pod's own address.
   const hidesPeer = (row: Socket): boolean => {
     const { address } = row.remote;
     if (mesh.kind === 'none') return false;
@@ -86,7 +102,8 @@ export function findInboundLinks(
   return onPort
     .filter((row) => !isOuterHalf(row) && classifyRow(row) !== 'proxy')
     .map((row) => {
-      // The table does not show which of a peer's proxy sockets belongs to which link.
+      // If one peer has several connections, the socket table does not show which proxy socket
+      // belongs to which server socket. Take the healthiest proxy socket that is still unassigned.
       const proxyRow = proxyRows.get(row.remote.address)?.pop() ?? null;
       const isProxied =
         proxyRow !== null ||
@@ -100,7 +117,10 @@ export function findInboundLinks(
     });
 }
 
-/** Groups the sockets on the proxy's inbound capture ports by peer. */
+/**
+ * Finds the connections from other pods that were redirected to the local mesh proxy, such as those
+ * on Istio's port 15006, and groups them by source address.
+ */
 export function findCapturedPeers({ rows, own }: ClassifiedRows): CapturedPeer[] {
   const captured = rows.filter(
     ({ local, remote }) =>
@@ -156,7 +176,7 @@ export function findOutboundLinks(classified: ClassifiedRows, target: Port): Lin
     .slice(0, MAX_UNCLAIMED_TUNNELS);
   return application.map((row) => {
     const isCaptured = captured.has(toEndpointKey(row.local));
-    // Only the uid proves that the socket belongs to the server.
+    // Only a uid proves that the socket belongs to the local server and not to the mesh proxy.
     const isApplications = row.owner.kind === 'uid' && classifyRow(row) === 'application';
     // A connection that bypasses the proxy has no upstream socket.
     if (!isCaptured && showsCaptured && isApplications) return outbound(row, null, 'direct');
@@ -171,12 +191,17 @@ export function findOutboundLinks(classified: ClassifiedRows, target: Port): Lin
   });
 }
 
-/** Limits the work for each link if the proxy has very many tunnels. */
+/**
+ * The maximum number of mesh proxy tunnels that are considered as the carrier of one outbound
+ * connection. The limit bounds the CPU time of a scan if the proxy has very many tunnels.
+ */
 const MAX_UNCLAIMED_TUNNELS = 64;
 
 /**
- * If the server dials a Service, the proxy's tunnel leads to a pod or a waypoint with another address. The most likely
- * tunnel is the one that last received data at the same time as the server's socket.
+ * Guesses which tunnel of the mesh proxy carries an outbound connection of the local server. The
+ * addresses do not match if the server connects to a Service, because the tunnel then leads to a
+ * pod or an Istio waypoint. The function therefore picks the tunnel that last received data closest
+ * in time to the server's socket.
  */
 function pickTunnel(
   row: Socket,
@@ -210,8 +235,9 @@ function splitByOwner(
   const known = groupByRemoteAddress(application);
   for (const [peer, toPeer] of groupByRemoteAddress(classified.get('unsure') ?? [])) {
     const knownToPeer = known.get(peer)?.length ?? 0;
-    // Each link appears twice in the table, so half of the sockets belong to the server. These are the healthier
-    // half, because the local proxy always responds.
+    // Each proxied connection has two sockets, one of the server and one of the proxy. If their
+    // owners are unknown, assign the healthier half to the server, because its sockets only lead to
+    // the local proxy and are not affected by network faults.
     const wanted = Math.max(0, Math.ceil((toPeer.length + knownToPeer) / 2) - knownToPeer);
     const others = toPeer.length - wanted;
     application.push(...toPeer.slice(others));

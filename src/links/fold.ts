@@ -37,17 +37,24 @@ import { getLinkState } from './stall.ts';
 
 export interface FoldOptions {
   readonly profile: Profile;
-  /** The pod's own addresses, or `null` to read them from the table. */
+  /** The pod's own IP addresses, or `null` to infer them from the socket table. */
   readonly podAddresses: readonly Address[] | null;
   readonly mesh: 'auto' | MeshKind;
-  /** True if an earlier scan saw the mesh deliver connections from 127.0.0.6. */
+  /**
+   * True if an earlier scan saw inbound connections from 127.0.0.6. Istio's proxy uses this source
+   * address when it forwards traffic to the pod's IP address.
+   */
   readonly wasPassthrough: boolean;
   /** The members' addresses, or null if there is no member list. */
   readonly memberAddresses: ReadonlySet<Address> | null;
   readonly owner: OwnerHints;
 }
 
-/** Converts the socket table to the server's listeners and links. A mesh proxy's sockets are merged into the links. */
+/**
+ * Extracts the local server's listeners and its connections with other members (links) from the
+ * pod's socket table. A connection through a mesh proxy consists of several sockets, which are
+ * merged into one link.
+ */
 export function foldSockets(table: SocketTable, options: FoldOptions): ServerSockets {
   const { profile, memberAddresses } = options;
   const watchedPorts = new Set(profile.ports.flatMap((spec) => spec.ports));
@@ -65,7 +72,8 @@ export function foldSockets(table: SocketTable, options: FoldOptions): ServerSoc
   const watched = table.listeners.filter(({ local }) => watchedPorts.has(local.port));
   const foreign = [...watched, ...table.connections].filter(isForeign);
   const dialledByForeigners = new Set(foreign.map(formatReversedTuple));
-  // A closing socket with inode 0 is an orphan that the server has already closed.
+  // Ignore a closing socket that no process holds (inode 0), because the server has already closed
+  // it.
   const rows = table.connections.filter(
     (row) =>
       (row.accepted || getLinkState(row) !== 'closing') &&
@@ -95,7 +103,8 @@ export function foldSockets(table: SocketTable, options: FoldOptions): ServerSoc
     coverage: table.coverage,
     capturedPeers: mesh.kind === 'none' ? [] : findCapturedPeers(classified),
     owner,
-    // Local clients of the status port, including this probe, are expected and not worth reporting.
+    // Report the sockets of other processes, except for connections from within the pod to the
+    // server's status port. Those connections are expected, because this sidecar opens them too.
     foreign: foreign.filter(
       ({ remote }) => !(isOwn(remote.address) && listStatusPorts(profile).includes(remote.port)),
     ),
@@ -115,7 +124,11 @@ function countClientLinks(table: SocketTable, { ports }: Profile, mesh: Mesh): M
   return new Map(clients.map((port) => [port, countLinks(port)]));
 }
 
-/** If the scan did not cover a port's listeners, an inbound connection proves that the port is open. */
+/**
+ * Returns the roles (such as `client`) of the ports that must be open because they have an inbound
+ * connection. This inference is needed if the input omits listening sockets, as the output of
+ * `netstat` without `-a` does.
+ */
 function inferListeningRoles(
   profile: Profile,
   coverage: Coverage,
@@ -160,7 +173,10 @@ function addUp(numbers: readonly number[]): number {
   return numbers.reduce((sum, one) => sum + one, 0);
 }
 
-/** Returns the widest bind scope among the listening sockets of one port. */
+/**
+ * Returns whether a port is bound to all addresses, to the pod's address, or only to loopback. If
+ * the port has several listening sockets, the most widely reachable one determines the result.
+ */
 function getListenerReach(rows: readonly Socket[], own: ReadonlySet<Address>): ListenerReach {
   const addresses = rows.map(({ local }) => local.address);
   if (addresses.some(isWildcard)) return 'wildcard';

@@ -22,7 +22,10 @@ export const INBOUND_CAPTURE_PORTS: ReadonlySet<number> = new Set([
 ]);
 /** The ports on which mesh proxies accept the server's redirected outbound connections. */
 export const OUTBOUND_CAPTURE_PORTS: ReadonlySet<number> = new Set([15001, 4140]);
-/** The socket readers keep the proxy's connections on these ports. */
+/**
+ * All ports to which a service mesh redirects the pod's traffic. A scan keeps the sockets on these
+ * ports, because they show the real state of the connections that pass through the proxy.
+ */
 export const CAPTURE_PORTS: readonly number[] = [
   ...INBOUND_CAPTURE_PORTS,
   ...OUTBOUND_CAPTURE_PORTS,
@@ -46,8 +49,8 @@ export interface TableContext {
   /** The pod's own addresses. */
   readonly own: ReadonlySet<Address>;
   /**
-   * Returns true for an address of this pod. Loopback counts, unless the pod's own address is in the loopback
-   * range.
+   * Returns true if the address belongs to this pod. Loopback addresses belong to it too, unless
+   * the pod's own address is a loopback address, as when several members run on one host.
    */
   readonly isOwn: (address: Address) => boolean;
   /** The members' addresses, or null if there is no member list. */
@@ -71,15 +74,17 @@ export function detectMesh(
       (peerPorts.has(remote.port) && isPassthroughSource(local.address)),
   );
   const recognised = detectMeshKind(table.listeners);
-  // Any process can connect from 127.0.0.6, so this address proves a proxy only in a pasted listing that may omit
-  // the capture listener.
+  // Any process can connect from Istio's source address 127.0.0.6. The address therefore counts as
+  // evidence of a proxy only if the input is `ss` or `netstat` output that may omit the proxy's own
+  // listener.
   const named = table.listeners.some(({ owner }) => owner.kind === 'uid');
   const isListing = table.coverage.kind === 'listing';
   const mayBeHidden = !named || (isListing && !coversListener(table.coverage, ISTIO_INBOUND));
   const byRows = recognised === 'none' && isPassthrough && mayBeHidden ? 'unknown' : recognised;
   const kind = configured === 'auto' ? byRows : configured;
   if (kind === 'none') return { kind, inbound: 'none', proxyOwner: { kind: 'unknown' } };
-  // A proxy never changes its delivery mode, so the mode stays known while no peer is connected.
+  // Remember that the proxy forwards from 127.0.0.6 even while no peer is connected, because a
+  // running proxy does not change this behavior.
   const usesPassthrough = isPassthrough || wasPassthrough;
   const inbound = usesPassthrough ? 'passthrough' : detectInboundMode(context, rows, kind);
   return { kind, inbound, proxyOwner: findProxyOwner(table.listeners) };
@@ -99,8 +104,9 @@ function detectMeshKind(listeners: readonly Socket[]): MeshKind {
 }
 
 /**
- * The proxy is the owner that holds most of the proxy ports. Istio's default uid 1337 cannot be assumed, because
- * TPROXY mode and OpenShift use other uids.
+ * Identifies the mesh proxy's user or process as the one that listens on the most well-known proxy
+ * ports. Istio's default uid 1337 cannot be assumed, because TPROXY mode and OpenShift use other
+ * uids.
  */
 function findProxyOwner(listeners: readonly Socket[]): Owner {
   const held = listeners.filter(
@@ -126,7 +132,10 @@ function detectInboundMode(
   return kind === 'istio-ambient' ? 'original-source' : 'unknown';
 }
 
-/** A socket has a foreign local address if a transparent proxy preserves the peer's source address. */
+/**
+ * Returns true if the socket's local address does not belong to this pod. This happens if a
+ * transparent proxy connects to the local server with the remote peer's address as the source.
+ */
 export function hasForeignLocalAddress({ local }: Socket, own: ReadonlySet<Address>): boolean {
   return !own.has(local.address) && !isLoopback(local.address);
 }

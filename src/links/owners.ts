@@ -20,8 +20,9 @@ export interface MeshTableContext extends TableContext {
 }
 
 /**
- * The process that holds a socket. `unsure` occurs behind a mesh if uids do not distinguish the server from the
- * proxy, as in a pasted listing or if both run as the same user.
+ * The process that holds a socket. `application` is the monitored server, and `proxy` is the
+ * service mesh proxy. `unsure` means either of the two, because both run as the same user or the
+ * input shows no uids.
  */
 export type SocketHolder = 'application' | 'proxy' | 'unsure' | 'other-pod';
 
@@ -31,7 +32,7 @@ export function createRowClassifier(context: MeshTableContext): (row: Socket) =>
   if (mesh.kind === 'none') {
     return ({ local }) => (isOwn(local.address) ? 'application' : 'other-pod');
   }
-  // The owner identifies the proxy only if the server has a different owner.
+  // A socket's uid identifies the mesh proxy only if the server runs as a different user.
   const holder = formatOwner(mesh.proxyOwner);
   const isShared = table.listeners.some(
     ({ local, owner }) => watchedPorts.has(local.port) && formatOwner(owner) === holder,
@@ -41,7 +42,8 @@ export function createRowClassifier(context: MeshTableContext): (row: Socket) =>
     if (hasProxyShape(row, own)) return 'proxy';
     const owner = formatOwner(row.owner);
     if (proxy === null || owner === null) {
-      // Only the server accepts connections from the proxy's passthrough address.
+      // The mesh proxy connects from 127.0.0.6, so a socket with this remote address is the
+      // server's end of the connection.
       return isPassthroughSource(row.remote.address) ? 'application' : 'unsure';
     }
     return owner === proxy ? 'proxy' : 'application';
@@ -58,13 +60,22 @@ function hasProxyShape(row: Socket, own: ReadonlySet<Address>): boolean {
   );
 }
 
-/** Information about the server's user from the options and from earlier scans. */
+/**
+ * What the command-line options and earlier scans tell about the Unix user that the local server
+ * runs as.
+ */
 export interface OwnerHints {
   /** The uids from `--server-uid`, if any. */
   readonly given: readonly number[];
-  /** The listeners' owners, if an earlier scan saw that they also own a peer connection. */
+  /**
+   * The users that an earlier scan identified as the server, because they owned both its listening
+   * sockets and a connection on a peer port.
+   */
   readonly learned: readonly string[];
-  /** For a server that binds as root: the owners of its connections when it first became ready. */
+  /**
+   * The users that owned the peer connections when the member first became ready. They identify a
+   * server that opens its ports as root and then switches to another user.
+   */
   readonly trusted: readonly string[];
 }
 
@@ -117,7 +128,8 @@ function findListenerOwners({ table, mesh, profile: { ports } }: MeshTableContex
 } {
   const { listeners, coverage } = table;
   const must = ports.filter(({ listens }) => listens === 'every-member' || listens === 'voters');
-  // Ports that a pasted listing does not cover are ignored.
+  // Skip a port if the input, such as filtered `ss` output, does not show whether anything listens
+  // on it.
   const required = (must.length > 0 ? must : ports).filter(
     ({ ports: numbers }) =>
       numbers.some((port) => coversListener(coverage, port)) ||
@@ -132,7 +144,9 @@ function findListenerOwners({ table, mesh, profile: { ports } }: MeshTableContex
       return name !== null && holdsAll ? [name] : [];
     });
   const whole = findOwnersOfAllPorts(held);
-  // A mesh may deliver to loopback, so the bind address decides only without a mesh.
+  // If several users listen on all required ports, prefer the one that is not bound to loopback.
+  // This does not apply in a service mesh, because the proxy may forward traffic to a server on
+  // loopback.
   const reached =
     whole.length > 1 && mesh.kind === 'none'
       ? findOwnersOfAllPorts(held.filter(({ local }) => !isLoopback(local.address)))

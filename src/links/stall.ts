@@ -8,10 +8,17 @@ import type { Address, Socket, TcpState } from '../model/socket.ts';
  */
 const STALLED_RETRANSMITS = 3;
 
-/** Two unanswered keepalive probes mean that the peer has not responded for a whole keepalive interval. */
+/**
+ * A connection counts as stalled after this many unanswered TCP keepalive probes. Two of them mean
+ * that the peer has not responded for a whole keepalive interval.
+ */
 const SILENT_PROBES = 2;
 
-/** Why an ESTABLISHED row is stalled, or `null`. */
+/**
+ * Returns why an established TCP connection makes no progress: the peer acknowledges nothing
+ * (`retransmission`), or its receive buffer is full (`zero-window`). Returns `null` if the
+ * connection is not stalled.
+ */
 export function detectStall(row: Socket): StallKind | null {
   if (row.state !== 'established') return null;
   if (row.timer === 'keepalive' && row.unansweredProbes >= SILENT_PROBES) return 'retransmission';
@@ -25,7 +32,7 @@ export function isStalling(row: Socket): boolean {
   return row.state === 'established' && row.retransmits > 0 && detectStall(row) === null;
 }
 
-/** Maps a single socket's TCP state to a link state. */
+/** Simplifies a socket's TCP state to `up`, `stalled`, `connecting` or `closing`. */
 export function getLinkState(row: Socket): LinkState {
   switch (row.state) {
     case 'established':
@@ -41,7 +48,10 @@ export function getLinkState(row: Socket): LinkState {
 
 const WORST_FIRST: readonly LinkState[] = ['closing', 'connecting', 'stalled', 'up'];
 
-/** A link through a proxy has the worse state of its two connections. */
+/**
+ * Returns the less healthy of two states. A connection through a mesh proxy consists of two TCP
+ * connections and works only as well as the worse one.
+ */
 export function pickWorseState(a: LinkState, b: LinkState): LinkState {
   return WORST_FIRST.indexOf(a) <= WORST_FIRST.indexOf(b) ? a : b;
 }
@@ -71,7 +81,10 @@ export function countUnreadBytes({ state, rxQueueBytes }: Socket): number {
 /** A connection counts as receiving if data arrived within this time. */
 export const RECEIVING_WITHIN_MS = 3_000;
 
-/** Returns true if the connection is not stalled and received data recently. Always false without TCP info. */
+/**
+ * Returns true if the connection is not stalled and received data recently. The result is always
+ * false if the kernel's `tcp_info` statistics are unavailable, as with /proc/net/tcp.
+ */
 export function isReceiving(row: Socket, withinMs = RECEIVING_WITHIN_MS): boolean {
   const ageMs = row.state === 'established' ? (row.vitals?.lastHeardMs ?? null) : null;
   return ageMs !== null && ageMs <= withinMs && detectStall(row) === null;

@@ -1,7 +1,10 @@
 import type { FindingCode } from '../model/findings.ts';
 import type { MemberRole } from '../model/vocabulary.ts';
 
-/** A fact whose duration matters. A condition is active for as long as every scan observes it. */
+/**
+ * A string key for a state whose duration is measured across scans, such as `role leader`. The
+ * duration restarts from zero if one scan does not observe the state.
+ */
 export type Condition =
   /** A socket with this four-tuple exists, or is stalled. */
   | `${'socket' | 'stalled'} ${string}`
@@ -9,16 +12,25 @@ export type Condition =
   | `connecting ${string} ${number}`
   | 'server-running'
   | `role ${MemberRole}`
-  /** The member's connections form a quorum. The suffix is `RuleResult.basis`. */
+  /**
+   * The local member's connections form a quorum. The suffix identifies how the member joined, for
+   * example as the leader, so the duration restarts if it rejoins in another way.
+   */
   | `in-quorum ${string}`
-  /** The member list consists of these names. */
+  /**
+   * The suffix lists the names of all members, so the duration is the time since the member list
+   * last changed.
+   */
   | `member-list ${string}`
-  /** The probe of this peer reports a fault of its own server. */
+  /** The quorum-probe sidecar of the named peer reports that the server in its pod has a fault. */
   | `peer-fault ${string}`
   /** These two members cannot reach each other. */
   | `partitioned ${string} ${string}`
   | `ensemble-problem ${string}`
-  /** The detector of a finding matches. The suffix identifies the peer, port or connection. */
+  /**
+   * The symptom of a finding (a diagnosed problem) is present. The suffix identifies the affected
+   * peer, port or connection.
+   */
   | `finding ${FindingCode} ${string}`;
 
 export interface ConditionAge {
@@ -29,10 +41,16 @@ export interface ConditionAge {
 
 export type ConditionAges = ReadonlyMap<Condition, ConditionAge>;
 
-/** The conditions that were active in the previous scan, and the time of the current scan. */
+/**
+ * The data needed to compute how long a state, such as a stalled socket, has lasted: the start
+ * times that earlier scans recorded, and the time of the current scan.
+ */
 export interface ConditionTracker {
   readonly nowMs: number;
-  /** How long a backlog or a missing peer must last before it counts. Zero in a one-shot scan. */
+  /**
+   * How long a symptom, such as unread data or a missing peer, must last before it is treated as a
+   * problem. The value is zero if the sockets are scanned only once.
+   */
   readonly persistMs: number;
   readonly conditions: ConditionAges;
 }
@@ -64,7 +82,10 @@ export function hasLasted(
   );
 }
 
-/** Computes the conditions for the next scan. A condition that is not in `active` starts again from zero. */
+/**
+ * Returns the start time and scan count of each active condition, for use in the next scan.
+ * Conditions that are no longer active are dropped, so their duration restarts if they return.
+ */
 export function updateConditions(
   tracker: ConditionTracker,
   active: readonly Condition[],

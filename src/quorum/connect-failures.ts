@@ -26,24 +26,32 @@ type FailureInput = RuleInput & {
 };
 
 /**
- * Servers back off for up to a minute between attempts. A refused attempt leaves no socket, so two
- * missed intervals are the only evidence that the earlier failure is over.
+ * How long a connection failure is remembered after it was last seen. Servers wait up to a minute
+ * between attempts, so a failure is considered over only after two such intervals have passed
+ * without it. There may be no other evidence, because a refused attempt leaves no socket.
  */
 const RETENTION_MS = 150_000;
 const MAX_FAILURES = 256;
 
-/** Elections and peer restarts close a few connections too, so a handshake failure needs more. */
+/**
+ * The number of recently closed connections with one peer that indicates a failing handshake.
+ * Elections and peer restarts also close connections, but fewer than this.
+ */
 const MIN_CLOSED_CONNECTIONS = 5;
 const MIN_CLOSED_WITH_HEALTHY_PEER = 3;
 const CLOSED_WINDOW_MS = 60_000;
-/** Peers on a JVM can keep connecting to a restarted member's old address for this long. */
+/**
+ * The time that a restarted server gets to rejoin before it is considered stuck. Peers that run on
+ * a JVM cache DNS results, so they can keep connecting to its old address for this long.
+ */
 const REJOIN_MS = 30_000;
 /** A TLS or SASL handshake can take this long on a busy node. */
 const MAX_HANDSHAKE_MS = 5_000;
 
 /**
- * Adds the failures of this scan to the earlier ones that nothing contradicts. The socket table shows a
- * failure only during an attempt, which can be as little as five seconds per minute.
+ * Returns the connection failures that this scan found, plus the earlier ones that still apply.
+ * Failures must be remembered because the socket table shows one only during a connection attempt,
+ * which can be as little as five seconds per minute.
  */
 export function updateConnectFailures(
   previous: readonly ConnectFailure[],
@@ -71,7 +79,8 @@ function findHandshakeFailures(
 ): ConnectFailure[] {
   const { sockets, settings, quorumStatus, peers, history } = input;
   const spec = getRelevantPort(settings.profile, quorumStatus);
-  // A mesh proxy accepts and then closes a connection for any reason, even if the peer is down.
+  // Closed connections do not indicate a failed handshake in a service mesh, because the proxy also
+  // accepts and then closes a connection if the peer is simply down.
   if (sockets.mesh.kind !== 'none' || spec === null) return [];
   const known = new Set(
     retained.filter(({ kind }) => kind === 'handshake').map(({ address }) => address),
@@ -122,7 +131,8 @@ function isStillValid(failure: ConnectFailure, input: FailureInput): boolean {
   if (hasMoved || getPeerReport(observation, peer?.name ?? '')?.role === 'absent') return false;
   const isOut = quorumStatus.inQuorum.kind === 'out';
   if (failure.kind === 'timeout') {
-    // An inbound connection proves nothing, because a firewall can block one direction only.
+    // Look for a successful outbound connection. An inbound connection does not show that the
+    // timeouts are over, because a firewall can block one direction only.
     const hasConnected = input.sockets.links.some(
       (link) => link.direction === 'outbound' && isOpenTo(link, failure),
     );
@@ -164,8 +174,9 @@ function hasOpenLink(
 }
 
 /**
- * Returns a lower bound on the connections with a peer that closed in the last minute. TIME_WAIT rows
- * exist only on the side that closed first, and only netlink reports short-lived connections.
+ * Returns a lower bound on the number of connections with a peer that closed in the last minute.
+ * Both sources are incomplete: a TIME_WAIT socket remains only on the side that closed first, and
+ * connections that open and close between scans are visible only through netlink.
  */
 export function countClosedConnections(
   { table, history }: Pick<FailureInput, 'table' | 'history'>,
@@ -188,7 +199,10 @@ function matchesTarget(
   return remote.address === address && (local.port === port || remote.port === port);
 }
 
-/** Returns the latest report of a peer's probe, or `null` if there is none in a known format. */
+/**
+ * Returns the latest report from the quorum-probe sidecar of the named peer. Returns `null` if that
+ * sidecar did not respond or uses another schema version.
+ */
 export function getPeerReport({ asked }: Observation, name: string): MemberReport | null {
   const response = asked.peers?.answer.answers.get(name);
   return response?.kind === 'answered' && response.report.schema === 'same'

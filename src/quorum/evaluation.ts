@@ -12,24 +12,34 @@ import type { ConfiguredPeer, QuorumStatus } from './quorum-status.ts';
 import type { VoterListDifference } from './server-voters.ts';
 import type { LastStableLinks, TrafficByPeer } from './traffic.ts';
 
-/** One sample of the kernel's counters. */
+/**
+ * The values of the kernel's network counters, such as failed TCP connection attempts, at one point
+ * in time.
+ */
 export interface CounterSample {
   readonly atMs: number;
   readonly counters: Counters;
 }
 
-/** Records that each scan updates and passes on to the next scan. */
+/**
+ * The history of the peers' addresses, heartbeats and traffic. Each scan updates it and passes it
+ * on to the next scan.
+ */
 export interface PeerRecords {
   /** The current and former addresses of the members' DNS names. */
   readonly addressHistory: AddressHistory;
   readonly heartbeats: HeartbeatsByPeer;
-  /** Samples of the last two minutes, oldest first. */
+  /** Samples of the kernel's network counters from the last two minutes, oldest first. */
   readonly counterSamples: readonly CounterSample[];
   readonly traffic: TrafficByPeer;
   readonly lastStableLinks: LastStableLinks;
 }
 
-/** The result of evaluating one scan, together with its input. The report only explains this result. */
+/**
+ * Everything that was concluded from one scan of the pod's sockets, including quorum membership and
+ * readiness, together with the input. The report is built from this object and does not change
+ * these conclusions.
+ */
 export interface Evaluation extends RuleInput, PeerRecords, EnsembleEvaluation {
   /** The members according to the probe's own configuration, even if the server reports other voters. */
   readonly configuredEnsemble: Ensemble;
@@ -45,7 +55,11 @@ export interface Evaluation extends RuleInput, PeerRecords, EnsembleEvaluation {
   readonly missingPods: MissingPodState;
 }
 
-/** The state of the bootstrap rule. After the rule has ended, this process never applies it again. */
+/**
+ * The state of the bootstrap rule, which reports a new member as ready without a quorum so that DNS
+ * publishes its name and its peers can find it. `given` means that the rule is in effect. After
+ * `ended`, this process never applies the rule again.
+ */
 export type Bootstrap =
   | { readonly kind: 'waiting' }
   | { readonly kind: 'given'; readonly sinceMs: number }

@@ -16,9 +16,15 @@ export interface FollowUp {
   readonly rescan: 'soon' | 'later' | 'none';
   /** Peer addresses that belong to no known member. They trigger a new DNS lookup of the members. */
   readonly unknownAddresses: readonly Address[];
-  /** True if a connection appears to end at the local mesh proxy, so that the proxy should be queried. */
+  /**
+   * True if the local mesh proxy accepted an outbound connection but has no visible connection to
+   * the peer. The polling loop should then query the proxy's admin interface for the reason.
+   */
   readonly unattributed: boolean;
-  /** The port of each current link, by link key. The agent counts opened and lost links from this map. */
+  /**
+   * Maps each current peer connection, identified by its addresses and ports, to the server port
+   * that it uses. The sidecar compares this map between scans to count opened and lost connections.
+   */
   readonly links: ReadonlyMap<string, number>;
 }
 
@@ -40,7 +46,10 @@ export function planFollowUp(evaluation: Evaluation): FollowUp {
   };
 }
 
-/** How long after a change of role the sockets are polled faster if the server already reports that it serves. */
+/**
+ * If the local server reports that it is serving but its sockets show no quorum yet, scans run more
+ * often for this long after a change of role. The pod then becomes ready sooner after an election.
+ */
 const REJOIN_WINDOW_MS = 3_000;
 
 function planRescan({

@@ -11,8 +11,9 @@ type HeartbeatInput = Pick<EvaluationInput, 'settings' | 'observation' | 'socket
 export interface HeartbeatState {
   readonly lastReceivedAtMs: number;
   /**
-   * The start of the current series of punctual heartbeats, or null once the heartbeat is established. Silence
-   * counts only for a peer whose heartbeat is established.
+   * The time since which the peer's heartbeats have arrived on schedule. The value becomes null
+   * after enough of them have arrived to prove that the peer sends heartbeats regularly. Only then
+   * is silence treated as a failure.
    */
   readonly steadySinceMs: number | null;
   /** The number of consecutive scans in which the heartbeat was late. */
@@ -23,27 +24,39 @@ export interface HeartbeatState {
 interface ReceiveAge {
   readonly ageMs: number;
   readonly nowMs: number;
-  /** When the probe last resumed after a pause. Earlier silence may be caused by a pause of the whole pod. */
+  /**
+   * When this sidecar process last resumed after a pause. Silence before that time is not blamed on
+   * the peer, because the whole local pod may have been frozen.
+   */
   readonly awakeSinceMs: number;
 }
 
 /**
- * The thresholds are fixed multiples of the heartbeat interval. An adaptive φ-accrual detector (Hayashibara et
- * al., 2004) reports a false failure when an ensemble becomes idle after ten minutes of load. See
- * `test/quorum/accrual.test.ts`.
+ * A peer must send heartbeats on schedule for this many intervals before its silence is treated as
+ * a failure.
+ *
+ * This threshold and the following ones are fixed multiples of the heartbeat interval. An adaptive
+ * φ-accrual detector (Hayashibara et al., 2004) is not used because it reports a false failure when
+ * a cluster becomes idle after ten minutes of load. See `test/quorum/accrual.test.ts`.
  */
 const BEATS_TO_ESTABLISH = 5;
 export const BEATS_UNTIL_LATE = 1.5;
 const BEATS_UNTIL_SILENT = 2.5;
 const MIN_SILENCE_MS = 1_000;
-/** Without other evidence, a link times out after this fraction of the server's own timeout. */
+/**
+ * A silent connection counts as broken after this fraction of the monitored server's own heartbeat
+ * timeout, even if nothing else indicates a failure.
+ */
 const SERVER_TIMEOUT_FRACTION = 0.8;
 /** A scan takes time, so the computed arrival time of data is only this precise. */
 const CLOCK_TOLERANCE_MS = 200;
 
-/** The thresholds derive from the heartbeat settings of the profile or the members file. */
+/**
+ * How long a peer may send nothing before it is reported or considered disconnected. The values are
+ * derived from the monitored system's heartbeat interval and timeout.
+ */
 interface SilenceThresholds {
-  /** A silence of this length raises a finding. */
+  /** A peer that has sent nothing for this long is reported as `silent-peer`. */
   readonly warnAfterMs: number;
   /** After a silence of this length, the link counts as broken without other evidence. */
   readonly timeoutMs: number;
@@ -53,7 +66,8 @@ interface SilenceThresholds {
 
 export function getSilenceThresholds({ everyMs, bearsMs }: Heartbeat): SilenceThresholds {
   const limitMs = SERVER_TIMEOUT_FRACTION * bearsMs;
-  // The timeout of some systems is only slightly longer than two heartbeat intervals.
+  // Cap the warning threshold so that the warning precedes the server's own timeout, which in some
+  // systems is only slightly longer than two heartbeat intervals.
   const warnAfterMs = Math.max(MIN_SILENCE_MS, Math.min(BEATS_UNTIL_SILENT * everyMs, limitMs));
   return { warnAfterMs, timeoutMs: Math.max(warnAfterMs, limitMs), everyMs };
 }
@@ -109,10 +123,16 @@ export function updateHeartbeat(
 /** Heartbeat states by peer address, or a single state under the key `ANY_PEER`. */
 export type HeartbeatsByPeer = ReadonlyMap<Address, HeartbeatState>;
 
-/** Stands for all peers together in systems in which only some pairs of members exchange heartbeats. */
+/**
+ * The map key under which the heartbeats of all peers are tracked together. It is used for systems
+ * in which only some pairs of members exchange heartbeats, so that a single silent peer is normal.
+ */
 const ANY_PEER = '*';
 
-/** Independent evidence that a silent peer is unreachable: it acknowledges no data, or its probe times out. */
+/**
+ * Additional evidence that a peer without heartbeats is unreachable: the peer does not acknowledge
+ * TCP data, or requests to its quorum-probe sidecar time out.
+ */
 type Corroboration = 'unacknowledged' | 'probe-silent';
 
 /** Describes one peer, or all peers together, whose heartbeats have stopped. */
@@ -121,7 +141,10 @@ export interface PeerSilence {
   readonly silentMs: number;
   readonly thresholds: SilenceThresholds;
   readonly corroboration: Corroboration | null;
-  /** True if the links count as broken, because the silence is long enough or is corroborated. */
+  /**
+   * True if the connections to these peers count as broken, because the silence has exceeded the
+   * timeout or other evidence shows that the peer is unreachable.
+   */
   readonly hasTimedOut: boolean;
 }
 
@@ -129,15 +152,17 @@ export interface PeerSilence {
 export function getQuorumHeartbeat({ profile, ensemble }: EvaluationSettings) {
   const port = getQuorumPort(profile);
   if (port === null || port.heartbeat === null) return null;
-  // Only systems with the `hub` rule have a members file that can override the heartbeat settings.
+  // The server configuration file given with `--members-file` can override the default heartbeat
+  // settings. Only systems with the quorum rule `hub` have such settings in that file.
   const given =
     ensemble.kind === 'members' && profile.quorum.kind === 'hub' ? ensemble.heartbeat : undefined;
   return { role: port.role, heartbeat: { ...port.heartbeat, ...given } };
 }
 
 /**
- * Updates the heartbeat state of every peer. The result is empty in a one-shot scan, and if the socket source
- * provides no TCP info.
+ * Updates each peer's heartbeat state from the time at which its sockets last received data. The
+ * result is empty if the sockets are scanned only once, or if the kernel's `tcp_info` statistics
+ * are unavailable.
  */
 export function updateHeartbeats(
   before: HeartbeatsByPeer,

@@ -15,17 +15,32 @@ export interface LinkHistory extends ConditionTracker {
   readonly timedOutPeers: ReadonlySet<Address>;
   /** The links over which a follower is still receiving the leader's state. */
   readonly syncingLinks: ReadonlySet<Link>;
-  /** Peers that have no vote because their own probes report a fault. */
+  /**
+   * The peers whose votes are not counted, because their own sidecars report that their servers are
+   * syncing or not serving.
+   */
   readonly faultyPeers: ReadonlyMap<Address, 'syncing' | 'not-serving'>;
-  /** The role of the quorum port, or null if the system has no quorum. */
+  /**
+   * The name of the port whose connections determine the quorum, such as `quorum` or `peer`. Null
+   * if the system has no quorum.
+   */
   readonly quorumRole: string | null;
-  /** True if a link to another member has worked since the probe started. A one-shot scan assumes this. */
+  /**
+   * True if a connection to another member has worked since the sidecar started. Always true if the
+   * sockets are scanned only once.
+   */
   readonly everLinked: boolean;
 }
 
-/** The evidence that the evaluation steps read. */
+/**
+ * The settings, sockets, member list and history from which the local member's quorum status and
+ * readiness are computed.
+ */
 export interface EvaluationInput {
-  /** `settings.ensemble` holds the server's own member list if `voterSource` is `server`. */
+  /**
+   * The sidecar's settings. If `voterSource` is `server`, the configured member list in
+   * `settings.ensemble` has been replaced with the list that the local server reports.
+   */
   readonly settings: EvaluationSettings;
   readonly voterSource: 'server' | 'configuration';
   readonly observation: Observation;

@@ -17,12 +17,18 @@ const groupLinksByRole = memoizeByObject(({ links }: ServerSockets) =>
   groupBy(links, ({ role }) => role),
 );
 
-/** Returns the links on the ports of one role, including links with unknown addresses. */
+/**
+ * Returns the peer connections on the ports with the given role, such as `election`. Connections
+ * whose remote address is unknown are included.
+ */
 export function getLinksByRole(sockets: ServerSockets, role: string): readonly Link[] {
   return groupLinksByRole(sockets).get(role) ?? [];
 }
 
-/** Lists the sockets of all links, and the mesh proxy's inbound sockets. */
+/**
+ * Lists the sockets of all peer connections, including those on which the mesh proxy accepted
+ * connections from other pods.
+ */
 export function listPeerRows({ links, capturedPeers }: ServerSockets): readonly Socket[] {
   return [...links, ...capturedPeers].flatMap(({ rows }) => rows);
 }
@@ -34,7 +40,10 @@ export const groupRowsByPeer = memoizeByObject(
   (sockets: ServerSockets): RowsByPeer => groupRows(sockets, sockets.links),
 );
 
-/** Groups the peer-facing sockets of one port role by the peer's address. */
+/**
+ * Groups the sockets that lead to other pods by remote address, for the ports with the given role,
+ * such as `election`.
+ */
 export function groupRoleRowsByPeer(sockets: ServerSockets, role: string): RowsByPeer {
   return groupRows(sockets, getLinksByRole(sockets, role));
 }
@@ -44,7 +53,11 @@ export function getPeerFacingRow({ path, rows }: Link): Socket | undefined {
   return path === 'direct' ? rows[0] : rows[1];
 }
 
-/** If a mesh hides the source of a link, the result includes all sockets on the proxy's capture port. */
+/**
+ * Groups the sockets of the given connections by peer address. If a mesh proxy hides the source of
+ * any connection, all inbound sockets of the proxy are added, because only they show the real peer
+ * addresses.
+ */
 function groupRows({ capturedPeers }: ServerSockets, links: readonly Link[]): RowsByPeer {
   // Several links may share the proxy's one tunnel to their peer.
   const byPeer = new Map<Address, Set<Socket>>();
@@ -64,8 +77,9 @@ function groupRows({ capturedPeers }: ServerSockets, links: readonly Link[]): Ro
 }
 
 /**
- * Connection attempts to the same endpoint share one condition, because some servers abandon an attempt after a
- * second and retry from a new source port.
+ * Returns the key under which a socket's age is tracked across scans. All connection attempts to
+ * one address and port share a key, because some servers abandon an attempt after a second and
+ * retry from a new source port.
  */
 const toSocketCondition = memoizeByObject(
   (row: Socket): Condition =>
@@ -81,23 +95,33 @@ export function listSocketConditions(sockets: ServerSockets): Condition[] {
   return [...rows.map(toSocketCondition), ...stalled.map(toStallCondition)];
 }
 
-/** Returns true if a condition key or queue key ends in the four-tuple of a socket that the scan saw. */
+/**
+ * Returns true if a key such as `stalled <four-tuple>` or `unread <four-tuple>` refers to a socket
+ * that exists according to `conditions`.
+ */
 export function isKeyOfPresentSocket(conditions: ConditionAges, key: string): boolean {
   return conditions.has(`socket ${key.slice(key.indexOf(' ') + 1)}`);
 }
 
-/** Returns how long a socket of the current scan has existed. */
+/** Returns when a socket was first seen, and how many consecutive scans have seen it. */
 export function getRowAge(tracker: ConditionTracker, row: Socket): ConditionAge {
   return getConditionAge(tracker, toSocketCondition(row));
 }
 
-/** Returns when the oldest socket first appeared. In a one-shot scan, all sockets predate the DNS lookups. */
+/**
+ * Returns when the oldest of the sockets was first seen. A single scan has no history, so it
+ * returns the earliest possible time. Callers then treat the sockets as older than every DNS
+ * lookup.
+ */
 export function getFirstSeenMs(rows: readonly Socket[], history: LinkHistory): number {
   if (isOneShot(history)) return Number.MIN_SAFE_INTEGER;
   return Math.min(...rows.map((row) => getRowAge(history, row).sinceMs));
 }
 
-/** Whether a row appeared after the last of some others had stalled. */
+/**
+ * Returns true if the socket first appeared after all of the `stalled` sockets had stalled, which
+ * indicates a successful reconnection.
+ */
 export function isNewer(row: Socket, stalled: readonly Socket[], history: LinkHistory): boolean {
   const { sinceMs } = getRowAge(history, row);
   return stalled.every((one) => sinceMs > getStallStartMs(history, one));
@@ -110,15 +134,16 @@ export function getStallStartMs(tracker: ConditionTracker, row: Socket): number 
     : getConditionAge(tracker, toStallCondition(row)).sinceMs;
 }
 
-/** Returns 0 if the link is not stalled. */
+/** Returns how long a peer connection has been stalled, or 0 if it is not stalled. */
 export function getStallDurationMs({ rows }: Link, history: LinkHistory): number {
   const { nowMs } = history;
   return Math.max(0, ...rows.map((row) => nowMs - getStallStartMs(history, row)));
 }
 
 /**
- * A socket counts only after two scans have seen it, which excludes the short connections of health checks and
- * scripts. In a one-shot scan, every socket counts.
+ * Returns true if at least two consecutive scans have seen the socket. This keeps the short
+ * connections of health checks and scripts from being counted as members. If only one scan is run,
+ * the result is always true.
  */
 export function isSeenTwice(row: Socket, history: LinkHistory): boolean {
   return isOneShot(history) || getRowAge(history, row).scans >= 2;
@@ -142,11 +167,17 @@ export function hasHeartbeatTimedOut(
   return role === quorumRole && timedOutPeers.has(peer ?? '');
 }
 
-/** A link is usable if it is up and the server reads from it. A zero window is tolerated for `persistMs`. */
+/**
+ * Returns true if a peer connection can count toward the quorum: it is established, its heartbeats
+ * have not timed out, and the local server reads from it. A full receive buffer at the peer (TCP
+ * zero window) is tolerated for `history.persistMs`.
+ */
 export function isUsable(link: Link, history: LinkHistory): boolean {
   if (!isLinkSeenTwice(link, history) || hasStuckReceiveQueue(link, history)) return false;
   if (hasHeartbeatTimedOut(link, history)) return false;
-  // The leader does not count a syncing follower. The follower itself reports the fault `syncing`.
+  // On the leader, a follower that is still receiving a snapshot does not count as a vote. On the
+  // follower, the same connection stays usable, because the fault `syncing` already keeps that
+  // member unready.
   if (link.direction === 'inbound' && history.syncingLinks.has(link)) return false;
   if (link.state === 'up') return true;
   return link.stall === 'zero-window' && getStallDurationMs(link, history) < history.persistMs;
@@ -158,8 +189,9 @@ export function isPendingConnect({ state, direction }: Link): boolean {
 }
 
 /**
- * Returns true if the SYN had to be retransmitted. A pending connection without a timer comes from a listing that
- * prints no timers, and counts as unanswered too.
+ * Returns true if a connection attempt got no response, so that its SYN was retransmitted. If the
+ * input is `ss` or `netstat` output without timer information, every pending attempt counts as
+ * unanswered.
  */
 export function isConnectUnanswered(link: Link, history: LinkHistory): boolean {
   return (

@@ -15,7 +15,10 @@ export interface Member {
   readonly addresses: readonly Address[];
   readonly observer: boolean;
   readonly self: boolean;
-  /** `null` for a member given by address, and for a name not looked up yet. */
+  /**
+   * The latest DNS result for the member's name. Null if the member is configured by IP address or
+   * its name has not been looked up yet.
+   */
   readonly answer: DnsAnswer | null;
   readonly literal: boolean;
 }
@@ -33,7 +36,8 @@ export function resolveMembers(
   const byName = members.filter(({ name, literal }) => !literal && toPodName(name) === ownLabel);
   const podHas = new Set(podAddresses);
   const byAddress = members.filter(({ addresses }) => addresses.some((one) => podHas.has(one)));
-  // An ensemble that spans two clusters can have pods of the same name, so the address decides between them.
+  // Prefer the member that matches this pod by both name and address, because members in two
+  // Kubernetes clusters can have the same pod name.
   const byBoth = byName.filter((member) => byAddress.includes(member));
   const own = new Set([byBoth, byName, byAddress].find(({ length }) => length > 0));
   return members.map((member) => ({ ...member, self: own.has(member) }));
@@ -102,7 +106,11 @@ export function listNamesToResolve(ensemble: Ensemble): string[] {
     .map(({ name }) => name);
 }
 
-/** The command-line option takes precedence over the members file. By default, a leader serves clients. */
+/**
+ * Returns true if the leader is configured to serve client requests, which is the default. The
+ * command-line option takes precedence over the server configuration file given with
+ * `--members-file`.
+ */
 export function doesLeaderServeClients({
   leaderServes: given,
   ensemble,
@@ -110,12 +118,18 @@ export function doesLeaderServeClients({
   return given ?? (ensemble.kind === 'members' ? ensemble.leaderServes : undefined) ?? true;
 }
 
-/** Returns the ensemble's special quorum definition, or null if it uses a simple majority. */
+/**
+ * Returns the custom quorum definition, which uses either weighted votes or an external tiebreaker
+ * (an oracle). Returns null if a simple majority forms the quorum.
+ */
 export function getQuorumVerifier(ensemble: Ensemble): QuorumVerifier | null {
   return ensemble.kind === 'members' ? (ensemble.verifier ?? null) : null;
 }
 
-/** Returns null if the ensemble size is unknown. */
+/**
+ * Returns the number of voting members, or null if neither a member list nor a cluster size is
+ * configured.
+ */
 export function countVoters(ensemble: Ensemble): number | null {
   if (ensemble.kind === 'size') return ensemble.voters;
   return ensemble.kind === 'unset' ? null : ensemble.members.filter((one) => !one.observer).length;
@@ -125,7 +139,8 @@ export function countVoters(ensemble: Ensemble): number | null {
 export function getMajoritySize({ profile, ensemble }: EvaluationSettings): number | null {
   const size = countVoters(ensemble);
   if (size === null || !needsMajority(profile.quorum)) return null;
-  // With weighted votes or an oracle, the number of voters alone does not decide the quorum.
+  // No fixed number of voters forms a quorum if votes are weighted or an external tiebreaker (an
+  // oracle) is configured.
   return profile.quorum.kind === 'hub' && getQuorumVerifier(ensemble) !== null
     ? null
     : countMajority(size);
@@ -167,7 +182,10 @@ interface AddressOwner {
   readonly leftMs: number | null;
 }
 
-/** Addresses that members' names have had since the agent began, each with the member that had it last. */
+/**
+ * Maps each IP address that a member's DNS name has resolved to since the sidecar started to the
+ * member that had the address most recently.
+ */
 export type AddressHistory = ReadonlyMap<Address, AddressOwner>;
 
 const MAX_FORMER_ADDRESSES = 64;
@@ -193,7 +211,10 @@ export function updateAddressHistory(
   return new Map([...former.slice(-MAX_FORMER_ADDRESSES), ...present]);
 }
 
-/** A member that had an address and has another one now. */
+/**
+ * A member whose DNS name no longer resolves to an earlier IP address, typically because its pod
+ * was replaced.
+ */
 export interface FormerMember {
   readonly member: Member;
   /** The time of the first lookup that no longer returned the old address. */

@@ -9,7 +9,7 @@ const UNKNOWN_REASONS = {
   owner:
     'the listeners and the connections with other members belong to different users: set --server-uid',
   'ensemble-size': 'the ensemble size is unknown: set --members or --ensemble-size',
-  'not-listed': 'the listing omits the sockets that are needed to decide',
+  'not-listed': 'the ss or netstat output omits sockets that this check needs',
   waiting:
     'data is queued on the links to other members, and the listing does not show for how long: run `ss -tano`',
   truncated: 'the socket table exceeds --scan-row-cap, so relevant sockets may be missing',
@@ -57,7 +57,11 @@ export function describeUnknownReason(reason: UnknownReason): string {
  */
 type RoleDetails =
   | { readonly role: 'leader'; readonly votes: number | null; readonly unmatched: number }
-  /** `leader` is null for an observer that follows through a port that the probe does not watch. */
+  /**
+   * A learner is a follower or a non-voting observer, and `leader` is its connection to the leader.
+   * The value is null for an observer that replicates through a port that the sidecar does not
+   * monitor.
+   */
   | { readonly role: 'learner'; readonly leader: Link | null }
   | { readonly role: 'member'; readonly votes: number | null; readonly unmatched: number }
   | { readonly role: 'looking' | 'standalone' | 'absent' | 'unknown' };
@@ -65,14 +69,24 @@ type RoleDetails =
 /** The role and quorum membership that a quorum rule derives from the connections. */
 export type RuleResult = RoleDetails & {
   readonly inQuorum: Membership;
-  /** Identifies the current membership. A different value means that the member has rejoined and must settle again. */
+  /**
+   * Identifies how the member joined the quorum, for example as the leader or through one specific
+   * connection to the leader. If the value changes, the member has rejoined, and the waiting period
+   * before it becomes ready restarts.
+   */
   readonly basis: string;
 };
 
-/** `not-seen` means that the scan did not cover the port's listeners. */
+/**
+ * Whether the local server listens on a port. `not-seen` means that this is unknown because the
+ * socket data is incomplete, as with filtered `ss` output.
+ */
 export type ListenerState = 'open' | 'closed' | 'not-seen';
 
-/** If the scan did not cover the listeners, an inbound connection also proves that the port is open. */
+/**
+ * Returns whether the local server listens on a port. If the socket data omits listening sockets,
+ * an inbound connection also proves that the port is open.
+ */
 export function getListenerState(sockets: ServerSockets, { role, ports }: PortSpec): ListenerState {
   if (isListening(sockets, role)) return 'open';
   const seen = ports.every((port) => coversListener(sockets.coverage, port));
@@ -83,7 +97,10 @@ export function isListening({ listeners, provenRoles }: ServerSockets, role: str
   return provenRoles.has(role) || listeners.some((listener) => listener.role === role);
 }
 
-/** Returns true if the scan covered all connections of these ports, so that a missing connection is meaningful. */
+/**
+ * Returns true if the socket data includes every connection on these ports. If the data was
+ * filtered or truncated, a connection may exist although it is not listed.
+ */
 export function coversAllConnections({ coverage }: ServerSockets, { ports }: PortSpec): boolean {
   return ports.every((port) => coversConnections(coverage, port));
 }
@@ -92,7 +109,10 @@ export function getCoverageGapReason({ coverage }: ServerSockets): UnknownReason
   return coverage.kind === 'truncated' ? 'truncated' : 'not-listed';
 }
 
-/** Changes a result to unknown if it depends on the absence of sockets that the scan did not cover. */
+/**
+ * Changes the quorum result to `unknown` if it was concluded from the absence of a socket, but the
+ * socket data was filtered or truncated and could have omitted that socket.
+ */
 export function markUnknownIfRowsMissing(
   { sockets, settings: { profile }, members }: EvaluationInput,
   result: RuleResult,
@@ -116,7 +136,9 @@ export function markUnknownIfRowsMissing(
     );
     if (!areSeen) return unknown;
   }
-  // In a system without a majority, a positive result also depends on an absence: that of failing links.
+  // "Out of the quorum" is concluded from the absence of working connections. In a system that
+  // needs no majority, "in the cluster" is concluded from the absence of failing ones. Both
+  // conclusions require a complete list of connections.
   const restsOnAbsence = result.inQuorum.kind === 'out' || !needsMajority(profile.quorum);
   return restsOnAbsence && !coversAllConnections(sockets, quorumSpec)
     ? { ...result, inQuorum }

@@ -14,7 +14,7 @@ export interface SiblingPod {
   readonly dns: DnsAnswer | null;
   /** A pod that responds on any port exists, regardless of DNS. */
   readonly isReachable: boolean;
-  /** The value that the pod's probe reports, or `null` if there is no report. */
+  /** Whether the pod is in a quorum according to its own sidecar, or `null` if that is unknown. */
   readonly inQuorum: boolean | null;
 }
 
@@ -29,20 +29,36 @@ export interface MissingPodInput {
 export interface MissingPodState {
   /** The time since which the member has been ready because of its quorum, without interruption. */
   readonly readySinceMs: number | null;
-  /** The missing pods that are not waiting for this member's readiness. */
+  /**
+   * The pods that stayed missing while this member was ready, for example after a scale-down.
+   * Reporting this member as ready would not make the StatefulSet controller create them.
+   */
   readonly ignoredPods: readonly string[];
 }
 
 export const INITIAL_MISSING_POD_STATE: MissingPodState = { readySinceMs: null, ignoredPods: [] };
 
-/** The gate's `minReadySeconds` plus a margin. After this time a ready pod no longer blocks the controller. */
+/**
+ * After a pod has been ready for this long, it no longer keeps the StatefulSet controller from
+ * creating the next pod. The value is the `minReadySeconds` that is set when readiness depends on
+ * the quorum, plus a margin.
+ */
 const AVAILABLE_AFTER_MS = 30_000;
-/** A single NXDOMAIN is not enough, because DNS publishes a new pod with a short delay. */
+/**
+ * How long DNS must return NXDOMAIN for a pod before the pod counts as missing. A single response
+ * is not enough, because DNS publishes a new pod with a short delay.
+ */
 const MIN_NXDOMAIN_DURATION_MS = 2_000;
 const MAX_NXDOMAIN_AGE_MS = 10_000;
-/** How long the rule applies if the other members can form a quorum without this one. */
+/**
+ * How long a member without a quorum is reported as ready so that a missing pod can be created, if
+ * the other existing pods are enough to form a quorum without this member.
+ */
 const SPARE_MEMBER_TIMEOUT_MS = 120_000;
-/** How long the rule applies to a member that has lost its quorum although a majority of the pods exists. */
+/**
+ * How long a member that has lost its quorum is reported as ready so that a missing pod can be
+ * created, if the existing pods form a majority only together with this member.
+ */
 const NEEDED_MEMBER_TIMEOUT_MS = 300_000;
 
 /** Records which pods are missing although this member does not block their creation. */
@@ -63,7 +79,11 @@ export function updateMissingPodState(
   return { readySinceMs, ignoredPods };
 }
 
-/** Returns the missing pod for which a member without a quorum counts as ready, or `null`. */
+/**
+ * Returns the name of a missing pod that the StatefulSet controller may create only after this
+ * member is ready, or `null` if there is none. The caller then reports the member as ready without
+ * a quorum, to avoid a deadlock.
+ */
 export function findAwaitedPod(input: MissingPodInput, state: MissingPodState): string | null {
   const { siblings, majority, nowMs } = input;
   const missing = siblings.flatMap((pod) => {
@@ -71,7 +91,8 @@ export function findAwaitedPod(input: MissingPodInput, state: MissingPodState): 
     return sinceMs === null ? [] : [{ ...pod, sinceMs }];
   });
   const otherVoters = countVoters(siblings) - countVoters(missing);
-  // If the existing pods cannot form a quorum, readiness cannot cost one.
+  // No timeout applies if too few pods exist to form a quorum, because there is then no quorum that
+  // a wrongly ready pod could endanger.
   if (majority !== null && otherVoters + 1 < majority) return missing[0]?.name ?? null;
   const timeoutMs = chooseTimeoutMs(input, majority !== null && otherVoters < majority);
   const ignored = new Set(state.ignoredPods);

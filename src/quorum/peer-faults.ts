@@ -8,7 +8,11 @@ import type { EvaluationInput, LinkHistory } from './input.ts';
 import { groupRoleRowsByPeer } from './links.ts';
 import { getFreshServerStatus } from './server-status.ts';
 
-/** A peer's report lags behind its server, so the brief fault of a normal election must not cost a vote. */
+/**
+ * How long a peer's sidecar must report a fault before that peer's vote is no longer counted.
+ * Reports lag behind the server, so the brief fault during a normal election would otherwise remove
+ * a valid vote.
+ */
 const MIN_FAULT_MS = 3_000;
 
 function listReportedFaults({ asked }: Observation): (readonly [string, ServerFault])[] {
@@ -41,8 +45,9 @@ export function findFaultyPeers(
   const faults = new Map(listReportedFaults(observation));
   const faulty = new Map<Address, 'syncing' | 'not-serving'>();
   if (faults.size === 0 || !('port' in quorum) || !needsMajority(quorum)) return faulty;
-  // A peer that fails its own clients may still vote. Its traffic proves this under the `hub` rule, where only a
-  // follower that is in sync answers heartbeats, or if the local server confirms that the quorum works.
+  // A peer that does not serve its clients may still vote. Incoming data from the peer proves that
+  // it votes in two cases: the system is one in which only synced followers answer heartbeats
+  // (quorum rule `hub`), or the local server confirms that the quorum works.
   const trafficProvesVote =
     quorum.kind === 'hub' || getFreshServerStatus(observation)?.status.state === 'serving';
   const rowsByPeer = groupRoleRowsByPeer(sockets, quorum.port);

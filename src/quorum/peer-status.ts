@@ -33,7 +33,8 @@ export function combineLinkStatus(
   spec: PortSpec,
 ): PeerStatus {
   const { history } = input;
-  // A hung server leaves data unread on one link, while the peer's other links have nothing to read.
+  // If the local server is hung, unread data on one connection marks the whole peer as stalled. The
+  // peer's other connections look healthy only because they carry no data.
   const isBlockedByHang =
     history.isServerHung &&
     (getLinksPerPair(spec)?.usual ?? 1) > 1 &&
@@ -68,7 +69,10 @@ export function combineLinkStatus(
   return links.some(isOpening) ? 'connecting' : 'missing';
 }
 
-/** Computes the status of a peer from its connections to the mesh proxy's inbound capture port. */
+/**
+ * Computes a peer's status from the connections that it has opened to the local mesh proxy. These
+ * sockets show the peer's real address, which the server's own sockets may not.
+ */
 export function getCapturedPeerStatus(peer: CapturedPeer, history: LinkHistory): PeerStatus {
   const established = peer.rows.filter(
     (row) => row.state === 'established' && isSeenTwice(row, history),
@@ -92,12 +96,17 @@ const groupStalledLinksByRole = memoizeByObject(({ links }: ServerSockets) =>
   ),
 );
 
-/** This lower threshold applies if another peer is already stalled, because random loss rarely hits two peers. */
+/**
+ * If the connection to another peer is already stalled, a connection counts as stalled after only
+ * this many retransmissions, because random packet loss rarely affects two peers at once.
+ */
 const EARLY_STALL_RETRANSMITS = 2;
 
 /**
- * Detects the isolation of this member sooner. If members dial each other, they contact one peer after another, so
- * their links stall one by one. A leader contacts all followers at once and does not need this check.
+ * Returns true if a connection has started to retransmit while the connection to another peer is
+ * already stalled. This detects a network partition sooner in systems where all members connect to
+ * each other, because their connections stall one by one. A leader contacts all followers at once
+ * and does not need this check.
  */
 function isAboutToStall(
   { sockets }: EvaluationInput,
@@ -118,7 +127,8 @@ function hasRecovered(
   spec: PortSpec,
   history: LinkHistory,
 ): boolean {
-  // A one-shot scan cannot order events. If a pair normally has one link, a second link must be a reconnection.
+  // A single scan cannot tell which connection is newer. If two members normally share one
+  // connection, a working connection next to a stalled one must be a reconnection.
   const hasReconnected =
     isOneShot(history) &&
     getLinksPerPair(spec)?.usual === 1 &&
@@ -147,7 +157,10 @@ function receivesSinceFailure(working: readonly Socket[], failing: readonly Sock
   return working.some((row) => row.retransmits === 0 && isReceiving(row, withinMs));
 }
 
-/** If members dial each other, a pair needs the minimum number of links in each direction. */
+/**
+ * Returns true if a peer has the minimum number of working connections that the system needs. If
+ * both members of a pair open connections, the minimum applies to each direction.
+ */
 function hasEnoughLinks(input: EvaluationInput, usable: readonly Link[], spec: PortSpec): boolean {
   const minimum = getLinksPerPair(spec)?.least ?? 1;
   if (!dialsBothWays(spec)) return usable.length >= minimum;
@@ -157,8 +170,10 @@ function hasEnoughLinks(input: EvaluationInput, usable: readonly Link[], spec: P
 }
 
 /**
- * Lists the port roles whose inbound links cannot be matched with the outbound links, because a mesh hides their
- * source or because the server dials Service addresses. The outbound links alone decide for these roles.
+ * Lists the ports, by role name, on which a peer's inbound and outbound connections cannot be
+ * paired by address. This happens if a mesh proxy hides the source address or the local server
+ * connects to Service IPs. On these ports, working outbound connections are enough to count a peer
+ * as connected.
  */
 const listRolesWithUnmatchedSources = memoizeByObject(
   ({ sockets, members, hasServiceAddresses }: EvaluationInput): ReadonlySet<string> => {

@@ -9,10 +9,13 @@ import { combineLinkStatus, getCapturedPeerStatus, type PeerStatus } from './pee
 
 /** One peer's links on the quorum port, and their combined status. */
 export interface Peer {
-  /** Null for the single entry that holds all links whose source a mesh hides. */
+  /**
+   * The peer's IP address. All connections whose source address is hidden by a mesh proxy are
+   * collected in one entry whose address is null.
+   */
   readonly address: Link['peer'];
   readonly links: readonly Link[];
-  /** The number of usable links. */
+  /** The number of this peer's connections that work and can count toward the quorum. */
   readonly usable: number;
   readonly status: PeerStatus;
 }
@@ -23,11 +26,17 @@ export interface QuorumPeers {
   readonly clientLinks: readonly Link[];
   /** The number of presumed clients that could be members, because the member list is missing or incomplete. */
   readonly ambiguousCount: number;
-  /** The peers on the mesh proxy's inbound capture port. The sockets do not show which server port they use. */
+  /**
+   * The remote pods that are connected to the local mesh proxy. All of their connections are
+   * redirected to one proxy port, so the sockets do not show which server port they are meant for.
+   */
   readonly captured: readonly (CapturedPeer & { readonly status: PeerStatus })[];
 }
 
-/** The input of a quorum rule. */
+/**
+ * The data from which a quorum rule determines the local member's role and whether it is in a
+ * quorum.
+ */
 export interface RuleInput extends EvaluationInput {
   readonly quorumPeers: QuorumPeers;
 }
@@ -57,16 +66,23 @@ export function countUsableHiddenLinks(peers: readonly Peer[]): number {
   return peers.find(({ address }) => address === null)?.usable ?? 0;
 }
 
-/** Counts the connected voters and observers. Links with a hidden source prove only one peer. */
+/**
+ * Counts the connected voters and observers. Connections whose source address a mesh proxy hides
+ * prove only that at least one peer is connected, because they may all come from the same pod.
+ */
 export function countConnectedPeers(peers: readonly Peer[]): number {
   const named = peers.filter(({ address, status }) => address !== null && status === 'linked');
   return Math.max(named.length, countUsableHiddenLinks(peers) > 0 ? 1 : 0);
 }
 
 /**
- * Separates the links of members from those of clients. If clients share the port, or if the `star` rule applies
- * and all members are known, a link needs a member's address. An address that the local server dials also counts
- * while the members are unknown or a DNS answer may be outdated.
+ * Separates the connections of members from those of clients on the quorum port. This is needed if
+ * clients share the port, or if the system uses the leader-and-followers rule `star` and all
+ * members are known.
+ *
+ * A connection then belongs to a member if its remote address is a member's address. While the
+ * members are unknown or a DNS result may be outdated, an address that the local server connects to
+ * also counts as a member.
  */
 function separateMemberLinks(
   { sockets, settings, members, history, hasServiceAddresses }: EvaluationInput,
@@ -79,7 +95,8 @@ function separateMemberLinks(
     members.every(({ self, addresses }) => self || addresses.length > 0);
   const isShared = spec.alsoUsedBy !== undefined;
   const isFollowed = membersAreKnown && settings.profile.quorum.kind === 'star';
-  // If members dial each other, a peer needs an outbound link, so a client can never count as a member.
+  // No filtering is needed if both members of a pair open connections. A peer then counts only if
+  // the local server also connects to it, which is never true for a client.
   if ((!isShared && !isFollowed) || dialsBothWays(spec))
     return { links, clientLinks: [], ambiguousCount: 0 };
   const lookedUpMs = getOldestLookupMs(members);
@@ -94,7 +111,9 @@ function separateMemberLinks(
   const byMembers = sockets.capturedPeers.flatMap(({ address, rows }) =>
     isMember(address) ? rows.filter(({ state }) => state === 'established') : [],
   );
-  // Behind a mesh, the members' connections to the proxy limit how many hidden links can belong to members.
+  // A mesh proxy hides the source address from the server, but the proxy's own sockets show it.
+  // Attribute only as many anonymous connections to members as the members have opened to the
+  // proxy.
   const hidden = links.filter(({ peer }) => peer === null);
   const hiddenMembers = new Set(hidden.slice(0, byMembers.length));
   const isKnown = (link: Link): boolean =>
@@ -107,7 +126,10 @@ function separateMemberLinks(
   return { links: links.filter(isKnown), clientLinks, ambiguousCount };
 }
 
-/** Returns false if a listing omits the capture port, so that the peers behind the proxy cannot be identified. */
+/**
+ * Returns true if the socket data includes the mesh proxy's inbound sockets, which show the real
+ * peer addresses. Filtered `ss` or `netstat` output may omit them.
+ */
 export function showsCapturePort({ capturedPeers, mesh }: ServerSockets): boolean {
   return capturedPeers.length > 0 || mesh.proxyOwner.kind === 'uid';
 }

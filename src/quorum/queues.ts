@@ -23,10 +23,17 @@ export const getAcceptQueueKey = (port: number): string => `backlog ${port}`;
 /** A queue counts as stuck only if it has not shrunk in this many consecutive scans. */
 const MIN_STUCK_READINGS = 10;
 
-/** A queue may have drained unnoticed between scans that are further apart. Idle scans are 5 s apart. */
+/**
+ * The longest gap between two scans across which a socket queue is assumed not to have drained. In
+ * a longer gap, such as the 5 s between the scans of an idle pod, the queue may have emptied and
+ * refilled unnoticed.
+ */
 const MAX_READING_GAP_MS = 4_000;
 
-/** A one-shot scan ignores a smaller queue, because a single heartbeat may wait briefly on a healthy link. */
+/**
+ * The minimum number of queued bytes that counts as a backlog if the sockets are scanned only once.
+ * Fewer bytes may be a single heartbeat that waits briefly on a healthy connection.
+ */
 export const MIN_BACKLOG_BYTES = 64;
 
 /** Returns the length of every non-empty queue, by queue key. */
@@ -93,9 +100,12 @@ export function hasUndecidedQueue(queues: QueueStates, persistMs: number): boole
 }
 
 /**
- * The server counts as hung if an accept queue is stuck, or if the receive queues of all peers are stuck. A
- * one-shot scan cannot measure durations, so it requires both, and applies only to the `pairwise` rule. Under
- * other rules, a busy leader always has unread data from its followers.
+ * Returns true if the local server appears to be hung, because it has stopped accepting connections
+ * or has stopped reading from all of its peers.
+ *
+ * A single scan cannot measure durations, so it requires both symptoms and applies only to systems
+ * in which all members connect to each other (`pairwise`). In other systems, a busy leader always
+ * has unread data from its followers.
  */
 export function detectHungServer(
   sockets: ServerSockets,

@@ -32,19 +32,34 @@ import { evaluateIsolation, evaluateReachability, type Isolation } from './reach
 import { applyQuorumRule } from './rules/index.ts';
 import { detectServerFault } from './server-status.ts';
 
-/** This member's role and quorum membership after all local evidence has been applied. */
+/**
+ * The local member's role and whether it is in a quorum, based on its connections, its listening
+ * ports and the server's own status.
+ */
 export type QuorumStatus = RuleResult & {
-  /** The membership that the connections alone indicate. */
+  /**
+   * Whether the member is in a quorum according to its TCP connections alone, without regard to the
+   * server's own status.
+   */
   readonly inQuorumByLinks: Membership;
   /** The combined state of the ports that the member needs in order to serve. */
   readonly serving: ListenerState;
-  /** Requests to the peers' probes can reveal a network partition before the server's sockets do. */
+  /**
+   * Whether a network partition isolates this pod, judged by timeouts of requests to the other
+   * members' sidecars. These timeouts can reveal a partition before the server's sockets do.
+   */
   readonly isolation: Isolation;
-  /** A member with a fault is out of the quorum, whatever its connections indicate. */
+  /**
+   * A problem of the local server, such as being hung or still syncing. A member with a fault is
+   * out of the quorum even if its connections look healthy.
+   */
   readonly fault: ServerFault | null;
 };
 
-/** Applies the profile's quorum rule, and then the evidence that can overrule it. */
+/**
+ * Determines the local member's role and whether it is in a quorum. The connections give the
+ * initial result. A closed port, a server fault or a network partition then overrides it.
+ */
 export function evaluateQuorumStatus(input: RuleInput): QuorumStatus {
   const { sockets } = input;
   const result = markUnknownIfTimersMissing(
@@ -66,7 +81,10 @@ export function evaluateQuorumStatus(input: RuleInput): QuorumStatus {
   return { ...result, inQuorum, inQuorumByLinks, serving, isolation, fault };
 }
 
-/** Returns true if the member's ports and connections are in order, so that only its fault keeps it out. */
+/**
+ * Returns true if the member's ports and connections are healthy, and it is out of the quorum only
+ * because its server has a fault, such as still syncing.
+ */
 export function isOutByFaultOnly({
   fault,
   inQuorumByLinks,
@@ -82,8 +100,9 @@ export function isOutByFaultOnly({
 }
 
 /**
- * A pasted listing may lack timers, so queued data can mean either a stall or normal traffic. The result is
- * unknown if the quorum depends on links with queued data.
+ * Changes "in quorum" to `unknown` if the input is `ss` or `netstat` output and the quorum depends
+ * on connections with queued data. Without TCP timer information, queued data can mean either a
+ * stall or normal traffic.
  */
 function markUnknownIfTimersMissing(
   { sockets, quorumPeers, majority, history, settings }: RuleInput,
@@ -105,7 +124,10 @@ function markUnknownIfTimersMissing(
   return mayBeStalled ? { ...result, inQuorum: createUnknownMembership('waiting') } : result;
 }
 
-/** The result is unknown if the quorum depends on peers that could be either members or clients. */
+/**
+ * Changes "out of quorum" to `unknown` if some connections could come from either members or
+ * clients, and counting them as members could produce a quorum.
+ */
 function markUnknownIfPeersAmbiguous(
   { quorumPeers, majority, settings }: RuleInput,
   result: RuleResult,
@@ -146,7 +168,10 @@ function checkServingPorts({ sockets, settings, members, size }: EvaluationInput
 /** A configured peer and the status of its links. */
 export type ConfiguredPeer = Omit<PeerReport, 'vitals'>;
 
-/** Computes the status of every configured peer on the port that matters in this member's role. */
+/**
+ * Computes the connection status of every other member. The status refers to the election port
+ * while the local member is looking for a leader, and to the quorum port otherwise.
+ */
 export function evaluateConfiguredPeers(
   input: RuleInput,
   quorumStatus: QuorumStatus,
@@ -184,7 +209,8 @@ function createStatusReader(
   const usableHidden = hidden.filter((link) => isUsable(link, history)).length;
   const captured = new Map(quorumPeers.captured.map(({ address, status }) => [address, status]));
   const behindProxy = [...captured.values()].filter((status) => status === 'linked').length;
-  // A peer without a link counts as missing only if the scan covered all connections of the port.
+  // A peer without a visible connection counts as missing only if the socket data is complete for
+  // this port. Filtered or truncated data could have omitted the connection.
   const missing: PeerStatus = coversAllConnections(sockets, spec) ? 'missing' : 'unknown';
   const hasAllVotes = input.size !== null && getVotes(quorumStatus) === input.size;
   const hasUnknownSource = links.some(
@@ -201,7 +227,9 @@ function createStatusReader(
     if (observer && quorumStatus.role === 'leader' && mayUseRelay(input, name)) return 'unknown';
     if (input.hasServiceAddresses && hasUnknownSource)
       return hasAllVotes && !observer ? 'linked' : 'unknown';
-    // If members dial each other, a connected peer would have an outbound link with its address.
+    // Fall back to the peer's connections to the mesh proxy. Skip this if both members of a pair
+    // open connections, because a connected peer would already have been found through the outbound
+    // connection.
     const [status] = dialsBothWays(spec) ? [] : addresses.flatMap((one) => captured.get(one) ?? []);
     if (status === undefined) {
       const mayBeHidden = !dialsBothWays(spec) && usableHidden > 0 && !showsCapturePort(sockets);
@@ -209,7 +237,8 @@ function createStatusReader(
     }
     if (status !== 'linked') return status === 'missing' ? missing : status;
     if (usableHidden === 0) return missing;
-    // If the proxy has more peers than the server has links, it is unknown which peer lacks a link.
+    // If more peers are connected to the mesh proxy than the proxy has connections to the server,
+    // some peer is not getting through, and the sockets do not show which one.
     return usableHidden >= behindProxy ? 'linked' : 'unknown';
   };
 }
@@ -232,7 +261,8 @@ export function countMissingVoters(input: RuleInput, quorumStatus: QuorumStatus)
   const spec = getQuorumPort(profile);
   if (spec === null || size === null || !coversAllConnections(sockets, spec)) return 0;
   if (!needsMajority(profile.quorum)) {
-    // Without votes to count, only a member that has no link at all is known to miss peers.
+    // This system has no vote count to compare with the cluster size, so peers are known to be
+    // missing only if the local member has no connection at all.
     const isAlone =
       quorumPeers.ambiguousCount === 0 &&
       quorumPeers.members.every(({ status }) => status === 'missing');
@@ -241,7 +271,8 @@ export function countMissingVoters(input: RuleInput, quorumStatus: QuorumStatus)
   const votes = getVotes(quorumStatus);
   if (votes === null) return 0;
   const named = quorumPeers.members.filter(({ address }) => address !== null);
-  // The leader of a star does not count a follower that it has to dial.
+  // In leader-and-followers systems (quorum rule `star`), a follower to which the leader is still
+  // trying to connect has no vote. Count it as failing instead of missing.
   const isDialled = (link: Link): boolean =>
     profile.quorum.kind === 'star' && isPendingConnect(link) && isLinkSeenTwice(link, history);
   const failing = named.filter(
@@ -250,7 +281,8 @@ export function countMissingVoters(input: RuleInput, quorumStatus: QuorumStatus)
   const byName = named.filter(
     ({ links, status }) => status === 'linked' && !links.some(isDialled),
   ).length;
-  // If members dial each other, the outbound links identify every peer.
+  // Ignore inbound connections whose source a mesh proxy hides if both members of a pair open
+  // connections, because the outbound connections already identify every peer.
   const hidden = dialsBothWays(spec)
     ? 0
     : listPeerLinks(quorumPeers.members.filter(({ address }) => address === null)).length;

@@ -16,10 +16,16 @@ export const EMPTY_PEER_HISTORY: PeerQueryHistory = {
   silentSinceMs: null,
 };
 
-/** The request history of every voting peer, by configured name. */
+/**
+ * The recent responses and timeouts of each voting peer's sidecar, keyed by the configured member
+ * name.
+ */
 export type PeerHistory = ReadonlyMap<string, PeerQueryHistory>;
 
-/** Records the result of a request that was sent at `askedMs`. */
+/**
+ * Updates a peer's timeout count and last response time with the result of a request to its
+ * sidecar. `askedMs` is the time at which the request was sent.
+ */
 export function recordPeerResponse(
   memory: PeerQueryHistory,
   answer: PeerResponse,
@@ -47,15 +53,22 @@ export type Isolation =
   | { readonly kind: 'isolated'; readonly silent: readonly string[]; readonly sinceMs: number }
   | { readonly kind: 'connected' };
 
-/** Timeouts count only for a probe that responded within this time. */
+/**
+ * Timeouts of a peer's sidecar indicate a network partition only if that sidecar responded within
+ * this time. A sidecar that has not responded recently may be absent or blocked by a NetworkPolicy.
+ */
 const ANSWERED_WITHIN_MS = 30_000;
 
-/** A single lost SYN already causes one timeout. */
+/**
+ * The number of consecutive requests to a peer's sidecar that must time out before the peer counts
+ * as unreachable. One is not enough, because a single lost SYN causes a timeout.
+ */
 const MIN_TIMEOUTS = 2;
 
 /**
- * A network partition affects all peers at once. A peer that stopped responding earlier may be a replaced pod,
- * which is queried at its old address until DNS returns the new one.
+ * Peers must stop responding within this time of each other to indicate a network partition, which
+ * affects all of them at once. A peer that stopped responding earlier may be a replaced pod that is
+ * still queried at its old address.
  */
 const SIMULTANEOUS_WITHIN_MS = 5_000;
 
@@ -88,8 +101,8 @@ export function detectIsolation(
 }
 
 /**
- * Checks whether the requests to the peers' probes show that this member is isolated. A follower that still
- * reaches its leader is never isolated.
+ * Checks whether timeouts of requests to the other members' sidecars show that a network partition
+ * isolates this pod. A follower that still reaches its leader is never considered isolated.
  */
 export function evaluateIsolation(input: EvaluationInput, result: RuleResult): Isolation {
   const { observation, settings, members } = input;
@@ -127,12 +140,14 @@ function receivesDespiteTimeouts(
     observation.nowMs - sinceMs,
     Math.max(RECEIVING_WITHIN_MS, lateMs),
   );
-  // An idle link of the `hub` rule carries nothing but heartbeats, so it counts until the next heartbeat is late.
+  // An idle connection between a leader and a follower (quorum rule `hub`) carries only heartbeats,
+  // so it counts as receiving data until the next heartbeat is overdue.
   const withinMs =
     settings.profile.quorum.kind === 'hub' ? Math.max(sinceTimeoutsMs, lateMs) : sinceTimeoutsMs;
   return getLinksByRole(sockets, spec.role).some(({ peer, direction, state, rows: [row] }) => {
     const member = findMemberByAddress(members, peer ?? '');
-    // A hidden or translated address can belong to a silent peer, unless it can also belong to a client.
+    // An address that matches no member may be one of the unresponsive peers behind a mesh proxy or
+    // NAT. Assume that it is, unless the connection could also come from a client.
     const isSilentPeer =
       member === undefined
         ? direction === 'outbound' || spec.alsoUsedBy === undefined
@@ -141,7 +156,9 @@ function receivesDespiteTimeouts(
   });
 }
 
-/** Whether the voters that are not silent could still be a quorum. */
+/**
+ * Returns true if the voters could still form a quorum without the unresponsive peers in `silent`.
+ */
 function hasQuorumWithout(verifier: QuorumVerifier, silent: readonly string[]): boolean {
   if (verifier.kind === 'oracle') return true;
   return isQuorum(
@@ -155,10 +172,16 @@ function isSilent({ lastAnswerMs, timeouts }: PeerQueryHistory, nowMs: number): 
   return nowMs - lastAnswerMs <= ANSWERED_WITHIN_MS;
 }
 
-/** The second retransmission of a SYN occurs 3 s after the first attempt. */
+/**
+ * A peer counts as unreachable after this many SYN retransmissions. The second one occurs 3 s after
+ * the connection attempt began.
+ */
 const UNANSWERED_SYNS = 2;
 
-/** A probe on a busy node may miss one request. Its previous response stays valid for this long. */
+/**
+ * A peer still counts as reachable for this long after its sidecar last responded, because a
+ * sidecar on a busy node may miss one request.
+ */
 const RESPONSE_VALID_MS = 3_000;
 
 /**

@@ -18,7 +18,7 @@ import { getFreshServerStatus } from './server-status.ts';
 
 type ReadinessInput = Omit<Evaluation, keyof ReadinessState | 'connectFailures'>;
 
-/** The state that readiness carries from one scan to the next. */
+/** The state that the readiness evaluation needs from the previous scan. */
 export interface ReadinessState {
   readonly readiness: Readiness;
   readonly bootstrap: Bootstrap;
@@ -35,8 +35,10 @@ type ReadinessResult = Readiness extends infer Kind
   : never;
 
 /**
- * Decides whether clients may be sent to this member. The quorum decides first. The bootstrap and
- * missing-pod rules apply last, so that nothing can deadlock the start of a StatefulSet.
+ * Decides whether the pod is ready. Normally, a member is ready only while it is in a quorum. Two
+ * exceptions prevent a StatefulSet from deadlocking at startup: a member is also ready if DNS would
+ * otherwise not publish its name (the bootstrap rule), or if the controller would otherwise not
+ * create a missing pod (the missing-pod rule).
  */
 export function evaluateReadiness(
   input: ReadinessInput,
@@ -54,7 +56,8 @@ export function evaluateReadiness(
   let result = fromQuorum;
   if (bootstrap.kind === 'given' && portsListen) result = { kind: 'ready', by: 'bootstrap' };
   else if (pod !== null) result = { kind: 'ready', by: 'missing-pod', pod };
-  // The rollout must stop at a pod that risks a split brain, before the controller replaces any original member.
+  // Keep a newly added pod unready if its voter list risks a split brain. This stops the rollout
+  // before the StatefulSet controller replaces any original member.
   if (isUnsafeAddition(input.model.voterLists, settings.podName)) result = { kind: 'out' };
   const isSame = result.kind === before.readiness.kind;
   const sinceMs = isSame ? before.readiness.sinceMs : nowMs;
@@ -79,22 +82,30 @@ function evaluateQuorumReadiness(input: ReadinessInput, before: Readiness): Read
           : 'out',
     };
   }
-  // The settling time restarts whenever the member joins in a different role.
+  // The waiting period before the member becomes ready restarts whenever it rejoins the quorum, for
+  // example in a different role.
   const joined = getConditionAge(history, `in-quorum ${quorumStatus.basis}`);
   if (quorumStatus.serving === 'not-seen') return { kind: 'unknown' };
 
   if (before.kind === 'ready' && getReadinessOverride(before) === null && joined.scans > 1)
     return before;
-  // A response from before the member joined may describe an earlier quorum.
+  // Ignore a server status from before the member joined, because it may describe an earlier
+  // quorum.
   const serves = server?.status.state === 'serving' && server.atMs >= joined.sinceMs;
   if (serves) return { kind: 'ready', by: 'server' };
   const untilMs = joined.sinceMs + settings.settleMs;
   return nowMs >= untilMs ? { kind: 'ready', by: 'settled' } : { kind: 'settling', untilMs };
 }
 
-/** How long this member's own name must have stayed unpublished before waiting counts as a deadlock. */
+/**
+ * How long this pod's own DNS name must fail to resolve before the sidecar assumes a deadlock, in
+ * which DNS publishes only ready pods and the pods need DNS to become ready.
+ */
 const UNPUBLISHED_MS = 30_000;
-/** The maximum time for which the bootstrap rule keeps a member ready. */
+/**
+ * The maximum time for which a new member without a quorum is reported as ready so that DNS
+ * publishes its name.
+ */
 const MAX_BOOTSTRAP_MS = 600_000;
 
 /**
@@ -136,12 +147,18 @@ export function findUnpublishedSelf(
   return identity.kind === 'unknown' || isOwnName(self.name, identity) ? self : null;
 }
 
-/** Returns true if the preconditions of the missing-pod rule hold. */
+/**
+ * Returns true if this member is eligible to be reported as ready without a quorum so that the
+ * StatefulSet controller creates a missing pod. Its server must listen on the peer ports, and its
+ * own DNS name must resolve.
+ */
 function canAwaitPod(
   { settings, sockets, members, quorumStatus }: ReadinessInput,
   { kind }: ReadinessResult,
 ): boolean {
-  // With the bootstrap rule, an unpublished name may belong to a pod that exists but is not ready.
+  // `settings.bootstrap` is meant for Services that publish only ready pods. A name that does not
+  // resolve may then belong to a pod that exists but is not ready, so DNS cannot prove that a pod
+  // is missing.
   if (settings.bootstrap || kind === 'ready' || kind === 'unknown') return false;
   // Some servers open their peer port only after an operator has initialized the cluster, which needs its pods first.
   const peerPorts = listRequiredPorts(settings.profile, members).filter(
@@ -156,7 +173,8 @@ function canAwaitPod(
 
 function toMissingPodInput(input: ReadinessInput, everInQuorum: boolean): MissingPodInput {
   const { settings, observation, sockets, configuredEnsemble: ensemble } = input;
-  // The rule concerns the StatefulSet's pods. The server may omit a missing pod or list it under an old address.
+  // Use the configured member list, because it corresponds to the StatefulSet's pods. The server's
+  // own list may omit a missing pod or contain its old address.
   const members = resolveMembers(
     ensemble,
     observation.names,

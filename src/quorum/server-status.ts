@@ -7,9 +7,15 @@ import { doesLeaderServeClients, findMemberByAddress } from './members.ts';
 import type { ListenerState, RuleResult } from './membership.ts';
 
 const STATUS_VALID_MS = 10_000;
-/** Requests that wait this long without any commit mean that commits have stalled. */
+/**
+ * Commits count as stalled if the local server has had pending client requests for this long
+ * without committing any transaction.
+ */
 const COMMIT_STALL_MS = 4_000;
-/** A server counts as hung after this many consecutive timeouts. A garbage collection can cause fewer. */
+/**
+ * The local server counts as hung after this many consecutive status requests time out. A garbage
+ * collection pause can cause one or two timeouts.
+ */
 const MIN_TIMEOUTS = 3;
 
 /** Returns the local server's latest status, or null if it is not queried or the status is outdated. */

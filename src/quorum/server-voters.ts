@@ -24,7 +24,8 @@ export function applyServerVoters(
   observation: Pick<Observation, 'asked' | 'names' | 'podAddresses'>,
 ): Ensemble {
   const entries = observation.asked.server?.status.members ?? null;
-  // Weights are tied to the configured members, and the server's list does not include them.
+  // Keep the configured members if they have a custom quorum definition such as vote weights,
+  // because the server's member list does not include it.
   if (entries === null || getQuorumVerifier(configured) !== null) return configured;
   const { names } = observation;
   const podAddresses = observation.podAddresses ?? [];
@@ -93,14 +94,18 @@ function createMemberFinder(
   return (hosts) => hosts.map(findByHost).find((member) => member !== undefined);
 }
 
-/** Compares the configured voters with the result of `applyServerVoters`. Returns null if they agree. */
+/**
+ * Compares the voters in the sidecar's configuration with the voters that the local server reports
+ * (`actual`). Returns null if they agree.
+ */
 export function compareVoterLists(
   { ensemble: configured, profile: { quorum } }: EvaluationSettings,
   actual: Ensemble,
 ): VoterListDifference | null {
   if (actual === configured || actual.kind !== 'members' || configured.kind === 'unset')
     return null;
-  // If failovers move the votes between members, only the membership is compared.
+  // In some systems, a failover changes which members vote. For those systems, compare all members
+  // regardless of whether they currently vote.
   const votesMove = quorum.kind === 'pairwise' && quorum.voters === 'moving';
   const listNames = (members: readonly MemberName[]) =>
     new Set(members.filter(({ observer }) => votesMove || !observer).map(({ name }) => name));

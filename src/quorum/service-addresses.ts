@@ -27,9 +27,13 @@ export function listsServiceAddresses(members: readonly Member[], sockets: Serve
 }
 
 /**
- * Handles a member list of pod addresses in a system whose members dial each other. A working outbound link to an
- * unknown address is attributed to a member that has only inbound links. The sockets do not show which Service
- * belongs to which pod, so the number of connected members is exact but their names can be swapped.
+ * Replaces the Service IP of an outbound connection with a member's pod IP, so that both directions
+ * count for the same member. This is needed if the member list contains pod IPs but the servers
+ * connect to each other through one Service per pod.
+ *
+ * Each working outbound connection to an unknown address is paired with a member that has only
+ * inbound connections. The sockets do not show which Service belongs to which pod, so the number of
+ * connected members is exact but their names can be swapped.
  */
 export function attributeServiceLinks(
   sockets: ServerSockets,

@@ -28,13 +28,22 @@ export interface EvaluatorState extends ReadinessState, PeerRecords {
   readonly hadUnmatchedVotes: boolean;
   /** Member addresses from which connections have arrived. */
   readonly confirmedAddresses: ReadonlySet<Address>;
-  /** The server's socket owners. Empty until the owner of the listeners also owns a peer connection. */
+  /**
+   * The users that the local server runs as, such as `uid 1000`. The list is empty until one user
+   * is seen to own both the listening sockets and a peer connection.
+   */
   readonly serverOwners: readonly string[];
-  /** For a server that binds as root: the owners of its connections when it first became ready. */
+  /**
+   * The users that owned the peer connections when the member first became ready. They identify a
+   * server that opens its ports as root and then switches to another user.
+   */
   readonly trustedOwners: readonly string[];
   /** The mesh proxy's socket owner. Null if there is no proxy or its owner is unknown. */
   readonly proxyOwner: string | null;
-  /** True if the mesh proxy has delivered connections from 127.0.0.6. */
+  /**
+   * True if the mesh proxy has forwarded connections from 127.0.0.6, the source address that Istio
+   * uses when it forwards to the pod's IP address.
+   */
   readonly passthrough: boolean;
 }
 
@@ -60,7 +69,10 @@ export const INITIAL_STATE: EvaluatorState = {
   readiness: { kind: 'out', sinceMs: 0 },
 };
 
-/** Computes the state for the next scan. This is the only place that updates the condition tracker. */
+/**
+ * Computes the state for the next scan. This is the only function that records how long each
+ * tracked condition, such as a stalled socket, has lasted.
+ */
 export function buildNextState(
   before: EvaluatorState,
   evaluation: Evaluation,
@@ -98,9 +110,10 @@ export function buildNextState(
 }
 
 /**
- * Returns the state to keep after a scan that still needs confirmation. One scan can miss a socket, so the history
- * of a missing socket is kept until the next scan misses it too. Otherwise the member would have to settle again
- * and the peer's heartbeat would have to be established again.
+ * Returns the state to keep after a scan whose result a second scan must confirm. One read of the
+ * socket table can miss a socket, so a socket's history is kept until the next scan misses it too.
+ * Otherwise, one faulty read would restart both the waiting period before readiness and the
+ * tracking of the peer's heartbeats.
  */
 export function mergeUnconfirmedState(
   before: EvaluatorState,
@@ -149,7 +162,10 @@ function updateTrustedOwners(
   return isFirstReady && owner.kind === 'unproven' && owner.trusted ? [...owner.others] : before;
 }
 
-/** An inbound connection from a member's address confirms that this address is not translated. */
+/**
+ * Records the member addresses from which a connection has arrived. Such a member is not behind
+ * NAT, so a connection from an unknown address should not be attributed to it later.
+ */
 function updateConfirmedAddresses(
   { links }: ServerSockets,
   members: readonly Member[],
@@ -174,7 +190,11 @@ function updateCounterSamples(
   return [...recent, { atMs: nowMs, counters }];
 }
 
-/** Builds the filter that gives priority to the sockets of the server, its mesh proxy and the members. */
+/**
+ * Builds the filter that selects which sockets to keep first if the socket table is too large to
+ * keep in full. It prefers the sockets of the local server and its mesh proxy, and connections with
+ * other members.
+ */
 export function buildRowFilter(
   { ensemble, serverUids }: Pick<EvaluationSettings, 'ensemble' | 'serverUids'>,
   names: DnsAnswers,

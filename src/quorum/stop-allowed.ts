@@ -5,39 +5,61 @@ import { countMajority } from './members.ts';
 
 export interface StopEvidence {
   readonly model: QuorumModel;
-  /** The name of the member that wants to stop, as in the model. */
+  /** The name of the member whose pod is terminating, as it appears in `model.members`. */
   readonly name: string;
   /** The number of voters in the probe's configuration, which can exceed the server's current number. */
   readonly configuredSize: number | null;
-  /** The server's own reason why it must not stop even if a majority remains. */
+  /**
+   * A reason, taken from the local server's status, why stopping it is unsafe even if a majority
+   * remains. Null if there is none.
+   */
   readonly stopRisk: string | null;
   /** How long the member has been out of the quorum, or null if it is not known to be out. */
   readonly outForMs: number | null;
-  /** The other voters that also want to stop. `pod` is the name by which all probes order the requests. */
+  /**
+   * The other voters whose pods are also terminating. All sidecars sort them by `pod`, so they
+   * agree on which member stops first.
+   */
   readonly stopping: readonly {
     readonly name: string;
     readonly pod: string;
     readonly state: StopState;
   }[];
-  /** Voters whose probes responded before and time out now. The leader may not have noticed their loss yet. */
+  /**
+   * The voters whose sidecars responded earlier but now time out. They are treated as lost,
+   * although the leader may not have noticed that yet.
+   */
   readonly unresponsive: readonly string[];
-  /** Voters that rejoined moments ago. A voter in a rejoin loop appears to work for a second at a time. */
+  /**
+   * The voters that rejoined the quorum moments ago. They are not relied on yet, because a voter
+   * that keeps joining and dropping out looks healthy for a second at a time.
+   */
   readonly rejoined: readonly string[];
-  /** The complete rounds of peer requests since the stop was requested. Null if the peers are not queried. */
+  /**
+   * How many times this sidecar has polled all other sidecars since its server was asked to stop.
+   * Null if it does not poll them.
+   */
   readonly rounds: number | null;
 }
 
 /** Whether the server may stop now. `reason` is a clause that can follow "because". */
 export type StopDecision = { readonly kind: 'allowed' | 'held'; readonly reason: string };
 
-/** After this many rounds, every probe has seen which other members want to stop. */
+/**
+ * How many times the other sidecars must be polled before a server may stop. By then, every sidecar
+ * knows which other members are terminating at the same time.
+ */
 const MIN_ROUNDS = 2;
-/** If no quorum has formed in this time, delaying the stop does not help. */
+/**
+ * If no voter works and the local member has been out of the quorum for this long, its server may
+ * stop, because further waiting is unlikely to restore the quorum.
+ */
 const MAX_ELECTION_MS = 60_000;
 
 /**
- * Decides whether the ensemble can spare a member. A stop is held only for a known reason, so it is allowed if the
- * state is unknown. If several members want to stop, the lowest name goes first.
+ * Decides whether the server of a terminating pod may stop now or must wait to preserve the quorum.
+ * The server may stop if the cluster's state is unknown. If several pods terminate at once, the one
+ * whose name sorts first stops first.
  */
 export function decideStop(evidence: StopEvidence): StopDecision {
   const { model, name, configuredSize, stopRisk, outForMs, stopping, rounds } = evidence;
@@ -56,7 +78,8 @@ export function decideStop(evidence: StopEvidence): StopDecision {
   if (model.workingVoters === 0 && outForMs !== null && outForMs >= MAX_ELECTION_MS) {
     return allow(`this member has been out of the quorum for ${Math.round(outForMs / 1000)} s`);
   }
-  if (rounds !== null && rounds < MIN_ROUNDS) return hold('the other members are being asked');
+  if (rounds !== null && rounds < MIN_ROUNDS)
+    return hold('the probe is still checking whether other members are stopping too');
   // If more than a majority wants to stop, the StatefulSet is being deleted or scaled down.
   if (stopping.length + 1 > majority)
     return allow(
@@ -101,7 +124,8 @@ function decideByRemainingVoters(
   ).length;
   if (candidates >= majority)
     return allow(`${candidates} other voters can form a quorum without this member`);
-  if (candidates + 1 < majority) return allow('no quorum can form with this member either');
+  if (candidates + 1 < majority)
+    return allow('too few voters are running to form a quorum, even with this member');
   return hold(`the other voters cannot form a majority of ${majority} without this member${queue}`);
 }
 

@@ -10,9 +10,10 @@ const MIN_TRANSFER_RATIO = 8;
 const MIN_MISSED_HEARTBEATS = 2;
 
 /**
- * Finds the links of the `hub` rule over which a follower is receiving a snapshot. A follower that is in sync answers
- * every heartbeat and proposal. A syncing follower sends only its handshake, while the leader keeps sending. Both ends
- * of the connection can see this pattern in their TCP info.
+ * Finds the connections over which a follower is still receiving a snapshot from the leader. A
+ * synced follower answers every heartbeat and proposal, whereas a syncing follower sends only its
+ * handshake while the leader keeps sending. Both ends can see this pattern in the kernel's
+ * `tcp_info` statistics. The check applies only to systems with the quorum rule `hub`.
  */
 export function findSyncingLinks({
   settings,

@@ -36,17 +36,26 @@ interface PeerTraffic {
   readonly total: TrafficCounters;
   /** The kernel's counters for the current connections, by four-tuple. */
   readonly connections: ReadonlyMap<string, TrafficCounters>;
-  /** Totals of the last minute, oldest first; the first may be a little older. */
+  /**
+   * Snapshots of the cumulative counters from the last minute, oldest first. The first snapshot may
+   * be slightly older than a minute.
+   */
   readonly samples: readonly { readonly atMs: number; readonly total: TrafficCounters }[];
 }
 
-/** The key is the member's name, or the peer's address if no member list is configured. */
+/**
+ * The TCP traffic statistics of each peer, keyed by member name, or by IP address if no member list
+ * is configured.
+ */
 export type TrafficByPeer = ReadonlyMap<string, PeerTraffic>;
 
 const SAMPLE_RETENTION_MS = 60_000;
 const SAMPLE_INTERVAL_MS = 5_000;
 
-/** Limits memory use, because connections can arrive from any number of addresses. */
+/**
+ * The maximum number of peers whose traffic is tracked. The limit bounds memory use, because
+ * connections can arrive from any number of addresses.
+ */
 const MAX_PEERS = 64;
 
 export function getTrafficKey(members: readonly Member[], peer: Address): string {
@@ -104,7 +113,10 @@ function readCountersByPeer({
   return byPeer;
 }
 
-/** Returns null if the kernel does not provide all counters. */
+/**
+ * Reads a socket's byte and segment counters. Returns null if the kernel does not provide all
+ * required counters.
+ */
 function readCounters({ vitals }: Socket): TrafficCounters | null {
   if (vitals === undefined) return null;
   const counters = buildCounters(
@@ -157,7 +169,10 @@ export function measureRecentTraffic(
 /** A link that stays open for this long has completed the application's handshake. */
 const MIN_STABLE_LINK_MS = 1_000;
 
-/** For each member name, the last time that a link older than `MIN_STABLE_LINK_MS` existed. */
+/**
+ * Maps each member's name to the last time that it had a connection that had stayed open long
+ * enough to complete the application's handshake.
+ */
 export type LastStableLinks = ReadonlyMap<string, number>;
 
 export function updateLastStableLinks(

@@ -24,7 +24,7 @@ interface LinkedVoters {
   readonly voters: number;
   /** Addresses of no known member. An address is repeated if several members may share it through NAT. */
   readonly unknownAddresses: readonly Address[];
-  /** The other voters that have no link. */
+  /** The other voters that have no working connection with the local member. */
   readonly missing: readonly Member[];
   /** True if more peers are connected than the ensemble has voters, so that some of them cannot be voters. */
   readonly tooMany: boolean;
@@ -35,7 +35,8 @@ function countLinkedVoters(input: RuleInput, peers: readonly Peer[], spec: PortS
   const { ensemble } = input.settings;
   const linked = dropTransientPeers(input, listLinkedPeers(peers, spec));
   const named = matchVoters(input, linked);
-  // If members dial each other, the outbound links identify every peer.
+  // If both members of a pair open connections, the outbound connections show every peer's address.
+  // Inbound connections with an unknown or hidden source can then be ignored.
   const isEachNamed = dialsBothWays(spec);
   const unknownAddresses = linked
     .filter(({ address }) => !isEachNamed && named.unknownAddresses.has(address))
@@ -60,8 +61,9 @@ function countLinkedVoters(input: RuleInput, peers: readonly Peer[], spec: PortS
 }
 
 /**
- * Counts the voters whose source address a mesh hides. The count is limited by the number of links and by the
- * number of distinct peers on the proxy's capture port.
+ * Counts the voters that connect through a mesh proxy that hides their source address. The count
+ * cannot exceed the number of connections that reach the server, or the number of distinct pods
+ * that are connected to the proxy.
  */
 function countHiddenVoters(
   input: RuleInput,
@@ -81,7 +83,8 @@ function countHiddenVoters(
       ? located.length + countUnlocated(members)
       : countObservers(settings.ensemble);
   const voterLinks = Math.max(0, links - observers);
-  // If the scan did not cover the capture port completely, only the number of links is available.
+  // If the socket data omits some of the mesh proxy's inbound sockets, the distinct pods cannot be
+  // counted, so the number of connections to the server is used alone.
   const isShown = sockets.coverage.kind !== 'truncated' && showsCapturePort(sockets);
   return { voters: isShown ? Math.min(voterLinks, voters) : voterLinks, linked };
 }
@@ -92,8 +95,10 @@ function countUnlocated(members: readonly Member[]): number {
 }
 
 /**
- * Adds identified and hidden voters, and discards a count that exceeds the ensemble size. If non-voters listen on
- * the same port, the peers that do not answer may be the voters, so they reduce the count.
+ * Adds the voters with a known address to those whose address a mesh proxy hides. If the sum
+ * exceeds the configured cluster size, some peers cannot be voters, so the doubtful ones are left
+ * out and `tooMany` is set. Peers that do not answer connection attempts can reduce the count too,
+ * because they may be the real voters.
  */
 function limitToEnsembleSize(
   ensemble: Ensemble,
@@ -167,7 +172,10 @@ interface VoterMatch {
   /** The other voters that no address matched. */
   readonly missing: readonly Member[];
   readonly unknownAddresses: ReadonlySet<Address>;
-  /** True if there are more new addresses than unmatched voters. */
+  /**
+   * True if more unknown addresses have appeared since the last DNS lookup than voters are missing,
+   * so that they cannot all be replaced pods of those voters.
+   */
   readonly tooMany: boolean;
 }
 
@@ -211,7 +219,10 @@ function matchVoters(
   return { voters, linked, missing, unknownAddresses: new Set(left), tooMany };
 }
 
-/** A vote count and its result. `unmatched` counts the votes from addresses of no known member. */
+/**
+ * The number of votes, and whether they form a quorum. `unmatched` is the number of those votes
+ * that come from addresses of no known member.
+ */
 interface Votes {
   readonly votes: number | null;
   readonly unmatched: number;
@@ -270,9 +281,10 @@ export function countVotes(
 }
 
 /**
- * Decides whether the unknown addresses belong to members, as with NAT or dual-stack networking. This is assumed
- * if it was true before, if there are exactly as many unknown addresses as missing voters, or if `needed` missing
- * voters have implausible addresses.
+ * Decides whether connections from unknown addresses come from members, as happens with NAT or
+ * dual-stack networking. This is assumed if an earlier scan assumed it, or if there are exactly as
+ * many unknown addresses as missing voters. It is also assumed if enough missing voters for a
+ * majority (`needed`) resolve to this pod's own address or to another IP family.
  */
 function areAddressesTranslated(
   { sockets, members, hadUnmatchedVotes }: EvaluationInput,

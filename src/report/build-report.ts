@@ -33,7 +33,10 @@ import { runChecks } from './checks.ts';
 import { detectFindings } from './findings/index.ts';
 import { reportObservation } from './observed.ts';
 
-/** Explains an evaluation. Building a report decides nothing about readiness and changes no state. */
+/**
+ * Builds the JSON report for one evaluated scan, including its checks and diagnosed problems.
+ * Readiness has already been decided, and this function changes no state.
+ */
 export function buildReport(evaluation: Evaluation): Report {
   const { observation, settings, sockets, quorumStatus, readiness } = evaluation;
   const findings = detectFindings(evaluation);
@@ -112,7 +115,10 @@ function reportReadiness(
   return { ...report, reason: describeReadiness(report, wallMs) };
 }
 
-/** Returns the primary finding with its remedy, or else the first check that does not pass. */
+/**
+ * Explains in one line why the pod is not ready. The text is the most important diagnosed problem
+ * with its remedy or, if there is none, the reason of a check that did not pass.
+ */
 function explainUnreadiness(checks: readonly Check[], findings: readonly Finding[]): string {
   const finding = formatPrimaryFinding(findings);
   if (finding !== null) return finding;
@@ -126,10 +132,16 @@ function explainUnreadiness(checks: readonly Check[], findings: readonly Finding
     : `${check.name}: ${check.reason}`;
 }
 
-/** Limits the report's size, because another process in the pod can bind any number of addresses. */
+/**
+ * The maximum number of IP addresses that the report lists for the pod or for one port. The limit
+ * bounds the report's size, because another process in the pod can bind any number of addresses.
+ */
 const MAX_ADDRESSES = 16;
 
-/** Every watched port, listening or not. */
+/**
+ * Reports the listener, connection counts and queued bytes of every monitored port, including ports
+ * that are closed.
+ */
 function reportPorts(evaluation: Evaluation): PortReport[] {
   const { table, sockets, settings } = evaluation;
   return settings.profile.ports.flatMap((spec) =>
@@ -168,7 +180,10 @@ function reportListener(listener: Listener): PortReport['listener'] {
 
 const MAX_LINKS = 200;
 
-/** Lists the links on peer ports. Failing links come first, so that the limit does not hide them. */
+/**
+ * Lists the connections with other members. Failing connections come first, so that they are kept
+ * if the list is truncated.
+ */
 function reportLinks({ sockets, members, history }: Evaluation): Report['links'] {
   return sockets.links
     .toSorted((a, b) => Number(a.state === 'up') - Number(b.state === 'up'))
@@ -219,13 +234,18 @@ function countExpectedLinks(
   const others = (size - 1 + countObservers(settings.ensemble)) * perPair.usual;
   if (spec.links.kind !== 'hub') return dialsBothWays(spec) ? 2 * others : others;
   if (rule.kind !== 'hub' || rule.port !== spec.role) return null;
-  // With a relay port, an observer's link can end at any voter.
+  // If observers may replicate from any voter instead of only the leader, the number of connections
+  // of each member is unpredictable.
   if (rule.relayPort !== undefined) return null;
   const byRole: Partial<Record<MemberRole, number>> = { leader: others, learner: 1, standalone: 0 };
   return byRole[quorumStatus.role] ?? null;
 }
 
-/** Behind a mesh, only the proxy's sockets show a stall. Each stalled peer accounts for one hidden link. */
+/**
+ * Counts the stalled connections. If a mesh proxy hides the source of a connection, only the
+ * proxy's own socket shows the stall, so each peer that is stalled at the proxy counts as one such
+ * connection.
+ */
 function countStalledLinks({ quorumPeers }: Evaluation, links: readonly Link[]): number {
   const own = links.filter(({ state }) => state === 'stalled').length;
   const hidden = links.filter((link) => link.peer === null && isOpen(link)).length;

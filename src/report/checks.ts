@@ -26,7 +26,10 @@ interface CheckDefinition {
   readonly run: (evaluation: Evaluation, findings: readonly Finding[]) => Result;
 }
 
-/** Defines one check for each of the profile's port roles, followed by the general checks. */
+/**
+ * Defines the health checks in the report: one for each kind of port that the monitored system
+ * uses, such as `client-port`, followed by the general checks.
+ */
 function defineChecks({ ports, quorum }: Profile): readonly CheckDefinition[] {
   return [
     ...ports.map((spec) => ({
@@ -90,7 +93,8 @@ function checkPeers(evaluation: Evaluation, findings: readonly Finding[]): Resul
       : `${connected} of ${expected} peers are connected`;
   if (connected >= (expected ?? 1)) return ['pass', reason];
   if (inQuorum.kind === 'out') return ['warn', reason];
-  // While there is a quorum, a missing peer becomes a warning only after it has become a finding.
+  // While the quorum holds, a briefly missing peer is not a warning. If it stays missing, the
+  // `peer-missing` finding produces the warning at the top of this function.
   return [connected === 0 ? 'unknown' : 'pass', reason];
 }
 
@@ -113,7 +117,10 @@ const FAULT_REASONS: Readonly<Partial<Record<ServerFault, string>>> = {
   'commits-stalled': 'requests are waiting, but nothing commits',
 };
 
-/** Checks that the local server does its work. The port checks cover a server that does not listen. */
+/**
+ * Checks that the local server is serving and is not hung, syncing or unable to commit. Separate
+ * checks report closed ports.
+ */
 function checkServer({ quorumStatus: { fault }, observation }: Evaluation): Result {
   const failure = fault && FAULT_REASONS[fault];
   if (failure) return ['fail', failure];

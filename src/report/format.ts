@@ -33,12 +33,18 @@ export function formatSentence(clause: string): string {
 
 const MAX_EVIDENCE_ROWS = 8;
 
-/** Formats the first few sockets as lines of evidence and counts the rest. */
+/**
+ * Formats the first few sockets as one line of text each, and adds the number of sockets that were
+ * omitted.
+ */
 export function formatSockets(rows: readonly Socket[]): string[] {
   return formatFirstItems(rows, MAX_EVIDENCE_ROWS, formatSocket);
 }
 
-/** Formats the sockets of links or listeners. Returns the `none` text if there are none. */
+/**
+ * Formats the sockets of the given connections or listeners as lines of evidence for a finding. If
+ * `found` is empty, the result is the fallback text in `none`, if one is given.
+ */
 export function formatEvidence(
   found: readonly { readonly rows: readonly Socket[] }[],
   none: string | null = null,

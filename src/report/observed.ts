@@ -28,7 +28,8 @@ export function reportObservation(
     profile: profile.name,
     profileBy: profileBy ?? null,
     interfaces: [...interfaces],
-    // The agent fills in this field, because it tracks the stop requests.
+    // The long-running sidecar fills in this field later, because only it knows whether the pod is
+    // terminating.
     stopping: null,
     asked: {
       ...(server && { server: reportServerStatus(server.status) }),

@@ -57,7 +57,10 @@ export function markReportStale(report: Report, ageMs: number): Report {
   return { ...report, ...buildUnknownFields(report, error, report.at) };
 }
 
-/** Returns the fields that mark a member as unknown. `error` is `null` during the first scan. */
+/**
+ * Returns the report fields for a member whose state is unknown because no recent scan has
+ * succeeded. `error` is the reason, or `null` if the first scan is still running.
+ */
 function buildUnknownFields(
   seen: Pick<Report, 'quorum' | 'peers' | 'checks'>,
   error: string | null,
@@ -71,7 +74,7 @@ function buildUnknownFields(
     evidence: [reason],
     cause: 'The socket table cannot be read, or the probe gets no CPU time.',
     remedy:
-      "Check that /proc is mounted and readable in the probe's container, and its CPU limit and throttling.",
+      "Check that /proc is mounted and readable in the probe's container, and check whether that container is throttled by its CPU limit.",
   };
   return {
     role: 'unknown',

@@ -14,12 +14,18 @@ import { mergeReports } from './view.ts';
 export interface EnsembleEvaluation extends EnsembleSummary {
   readonly view: EnsembleView;
   readonly timeline: ReportTimeline;
-  /** The working voters that are connected with this member. Null if its role cannot count them. */
+  /**
+   * The number of working voters that are connected to the local member, including itself. Null if
+   * the member cannot count them, for example because a follower connects only to its leader.
+   */
   readonly votes: number | null;
   readonly margin: number | null;
 }
 
-/** Builds the quorum model from the local member's status and the reports of its peers. */
+/**
+ * Determines which members work and how many more may fail, from the local member's status and the
+ * reports of the other members' sidecars.
+ */
 export function evaluateEnsemble(
   input: EvaluationInput,
   status: QuorumStatus,
@@ -34,7 +40,8 @@ export function evaluateEnsemble(
     { answers: results?.answers ?? null, profile, observers: listObserverNames(members, podName) },
   );
   const { model, ensemble, partition } = reportEnsemble(view, profile.quorum, observation, history);
-  // Peers' reports can be stale or wrong, so they alone never take a member out of a quorum that it observes itself.
+  // If the local connections show a quorum but the peers' reports do not, the local result stands,
+  // because those reports can be stale or wrong.
   const isDisputed = report.inQuorum === true && ensemble.verdict === 'broken';
   let { votes } = report.quorum;
   if (votes !== null && size !== null && !isDisputed)
@@ -71,7 +78,10 @@ function toMemberListCondition({ members }: EnsembleView): Condition {
   return `member-list ${members.map(({ name }) => name).join(' ')}`;
 }
 
-/** Describes the local member in the same form as its peers. Its readiness and findings are not decided yet. */
+/**
+ * Builds a report for the local member in the format that the other sidecars send, so that all
+ * members can be compared. `ready` is null because readiness is computed later.
+ */
 function describeLocalMember(
   input: EvaluationInput,
   status: QuorumStatus,

@@ -5,8 +5,9 @@ import type { Reach } from '../../model/vocabulary.ts';
 import { type Condition, type ConditionTracker, hasLasted, isOneShot } from '../conditions.ts';
 
 /**
- * `meet`: the members reach each other. `cut`: both report that the other is unreachable. `cut-by-one`: one
- * reports this, and the other's report is unavailable.
+ * Whether two members can reach each other over the network. `meet` means that they can. `cut`
+ * means that each reports the other as unreachable. `cut-by-one` means that one reports the other
+ * as unreachable, and the other's report is unavailable.
  */
 export type PairReachability = 'meet' | 'cut' | 'cut-by-one' | 'unknown';
 
@@ -17,14 +18,20 @@ export interface MemberPair {
 
 /** Members that cannot reach each other while others reach both of them. */
 export interface PartialPartition {
-  /** The members that reach both ends of the most partitioned pairs. */
+  /**
+   * The members that bridge the partition, because they still reach both members of a disconnected
+   * pair. Only the members that bridge the largest number of pairs are listed.
+   */
   readonly hubs: readonly string[];
   readonly pairs: readonly MemberPair[];
   /** `confirmed` if both ends of every pair report the partition. */
   readonly certainty: 'suspected' | 'confirmed';
 }
 
-/** Above this size, comparing every pair of members in each scan would cost too much. */
+/**
+ * The largest cluster for which the connectivity of every pair of members is checked. The work in
+ * each scan grows quadratically with the number of members.
+ */
 export const MAX_MATRIX_MEMBERS = 64;
 
 export function isUnanswered(reach: Reach): boolean {
@@ -75,8 +82,9 @@ export function combineReachability(a: Reach | 'unasked', b: Reach | 'unasked'):
 }
 
 /**
- * Finds the partitioned pairs of which a third member reaches both ends. An isolated member and a complete
- * partition have no such third member, and other findings cover them.
+ * Detects a partial network partition, in which A and B cannot reach each other but C reaches both.
+ * A fully isolated member and a complete partition have no such member C and are reported
+ * separately.
  */
 export function findPartialPartition(pairs: readonly MemberPair[]): PartialPartition | null {
   const names = [...new Set(pairs.flatMap(({ between }) => between))];
@@ -103,12 +111,22 @@ export function findPartialPartition(pairs: readonly MemberPair[]): PartialParti
   };
 }
 
-/** A partition that both ends report must last for two rounds of peer requests. */
+/**
+ * How long two members must report each other as unreachable before a partition is reported. The
+ * sidecars poll each other twice in this time.
+ */
 const BOTH_ENDS_MS = 2_000;
-/** A partition that only one end reports must last until the others would have noticed a dead or replaced pod. */
+/**
+ * How long to wait before a partition is reported if only one of the two members observes it. If
+ * the other pod is merely dead or replaced, the remaining members notice that within this time.
+ */
 const ONE_END_MS = 10_000;
 
-/** Returns a partial partition that has lasted long enough. A one-shot scan requires that both ends report it. */
+/**
+ * Returns a partial network partition if it has lasted too long to be a transient failure. A single
+ * scan cannot measure durations, so it requires instead that both affected members report the
+ * partition.
+ */
 export function findLastingPartition(
   view: EnsembleView,
   tracker: ConditionTracker,

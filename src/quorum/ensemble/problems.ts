@@ -16,7 +16,10 @@ import { isFailedLink, type MemberState, type QuorumModel } from './quorum-model
 /** A problem of the ensemble, without its start time. */
 export type Problem = Omit<EnsembleProblem, 'since'>;
 
-/** Lists everything that is wrong or unknown, the most serious first. */
+/**
+ * Lists the problems of the whole cluster, such as two leaders, a network partition or a member
+ * whose state is unknown. The most serious problem comes first.
+ */
 export function listProblems(
   view: EnsembleView,
   model: QuorumModel,
@@ -88,7 +91,10 @@ function explainUnknown(probe: ProbeRequestResult | undefined, { asked }: Ensemb
   return asked ? ` (its probe: ${probe})` : ' without --ask peers';
 }
 
-/** Lists the failed links between members that have no problem of their own. */
+/**
+ * Lists the failed connections between members that otherwise work. Connections to a member that is
+ * down are omitted, because that member is already reported.
+ */
 function listFailedLinks({ links }: EnsembleView, { members }: QuorumModel): EnsembleLink[] {
   const joined = new Set(
     members

@@ -17,8 +17,10 @@ export interface MemberState {
   readonly isLeader: boolean;
   readonly state: VoterState;
   /**
-   * Why the member is `out`. `absent`: it does not run or has no link. `not-joined`: it runs but does not work in a
-   * quorum. `disconnected`: it reports a quorum, but its link with the member that counts the votes has failed.
+   * Why the member is out of the quorum, or null if it is not. `absent` means that it is not
+   * running or has no connection. `not-joined` means that it is running but does not work in a
+   * quorum. `disconnected` means that it reports a quorum, but has lost its connection to the
+   * member whose vote count is used (the leader or the local member).
    */
   readonly reason: 'absent' | 'not-joined' | 'disconnected' | null;
 }
@@ -31,7 +33,7 @@ export interface QuorumModel {
   readonly members: readonly MemberState[];
   /** The number of working voters. It includes voters that the leader counts but cannot identify, as behind a mesh. */
   readonly workingVoters: number;
-  /** The number of further voters that may be working. */
+  /** The number of voters whose state is unknown. They are not included in `workingVoters`. */
   readonly unknownVoters: number;
   /** How many more voters may fail. Negative if the quorum is lost, and null if it is unknown. */
   readonly margin: number | null;
@@ -42,7 +44,10 @@ export interface QuorumModel {
   readonly splitBrainRisk: SplitBrainRisk | null;
 }
 
-/** Computes each member's state once. The voter list of the view's local member defines the majority. */
+/**
+ * Computes the state of each member and the number of failures that the quorum can still tolerate.
+ * The majority is based on the local member's list of voters.
+ */
 export function buildQuorumModel(view: EnsembleView, rule: QuorumRule): QuorumModel {
   const { size, majority } = view.quorum;
   const links = view.links.filter(({ role }) => 'port' in rule && role === rule.port);
@@ -61,7 +66,8 @@ export function buildQuorumModel(view: EnsembleView, rule: QuorumRule): QuorumMo
   );
   const counts = { size, members, workingVoters, unreachablePairs };
   const voterLists = listVoterLists(view, rule);
-  // A partial partition uses up the margin, but it does not end a quorum that is still working.
+  // Voters that cannot reach each other reduce the number of tolerable failures. That number stays
+  // at zero or above while a majority still works, because the quorum is not lost yet.
   const effectiveVoters = Math.max(
     countRemainingVoters(counts, new Set()),
     Math.min(workingVoters, majority ?? 0),
@@ -101,13 +107,17 @@ export function reportsQuorum({ report }: EnsembleMember): boolean {
   return report?.inQuorum === true && report.verdict !== 'unknown' && report.fault === null;
 }
 
-/** Finds the member whose vote count is used: the local member if it counts votes, or else the only leader. */
+/**
+ * Selects the member whose count of connected voters is trusted. This is the local member if its
+ * role lets it count voters, and otherwise the leader, provided that there is exactly one.
+ */
 function findVoteCounter({
   members,
   leaders,
   quorum: { size },
 }: EnsembleView): EnsembleMember | undefined {
-  // During a resize, the count of a member with another voter list refers to other voters.
+  // Ignore members that report a different cluster size, as happens during a resize, because they
+  // count a different set of voters.
   const counting = members.filter(
     (member) =>
       reportsQuorum(member) && member.report?.votes !== null && member.report?.size === size,
@@ -219,7 +229,8 @@ function countRemainingVoters(
   removed: ReadonlySet<string>,
 ): number {
   const working = listWorkingVoters(members);
-  // A removed voter of unknown state may be one of those that are counted but not identified.
+  // The leader can count voters without knowing their names, for example behind a mesh proxy. To be
+  // safe, assume that each stopped voter whose state is unknown was one of those.
   const unidentified = Math.max(
     0,
     workingVoters - working.size - countRemovedVoters(members, removed, 'unknown'),
@@ -227,7 +238,9 @@ function countRemainingVoters(
   const removedWorking = countRemovedVoters(members, removed, 'working');
   let connected = working.size - removedWorking + unidentified;
   let pairs = unreachablePairs.filter((pair) => !pair.some((name) => removed.has(name)));
-  // Finding the largest clique is NP-hard. Dropping the worst-connected voter repeatedly errs on the safe side.
+  // Finding the largest group of voters that all reach each other is NP-hard. As an approximation,
+  // drop the voter with the most unreachable peers until no unreachable pair remains. The result
+  // can be too low but never too high.
   while (pairs.length > 0) {
     const [worst] = findMostFrequent(pairs.flat());
     pairs = pairs.filter(([a, b]) => a !== worst && b !== worst);
@@ -237,8 +250,9 @@ function countRemainingVoters(
 }
 
 /**
- * Under the `hub` rule, each server counts votes against its own configuration file. Other systems replicate their
- * membership, so a list that differs there is merely outdated.
+ * Returns each member's list of voters, so that the lists can be checked for a split-brain risk.
+ * The risk exists only in systems where each server counts votes against its own configuration file
+ * (quorum rule `hub`). Other systems replicate their membership, so the result is empty for them.
  */
 function listVoterLists({ members }: EnsembleView, rule: QuorumRule): VoterList[] {
   if (rule.kind !== 'hub') return [];

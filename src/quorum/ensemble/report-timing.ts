@@ -34,7 +34,10 @@ export function updateReportTimings(
   return sights;
 }
 
-/** Relates the peers' reports to changes of the local member. All times come from the local monotonic clock. */
+/**
+ * The timestamps needed to tell whether a peer's report was created before or after the local
+ * member's role or member list changed. All times come from the local monotonic clock.
+ */
 export interface ReportTimeline {
   readonly roleSinceMs: number;
   /** When the local member list last changed. */

@@ -30,8 +30,10 @@ export function findSplitBrainRisk(lists: readonly VoterList[]): SplitBrainRisk 
 }
 
 /**
- * Returns true if `member` was added in a step that risks a split brain: another member still has a subset of its
- * voter list that omits it and that allows a disjoint majority. This is never true for the original members.
+ * Returns true if `member` was added by a scale-up that risks a split brain. For example, after
+ * scaling from {a, b, c} to {a, b, c, d, e}, a and b are a majority of the old list while c, d and
+ * e are a majority of the new one. The result is then true for d and e as long as any member still
+ * has the old list. It is never true for the original members.
  */
 export function isUnsafeAddition(lists: readonly VoterList[], member: string): boolean {
   const own = lists.find((list) => list.member === member)?.voters ?? [];

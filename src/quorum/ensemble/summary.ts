@@ -7,7 +7,10 @@ import { buildQuorumModel, type QuorumModel, reportsQuorum } from './quorum-mode
 
 const MAX_PROBLEMS = 32;
 
-/** Without a quorum, failed links and low counts are only consequences, so just these problems are reported. */
+/**
+ * The kinds of problem that are still reported after the quorum is lost. Other kinds, such as a
+ * failed connection between two members, are then only consequences of the outage.
+ */
 const PROBLEMS_WITHOUT_QUORUM: ReadonlySet<Problem['kind']> = new Set([
   'cut',
   'absent',
@@ -22,7 +25,10 @@ export interface EnsembleSummary {
   readonly partition: PartialPartition | null;
 }
 
-/** Builds the quorum model and summarizes it for a report whose ISO 8601 time is `at`. */
+/**
+ * Summarizes the health of the whole cluster: how many voters work, how many more may fail, and
+ * which problems exist. `at` is the time of the scan in ISO 8601 format.
+ */
 export function reportEnsemble(
   view: EnsembleView,
   rule: QuorumRule,
@@ -60,7 +66,10 @@ export function toProblemCondition({ text }: Problem): Condition {
   return `ensemble-problem ${text}`;
 }
 
-/** Creates the summary for a probe that cannot read its own sockets. */
+/**
+ * Creates a cluster summary with the verdict `unknown`, for use when the sidecar cannot read its
+ * pod's socket table.
+ */
 export function createUnknownEnsemble(size: number | null): EnsembleReport {
   const summary = 'The state of the ensemble is not known: this probe cannot see its own member';
   return {

@@ -16,19 +16,28 @@ import type { Address } from '../../model/socket.ts';
 import { createNameResolver, type NameResolver } from './name-resolver.ts';
 import { isUnanswered, MAX_MATRIX_MEMBERS } from './partition.ts';
 
-/** A report whose ensemble summary may not have been computed yet. */
+/**
+ * The local sidecar's report. The cluster-wide summary (`ensemble`) is optional because it is
+ * computed from the other fields.
+ */
 export type LocalReport = Omit<Report, 'ensemble'> & Partial<Pick<Report, 'ensemble'>>;
 
 export interface EnsembleEvidence {
   readonly own: LocalReport;
-  /** The responses of the peers' probes, by the names in the local report. Null if the peers are not queried. */
+  /**
+   * The responses of the other members' sidecars, keyed by the member names that the local report
+   * uses. Null if those sidecars are not queried.
+   */
   readonly answers: ReadonlyMap<string, PeerResponse> | null;
   readonly profile: Pick<Profile, 'ports' | 'quorum'>;
   /** The members without a vote, by the names in the local report. */
   readonly observers: ReadonlySet<string>;
 }
 
-/** The member from whose perspective a view is built. */
+/**
+ * The member whose own report and member list are the starting point when the reports of all
+ * members are merged.
+ */
 interface LocalMember {
   readonly name: string;
   readonly at: string;
@@ -60,7 +69,10 @@ export function toMemberReport(report: LocalReport): MemberReport {
   };
 }
 
-/** Merges a published report with the reports of its peers. */
+/**
+ * Builds a view of the whole cluster by merging one member's report with the reports of the other
+ * members' sidecars.
+ */
 export function buildEnsembleView({ own, ...evidence }: EnsembleEvidence): EnsembleView {
   return mergeReports(
     {
@@ -152,7 +164,10 @@ export function mergeReports(
   };
 }
 
-/** A hung leader, or a leader in a report of another schema version, counts only if there is no other leader. */
+/**
+ * Lists the members that report themselves as the leader. A hung leader, or one whose report has
+ * another schema version, is listed only if there is no other leader.
+ */
 function listLeaders(members: readonly EnsembleMember[]): string[] {
   const leading = members.filter(({ report }) => report?.role === 'leader');
   const certain = leading.filter(
@@ -185,7 +200,11 @@ function summarizeReport(
   };
 }
 
-/** A peer's status accounts for all of its links and for their heartbeats, so it outranks a single link's state. */
+/**
+ * The peer statuses that mark the connection to that peer as failing, even if one of its sockets
+ * looks healthy. The status takes precedence because it reflects all sockets and heartbeats of the
+ * peer.
+ */
 const LINK_STATE_BY_PEER_STATUS: Partial<Record<PeerReport['status'], ObservedLinkState>> = {
   stalled: 'troubled',
   connecting: 'troubled',
@@ -205,7 +224,8 @@ function createLinkObserver(
     const index = indexes.get(from);
     if (index === undefined || index.report.verdict === 'unknown') return 'unknown';
     const { report, links, statuses } = index;
-    // While a member is looking for a leader, its peer statuses describe the election port.
+    // Ignore the peer statuses of a member that is looking for a leader, because they then describe
+    // its election connections instead of its quorum connections.
     const hasStatus = 'port' in rule && role === rule.port && report.role !== 'looking';
     const status = hasStatus ? statuses.get(to) : undefined;
     const byStatus = LINK_STATE_BY_PEER_STATUS[status ?? 'unknown'];
@@ -243,8 +263,10 @@ function indexReport(report: MemberReport, resolveName: NameResolver) {
 }
 
 /**
- * `hub` links are needed only with the leader. `pairwise` links are needed between all members, but a link that may
- * be closed when idle is needed only during an election.
+ * Returns whether two members must be connected on a port. On a leader-to-follower port (`hub`),
+ * they must be connected only if one of them is the leader. On an all-to-all port (`pairwise`),
+ * they must always be connected, except that a connection that may be closed while idle is required
+ * only during an election.
  */
 function getLinkNeed(
   { links, mayBeIdleCut }: PortSpec,
@@ -302,13 +324,17 @@ function findListMismatches(
   });
 }
 
-/** Lists the reachability that each member reports. The list is empty unless some member is unreachable. */
+/**
+ * Lists whether each member can reach each other member, according to its own report. The list is
+ * empty if no member reports an unreachable peer.
+ */
 function listReachability(reports: Reports, resolveName: NameResolver): MemberReach[] {
   const hasFailure = [...reports.values()].some(({ peers }) =>
     peers.entries.some(({ reach }) => reach !== null && isUnanswered(reach)),
   );
   if (!hasFailure) return [];
-  // A report of another schema version is never the basis of a finding.
+  // Skip reports with another schema version, because a misread field could cause a false report of
+  // a network partition.
   const reported = [...reports].flatMap(([from, { schema, peers }]) =>
     schema === 'other'
       ? []
@@ -320,7 +346,11 @@ function listReachability(reports: Reports, resolveName: NameResolver): MemberRe
   );
 }
 
-/** If reports disagree about a member's address, its pod was replaced and some of them are testing the old address. */
+/**
+ * Finds the members for which the reports give different IP addresses. Such a member's pod was
+ * replaced and some sidecars still use its old address, so their failures do not indicate a network
+ * partition.
+ */
 function findMovedMembers(
   reported: readonly { readonly to: string; readonly entry: MemberPeer }[],
 ): ReadonlySet<string> {

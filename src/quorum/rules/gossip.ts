@@ -3,12 +3,16 @@ import { IN_QUORUM, OUT_OF_QUORUM, type RuleResult } from '../membership.ts';
 import { countConnectedPeers, listPeerLinks, type RuleInput } from '../peers.ts';
 
 /**
- * The `gossip` rule needs no majority. A member is out only if it has links and none of them works. A member without
- * links is the first to start or the last to stop. A member that has never had a working link also counts as the
- * first to start, because it may be dialing outdated addresses.
+ * Decides whether the local member is part of a gossip-based cluster, which needs no majority. The
+ * member is out only if it has connections or connection attempts and none of them works.
+ *
+ * A member without any connection is assumed to be the first to start or the last to stop. A member
+ * that has never had a working connection also counts as the first to start, because it may be
+ * connecting to outdated addresses.
  */
 export function applyGossipRule({ sockets, history, quorumPeers }: RuleInput): RuleResult {
-  // A pasted listing may lack timers, so the socket state alone must show a failing connection attempt.
+  // The output of `ss` or `netstat` may lack retransmission counts. For such input, any outbound
+  // connection that is not established counts as a failing attempt.
   const isListing = sockets.coverage.kind === 'listing';
   // A connection attempt may end before the second scan, so one retransmitted SYN is enough to count it.
   const hasLinks = listPeerLinks(quorumPeers.members).some(

@@ -22,8 +22,9 @@ import { getFreshServerStatus } from '../server-status.ts';
 import { countVotes } from '../votes.ts';
 
 /**
- * Under the `hub` rule, only the leader listens on the quorum port, and the other members connect to it. Every
- * running member listens on the election port and the client port.
+ * Determines the local member's role and quorum membership in a system where only the leader
+ * listens on the quorum port and the other members connect to it (quorum rule `hub`). Every running
+ * member listens on the election port and the client port.
  */
 export function applyHubRule(
   input: RuleInput,
@@ -49,7 +50,8 @@ export function applyHubRule(
     return { role: 'learner', inQuorum, basis: `learner ${leader.key}`, leader };
   }
   if (isListening(sockets, rule.election)) {
-    // A serving observer without a link to the leader must use a relay port that the probe was not told about.
+    // If the server reports that it is an observer but has no connection to the leader, it must be
+    // replicating from a follower, on a port that the sidecar is not configured to monitor.
     const isRelayed =
       rule.relayPort === undefined &&
       outbound.length === 0 &&
@@ -64,13 +66,19 @@ export function applyHubRule(
   return { role: 'unknown', inQuorum, basis: 'none' };
 }
 
-/** Decides whether a leader has a quorum in an ensemble with weighted votes or an oracle. */
+/**
+ * Decides whether the local leader has a quorum if the cluster uses weighted votes or an external
+ * tiebreaker (an oracle) instead of a simple majority.
+ */
 function applyVerifier(input: RuleInput, verifier: QuorumVerifier, votes: number): Membership {
   if (verifier.kind === 'weights') return applyWeights(input, verifier);
   return votes >= 2 ? IN_QUORUM : createUnknownMembership('oracle');
 }
 
-/** Weights belong to named members, so the result can be unknown if a connection cannot be attributed to one. */
+/**
+ * Decides whether the weighted votes of the leader and its connected followers form a quorum. The
+ * result can be unknown if a connection matches no member, because its weight is then unknown.
+ */
 function applyWeights({ members, quorumPeers }: RuleInput, weights: VoteWeights): Membership {
   const self = members.find((member) => member.self);
   const linked = quorumPeers.members

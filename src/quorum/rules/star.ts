@@ -24,14 +24,21 @@ import { countVotes, replaceVoteCount } from '../votes.ts';
 
 type StarRule = Extract<QuorumRule, { kind: 'star' }>;
 
-/** Leaders and followers share one basis, so that a change of leader does not restart the settling time. */
+/**
+ * Identifies how the member joined the quorum. A change of this value restarts the waiting period
+ * before readiness, so leaders and followers use the same value and stay ready when the leader
+ * changes.
+ */
 const BASIS = 'star';
 
-/** A replication link receives data many times within this period. */
+/**
+ * A connection counts as idle if it has received no data for this long. An active replication
+ * connection receives data many times within this period.
+ */
 const IDLE_AFTER_MS = 10_000;
 
 interface StarLinks {
-  /** All links with members that two scans have seen. */
+  /** The connections with other members that have existed for at least two consecutive scans. */
   readonly links: readonly Link[];
   /** Peers that have not answered a connection attempt. */
   readonly unansweredPeers: ReadonlySet<Link['peer']>;
@@ -42,8 +49,9 @@ interface StarLinks {
 }
 
 /**
- * Under the `star` rule, every voter listens on the same port, and most links connect the leader with a follower.
- * The profile states which side opens these links, so their direction indicates this member's role.
+ * Determines the local member's role and quorum membership in a system where every voter listens on
+ * the same port and most connections join the leader with a follower (quorum rule `star`).
+ * `rule.dials` states which side opens these connections, so their direction indicates the role.
  */
 export function applyStarRule(input: RuleInput, rule: StarRule): RuleResult {
   const links = listPeerLinks(input.quorumPeers.members).filter((link) =>
@@ -69,7 +77,11 @@ export function applyStarRule(input: RuleInput, rule: StarRule): RuleResult {
     : result;
 }
 
-/** If the server names its leader, the links with that peer decide. Returns null if no such link is visible. */
+/**
+ * Determines whether this follower is in the quorum from its connections to the leader that the
+ * local server reports. Returns null if the server reports no leader or no active connection to
+ * that leader is visible.
+ */
 function followReportedLeader({ observation, quorumPeers, history }: RuleInput): RuleResult | null {
   const addresses = listReportedLeaderAddresses(observation);
   const peer = quorumPeers.members.find(({ address }) => addresses.includes(address ?? ''));
@@ -114,7 +126,8 @@ function evaluateLeader(
     ({ address }) => following.has(address) && !unansweredPeers.has(address),
   );
   const count = countVotes(input, followers, getPortSpec(settings.profile, rule.port), 1);
-  // This limit also excludes the unreachable peers if a mesh hides the source of the inbound links.
+  // Subtract the unreachable peers from the maximum number of votes. If a mesh proxy hides source
+  // addresses, their leftover inbound connections would otherwise still be counted.
   const maxVotes = size === null ? Number.POSITIVE_INFINITY : size - unansweredPeers.size;
   const votes = count.votes === null ? null : Math.min(count.votes, maxVotes);
   const result = replaceVoteCount(count, votes, majority);
@@ -139,7 +152,8 @@ function evaluateFollower(
   );
   const isWorking = (link: Link): boolean =>
     linked.has(link.peer) && isUsable(link, history) && !isIdle(link);
-  // The most likely leader is the peer with the largest surplus of links in the leader's direction.
+  // For each peer, subtract the connections whose direction suggests a follower from those whose
+  // direction suggests a leader. The peer with the highest result is most likely the leader.
   const leaders = groupBy(withLeader, ({ peer }) => peer);
   const followers = groupBy(withFollowers, ({ peer }) => peer);
   const countSurplus = ({ peer }: Link): number =>
@@ -161,7 +175,11 @@ function evaluateFollower(
   return { role: 'learner', inQuorum, basis: BASIS, leader };
 }
 
-/** A follower may briefly retry its previous leader, so only attempts that last longer than `persistMs` count. */
+/**
+ * Returns true if a connection attempt has been pending for longer than `history.persistMs`, which
+ * indicates an election. Shorter attempts are ignored because a follower may briefly retry its
+ * previous leader.
+ */
 function keepsDialing(links: readonly Link[], history: LinkHistory): boolean {
   return links
     .filter(isPendingConnect)
@@ -177,7 +195,10 @@ function dropIdleLinks(links: readonly Link[]): readonly Link[] {
   return links.some(isActive) ? links.filter((link) => !isIdle(link)) : links;
 }
 
-/** Returns null if the socket source provides no TCP info. */
+/**
+ * Returns the time since the connection last received data, or null if the kernel's `tcp_info`
+ * statistics are unavailable.
+ */
 function getIdleMs({ rows }: Link): number | null {
   const ages = rows.flatMap(({ vitals }) => vitals?.lastHeardMs ?? []);
   return ages.length === 0 ? null : Math.min(...ages);

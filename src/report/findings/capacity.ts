@@ -41,7 +41,10 @@ function detectAcceptQueueBacklog(evaluation: Evaluation): FindingDraft | null {
 /** A server that has sent data to a peer within this time is still running. */
 const RECENT_SEND_MS = 3_000;
 
-/** Without free descriptors, accept(2) fails with EMFILE while existing connections keep working. */
+/**
+ * Detects a server that has probably run out of file descriptors. In that state, accept(2) fails
+ * with EMFILE, so new connections queue up while existing connections keep working.
+ */
 function detectExhaustedDescriptors(evaluation: Evaluation): FindingDraft | null {
   const { sockets, history, quorumStatus } = evaluation;
   const listeners = listStuckListeners(evaluation).filter(({ port }) =>
@@ -64,15 +67,22 @@ function detectExhaustedDescriptors(evaluation: Evaluation): FindingDraft | null
   };
 }
 
-/** Some servers listen early but accept clients only after they have joined their cluster. */
+/**
+ * Returns true if the local server is past the startup phase in which waiting connections are
+ * normal. Some servers listen early but accept clients only after they have joined their cluster.
+ */
 function hasStartedAccepting({ settings, table }: Evaluation, port: number): boolean {
-  // Under the `hub` rule, a working quorum connection proves that the server has joined.
+  // The caller also requires a working quorum connection. In systems where only the leader listens
+  // on the quorum port (`hub`), that connection proves that the server has joined.
   if (settings.profile.quorum.kind === 'hub') return true;
   // A connection has no owner until the server accepts it.
   return [...(table.ports.get(port)?.inboundByUid.keys() ?? [])].some((uid) => uid >= 0);
 }
 
-/** A new socket reports its own age as the time since the last send, so it proves nothing. */
+/**
+ * Returns true if the local server recently sent data on the socket. New sockets are excluded,
+ * because the kernel reports their creation time as the time of the last send.
+ */
 function isSendingOnOldSocket(history: ConditionTracker, row: Socket): boolean {
   const lastSentMs = row.vitals?.lastSentMs ?? Number.POSITIVE_INFINITY;
   return (
@@ -98,7 +108,10 @@ function detectUnreadBytes(evaluation: Evaluation): FindingDraft | null {
   };
 }
 
-/** The kernel also lists the few connections that the server is about to reject. */
+/**
+ * A client can appear to exceed the server's connection limit by this many connections, because the
+ * kernel also lists those that the server is about to reject.
+ */
 const MAX_REJECTED_CONNECTIONS = 2;
 
 /** Detects a client address that has as many connections as the server allows. */

@@ -13,7 +13,10 @@ import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { Isolation } from '../../quorum/reachability.ts';
 import type { Detector, FindingDraft } from './finding.ts';
 
-/** Detects faults from the responses of the peers' probes. */
+/**
+ * The detectors for cluster-wide faults, such as a network partition or two leaders. They use the
+ * responses of the other members' sidecars.
+ */
 export const ENSEMBLE_DETECTORS: readonly Detector[] = [
   detectIsolatedMember,
   detectSplitBrainRisk,
@@ -91,7 +94,10 @@ function detectMemberListMismatch(
   };
 }
 
-/** Detects a network partition from unanswered requests to peer probes, before TCP notices it. */
+/**
+ * Detects a network partition from timeouts of requests to the other members' sidecars, before the
+ * server's own TCP connections show it.
+ */
 function detectIsolatedMember(evaluation: Evaluation): FindingDraft | null {
   const { observation, settings, quorumStatus } = evaluation;
   return buildIsolationFinding(quorumStatus.isolation, observation.nowMs, settings.profile.advice);
@@ -118,7 +124,10 @@ export function buildIsolationFinding(
   };
 }
 
-/** Members that cannot reach each other while another one reaches both of them. */
+/**
+ * Builds the finding for a partial network partition, in which two members cannot reach each other
+ * while a third member reaches both.
+ */
 export function buildPartitionFindings(
   partition: PartialPartition | null,
   view: EnsembleView,

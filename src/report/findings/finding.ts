@@ -2,26 +2,36 @@ import { FINDING_CODES, type FindingCode, REDUCED_SEVERITIES } from '../../model
 import type { Finding } from '../../model/report.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 
-/** A finding as a detector returns it, before the catalog assigns its severity. */
+/**
+ * A diagnosed problem with its evidence, cause and remedy. It has no severity yet, because the
+ * severity is looked up later from `code`.
+ */
 export interface FindingDraft {
   readonly code: FindingCode;
-  /** Selects the code's entry in `REDUCED_SEVERITIES`. */
+  /**
+   * True if the problem is reported with a lower severity than usual, for example because the
+   * server is still starting.
+   */
   readonly hasReducedSeverity?: boolean;
   readonly certainty: Finding['certainty'];
   readonly summary: string;
   readonly evidence: readonly string[];
   readonly cause: string;
   readonly remedy: string;
-  /** Findings that name the cause more precisely. The first one that is present is listed before this one. */
+  /**
+   * The codes of findings that can be the root cause of this one. The first of them that was also
+   * detected is moved ahead of this finding in the report.
+   */
   readonly explainedBy?: readonly FindingCode[];
 }
 
 export type Explanation = Pick<FindingDraft, 'cause' | 'remedy' | 'explainedBy'>;
 
 /**
- * Returns the certainty of a finding that is based on a missing socket. It is only suspected if a
- * pasted listing may be incomplete, or if another user listens on a watched port, because the
- * server may have restarted as that user.
+ * Returns the certainty of a finding that is concluded from the absence of a socket. The finding is
+ * only `suspected` if the input is `ss` or `netstat` output that may be incomplete. The same
+ * applies if another user listens on a monitored port, because the server may have restarted as
+ * that user.
  */
 export function getAbsenceCertainty({ sockets }: Evaluation): FindingDraft['certainty'] {
   const { coverage, foreign } = sockets;
@@ -30,10 +40,16 @@ export function getAbsenceCertainty({ sockets }: Evaluation): FindingDraft['cert
   return isAssumed || othersListen ? 'suspected' : 'confirmed';
 }
 
-/** Checks an evaluation for one kind of fault. Returns `null` or an empty list if it is absent. */
+/**
+ * A function that checks the result of a scan for one kind of fault. It returns `null` or an empty
+ * list if it does not find the fault.
+ */
 export type Detector = (evaluation: Evaluation) => FindingDraft | readonly FindingDraft[] | null;
 
-/** Assigns severities and sorts the findings in catalog order. */
+/**
+ * Gives each finding the severity that is defined for its code, and sorts the findings in the order
+ * in which `FINDING_CODES` lists the codes.
+ */
 export function finalizeFindings(drafts: readonly FindingDraft[]): Finding[] {
   return FINDING_CODES.flatMap(({ code, severity }) =>
     drafts

@@ -16,7 +16,10 @@ export function listGraceConditions(evaluation: Evaluation): Condition[] {
   return isStarting(evaluation) ? [STARTING, OUTAGE] : [OUTAGE];
 }
 
-/** A member in a rejoin loop is in the quorum for moments, but never long enough to become ready. */
+/**
+ * Returns true if the member is both in the quorum and ready. Being in the quorum is not enough,
+ * because a member that keeps joining and dropping out is in it for moments at a time.
+ */
 export function hasRecovered({ quorumStatus, readiness }: Evaluation): boolean {
   return quorumStatus.inQuorum.kind === 'in' && readiness.kind === 'ready';
 }
@@ -29,14 +32,18 @@ export function isInGracePeriod(evaluation: Evaluation): boolean {
   );
 }
 
-/** Returns true if the member has been out for longer than a startup or an election takes. */
+/**
+ * Returns true if the member has been out of the quorum for longer than a startup or an election
+ * takes.
+ */
 export function isOutageLasting(evaluation: Evaluation): boolean {
   return !isStarting(evaluation) && hasLasted(evaluation.history, OUTAGE, ELECTION_GRACE_MS);
 }
 
 /**
- * The probe must have seen the server start. A server that was already running at the first scan may
- * have been without a quorum for hours.
+ * Returns true if this sidecar saw the local server start recently. A server that was already
+ * running at the first scan does not count as starting, because it may have been without a quorum
+ * for hours.
  */
 export function isStarting({ quorumStatus, history }: Evaluation): boolean {
   return (
@@ -46,7 +53,10 @@ export function isStarting({ quorumStatus, history }: Evaluation): boolean {
   );
 }
 
-/** An election can succeed only if a majority is connected. */
+/**
+ * Returns true if a normal leader election may be in progress: the quorum was lost only recently,
+ * and a majority of the voters is connected.
+ */
 function isElecting(evaluation: Evaluation): boolean {
   const { quorumStatus, majority, sockets } = evaluation;
   if (quorumStatus.role !== 'looking' && quorumStatus.role !== 'leader') return false;

@@ -35,7 +35,10 @@ const DETECTORS: readonly Detector[] = [
   ...ENSEMBLE_DETECTORS,
 ];
 
-/** Lists the active conditions whose duration the detectors read. `assess` passes them to the tracker. */
+/**
+ * Lists the symptoms in this scan whose duration must be tracked, such as a missing peer. Many
+ * problems are reported only after their symptom has lasted for some time.
+ */
 export function listFindingConditions(evaluation: Evaluation): Condition[] {
   return [
     listGraceConditions,
@@ -59,10 +62,12 @@ export function detectFindings(evaluation: Evaluation): Finding[] {
         : addNodePressure(draft, evaluation.observation.node),
     );
   let findings = finalizeFindings(drafts);
-  // Some leaderless systems open their client port only after they have joined a quorum.
+  // List the missing quorum before the closed client port, because some leaderless systems open
+  // that port only after they have joined a quorum.
   if (evaluation.quorumStatus.role === 'member')
     findings = moveCauseForward(findings, 'client-port-closed', ['no-quorum']);
-  // A single scan cannot tell a lasting cause from a momentary state, so the symptom stays first.
+  // Do not move suspected causes ahead of their symptoms if there is only one scan, because one
+  // scan cannot distinguish a lasting cause from a momentary state.
   if (isOneShot(evaluation.history)) return findings;
   for (const { code, explainedBy = [] } of drafts)
     findings = moveCauseForward(findings, code, explainedBy);

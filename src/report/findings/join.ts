@@ -81,7 +81,10 @@ function detectConnectTimeouts(evaluation: Evaluation): FindingDraft | null {
   };
 }
 
-/** Explains connection timeouts. If the peers' probes respond, only the peer ports can be blocked. */
+/**
+ * Returns the likely cause and remedy for connection attempts that time out. If the sidecars in the
+ * target pods respond, the pods are reachable, so the fault is limited to the server's ports.
+ */
 export function explainDroppedPackets(
   evaluation: Evaluation,
   targets: readonly Endpoint[],
@@ -121,16 +124,23 @@ function formatClosedCount(evaluation: Evaluation, target: Endpoint): string {
   return `connections with ${formatEndpoint(target)} that closed in the last minute: ${countClosedConnections(evaluation, target)}`;
 }
 
-/** A follower connects to its leader once per election, so this many connections indicate a loop. */
+/**
+ * This many closed connections to the leader within a minute indicate that a follower keeps failing
+ * to join. A healthy follower connects once per election.
+ */
 const MIN_REJOIN_ATTEMPTS = 10;
 
-/** Finds a peer that keeps accepting this member's connections on the port that only a leader opens. */
+/**
+ * Returns the address and port of a leader to which the local member keeps reconnecting. The peer
+ * must be the leader because it accepts connections on a port that only a leader opens.
+ */
 function findRejoinLoop(evaluation: Evaluation): Endpoint | undefined {
   const { settings, sockets, table, history } = evaluation;
   const spec = getQuorumPort(settings.profile);
   if (spec?.listens !== 'leader' || sockets.mesh.kind !== 'none' || isOneShot(history))
     return undefined;
-  // The closed connections remain visible for a minute after that peer has gone.
+  // Consider only peers that are still connected, because closed connections remain visible for a
+  // minute after a peer has gone.
   const connected = new Set(
     sockets.links.filter(({ state }) => state === 'up').map(({ peer }) => peer),
   );
@@ -142,7 +152,10 @@ function findRejoinLoop(evaluation: Evaluation): Endpoint | undefined {
     : undefined;
 }
 
-/** Describes a member that stays out of the quorum although a leader exists. Returns `null` if none is known. */
+/**
+ * Builds the finding for a member that stays out of the quorum although a leader exists. Returns
+ * `null` if no leader is known.
+ */
 export function describeJoinFailure(evaluation: Evaluation): FindingDraft | null {
   const leader = findWorkingLeader(evaluation);
   const loop = findRejoinLoop(evaluation);

@@ -161,8 +161,9 @@ function formatSeconds(ms: number): string {
 }
 
 /**
- * Reports missing peers on members that connect to all peers, which excludes followers. If the
- * quorum is lost, `no-quorum` names the missing peers instead.
+ * Reports the peers that are disconnected while the quorum still holds. Followers skip this check
+ * because they connect only to the leader. If the quorum is lost, the `no-quorum` finding names the
+ * missing peers instead.
  */
 function detectMissingPeers(evaluation: Evaluation): FindingDraft | null {
   const { quorumStatus, members, settings } = evaluation;
@@ -187,7 +188,10 @@ function detectMissingPeers(evaluation: Evaluation): FindingDraft | null {
   };
 }
 
-/** In a one-shot scan, a peer with a pending connection attempt does not count as missing. */
+/**
+ * Lists the peers that have had no working connection for long enough to be reported. A single scan
+ * cannot measure that time, so it omits only the peers to which a connection attempt is pending.
+ */
 function listMissingPeers(evaluation: Evaluation): ConfiguredPeer[] {
   const { history, sockets, peers } = evaluation;
   const attempts = new Set(sockets.links.filter(isPendingConnect).map(({ peer }) => peer));
@@ -262,7 +266,10 @@ function detectConnectionChurn({
   };
 }
 
-/** Election connections are idle between elections, so proxies and firewalls often close them. */
+/**
+ * Detects missing connections on the leader election port. These connections are idle between
+ * elections, so proxies and firewalls often close them.
+ */
 function detectIdleElectionLinks(evaluation: Evaluation): FindingDraft | null {
   const { quorumStatus, settings, sockets, size } = evaluation;
   const spec = settings.profile.ports.find(
@@ -270,7 +277,8 @@ function detectIdleElectionLinks(evaluation: Evaluation): FindingDraft | null {
   );
   if (spec === undefined || quorumStatus.inQuorum.kind !== 'in' || size === null) return null;
   const open = getLinksByRole(sockets, spec.role).filter(isOpen);
-  // The connection to a peer that is down was not closed for being idle.
+  // Do not expect a connection to a peer whose server is down, because an idle timeout is not the
+  // reason why that connection is missing.
   const stopped = evaluation.peers.filter(
     ({ name }) => getPeerReport(evaluation.observation, name)?.role === 'absent',
   );

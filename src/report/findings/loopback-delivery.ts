@@ -11,12 +11,22 @@ import type { Explanation, FindingDraft } from './finding.ts';
 import { isStarting } from './grace-period.ts';
 import { adviseExcludingPorts } from './mesh-remedies.ts';
 
-/** A one-shot scan needs at least this number and share of failed connection attempts. */
+/**
+ * The minimum number and share of the pod's TCP connection attempts that must have failed before
+ * the mesh proxy is suspected of forwarding to a closed loopback port.
+ */
 const MIN_FAILED_ATTEMPTS = 3;
 const MIN_FAILED_RATIO = 0.2;
-/** Captures of this fault have about two resets per failed attempt. A healthy startup had eleven. */
+/**
+ * The highest ratio of sent TCP resets to failed connection attempts that still suggests a proxy
+ * that forwards to a closed loopback port. Recordings of this fault show a ratio of about 2,
+ * whereas a healthy startup showed 11.
+ */
 const MAX_RESETS_PER_FAILURE = 3;
-/** A healthy election leaves one or two closed connections per pair, so more are required. */
+/**
+ * The number of closed outbound connections that suggests that the mesh proxy cannot deliver them.
+ * A healthy election closes only one or two connections per pair of members.
+ */
 const MIN_CLOSED_ATTEMPTS = 3;
 
 /**
@@ -50,7 +60,8 @@ export function detectLoopbackDelivery(evaluation: Evaluation): FindingDraft | n
   );
   if (deliveries.every(({ kind }) => kind === 'unknown')) {
     if (resets === null) return null;
-    // The sockets look the same if the peers' proxies are running but their servers are down.
+    // The fault is only suspected without Envoy's configuration, because the sockets look the same
+    // if the peers' proxies are running but their servers are down.
     return buildFinding(own, {
       certainty: 'suspected',
       evidence: resets,
@@ -94,9 +105,10 @@ function buildFinding(listeners: readonly Listener[], details: FindingDetails): 
 }
 
 /**
- * The proxy's configuration has no effect on a port that is excluded from redirection. The finding
- * is therefore confirmed only if the proxy reports its exclusions or the kernel's counters agree,
- * and no connection has bypassed the proxy.
+ * Builds the evidence and explanation if Envoy is configured to forward peer ports to 127.0.0.1.
+ * That configuration has no effect on a port that is excluded from the mesh. The fault is therefore
+ * confirmed only if no connection has bypassed the proxy, and either Envoy reports which ports are
+ * excluded or the kernel's counters show reset connections.
  */
 function explainFromEnvoy(
   evaluation: Evaluation,
@@ -132,7 +144,10 @@ export function listBypassingSockets(evaluation: Evaluation, ports: readonly num
     .flatMap(({ rows }) => rows);
 }
 
-/** Names the mesh settings that cause loopback delivery and explains how to revert them. */
+/**
+ * Names the Istio settings that make the proxy forward inbound traffic to 127.0.0.1, and explains
+ * how to revert them.
+ */
 export function explainLoopbackDelivery(evaluation: Evaluation): Explanation {
   const explanations = listPeerPorts(evaluation.settings.profile).flatMap((number) => {
     const { causes = [], sidecar = null } = getEnvoyStatus(evaluation)?.ports.get(number) ?? {};
@@ -181,17 +196,20 @@ function findResetEvidence(evaluation: Evaluation): string[] | null {
   // Some attempts fail during every startup and election, so weak evidence must persist.
   const hasPersisted = hasLasted(history, role, history.persistMs);
   if (attemptFails === null || outRsts === null) {
-    // Pasted listings have no counters. The fault is then suspected if the proxy closed the
-    // server's connections, or if the user passed --mesh.
+    // The output of `ss` or `netstat` has no kernel counters. For such input, the fault is
+    // suspected if the proxy closed the server's connections, or if the user passed --mesh.
     const closed = findClosedAttempts(evaluation);
     const isSuspected = closed.length > 0 || settings.mesh !== 'auto';
-    return hasPersisted && isSuspected ? ['no counters in this input', ...closed] : null;
+    return hasPersisted && isSuspected
+      ? ['the input does not include the TCP counters of the kernel', ...closed]
+      : null;
   }
   const opens = counters.activeOpens ?? 0;
   const haveManyFailed =
     attemptFails >= Math.max(MIN_FAILED_ATTEMPTS, opens * MIN_FAILED_RATIO) &&
     outRsts >= attemptFails;
-  // A running probe trusts the pod's lifetime totals only if no peer connection has ever worked.
+  // The kernel's counters cover the pod's whole lifetime and can include old failures. A
+  // long-running sidecar therefore relies on the totals only if no peer connection has ever worked.
   const areTotalsConclusive =
     !history.everLinked &&
     !isStarting(evaluation) &&

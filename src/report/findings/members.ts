@@ -36,9 +36,15 @@ export const MEMBER_DETECTORS: readonly Detector[] = [
 
 /** A name may stay unresolved for this long, because its pod may not have been created yet. */
 const UNRESOLVED_GRACE_MS = 120_000;
-/** A name that used to resolve may be missing for this long. A replaced pod returns much sooner. */
+/**
+ * How long a connected member's DNS name may fail to resolve before this is reported. The name of a
+ * replaced pod resolves again much sooner.
+ */
 const REMOVED_NAME_GRACE_MS = 120_000;
-/** Two regular DNS refreshes, which is enough to learn the new address of a replaced pod. */
+/**
+ * How long the local server may keep connecting to an address of no member before this is reported.
+ * The time covers two DNS refreshes, which is enough to learn the new address of a replaced pod.
+ */
 const STALE_ADDRESS_GRACE_MS = 60_000;
 
 export function listMemberConditions(evaluation: Evaluation): Condition[] {
@@ -146,7 +152,8 @@ function detectUnpublishedPod(evaluation: Evaluation): FindingDraft | null {
   const { readiness, members, quorumStatus, settings, sockets } = evaluation;
   const bootstrap = getReadinessOverride(readiness)?.by === 'bootstrap';
   const { identity, profile } = settings;
-  // The bootstrap rule makes the pod ready, which publishes its name. The finding must stay.
+  // If the pod is reported as ready only so that DNS publishes its name, the name now resolves.
+  // Keep reporting the problem in that case, because the Service is still misconfigured.
   const self = bootstrap
     ? members.find((member) => member.self)
     : findUnpublishedSelf(members, identity);
@@ -198,7 +205,10 @@ function detectRemovedNames({
   };
 }
 
-/** Returns nothing while any name is unresolved, because that member could have any address. */
+/**
+ * Lists the outbound connections to addresses that belong to no member. The list is empty while any
+ * member's name is unresolved, because that member could have any address.
+ */
 function listLinksToNonMembers({
   members,
   sockets,

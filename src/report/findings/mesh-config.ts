@@ -23,7 +23,10 @@ import {
  */
 interface Misconfiguration {
   readonly applies: (port: EnvoyPort, number: number, evaluation: Evaluation) => boolean;
-  /** The finding codes with and without a quorum. `null` means that another detector reports it. */
+  /**
+   * The finding code to report while the member has a quorum, followed by the code to report after
+   * it has lost the quorum. `null` means that another detector reports the second case.
+   */
   readonly codes: readonly [FindingCode, FindingCode | null];
   /** Describes the fault as a clause. `ports` is a phrase such as `ports 2888 and 3888`. */
   readonly describe: (ports: string) => string;
@@ -39,8 +42,9 @@ interface Misconfiguration {
 }
 
 /**
- * Envoy closes the connections of a changed listener after the drain time, which is 45 s in Istio.
- * Changing only a cluster closes no connections. `test/fixtures/istio` has captures of both cases.
+ * The impact text for a misconfiguration that changes an Envoy listener. Envoy closes that
+ * listener's connections after the drain time, which is 45 s in Istio. A change to only an Envoy
+ * cluster closes no connections. `test/fixtures/istio` has recordings of both cases.
  */
 const LOST_AFTER_DRAIN =
   'The proxies close the existing connections within a minute of that change, and the quorum is then lost';
@@ -102,7 +106,8 @@ const MISCONFIGURATIONS: readonly Misconfiguration[] = [
           },
   },
   {
-    // The peers' proxies have no listener for such a port, so they forward it as plain text.
+    // If no Service lists a port, the other members' proxies have no listener for it and forward
+    // its traffic as plain text.
     applies: isInNoService,
     codes: ['quorum-at-risk', 'port-in-no-service'],
     describe: (ports) =>
@@ -116,8 +121,9 @@ const MISCONFIGURATIONS: readonly Misconfiguration[] = [
     }),
   },
   {
-    // Without a mesh, a follower that connects to its new leader too early is refused and retries
-    // immediately.
+    // Without a mesh, a follower that connects before its new leader listens is refused and retries
+    // immediately. A proxy accepts and then closes that connection instead, so the follower starts
+    // another election.
     applies: lacksConnectRetry,
     codes: ['slow-elections', 'slow-elections'],
     describe: (ports) =>
@@ -188,7 +194,9 @@ function isForwardedToClosedPort(
 }
 
 /**
- * A Sidecar resource with an ingress also sends Service ports to the catch-all, so it is ruled out.
+ * Returns true if a port appears to be missing from every Service while mutual TLS is STRICT. Envoy
+ * handles such a port with its catch-all filter chain. An Istio Sidecar resource with ingress rules
+ * can have the same effect on a Service port, so the result is false if one applies.
  */
 function isInNoService(
   { delivery, mtls }: EnvoyPort,

@@ -39,13 +39,19 @@ export function listMeshConditions(evaluation: Evaluation): Condition[] {
 /** Mesh kinds that do not imply a sidecar proxy in the pod. */
 const WITHOUT_PROXY: ReadonlySet<MeshKind> = new Set(['none', 'unknown', 'istio-ambient']);
 
-/** Whether this member is in no quorum and has no link with another one. */
+/**
+ * Returns true if the local member is out of the quorum and has no working connection to any other
+ * member.
+ */
 function isAlone(evaluation: Evaluation): boolean {
   const isLinked = evaluation.sockets.links.some(({ state }) => state === 'up');
   return evaluation.quorumStatus.inQuorum.kind === 'out' && !isLinked;
 }
 
-/** Detects a pod without a sidecar whose peers have one and may reject its plain text. */
+/**
+ * Detects that this pod has no mesh proxy while other members have one. Their proxies reject its
+ * unencrypted connections if they require mutual TLS.
+ */
 function detectMissingSidecar(evaluation: Evaluation): FindingDraft | null {
   const answers = [...(evaluation.observation.asked.peers?.answer.answers ?? [])];
   const inMesh = answers.flatMap(([name, answer]) =>
@@ -63,7 +69,10 @@ function detectMissingSidecar(evaluation: Evaluation): FindingDraft | null {
   };
 }
 
-/** A normal election closes fewer connections than this. */
+/**
+ * The number of closed inbound peer connections that suggests a mesh misconfiguration. A normal
+ * leader election closes fewer.
+ */
 const MIN_CLOSED_CONNECTIONS = 3;
 
 /**
@@ -150,7 +159,11 @@ function detectMissingUpstream(evaluation: Evaluation): FindingDraft | null {
 const SOURCE_PORTS = 28_232;
 const EXHAUSTED_SHARE = 0.9;
 
-/** Istio connects to the server from the single address 127.0.0.6, so source ports can run out. */
+/**
+ * Detects that the Istio proxy is running out of source ports. It forwards every inbound connection
+ * to the local server from the single address 127.0.0.6, so each connection uses one port of that
+ * address.
+ */
 function detectExhaustedPorts({ settings, table }: Evaluation): FindingDraft | null {
   const used = settings.profile.ports
     .flatMap(({ ports }) => ports)

@@ -37,9 +37,10 @@ function findMtuEvidence({ history }: Evaluation, row: Socket): MtuEvidence {
 }
 
 /**
- * Returns the evidence if a full-size segment was lost again after small packets started to get
- * through. The second loss matters because a segment can wait 30 s for its next retransmission
- * after a partition heals. A one-shot scan cannot wait for it.
+ * Returns the evidence that a connection is stalled by an MTU black hole, or null if there is none.
+ * A full-size segment must be lost again after small packets were seen to get through. Otherwise, a
+ * healed network partition would look the same, because a segment can wait 30 s for its next
+ * retransmission. A single scan cannot wait for the second loss and skips this requirement.
  */
 export function confirmMtuEvidence(evaluation: Evaluation, row: Socket): MtuEvidence {
   const { history } = evaluation;
@@ -51,7 +52,11 @@ export function confirmMtuEvidence(evaluation: Evaluation, row: Socket): MtuEvid
   return isLostAgain ? evidence : null;
 }
 
-/** The second condition includes the retransmission count, so it restarts at each retransmission. */
+/**
+ * Returns two keys whose durations are tracked across scans. The first measures how long an MTU
+ * black hole has been suspected on the socket. The second includes the retransmission count, so it
+ * measures the time since the latest retransmission.
+ */
 function getMtuConditions(row: Socket): [Condition, Condition] {
   const suspected = `finding mtu-black-hole ${formatFourTuple(row)}` as const;
   return [suspected, `${suspected} ${row.retransmits}`];
@@ -125,12 +130,17 @@ const MIN_SENT_SEGMENTS = 100;
 const MIN_RETRANSMISSIONS = 5;
 const MIN_LOSS_RATIO = 0.02;
 const MIN_DUPLICATE_RATIO = 0.05;
-/** A short outage causes one burst of retransmissions, but packet loss causes them repeatedly. */
+/**
+ * Packet loss is reported only if retransmissions occur in this many five-second intervals. A short
+ * outage causes only one burst of retransmissions.
+ */
 const MIN_LOSSY_INTERVALS = 3;
 
 /**
- * A late acknowledgement triggers a tail loss probe, which the peer reports as a duplicate. A few duplicates
- * therefore do not count as loss. A large share of them does, because it means that acknowledgements are lost.
+ * Returns true if the connections to a peer show sustained packet loss. A few retransmissions that
+ * the peer reports as duplicates are ignored, because TCP also retransmits when an acknowledgement
+ * is merely late. A large share of duplicates does count, because it means that acknowledgements
+ * are being lost.
  */
 function isLossy({ recent }: PeerActivity): boolean {
   const isAckLoss = recent.duplicateSegments >= MIN_DUPLICATE_RATIO * recent.sentSegments;

@@ -11,7 +11,10 @@ const SLOWNESS_CODES: ReadonlySet<FindingCode> = new Set([
   'unread-bytes',
 ]);
 
-/** At this load, tasks spend as much time waiting for a CPU as running. */
+/**
+ * A node counts as short of CPU if its load average per CPU reaches this value. Tasks then spend as
+ * much time waiting for a CPU as running.
+ */
 const MAX_LOAD_PER_CPU = 2;
 /** Below this share of available memory, the kernel spends much of its time reclaiming pages. */
 const MIN_AVAILABLE_RATIO = 0.03;

@@ -7,7 +7,10 @@ import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getLinksByRole } from '../../quorum/links.ts';
 import type { ConfiguredPeer } from '../../quorum/quorum-status.ts';
 
-/** Counts the peers that have an open link. Each link whose peer a proxy hides counts as one. */
+/**
+ * Counts the peers that have an established connection. If a mesh proxy hides the source addresses,
+ * each such connection counts as a separate peer.
+ */
 export function countPeersWithOpenLinks(
   { quorumPeers }: Evaluation,
   links: readonly Link[],
@@ -49,7 +52,7 @@ export function countElectionPeers(evaluation: Evaluation): number {
   return countPeersWithOpenLinks(evaluation, listElectionLinks(evaluation));
 }
 
-/** Returns the peer whose own probe reports that it leads a quorum. */
+/** Returns the peer whose own sidecar reports that it is the leader and has a quorum. */
 export function findWorkingLeader({ peers, observation }: Evaluation): ConfiguredPeer | undefined {
   return peers.find(({ name }) => {
     const report = getPeerReport(observation, name);
@@ -87,7 +90,10 @@ export function listUnlinkedPeers({ peers }: Evaluation): ConfiguredPeer[] {
   return peers.filter(({ status }) => status !== 'linked');
 }
 
-/** Explains why peers are missing. A peer whose probe reports a running server is never called down. */
+/**
+ * Explains why the given peers are disconnected. The text uses each peer's own sidecar report to
+ * distinguish a stopped server from one that is running but cannot connect or vote.
+ */
 export function describeMissingPeers(
   evaluation: Evaluation,
   peers: readonly ConfiguredPeer[],

@@ -60,7 +60,10 @@ export const HUNG_SERVER: Explanation = {
   explainedBy: ['unread-bytes', 'accept-queue-backlog'],
 };
 
-/** The possible explanations, ordered by the strength of their evidence. */
+/**
+ * The functions that each test one possible cause of a missing quorum. The first match is reported,
+ * so the causes with the strongest evidence come first.
+ */
 const EXPLAINERS: readonly ((evaluation: Evaluation) => Explanation | null)[] = [
   explainIsolation,
   explainHungServer,
@@ -108,7 +111,11 @@ function explainHungServer({ history }: Evaluation): Explanation | null {
   return history.isServerHung ? HUNG_SERVER : null;
 }
 
-/** A server that learns peer addresses from inbound connections mistakes the proxy for a peer. */
+/**
+ * Explains a missing quorum if the local server connects to its own mesh proxy's address. This
+ * happens if the server learns peer addresses from inbound connections, which all appear to come
+ * from the proxy.
+ */
 function explainProxyAsPeer(evaluation: Evaluation): Explanation | null {
   const [connection] = listConnectionsToProxy(evaluation);
   if (connection === undefined) return null;
@@ -132,7 +139,11 @@ export function listConnectionsToProxy({ table, sockets, settings }: Evaluation)
   );
 }
 
-/** Keeps the failed connections that this member needs. One dead peer does not explain a failed election. */
+/**
+ * Selects the failed connection targets that can explain why the local member has no quorum. If a
+ * leader exists, only that leader matters. If a majority is connected for the election, failures on
+ * the election port do not matter.
+ */
 function selectBlocking(evaluation: Evaluation, targets: readonly Endpoint[]): readonly Endpoint[] {
   const leader = findWorkingLeader(evaluation);
   if (leader !== undefined)
@@ -202,7 +213,10 @@ function explainElection(evaluation: Evaluation): Explanation | null {
   return { ...missing, cause: `${election} ${missing.cause}` };
 }
 
-/** Some servers discover their peers through a client port. */
+/**
+ * Explains a missing quorum if connection attempts to other pods' client ports get no response.
+ * Some servers discover their peers through a client port.
+ */
 function explainDiscoveryTimeouts(evaluation: Evaluation): Explanation | null {
   const attempts = listDiscoveryAttempts(evaluation);
   if (attempts.length === 0) return null;
@@ -218,7 +232,10 @@ export function listDiscoveryAttempts({ sockets, table }: Evaluation): readonly 
   return sockets.links.length === 0 ? table.attempts : [];
 }
 
-/** In some systems, each pair of members needs one connection in each direction. */
+/**
+ * Explains a missing quorum if a peer is connected in only one direction, in a system where each
+ * member of a pair must open its own connection.
+ */
 function explainOneWayLinks(evaluation: Evaluation): Explanation | null {
   const { ports, advice } = evaluation.settings.profile;
   const roles = ports.filter(dialsBothWays).map(({ role }) => role);
@@ -237,7 +254,10 @@ function explainOneWayLinks(evaluation: Evaluation): Explanation | null {
   };
 }
 
-/** If the missing peers' probes report that their servers are stopped, no guess is needed. */
+/**
+ * Explains a missing quorum if the sidecars of all disconnected peers report that their servers are
+ * not running.
+ */
 function explainFromPeerProbes(evaluation: Evaluation): Explanation | null {
   const peers = listUnlinkedPeers(evaluation);
   const areStopped =
@@ -251,7 +271,10 @@ function explainFromPeerProbes(evaluation: Evaluation): Explanation | null {
   };
 }
 
-/** A stopped server leaves its probe running, so refusals on the probe port too suggest a firewall. */
+/**
+ * Explains a missing quorum if connections to all other members' sidecars are refused. A sidecar
+ * keeps running when its server stops, so these refusals suggest a firewall.
+ */
 function explainRejectedProbes(evaluation: Evaluation): Explanation | null {
   const { peers, observation } = evaluation;
   const results = observation.asked.peers?.answer;
@@ -280,7 +303,10 @@ function explainMesh(evaluation: Evaluation): Explanation | null {
   };
 }
 
-/** A connection that was closed must have opened first, so the network path works. */
+/**
+ * Explains a missing quorum if connections to peers were opened and then closed. The network path
+ * works in that case, so the handshake is the likely cause.
+ */
 function explainClosedConnections(evaluation: Evaluation): Explanation | null {
   const { sockets, table, settings } = evaluation;
   const ports = listPeerPorts(settings.profile);
@@ -304,7 +330,11 @@ function explainClosedConnections(evaluation: Evaluation): Explanation | null {
   };
 }
 
-/** Mentions a mesh only if the input could omit a proxy's listeners, as a filtered listing does. */
+/**
+ * Returns a hint that an undetected mesh proxy may be the cause, or an empty string. The hint
+ * applies only if the input, such as filtered `ss` output, could omit the proxy's listening
+ * sockets.
+ */
 function describeHiddenMesh({ sockets, settings }: Evaluation): string {
   const showsProxyPorts = [...CAPTURE_PORTS].every((port) =>
     coversListener(sockets.coverage, port),

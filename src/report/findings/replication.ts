@@ -17,8 +17,9 @@ export const REPLICATION_DETECTORS: readonly Detector[] = [
 const STALLED: Condition = 'finding commits-stalled unrecovered';
 
 /**
- * A server whose disk stalls soon leaves the quorum and stops reporting its progress. The condition
- * therefore stays active until the member recovers or restarts, or a network fault explains the stall.
+ * Remembers across scans that the local server's commits have stalled. This is needed because a
+ * server with a stalled disk soon leaves the quorum and stops reporting its progress. The stall is
+ * forgotten when the member recovers or restarts, or when a network fault explains it.
  */
 export function listReplicationConditions(evaluation: Evaluation): Condition[] {
   const { quorumStatus, history, sockets } = evaluation;

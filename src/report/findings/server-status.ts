@@ -52,7 +52,11 @@ function detectUnresponsiveServer({
   };
 }
 
-/** If the connections show a fault too, `addServerReason` extends that finding instead. */
+/**
+ * Detects a local server that reports that it is not serving although its connections show no
+ * fault. If the connections show a lost quorum too, the server's reason is appended to that finding
+ * instead.
+ */
 function detectServerNotServing({ observation, quorumStatus }: Evaluation): FindingDraft | null {
   const status = getFreshServerStatus(observation)?.status;
   if (
@@ -79,7 +83,10 @@ const CODES_WITH_SERVER_REASON: ReadonlySet<FindingCode> = new Set([
   'client-port-closed',
 ]);
 
-/** Adds the server's own explanation, such as being sealed, to a finding that is based on sockets. */
+/**
+ * Appends the local server's own reason for not serving to a finding about a missing quorum or a
+ * closed port.
+ */
 export function addServerReason(draft: FindingDraft, observation: Observation): FindingDraft {
   const status = getFreshServerStatus(observation)?.status;
   if (status?.state !== 'not-serving' || !CODES_WITH_SERVER_REASON.has(draft.code)) return draft;
@@ -125,7 +132,10 @@ function detectRejectedLogin({ observation }: Evaluation): FindingDraft | null {
   };
 }
 
-/** A starting server refuses the first few requests. */
+/**
+ * The number of consecutive status requests that must fail before the server's status is reported
+ * as unreadable. A server that is starting refuses the first few requests.
+ */
 const MIN_UNKNOWN_RESPONSES = 5;
 
 function detectUnknownStatus({

@@ -21,7 +21,10 @@ export const SERVER_DETECTORS: readonly Detector[] = [
 ];
 
 function formatListeners({ sockets }: Evaluation): string[] {
-  return formatEvidence(sockets.listeners, 'no LISTEN row on any watched port');
+  return formatEvidence(
+    sockets.listeners,
+    'the server has no listening socket on any watched port',
+  );
 }
 
 function adviseCheckingServer({ role }: PortSpec): string {
@@ -113,7 +116,8 @@ function detectLoopbackListeners({
   );
   return {
     code: 'loopback-only-listener',
-    // An incomplete table may omit a listener on another address.
+    // The finding is only suspected if the socket data is incomplete, because it may omit another
+    // listener that is not bound to loopback.
     certainty: unreachable.every(({ port }) => coversListener(sockets.coverage, port))
       ? 'confirmed'
       : 'suspected',
@@ -126,7 +130,10 @@ function detectLoopbackListeners({
   };
 }
 
-/** Such a member keeps its vote and stays ready, but clients in other pods cannot use it. */
+/**
+ * Detects a client port that is bound only to loopback. The member keeps its vote and stays ready,
+ * but clients in other pods cannot connect to it.
+ */
 function detectLoopbackClientPort({ sockets, settings, members }: Evaluation): FindingDraft | null {
   // A mesh proxy may forward clients to loopback, unless it is known to use the pod's address.
   if (sockets.mesh.inbound === 'loopback' || sockets.mesh.inbound === 'unknown') return null;
@@ -177,7 +184,10 @@ function detectMixedOwners({
   };
 }
 
-/** Sockets that another process of the pod holds on the watched ports. */
+/**
+ * Reports sockets on the monitored ports that belong to a process other than the server or its mesh
+ * proxy.
+ */
 function detectForeignSockets({ sockets: { owner, foreign } }: Evaluation): FindingDraft | null {
   if (foreign.length === 0 || owner.kind === 'unnamed') return null;
   const names = foreign.flatMap((row) => formatOwner(row.owner) ?? []);
