@@ -36,4 +36,4 @@ ENV NODE_ENV=production
 USER 65532:65532
 EXPOSE 4888
 # The V8 flags are arguments because NODE_OPTIONS does not accept all of them.
-ENTRYPOINT ["/nodejs/bin/node", "--max-old-space-size=48", "--max-semi-space-size=1", "--optimize-for-size", "--v8-pool-size=1", "--no-maglev", "--no-sparkplug", "/app/dist/main.js"]
+ENTRYPOINT ["/nodejs/bin/node", "--max-old-space-size=48", "--max-semi-space-size=1", "--v8-pool-size=1", "--no-maglev", "--no-sparkplug", "/app/dist/main.js"]
