@@ -68,8 +68,11 @@ export function skipWhileRunning(poll: () => Promise<void>): () => Promise<void>
   return async () => {
     if (isRunning) return;
     isRunning = true;
-    await poll();
-    isRunning = false;
+    try {
+      await poll();
+    } finally {
+      isRunning = false;
+    }
   };
 }
 

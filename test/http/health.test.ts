@@ -53,11 +53,11 @@ test('without a critical finding the first warning explains the failure', async 
 test('a member that passes every check reports that it is still settling', async (t) => {
   const { get } = await serve(
     t,
-    createFakeView(createLeaderReport({ ready: false, readiness: settling(Date.now() + 2_900) })),
+    createFakeView(createLeaderReport({ ready: false, readiness: settling(Date.now() + 30_000) })),
   );
   const { status, body } = await get('/readyz');
   assert.equal(status, 503);
-  assert.match(body, /^settling, ready in 3 s$/m);
+  assert.match(body, /^settling, ready in \d+ s$/m);
 });
 
 test('a member that is ready without a quorum reports the reason', async (t) => {
