@@ -4,16 +4,24 @@ import type { Profile } from '../model/profile.ts';
 import { formatFourTuple, type Socket } from '../model/socket.ts';
 
 /**
- * Evaluation continues this long after a change, because most conditions must last 10 s to be
- * reported.
+ * After the sockets or query results change, every poll is evaluated for this long even if nothing
+ * else changes, because most problems are reported only after they have lasted 10 s.
  */
 const EVALUATE_AFTER_CHANGE_MS = 15_000;
 
-/** A silent connection is re-evaluated only between 500 ms and twice the server's timeout. */
+/**
+ * A connection that receives no data can change the member's health as time passes. It therefore
+ * triggers evaluations once it has been silent for a heartbeat interval (at least
+ * `MIN_SILENCE_MS`), and until the silence reaches `TIMEOUT_FACTOR` times the server's heartbeat
+ * timeout.
+ */
 const MIN_SILENCE_MS = 500;
 const TIMEOUT_FACTOR = 2;
 
-/** Creates a function that decides whether an observation could change the last evaluation. */
+/**
+ * Creates a function that returns true if the latest sockets and query results could change the
+ * member's health report. The agent saves CPU by skipping the evaluation otherwise.
+ */
 export function createChangeDetector({ ports }: Profile): (observation: Observation) => boolean {
   const heartbeats = ports.flatMap(({ heartbeat }) => heartbeat ?? []);
   const fromMs = Math.max(MIN_SILENCE_MS, Math.min(...heartbeats.map(({ everyMs }) => everyMs)));
@@ -54,7 +62,8 @@ function listQueryStates({ server, srvr, envoy, peers }: QueryResults): unknown[
   return [
     isSteady ? JSON.stringify({ ...server.status, commits: null }) : (server ?? srvr),
     envoy,
-    // The report channel reuses the parts of a report until any of its fields changes.
+    // Comparing `links` by identity detects any change in a peer's report, because the client
+    // reuses the same array until the peer sends a changed report.
     ...responses.map((response) =>
       response.kind === 'answered' ? response.report.links : response,
     ),

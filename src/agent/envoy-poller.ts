@@ -9,20 +9,27 @@ import type {
 import type { Address } from '../model/socket.ts';
 
 /**
- * Envoy drains connections 45 s after some configuration changes, so the probe must notice a change
- * sooner.
+ * How often Envoy's configuration is read. Envoy closes connections 45 s after some configuration
+ * changes, so the interval must be short enough to notice a change before then.
  */
 const CONFIG_INTERVAL_MS = 15_000;
 /**
- * Envoy forgets failed connection attempts after about 5 s. The small size limit detects a proxy
- * that ignores the filter, for which frequent requests would be expensive.
+ * The interval and limits for polling Envoy's counts of failed connection attempts. The interval is
+ * short because Envoy discards these counts after about 5 s. The small size limit detects a proxy
+ * that ignores the request's filter and would be expensive to poll this often.
  */
 const FAILURE_POLL = { everyMs: 3_000, timeoutMs: 1_000, maxBytes: 65_536 };
-/** An oversized response is retried rarely, because its size depends on the size of the mesh. */
+/**
+ * How long to wait before repeating a request whose response from Envoy exceeded the size limit.
+ * The wait is long because the response grows with the mesh and is unlikely to shrink soon.
+ */
 const OVERSIZE_BACKOFF_MS = 1_800_000;
 const PARTS: readonly EnvoyPart[] = ['listeners', 'clusters', 'peers'];
 
-/** The two kinds of request to Envoy's admin interface. */
+/**
+ * The requests to Envoy's admin interface. `all` reads the configuration and statistics, and
+ * `failures` reads only the counts of failed connection attempts.
+ */
 export interface EnvoyQueries {
   readonly all: typeof queryEnvoy;
   readonly failures: typeof queryConnectFailures;
@@ -33,15 +40,15 @@ type EnvoyStatus = Extract<EnvoyResponse, { kind: 'answered' }>;
 export interface EnvoyPollerDependencies {
   readonly clock: () => number;
   readonly queries: EnvoyQueries;
-  /** All ports of the server. */
+  /** The client ports and peer ports of the monitored server in this pod. */
   readonly watchedPorts: readonly number[];
   /** The ports that members use to connect to each other. */
   readonly peerPorts: readonly number[];
   /** The admin interface's address. Without a host, both loopback addresses are tried. */
   readonly envoyAdmin: { readonly host: string | null; readonly port: number };
   /**
-   * Whether failed connection attempts could explain the current state. If so, they are polled more
-   * often.
+   * Returns true if Envoy's failed connection attempts could explain this member's state, for
+   * example why it is out of the quorum. The poller then reads the failure counts more often.
    */
   readonly needsConnectFailures: () => boolean;
   readonly onResponse: (asked: TimedResponse<EnvoyResponse>) => void;
@@ -54,7 +61,10 @@ export interface EnvoyPollerDependencies {
 
 /** How long failed connection attempts remain relevant after the proxy last reported them. */
 const RETENTION_MS = 600_000;
-/** The same limit applies to a single response. */
+/**
+ * The maximum number of destinations (address and port) for which failed connection attempts are
+ * remembered. A single Envoy response is limited to the same number.
+ */
 const MAX_FAILURE_RECORDS = 256;
 
 /** The highest and the latest count of failed connection attempts to one address and port. */
@@ -65,8 +75,8 @@ interface FailureRecord {
 }
 
 /**
- * Returns a function that sends whichever request is due and resolves to the delay before its next
- * call.
+ * Creates the function that polls Envoy's admin interface. Each call reads the configuration or the
+ * connection failure counts if they are due, and resolves to the milliseconds until the next call.
  */
 export function createEnvoyPoller(dependencies: EnvoyPollerDependencies): () => Promise<number> {
   const { clock, queries, watchedPorts, peerPorts, envoyAdmin } = dependencies;
@@ -91,7 +101,8 @@ export function createEnvoyPoller(dependencies: EnvoyPollerDependencies): () => 
     const answer = await queries.all({ ...target, ...PROXY_LIMITS, skip });
     const nowMs = clock();
     allDueMs = nowMs + CONFIG_INTERVAL_MS;
-    // A restarted proxy may have a smaller configuration.
+    // A failed request may mean that Envoy is restarting. Its configuration may be smaller
+    // afterwards, so requests whose responses were too large are allowed again.
     if (answer.kind === 'failed') retryAtMs.clear();
     else for (const part of answer.tooLong) retryAtMs.set(part, nowMs + OVERSIZE_BACKOFF_MS);
     publish(answer, nowMs);

@@ -18,23 +18,35 @@ import {
   type PollerDependencies,
 } from './socket-poller.ts';
 
-/** The collectors' latest results and the member list. */
+/**
+ * The latest data about the pod other than its sockets: the member list, DNS results, network
+ * interfaces and responses to status queries.
+ */
 export interface PodContext extends Omit<ObservationContext, 'awakeSinceMs'> {
-  /** The current member list, which changes if the members file does. */
+  /** The current member list. It is updated when the file given by `--members-file` changes. */
   readonly ensemble: Ensemble;
 }
 
-/** The results of a scan that tell the collectors what to query next. */
+/**
+ * The results of a socket scan that the background collectors use to decide when to query DNS, the
+ * local server and the mesh proxy.
+ */
 export interface ScanFeedback {
   /** The report that is published after the scan. */
   readonly report: Report;
-  /** Whether a peer connection can be traced only as far as the local mesh proxy. */
+  /**
+   * True if a connection on a peer port cannot be attributed to a member, because the local mesh
+   * proxy hides its remote address.
+   */
   readonly unattributed: boolean;
   /** Remote addresses on peer ports that belong to no known member. */
   readonly unknownAddresses: readonly Address[];
 }
 
-/** The agent's interface to the collectors. */
+/**
+ * Connects the scan loop to the background collectors of DNS results, interface data and query
+ * responses. `now` returns their latest data, and `onScan` passes a scan result to them.
+ */
 export interface PodContextSource {
   now(): PodContext;
   onScan(observation: ScanFeedback): void;
@@ -46,7 +58,8 @@ type ReportListener = (report: Report, previous: Report) => void;
 const ALIVE_FOR_MS = 60_000;
 
 /**
- * If a poll is this late, the probe was suspended, so it cannot blame its peers for their silence.
+ * If a poll starts this much later than scheduled, the sidecar assumes that its own process was
+ * paused. Missing responses during that pause then do not count as failures of other members.
  */
 const SUSPENSION_THRESHOLD_MS = 1_500;
 
@@ -59,7 +72,10 @@ const FAST_POLL_FACTOR = 4;
 /** The agent's I/O, which tests and the demo replace. */
 export interface AgentDependencies extends PollerDependencies {
   readonly podContext: PodContextSource;
-  /** Called for an internal error of the probe. */
+  /**
+   * Called if a scan or its evaluation throws an unexpected error, which indicates a bug in
+   * quorum-probe.
+   */
   readonly onFault: (error: unknown) => void;
   readonly schedule: (work: () => void, afterMs: number) => void;
 }
@@ -67,7 +83,10 @@ export interface AgentDependencies extends PollerDependencies {
 export interface Agent extends AgentView {
   /** Starts the loop and resolves after the first poll. */
   start(): Promise<void>;
-  /** Runs the next poll ahead of schedule, unless a poll is running or awaits confirmation. */
+  /**
+   * Polls the sockets immediately. The call does nothing if a poll is already running or if a scan
+   * is scheduled to confirm the previous result.
+   */
   pollNow(): void;
   /** Stops polling and reports not ready from now on. */
   stop(): void;
@@ -139,7 +158,8 @@ export function createAgent(
   }
 
   /**
-   * An internal error must not end the loop. If errors persist, the report is marked as outdated.
+   * Runs one poll and catches any error, so that the loop keeps running. If polls keep failing, the
+   * last report is eventually marked as stale.
    */
   async function pollOnce(): Promise<void> {
     try {
@@ -194,7 +214,11 @@ export function createAgent(
 
 const RANK: Readonly<Record<Verdict, number>> = { healthy: 0, degraded: 1, unknown: 2, broken: 3 };
 
-/** A worse report needs confirmation, because a scan can miss a row while the table changes. */
+/**
+ * Returns true if the new report loses readiness or has a worse verdict than the published one. A
+ * second scan must confirm such a report, because a scan can miss a socket while the kernel's table
+ * is changing.
+ */
 function isWorse(next: Report, published: Report): boolean {
   return (published.ready && !next.ready) || RANK[next.verdict] > RANK[published.verdict];
 }

@@ -1,13 +1,25 @@
 import { subscribe } from 'node:diagnostics_channel';
 import { Socket } from 'node:net';
 
-/** The probe's own share of the kernel's TCP counters. */
+/**
+ * Counts of the sidecar's own TCP connections. They are subtracted from the kernel's counters, so
+ * that the sidecar's traffic is not mistaken for activity of the monitored server.
+ */
 export interface OwnConnections {
-  /** The share of `ActiveOpens`. */
+  /**
+   * The number of connections that the sidecar has opened, which the kernel counts in
+   * `ActiveOpens`.
+   */
   readonly dialed: number;
-  /** The share of `PassiveOpens`. */
+  /**
+   * The number of the sidecar's connections that were accepted in this pod, which the kernel counts
+   * in `PassiveOpens`.
+   */
   readonly accepted: number;
-  /** The share of `CurrEstab`. */
+  /**
+   * The number of established sockets that belong to the sidecar's connections, which the kernel
+   * counts in `CurrEstab`.
+   */
   readonly open: number;
 }
 

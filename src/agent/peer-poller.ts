@@ -10,7 +10,10 @@ import {
 } from '../quorum/reachability.ts';
 
 const INTERVAL_MS = 1_000;
-/** A first timeout is retried almost immediately, which confirms a network partition sooner. */
+/**
+ * The delay before the next poll after a request to another member's sidecar times out for the
+ * first time. The delay is short, so that a network partition is confirmed quickly.
+ */
 const RETRY_INTERVAL_MS = 100;
 const CONNECT_TIMEOUT_MS = 800;
 
@@ -30,7 +33,10 @@ export function choosePeerInterval({ history }: PeerQueryResults): number {
     : INTERVAL_MS;
 }
 
-/** Queries the probes of all other members once. `before` is the previous result, or null for the first poll. */
+/**
+ * Requests the report of every other member's sidecar once, and updates each voter's history of
+ * responses and timeouts. `before` is the previous result, or null for the first poll.
+ */
 export async function pollPeers(
   dependencies: PeerPollerDependencies,
   query: typeof queryPeers,
@@ -61,8 +67,9 @@ export async function pollPeers(
 }
 
 /**
- * Returns the members whose client port responds although their probe does not. A NetworkPolicy on
- * the probe's port, or a restart of the probe, is not a network partition.
+ * Returns the members whose sidecar has timed out but whose server is still reachable on its client
+ * port. This check keeps a sidecar restart, or a NetworkPolicy that blocks only the sidecar's port,
+ * from being mistaken for a network partition.
  */
 async function findReachableMembers(
   { isAnswered, clientPort }: PeerPollerDependencies,

@@ -10,7 +10,10 @@ import { createServerPoller, type ServerPollerDependencies } from './server-poll
 
 const RETRY_AFTER_FAULT_MS = 5_000;
 
-/** `server`, `envoy` and `peers` are null unless `--ask` enables that source. */
+/**
+ * The dependencies for polling the local server, the Envoy proxy and the other members' sidecars.
+ * The query functions `server`, `envoy` and `peers` are each null unless `--ask` enables them.
+ */
 export interface PollerDependencies
   extends Omit<EnvoyPollerDependencies, 'queries' | 'onResponse'>,
     Omit<ServerPollerDependencies, 'query' | 'onResponse'>,
@@ -23,9 +26,12 @@ export interface PollerDependencies
 export interface Pollers {
   /** Returns the latest results. The object is replaced whenever a response arrives. */
   getResults(): QueryResults;
-  /** Queries the server now, because the sockets suggest that its state has changed. */
+  /**
+   * Queries the local server's status immediately. It is called when a socket scan suggests that
+   * the server's state has changed.
+   */
   refreshServer(): void;
-  /** Starts polling. The other members' probes are expected on `probePort`. */
+  /** Starts all enabled pollers. `probePort` is the HTTP port of the other members' sidecars. */
   start(probePort: number, onServerChange?: () => void): void;
   stop(): void;
 }

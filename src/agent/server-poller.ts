@@ -7,14 +7,24 @@ import {
 } from '../model/server-status.ts';
 
 const INTERVAL_MS = {
-  /** Most elections end within seconds, and readiness should return right after. */
+  /**
+   * The polling interval shortly after the local server has stopped serving. It is short because
+   * most leader elections end within seconds, and the pod should become ready right afterwards.
+   */
   recovering: 250,
   suspect: 1_000,
   healthy: 2_000,
-  /** A missing password or a disabled endpoint needs an operator, and the server may log every attempt. */
+  /**
+   * The polling interval if the status cannot be queried, for example because a password is missing
+   * or the endpoint is disabled. It is long because a person must fix the cause, and the server may
+   * log every attempt.
+   */
   unavailable: 5_000,
 };
-/** How long after a change the server is expected to change again soon. */
+/**
+ * For this long after its status has changed, a local server that is not serving is polled more
+ * often, because it is likely to recover soon.
+ */
 const RECOVERY_WINDOW_MS = 15_000;
 
 export interface ServerPollerDependencies {
@@ -50,7 +60,8 @@ export function createServerPoller({
   async function queryAndPublish(): Promise<number> {
     const { status, srvr } = await query();
     const atMs = clock();
-    // The voters do not change because a server is down, so its last list stays valid.
+    // If the response has no member list, keep the previous list, because an outage of the local
+    // server does not change the membership.
     const members = status.members ?? evidence?.status.members ?? null;
     evidence = recordServerStatus(evidence, { ...status, members }, atMs);
     if (evidence.consecutive === 1) changedAtMs = atMs;
@@ -70,7 +81,8 @@ export function createServerPoller({
     isPolling = false;
     schedule(
       () => {
-        // A refresh in the meantime has scheduled its own successor.
+        // Skip this poll if `refresh` has started a newer one, because that poll sets its own
+        // timer.
         if (current === pollCount) void poll();
       },
       isRefreshWanted ? 0 : intervalMs,

@@ -25,13 +25,19 @@ import { createChangeDetector } from './change-detector.ts';
 import type { OwnConnections } from './outbound-connections.ts';
 import type { TotalsRecorder } from './totals.ts';
 
-/** The parts of an observation that do not come from the socket table. */
+/**
+ * The inputs of a health evaluation that do not come from the socket table, such as DNS results,
+ * network interfaces and responses to status queries.
+ */
 export type ObservationContext = Pick<
   Observation,
   'names' | 'podAddresses' | 'interfaces' | 'node' | 'asked' | 'certificate' | 'awakeSinceMs'
 >;
 
-/** The context of a capture or listing, for which only the socket table is available. */
+/**
+ * A context without DNS results, interfaces or query responses. It is used to evaluate saved socket
+ * data, such as a copy of /proc or the output of `ss`.
+ */
 export const EMPTY_CONTEXT: ObservationContext = {
   names: new Map(),
   podAddresses: null,
@@ -57,7 +63,10 @@ interface ObserveDependencies {
 interface ScanRequest {
   readonly profile: Profile;
   readonly scan: ScanSettings;
-  /** `tick` refreshes only the known connections. Every other reason reads the whole table. */
+  /**
+   * What triggered the scan. A routine poll (`tick`) updates only the listeners and the already
+   * known connections. Every other trigger reads the whole socket table.
+   */
   readonly reason: ScanReason;
   readonly counters: Counters;
   readonly files: readonly TableFile[];
@@ -81,8 +90,9 @@ export const EMPTY_SCAN_REPORT: ScanReport = {
 };
 
 /**
- * Reads the pod's sockets once. If the table is unreadable, the observation holds the error instead
- * of a table. `moved` is true if a refresh noticed a change that calls for a full scan.
+ * Reads the pod's sockets once. If the socket table is unreadable, the returned observation holds
+ * the error instead. `moved` is true if a partial scan noticed that connections have changed, so
+ * the caller should read the whole table soon.
  */
 export async function observeSockets(
   deps: ObserveDependencies,
@@ -133,8 +143,9 @@ export function summarizeScan(table: SocketTable): ScanReport {
 }
 
 /**
- * A table without readable rows is an error, because a real table contains at least the probe's own
- * listener. It does not prove that the server is down.
+ * Returns an error message if the socket table has no readable entries, or else `null`. A real
+ * table contains at least the sidecar's own listener, so an empty table indicates a failed read and
+ * not a stopped server.
  */
 function validateTable({ rowsRead, malformed }: SocketTable): string | null {
   if (rowsRead > 0) return null;
@@ -172,8 +183,8 @@ export function createInitialObservation(
 
 export interface PollerDependencies extends ObserveDependencies {
   /**
-   * Whether `procRoot` is the live /proc. The files of a capture may be inconsistent with each
-   * other.
+   * True if `procRoot` is the running kernel's /proc. In a saved copy, the socket counts in
+   * `sockstat` may not match the socket tables, so they cannot be used to skip an empty table.
    */
   readonly isLiveProc: boolean;
   /** Counts the probe's own connections, which also change the kernel's TCP counters. */
@@ -184,9 +195,15 @@ export interface PollerDependencies extends ObserveDependencies {
 interface PollRequest {
   readonly context: ObservationContext;
   readonly rowFilter: RowFilter;
-  /** Whether the last evaluation is waiting for a condition to persist or clear. */
+  /**
+   * True if the last health evaluation requested another scan, to see whether a suspected problem
+   * persists or clears.
+   */
   readonly expectsMore: boolean;
-  /** Whether this poll has to confirm the previous result before it is published. */
+  /**
+   * True if the previous scan's result has not been published yet, because this poll must confirm
+   * it first.
+   */
   readonly confirms: boolean;
 }
 
@@ -217,7 +234,8 @@ export function createSocketPoller(
     fingerprint: string | null,
   ): ScanReason {
     if (last === null) return 'start';
-    // Without netlink, responses from the server and the peers are only evaluated after a full scan.
+    // Without netlink there are no cheap partial scans, so new query responses are evaluated only
+    // after a full scan. Responses therefore count as a change, which shortens the scan interval.
     const hasResponses =
       !sockets.canRefresh() && (asked.server ?? asked.peers ?? asked.envoy) !== null;
     const isChanged =
@@ -226,13 +244,15 @@ export function createSocketPoller(
       expectsMore ||
       fingerprint === null ||
       fingerprint !== last.fingerprint;
-    // A server that has just started serving has new connections. Only the CPU budget delays that scan.
+    // If the local server has just started serving, it has new connections. Skip the minimum scan
+    // interval to find them quickly. The CPU budget still applies.
     const { server } = asked;
     const hasRecovered =
       server?.status.state === 'serving' && server.consecutive === 1 && server.atMs > last.atMs;
     const limits = hasRecovered ? { ...scan, minIntervalMs: 0 } : scan;
     const isDue = clock() - last.atMs >= computeScanIntervalMs(isChanged, costsMs, limits);
-    // A refresh cannot find a row that a full scan missed, so a full scan is confirmed by another.
+    // Only a second full scan can confirm the result of a full scan, because a partial scan checks
+    // only known connections and cannot find a socket that the first scan missed.
     if (confirms && (isDue || wasWhole || !sockets.canRefresh())) return 'confirm';
     if (!isDue) return 'tick';
     return isChanged ? 'change' : 'max-age';

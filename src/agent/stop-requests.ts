@@ -5,11 +5,20 @@ import { buildQuorumModel } from '../quorum/ensemble/quorum-model.ts';
 import { buildEnsembleView } from '../quorum/ensemble/view.ts';
 import { decideStop, type StopDecision, type StopEvidence } from '../quorum/stop-allowed.ts';
 
-/** How often the decision is repeated while a request is held. */
+/**
+ * How often the sidecar checks again whether the local server may shut down, while a
+ * `/stop-allowed` request is waiting.
+ */
 const POLL_INTERVAL_MS = 200;
-/** If the server is still running this long after the response, the stop is considered cancelled. */
+/**
+ * If the pod is still running this long after `/stop-allowed` has responded, the sidecar assumes
+ * that the shutdown was cancelled and stops announcing it.
+ */
 const STOP_EXPIRY_MS = 120_000;
-/** How long a voter must work again after a failure before another member may rely on it and stop. */
+/**
+ * How long a voter that has recovered from a failure must stay healthy before this member counts on
+ * that vote when it decides whether it can shut down safely.
+ */
 const MIN_STABLE_MS = 5_000;
 
 /**
@@ -28,7 +37,10 @@ interface StopDependencies {
   readonly profile: Profile;
   /** The names of the members without a vote. */
   readonly observers: () => ReadonlySet<string>;
-  /** Puts the stop into the report. */
+  /**
+   * Records the pending shutdown in this member's report, where the other members' sidecars can see
+   * it. `null` clears the record.
+   */
   readonly publish: (stopping: StoppingReport) => void;
   /** A monotonic clock in milliseconds. */
   readonly clock: () => number;
@@ -39,14 +51,21 @@ interface StopDependencies {
 
 /** Handles the `/stop-allowed` requests of the server's preStop hook. */
 export interface StopRequests {
-  /** Returns the current decision without waiting and without announcing a stop to the peers. */
+  /**
+   * Returns whether the local server may shut down right now. The call does not wait and does not
+   * announce a shutdown to the other members.
+   */
   decide(): StopAnswer;
   /**
-   * Holds a request for at most `waitMs`, and then calls `answer` once. The returned function cancels the request,
-   * for example because its client has disconnected.
+   * Waits until the local server may shut down or `waitMs` has passed, and then calls `answer` once
+   * with the result. The returned function cancels the wait, for example if the HTTP client has
+   * disconnected.
    */
   hold(waitMs: number, answer: (answer: StopAnswer) => void): () => void;
-  /** Answers all pending requests, because the probe is shutting down. */
+  /**
+   * Responds to all waiting `/stop-allowed` requests with `given-up`. It is called when the sidecar
+   * itself shuts down.
+   */
   stop(): void;
 }
 
@@ -60,18 +79,29 @@ type StoppingPeer = StopEvidence['stopping'][number];
 
 interface Stop {
   readonly since: string;
-  /** The number of rounds of peer requests that have ended since the stop was requested. */
+  /**
+   * How many polls of the other members' sidecars have finished since the shutdown was requested.
+   */
   roundEnds: number;
   lastRoundMs: number | null;
-  /** When a request was last answered, or null if none was. */
+  /**
+   * When the sidecar last responded to a waiting `/stop-allowed` request, or null if it has not
+   * responded yet.
+   */
   answeredMs: number | null;
-  /** True if the server has left the quorum since the response. */
+  /** True if the local server has left the quorum since `/stop-allowed` responded. */
   hasLeft: boolean;
-  /** The peers that wanted to stop when their probes last responded. */
+  /**
+   * The other members whose latest report announced that they are about to shut down too, by name.
+   */
   readonly alsoStopping: Map<string, StoppingPeer>;
 }
 
-/** Holds stop requests until the ensemble can spare this member, and announces the stop in the report. */
+/**
+ * Creates the handler that delays the response to the preStop hook until the ensemble can keep its
+ * quorum without this member. The handler also announces the pending shutdown to the other members
+ * through this member's report.
+ */
 export function createStopRequests(dependencies: StopDependencies): StopRequests {
   const { clock, wallClock, asked } = dependencies;
   const listRejoined = trackRejoinedVoters(dependencies);
@@ -106,7 +136,10 @@ export function createStopRequests(dependencies: StopDependencies): StopRequests
     else if (stop.answeredMs !== null && clock() - stop.answeredMs >= STOP_EXPIRY_MS) end();
   }
 
-  /** Answers the requests that are allowed or have timed out. */
+  /**
+   * Responds to all waiting `/stop-allowed` requests if the shutdown is now safe, and otherwise
+   * only to those that have timed out.
+   */
   function settle(now: Stop): void {
     const { kind, reason } = decide(dependencies, now, listRejoined());
     for (const request of [...waiting]) {
@@ -124,7 +157,10 @@ export function createStopRequests(dependencies: StopDependencies): StopRequests
     if (now.answeredMs === null) publishState(now, 'held', reason);
   }
 
-  /** Publishes the state of the stop if it has changed. */
+  /**
+   * Updates the shutdown state in this member's report if it has changed. `held` means that the
+   * preStop hook is still waiting, and `going` means that the shutdown is proceeding.
+   */
   function publishState({ since }: Stop, state: 'held' | 'going', reason: string): void {
     const published = dependencies.report().stopping;
     if (published?.state === state && published.reason === reason && published.since === since)
@@ -165,7 +201,10 @@ export function createStopRequests(dependencies: StopDependencies): StopRequests
   };
 }
 
-/** Decides from the latest evidence. `stop` is null if no stop has been requested. */
+/**
+ * Decides whether the local server may shut down, based on the latest reports of all members.
+ * `stop` is the pending shutdown, or null if none has been requested.
+ */
 function decide(
   dependencies: StopDependencies,
   stop: Stop | null,
@@ -189,12 +228,16 @@ function decide(
     stopping: stopping.filter(({ name }) => !observers.has(name)),
     unresponsive: listUnresponsivePeers(asked),
     rejoined,
-    // The first round may have begun before the others could see this stop.
+    // The first poll of the other members does not count, because it may have begun before this
+    // member announced its shutdown.
     rounds: asked.peers === null || stop === null ? null : Math.max(0, stop.roundEnds - 1),
   });
 }
 
-/** Returns null if the member is not known to be out of the quorum. */
+/**
+ * Returns how many milliseconds this member has been out of the quorum, or null if it is not known
+ * to be out.
+ */
 function measureTimeOutOfQuorum(
   { inQuorum, readiness: { state, since } }: Report,
   now: Date,
@@ -204,8 +247,9 @@ function measureTimeOutOfQuorum(
 }
 
 /**
- * Tracks the peers that want to stop. A stopping peer's probe exits while the others may still count its vote, so
- * that peer counts as `going` until its probe responds again.
+ * Updates and returns the other members that have announced a shutdown. If the sidecar of such a
+ * member stops responding, the member counts as shutting down (`going`) until the sidecar responds
+ * again, because other reports may still show it as a working voter.
  */
 function updateStoppingPeers(
   known: Map<string, StoppingPeer>,

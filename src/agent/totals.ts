@@ -11,7 +11,9 @@ import type { Verdict } from '../model/report.ts';
 import type { Address } from '../model/socket.ts';
 
 /**
- * Matches the limit for one Envoy response. The least recently reported address is evicted first.
+ * The maximum number of addresses for which the mesh proxy's failed connection attempts are
+ * counted. A single Envoy response has the same limit. Above the limit, the least recently reported
+ * address is dropped.
  */
 const MAX_ADDRESSES = 256;
 
@@ -26,7 +28,8 @@ export interface TotalsRecorder {
   recordLinks(links: ReadonlyMap<string, number>): void;
   recordVerdict(verdict: Verdict, previous: Verdict): void;
   /**
-   * Adds failed connects of the mesh proxy to an address. A count of 0 only registers the address.
+   * Adds `more` to the number of times that the mesh proxy failed to connect to `address`. Passing
+   * 0 creates the counter, so that the metric shows 0 instead of an unknown value.
    */
   countFailedConnects(address: Address, more: number): void;
   read(): AgentTotals;
@@ -71,7 +74,10 @@ export function createTotals(profile: Profile): TotalsRecorder {
   };
 }
 
-/** Adds to `counts` the links of `some` that are not among `others`. */
+/**
+ * For each connection that is in `some` but not in `others`, increments the count of its port in
+ * `counts`.
+ */
 function countMissing(
   some: ReadonlyMap<string, number>,
   others: ReadonlyMap<string, number>,

@@ -7,7 +7,10 @@ interface TrackedValue {
   readonly kind: Transition['kind'];
   readonly value: string;
   readonly detail: string;
-  /** Set for findings. A change of severity is a transition from a code to the same code. */
+  /**
+   * The severity, if the tracked value is a finding. If only the severity changes, the recorded
+   * transition has the finding's code as both `from` and `to`.
+   */
   readonly severity?: Severity;
 }
 
@@ -18,20 +21,28 @@ interface TimedValue extends TrackedValue {
 
 /** The latest values and the recent transitions, oldest first. */
 interface TransitionMemory {
-  /** Keyed by kind, and for findings also by code. Empty before the first report. */
+  /**
+   * The latest value of each tracked report field, under a key such as `role` or `finding CODE`.
+   * The map is empty before the first report.
+   */
   readonly known: ReadonlyMap<string, TimedValue>;
   readonly recent: readonly Transition[];
 }
 
 export const NO_TRANSITIONS: TransitionMemory = { known: new Map(), recent: [] };
 
-/** Limits the history. Each transition takes a few hundred bytes. */
+/**
+ * The maximum number of state changes that are kept in memory. Each one takes a few hundred bytes.
+ */
 export const MAX_RECENT_TRANSITIONS = 256;
 
 /** The `stopping` value while no stop has been requested. */
 const NOT_STOPPING = 'none';
 
-/** The `from` value of a finding that appears, and the `to` value of one that clears. */
+/**
+ * The placeholder for "finding not present" in a transition. A new finding changes from this value
+ * to its code, and a resolved finding changes from its code to this value.
+ */
 export const NO_FINDING = 'none';
 
 /**
@@ -110,7 +121,7 @@ function createTransition(
 }
 
 export interface TransitionHistory {
-  /** The newest transitions, oldest first. */
+  /** Returns the recent state changes of this member in chronological order. */
   transitions(): readonly Transition[];
   /** Subscribes to transitions and returns a function that unsubscribes. */
   onTransition(listener: (transition: Transition) => void): () => void;

@@ -94,7 +94,7 @@ export const COMMAND_HELP: Readonly<Record<Command, CommandHelp>> = {
         'Make readiness depend on the quorum too.',
         'quorum-probe inject statefulset.yaml --image IMAGE --gate',
       ],
-      ['Remove it again.', 'quorum-probe inject --remove < injected.yaml'],
+      ['Remove the probe from a manifest.', 'quorum-probe inject --remove < injected.yaml'],
     ],
   },
   rollout: {

@@ -113,12 +113,17 @@ export function findPasteArtifact(text: string): string | null {
  */
 const MAX_DEPTH = 30;
 
-/** Limits block nesting, because each level needs at least one column of indentation. */
+/**
+ * The maximum indentation of a YAML line, in columns. This also limits the nesting depth, because
+ * each level of a block needs at least one more column.
+ */
 const MAX_INDENT = 200;
 
 const OPENING = new Set(['[', '{']);
 const CLOSING = new Set([']', '}']);
-/** Each of these indicators opens a nesting level within a line. */
+/**
+ * The YAML indicators that start a nested block within a line. For example, `- - a` has two levels.
+ */
 const BLOCK = new Set(['-', '?', ':']);
 
 function checkNestingDepth(file: string, text: string): void {

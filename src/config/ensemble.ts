@@ -19,7 +19,10 @@ const MEMBERSHIP_OPTIONS: readonly Option[] = [
   ENSEMBLE_OPTIONS.ensembleSize,
 ];
 
-/** Resolves the ensemble from whichever of the four membership options is set. */
+/**
+ * Determines the members of the ensemble from `--members`, `--members-file`, `--service` with
+ * `--replicas`, or `--ensemble-size`, whichever is set.
+ */
 export function resolveEnsemble(
   all: RawSettings,
   podName: string,
@@ -112,8 +115,9 @@ function listPodHostNames(
       );
     }
     const first = parseOption(settings, ENSEMBLE_OPTIONS.firstOrdinal);
-    // The list need not contain this pod. After `kubectl scale` it does not, and the probe then reports
-    // `not-a-member`. Exiting instead would put the pod into a crash loop.
+    // The member list may lack this pod, for example if `kubectl scale` added the pod but
+    // `--replicas` was not updated. The sidecar then reports the finding `not-a-member`, because
+    // exiting would put the pod into a crash loop.
     return Array.from({ length: replicas }, (_, index) => ({
       name: `${statefulSet}-${first + index}.${service.name}`,
       literal: false,

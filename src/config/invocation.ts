@@ -47,7 +47,10 @@ export type Invocation =
   /** A usage error, with a one-line message that names the mistake and the fix. */
   | { readonly kind: 'refused'; readonly problem: string };
 
-/** Everything that is needed to resolve an invocation. */
+/**
+ * The command line, environment and file access from which the program determines the command to
+ * run and its settings.
+ */
 export interface InvocationInputs extends HostInfo {
   /** The arguments after the program's name. */
   readonly argv: readonly string[];

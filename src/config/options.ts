@@ -42,7 +42,7 @@ export const COMMANDS = [
 ] as const;
 export type Command = (typeof COMMANDS)[number];
 
-/** The commands that take the agent's settings. */
+/** The commands that scan sockets themselves and share one set of options. */
 export type RunCommand = 'serve' | 'scan';
 
 /** A command-line option. Help, parsing, completion and documentation are generated from it. */
@@ -93,7 +93,10 @@ const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
 
 const YES_OR_NO = scalarType((given) => oneOf(['yes', 'no'])(given) === 'yes', 'yes|no');
 const HOSTS = listType(parseHost, (host) => normalizeHostName(host.name));
-/** The maximum exceeds any real ensemble. It limits the per-member state and metrics. */
+/**
+ * The value type of options that give a number of members. The maximum exceeds any real ensemble
+ * and limits the memory and metric series that members can use.
+ */
 const MEMBERS = integerType(1, 1000);
 const POD_NAME = scalarType((name) => parseHost(name).name, 'NAME');
 const UID = integerType(0, 4_294_967_294);
@@ -266,10 +269,11 @@ export const SCAN_OPTIONS = {
     default: '5s',
     help: 'The maximum time between scans of the whole socket table while connections are stable.',
   }),
-  // Liveness requires a scan every 60 s. The maximum of 30 s leaves room for two.
+  // `/livez` fails if the scan loop has not run for 60 s. This option is limited to 30 s, so that
+  // two scans fit into that time.
   intervalCapMs: defineServeOption('scan-interval-cap', INTERVAL, {
     default: '15s',
-    help: 'The maximum time between scans, even if they exceed their CPU share. A report that is twice as old is stale.',
+    help: 'The maximum time between socket scans, even if scanning then exceeds its CPU budget. A report is marked as stale after twice this time.',
   }),
   confirmDelayMs: defineServeOption('scan-confirm-delay', INTERVAL, {
     default: '200ms',
@@ -277,7 +281,7 @@ export const SCAN_OPTIONS = {
   }),
   sliceMs: defineOption('scan-slice', durationType('0.1ms', '1s'), {
     default: '4ms',
-    help: 'How long one slice of a scan may block the event loop.',
+    help: 'How long a socket scan may block the event loop before it pauses to let HTTP requests be served.',
   }),
   busyShare: defineServeOption('scan-busy-share', percentType, {
     default: '2%',
@@ -289,7 +293,7 @@ export const SCAN_OPTIONS = {
   }),
   rowCap: defineOption('scan-row-cap', integerType(1, 50_000), {
     default: '4096',
-    help: 'The maximum number of connection rows kept from one scan.',
+    help: 'The maximum number of connections between members that one socket scan keeps in memory.',
   }),
 };
 
@@ -355,7 +359,7 @@ export const ROLLOUT_OPTIONS = {
     help: 'Replace all pods, not only the outdated ones. If a restart is unfinished, continue it.',
   }),
   only: defineOption('only', listType(String, String, 'POD[,POD]'), {
-    help: 'Replace no other pods than these.',
+    help: 'Replace only the listed pods.',
   }),
   departing: defineOption('departing', text('POD'), {
     help: 'The voter that is being removed. Its pod keeps running while the other members get the new voter list.',
@@ -438,7 +442,10 @@ export const GENERAL_OPTIONS: OptionGroups = {
   ],
 };
 
-/** The agent's settings, which can be given in the environment and in a file as well. */
+/**
+ * The options of `serve` and `scan`, grouped by their heading in the help text. They can also be
+ * set through environment variables or a configuration file.
+ */
 export const AGENT_OPTION_GROUPS: OptionGroups = {
   Output: Object.values(OUTPUT_OPTIONS),
   Source: Object.values(SOURCE_OPTIONS),

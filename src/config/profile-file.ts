@@ -22,7 +22,10 @@ export function readProfileFile(file: string, text: string): Profile {
   return addImpliedStatus(parsed.data);
 }
 
-/** Profiles of earlier releases have no `status`, but `ownWord` names the same request. */
+/**
+ * Adds a `status` section, which says how to query the server, to a profile in an older format.
+ * Such profiles name the status command only in the `ownWord` field.
+ */
 function addImpliedStatus(profile: Profile): Profile {
   const client = profile.ports.find(({ links }) => links.kind === 'clients');
   if (profile.status !== undefined || profile.ownWord === null || client === undefined)
@@ -116,7 +119,10 @@ function listRulePorts(rule: QuorumRule) {
     : [port];
 }
 
-/** Maps the legacy names of pairwise links to the value of `bothWays`. */
+/**
+ * Maps the legacy names for a topology in which all members connect to each other to the current
+ * `bothWays` field, which says whether both members of a pair open a connection.
+ */
 const PAIRWISE = new Map([
   ['mesh', false],
   ['mesh-both-ways', true],
@@ -133,7 +139,9 @@ function upgradeLegacyProfile(profile: unknown): unknown {
     Array.isArray(ports) &&
     ports.some((port) => isRecord(port) && typeof port['links'] === 'string');
   return {
-    // The legacy format had no `ownWord`. Its only profile with a hub quorum supported `srvr`.
+    // The legacy format had no `ownWord` field for the status command. The default is `srvr` if
+    // followers connect to a leader (`hub`), because the only legacy profile of that kind supported
+    // this command.
     ...(isOld && isRecord(quorum) && quorum['kind'] === 'hub' ? { ownWord: 'srvr' } : {}),
     ...profile,
     ...(Array.isArray(ports) ? { ports: ports.map(upgradeLegacyPort) } : {}),

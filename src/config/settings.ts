@@ -38,14 +38,26 @@ export interface Settings extends OptionValues<typeof QUERY_OPTIONS & typeof SER
   readonly evaluation: EvaluationSettings;
   /** The pod's own addresses, or `null` to take them from its interfaces. */
   readonly podAddresses: readonly string[] | null;
-  /** The file that lists the members. The ensemble is `unset` until the file has been read. */
+  /**
+   * The path of the server configuration file that lists the members (`--members-file`), or `null`.
+   * Until that file has been read, `evaluation.ensemble` has the kind `unset`.
+   */
   readonly membersFile: string | null;
-  /** The port roles set by `--ports`. The members file does not override them. */
+  /**
+   * The names of the ports that the user set with `--ports`, such as `client`. These ports take
+   * precedence over the ports found in `--members-file`.
+   */
   readonly givenPorts: readonly string[];
   readonly scan: ScanSettings;
-  /** Always `proc` for a copied folder or a listing. */
+  /**
+   * Selects whether sockets are read from /proc or through netlink. The value is always `proc` if
+   * the input is saved data, because netlink can read only the running kernel.
+   */
   readonly socketSource: SocketSourceName;
-  /** The sources to query over the network. Empty by default. */
+  /**
+   * The components that `--ask` allows quorum-probe to query: the local server, the mesh proxy or
+   * the other members' sidecars. The list is empty by default.
+   */
   readonly ask: readonly QuerySource[];
   /** One warning for each setting that has no effect. */
   readonly ignored: readonly string[];
@@ -63,16 +75,16 @@ export interface ScanCommand extends Settings, OptionValues<typeof OUTPUT_OPTION
 }
 
 /**
- * The source of a one-shot scan: a proc file system, a copy of one, or a listing (`-` is standard
- * input).
+ * Where the `scan` command reads sockets from: a proc file system, a copy of one, or a file with
+ * the saved output of a tool such as `ss` or `netstat`. The path `-` means standard input.
  */
 export type ScanSource =
   | {
       readonly kind: 'proc';
       readonly root: string;
       /**
-       * True for this host's own `/proc`. A scan of a copy uses no local data and sends no
-       * requests.
+       * True if `root` is this host's own `/proc`. If it is a saved copy, the scan uses no other
+       * data from this host and sends no network requests.
        */
       readonly live: boolean;
     }
@@ -120,7 +132,8 @@ export function resolveScanCommand(
   const shared = resolveSharedSettings(settings, host, profile, live);
   const command = { ...shared, ...resolveOutput(settings, live), source };
   if (live) return { ...command, evaluation: { ...shared.evaluation, ...ONE_SHOT_SETTINGS } };
-  // A capture comes from another host, so the local host name and network do not apply.
+  // Saved socket data comes from another host, so the scan must not use this host's name or send
+  // network queries.
   const podName = parseOption(settings, POD_OPTIONS.podName) ?? 'captured';
   return {
     ...command,
@@ -152,12 +165,15 @@ function resolveOutput(given: RawSettings, live: boolean): OptionValues<typeof O
   return values.json ? { ...values, output: 'json' } : values;
 }
 
-/** The settings of `scan --profile auto` before the system has been detected. */
+/**
+ * The partial settings of `scan --profile auto`, which are used to read the sockets and detect
+ * which clustered system is running.
+ */
 export interface AutoScan {
   /** The flag, variable or file key that set `auto`, for error messages. */
   readonly where: string;
   readonly source: ScanSource;
-  /** Ports by role that differ from the profile's. */
+  /** The port numbers that the user set with `--ports`, keyed by purpose, such as `client`. */
   readonly ports: PortOverride;
   /** Completes the settings for the detected profile. `by` describes how it was detected. */
   readonly resolve: (profile: Profile, by: string) => ScanCommand;
@@ -178,7 +194,10 @@ export function resolveAutoScan(settings: RawSettings, host: HostInfo): AutoScan
   };
 }
 
-/** `live` is false for a capture, to which this host's /etc/hosts does not apply. */
+/**
+ * Resolves the settings that `serve` and `scan` share. `live` is false if the input is saved socket
+ * data, in which case this host's /etc/hosts is not read.
+ */
 function resolveSharedSettings(
   settings: RawSettings,
   host: HostInfo,
@@ -217,7 +236,10 @@ function resolveSharedSettings(
   };
 }
 
-/** Two listeners cannot share a port, unless each has an address of its own. */
+/**
+ * Parses the HTTP server options. Throws a UsageError if `--listen` and `--listen-health` use the
+ * same port, unless they bind different addresses.
+ */
 function resolveListeners(settings: RawSettings): OptionValues<typeof SERVE_OPTIONS> {
   const values = parseOptions(settings, SERVE_OPTIONS);
   const { listen, listenHealth } = values;
@@ -233,7 +255,9 @@ function resolveListeners(settings: RawSettings): OptionValues<typeof SERVE_OPTI
 }
 
 /**
- * Drops `srvr` if the profile does not support it, because released gate components always set it.
+ * Parses `--ask` and the related options. If the monitored system does not support `--ask srvr`,
+ * that value causes a warning instead of an error, because already released Kustomize components
+ * for readiness gating always set it.
  */
 function resolveQueries(settings: RawSettings, { name, ownWord }: Profile) {
   const values = parseOptions(settings, QUERY_OPTIONS);
@@ -258,7 +282,8 @@ function resolveScanSettings(settings: RawSettings): ScanSettings {
   ]);
   checkAscending(settings, [SCAN_OPTIONS.idleShare, SCAN_OPTIONS.busyShare]);
   const values = parseOptions(settings, SCAN_OPTIONS);
-  // Lowering only --scan-min-interval also lowers the polling interval.
+  // If the user sets --scan-min-interval below the default of --scan-hint-interval, the latter is
+  // lowered to match.
   return { ...values, hintIntervalMs: Math.min(values.hintIntervalMs, values.minIntervalMs) };
 }
 

@@ -89,7 +89,10 @@ export function resolveExclusiveOptions(
   return new Map([...settings].filter(([name]) => !dropped.has(name)));
 }
 
-/** Whether `option` is set by a source with at least the precedence of the source of `other`. */
+/**
+ * Returns true if `option` is set and its source ranks at least as high as the source of `other`.
+ * Flags rank above environment variables, which rank above the configuration file.
+ */
 export function isSetAlongside(settings: RawSettings, option: Option, other: Option): boolean {
   return (
     settings.has(option.name) && getPrecedence(settings, option) <= getPrecedence(settings, other)
@@ -148,13 +151,15 @@ function isServiceLinkVariable(variable: string, text: string): boolean {
 export interface CommandLine {
   readonly command: Command;
   readonly given: RawSettings;
-  /** The positional arguments. */
   readonly positionals: readonly string[];
   /** Set if `--help` or `--version` was given. */
   readonly infoFlag: 'help' | 'version' | null;
 }
 
-/** The option table for `parseArgs`. An option takes a value in all commands or in none. */
+/**
+ * The option definitions for Node's `parseArgs`. All commands can share one table, because options
+ * with the same name agree on whether they take a value.
+ */
 const KINDS = Object.fromEntries(
   COMMANDS.flatMap(listCommandOptions).map(({ name, short, type }) => [
     name,

@@ -40,7 +40,10 @@ export function didYouMean(word: string, candidates: readonly string[], otherwis
   return closest === null ? otherwise : `did you mean ${closest}?`;
 }
 
-/** Shorter prefixes and suffixes match by chance: `on` is a suffix of `json`. */
+/**
+ * The minimum length of a prefix or suffix that leads to a "did you mean" suggestion. Shorter ones
+ * match by chance: for example, `on` is a suffix of `json`.
+ */
 const MIN_AFFIX_LENGTH = 3;
 
 /**

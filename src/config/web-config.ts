@@ -35,9 +35,12 @@ const UNSUPPORTED = new Map([
   ['curve_preferences', 'Node.js selects a secure curve'],
 ]);
 
-/** The version, cost, salt and hash of crypt(3)'s bcrypt. */
+/** Matches a bcrypt password hash such as `$2y$10$…`, and captures its cost factor. */
 const BCRYPT = /^\$2[aby]\$(\d\d)\$[./A-Za-z0-9]{53}$/;
-/** Checking a password takes about 100 ms at bcrypt cost 10, and each increment doubles that. */
+/**
+ * The range of accepted bcrypt cost factors. The range is limited because checking a password takes
+ * about 100 ms at cost 10, and each increment doubles that time.
+ */
 const MIN_BCRYPT_COST = 4;
 const MAX_BCRYPT_COST = 14;
 
@@ -112,7 +115,7 @@ export function readClientConfig(file: string, text: string) {
   if (auth !== null && token !== null)
     fields.fail('authorization', 'and basic_auth are both set; remove one');
   return {
-    /** `null` means plain HTTP. */
+    /** The client's TLS settings, or `null` to connect without TLS. */
     tls: tls === null ? null : parseClientTls(file, tls),
     basicAuth: auth === null ? null : parseBasicAuth(file, auth),
     token: token === null ? null : parseAuthorization(file, token),
@@ -136,7 +139,10 @@ function parseClientTls(file: string, mapping: Mapping) {
   return {
     cert,
     key,
-    /** `null` means the default certificate authorities of Node.js. */
+    /**
+     * The CA certificates to trust, or `null` to use the default certificate authorities of
+     * Node.js.
+     */
     ca: fields.pem('ca'),
     /** The name that the server's certificate must have. `null` means the member's host name. */
     serverName: fields.text('server_name'),

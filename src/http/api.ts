@@ -69,7 +69,10 @@ export function createEnsembleApiRouter(sources: EnsembleApiSources): Router {
     const ensemble = sources.ensemble();
     if (ensemble !== null) response.json(ensemble);
     else
-      response.status(404).type('text/plain').send('peers are not asked; start with --ask peers\n');
+      response
+        .status(404)
+        .type('text/plain')
+        .send('this sidecar does not query the other members; start it with --ask peers\n');
   });
   return router;
 }

@@ -16,7 +16,10 @@ export interface AppOptions extends MetricsOptions {
    * authentication.
    */
   readonly authenticate: RequestHandler | null;
-  /** Decides whether this member's server may stop. */
+  /**
+   * Handles `/stop-allowed` requests, which ask whether the server in this pod can shut down
+   * without breaking the quorum.
+   */
   readonly stops: StopRequestHandler;
   /** Serves `/api/v1/events` and `/api/v1/ensemble`. */
   readonly ensembleApi: Router;

@@ -119,14 +119,20 @@ function parseExcludes(request: Request): readonly string[] {
     .map((name) => name.slice(0, MAX_EXCLUDE_CHARS));
 }
 
-/** Returns whether `/readyz` responds with 200. A probe that is shutting down is never ready. */
+/**
+ * Returns whether `/readyz` responds with 200. The result is always false while the sidecar is
+ * shutting down.
+ */
 export function isReady(view: AgentView, report: Report): boolean {
   return report.ready && !view.stopping();
 }
 
 /** The result of a health endpoint, before it is formatted as text or JSON. */
 interface HealthResult {
-  /** The endpoint's name for the closing line, such as `readyz`. */
+  /**
+   * The endpoint's name, which appears in the last line of the response, as in `readyz check
+   * passed`.
+   */
   readonly endpoint: string;
   readonly passed: boolean;
   readonly checks: readonly Check[];

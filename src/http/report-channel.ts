@@ -6,7 +6,10 @@ import { memoizeLast } from './memoize.ts';
 
 interface ReportChannelOptions {
   readonly getReport: () => Report;
-  /** Summarizes the fields that peers read. The report is sent again only if this changes. */
+  /**
+   * Returns a string that summarizes the report fields that other members' sidecars use. The full
+   * report is sent to a sidecar again only if this string has changed.
+   */
   readonly fingerprint: (report: Report) => string;
   readonly stopSignal: AbortSignal;
 }
@@ -21,8 +24,10 @@ const MAX_AGE_MS = 300_000;
 const SWITCHING_PROTOCOLS = `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${REPORT_CHANNEL.protocol}\r\n\r\n`;
 
 /**
- * Serves the report channel (see `REPORT_CHANNEL`). Channels count toward the server's connection
- * limit and idle timeout like any other connection.
+ * Serves `/api/v1/report/channel`, a persistent connection over which another member's sidecar
+ * polls this member's report. The client sends one byte per poll and receives the report, or only
+ * its timestamp if nothing relevant has changed. The HTTP server's connection limit and idle
+ * timeout also apply to these connections.
  */
 export function createReportChannelRouter(options: ReportChannelOptions): Router {
   const getFingerprint = memoizeLast(options.fingerprint);

@@ -42,8 +42,8 @@ export interface HttpServer {
 }
 
 /**
- * The default of net.core.somaxconn. The kernel drops new connections while the accept queue is
- * full.
+ * The length of the HTTP listener's accept queue, which equals the Linux default of
+ * net.core.somaxconn. The queue is long because the kernel drops new connections while it is full.
  */
 const BACKLOG = 4096;
 
@@ -196,7 +196,10 @@ export interface ConnectionLimits {
   readonly headersMs: number;
   /** A client is disconnected if it reads nothing of its response for this long. */
   readonly idleMs: number;
-  /** Above this limit, each new connection evicts the connection that has waited longest. */
+  /**
+   * The maximum number of open client connections. Above this limit, the HTTP server closes the
+   * connection that has waited longest.
+   */
   readonly maxConnections: number;
 }
 
@@ -210,8 +213,8 @@ export const DEFAULT_CONNECTION_LIMITS: ConnectionLimits = {
 const evictionExemptions = new WeakMap<object, () => void>();
 
 /**
- * Exempts a long-lived response from eviction and from the idle timeout. The caller must limit the
- * number of such responses.
+ * Keeps the connection of a long-lived response, such as an event stream, from being closed by the
+ * connection limit or the idle timeout. The caller must limit the number of such responses.
  */
 export function keepOpen({ socket }: IncomingMessage): void {
   evictionExemptions.get(socket)?.();

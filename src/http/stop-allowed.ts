@@ -7,17 +7,27 @@ export interface StopResponse {
   readonly reason: string;
 }
 
-/** Decides whether this member's server may stop. The agent implements this interface. */
+/** Decides whether the server in this pod can shut down without the ensemble losing its quorum. */
 export interface StopRequestHandler {
-  /** Returns the current decision without waiting. */
+  /** Returns whether the server in this pod may shut down right now, without waiting. */
   decide(): StopResponse;
-  /** Calls `answer` once, after at most `waitMs`. Returns a function that cancels the request. */
+  /**
+   * Waits until the server in this pod may shut down or `waitMs` has passed, and then calls
+   * `answer` once with the result. Returns a function that cancels the wait.
+   */
   hold(waitMs: number, answer: (answer: StopResponse) => void): () => void;
 }
 
-/** Normally only one request waits. At this limit, a new request evicts an older one. */
+/**
+ * The maximum number of `/stop-allowed` requests that may wait at the same time. Normally only the
+ * preStop hook waits. At the limit, an older request receives a 503 response to make room for a new
+ * one.
+ */
 const MAX_PENDING_REQUESTS = 8;
-/** This limit exceeds any reasonable termination grace period. */
+/**
+ * The largest accepted value of the `wait` query parameter. Ten minutes exceeds any reasonable
+ * termination grace period.
+ */
 const MAX_WAIT_MS = 600_000;
 const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000 };
 

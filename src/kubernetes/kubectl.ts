@@ -50,10 +50,10 @@ export interface Kubectl {
   end(): void;
 }
 
-/** Limits for calls with little output. */
+/** The timeout and maximum output size for kubectl commands that print little output. */
 export const CALL_LIMITS: CallLimits = { timeoutMs: 12_000, maxBytes: 65_536 };
 
-/** Limits for object lists, which can be large. */
+/** The timeout and maximum output size for `kubectl get -o json`, whose output can be large. */
 const OBJECT_LIMITS: CallLimits = { timeoutMs: 12_000, maxBytes: 32 * 1024 * 1024 };
 
 export type GetFailure = Pick<Failed, 'why' | 'reason'>;
@@ -158,7 +158,11 @@ function runProcess(
   });
 }
 
-/** Includes standard error, because a credential plugin prints its login prompt there and then waits. */
+/**
+ * Builds the error message for a kubectl command that timed out. The message includes kubectl's
+ * standard error, because a credential plugin may have printed a login prompt there and waited for
+ * input.
+ */
 function describeTimeout(timeoutMs: number, stderr: string): string {
   const printed = sanitizeLine(stderr);
   return `no response within ${timeoutMs / 1000} s${printed === '' ? '' : ` (kubectl printed: ${printed})`}`;
@@ -189,8 +193,8 @@ export function parseKubectlError(stderr: string, code: number | null, out: Buff
 }
 
 /**
- * kubectl and the API server print errors in English in every locale. The first matching pattern
- * applies.
+ * Patterns that classify kubectl's error output. The first match applies. Matching English text is
+ * safe because kubectl and the API server print these errors in English in every locale.
  */
 const ERROR_PATTERNS: readonly (readonly [KubectlFailure, RegExp])[] = [
   ['unauthenticated', LOGIN_ERROR],

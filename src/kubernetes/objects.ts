@@ -221,7 +221,10 @@ const createSelector =
       return data === undefined ? [] : [data];
     });
 
-/** Each selector returns the objects of its kind and drops all others. */
+/**
+ * Each of the following functions filters a list of Kubernetes objects, and returns the valid
+ * objects of one kind.
+ */
 export const selectPods = createSelector(pod);
 export const selectEvents = createSelector(event);
 export const selectStatefulSets = createSelector(statefulSet);

@@ -3,7 +3,10 @@ import { memoizeByObject } from '../model/collections.ts';
 import type { Setting } from '../profiles/from-settings.ts';
 import type { ConfigMapObject, ContainerObject } from './objects.ts';
 
-/** Normalizes the name of a setting. Java programs prefix it with `-D` or `-E`. */
+/**
+ * Creates a setting with a normalized key, so that `CLIENT_PORT`, `--client-port` and Java's
+ * `-Dclient.port` all have the key `client.port`.
+ */
 function createSetting(name: string, value: string): Setting {
   const bare = name.replace(/^-[A-Z](?=[a-z])|^-+/, '');
   return { name, key: bare.replace(/[_-]/g, '.').toLowerCase(), value: unescapeProperties(value) };
@@ -74,7 +77,10 @@ function createVariableExpander(settings: readonly Setting[]): (setting: Setting
   };
 }
 
-/** The result is cached because several StatefulSets can mount the same ConfigMap. */
+/**
+ * Extracts the settings from all files in a ConfigMap. The result is cached because several
+ * StatefulSets can mount the same ConfigMap.
+ */
 const parseConfigMap = memoizeByObject(({ data }: ConfigMapObject) =>
   Object.values(data ?? {}).flatMap(parseConfigFile),
 );
@@ -90,7 +96,8 @@ function readContainerSettings(
     ...(env ?? []).flatMap(({ name, value, valueFrom }) => {
       const ref = valueFrom?.configMapKeyRef;
       const found = value ?? (ref ? getConfigMapData(ref.name)?.[ref.key ?? ''] : undefined);
-      // If the kubelet supplies the value at run time, the reference serves as a placeholder.
+      // If the value of a `valueFrom` variable is known only at run time, as with a Secret or a pod
+      // field, use `$(NAME)` as a placeholder.
       return [[name, found ?? (valueFrom ? `$(${name})` : '')] as const];
     }),
   ];
@@ -125,7 +132,8 @@ function parseVariables(variables: readonly (readonly [name: string, value: stri
 }
 
 /**
- * Configuration files are short, but a ConfigMap can also contain long scripts and certificates.
+ * Only this many characters of each ConfigMap entry are parsed. Configuration files are shorter,
+ * but a ConfigMap can also contain long scripts and certificates.
  */
 const MAX_FILE_LENGTH = 262_144;
 

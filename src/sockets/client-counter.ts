@@ -1,18 +1,31 @@
 import type { Address } from '../model/socket.ts';
 import type { TableRow } from './table.ts';
 
-/** The address of a client with fewer connections is never parsed, which keeps large scans cheap. */
+/**
+ * A client counts as busy once it has this many connections to one port. Only the addresses of busy
+ * clients are parsed, which keeps large scans cheap.
+ */
 const MIN_BUSY_CONNECTIONS = 8;
-/** Bounds the memory of one scan. Further addresses on the same port are not counted. */
+/**
+ * The maximum number of client addresses that one scan tracks for each port. Further addresses are
+ * ignored to limit memory use.
+ */
 const MAX_CLIENTS_PER_PORT = 4_096;
 
 interface Client {
-  /** Empty until the client is busy. */
+  /**
+   * The client's IP address, or an empty string until the client has `MIN_BUSY_CONNECTIONS`
+   * connections.
+   */
   address: Address;
   connections: number;
 }
 
-/** Returns a function that counts an inbound connection, and returns its client if that client is busy. */
+/**
+ * Creates a function that counts inbound connections by port and client address. The function
+ * returns the client's address and count once the client has at least `MIN_BUSY_CONNECTIONS`
+ * connections, and `null` before that.
+ */
 export function createClientCounter(): (row: TableRow) => Readonly<Client> | null {
   const clientsByPort = new Map<number, Map<number, Client>>();
   return (row) => {

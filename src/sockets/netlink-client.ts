@@ -15,16 +15,28 @@ import type { TimeSlicer } from './timing.ts';
 
 type DumpQuery = Omit<DumpRequest, 'sequence' | 'comparison'>;
 
-/** The table changed during a dump, so rows may be missing and the caller should retry. */
+/**
+ * The error that is thrown if the socket table changed while the kernel was sending it. Sockets may
+ * be missing from the response, so the caller should retry.
+ */
 export const DUMP_INTERRUPTED = new Error('the kernel interrupted a dump');
 
-/** A dump arrives in chunks of at most 32 KiB (`net/netlink/af_netlink.c netlink_recvmsg`). */
+/**
+ * The size of the receive buffer. It is large enough because the kernel sends a socket list in
+ * chunks of at most 32 KiB (`netlink_recvmsg` in `net/netlink/af_netlink.c`).
+ */
 const BUFFER_BYTES = 64 * 1024;
 
-/** Limits a dump to 512 MiB, about a million rows. The kernel's table itself is unbounded. */
+/**
+ * The maximum number of chunks in one netlink response, which allows 512 MiB or about a million
+ * sockets. The kernel itself does not limit the size of the response.
+ */
 const MAX_CHUNKS = 16 * 1024;
 
-/** Maximum number of responses to earlier requests that a lookup skips. */
+/**
+ * The maximum number of leftover responses to earlier requests that are skipped while reading the
+ * response to a query for one socket.
+ */
 const MAX_STALE_RESPONSES = 16;
 
 /** Maximum number of destroy notifications that one poll reads. */
@@ -34,7 +46,10 @@ const NOTIFICATION_SEQUENCE = 0;
 
 const EINVAL = 22;
 const ENOENT = 2;
-/** Another socket now uses the same four-tuple (`net/core/sock_diag.c sock_diag_check_cookie`). */
+/**
+ * The errno that the kernel returns if the requested socket is gone and a new socket uses the same
+ * addresses and ports (`sock_diag_check_cookie` in `net/core/sock_diag.c`).
+ */
 const ESTALE = 116;
 const EAGAIN = 11;
 
@@ -102,13 +117,14 @@ export function createNetlinkClient(netlink: Netlink, littleEndian: boolean) {
       const [row] = found;
       if (typeof row === 'string') throw createMalformedError(`a malformed row (${row})`);
       if (row !== undefined) return row;
-      if (end.kind === 'done') throw createMalformedError('an end without a row');
+      if (end.kind === 'done')
+        throw createMalformedError('the response ended without a socket entry');
     }
     throw createMalformedError('no response to a lookup');
   }
 
   return {
-    /** Passes all matching rows to `sink`. */
+    /** Requests all sockets that match `query` from the kernel, and passes each one to `sink`. */
     async dump(query: DumpQuery, sink: RowSink, slices: TimeSlicer): Promise<void> {
       let end = await dumpOnce(query, sink, slices);
       if (query.ports !== null && comparison === 'equal' && isRefusedBy(end, EINVAL)) {

@@ -12,10 +12,13 @@ export interface DumpRequest {
   readonly sequence: number;
   readonly family: number;
   readonly states: readonly TcpState[];
-  /** Selects rows with one of these local or remote ports. `null` selects all rows. */
+  /**
+   * The kernel returns only sockets whose local or remote port is in this list. `null` disables the
+   * filter.
+   */
   readonly ports: readonly number[] | null;
   readonly comparison: PortComparison;
-  /** Whether each row includes its `tcp_info`. */
+  /** Whether the kernel should include the TCP statistics (`tcp_info`) of each socket. */
   readonly withInfo: boolean;
 }
 
@@ -33,7 +36,9 @@ const INET_DIAG_REQ_BYTECODE = 1;
 /** The bit that requests attribute 2, INET_DIAG_INFO. */
 const WITH_INFO = 1 << 1;
 
-/** Operations of `inet_diag_bc_run` (`net/ipv4/inet_diag.c`). */
+/**
+ * Opcodes of the kernel's socket filter bytecode (`inet_diag_bc_run` in `net/ipv4/inet_diag.c`).
+ */
 const JMP = 1;
 const SOURCE = { equal: [11], range: [2, 3] };
 const DESTINATION = { equal: [12], range: [4, 5] };
@@ -85,7 +90,10 @@ function encodeRequest(
   return { bytes, view };
 }
 
-/** The kernel numbers TCP states from 1. */
+/**
+ * Encodes TCP states as a bit mask for a netlink request. The kernel numbers the states from 1, so
+ * bit 0 is unused.
+ */
 function encodeStateMask(states: readonly TcpState[]): number {
   return states.reduce((mask, state) => mask | (1 << (TCP_STATES.indexOf(state) + 1)), 0);
 }
@@ -140,12 +148,15 @@ export interface ParsedChunk {
   readonly interrupted: boolean;
 }
 
-/** `include/uapi/linux/netlink.h`. */
+/** Netlink message types and flags from the Linux header `include/uapi/linux/netlink.h`. */
 const NLMSG_NOOP = 1;
 const NLMSG_ERROR = 2;
 const NLMSG_DONE = 3;
 const NLM_F_DUMP_INTR = 0x10;
-/** `SOCK_DIAG_BY_FAMILY` (`include/uapi/linux/sock_diag.h`). */
+/**
+ * The netlink message type of socket queries and their responses
+ * (`include/uapi/linux/sock_diag.h`).
+ */
 const SOCK_DIAG_BY_FAMILY = 20;
 
 const MORE: ResponseStatus = { kind: 'more' };
@@ -171,7 +182,8 @@ export function createResponseReader(littleEndian: boolean) {
       case NLMSG_DONE:
         return to - from >= HEADER_BYTES + 4 ? decodeStatus(u32(chunk, from + HEADER_BYTES)) : DONE;
       case NLMSG_ERROR:
-        if (to - from < HEADER_BYTES + 4) return markMalformed('an error without its number');
+        if (to - from < HEADER_BYTES + 4)
+          return markMalformed('an error message has no error number');
         return decodeStatus(u32(chunk, from + HEADER_BYTES));
       case SOCK_DIAG_BY_FAMILY: {
         const error = rows.moveTo(chunk, from + HEADER_BYTES, to);
@@ -208,7 +220,10 @@ export function createResponseReader(littleEndian: boolean) {
   };
 }
 
-/** An error number is a negative C int; 0 is success. */
+/**
+ * Decodes the status code of a netlink response, which was read as an unsigned 32-bit integer. The
+ * kernel sends 0 for success and a negative errno for a failure.
+ */
 function decodeStatus(number: number): ResponseStatus {
   const errno = 2 ** 32 - number;
   return number === 0

@@ -2,7 +2,10 @@ import type { Endpoint, Socket, TcpInfo, TcpState } from '../model/socket.ts';
 import { formatAddress, getSocketOwner, STATE_BY_NUMBER, TIMER_BY_NUMBER } from './proc-row.ts';
 import type { RowQueues, TableRow } from './table.ts';
 
-/** `struct inet_diag_msg` (`include/uapi/linux/inet_diag.h`). */
+/**
+ * The size of `struct inet_diag_msg`, which describes one socket
+ * (`include/uapi/linux/inet_diag.h`).
+ */
 const ROW_BYTES = 72;
 /**
  * The first 52 bytes identify a socket: the family, three bytes of changing state, and `struct
@@ -11,13 +14,19 @@ const ROW_BYTES = 72;
 const ID_BYTES = 52;
 export const SOCKID_AT = 4;
 const UID_AT = 64;
-/** The inode is 0 if no process holds the socket. The uid is meaningless in that case. */
+/**
+ * The byte offset of the socket's inode number. The inode is 0 if no process holds the socket, and
+ * the uid field is then meaningless.
+ */
 const INODE_AT = 68;
 const INET_DIAG_INFO = 2;
 const AF_INET = 2;
 const AF_INET6 = 10;
 
-/** Creates a reusable cursor over the rows of a response, which avoids an allocation per row. */
+/**
+ * Creates a reusable cursor over the socket entries of a netlink response, which avoids allocating
+ * an object for each socket.
+ */
 export function createRowReader(integers: IntegerReader) {
   const { u32 } = integers;
   let bytes: Uint8Array = new Uint8Array(0);
@@ -68,8 +77,9 @@ export function createRowReader(integers: IntegerReader) {
 }
 
 /**
- * Listeners are always dumped together, and closed sockets no longer change, so neither needs a
- * lookup.
+ * Returns whether a socket in this state must be queried individually to keep its data current.
+ * Listeners need no such query because every poll fetches all of them, and closed sockets no longer
+ * change.
  */
 function needsLookup(state: TcpState): boolean {
   return state !== 'listen' && state !== 'time_wait' && state !== 'close';
@@ -134,7 +144,10 @@ function readEndpoint(bytes: Uint8Array, at: number, address: number, port: numb
   };
 }
 
-/** Returns `null` for TIME_WAIT and request sockets, and if `tcp_info` was not requested. */
+/**
+ * Finds and parses the TCP statistics (`tcp_info`) in a socket's netlink message. Returns `null` if
+ * they were not requested, or if the socket is in TIME_WAIT or is an incomplete inbound connection.
+ */
 function findTcpInfo(
   { bytes, at, end }: RowPosition,
   integers: IntegerReader,
@@ -208,7 +221,7 @@ function toMillis(micros: number | null): number | null {
   return micros === null ? null : micros / 1000;
 }
 
-/** The kernel reports 0 for a value that it has not measured. */
+/** Converts 0 to `null`, because the kernel reports 0 for a value that it has not measured. */
 function discardZero(value: number | null): number | null {
   return value === 0 ? null : value;
 }
@@ -217,7 +230,7 @@ function discardZero(value: number | null): number | null {
 export interface IntegerReader {
   u16(bytes: Uint8Array, at: number): number;
   u32(bytes: Uint8Array, at: number): number;
-  /** The result is exact up to 2^53, which is enough for byte counters. */
+  /** Reads a 64-bit integer. The result is exact up to 2^53, which is enough for byte counters. */
   u64(bytes: Uint8Array, at: number): number;
 }
 
@@ -244,7 +257,10 @@ export function getIntegerReader(littleEndian: boolean): IntegerReader {
   return littleEndian ? LITTLE : BIG;
 }
 
-/** Messages and attributes begin at multiples of four bytes. */
+/**
+ * Rounds a length up to a multiple of four, because netlink messages and attributes are aligned to
+ * four bytes.
+ */
 export function alignToFourBytes(length: number): number {
   return Math.ceil(length / 4) * 4;
 }

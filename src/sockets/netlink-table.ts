@@ -13,7 +13,10 @@ import type { ReadRequest, RowSink, SourceReading, TableRow, WatchedPorts } from
 import { createListenerStore, createTableBuilder } from './table-builder.ts';
 import { createTimeSlicer, type ReadTiming, type TimeSlicer } from './timing.ts';
 
-/** A dump is retried if the table changes while the kernel sends it. */
+/**
+ * The maximum number of attempts to read the socket table. A read is repeated if the table changes
+ * while the kernel sends it.
+ */
 const MAX_ATTEMPTS = 3;
 
 const LISTENERS = { states: ['listen'], ports: null, withInfo: false } as const;
@@ -74,7 +77,8 @@ async function readWhole(
   const { counted, peer, capture } = request.watched;
   const builder = createTableBuilder(request);
   const destroyed = createDestroyedSocketSink(request.watched);
-  // Pending notifications are read first, because the dump already reflects them.
+  // Consume the pending notifications about destroyed sockets first. The full read below already
+  // reflects them, so they must not count as new changes in the next poll.
   client.drain(destroyed);
   for (const file of request.files) {
     const family = ADDRESS_FAMILIES[file];
@@ -88,7 +92,8 @@ async function readWhole(
   return {
     table: {
       ...table,
-      // A connection that closed after the dump keeps its dumped state.
+      // If a connection closed before its statistics could be fetched, keep the entry from the full
+      // read above.
       connections: table.connections.map((socket, at) => now[at] ?? socket),
       brief: recordShortLivedConnections(
         before?.brief ?? [],
@@ -173,10 +178,13 @@ function updateQueueTotals(
   return counts;
 }
 
-/** Limits the destroyed sockets per scan, because any client can create them at will. */
+/**
+ * The maximum number of destroyed sockets that one scan stores. The limit is needed because any
+ * client can open and close connections at a high rate.
+ */
 const MAX_DESTROYED_PER_SCAN = 64;
 
-/** Limits the history of short-lived connections. */
+/** The maximum number of remembered connections that opened and closed between two scans. */
 const MAX_SHORT_LIVED = 256;
 const SHORT_LIVED_RETENTION_MS = 60_000;
 
@@ -197,7 +205,10 @@ export function createDestroyedSocketSink({
       if (typeof socket !== 'string') taken.push(socket);
     },
     refuse() {},
-    /** Whether a destroyed socket was on a peer port or on a capture port of the mesh proxy. */
+    /**
+     * Returns true if a destroyed socket used a port on which members connect to each other, or a
+     * port to which the mesh redirects traffic.
+     */
     sawWatched: () => saw,
     /** A sample of the destroyed sockets on peer ports. */
     between: (): readonly Socket[] => taken,

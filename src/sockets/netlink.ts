@@ -21,16 +21,23 @@ export type OpenedNetlink =
   | { readonly kind: 'absent'; readonly reason: string }
   | { readonly kind: 'denied'; readonly reason: string };
 
-/** `include/linux/socket.h`, `include/uapi/linux/netlink.h`. */
+/**
+ * Socket constants from the Linux headers `include/linux/socket.h` and
+ * `include/uapi/linux/netlink.h`.
+ */
 const AF_NETLINK = 16;
 const SOCK_RAW = 3;
 const SOCK_CLOEXEC = 0o2000000;
 const NETLINK_SOCK_DIAG = 4;
 const MSG_TRUNC = 0x20;
 const MSG_DONTWAIT = 0x40;
-/** `struct sockaddr_nl`. */
+/** The size of the kernel's `struct sockaddr_nl`. */
 const ADDRESS_BYTES = 12;
-/** `SKNLGRP_INET_TCP_DESTROY` 1 and `SKNLGRP_INET6_TCP_DESTROY` 3 (`include/uapi/linux/sock_diag.h`), as bits. */
+/**
+ * The bit mask of the netlink multicast groups that announce destroyed TCP sockets:
+ * `SKNLGRP_INET_TCP_DESTROY` (1) and `SKNLGRP_INET6_TCP_DESTROY` (3) in
+ * `include/uapi/linux/sock_diag.h`.
+ */
 const DESTROYED_TCP = (1 << 0) | (1 << 2);
 const NO_GROUPS = 0;
 const EAGAIN = 11;
@@ -62,7 +69,8 @@ function open(libc: Libc): OpenedNetlink {
   }
   const { fd, receive } = opened;
   const { send, close, result } = calls;
-  // Notifications are optional, because lookups also detect closed sockets.
+  // Subscribe to notifications about destroyed sockets. A failure is tolerated, because polling
+  // each known socket also reveals that it has closed.
   const events = openSocket(calls, DESTROYED_TCP);
   const netlink: Netlink = {
     send: (request) => result(send(fd, request, request.length, MSG_DONTWAIT)),

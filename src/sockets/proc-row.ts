@@ -8,7 +8,7 @@ import {
 } from '../model/socket.ts';
 import type { RowQueues } from './table.ts';
 
-/** Why a row was left out. */
+/** The reason why a line of `/proc/net/tcp` or `tcp6` could not be parsed. */
 export type MalformedRow =
   | 'no-slot'
   | 'short'
@@ -39,11 +39,14 @@ export const TIMER_BY_NUMBER: readonly SocketTimer[] = [
   'window-probe',
 ];
 
-/** The leading fields of a row, which decide whether the rest is worth parsing. */
+/**
+ * The leading fields of a line of `/proc/net/tcp`. The scanner uses the ports and state to skip
+ * irrelevant sockets without parsing the rest of the line.
+ */
 export interface RowHead {
-  /** Hex digits of one address: 8 or 32. */
+  /** The number of hex digits in an address: 8 for IPv4 and 32 for IPv6. */
   digits: number;
-  /** Where the local address begins. */
+  /** The byte offset of the local address in the buffer. */
   at: number;
   localPort: number;
   remotePort: number;
@@ -158,7 +161,10 @@ export function readSocket(
   };
 }
 
-/** Derives the owner fields. A socket that a process holds has been accepted. */
+/**
+ * Returns a socket's owner and whether the socket has been accepted. A negative uid means that no
+ * process holds the socket, so it counts as not accepted.
+ */
 export function getSocketOwner({ uid }: RowQueues): Pick<Socket, 'owner' | 'accepted'> {
   return uid < 0
     ? { owner: { kind: 'unknown' }, accepted: false }
@@ -167,7 +173,9 @@ export function getSocketOwner({ uid }: RowQueues): Pick<Socket, 'owner' | 'acce
 
 const INVALID = 0xff;
 
-/** Value of an ASCII hex digit, or 0xff. */
+/**
+ * A lookup table from an ASCII code to its value as a hex digit. Other characters map to `INVALID`.
+ */
 const DIGIT = new Uint8Array(256).fill(INVALID);
 for (let value = 0; value < 16; value += 1) {
   DIGIT[value.toString(16).charCodeAt(0)] = value;

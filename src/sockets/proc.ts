@@ -33,15 +33,22 @@ import { createTimeSlicer, type ReadTiming, type TimeSlicer } from './timing.ts'
  */
 const buffer = Buffer.allocUnsafeSlow(64 * 1024);
 
-/** Limits a captured table to about a million rows. The live table is read without a limit. */
+/**
+ * The maximum size of a saved copy of `/proc/net/tcp`, which allows about a million sockets. The
+ * running kernel's file is read without a limit.
+ */
 const MAX_TABLE_BYTES = 256 * 1024 * 1024;
 
-/** Limits a counter file. With 10,000 interfaces, `/proc/net/dev` has about 1 MB. */
+/**
+ * The maximum size of a statistics file under `/proc/net`. For comparison, `/proc/net/dev` has
+ * about 1 MB with 10,000 interfaces.
+ */
 const MAX_COUNTERS_BYTES = 4 * 1024 * 1024;
 
 /**
- * `seq_read` fills one page with whole rows per call (`fs/seq_file.c`), so a shorter read was the
- * last. Another read would needlessly walk the host-wide hash table again.
+ * A read that returns fewer bytes than this has reached the end of the socket table, because the
+ * kernel otherwise fills a page with whole lines (`seq_read` in `fs/seq_file.c`). Stopping there
+ * avoids a final empty read, which would walk the host-wide socket hash table again.
  */
 const LAST_READ_BYTES = 3500;
 
@@ -113,8 +120,8 @@ function isMissing(error: unknown): boolean {
 }
 
 /**
- * Lists the tables that have sockets. Reading an empty table would still walk the host-wide hash
- * table.
+ * Returns which of `/proc/net/tcp` and `tcp6` contain sockets. Skipping an empty file saves CPU,
+ * because the kernel walks the host-wide socket hash table for every read.
  */
 export function listTablesInUse(root: string): readonly TableFile[] {
   return TABLE_FILES.filter((file) => {
@@ -124,7 +131,7 @@ export function listTablesInUse(root: string): readonly TableFile[] {
   });
 }
 
-/** Reads only the counters in `snmp`, which is cheap enough for every poll. */
+/** Reads only the TCP counters in `/proc/net/snmp`, which is cheap enough to do on every poll. */
 export function readConnectionCounters(root: string): Counters {
   return parseCounters(readText(root, 'snmp'), null);
 }
@@ -183,7 +190,10 @@ type TableScanner = ReturnType<typeof createTableScanner>;
 
 const NEWLINE = 0x0a;
 
-/** Real rows have 150 bytes in `tcp` and about 180 in `tcp6`. */
+/**
+ * A line of the socket table that is longer than this is treated as malformed. Real lines have 150
+ * bytes in `/proc/net/tcp` and about 180 in `tcp6`.
+ */
 const MAX_ROW_BYTES = 512;
 
 /** Builds one `SocketTable` from the bytes of `/proc/net/tcp` and `tcp6`. */
@@ -261,7 +271,10 @@ function createLineSplitter(
   };
 }
 
-/** The header begins `  sl`; every other line without a slot number is malformed. */
+/**
+ * Returns true if a line of `/proc/net/tcp` is blank or is the header, which starts with the column
+ * name `sl`.
+ */
 function isBlankOrHeader(bytes: Uint8Array, from: number, end: number): boolean {
   let at = from;
   while (at < end && bytes[at] === 0x20) at += 1;

@@ -15,14 +15,18 @@ import { createCpuMeter, type ReadTiming } from './timing.ts';
 
 interface SourceDependencies {
   /**
-   * Whether the first scan waits until netlink is verified against /proc, or reads /proc at once.
+   * How the first scan reads the sockets. `compare` first verifies that netlink and /proc agree.
+   * `proc` reads /proc immediately and postpones that verification until the next scan.
    */
   readonly first: 'compare' | 'proc';
   readonly open: () => Promise<OpenedNetlink>;
   /** A monotonic clock, in milliseconds. */
   readonly clock: () => number;
   readonly onError: (code: SourceError, reason: string) => void;
-  /** Called when the active source changes. */
+  /**
+   * Called with the reason when the reader switches between /proc and netlink, or finds that
+   * netlink is unavailable.
+   */
   readonly onChange: (source: SourceName, reason: string) => void;
 }
 
@@ -45,7 +49,10 @@ export async function openSource(
   }
 }
 
-/** Reads the tables from `/proc`, or from a capture of it, at `root`. */
+/**
+ * Creates a source that reads sockets from `net/tcp` and `net/tcp6` under `root`, which is `/proc`
+ * or a saved copy of it.
+ */
 export function createProcSource(root: string): SocketSource {
   return {
     canRefresh: () => false,
@@ -88,7 +95,10 @@ export async function openNetlinkSource(open: SourceDependencies['open']): Promi
   return { canRefresh: () => table?.canRefresh() ?? false, read };
 }
 
-/** A cheap request that checks whether the kernel accepts filtered dumps. */
+/**
+ * A cheap request that tests at startup whether the kernel can list sockets filtered by port
+ * through netlink.
+ */
 const TRIAL: ReadRequest = {
   files: TABLE_FILES,
   whole: true,
@@ -166,10 +176,16 @@ export function createAutoSource(root: string, deps: SourceDependencies): Socket
 /** The reason for falling back to /proc although netlink is installed. */
 type SourceError = 'netlink-failed' | 'sources-differ';
 
-/** The comparison is retried because a live table can change between reads. */
+/**
+ * How many times the sockets from netlink and /proc are compared before a difference counts as an
+ * error. A single comparison can fail because sockets open and close between the reads.
+ */
 const MAX_ATTEMPTS = 3;
 
-/** A sample is enough to compare the sources, and it bounds the memory used. */
+/**
+ * The maximum number of sockets that are compared between netlink and /proc. A sample is sufficient
+ * and limits memory use.
+ */
 const MAX_COMPARED_ROWS = 1_024;
 
 /**
@@ -182,7 +198,8 @@ async function compareSources(
   { counted, peer, ...others }: WatchedPorts,
   timing: ReadTiming,
 ): Promise<{ readonly code: SourceError; readonly reason: string } | null> {
-  // Client ports are treated as peer ports here, so that their rows are kept for the comparison.
+  // A scan normally only counts the sockets on client ports. Treat those ports as peer ports here,
+  // so that their sockets are stored and can be compared.
   const watched = { ...others, counted: [], peer: [...counted, ...peer] };
   const request = { watched, rowCap: MAX_COMPARED_ROWS, files: TABLE_FILES, whole: true };
   let reason: string | null = null;
@@ -198,8 +215,9 @@ async function compareSources(
 }
 
 /**
- * A socket in both /proc tables must appear in the netlink dump, and each listener in the dump must
- * appear in at least one /proc table.
+ * Describes the first mismatch between the sockets read through netlink (`between`) and those read
+ * from /proc just `before` and `after`, or returns `null`. Netlink must show every socket that is
+ * in both /proc reads, and no listener that is in neither.
  */
 function findDifference(
   before: SocketTable,

@@ -16,10 +16,16 @@ const COUNTED = 1;
 const PEER = 2;
 const CAPTURE = 3;
 
-/** TIME_WAIT rows only serve as evidence of recent connections, so a sample is enough. */
+/**
+ * The maximum number of TIME_WAIT sockets that a scan stores. A sample is enough, because they only
+ * show that connections existed recently.
+ */
 const MAX_TIME_WAIT_ROWS = 256;
 
-/** A sample of pending connects to client ports is enough to name the unreachable addresses. */
+/**
+ * The maximum number of unfinished connection attempts (SYN_SENT) to client ports that a scan
+ * stores. A sample is enough to report which addresses are unreachable.
+ */
 const MAX_PENDING_CONNECTS = 32;
 
 /** Builds a `SocketTable` of bounded size. The /proc and netlink readers share this builder. */
@@ -53,7 +59,8 @@ export function createTableBuilder(options: TableBuilderOptions) {
     if (local === COUNTED || remote === COUNTED) {
       const error = ports.countOwned(local === COUNTED ? row.localPort : row.remotePort, row);
       if (error !== null) return { unreadable: error };
-      // The result is ignored because the row is only a sample and has already been counted.
+      // Store the connection attempt as an example for diagnostics. The result of `offer` is
+      // ignored, because the socket is counted whether or not it is stored.
       if (remote === COUNTED && row.state === 'syn_sent') attempts.offer(row);
     }
     const onPeerPort = local === PEER || remote === PEER;
@@ -116,7 +123,10 @@ interface MutablePortCounts {
   unackedBytes: number;
 }
 
-/** Counts all rows by port, including the rows that are not kept. */
+/**
+ * Creates the per-port socket counters, which also include the sockets that the scan does not store
+ * individually.
+ */
 function createPortCounter(ports: readonly number[]) {
   const counting = new Map(ports.map((port) => [port, createPortCounts()] as const));
 
@@ -181,7 +191,8 @@ function createPortCounts(): MutablePortCounts {
 type AddResult = 'counted' | 'repeated' | { readonly unreadable: string };
 
 /**
- * A server binds only a few addresses, so more listeners per port and owner are not the server's.
+ * The maximum number of listening sockets that are stored for each combination of port and uid. A
+ * real server binds only a few addresses, so it stays below this limit.
  */
 const MAX_LISTENERS_PER_OWNER = 32;
 
@@ -232,11 +243,21 @@ function addAcceptQueue(listener: Socket, twin: Socket): Socket {
   return { ...listener, rxQueueBytes: listener.rxQueueBytes + twin.rxQueueBytes };
 }
 
-/** Sockets of other users are only sampled, so that a finding can name them. */
+/**
+ * The maximum number of stored sockets on peer ports whose uid is neither the monitored server's
+ * nor its proxy's. A sample is enough to report such sockets.
+ */
 const MAX_FOREIGN_ROWS = 128;
-/** Limits the rows of one member address, because a proxy can hide many clients behind it. */
+/**
+ * The maximum number of connections that are stored for one member's IP address. The limit is
+ * needed because many clients behind a proxy can share that address.
+ */
 const MAX_ROWS_PER_MEMBER = 1_024;
-/** A peer needs one capture-port row for each of its connections, plus a few for clients. */
+/**
+ * The maximum number of sockets per remote address that are stored for the ports to which the mesh
+ * redirects traffic. Another member needs one for each of its peer connections, plus a few for
+ * client connections.
+ */
 const MAX_CAPTURE_ROWS_PER_ADDRESS = 16;
 
 type Kind = 'member' | 'unknown' | 'foreign' | 'captured';
@@ -292,9 +313,15 @@ function createConnectionStore(maxRows: number, { uids, isMember }: RowFilter) {
       isCaptureFlooded = true;
       return 'counted';
     },
-    /** Whether a row that could affect the verdict was dropped. */
+    /**
+     * Returns true if a size limit caused the scan to drop a connection that could affect the
+     * health verdict.
+     */
     isTruncated: () => isTruncated,
-    /** Whether capture-port rows were dropped because one address had too many. */
+    /**
+     * Returns true if sockets on the mesh proxy's traffic redirection ports were dropped because
+     * one remote address had too many.
+     */
     isCaptureFlooded: () => isCaptureFlooded,
     rows: () => [...rows.values()],
   };

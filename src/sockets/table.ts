@@ -25,21 +25,33 @@ export interface TableRow {
   socket(): Socket | string;
 }
 
-/** Receives rows from the /proc or netlink reader. */
+/**
+ * Receives the entries of the kernel's socket table, one per socket, as they are read from /proc or
+ * netlink.
+ */
 export interface RowSink {
-  /** Receives a row. The row is valid only during this call. */
+  /**
+   * Receives one socket entry. The reader reuses the `row` object, so it is valid only during this
+   * call.
+   */
   keep(row: TableRow): void;
-  /** Counts a row that cannot be read. */
+  /** Records that an entry of the socket table could not be parsed. */
   refuse(reason: string): void;
 }
 
-/** The ports to scan, grouped by how much of their rows is kept. */
+/**
+ * The ports that a socket scan looks at, grouped by whether their sockets are stored individually
+ * or only counted.
+ */
 export interface WatchedPorts {
-  /** Client ports, whose rows are counted but not kept. */
+  /** The ports that clients connect to. Their sockets are counted but not stored individually. */
   readonly counted: readonly number[];
-  /** Ports between members, whose rows are kept. */
+  /** The ports on which members connect to each other. Their sockets are stored individually. */
   readonly peer: readonly number[];
-  /** A mesh proxy's capture ports, whose rows are kept up to half of `rowCap`. */
+  /**
+   * The ports to which a service mesh redirects the pod's traffic, such as Istio's 15001 and 15006.
+   * A scan stores at most `rowCap / 2` of their sockets.
+   */
   readonly capture: readonly number[];
   /** Ports whose listeners identify the service mesh. */
   readonly markers: readonly number[];
@@ -66,7 +78,10 @@ export interface ReadRequest extends TableBuilderOptions {
 
 export interface SourceReading extends TableReading {
   readonly source: SourceName;
-  /** Whether a refresh noticed a change that calls for a full scan. */
+  /**
+   * True if a partial scan noticed that connections have closed or changed state, so the whole
+   * socket table should be read again.
+   */
   readonly moved: boolean;
 }
 
@@ -80,7 +95,10 @@ export interface SocketSource {
 
 export interface TableBuilderOptions {
   readonly watched: WatchedPorts;
-  /** Maximum number of rows kept for the ports between members. */
+  /**
+   * The maximum number of sockets that one scan stores for the ports on which members connect to
+   * each other.
+   */
   readonly rowCap: number;
   readonly rowFilter?: RowFilter;
 }

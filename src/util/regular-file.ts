@@ -54,7 +54,8 @@ export function detectEncoding(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-1
   const [first, second] = bytes;
   if (first === 0xff && second === 0xfe) return 'utf-16le';
   if (first === 0xfe && second === 0xff) return 'utf-16be';
-  // Without a byte order mark, every second byte of Latin text is 0.
+  // Detect UTF-16 without a byte order mark by its zero bytes: in Latin text, every second byte is
+  // 0.
   const sample = bytes.subarray(0, SAMPLE_BYTES);
   const nulls = [0, 0];
   for (const [at, byte] of sample.entries()) {
@@ -67,7 +68,10 @@ export function detectEncoding(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-1
 
 /** Caches the text of pipes, because a pipe can be read only once. */
 const piped = new Map<string, string>();
-/** The timeout is generous because the writer may be a `kubectl` that waits for a cluster. */
+/**
+ * How long to wait for data if a configuration file is a pipe. The timeout is long because the
+ * writer may be a `kubectl` command that is waiting for the API server.
+ */
 const PIPE_TIMEOUT_MS = 30_000;
 
 /** Reads a configuration file, which may be a pipe, as in `--config <(…)`. */
@@ -75,7 +79,9 @@ export async function readSettings(path: string): Promise<string> {
   if (!piped.has(path) && (await stat(path)).isFIFO()) {
     const pipe = openPipe(path).setTimeout(PIPE_TIMEOUT_MS, () =>
       pipe.destroy(
-        new Error(`${path} is a pipe to which nobody has written for ${PIPE_TIMEOUT_MS / 1000} s`),
+        new Error(
+          `timed out reading the pipe ${path}: no data arrived for ${PIPE_TIMEOUT_MS / 1000} s`,
+        ),
       ),
     );
     piped.set(path, decodeText(await readStream(path, pipe, MAX_CONFIG_BYTES)));
@@ -117,7 +123,10 @@ export function createTooLargeError(path: string, bytes: string, maxBytes: numbe
   return new Error(`${path} has ${bytes} bytes; at most ${maxBytes} are read`);
 }
 
-/** Limits a socket listing to about a million rows. */
+/**
+ * The maximum size of an input file or of standard input. It allows `ss` or `netstat` output with
+ * about a million sockets.
+ */
 const MAX_INPUT_BYTES = 256 * 1024 * 1024;
 
 /**

@@ -7,5 +7,5 @@ export function readPackageVersion(): string {
   if (typeof content === 'object' && content !== null && 'version' in content) {
     return String(content.version);
   }
-  throw new Error(`${file.pathname} names no version: install the package again`);
+  throw new Error(`${file.pathname} has no version field; reinstall quorum-probe`);
 }

@@ -52,13 +52,17 @@ export interface Collectors extends PodContextSource {
   /** Starts resolving names and watching files. */
   start(): void;
   /**
-   * Starts the queries that `--ask` enables. The other members' probes are expected on `probePort`.
+   * Starts the periodic network queries that `--ask` enables. `probePort` is the HTTP port of the
+   * other members' sidecars.
    */
   startPolling(probePort: number, onServerChange: () => void): void;
   stop(): void;
 }
 
-/** How often the collectors are called. Each decides by itself whether it has work to do. */
+/**
+ * How often the DNS resolver and the watchers of `--members-file` and `--certificate` are polled.
+ * Each of them skips the poll if its own refresh is not due.
+ */
 const REFRESH_INTERVAL_MS = 1_000;
 /** The kernel updates the load average every five seconds (LOAD_FREQ). */
 const NODE_LOAD_INTERVAL_MS = 5_000;
@@ -199,7 +203,11 @@ function listListeners(scan: ScanFeedback | null) {
   );
 }
 
-/** Summarizes everything whose change suggests that the server's role or member list has changed too. */
+/**
+ * Returns a fingerprint of this member's role, listeners and peer connections, and of the ensemble
+ * sizes that other members report. If the fingerprint changes, the local server is queried again
+ * immediately, because its role or member list may have changed too.
+ */
 function describeTopology(
   { report, unknownAddresses }: ScanFeedback,
   { peers }: QueryResults,
@@ -216,18 +224,28 @@ function describeTopology(
   ].join(';');
 }
 
-/** Whether the mesh proxy's failed connection attempts could explain the last scan. */
+/**
+ * Returns true if the mesh proxy's failed connection attempts would help the diagnosis: either the
+ * proxy hides the remote end of a peer connection, or this member may be in a mesh and is out of
+ * the quorum.
+ */
 function needsConnectFailures({ report: { inQuorum, mesh }, unattributed }: ScanFeedback): boolean {
   return unattributed || (inQuorum === false && mesh.kind !== 'none');
 }
 
-/** Returns true if the member lacks a quorum or a voter, in which case DNS is polled more often. */
+/**
+ * Returns true if this member is not ready or not in a quorum, or if any voter is missing from the
+ * quorum. DNS is then polled more often.
+ */
 function isWaiting({ report: { ready, inQuorum, bootstrap, ensemble } }: ScanFeedback): boolean {
   const lacksVoter = ensemble.inQuorum !== null && ensemble.inQuorum < (ensemble.size ?? 0);
   return !ready || bootstrap || inQuorum !== true || lacksVoter;
 }
 
-/** Provides the configured members, or the current contents of the members file. */
+/**
+ * Returns a source for the current member list. The list follows the file given by
+ * `--members-file`, and is fixed if that option is not set.
+ */
 async function openMemberSource(
   { membersFile, evaluation: { podName, profile, ensemble }, givenPorts }: ServeCommand,
   clock: () => number,
@@ -237,7 +255,10 @@ async function openMemberSource(
   return await watchMembersFile(membersFile, podName, { clock, profile, givenPorts, onError });
 }
 
-/** Loads the certificate parser only if a certificate is configured. */
+/**
+ * Starts watching the file given by `--certificate`. The certificate parser is loaded only if that
+ * option is set.
+ */
 async function openCertificateSource(path: string | null, dependencies: CertificateDependencies) {
   if (path === null) return { certificate: () => null, poll: () => Promise.resolve() };
   const { watchCertificate } = await import('../../collectors/certificate.ts');
@@ -280,8 +301,8 @@ export function listObservers(podName: string, context: MemberContext): Readonly
 }
 
 /**
- * Lists the members whose probes may be queried. An address seen only in the socket table is never
- * queried.
+ * Lists the other members of the ensemble, whose sidecars may be queried. An address that appears
+ * only in the socket table is not included, so the sidecar never sends requests to an unknown host.
  */
 export function listOtherMembers(podName: string, context: MemberContext): QueryableMember[] {
   return listMembers(podName, context)

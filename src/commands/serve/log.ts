@@ -13,7 +13,10 @@ import {
 
 export type Log = Logger;
 
-/** The buffer holds about fifty lines. A larger one would only preserve outdated lines. */
+/**
+ * The maximum amount of log output that is buffered while standard output is blocked, which is
+ * about fifty lines. A larger buffer would only preserve outdated lines.
+ */
 const MAX_BUFFERED_BYTES = 16 * 1024;
 
 export interface AgentLog extends Pick<LogWriter, 'dropped' | 'flush'> {
@@ -40,7 +43,10 @@ export function createLog(level: ServeCommand['logLevel']): AgentLog {
   return { log, dropped: lines.dropped, flush: lines.flush };
 }
 
-/** Returns a function that logs a source's failure only if the reason has changed. */
+/**
+ * Returns a function that logs a warning about a failing component (`what`), unless the previous
+ * warning for that component had the same reason.
+ */
 export function createChangeWarner(log: Log): (what: string, reason: string) => void {
   const lastReasons = new Map<string, string>();
   return (what, reason) => {
@@ -59,15 +65,18 @@ export interface LogWriter {
    * Queues a newline-terminated line, or drops it if the buffer is full. Never blocks or throws.
    */
   write(line: string): void;
-  /** Lines that were dropped since the start. */
+  /**
+   * Returns the number of log lines that were dropped since startup because the buffer was full.
+   */
   dropped(): number;
   /** Resolves when the buffer is empty, or after `limitMs`. */
   flush(limitMs: number): Promise<void>;
 }
 
 /**
- * Uses SonicBoom directly, because `pino.destination` blocks forever at exit if the pipe is full.
- * `onResume` receives the number of dropped lines when writing becomes possible again.
+ * Creates a non-blocking log writer that drops lines if its buffer is full. `onResume` receives the
+ * number of dropped lines when writing becomes possible again. The writer uses the SonicBoom
+ * library directly, because `pino.destination` blocks forever at exit if the pipe is full.
  */
 export function createLogWriter(
   fd: number,
@@ -127,7 +136,10 @@ function openLogOutput(): number {
   return 1;
 }
 
-/** Limits the lines of each kind, so that a flapping state cannot fill the disk. */
+/**
+ * The maximum number of log lines per minute for each kind of state change, such as role or
+ * readiness, so that a flapping state cannot fill the disk.
+ */
 const MAX_LINES_PER_MINUTE = 10;
 const MINUTE_MS = 60_000;
 

@@ -1,5 +1,6 @@
-// Each loader returns null unless `--ask` enables its source. The imports are dynamic, so that a
-// passive sidecar does not hold the code in memory.
+// The functions in this file load the clients that query the local server, the Envoy proxy and the
+// other members' sidecars. Each returns null unless `--ask` enables that query. The imports are
+// dynamic, so that unused clients take no memory.
 import type { EnvoyQueries } from '../../agent/envoy-poller.ts';
 import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
 import type * as Peers from '../../collectors/peers.ts';
@@ -12,7 +13,10 @@ type ReloadErrorHandler = (reason: string) => void;
 
 export interface ServerQuery {
   query(local: LocalListeners): Promise<ServerResponse>;
-  /** Requests a fresh member list, because the membership may have changed. */
+  /**
+   * Makes the next query fetch the member list from the local server again. It is called when the
+   * membership may have changed.
+   */
   invalidate(): void;
 }
 

@@ -173,7 +173,10 @@ function logStartup(
   log.info({ port, healthPort: healthPort ?? undefined, ...fields }, 'watching');
 }
 
-/** Waits until the members file has stopped changing, then applies its settings to the command. */
+/**
+ * Waits until the server configuration file given by `--members-file` has stopped changing, and
+ * then returns the settings updated with the members and ports from that file.
+ */
 async function loadMembersFile(command: ServeCommand): Promise<ServeCommand> {
   if (command.membersFile === null) return command;
   await waitUntilUnmodified(command.membersFile, {

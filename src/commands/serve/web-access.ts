@@ -16,15 +16,15 @@ interface WebAccessCallbacks {
   /** Called if a changed configuration cannot be applied. */
   readonly onReloadError: (reason: string) => void;
   readonly onChange: () => void;
-  /** Called for an internal error of the probe. */
+  /** Called if a password check fails with an internal error. */
   readonly onError: (error: unknown) => void;
 }
 
 /** TLS and authentication for the `--listen` port. */
 export interface WebAccess {
-  /** `null` for plain HTTP. */
+  /** The factory that creates the HTTPS server, or `null` if the listener uses plain HTTP. */
   readonly maker: TlsServerFactory | null;
-  /** `null` if authentication is disabled. */
+  /** The middleware that checks HTTP Basic credentials, or `null` if authentication is disabled. */
   readonly authenticate: RequestHandler | null;
   stop(): void;
 }
@@ -66,7 +66,10 @@ export async function openWebAccess(
   };
 }
 
-/** Rejects a configuration that would lock out the kubelet or the other members' probes. */
+/**
+ * Throws a UsageError if the TLS or password settings would keep the kubelet or the other members'
+ * sidecars from reaching this sidecar.
+ */
 function rejectLockout(
   { ask, peerClientConfig, listenHealth }: AccessSettings,
   path: string,
@@ -87,7 +90,10 @@ function rejectLockout(
   }
 }
 
-/** The TLS mode of a running listener cannot be changed. */
+/**
+ * Throws a UsageError if a reloaded configuration turns TLS on or off or changes
+ * `client_auth_type`, because a running listener cannot apply these changes.
+ */
 function rejectTlsModeChange(path: string, { tls }: WebMaterial, next: WebMaterial): void {
   const describeMode = (one: WebMaterial['tls']) => one?.config.clientAuth ?? 'plain HTTP';
   if (describeMode(tls) === describeMode(next.tls)) return;

@@ -48,7 +48,10 @@ function parseCredentials(header: string | undefined): Credentials | null {
   return colon === -1 ? null : { user: text.slice(0, colon), password: text.slice(colon + 1) };
 }
 
-/** `busy`: another password from the same address is being checked. */
+/**
+ * The outcome of a password check. `busy` tells the client to retry, because another check from its
+ * address is still running or an internal error occurred.
+ */
 export type PasswordCheckResult = 'right' | 'wrong' | 'busy';
 
 export interface Credentials {
@@ -59,8 +62,9 @@ export interface Credentials {
 /** Checks passwords and caches the results, so that bcrypt runs only once for each password. */
 export interface PasswordChecker {
   /**
-   * `from` is the client's address. Each address may have one pending check, so that a client that
-   * guesses passwords cannot starve the others.
+   * Checks the credentials against `users`, which maps user names to bcrypt hashes. `from` is the
+   * client's IP address. Each address may have only one pending check, so that a client that
+   * guesses passwords cannot starve other clients.
    */
   check(
     credentials: Credentials,

@@ -18,7 +18,10 @@ const connectFailures = defineSeriesPerPeer((name, { report, totals }) => {
   return counts.length === 0 ? null : counts.reduce((sum, each) => sum + each, 0);
 });
 
-/** Metrics from the sources that `--ask` enables. A value is NaN if its source is unavailable. */
+/**
+ * Metrics from the optional queries (`--ask`) to the local server, the mesh proxy and the other
+ * members' sidecars. A value is NaN if its source is unavailable.
+ */
 export const collectorMetrics: readonly MetricDefinition[] = [
   defineGauge(
     'quorum_probe_server_info',

@@ -34,7 +34,10 @@ export interface MetricSource {
 
 export interface Sample {
   readonly labels: Readonly<Record<string, string | number>>;
-  /** `null` means unknown. A gauge then shows NaN, and a counter keeps its last value. */
+  /**
+   * The sample's value, or `null` if it is unknown. For an unknown value, a gauge shows NaN and a
+   * counter keeps its last value.
+   */
   readonly value: number | null;
 }
 
@@ -51,7 +54,10 @@ export interface MetricDefinition extends Series {
   readonly help: string;
 }
 
-/** `null` means that the value is currently unknown. */
+/**
+ * The value of a metric sample. A boolean is exported as 0 or 1, and `null` means that the value is
+ * currently unknown.
+ */
 type Value = number | boolean | null;
 
 /** Either labelled series, or a function that returns the value of an unlabelled metric. */

@@ -39,10 +39,16 @@ export const processMetrics: readonly MetricDefinition[] = [
   ),
 ];
 
-/** With a finer resolution, this timer would cause most of the probe's idle CPU usage. */
+/**
+ * How often event loop lag is sampled. A shorter interval would make the sampling timer the main
+ * source of CPU usage in an idle sidecar.
+ */
 const LAG_RESOLUTION_MS = 1000;
 
-/** The maximum lag is kept for one to two windows, so that every scraper sees it. */
+/**
+ * The length of the window in which the maximum event loop lag is measured. The metric covers the
+ * current and the previous window, so a spike stays visible long enough to be scraped.
+ */
 const LAG_WINDOW_MS = 60_000;
 
 /**

@@ -20,7 +20,10 @@ export function renderStatus(tone: string, label: string | number = tone): Marku
   return markup`<span class="status ${tone}">${label}</span>`;
 }
 
-/** Points to the JSON report if a list was truncated. */
+/**
+ * Renders a note that `count` items were left out of a list, with a link to the full JSON report.
+ * Renders nothing if no item was left out.
+ */
 export function renderOmitted(count: number): Markup {
   if (count <= 0) return EMPTY_MARKUP;
   return markup`<p class="legend">${count} more in the <a href="api/v1/report">report</a>.</p>`;

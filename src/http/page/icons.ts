@@ -1,7 +1,10 @@
 import type { CheckStatus, Severity, Verdict } from '../../model/report.ts';
 import { type Markup, markup, trustMarkup } from './markup.ts';
 
-/** The colour of the page: the verdict, or `settling` while a healthy member is not ready yet. */
+/**
+ * The status that determines the colour and icon of the page: the member's health verdict, or
+ * `settling` during startup and while a healthy member is not ready yet.
+ */
 export type Tone = Verdict | 'settling';
 
 export const LEADER_ICON = markup`<svg viewBox="0 0 18 18" class="star" aria-hidden="true"><path d="M9 1l2.4 5.2 5.6.7-4.1 3.9 1 5.6L9 13.7l-4.9 2.7 1-5.6L1 6.9l5.6-.7z"/></svg>`;

@@ -5,7 +5,10 @@ export interface Markup {
 
 export type MarkupValue = string | number | Markup | readonly Markup[];
 
-/** Longer values are truncated. The limit leaves room for a remedy that contains a manifest. */
+/**
+ * The maximum length of a string that is inserted into HTML. Longer strings are truncated. The
+ * limit is high enough for a suggested fix that contains a Kubernetes manifest.
+ */
 const MAX_VALUE_CHARS = 2_400;
 const ENTITIES: ReadonlyMap<string, string> = new Map([
   ['&', '&amp;'],

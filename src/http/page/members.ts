@@ -17,8 +17,8 @@ export interface DisplayedMember extends EnsembleMember {
 }
 
 /**
- * Lists the members by name. If there are more than `limit`, the list keeps this member, the leader
- * and faulty members first.
+ * Lists the members, sorted by name. If there are more than `limit`, the list is truncated, and
+ * this member, the leader and faulty members have priority.
  */
 export function listMembers(
   state: PageState,

@@ -52,7 +52,8 @@ export function renderPortForwards(
   port: number,
 ): readonly Markup[] {
   return members.flatMap(({ name, pod: reportedPod }) => {
-    // With a Service per pod, the configured name is not the pod's name.
+    // Prefer the pod name that the member reports. If each pod has its own Service, the configured
+    // member name is the name of that Service.
     const pod = parsePodName(reportedPod ?? '') ?? parsePodName(name);
     if (pod === null) return [];
 

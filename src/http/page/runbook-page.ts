@@ -18,7 +18,8 @@ const markdown = new Marked({
       if (href.startsWith('#')) return markup`<a href="./${href.slice(1)}">${label}</a>`.text;
       // Returning false selects the default rendering.
       if (/^https?:/.test(href)) return false;
-      // The image does not contain the other manuals, so a link to them would be dead.
+      // The container image includes the runbook but no other documentation, so a link to another
+      // file is rendered as plain text.
       const [file = ''] = href.split('#');
       return label.text.includes(file) ? label.text : markup`${label} (see ${file})`.text;
     },

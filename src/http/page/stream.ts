@@ -6,7 +6,10 @@ import type { PageView } from './view.ts';
 export interface StreamLimits {
   readonly maxStreams: number;
   readonly heartbeatMs: number;
-  /** Reports that arrive within this time are rendered together. */
+  /**
+   * The delay between a new report and the page update. All reports that arrive during the delay
+   * cause only one update.
+   */
   readonly debounceMs: number;
 }
 
@@ -23,7 +26,10 @@ export function createStreamHandler(
   limits: StreamLimits,
   getNowMs: () => number,
 ): RequestHandler {
-  /** The content that all connected clients have. Later events include only changed sections. */
+  /**
+   * The page content that was last sent to the browsers. The next update includes only the sections
+   * that differ from this content.
+   */
   let current: PageUpdate | null = null;
   let isUpdateScheduled = false;
 

@@ -16,7 +16,9 @@ export const LINK_STATUS_LABELS: Readonly<Record<LinkStatus, string>> = {
   unknown: 'unknown',
 };
 
-/** Ordered from worst to least severe. */
+/**
+ * The statuses that indicate a problem with a connection between two members, most severe first.
+ */
 export const FAULTY_LINK_STATUSES: readonly LinkStatus[] = ['missing', 'one-sided', 'troubled'];
 
 export function formatRtt(ms: number): string {
@@ -69,7 +71,10 @@ export function canReadSockets({ checks }: Report): boolean {
   return checks.some(({ name, status }) => name === 'scan' && ['pass', 'warn'].includes(status));
 }
 
-/** A state that ends without intervention: before the first scan, or while a new quorum settles. */
+/**
+ * A temporary state that needs no intervention. `starting` lasts until the first socket scan.
+ * `settling` means that the member is healthy but is not reported as ready yet.
+ */
 export type TransientPhase = 'starting' | 'settling';
 
 export function getPhase({ scan, verdict, readiness }: Report): TransientPhase | null {
@@ -93,7 +98,8 @@ export function formatHeadline(report: Report): string {
   }
   if (report.bootstrap) return 'Ready without a quorum, so that the other pods can start';
   const { fault } = report.quorum;
-  // A server never serves during an election, so the election is the more useful headline.
+  // A server never serves requests during a leader election, so the headline reports the election,
+  // which is the cause, instead of "not serving".
   const isElecting = report.role === 'looking' && fault === 'not-serving';
   if (fault !== undefined && !isElecting) return FAULT_HEADLINES[fault];
   if (report.verdict === 'broken' || report.inQuorum === false) {

@@ -12,7 +12,10 @@ const MAX_REPORT_AGE_SECONDS = 30;
 /** The page shows at most this many members in the timeline, the diagram and the matrix. */
 export const MAX_MEMBERS = 15;
 
-/** Ordered from best to worst. `unreported` means that the member's probe did not respond. */
+/**
+ * The statuses that the timeline can show for a member, ordered from best to worst. `unreported`
+ * means that the member's sidecar did not respond.
+ */
 export const MEMBER_STATUSES = [
   'ready',
   'settling',
@@ -35,12 +38,15 @@ export interface StatusPeriod extends MemberSample {
   readonly endSeconds: number;
 }
 
-/** The periods of each member by name, oldest first. */
+/** Maps each member's name to its status history, with the oldest period first. */
 export type Timeline = ReadonlyMap<string, readonly StatusPeriod[]>;
 
 export const EMPTY_TIMELINE: Timeline = new Map();
 
-/** Returns the current status of this member and, if their probes are queried, of its peers. */
+/**
+ * Returns the current status of each member by name. If `responses` is `null`, because the other
+ * members' sidecars are not queried, the result contains only this member.
+ */
 export function sampleMembers(
   report: Report,
   responses: ReadonlyMap<string, PeerResponse> | null,
@@ -60,7 +66,10 @@ export function sampleMembers(
   );
 }
 
-/** `absent` is the case of `out` in which the server is not running or has no connection. */
+/**
+ * The state of a voting member as the status page shows it. The page adds `absent` for a member
+ * that is out of the quorum because its server is not running or has no connection.
+ */
 export type DisplayedVoterState = VoterState | 'absent';
 
 /** Returns a member's state in the quorum model, or `null` if the model lists no such voter. */
@@ -79,7 +88,10 @@ interface ReportingMember {
   readonly report: Pick<MemberReport, 'role' | 'ready' | 'inQuorum' | 'verdict'> | null;
 }
 
-/** Combines a member's own report with this probe's evaluation of the ensemble. */
+/**
+ * Returns the status that the timeline shows for a member, based on that member's own report and on
+ * this sidecar's evaluation of the ensemble.
+ */
 function getMemberStatus(
   { name, report }: ReportingMember,
   ensemble: Report['ensemble'],
@@ -138,7 +150,10 @@ function appendSample(
   return [...(isShared ? older.slice(0, -1) : older), worst, next];
 }
 
-/** Extends a period up to `endSeconds`, or until its last report becomes stale. */
+/**
+ * Extends a status period up to `endSeconds`, but by at most `MAX_REPORT_AGE_SECONDS`, so that a
+ * long time without reports appears as a gap in the timeline.
+ */
 export function extendPeriod(period: StatusPeriod, endSeconds: number): StatusPeriod {
   return {
     ...period,

@@ -14,13 +14,16 @@ export interface PageState {
   readonly profile: Profile;
 
   readonly timeline: Timeline;
-  /** Oldest first. */
+  /** The recent state changes of this member, such as a new role or verdict, oldest first. */
   readonly transitions: readonly Transition[];
   /** The combined reports of all members. Without `--ask peers`, only this member has a report. */
   readonly ensemble: EnsembleView;
-  /** The value of `--runbook-url`. If it is `null`, findings link to the probe's own copy. */
+  /**
+   * The value of `--runbook-url`. If it is `null`, findings link to the runbook that this sidecar
+   * serves.
+   */
   readonly runbookUrl: string | null;
-  /** The port that the members' probes listen on. */
+  /** The HTTP port on which the quorum-probe sidecar of each member listens. */
   readonly probePort: number;
 }
 
@@ -72,7 +75,10 @@ export function createPageView(sources: PageSources): PageView {
   };
 }
 
-/** Combines this member's report with the latest responses of the peers' probes. */
+/**
+ * Builds a view of the whole ensemble from this member's report and the latest reports of the other
+ * members' sidecars.
+ */
 export function readEnsembleView({
   view,
   asked,

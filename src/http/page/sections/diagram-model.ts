@@ -17,7 +17,10 @@ export interface DiagramLine {
   readonly label: string;
   readonly direction: 'inbound' | 'outbound' | null;
   readonly state: LineState;
-  /** Empty if the line represents an absent connection. */
+  /**
+   * The connections that this line represents. The list is empty if the line shows that no
+   * connection is visible.
+   */
   readonly links: readonly ReportLink[];
 }
 
@@ -136,7 +139,10 @@ export function limitPeers(peers: readonly DiagramPeer[], limit: number): readon
   return peers.toSorted((a, b) => rank(a) - rank(b)).slice(0, limit);
 }
 
-/** Returns whether this member needs no connection to the peer. One may remain from an election. */
+/**
+ * Returns true if this member needs no connection to the peer, as between two followers. The two
+ * may still have a connection that is left over from a leader election.
+ */
 export function isOptionalPeer({ status, lines }: DiagramPeer): boolean {
   return status === 'unknown' && lines.every(({ state }) => state === 'idle' || state === 'up');
 }

@@ -41,7 +41,8 @@ ${renderOmitted(peers.length - MAX_MEMBERS)}`;
 
 function drawPeer(peer: DiagramPeer, formatName: NameShortener): Markup {
   const { name, addresses, status, role, lines, member } = peer;
-  // A fault of the peer matters more than the status of the connections, which the lines show.
+  // If the peer itself is faulty, its box shows that fault instead of the connection status, which
+  // the lines of the diagram already show.
   const fault = member?.isFaulty ? member.state : null;
   const tone = fault ?? (isOptionalPeer(peer) ? 'optional' : status);
   return markup`<li class="peer ${tone}"><ul>${lines.map(drawLine)}</ul>

@@ -41,7 +41,10 @@ function renderNoFinding({ report }: PageState): Markup {
   return markup`<p>The probe has not identified a cause yet. The <a href="#checks">checks</a> show what it has observed.</p>`;
 }
 
-/** If the fault is in another member, that member's own page shows its cause. */
+/**
+ * Names the other members that are faulty, and renders the commands that open their status pages,
+ * because only a member's own page shows the cause of its fault.
+ */
 function renderFaultyPeers(state: PageState): Markup {
   if (state.report.verdict === 'broken') return EMPTY_MARKUP;
   const faulty = listMembers(state, MAX_MEMBERS).filter(({ self, isFaulty }) => isFaulty && !self);
@@ -61,7 +64,10 @@ ${evidence.length === 0 ? EMPTY_MARKUP : markup`<dt>Evidence</dt><dd>${renderEvi
 <dt>Runbook</dt><dd>${renderRunbookLink(code, runbookUrl)} <span class="badge ${severity}">${severity}</span> <span class="muted">${certainty}</span></dd></dl>`;
 }
 
-/** Puts each sentence on its own line, because each one is usually a step or an alternative. */
+/**
+ * Renders each sentence of a finding's suggested fix on its own line, because each sentence is
+ * usually a separate step or an alternative.
+ */
 function renderRemedy(remedy: string): readonly Markup[] {
   const sentences = remedy.match(/(?:`[^`]*`|.)+?(?:\. (?=[A-Z])|$)/gs) ?? [];
   return sentences.map((sentence) => markup`<p>${renderProse(sentence)}</p>`);

@@ -46,7 +46,10 @@ ${edges}${nodes.map((node) => drawNode(node, nodeWidth, isCompact))}</svg>
 ${renderOmitted(state.ensemble.members.length - members.length)}`;
 }
 
-/** Draws the worst status of a pair's required connections. Other connections get a thin line. */
+/**
+ * Draws the line between two members, styled by the worst status among the connections that they
+ * require. If the members have only optional connections, the line is thin.
+ */
 function drawEdge(view: EnsembleView, from: GraphNode, to: GraphNode): Markup {
   const links = view.links.filter(
     ({ between }) => between.includes(from.member.name) && between.includes(to.member.name),

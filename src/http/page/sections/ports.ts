@@ -22,7 +22,10 @@ export function renderPorts(state: PageState): Markup {
   return markup`<h2>Ports</h2>${renderTable('Sockets by port', HEADERS, rows)}`;
 }
 
-/** If a role has alternative ports, selects those in use, or the first one if none is in use. */
+/**
+ * Selects the ports to display. If several ports serve the same purpose, such as a plaintext and a
+ * TLS client port, the result contains those in use, or the first one if none is in use.
+ */
 function selectActivePorts({ ports }: Report): readonly PortReport[] {
   const isUsed = ({ listener, links }: PortReport) =>
     listener !== null || links.inbound + links.outbound > 0;
@@ -38,7 +41,8 @@ function buildRow(state: PageState, port: PortReport): readonly MarkupValue[] {
   const isStrict = report.asked.envoy?.ports.some(
     (proxied) => proxied.port === port.port && proxied.mtls === 'strict',
   );
-  // A busy server always has short queues, so they are highlighted only if their check fails too.
+  // A busy server always has some queued data, so a queue is highlighted only if the `queues`
+  // health check does not pass.
   const queueStatus = report.checks.find(({ name }) => name === 'queues')?.status ?? 'pass';
   const renderQueue = (length: number, label: string | number) =>
     length > 0 && queueStatus !== 'pass' ? renderStatus(queueStatus, label) : label;

@@ -31,7 +31,11 @@ const STATUS_LABELS: Readonly<Record<MemberStatus, string>> = {
 type Bar = MemberStatus | 'leads';
 const BARS: readonly Bar[] = [...MEMBER_STATUSES, 'leads'];
 
-/** The bars differ in position and, through the style sheet, in thickness, so colour is not their only cue. */
+/**
+ * The vertical position of each kind of bar within a timeline row. The bars differ in position, and
+ * the style sheet varies their thickness, so that a reader can distinguish them without relying on
+ * colour.
+ */
 const BAR_Y: Readonly<Record<Bar, number>> = {
   ready: 11,
   settling: 13,
@@ -139,7 +143,10 @@ function drawLegendItem(bar: Bar): Markup {
   return markup`<span>${swatch}${bar === 'leads' ? 'leader' : STATUS_LABELS[bar]}</span> `;
 }
 
-/** Describes a row for screen readers. */
+/**
+ * Summarizes one member's timeline for screen readers, by listing the total time spent in each
+ * status.
+ */
 function describeColumns(columns: Columns, columnSeconds: number): string {
   return MEMBER_STATUSES.flatMap((status) => {
     const seconds = columns.filter((sample) => hasBar(sample, status)).length * columnSeconds;

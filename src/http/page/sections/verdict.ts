@@ -23,7 +23,10 @@ export function renderVerdict(state: PageState): Markup {
 </div></div>`;
 }
 
-/** Without `--ask peers`, a follower normally cannot evaluate the ensemble, so "unknown" is omitted. */
+/**
+ * Renders the health of the whole ensemble. Without `--ask peers`, the verdict "unknown" is hidden,
+ * because a follower normally has too little data to evaluate the ensemble.
+ */
 function renderEnsembleVerdict({ report, ensemble: { asked }, nowMs }: PageState): Markup {
   const { verdict } = report.ensemble;
   if (getPhase(report) === 'starting' || (!asked && verdict === 'unknown')) return EMPTY_MARKUP;
