@@ -32,6 +32,7 @@ export function createChangeDetector({ ports }: Profile): (observation: Observat
   };
   let previous: readonly unknown[] = [];
   let changedMs = 0;
+  let hadQueuedBytes = false;
   return ({ table, asked, nowMs }) => {
     const sockets = [...(table?.listeners ?? []), ...(table?.connections ?? [])];
     const current = [...sockets.map(fingerprintSocket), ...listQueryStates(asked)];
@@ -39,7 +40,11 @@ export function createChangeDetector({ ports }: Profile): (observation: Observat
       current.length === previous.length && current.every((value, at) => value === previous[at]);
     if (!isSame) changedMs = nowMs;
     previous = current;
-    return (
+    // Queued bytes are usually a heartbeat in flight, so they matter only until the queue is empty.
+    const hasQueuedBytes = sockets.some((row) => row.txQueueBytes + row.rxQueueBytes > 0);
+    const isQueueActive = hasQueuedBytes || hadQueuedBytes;
+    hadQueuedBytes = hasQueuedBytes;
+    return (isQueueActive ||
       nowMs - changedMs < EVALUATE_AFTER_CHANGE_MS || (table?.connections.some(isSilent) ?? true)
     );
   };
@@ -47,9 +52,9 @@ export function createChangeDetector({ ports }: Profile): (observation: Observat
 
 /** Summarizes the fields of a socket that do not change merely because time passes. */
 function fingerprintSocket(row: Socket): string {
-  const { state, txQueueBytes, rxQueueBytes, retransmits, unansweredProbes, owner } = row;
+  const { state, retransmits, unansweredProbes, owner } = row;
   const uid = owner.kind === 'uid' ? owner.uid : '';
-  return `${formatFourTuple(row)} ${state} ${txQueueBytes} ${rxQueueBytes} ${retransmits} ${unansweredProbes} ${uid}`;
+  return `${formatFourTuple(row)} ${state} ${retransmits} ${unansweredProbes} ${uid}`;
 }
 
 /**
