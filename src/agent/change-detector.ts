@@ -44,8 +44,10 @@ export function createChangeDetector({ ports }: Profile): (observation: Observat
     const hasQueuedBytes = sockets.some((row) => row.txQueueBytes + row.rxQueueBytes > 0);
     const isQueueActive = hasQueuedBytes || hadQueuedBytes;
     hadQueuedBytes = hasQueuedBytes;
-    return (isQueueActive ||
-      nowMs - changedMs < EVALUATE_AFTER_CHANGE_MS || (table?.connections.some(isSilent) ?? true)
+    return (
+      isQueueActive ||
+      nowMs - changedMs < EVALUATE_AFTER_CHANGE_MS ||
+      (table?.connections.some(isSilent) ?? true)
     );
   };
 }

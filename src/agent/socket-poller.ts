@@ -102,7 +102,7 @@ export async function observeSockets(
   const [nowMs, at, meter] = [clock(), deps.wallClock().toISOString(), deps.meter()];
   const { rowCap, sliceMs } = scan;
   const whole = reason !== 'tick';
-  const wanted = { files, matters: rowFilter, watched: getWatchedPorts(profile), rowCap, whole };
+  const wanted = { files, rowFilter, watched: getWatchedPorts(profile), rowCap, whole };
   let reading: SourceReading | null = null;
   let error: string | null = null;
   try {

@@ -7,7 +7,7 @@ import { listCodes } from '../quorum/scans.ts';
 import { endsAtProxy } from '../quorum/zookeeper-rows.ts';
 import { fileText } from '../sockets/kernel-text.ts';
 import { podFolder } from './pod.ts';
-import { type Watching, watch } from './watching.ts';
+import { SCAN, type Watching, watch } from './watching.ts';
 
 const [PEER, OTHER] = PEERS;
 
@@ -397,6 +397,15 @@ test('client connections are not kept in memory', async (t) => {
   await ready(watching);
   const port = watching.agent.report().ports.find((one) => one.port === 2181);
   assert.equal(port?.links.inbound, 3_000);
+  assert.equal(watching.agent.report().scan.truncated, false);
+});
+
+test('a flood from unknown addresses does not displace the connection to the leader', async (t) => {
+  const flood = Array.from({ length: 2 * SCAN.rowCap }, (_, at) =>
+    row(`${POD}:3888`, `10.97.${at >> 8}.${at & 255}:5`),
+  );
+  const watching = watch(podFolder(t, [...flood, ...LEARNER]));
+  await ready(watching);
   assert.equal(watching.agent.report().scan.truncated, false);
 });
 

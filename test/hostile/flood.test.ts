@@ -33,13 +33,16 @@ function watch(rows: readonly Socket[], before: readonly Socket[], ensemble: Ens
   return report;
 }
 
-function scanned(rows: readonly Socket[], matters: ReturnType<typeof buildRowFilter>): SocketTable {
+function scanned(
+  rows: readonly Socket[],
+  rowFilter: ReturnType<typeof buildRowFilter>,
+): SocketTable {
   const watched = groupWatchedPorts(zookeeper, CAPTURE_PORTS, MESH_MARKER_PORTS);
   const scanner = createTableScanner({
     watched,
     rowCap: 4_096,
     littleEndian: true,
-    rowFilter: matters,
+    rowFilter: rowFilter,
   });
   for (const family of ['tcp', 'tcp6'] as const) {
     scanner.push(Buffer.from(fileText(rows.filter((one) => familyOf(one) === family))));
