@@ -71,8 +71,8 @@ export function watchAgreement(ensemble: Ensemble): Agreement {
 
 function compare(state: PodState, mode: Mode): Kind | null {
   const { report, readyz } = state;
-  // A dead agent has no verdict to compare.
-  if (report === null || readyz === null || readyz === 0) return null;
+  // An agent that is dead or has not finished its first scan has no verdict to compare.
+  if (report === null || report.scan.at === null || readyz === null || readyz === 0) return null;
   const ready = readyz === 200;
   if (isServing(mode)) {
     if (report.role !== toRole(mode) || report.inQuorum !== true) return 'out-while-serving';

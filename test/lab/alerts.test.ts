@@ -37,9 +37,13 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
       },
     };
     ensemble = await createEnsemble({ label: 'alerts', size: 3, mesh });
+    await startTogether(ensemble);
+    // Prometheus starts last, because a slow start of the probes would fire QuorumProbeDown.
+    await ensemble.watch.until('every probe sees its server', 90_000, (states) =>
+      states.every(({ report }) => report?.role === 'looking'),
+    );
     prometheus = await startPrometheus(ensemble.fabric);
     await prometheus.until('vector(1)', TIMEOUT_MS, (answer) => answer.length === 1);
-    await startTogether(ensemble);
   });
   after(() => ensemble.stop());
 
@@ -116,7 +120,15 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
     await runAlertScenario(ensemble, prometheus, {
       fault: () => Promise.all(killed.map(({ server }) => server.stop('SIGKILL'))),
       fires: ['QuorumLost', 'QuorumNoLeader'],
-      mayFire: [...everyPod('QuorumMemberNotReady'), ...everyPod('QuorumCriticalFinding')],
+      mayFire: [
+        ...everyPod('QuorumMemberNotReady'),
+        ...everyPod('QuorumCriticalFinding'),
+        // After the repair, two members may form a quorum well before the third joins it.
+        // The third may have elected itself, and then waits for followers until its initLimit.
+        'QuorumTwoLeaders',
+        ...everyPod('QuorumMemberOut'),
+        'QuorumMembersMissing',
+      ],
       repair: () => Promise.all(killed.map(({ server }) => server.start())),
     });
   });
