@@ -7,13 +7,13 @@ import {
   buildReadinessProbe,
   buildSidecarContainer,
   CONTAINER_NAME,
-  GATE_SPEC_FIELDS,
-  HOLD_GRACE_SECONDS,
   type Json,
   NO_TOKEN_VOLUME,
+  PRE_STOP_GRACE_PERIOD_SECONDS,
   PROBE_LABEL,
   PROBE_PORT,
   PROBE_UID,
+  QUORUM_READINESS_SPEC_FIELDS,
   type SidecarPlan,
 } from '../../src/commands/inject/sidecar.ts';
 import { readPackageVersion } from '../../src/util/version.ts';
@@ -111,7 +111,9 @@ function formatGatePatch(list: 'containers' | 'initContainers'): string {
     env,
     readinessProbe: buildReadinessProbe(CONTAINER_NAME),
   };
-  return joinLines(formatMergePatch({ [list]: [container] }, GATE_SPEC_FIELDS).flatMap(addComment));
+  return joinLines(
+    formatMergePatch({ [list]: [container] }, QUORUM_READINESS_SPEC_FIELDS).flatMap(addComment),
+  );
 }
 
 /** The patch addresses the first container by index, because the server container's name varies. */
@@ -128,7 +130,7 @@ function formatServerReadinessPatch(): readonly string[] {
 function formatHoldPatch(): string {
   const env = [{ name: 'QUORUM_PROBE_ASK', value: 'server,peers' }];
   const pod = {
-    terminationGracePeriodSeconds: HOLD_GRACE_SECONDS,
+    terminationGracePeriodSeconds: PRE_STOP_GRACE_PERIOD_SECONDS,
     initContainers: [{ name: CONTAINER_NAME, env }],
   };
   return joinLines(formatMergePatch(pod).flatMap(addComment));
@@ -143,7 +145,7 @@ const COMMENTS: Readonly<Record<string, readonly string[]>> = {
     'Querying the server detects a member that is connected but not serving. Querying the',
     'peers detects a network partition before a rollout replaces the next pod.',
   ],
-  [`terminationGracePeriodSeconds: ${HOLD_GRACE_SECONDS}`]: [
+  [`terminationGracePeriodSeconds: ${PRE_STOP_GRACE_PERIOD_SECONDS}`]: [
     'The grace period covers 60 s for the preStop hook and 30 s for the server to stop.',
   ],
   '- name: QUORUM_PROBE_BOOTSTRAP': [

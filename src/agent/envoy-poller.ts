@@ -1,8 +1,8 @@
-import { PROXY_LIMITS } from '../collectors/bounded.ts';
+import { PROXY_REQUEST_LIMITS } from '../collectors/bounded.ts';
 import type { queryConnectFailures, queryEnvoy } from '../collectors/envoy/admin.ts';
 import type {
   ConnectFailures,
-  EnvoyPart,
+  EnvoyAdminRequestName,
   EnvoyResponse,
   TimedResponse,
 } from '../model/evidence.ts';
@@ -24,7 +24,7 @@ const FAILURE_POLL = { everyMs: 3_000, timeoutMs: 1_000, maxBytes: 65_536 };
  * The wait is long because the response grows with the mesh and is unlikely to shrink soon.
  */
 const OVERSIZE_BACKOFF_MS = 1_800_000;
-const PARTS: readonly EnvoyPart[] = ['listeners', 'clusters', 'peers'];
+const PARTS: readonly EnvoyAdminRequestName[] = ['listeners', 'clusters', 'peers'];
 
 /**
  * The requests to Envoy's admin interface. `all` reads the configuration and statistics, and
@@ -88,8 +88,9 @@ export function createEnvoyPoller(dependencies: EnvoyPollerDependencies): () => 
    * When each oversized request may be retried. `often` stands for the frequent poll of failed
    * attempts.
    */
-  const retryAtMs = new Map<EnvoyPart | 'often', number>();
-  const isTooLong = (part: EnvoyPart | 'often'): boolean => clock() < (retryAtMs.get(part) ?? 0);
+  const retryAtMs = new Map<EnvoyAdminRequestName | 'often', number>();
+  const isTooLong = (part: EnvoyAdminRequestName | 'often'): boolean =>
+    clock() < (retryAtMs.get(part) ?? 0);
 
   function publish(answer: EnvoyResponse, atMs: number): void {
     last = { answer: answer.kind === 'failed' ? answer : mergeFailureHistory(answer), atMs };
@@ -98,7 +99,7 @@ export function createEnvoyPoller(dependencies: EnvoyPollerDependencies): () => 
 
   async function pollAll(): Promise<void> {
     const skip = PARTS.filter(isTooLong);
-    const answer = await queries.all({ ...target, ...PROXY_LIMITS, skip });
+    const answer = await queries.all({ ...target, ...PROXY_REQUEST_LIMITS, skip });
     const nowMs = clock();
     allDueMs = nowMs + CONFIG_INTERVAL_MS;
     // A failed request may mean that Envoy is restarting. Its configuration may be smaller

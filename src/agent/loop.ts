@@ -2,15 +2,15 @@ import type { AgentView } from '../model/agent-view.ts';
 import type { Report, StoppingReport, Verdict } from '../model/report.ts';
 import type { Ensemble, EvaluationSettings, ScanSettings } from '../model/settings.ts';
 import type { Address } from '../model/socket.ts';
-import type { FollowUp } from '../quorum/follow-up.ts';
+import type { PostScanActions } from '../quorum/follow-up.ts';
 import {
-  buildRowFilter,
+  buildSocketPriorityFilter,
   type EvaluatorState,
   INITIAL_STATE,
   mergeUnconfirmedState,
 } from '../quorum/state.ts';
 import { assess } from '../report/assess.ts';
-import { buildUnobservableReport, markReportStale } from '../report/unobservable.ts';
+import { buildFailedScanReport, markReportStale } from '../report/unobservable.ts';
 import {
   createInitialObservation,
   createSocketPoller,
@@ -108,14 +108,14 @@ export function createAgent(
   const { clock, podContext, totals } = deps;
   const pollSockets = createSocketPoller(initialSettings.profile, scan, deps);
   const listeners = new Set<ReportListener>();
-  let published = buildUnobservableReport(
+  let published = buildFailedScanReport(
     createInitialObservation(deps, { ...podContext.now(), awakeSinceMs: null }),
     initialSettings,
   );
   let memory: EvaluatorState = INITIAL_STATE;
   /** Whether the last result is withheld until the next scan confirms it. */
   let needsConfirmation = false;
-  let rescan: FollowUp['rescan'] = 'none';
+  let rescan: PostScanActions['rescan'] = 'none';
   let polledMs = clock();
   let [publishedMs, awakeSinceMs] = [polledMs, polledMs];
   let stopping = false;
@@ -128,7 +128,7 @@ export function createAgent(
     polledMs = nowMs;
     const context = { ...podContext.now(), awakeSinceMs };
     const settings = { ...initialSettings, ensemble: context.ensemble };
-    const rowFilter = buildRowFilter(settings, context.names, memory);
+    const rowFilter = buildSocketPriorityFilter(settings, context.names, memory);
     const observation = await pollSockets({
       context,
       rowFilter,

@@ -5,7 +5,7 @@ import { Socket } from 'node:net';
  * Counts of the sidecar's own TCP connections. They are subtracted from the kernel's counters, so
  * that the sidecar's traffic is not mistaken for activity of the monitored server.
  */
-export interface OwnConnections {
+export interface SidecarConnectionCounts {
   /**
    * The number of connections that the sidecar has opened, which the kernel counts in
    * `ActiveOpens`.
@@ -27,7 +27,7 @@ export interface OwnConnections {
  * Counts the connections that this process opens, so that querying the server or a peer does not
  * trigger a scan of the whole socket table. A connection that is not counted costs an extra scan.
  */
-export function trackOutboundConnections(): OwnConnections {
+export function trackOutboundConnections(): SidecarConnectionCounts {
   const counts = { dialed: 0, accepted: 0, open: 0 };
   subscribe('net.client.socket', (message) => {
     const socket = message instanceof Object && 'socket' in message ? message.socket : null;

@@ -27,7 +27,7 @@ export interface PeerPollerDependencies {
   readonly members: () => readonly QueryableMember[];
 }
 
-export function choosePeerInterval({ history }: PeerQueryResults): number {
+export function choosePeerPollIntervalMs({ history }: PeerQueryResults): number {
   return [...history.values()].some(({ timeouts }) => timeouts === 1)
     ? RETRY_INTERVAL_MS
     : INTERVAL_MS;

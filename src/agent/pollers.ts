@@ -5,7 +5,7 @@ import {
   type EnvoyPollerDependencies,
   type EnvoyQueries,
 } from './envoy-poller.ts';
-import { choosePeerInterval, type PeerPollerDependencies, pollPeers } from './peer-poller.ts';
+import { choosePeerPollIntervalMs, type PeerPollerDependencies, pollPeers } from './peer-poller.ts';
 import { createServerPoller, type ServerPollerDependencies } from './server-poller.ts';
 
 const RETRY_AFTER_FAULT_MS = 5_000;
@@ -76,7 +76,7 @@ export function createPollers(dependencies: PollerDependencies): Pollers {
             results.peers?.answer ?? null,
           );
           update({ peers: { answer, atMs: clock() } });
-          return choosePeerInterval(answer);
+          return choosePeerPollIntervalMs(answer);
         });
       }
       if (envoy !== null) {

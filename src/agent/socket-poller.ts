@@ -6,7 +6,7 @@ import type { Observation } from '../model/observation.ts';
 import type { Profile } from '../model/profile.ts';
 import type { Counters, ScanReport } from '../model/report.ts';
 import type { ScanSettings } from '../model/settings.ts';
-import type { Kernel, RowFilter, SocketTable } from '../model/socket.ts';
+import type { Kernel, SocketRetentionFilter, SocketTable } from '../model/socket.ts';
 import {
   listTablesInUse,
   readConnectionCounters,
@@ -16,13 +16,13 @@ import {
 import {
   groupWatchedPorts,
   type SocketSource,
-  type SourceReading,
+  type SocketSourceResult,
   type TableFile,
   type WatchedPorts,
 } from '../sockets/table.ts';
 import type { CpuMeter } from '../sockets/timing.ts';
 import { createChangeDetector } from './change-detector.ts';
-import type { OwnConnections } from './outbound-connections.ts';
+import type { SidecarConnectionCounts } from './outbound-connections.ts';
 import type { TotalsRecorder } from './totals.ts';
 
 /**
@@ -38,7 +38,7 @@ export type ObservationContext = Pick<
  * A context without DNS results, interfaces or query responses. It is used to evaluate saved socket
  * data, such as a copy of /proc or the output of `ss`.
  */
-export const EMPTY_CONTEXT: ObservationContext = {
+export const EMPTY_OBSERVATION_CONTEXT: ObservationContext = {
   names: new Map(),
   podAddresses: null,
   interfaces: [],
@@ -70,7 +70,7 @@ interface ScanRequest {
   readonly reason: ScanReason;
   readonly counters: Counters;
   readonly files: readonly TableFile[];
-  readonly rowFilter: RowFilter;
+  readonly rowFilter: SocketRetentionFilter;
   readonly context: ObservationContext;
 }
 
@@ -103,7 +103,7 @@ export async function observeSockets(
   const { rowCap, sliceMs } = scan;
   const whole = reason !== 'tick';
   const wanted = { files, rowFilter, watched: getWatchedPorts(profile), rowCap, whole };
-  let reading: SourceReading | null = null;
+  let reading: SocketSourceResult | null = null;
   let error: string | null = null;
   try {
     reading = await sockets.read(wanted, { sliceMs, clock, pause, meter });
@@ -188,13 +188,13 @@ export interface PollerDependencies extends ObserveDependencies {
    */
   readonly isLiveProc: boolean;
   /** Counts the probe's own connections, which also change the kernel's TCP counters. */
-  readonly ownConnections: () => OwnConnections;
+  readonly ownConnections: () => SidecarConnectionCounts;
   readonly totals: TotalsRecorder;
 }
 
 interface PollRequest {
   readonly context: ObservationContext;
-  readonly rowFilter: RowFilter;
+  readonly rowFilter: SocketRetentionFilter;
   /**
    * True if the last health evaluation requested another scan, to see whether a suspected problem
    * persists or clears.
@@ -305,7 +305,7 @@ function computeScanIntervalMs(
  */
 function fingerprintCounters(
   { activeOpens, passiveOpens, currEstab, ...others }: Counters,
-  own: OwnConnections,
+  own: SidecarConnectionCounts,
 ): string | null {
   if (activeOpens === null || passiveOpens === null || currEstab === null) return null;
   const { attemptFails, estabResets, retransSegs, outRsts } = others;

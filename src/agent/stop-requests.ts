@@ -3,7 +3,11 @@ import type { Profile } from '../model/profile.ts';
 import type { Report, StoppingReport } from '../model/report.ts';
 import { buildQuorumModel } from '../quorum/ensemble/quorum-model.ts';
 import { buildEnsembleView } from '../quorum/ensemble/view.ts';
-import { decideStop, type StopDecision, type StopEvidence } from '../quorum/stop-allowed.ts';
+import {
+  decideIfServerMayStop,
+  type StopDecision,
+  type StopDecisionInput,
+} from '../quorum/stop-allowed.ts';
 
 /**
  * How often the sidecar checks again whether the local server may shut down, while a
@@ -25,7 +29,7 @@ const MIN_STABLE_MS = 5_000;
  * The response to a stop request. `timed-out` and `given-up` are not approvals, but Kubernetes stops the pod
  * anyway.
  */
-export interface StopAnswer {
+export interface PreStopResponse {
   readonly kind: 'allowed' | 'held' | 'timed-out' | 'given-up';
   readonly reason: string;
 }
@@ -50,18 +54,18 @@ interface StopDependencies {
 }
 
 /** Handles the `/stop-allowed` requests of the server's preStop hook. */
-export interface StopRequests {
+export interface PreStopCoordinator {
   /**
    * Returns whether the local server may shut down right now. The call does not wait and does not
    * announce a shutdown to the other members.
    */
-  decide(): StopAnswer;
+  decide(): PreStopResponse;
   /**
    * Waits until the local server may shut down or `waitMs` has passed, and then calls `answer` once
    * with the result. The returned function cancels the wait, for example if the HTTP client has
    * disconnected.
    */
-  hold(waitMs: number, answer: (answer: StopAnswer) => void): () => void;
+  hold(waitMs: number, answer: (answer: PreStopResponse) => void): () => void;
   /**
    * Responds to all waiting `/stop-allowed` requests with `given-up`. It is called when the sidecar
    * itself shuts down.
@@ -72,10 +76,10 @@ export interface StopRequests {
 interface PendingRequest {
   readonly untilMs: number;
   readonly waitMs: number;
-  readonly answer: (answer: StopAnswer) => void;
+  readonly answer: (answer: PreStopResponse) => void;
 }
 
-type StoppingPeer = StopEvidence['stopping'][number];
+type StoppingPeer = StopDecisionInput['stopping'][number];
 
 interface Stop {
   readonly since: string;
@@ -102,7 +106,7 @@ interface Stop {
  * quorum without this member. The handler also announces the pending shutdown to the other members
  * through this member's report.
  */
-export function createStopRequests(dependencies: StopDependencies): StopRequests {
+export function createPreStopCoordinator(dependencies: StopDependencies): PreStopCoordinator {
   const { clock, wallClock, asked } = dependencies;
   const listRejoined = trackRejoinedVoters(dependencies);
   const waiting = new Set<PendingRequest>();
@@ -146,7 +150,7 @@ export function createStopRequests(dependencies: StopDependencies): StopRequests
       const isLate = clock() >= request.untilMs;
       if (kind === 'held' && !isLate) continue;
       const late = `not spared within ${request.waitMs / 1000} s: ${reason}`;
-      const answer: StopAnswer =
+      const answer: PreStopResponse =
         kind === 'allowed' ? { kind, reason } : { kind: 'timed-out', reason: late };
       waiting.delete(request);
       now.answeredMs = clock();
@@ -216,7 +220,7 @@ function decide(
   const observers = dependencies.observers();
   const answers = asked.peers?.answer.answers ?? null;
   const stopping = updateStoppingPeers(stop?.alsoStopping ?? new Map(), asked);
-  return decideStop({
+  return decideIfServerMayStop({
     model: buildQuorumModel(
       buildEnsembleView({ own, answers, profile, observers }),
       profile.quorum,

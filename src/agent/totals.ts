@@ -35,7 +35,7 @@ export interface TotalsRecorder {
   read(): AgentTotals;
 }
 
-export function createTotals(profile: Profile): TotalsRecorder {
+export function createTotalsRecorder(profile: Profile): TotalsRecorder {
   const ports = profile.ports.flatMap((spec) => spec.ports);
   const scans = { start: 0, change: 0, 'max-age': 0, confirm: 0 };
   const scanErrors = createZeroCounts(SCAN_ERRORS);

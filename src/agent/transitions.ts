@@ -49,7 +49,7 @@ export const NO_FINDING = 'none';
  * Compares a report with the previous one and returns the new transitions as `fresh`. The first report
  * produces none. `nowMs` must come from a monotonic clock.
  */
-export function recordReport(
+export function recordReportTransitions(
   memory: TransitionMemory,
   report: Report,
   nowMs: number,
@@ -132,14 +132,14 @@ export function trackTransitions(
   agent: { report(): Report; onReport(listener: (report: Report) => void): unknown },
   clock: () => number,
 ): TransitionHistory {
-  let { memory }: { memory: TransitionMemory } = recordReport(
+  let { memory }: { memory: TransitionMemory } = recordReportTransitions(
     NO_TRANSITIONS,
     agent.report(),
     clock(),
   );
   const listeners = new Set<(transition: Transition) => void>();
   agent.onReport((report) => {
-    const recorded = recordReport(memory, report, clock());
+    const recorded = recordReportTransitions(memory, report, clock());
     memory = recorded.memory;
     for (const transition of recorded.fresh) for (const listener of listeners) listener(transition);
   });

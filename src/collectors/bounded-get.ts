@@ -25,7 +25,7 @@ export interface HttpClientConfig {
 
 const PLAIN: HttpClientConfig = { tls: null, authorization: null };
 
-export interface BoundedGet {
+export interface BoundedGetOptions {
   readonly host: string;
   /** The server's host name, if `host` is an IP address. */
   readonly name?: string;
@@ -39,7 +39,7 @@ export interface BoundedGet {
 }
 
 /** The body of a 200 response, or the reason why the request failed. */
-export type GetResult =
+export type HttpGetResult =
   | { readonly kind: 'body'; readonly text: string; readonly elapsedMs: number }
   /** No byte of the response arrived before the timeout. */
   | { readonly kind: 'timeout'; readonly reason: string }
@@ -68,13 +68,13 @@ const LATE_MS = 100;
 /**
  * Sends one GET request over a new connection, within the time and size limits. It never rejects.
  */
-export function boundedGet(request: BoundedGet): Promise<GetResult> {
+export function sendBoundedGet(request: BoundedGetOptions): Promise<HttpGetResult> {
   const { timeoutMs, maxBytes } = request;
   return new Promise((resolve) => {
     const startedMs = performance.now();
     const body = createBoundedBuffer(maxBytes);
     const outgoing = createRequest(request);
-    const settle = (result: GetResult): void => {
+    const settle = (result: HttpGetResult): void => {
       clearTimeout(deadline);
       outgoing.destroy();
       resolve(result);
@@ -115,7 +115,7 @@ export function createRequest({
   path,
   name = host,
   client = PLAIN,
-}: BoundedGet): ClientRequest {
+}: BoundedGetOptions): ClientRequest {
   const { tls, authorization } = client;
   const options = {
     host,
@@ -148,7 +148,7 @@ export function classifyTimeout(
   elapsedMs: number,
   timeoutMs: number,
   bytesRead: number,
-): GetResult {
+): HttpGetResult {
   if (elapsedMs > timeoutMs + LATE_MS) {
     return { kind: 'not-asked', reason: 'this process was suspended while it waited' };
   }
@@ -158,7 +158,7 @@ export function classifyTimeout(
 }
 
 /** Returns a failure if the status or the declared length makes the body unusable. */
-function checkResponseHead(response: IncomingMessage, maxBytes: number): GetResult | null {
+function checkResponseHead(response: IncomingMessage, maxBytes: number): HttpGetResult | null {
   if (response.statusCode !== 200) {
     return { kind: 'http-error', reason: `HTTP status ${response.statusCode}` };
   }
@@ -166,7 +166,7 @@ function checkResponseHead(response: IncomingMessage, maxBytes: number): GetResu
   return announced > maxBytes ? createTooLongResult(maxBytes) : null;
 }
 
-function createTooLongResult(maxBytes: number): GetResult {
+function createTooLongResult(maxBytes: number): HttpGetResult {
   return { kind: 'too-long', reason: `the answer is longer than ${maxBytes} bytes` };
 }
 
@@ -174,7 +174,7 @@ function createTooLongResult(maxBytes: number): GetResult {
 const TLS_FAILURE =
   /^(ERR_TLS|ERR_SSL|EPROTO|CERT_|CRL_|SELF_SIGNED_|DEPTH_ZERO_|UNABLE_TO_|HOSTNAME_|INVALID_(CA|PURPOSE))/;
 
-function classifyError(error: NodeJS.ErrnoException): GetResult {
+function classifyError(error: NodeJS.ErrnoException): HttpGetResult {
   const code = error.code ?? error.name;
   if (code === 'ECONNREFUSED') return { kind: 'refused', reason: code };
   if (code === 'ECONNRESET' || code === 'EPIPE') return { kind: 'reset', reason: code };

@@ -86,7 +86,7 @@ function findStringEnd(text: string, start: number): number {
 }
 
 /** The timeout and the size limit for one request to the local server. */
-export const SERVER_LIMITS = { timeoutMs: 2_000, maxBytes: 262_144 };
+export const SERVER_REQUEST_LIMITS = { timeoutMs: 2_000, maxBytes: 262_144 };
 
 /** The total timeout for all requests to the mesh proxy, and the size limit for each response. */
-export const PROXY_LIMITS = { timeoutMs: 4_000, maxBytes: 1_048_576 };
+export const PROXY_REQUEST_LIMITS = { timeoutMs: 4_000, maxBytes: 1_048_576 };

@@ -18,7 +18,7 @@ export function getString(value: unknown, ...path: readonly string[]): string | 
  * Returns the non-negative integer at `path`, or null. A string of digits is also accepted, because
  * protobuf encodes 64-bit integers as strings in JSON.
  */
-export function getCount(value: unknown, ...path: readonly string[]): number | null {
+export function getNonNegativeInteger(value: unknown, ...path: readonly string[]): number | null {
   const found = getField(value, ...path);
   const count = typeof found === 'string' && /^\d{1,15}$/.test(found) ? Number(found) : found;
   return typeof count === 'number' && Number.isSafeInteger(count) && count >= 0 ? count : null;

@@ -1,6 +1,12 @@
 import type { MemberReport, PeerResponse } from '../model/evidence.ts';
 import type { HttpClientConfig } from './bounded-get.ts';
-import { PEER_LIMITS, type PeerTarget, queryPeer, queryPeers, toPeerResponse } from './peers.ts';
+import {
+  PEER_REQUEST_LIMITS,
+  type PeerTarget,
+  queryPeer,
+  queryPeers,
+  toPeerResponse,
+} from './peers.ts';
 import { openReportChannel, type ReportChannel } from './report-channel.ts';
 
 /**
@@ -23,7 +29,7 @@ export function createPeerPool(): typeof queryPeers {
     connections.set(getKey(target), connection);
     return connection.query(limits, client);
   };
-  return (targets, limits = PEER_LIMITS, client = undefined) => {
+  return (targets, limits = PEER_REQUEST_LIMITS, client = undefined) => {
     const current = new Set(targets.map(getKey));
     for (const [key, connection] of connections) {
       if (current.has(key)) continue;
@@ -35,7 +41,10 @@ export function createPeerPool(): typeof queryPeers {
 }
 
 interface PeerConnection {
-  query(limits: typeof PEER_LIMITS, client: HttpClientConfig | undefined): Promise<PeerResponse>;
+  query(
+    limits: typeof PEER_REQUEST_LIMITS,
+    client: HttpClientConfig | undefined,
+  ): Promise<PeerResponse>;
   close(): void;
 }
 

@@ -4,8 +4,8 @@ import type { Report } from '../model/report.ts';
 import type { Address } from '../model/socket.ts';
 import {
   MEMBER_ROLES,
+  PEER_REACHABILITY_STATES,
   PEER_STATUSES,
-  REACHES,
   SCHEMA_VERSION,
   SERVER_FAULTS,
   type ServerFault,
@@ -13,7 +13,7 @@ import {
   VERDICTS,
 } from '../model/vocabulary.ts';
 import { parseBoundedJson } from './bounded.ts';
-import { boundedGet, type GetResult, type HttpClientConfig } from './bounded-get.ts';
+import { type HttpClientConfig, type HttpGetResult, sendBoundedGet } from './bounded-get.ts';
 import { getField, getList } from './json-fields.ts';
 
 /** The address of the quorum-probe sidecar in another member's pod. */
@@ -23,7 +23,7 @@ export interface PeerTarget {
   readonly port: number;
 }
 
-export const PEER_LIMITS = {
+export const PEER_REQUEST_LIMITS = {
   /** The timeout for one request, including the connect. */
   timeoutMs: 800,
   /** A larger response body is treated as invalid. */
@@ -35,7 +35,7 @@ export const PEER_LIMITS = {
 /** Fetches each target's report and returns the results by member name. It never rejects. */
 export async function queryPeers(
   targets: readonly PeerTarget[],
-  limits = PEER_LIMITS,
+  limits = PEER_REQUEST_LIMITS,
   client?: HttpClientConfig,
   query = queryPeer,
 ): Promise<ReadonlyMap<string, PeerResponse>> {
@@ -50,18 +50,20 @@ export async function queryPeers(
 
 export async function queryPeer(
   { name, address: host, port }: PeerTarget,
-  { timeoutMs, maxBytes }: typeof PEER_LIMITS,
+  { timeoutMs, maxBytes }: typeof PEER_REQUEST_LIMITS,
   client: HttpClientConfig | undefined,
 ): Promise<PeerResponse> {
   const path = '/api/v1/report';
-  return toPeerResponse(await boundedGet({ host, name, port, path, client, timeoutMs, maxBytes }));
+  return toPeerResponse(
+    await sendBoundedGet({ host, name, port, path, client, timeoutMs, maxBytes }),
+  );
 }
 
 /**
  * Parses the report in a successful response from another member's sidecar, or returns the reason
  * why the request failed.
  */
-export function toPeerResponse(result: GetResult): PeerResponse {
+export function toPeerResponse(result: HttpGetResult): PeerResponse {
   if (result.kind === 'body') return readReport(result.text, result.elapsedMs);
   return result.kind === 'too-long' ? { kind: 'invalid', reason: result.reason } : result;
 }
@@ -206,7 +208,7 @@ function readPeer(value: unknown): MemberReport['peers']['entries'][number] | nu
     : {
         name,
         addresses: readAddresses(value),
-        reach: readEnum(getField(value, 'reach'), REACHES),
+        reach: readEnum(getField(value, 'reach'), PEER_REACHABILITY_STATES),
         ...(status && { status }),
       };
 }

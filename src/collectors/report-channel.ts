@@ -1,7 +1,12 @@
 import type { Socket } from 'node:net';
 import { REPORT_CHANNEL } from '../model/report-channel.ts';
 import { createBoundedBuffer } from './bounded.ts';
-import { type BoundedGet, classifyTimeout, createRequest, type GetResult } from './bounded-get.ts';
+import {
+  type BoundedGetOptions,
+  classifyTimeout,
+  createRequest,
+  type HttpGetResult,
+} from './bounded-get.ts';
 
 /**
  * A persistent connection for polling the report of another member's sidecar. The client sends a
@@ -12,11 +17,11 @@ export interface ReportChannel {
    * Requests one line. Resolves to `null` if the connection is closed or the peer violates the
    * protocol. Any result other than a body leaves the channel closed.
    */
-  poll(): Promise<GetResult | null>;
+  poll(): Promise<HttpGetResult | null>;
   close(): void;
 }
 
-type ChannelOptions = Omit<BoundedGet, 'path'>;
+type ChannelOptions = Omit<BoundedGetOptions, 'path'>;
 
 const NEWLINE = 0x0a;
 
@@ -54,12 +59,12 @@ function createChannel(socket: Socket, { timeoutMs, maxBytes }: ChannelOptions):
     .on('end', close)
     .on('close', () => receive?.(null));
 
-  function poll(): Promise<GetResult | null> {
+  function poll(): Promise<HttpGetResult | null> {
     if (socket.destroyed) return Promise.resolve(null);
     return new Promise((resolve) => {
       const startedMs = performance.now();
       const line = createBoundedBuffer(maxBytes);
-      const settle = (result: GetResult | null): void => {
+      const settle = (result: HttpGetResult | null): void => {
         clearTimeout(timer);
         receive = null;
         if (result?.kind !== 'body') close();

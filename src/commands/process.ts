@@ -3,7 +3,7 @@ import { constants, hostname } from 'node:os';
 import type { Writable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
-import { readSettings } from '../util/regular-file.ts';
+import { readConfigFileOrPipe } from '../util/regular-file.ts';
 import { run } from './dispatch.ts';
 
 export type SignalHandler = (signal: 'SIGTERM' | 'SIGINT') => void;
@@ -23,7 +23,7 @@ export async function runProcess(
   const exitCode = await run(process.argv.slice(2), process.env, {
     hostname: hostname(),
     hostsFile: () => readHostsFile(),
-    readText: readSettings,
+    readText: readConfigFileOrPipe,
     out: out.write,
     error: error.write,
     // https://no-color.org: any non-empty value switches colours off.

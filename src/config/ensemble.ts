@@ -1,10 +1,15 @@
 import { formatPodFqdn, type PodIdentity, UNKNOWN_POD } from '../model/names.ts';
-import type { Ensemble, HostName, MemberName, ServiceName } from '../model/settings.ts';
+import type {
+  ConfiguredEnsembleMember,
+  Ensemble,
+  HostName,
+  ServiceName,
+} from '../model/settings.ts';
 import { normalizeHostName } from './hosts.ts';
 import { ENSEMBLE_OPTIONS, type Option } from './options.ts';
 import {
   describeOptionSource,
-  isSetAlongside,
+  hasEqualOrHigherPrecedence,
   parseOption,
   type RawSettings,
   resolveExclusiveOptions,
@@ -72,7 +77,7 @@ function rejectOptionsWithoutService(
     if (
       membershipOption === undefined
         ? settings.has(option.name)
-        : isSetAlongside(settings, option, membershipOption)
+        : hasEqualOrHigherPrecedence(settings, option, membershipOption)
     ) {
       throw new UsageError(
         membershipOption === undefined && option === ENSEMBLE_OPTIONS.replicas
@@ -88,7 +93,7 @@ function rejectObservers(settings: RawSettings, membershipOption: Option | undef
   if (membershipOption === undefined) {
     throw new UsageError(`${where}: requires --members, which includes the observers`);
   }
-  if (isSetAlongside(settings, ENSEMBLE_OPTIONS.observers, membershipOption)) {
+  if (hasEqualOrHigherPrecedence(settings, ENSEMBLE_OPTIONS.observers, membershipOption)) {
     throw new UsageError(
       `${where}: is not allowed with ${describeOptionSource(settings, membershipOption)}, because that file marks the observers itself; remove the option`,
     );
@@ -125,7 +130,10 @@ function listPodHostNames(
   });
 }
 
-function markObservers(settings: RawSettings, hosts: readonly HostName[]): readonly MemberName[] {
+function markObservers(
+  settings: RawSettings,
+  hosts: readonly HostName[],
+): readonly ConfiguredEnsembleMember[] {
   const observers = parseOption(settings, ENSEMBLE_OPTIONS.observers) ?? [];
   return withErrorContext(describeOptionSource(settings, ENSEMBLE_OPTIONS.observers), () => {
     const matched = new Set(observers.map((observer) => findMember(observer, hosts)));

@@ -2,18 +2,18 @@ import type { Profile } from '../model/profile.ts';
 import { DEFAULT_PROFILE } from '../profiles/index.ts';
 import { SCHEMAS, type SchemaName, SHELLS, type Shell } from './commands.ts';
 import {
+  type AgentCommandName,
   COMMANDS,
   type Command,
   ENSEMBLE_OPTIONS,
   type Option,
-  type RunCommand,
-  SHOW_OPTION,
+  SHOW_PROFILE_OPTION,
   SOURCE_OPTIONS,
 } from './options.ts';
 import {
-  type AutoScan,
+  type AutoProfileScanSettings,
   type HostInfo,
-  resolveAutoScan,
+  resolveAutoProfileScanSettings,
   resolveScanCommand,
   resolveServeCommand,
   type ScanCommand,
@@ -43,7 +43,7 @@ export type Invocation =
   | { readonly kind: 'diagnose' | 'inject' | 'rollout'; readonly args: readonly string[] }
   | { readonly kind: 'serve'; readonly settings: ServeCommand }
   | { readonly kind: 'scan'; readonly settings: ScanCommand }
-  | { readonly kind: 'scan-auto'; readonly settings: AutoScan }
+  | { readonly kind: 'scan-auto'; readonly settings: AutoProfileScanSettings }
   /** A usage error, with a one-line message that names the mistake and the fix. */
   | { readonly kind: 'refused'; readonly problem: string };
 
@@ -105,7 +105,7 @@ async function parseInvocation(inputs: InvocationInputs): Promise<Invocation> {
     case 'rollout':
       throw new UsageError(`${command} must be the first argument; write its options after it`);
     case 'profiles':
-      return { kind: 'profiles', show: parseOption(given, SHOW_OPTION) };
+      return { kind: 'profiles', show: parseOption(given, SHOW_PROFILE_OPTION) };
     case 'schema':
       return { kind: 'schema', of: parseSchemaName(argument) };
     case 'completion':
@@ -114,7 +114,7 @@ async function parseInvocation(inputs: InvocationInputs): Promise<Invocation> {
 }
 
 async function resolveAgentCommand(
-  command: RunCommand,
+  command: AgentCommandName,
   flags: RawSettings,
   inputs: InvocationInputs,
 ): Promise<Invocation> {
@@ -136,7 +136,7 @@ async function resolveAgentCommand(
   const system = parseOption(settings, ENSEMBLE_OPTIONS.profile);
   if (system === AUTO_PROFILE) {
     if (command === 'scan')
-      return { kind: 'scan-auto', settings: resolveAutoScan(settings, inputs) };
+      return { kind: 'scan-auto', settings: resolveAutoProfileScanSettings(settings, inputs) };
     throw new UsageError(
       `${describeOptionSource(settings, ENSEMBLE_OPTIONS.profile)}: auto is for scan, diagnose and inject, because the sidecar must export its metrics before the server listens; give the name of a profile, such as ${DEFAULT_PROFILE}`,
     );

@@ -12,19 +12,19 @@ import {
 import {
   booleanType,
   choice,
+  createChoiceParser,
   durationType,
   flagType,
   getBuiltInProfile,
   integerType,
   listType,
-  oneOf,
   parseImage,
   parsePort,
   parseRunbookUrl,
   parseSecretName,
   percentType,
-  portOverride,
-  profileOrAuto,
+  portOverrideType,
+  profileOrAutoType,
   scalarType,
   text,
   type ValueType,
@@ -43,14 +43,14 @@ export const COMMANDS = [
 export type Command = (typeof COMMANDS)[number];
 
 /** The commands that scan sockets themselves and share one set of options. */
-export type RunCommand = 'serve' | 'scan';
+export type AgentCommandName = 'serve' | 'scan';
 
 /** A command-line option. Help, parsing, completion and documentation are generated from it. */
 export interface Option<T = unknown> extends OptionDetails {
   readonly name: string;
   readonly type: ValueType<T>;
   /** Set if the option affects only `serve` or only `scan`. */
-  readonly only?: RunCommand;
+  readonly only?: AgentCommandName;
 }
 
 interface OptionDetails {
@@ -91,7 +91,10 @@ const SOCKET_SOURCES: readonly SocketSourceName[] = ['auto', 'proc', 'netlink'];
 const ASKED: readonly QuerySource[] = ['server', 'srvr', 'envoy', 'peers'];
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
 
-const YES_OR_NO = scalarType((given) => oneOf(['yes', 'no'])(given) === 'yes', 'yes|no');
+const YES_OR_NO = scalarType(
+  (given) => createChoiceParser(['yes', 'no'])(given) === 'yes',
+  'yes|no',
+);
 const HOSTS = listType(parseHost, (host) => normalizeHostName(host.name));
 /**
  * The value type of options that give a number of members. The maximum exceeds any real ensemble
@@ -148,7 +151,7 @@ export const SOURCE_OPTIONS = {
 };
 
 export const ENSEMBLE_OPTIONS = {
-  profile: defineOption('profile', profileOrAuto, {
+  profile: defineOption('profile', profileOrAutoType, {
     default: DEFAULT_PROFILE,
     help: 'The clustered system; "quorum-probe profiles" lists them. scan also accepts auto, which detects the system from the listening ports and fails if they are ambiguous.',
   }),
@@ -187,7 +190,7 @@ export const POD_OPTIONS = {
   podAddresses: defineOption('pod-ip', listType(parsePodAddress, String), {
     help: "The pod's addresses; by default those of its interfaces, or those in a captured table.",
   }),
-  ports: defineOption('ports', portOverride, {
+  ports: defineOption('ports', portOverrideType, {
     help: "Ports that differ from the profile's, by role: client=2281,quorum=2889.",
   }),
   mesh: defineOption(
@@ -218,7 +221,7 @@ export const READINESS_OPTIONS = {
 };
 
 export const QUERY_OPTIONS = {
-  ask: defineOption('ask', listType(oneOf(ASKED), String), {
+  ask: defineOption('ask', listType(createChoiceParser(ASKED), String), {
     help: `The sources to query over the network: ${ASKED.join(', ')}. By default the probe queries none.`,
   }),
   serverClientConfig: defineOption('server-client-config', text('FILE'), {
@@ -309,7 +312,7 @@ export const INSPECT_OPTIONS = {
   asGroup: defineOption('as-group', listType(String, String, 'GROUP[,GROUP]'), {
     help: 'The groups that kubectl impersonates.',
   }),
-  profile: defineOption('profile', profileOrAuto, {
+  profile: defineOption('profile', profileOrAutoType, {
     help: 'The clustered system. By default it is detected from images, commands and declared ports. auto also uses the ports that the pods listen on.',
   }),
   profileFile: ENSEMBLE_OPTIONS.profileFile,
@@ -378,7 +381,7 @@ export const INJECT_OPTIONS = {
   statefulset: defineOption('statefulset', listType(String, String, 'NAME[,NAME]'), {
     help: 'Change only the StatefulSets with these names; a name that is not in the input is an error. By default, every StatefulSet that runs a known system is changed.',
   }),
-  profile: defineOption('profile', profileOrAuto, {
+  profile: defineOption('profile', profileOrAutoType, {
     help: 'The clustered system, if it cannot be detected from image, command and ports. If the input has several StatefulSets, also set --statefulset. With auto, an ambiguous detection is an error.',
   }),
   image: defineOption('image', scalarType(parseImage, 'IMAGE'), {
@@ -405,7 +408,7 @@ export const INJECT_OPTIONS = {
   webConfigSecret: defineOption('web-config-secret', scalarType(parseSecretName, 'NAME'), {
     help: "Secure the probe with this Secret from the pod's namespace. Its key web.yaml is used as --web-config and, if peers are queried, peers.yaml as --peer-client-config. The kubelet then uses --listen-health, by default 4889.",
   }),
-  ports: defineOption('ports', portOverride, {
+  ports: defineOption('ports', portOverrideType, {
     help: "The server's ports by role, such as client=2281,quorum=2889. Set this if the ports differ from the profile's and cannot be read from the manifest.",
   }),
   members: defineOption('members', HOSTS, {
@@ -427,7 +430,7 @@ export const INJECT_OPTIONS = {
   remove: defineFlag('remove', { help: 'Remove what inject added.' }),
 };
 
-export const SHOW_OPTION = defineOption('show', scalarType(getBuiltInProfile, 'NAME'), {
+export const SHOW_PROFILE_OPTION = defineOption('show', scalarType(getBuiltInProfile, 'NAME'), {
   help: 'Print this profile as YAML.',
 });
 
@@ -476,7 +479,7 @@ export function listCommandOptions(command: Command): readonly Option[] {
     case 'rollout':
       return Object.values(ROLLOUT_OPTIONS);
     case 'profiles':
-      return [SHOW_OPTION];
+      return [SHOW_PROFILE_OPTION];
     case 'schema':
     case 'completion':
       return [];

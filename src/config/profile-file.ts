@@ -3,7 +3,7 @@ import { profileSchema } from '../model/profile-schema.ts';
 import { SRVR_PROTOCOL } from '../model/status-query-schema.ts';
 import { isRecord, parseYamlFile } from './config-file.ts';
 import { didYouMean, quote, UsageError } from './usage-error.ts';
-import { checkPorts } from './values.ts';
+import { validatePortOverrides } from './values.ts';
 
 /** Parses and validates a custom profile. Throws a UsageError that names the file and the field. */
 export function readProfileFile(file: string, text: string): Profile {
@@ -85,7 +85,7 @@ function checkConsistency(profile: Profile): void {
   const twice = roles.find((role, index) => roles.indexOf(role) !== index);
   if (twice !== undefined)
     throw new UsageError(`ports: two entries have the role ${quote(twice)}; rename one`);
-  checkPorts(profile, new Map());
+  validatePortOverrides(profile, new Map());
   checkStatus(profile, roles);
   if (profile.ownWord !== null && getClientPort(profile) === null) {
     throw new UsageError(

@@ -31,7 +31,7 @@ import {
   withErrorContext,
 } from './sources.ts';
 import { UsageError } from './usage-error.ts';
-import { checkPorts } from './values.ts';
+import { validatePortOverrides } from './values.ts';
 
 /** The settings that `serve` and `scan` share. */
 export interface Settings extends OptionValues<typeof QUERY_OPTIONS & typeof SERVE_OPTIONS> {
@@ -169,7 +169,7 @@ function resolveOutput(given: RawSettings, live: boolean): OptionValues<typeof O
  * The partial settings of `scan --profile auto`, which are used to read the sockets and detect
  * which clustered system is running.
  */
-export interface AutoScan {
+export interface AutoProfileScanSettings {
   /** The flag, variable or file key that set `auto`, for error messages. */
   readonly where: string;
   readonly source: ScanSource;
@@ -182,7 +182,10 @@ export interface AutoScan {
 /**
  * Resolves the settings that do not depend on the profile. Throws a UsageError if they are invalid.
  */
-export function resolveAutoScan(settings: RawSettings, host: HostInfo): AutoScan {
+export function resolveAutoProfileScanSettings(
+  settings: RawSettings,
+  host: HostInfo,
+): AutoProfileScanSettings {
   return {
     where: describeOptionSource(settings, ENSEMBLE_OPTIONS.profile),
     source: resolveScanSource(settings),
@@ -212,7 +215,7 @@ function resolveSharedSettings(
   const { ports } = pod;
   if (ports !== null)
     withErrorContext(describeOptionSource(settings, POD_OPTIONS.ports), () =>
-      checkPorts(profile, ports),
+      validatePortOverrides(profile, ports),
     );
   return {
     evaluation: {

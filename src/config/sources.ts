@@ -93,7 +93,11 @@ export function resolveExclusiveOptions(
  * Returns true if `option` is set and its source ranks at least as high as the source of `other`.
  * Flags rank above environment variables, which rank above the configuration file.
  */
-export function isSetAlongside(settings: RawSettings, option: Option, other: Option): boolean {
+export function hasEqualOrHigherPrecedence(
+  settings: RawSettings,
+  option: Option,
+  other: Option,
+): boolean {
   return (
     settings.has(option.name) && getPrecedence(settings, option) <= getPrecedence(settings, other)
   );

@@ -55,10 +55,12 @@ export const flagType: ValueType<boolean> = { ...booleanType, form: null };
 
 /** A value from a fixed list of choices. */
 export function choice<const T extends string>(choices: readonly T[], form = choices.join('|')) {
-  return scalarType(oneOf(choices), form);
+  return scalarType(createChoiceParser(choices), form);
 }
 
-export function oneOf<const T extends string>(choices: readonly T[]): (text: string) => T {
+export function createChoiceParser<const T extends string>(
+  choices: readonly T[],
+): (text: string) => T {
   return (text) => {
     const choice = choices.find((candidate) => candidate === text);
     if (choice === undefined) {
@@ -120,7 +122,7 @@ export function parsePort(text: string): number {
 }
 
 /** Port overrides in the form `role=port[+port],…`. */
-export const portOverride: ValueType<PortOverride> = {
+export const portOverrideType: ValueType<PortOverride> = {
   form: 'ROLE=PORT[+PORT],…',
   shape: 'ports',
   parse: (text) => {
@@ -191,7 +193,7 @@ function isAbbreviation(short: string, name: string): boolean {
   return short[0] === name[0] && matched === short.length;
 }
 
-export const profileOrAuto = scalarType(
+export const profileOrAutoType = scalarType(
   (name) => (name === AUTO_PROFILE ? AUTO_PROFILE : getBuiltInProfile(name)),
   'NAME',
 );
@@ -218,7 +220,7 @@ export const parseImage = createPatternParser(
 );
 
 /** Throws a UsageError for a role that the profile does not have, or a port that is used twice. */
-export function checkPorts(profile: Profile, override: PortOverride): void {
+export function validatePortOverrides(profile: Profile, override: PortOverride): void {
   const specs = listConfigurablePorts(profile);
   const roles = specs.map((port) => port.role);
   for (const role of override.keys()) {

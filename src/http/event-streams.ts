@@ -1,5 +1,5 @@
 import type { Request, Response } from 'express';
-import { keepOpen } from './server.ts';
+import { keepConnectionOpen } from './server.ts';
 
 /** A client is disconnected if more than this many bytes are buffered for it. */
 const MAX_BUFFERED_BYTES = 256 * 1024;
@@ -36,7 +36,7 @@ export function createEventStreams({ maxStreams, heartbeatMs, createHeartbeat }:
         return;
       }
       const first = createFirst();
-      keepOpen(request);
+      keepConnectionOpen(request);
       response.set('Content-Type', 'text/event-stream').flushHeaders();
       readers.add(response);
       const heartbeatTimer = setInterval(() => send(response, createHeartbeat()), heartbeatMs);

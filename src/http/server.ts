@@ -216,7 +216,7 @@ const evictionExemptions = new WeakMap<object, () => void>();
  * Keeps the connection of a long-lived response, such as an event stream, from being closed by the
  * connection limit or the idle timeout. The caller must limit the number of such responses.
  */
-export function keepOpen({ socket }: IncomingMessage): void {
+export function keepConnectionOpen({ socket }: IncomingMessage): void {
   evictionExemptions.get(socket)?.();
   socket.setTimeout(0);
 }

@@ -1,5 +1,5 @@
 import { type Request, type Response, Router } from 'express';
-import { keepOpen } from './server.ts';
+import { keepConnectionOpen } from './server.ts';
 
 /** The result of a request to `/stop-allowed`. */
 export interface StopResponse {
@@ -44,7 +44,7 @@ export function createStopRouter(handler: StopRequestHandler): Router {
     const evicted =
       pending.size < MAX_PENDING_REQUESTS ? undefined : findRequestToEvict([...pending.values()]);
     evicted?.evict();
-    keepOpen(request);
+    keepConnectionOpen(request);
     const answer = (value: StopResponse): void => {
       if (!response.writableEnded && !response.destroyed) sendDecision(response, value);
     };

@@ -51,12 +51,12 @@ export interface Kubectl {
 }
 
 /** The timeout and maximum output size for kubectl commands that print little output. */
-export const CALL_LIMITS: CallLimits = { timeoutMs: 12_000, maxBytes: 65_536 };
+export const DEFAULT_KUBECTL_LIMITS: CallLimits = { timeoutMs: 12_000, maxBytes: 65_536 };
 
 /** The timeout and maximum output size for `kubectl get -o json`, whose output can be large. */
 const OBJECT_LIMITS: CallLimits = { timeoutMs: 12_000, maxBytes: 32 * 1024 * 1024 };
 
-export type GetFailure = Pick<Failed, 'why' | 'reason'>;
+export type KubectlGetFailure = Pick<Failed, 'why' | 'reason'>;
 
 /**
  * Runs `kubectl get`. If only some of the named objects exist, it returns them together with the
@@ -66,7 +66,7 @@ export async function getObjects<T>(
   kubectl: Kubectl,
   args: readonly string[],
   read: (objects: readonly unknown[]) => T[],
-): Promise<{ readonly objects: T[]; readonly failure: GetFailure | null }> {
+): Promise<{ readonly objects: T[]; readonly failure: KubectlGetFailure | null }> {
   const result = await kubectl.run(['get', ...args, '-o', 'json'], OBJECT_LIMITS);
   const all = parseObjectList(result.out);
   const unread =

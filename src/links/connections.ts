@@ -1,23 +1,23 @@
 import { groupBy } from '../model/collections.ts';
-import type { CapturedPeer, Link } from '../model/link.ts';
+import type { Link, MeshInterceptedPeer } from '../model/link.ts';
 import {
   type Address,
   type Endpoint,
   formatFourTuple,
   formatReversedTuple,
   isLoopback,
-  isPassthroughSource,
+  isMeshProxySourceAddress,
   type Socket,
 } from '../model/socket.ts';
 import { INBOUND_CAPTURE_PORTS, OUTBOUND_CAPTURE_PORTS } from './mesh.ts';
 import type { MeshTableContext, SocketHolder } from './owners.ts';
 import {
-  compareWorstFirst,
+  compareSocketsWorstFirst,
   countUnreadBytes,
   detectStall,
   getLinkState,
   groupByRemoteAddress,
-  pickWorseState,
+  pickWorseLinkState,
 } from './stall.ts';
 
 /**
@@ -52,7 +52,7 @@ function createLink(
     state:
       proxyRow === null
         ? getLinkState(row)
-        : pickWorseState(getLinkState(row), getLinkState(proxyRow)),
+        : pickWorseLinkState(getLinkState(row), getLinkState(proxyRow)),
     stall: detectStall(outer),
     unackedBytes: outer.txQueueBytes,
     unreadBytes: countUnreadBytes(row),
@@ -94,7 +94,7 @@ export function findInboundLinks(
   const hidesPeer = (row: Socket): boolean => {
     const { address } = row.remote;
     if (mesh.kind === 'none') return false;
-    if (isPassthroughSource(address) || isLoopback(address)) return true;
+    if (isMeshProxySourceAddress(address) || isLoopback(address)) return true;
     const dialler = address === row.local.address ? dialled.get(formatFourTuple(row)) : undefined;
     return dialler === 'proxy' || (dialler === 'unsure' && mesh.kind === 'linkerd');
   };
@@ -107,7 +107,7 @@ export function findInboundLinks(
       const proxyRow = proxyRows.get(row.remote.address)?.pop() ?? null;
       const isProxied =
         proxyRow !== null ||
-        isPassthroughSource(row.remote.address) ||
+        isMeshProxySourceAddress(row.remote.address) ||
         dialled.has(formatFourTuple(row));
       return createLink(target, row, proxyRow, {
         direction: 'inbound',
@@ -121,7 +121,7 @@ export function findInboundLinks(
  * Finds the connections from other pods that were redirected to the local mesh proxy, such as those
  * on Istio's port 15006, and groups them by source address.
  */
-export function findCapturedPeers({ rows, own }: ClassifiedRows): CapturedPeer[] {
+export function findPeersConnectedToProxy({ rows, own }: ClassifiedRows): MeshInterceptedPeer[] {
   const captured = rows.filter(
     ({ local, remote }) =>
       INBOUND_CAPTURE_PORTS.has(local.port) &&
@@ -170,7 +170,7 @@ export function findOutboundLinks(classified: ClassifiedRows, target: Port): Lin
   const dialledAddresses = new Set(application.map((row) => row.remote.address));
   const elsewhere = [...proxyRows]
     .flatMap(([peer, rowsThere]) => (dialledAddresses.has(peer) ? [] : rowsThere))
-    .sort(compareWorstFirst);
+    .sort(compareSocketsWorstFirst);
   const unclaimedTunnels = [...tunnels]
     .flatMap(([peer, toPeer]) => (dialledAddresses.has(peer) ? [] : toPeer))
     .slice(0, MAX_UNCLAIMED_TUNNELS);
@@ -214,7 +214,7 @@ function pickTunnel(
   // A connection to one member never uses the tunnel to another member.
   return tunnels
     .filter((tunnel) => !isMember(row) || !isMember(tunnel))
-    .sort((a, b) => measureGapMs(a) - measureGapMs(b) || compareWorstFirst(b, a))[0];
+    .sort((a, b) => measureGapMs(a) - measureGapMs(b) || compareSocketsWorstFirst(b, a))[0];
 }
 
 function toEndpointKey({ address, port }: Endpoint): string {

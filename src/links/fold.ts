@@ -2,13 +2,13 @@ import { findMostFrequent } from '../model/collections.ts';
 import type {
   Link,
   Listener,
-  ListenerReach,
+  ListenerBindScope,
   Mesh,
   MeshKind,
   ServerSockets,
 } from '../model/link.ts';
 import {
-  getRelayPort,
+  getObserverRelayPort,
   isPeerPort,
   listPeerPorts,
   listStatusPorts,
@@ -16,26 +16,26 @@ import {
 } from '../model/profile.ts';
 import {
   type Address,
-  type Coverage,
-  coversListener,
   formatFourTuple,
   formatReversedTuple,
+  includesAllListenersOnPort,
   isLoopback,
   isWildcard,
   type Socket,
+  type SocketScanCompleteness,
   type SocketTable,
 } from '../model/socket.ts';
-import { findCapturedPeers, findInboundLinks, findOutboundLinks } from './connections.ts';
-import { detectMesh, type TableContext } from './mesh.ts';
+import { findInboundLinks, findOutboundLinks, findPeersConnectedToProxy } from './connections.ts';
+import { detectMesh, type SocketTableContext } from './mesh.ts';
 import {
   createForeignSocketFilter,
-  createRowClassifier,
+  createSocketHolderClassifier,
   findServerOwner,
-  type OwnerHints,
+  type ServerUserHints,
 } from './owners.ts';
 import { getLinkState } from './stall.ts';
 
-export interface FoldOptions {
+export interface ServerSocketOptions {
   readonly profile: Profile;
   /** The pod's own IP addresses, or `null` to infer them from the socket table. */
   readonly podAddresses: readonly Address[] | null;
@@ -47,7 +47,7 @@ export interface FoldOptions {
   readonly wasPassthrough: boolean;
   /** The members' addresses, or null if there is no member list. */
   readonly memberAddresses: ReadonlySet<Address> | null;
-  readonly owner: OwnerHints;
+  readonly owner: ServerUserHints;
 }
 
 /**
@@ -55,7 +55,10 @@ export interface FoldOptions {
  * pod's socket table. A connection through a mesh proxy consists of several sockets, which are
  * merged into one link.
  */
-export function foldSockets(table: SocketTable, options: FoldOptions): ServerSockets {
+export function extractServerSockets(
+  table: SocketTable,
+  options: ServerSocketOptions,
+): ServerSockets {
   const { profile, memberAddresses } = options;
   const watchedPorts = new Set(profile.ports.flatMap((spec) => spec.ports));
   const podAddresses = options.podAddresses ?? guessPodAddresses(table, watchedPorts);
@@ -80,7 +83,7 @@ export function foldSockets(table: SocketTable, options: FoldOptions): ServerSoc
       !isForeign(row) &&
       !dialledByForeigners.has(formatFourTuple(row)),
   );
-  const classified = { ...context, rows, classifyRow: createRowClassifier(context) };
+  const classified = { ...context, rows, classifyRow: createSocketHolderClassifier(context) };
   const links = profile.ports
     .filter(isPeerPort)
     .flatMap(({ role, ports }) =>
@@ -101,7 +104,7 @@ export function foldSockets(table: SocketTable, options: FoldOptions): ServerSoc
     // Connections within the pod, such as those of a health check, do not lead to a member.
     links: links.filter(({ peer }) => peer === null || !isOwn(peer)),
     coverage: table.coverage,
-    capturedPeers: mesh.kind === 'none' ? [] : findCapturedPeers(classified),
+    capturedPeers: mesh.kind === 'none' ? [] : findPeersConnectedToProxy(classified),
     owner,
     // Report the sockets of other processes, except for connections from within the pod to the
     // server's status port. Those connections are expected, because this sidecar opens them too.
@@ -131,7 +134,7 @@ function countClientLinks(table: SocketTable, { ports }: Profile, mesh: Mesh): M
  */
 function inferListeningRoles(
   profile: Profile,
-  coverage: Coverage,
+  coverage: SocketScanCompleteness,
   links: readonly Link[],
   clients: ReadonlyMap<number, number>,
 ): ReadonlySet<string> {
@@ -141,12 +144,17 @@ function inferListeningRoles(
   );
   for (const [port, count] of clients) if (count > 0) used.add(port);
   const isProven = (port: number): boolean =>
-    used.has(port) && port !== getRelayPort(profile.quorum) && !coversListener(coverage, port);
+    used.has(port) &&
+    port !== getObserverRelayPort(profile.quorum) &&
+    !includesAllListenersOnPort(coverage, port);
   return new Set(profile.ports.filter(({ ports }) => ports.some(isProven)).map(({ role }) => role));
 }
 
 /** Merges the server's listening sockets into one listener for each watched port. */
-function foldListeners(rows: readonly Socket[], { profile, own, isOwn }: TableContext): Listener[] {
+function foldListeners(
+  rows: readonly Socket[],
+  { profile, own, isOwn }: SocketTableContext,
+): Listener[] {
   return profile.ports.flatMap(({ role, ports }) =>
     ports.flatMap((port): Listener[] => {
       const here = rows.filter(
@@ -177,7 +185,7 @@ function addUp(numbers: readonly number[]): number {
  * Returns whether a port is bound to all addresses, to the pod's address, or only to loopback. If
  * the port has several listening sockets, the most widely reachable one determines the result.
  */
-function getListenerReach(rows: readonly Socket[], own: ReadonlySet<Address>): ListenerReach {
+function getListenerReach(rows: readonly Socket[], own: ReadonlySet<Address>): ListenerBindScope {
   const addresses = rows.map(({ local }) => local.address);
   if (addresses.some(isWildcard)) return 'wildcard';
   return addresses.some((address) => own.has(address) || !isLoopback(address)) ? 'pod' : 'loopback';

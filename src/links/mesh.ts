@@ -1,12 +1,12 @@
 import { groupBy } from '../model/collections.ts';
-import type { Mesh, MeshInbound, MeshKind } from '../model/link.ts';
+import type { Mesh, MeshInboundMode, MeshKind } from '../model/link.ts';
 import type { Profile } from '../model/profile.ts';
 import {
   type Address,
-  coversListener,
   formatOwner,
+  includesAllListenersOnPort,
   isLoopback,
-  isPassthroughSource,
+  isMeshProxySourceAddress,
   type Owner,
   type Socket,
   type SocketTable,
@@ -40,7 +40,7 @@ export const MESH_MARKER_PORTS: readonly number[] = [...ISTIO_SIDECAR_PORTS, ...
 const PROXY_PORTS: ReadonlySet<number> = new Set([...CAPTURE_PORTS, ...MESH_MARKER_PORTS]);
 
 /** A socket table, and the ports and addresses that are needed to classify its sockets. */
-export interface TableContext {
+export interface SocketTableContext {
   readonly table: SocketTable;
   readonly profile: Profile;
   readonly watchedPorts: ReadonlySet<number>;
@@ -62,7 +62,7 @@ export interface TableContext {
  * how the proxy delivers inbound traffic.
  */
 export function detectMesh(
-  context: TableContext,
+  context: SocketTableContext,
   configured: 'auto' | MeshKind,
   wasPassthrough: boolean,
 ): Mesh {
@@ -70,8 +70,8 @@ export function detectMesh(
   const rows = [...table.connections, ...table.timeWaits];
   const isPassthrough = rows.some(
     ({ local, remote }) =>
-      (peerPorts.has(local.port) && isPassthroughSource(remote.address)) ||
-      (peerPorts.has(remote.port) && isPassthroughSource(local.address)),
+      (peerPorts.has(local.port) && isMeshProxySourceAddress(remote.address)) ||
+      (peerPorts.has(remote.port) && isMeshProxySourceAddress(local.address)),
   );
   const recognised = detectMeshKind(table.listeners);
   // Any process can connect from Istio's source address 127.0.0.6. The address therefore counts as
@@ -79,7 +79,8 @@ export function detectMesh(
   // listener.
   const named = table.listeners.some(({ owner }) => owner.kind === 'uid');
   const isListing = table.coverage.kind === 'listing';
-  const mayBeHidden = !named || (isListing && !coversListener(table.coverage, ISTIO_INBOUND));
+  const mayBeHidden =
+    !named || (isListing && !includesAllListenersOnPort(table.coverage, ISTIO_INBOUND));
   const byRows = recognised === 'none' && isPassthrough && mayBeHidden ? 'unknown' : recognised;
   const kind = configured === 'auto' ? byRows : configured;
   if (kind === 'none') return { kind, inbound: 'none', proxyOwner: { kind: 'unknown' } };
@@ -120,10 +121,10 @@ function findProxyOwner(listeners: readonly Socket[]): Owner {
 }
 
 function detectInboundMode(
-  { peerPorts, own }: TableContext,
+  { peerPorts, own }: SocketTableContext,
   rows: readonly Socket[],
   kind: MeshKind,
-): MeshInbound {
+): MeshInboundMode {
   const toPeerPort = rows.filter((row) => peerPorts.has(row.remote.port));
   if (toPeerPort.some((row) => hasForeignLocalAddress(row, own))) return 'original-source';
   const isWithin = ({ local, remote }: Socket): boolean =>

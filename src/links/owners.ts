@@ -2,20 +2,20 @@ import { groupBy } from '../model/collections.ts';
 import type { Mesh, ServerOwner } from '../model/link.ts';
 import {
   type Address,
-  coversListener,
   formatOwner,
+  includesAllListenersOnPort,
   isLoopback,
-  isPassthroughSource,
+  isMeshProxySourceAddress,
   type Socket,
 } from '../model/socket.ts';
 import {
   hasForeignLocalAddress,
   INBOUND_CAPTURE_PORTS,
   OUTBOUND_CAPTURE_PORTS,
-  type TableContext,
+  type SocketTableContext,
 } from './mesh.ts';
 
-export interface MeshTableContext extends TableContext {
+export interface MeshTableContext extends SocketTableContext {
   readonly mesh: Mesh;
 }
 
@@ -27,7 +27,9 @@ export interface MeshTableContext extends TableContext {
 export type SocketHolder = 'application' | 'proxy' | 'unsure' | 'other-pod';
 
 /** Returns a function that identifies a socket's holder by its uid if possible, and otherwise by its addresses. */
-export function createRowClassifier(context: MeshTableContext): (row: Socket) => SocketHolder {
+export function createSocketHolderClassifier(
+  context: MeshTableContext,
+): (row: Socket) => SocketHolder {
   const { table, mesh, own, isOwn, watchedPorts } = context;
   if (mesh.kind === 'none') {
     return ({ local }) => (isOwn(local.address) ? 'application' : 'other-pod');
@@ -44,7 +46,7 @@ export function createRowClassifier(context: MeshTableContext): (row: Socket) =>
     if (proxy === null || owner === null) {
       // The mesh proxy connects from 127.0.0.6, so a socket with this remote address is the
       // server's end of the connection.
-      return isPassthroughSource(row.remote.address) ? 'application' : 'unsure';
+      return isMeshProxySourceAddress(row.remote.address) ? 'application' : 'unsure';
     }
     return owner === proxy ? 'proxy' : 'application';
   };
@@ -52,7 +54,7 @@ export function createRowClassifier(context: MeshTableContext): (row: Socket) =>
 
 function hasProxyShape(row: Socket, own: ReadonlySet<Address>): boolean {
   return (
-    isPassthroughSource(row.local.address) ||
+    isMeshProxySourceAddress(row.local.address) ||
     INBOUND_CAPTURE_PORTS.has(row.local.port) ||
     OUTBOUND_CAPTURE_PORTS.has(row.local.port) ||
     INBOUND_CAPTURE_PORTS.has(row.remote.port) ||
@@ -64,7 +66,7 @@ function hasProxyShape(row: Socket, own: ReadonlySet<Address>): boolean {
  * What the command-line options and earlier scans tell about the Unix user that the local server
  * runs as.
  */
-export interface OwnerHints {
+export interface ServerUserHints {
   /** The uids from `--server-uid`, if any. */
   readonly given: readonly number[];
   /**
@@ -87,7 +89,7 @@ const ROOT = 'uid 0';
  */
 export function findServerOwner(
   context: MeshTableContext,
-  { given, learned, trusted }: OwnerHints,
+  { given, learned, trusted }: ServerUserHints,
 ): ServerOwner {
   if (given.length > 0) {
     return { kind: 'known', names: new Set(given.map((uid) => `uid ${uid}`)), by: 'option' };
@@ -132,7 +134,7 @@ function findListenerOwners({ table, mesh, profile: { ports } }: MeshTableContex
   // on it.
   const required = (must.length > 0 ? must : ports).filter(
     ({ ports: numbers }) =>
-      numbers.some((port) => coversListener(coverage, port)) ||
+      numbers.some((port) => includesAllListenersOnPort(coverage, port)) ||
       listeners.some(({ local }) => numbers.includes(local.port)),
   );
   const numbers = new Set(required.flatMap((spec) => spec.ports));
@@ -156,7 +158,10 @@ function findListenerOwners({ table, mesh, profile: { ports } }: MeshTableContex
   return { names: new Set(held.flatMap(({ owner }) => formatOwner(owner) ?? [])), holdsAll: false };
 }
 
-function isMemberAddress(address: Address, { isOwn, memberAddresses }: TableContext): boolean {
+function isMemberAddress(
+  address: Address,
+  { isOwn, memberAddresses }: SocketTableContext,
+): boolean {
   return !isOwn(address) && (memberAddresses === null || memberAddresses.has(address));
 }
 

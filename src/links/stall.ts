@@ -28,7 +28,7 @@ export function detectStall(row: Socket): StallKind | null {
 }
 
 /** Returns true after one or two retransmissions, which can be ordinary loss or the start of a stall. */
-export function isStalling(row: Socket): boolean {
+export function isStartingToRetransmit(row: Socket): boolean {
   return row.state === 'established' && row.retransmits > 0 && detectStall(row) === null;
 }
 
@@ -52,18 +52,18 @@ const WORST_FIRST: readonly LinkState[] = ['closing', 'connecting', 'stalled', '
  * Returns the less healthy of two states. A connection through a mesh proxy consists of two TCP
  * connections and works only as well as the worse one.
  */
-export function pickWorseState(a: LinkState, b: LinkState): LinkState {
+export function pickWorseLinkState(a: LinkState, b: LinkState): LinkState {
   return WORST_FIRST.indexOf(a) <= WORST_FIRST.indexOf(b) ? a : b;
 }
 
 /** Groups sockets by remote address. Each group ends with its healthiest socket, which `pop()` returns first. */
 export function groupByRemoteAddress(rows: readonly Socket[]): Map<Address, Socket[]> {
   const groups = groupBy(rows, ({ remote }) => remote.address);
-  for (const group of groups.values()) group.sort(compareWorstFirst);
+  for (const group of groups.values()) group.sort(compareSocketsWorstFirst);
   return groups;
 }
 
-export function compareWorstFirst(a: Socket, b: Socket): number {
+export function compareSocketsWorstFirst(a: Socket, b: Socket): number {
   return WORST_FIRST.indexOf(getLinkState(a)) - WORST_FIRST.indexOf(getLinkState(b));
 }
 
@@ -79,13 +79,13 @@ export function countUnreadBytes({ state, rxQueueBytes }: Socket): number {
 }
 
 /** A connection counts as receiving if data arrived within this time. */
-export const RECEIVING_WITHIN_MS = 3_000;
+export const MAX_RECENT_DATA_AGE_MS = 3_000;
 
 /**
  * Returns true if the connection is not stalled and received data recently. The result is always
  * false if the kernel's `tcp_info` statistics are unavailable, as with /proc/net/tcp.
  */
-export function isReceiving(row: Socket, withinMs = RECEIVING_WITHIN_MS): boolean {
+export function hasReceivedDataRecently(row: Socket, withinMs = MAX_RECENT_DATA_AGE_MS): boolean {
   const ageMs = row.state === 'established' ? (row.vitals?.lastHeardMs ?? null) : null;
   return ageMs !== null && ageMs <= withinMs && detectStall(row) === null;
 }

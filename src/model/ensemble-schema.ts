@@ -1,6 +1,12 @@
 import * as z from 'zod';
 import { PEER_RESPONSE_KINDS } from './evidence.ts';
-import { MEMBER_ROLES, REACHES, SERVER_FAULTS, VERDICTS, VOTER_STATES } from './vocabulary.ts';
+import {
+  MEMBER_ROLES,
+  PEER_REACHABILITY_STATES,
+  SERVER_FAULTS,
+  VERDICTS,
+  VOTER_STATES,
+} from './vocabulary.ts';
 
 const oneOf = z.enum;
 const list = z.array;
@@ -142,7 +148,7 @@ export const ensembleDocumentSchema = z
       z.strictObject({
         from: text.describe('The member that reports whether it can reach `to`.'),
         to: text.describe('The member that `from` tries to reach.'),
-        reach: oneOf(REACHES).describe(
+        reach: oneOf(PEER_REACHABILITY_STATES).describe(
           'Whether `from` can reach `to`. The values are those of `peers[].reach` in a report.',
         ),
       }),

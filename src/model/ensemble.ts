@@ -32,9 +32,9 @@ export type ObservedLinkState = EnsembleLink['sight'][number];
  * Whether a healthy cluster requires a connection between two members. The value is `unknown` if
  * that depends on which member is the leader, and the leader is not known.
  */
-export type LinkNeed = EnsembleLink['need'];
+export type LinkRequirement = EnsembleLink['need'];
 /** Whether one member reports that it can reach another. */
-export type MemberReach = EnsembleView['reaches'][number];
+export type MemberReachability = EnsembleView['reaches'][number];
 export type MemberListMismatch = EnsembleView['mismatches'][number];
 
 /** The statuses of a link, worst first. `missing` applies only to a link that is needed. */

@@ -1,11 +1,11 @@
 import * as z from 'zod';
 import { LINK_STATES, MESH_KINDS } from './link.ts';
 import {
-  LOOPBACK_CAUSES,
+  LOOPBACK_FORWARDING_CAUSES,
   MEMBER_ROLES,
   MTLS_MODES,
+  PEER_REACHABILITY_STATES,
   PEER_STATUSES,
-  REACHES,
   SERVER_FAULTS,
   SERVER_MODES,
   STOP_STATES,
@@ -95,7 +95,7 @@ const envoyPort = z.strictObject({
    * The Istio settings that may make the proxy forward this port's connections to localhost. Empty
    * if the proxy forwards them elsewhere.
    */
-  causes: z.array(z.enum(LOOPBACK_CAUSES)).max(8),
+  causes: z.array(z.enum(LOOPBACK_FORWARDING_CAUSES)).max(8),
   /** The Sidecar resource whose ingress defines the port's listener, or null if none is known. */
   sidecar: resource.nullable(),
   // The following fields have defaults so that diagnostic data saved by earlier quorum-probe
@@ -211,7 +211,7 @@ export const memberReportSchema = z.strictObject({
       name: printableText,
       addresses: z.array(printableText).max(64),
       /** Null in reports of earlier releases. */
-      reach: z.enum(REACHES).nullable().default(null),
+      reach: z.enum(PEER_REACHABILITY_STATES).nullable().default(null),
       status: z.enum(PEER_STATUSES).optional(),
     }),
   ),

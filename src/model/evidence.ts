@@ -14,13 +14,13 @@ import type { Immutable } from './vocabulary.ts';
 export type SrvrResponse = Immutable<z.infer<typeof srvrResponseSchema>>;
 /** A `srvr` response that was received completely and recognized. */
 export type ParsedSrvrResponse = Exclude<SrvrResponse, { kind: 'failed' }>;
-export type ServingResponse = Extract<SrvrResponse, { kind: 'serving' }>;
-export type ServerMode = ServingResponse['mode'];
+export type ServingSrvrResponse = Extract<SrvrResponse, { kind: 'serving' }>;
+export type ServerMode = ServingSrvrResponse['mode'];
 export type SrvrFailure = Extract<SrvrResponse, { kind: 'failed' }>['reason'];
 
 /** The fields that quorum-probe reads from the report of another member's sidecar. */
 export type MemberReport = Immutable<z.infer<typeof memberReportSchema>>;
-export type MemberPeer = MemberReport['peers']['entries'][number];
+export type PeerInMemberReport = MemberReport['peers']['entries'][number];
 
 /** A list from another member's report, without the entries that could not be parsed. */
 export interface PartialList<Entry> {
@@ -62,14 +62,14 @@ export type EnvoyPort = EnvoyStatus['ports'] extends ReadonlyMap<number, infer P
  * Names one of the Envoy admin API requests that are sent after `/server_info`. Each can fail
  * without affecting the others.
  */
-export type EnvoyPart = EnvoyStatus['tooLong'][number];
+export type EnvoyAdminRequestName = EnvoyStatus['tooLong'][number];
 export type ConnectFailures = NonNullable<EnvoyStatus['connectFailures']>[number];
 /** Where the mesh proxy forwards a port's inbound connections. */
 export type InboundDelivery = EnvoyPort['delivery'];
 export type InboundProtocol = EnvoyPort['protocol'];
 export type OutboundTransport = EnvoyPort['sending'];
 export type MtlsMode = EnvoyPort['mtls'];
-export type LoopbackCause = EnvoyPort['causes'][number];
+export type LoopbackForwardingCause = EnvoyPort['causes'][number];
 /** A resource of the mesh, such as a Sidecar. */
 export type ResourceName = NonNullable<EnvoyPort['sidecar']>;
 

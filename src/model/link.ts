@@ -1,4 +1,4 @@
-import type { Address, Coverage, Owner, Socket } from './socket.ts';
+import type { Address, Owner, Socket, SocketScanCompleteness } from './socket.ts';
 
 /**
  * The states of a TCP connection between members. `stalled` means that the connection is
@@ -45,7 +45,7 @@ export interface Link {
 }
 
 /** Returns true if the connection is established, even if it is stalled. */
-export function isOpen({ state }: Link): boolean {
+export function isLinkEstablished({ state }: Link): boolean {
   return state === 'up' || state === 'stalled';
 }
 
@@ -60,7 +60,7 @@ export const MESH_KINDS = [
 ] as const;
 export type MeshKind = (typeof MESH_KINDS)[number];
 
-export const MESH_INBOUND = [
+export const MESH_INBOUND_MODES = [
   'passthrough',
   'loopback',
   'original-source',
@@ -68,11 +68,11 @@ export const MESH_INBOUND = [
   'unknown',
 ] as const;
 /** How the mesh hands inbound connections to the application. */
-export type MeshInbound = (typeof MESH_INBOUND)[number];
+export type MeshInboundMode = (typeof MESH_INBOUND_MODES)[number];
 
 export interface Mesh {
   readonly kind: MeshKind;
-  readonly inbound: MeshInbound;
+  readonly inbound: MeshInboundMode;
   /**
    * The user or process that runs the mesh proxy, taken from the listening socket to which the mesh
    * redirects traffic.
@@ -80,12 +80,12 @@ export interface Mesh {
   readonly proxyOwner: Owner;
 }
 
-export type ListenerReach = 'wildcard' | 'pod' | 'loopback';
+export type ListenerBindScope = 'wildcard' | 'pod' | 'loopback';
 
 export interface Listener {
   readonly port: number;
   readonly role: string;
-  readonly reach: ListenerReach;
+  readonly reach: ListenerBindScope;
   readonly addresses: readonly Address[];
   /** Connections that the application has not accepted yet. */
   readonly acceptQueue: number;
@@ -98,7 +98,7 @@ export interface Listener {
  * A peer's connections to the port to which the mesh redirects all inbound traffic, such as 15006
  * in Istio. These sockets show the peer's address, but not which server port the peer dialed.
  */
-export interface CapturedPeer {
+export interface MeshInterceptedPeer {
   readonly address: Address;
   readonly rows: readonly Socket[];
 }
@@ -143,9 +143,9 @@ export interface ServerSockets {
    */
   readonly provenRoles: ReadonlySet<string>;
   readonly links: readonly Link[];
-  readonly coverage: Coverage;
+  readonly coverage: SocketScanCompleteness;
   /** The peers that are connected to the mesh proxy's inbound port, such as 15006 in Istio. */
-  readonly capturedPeers: readonly CapturedPeer[];
+  readonly capturedPeers: readonly MeshInterceptedPeer[];
   readonly owner: ServerOwner;
   /** Sockets of other processes on the watched ports. The evaluation ignores them. */
   readonly foreign: readonly Socket[];

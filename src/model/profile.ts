@@ -92,10 +92,10 @@ export function listStatusPorts(profile: Profile): readonly number[] {
  * The key in `--ports` for the port on which followers relay commits to observers, as in `--ports
  * observer-master=2191`.
  */
-export const RELAY_ROLE = 'observer-master';
+export const OBSERVER_RELAY_PORT_ROLE = 'observer-master';
 
 /** Returns the port on which followers relay commits to observers, or null if observers connect to the leader. */
-export function getRelayPort(rule: QuorumRule): number | null {
+export function getObserverRelayPort(rule: QuorumRule): number | null {
   return rule.kind === 'hub' ? (rule.relayPort ?? null) : null;
 }
 
@@ -107,10 +107,11 @@ export function listConfigurablePorts({
   ports,
   quorum,
 }: Profile): Pick<PortSpec, 'role' | 'ports'>[] {
-  if (quorum.kind !== 'hub' || ports.some(({ role }) => role === RELAY_ROLE)) return [...ports];
+  if (quorum.kind !== 'hub' || ports.some(({ role }) => role === OBSERVER_RELAY_PORT_ROLE))
+    return [...ports];
   const { relayPort } = quorum;
   return [
     ...ports.map((spec) => ({ ...spec, ports: spec.ports.filter((port) => port !== relayPort) })),
-    { role: RELAY_ROLE, ports: relayPort === undefined ? [] : [relayPort] },
+    { role: OBSERVER_RELAY_PORT_ROLE, ports: relayPort === undefined ? [] : [relayPort] },
   ];
 }

@@ -2,15 +2,15 @@ import * as z from 'zod';
 import { ensembleReportSchema } from './ensemble-schema.ts';
 import { PEER_RESPONSE_KINDS } from './evidence.ts';
 import { FINDING_CODES } from './findings.ts';
-import { LINK_STATES, MESH_INBOUND, MESH_KINDS } from './link.ts';
+import { LINK_STATES, MESH_INBOUND_MODES, MESH_KINDS } from './link.ts';
 import { SERVER_ROLES, SERVER_STATES } from './server-status.ts';
 import {
   CHECK_STATUSES,
-  LOOPBACK_CAUSES,
+  LOOPBACK_FORWARDING_CAUSES,
   MEMBER_ROLES,
   MTLS_MODES,
+  PEER_REACHABILITY_STATES,
   PEER_STATUSES,
-  REACHES,
   SCHEMA_VERSION,
   SERVER_FAULTS,
   SERVER_MODES,
@@ -176,7 +176,7 @@ const peer = z.strictObject({
   status: oneOf(PEER_STATUSES).describe(
     "The combined status of the peer's links. `syncing` and `not-serving` peers are connected but do not count as votes. `unknown`: the links cannot be identified.",
   ),
-  reach: oneOf(REACHES).describe(
+  reach: oneOf(PEER_REACHABILITY_STATES).describe(
     'Whether the peer is reachable. `answered`: its probe responded, or data arrived within 3 s. `connection-unanswered`: three SYNs got no response. `data-unanswered`: data or keepalive probes are repeatedly retransmitted. `probe-unanswered`: two consecutive requests timed out at a probe that responded before. `unknown`: there is no evidence either way.',
   ),
   vitals: peerVitals
@@ -264,7 +264,7 @@ const proxy = z
         mtls: oneOf(MTLS_MODES).describe(
           "Whether peers must use the mesh's mutual TLS; `not-captured` if they do not reach the proxy.",
         ),
-        causes: list(oneOf(LOOPBACK_CAUSES)).describe(
+        causes: list(oneOf(LOOPBACK_FORWARDING_CAUSES)).describe(
           'The Istio settings that may make the proxy forward this port to localhost; empty unless `delivery` is `loopback`.',
         ),
         sidecar: nullableText.describe(
@@ -476,7 +476,7 @@ export const reportSchema = z
     ensemble: ensembleReportSchema,
     mesh: z.strictObject({
       kind: oneOf(MESH_KINDS).describe('The service mesh of this pod.'),
-      inbound: oneOf(MESH_INBOUND).describe(
+      inbound: oneOf(MESH_INBOUND_MODES).describe(
         'How the service mesh forwards inbound connections to the local server.',
       ),
     }),

@@ -20,10 +20,10 @@ export type ScanReport = Report['scan'];
  * Describes netstat, ss or similar output that the user supplied: how many lines were parsed, and
  * for which ports the output is complete.
  */
-export type ListingReport = NonNullable<ScanReport['listing']>;
+export type SocketToolOutputReport = NonNullable<ScanReport['listing']>;
 /** The report for one host, if the user supplied the netstat or ss output of several hosts. */
 export type HostReport = Immutable<z.infer<typeof hostsReportSchema>>['hosts'][number];
-export type AskedReport = Report['asked'];
+export type QueryResultsReport = Report['asked'];
 export type Counters = Report['counters'];
 
 /** The prefix of the reason of a check that does not apply in the member's current state. */

@@ -9,7 +9,7 @@ export interface HostName {
   readonly literal: boolean;
 }
 
-export interface MemberName extends HostName {
+export interface ConfiguredEnsembleMember extends HostName {
   readonly observer: boolean;
   /** Additional hosts of a multi-address member, as in `a:2888:3888|b:2888:3888`. */
   readonly also?: readonly HostName[];
@@ -38,7 +38,7 @@ export type QuorumVerifier =
  * Returns true if the named voters hold more than half of the weight in more than half of the groups. Groups
  * without weight are ignored, as in the server's `QuorumHierarchical`.
  */
-export function isQuorum({ groups }: VoteWeights, voters: ReadonlySet<string>): boolean {
+export function hasWeightedQuorum({ groups }: VoteWeights, voters: ReadonlySet<string>): boolean {
   const counting = groups.filter(({ totalWeight }) => totalWeight > 0);
   const won = counting.filter(({ totalWeight, weights }) => {
     let weight = 0;
@@ -56,7 +56,7 @@ export function listWeightedVoters({ groups }: VoteWeights): string[] {
 export type Ensemble =
   | {
       readonly kind: 'members';
-      readonly members: readonly MemberName[];
+      readonly members: readonly ConfiguredEnsembleMember[];
       /** Absent if a simple majority forms a quorum. */
       readonly verifier?: QuorumVerifier;
       /**

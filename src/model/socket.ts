@@ -20,7 +20,7 @@ export const TCP_STATES = [
 
 export type TcpState = (typeof TCP_STATES)[number];
 
-export function createStateCounts(): Record<TcpState, number> {
+export function createTcpStateCounts(): Record<TcpState, number> {
   return createZeroCounts(TCP_STATES);
 }
 
@@ -96,7 +96,7 @@ export interface TcpInfo {
 }
 
 /** A connection that opened, transferred data and closed between two scans. */
-export interface BriefConnection extends Pick<Socket, 'local' | 'remote'> {
+export interface ShortLivedConnection extends Pick<Socket, 'local' | 'remote'> {
   /** When the probe noticed that the connection had closed, on the monotonic clock. */
   readonly goneMs: number;
 }
@@ -130,7 +130,7 @@ export interface Socket {
  * Totals for the sockets on one port. They include sockets that the scan does not store
  * individually, such as client connections.
  */
-export interface PortCounts {
+export interface PortSocketCounts {
   /** Sockets with this local or remote port, by state. A connection within the pod counts twice. */
   readonly states: Readonly<Record<TcpState, number>>;
   /**
@@ -160,30 +160,30 @@ export interface SocketTable {
   readonly timeWaits: readonly Socket[];
   /** A sample of the pending outbound connections to client ports. */
   readonly attempts: readonly Socket[];
-  readonly ports: ReadonlyMap<number, PortCounts>;
+  readonly ports: ReadonlyMap<number, PortSocketCounts>;
   readonly rowsRead: number;
   /** The number of socket entries that were skipped as invalid, by reason. */
   readonly malformed: Readonly<Record<string, number>>;
   readonly duplicates: number;
-  readonly coverage: Coverage;
+  readonly coverage: SocketScanCompleteness;
   /**
    * True if the ports to which a mesh redirects traffic, such as 15006 in Istio, had so many
    * connections that some are omitted from `connections`.
    */
   readonly captureCrowd: boolean;
   /** A sample of the last minute's short connections on peer ports. Only netlink provides them. */
-  readonly brief?: readonly BriefConnection[];
+  readonly brief?: readonly ShortLivedConnection[];
 }
 
 /** Tells the socket readers which sockets to prefer if there are more than they can keep. */
-export interface RowFilter {
+export interface SocketRetentionFilter {
   /** Uids of the server and of its mesh proxy; empty where they are not known yet. */
   readonly uids: ReadonlySet<number>;
   /** Matches the addresses of members and of the mesh proxy. Null if the members' addresses are unknown. */
   readonly isMember: ((address: Address) => boolean) | null;
 }
 
-export const KEEP_ALL_ROWS: RowFilter = { uids: new Set(), isMember: null };
+export const KEEP_ALL_SOCKETS: SocketRetentionFilter = { uids: new Set(), isMember: null };
 
 /** Returns a key that uniquely identifies the socket. */
 export function formatFourTuple(row: Pick<Socket, 'local' | 'remote'>): string {
@@ -199,13 +199,13 @@ export function formatReversedTuple({ local, remote }: Pick<Socket, 'local' | 'r
 }
 
 /** The ports for which a scan is known to include all listening sockets, or all connections. */
-export type CoveredPorts = 'every-port' | ReadonlySet<number>;
+export type FullyScannedPorts = 'every-port' | ReadonlySet<number>;
 
 /**
  * Describes how complete a scan's list of sockets is. For example, `ss -l` prints no connections,
  * so a connection that is missing from its output may still exist.
  */
-export type Coverage =
+export type SocketScanCompleteness =
   | { readonly kind: 'whole' }
   /** The pod had more sockets than `--scan-row-cap` allows, so some were dropped. */
   | { readonly kind: 'truncated'; readonly listenersMissing: boolean }
@@ -215,8 +215,8 @@ export type Coverage =
    */
   | {
       readonly kind: 'listing';
-      readonly listeners: CoveredPorts;
-      readonly connections: CoveredPorts;
+      readonly listeners: FullyScannedPorts;
+      readonly connections: FullyScannedPorts;
       /**
        * How the two sets of ports were determined. `stated`: the input includes the command that
        * produced it. `assumed`: they were inferred from the sockets in the input.
@@ -224,13 +224,16 @@ export type Coverage =
       readonly basis: 'stated' | 'assumed';
     };
 
-export const FULL_COVERAGE: Coverage = { kind: 'whole' };
+export const COMPLETE_SOCKET_SCAN: SocketScanCompleteness = { kind: 'whole' };
 
 /**
  * Returns true if the scan includes all listening sockets on `port`, so that finding none proves
  * that the port is closed.
  */
-export function coversListener(coverage: Coverage, port: number): boolean {
+export function includesAllListenersOnPort(
+  coverage: SocketScanCompleteness,
+  port: number,
+): boolean {
   if (coverage.kind === 'listing') return covers(coverage.listeners, port);
   return coverage.kind === 'whole' || !coverage.listenersMissing;
 }
@@ -239,12 +242,15 @@ export function coversListener(coverage: Coverage, port: number): boolean {
  * Returns true if the scan includes all connections on `port`, so that a connection that it did not
  * find does not exist.
  */
-export function coversConnections(coverage: Coverage, port: number): boolean {
+export function includesAllConnectionsOnPort(
+  coverage: SocketScanCompleteness,
+  port: number,
+): boolean {
   if (coverage.kind === 'listing') return covers(coverage.connections, port);
   return coverage.kind === 'whole';
 }
 
-function covers(extent: CoveredPorts, port: number): boolean {
+function covers(extent: FullyScannedPorts, port: number): boolean {
   return extent === 'every-port' || extent.has(port);
 }
 
@@ -263,7 +269,7 @@ export function isWildcard(address: Address): boolean {
  */
 const PASSTHROUGH_SOURCES: ReadonlySet<Address> = new Set(['127.0.0.6', '::6']);
 
-export function isPassthroughSource(address: Address): boolean {
+export function isMeshProxySourceAddress(address: Address): boolean {
   return PASSTHROUGH_SOURCES.has(address);
 }
 

@@ -35,14 +35,14 @@ export type StopState = (typeof STOP_STATES)[number];
  * Whether a peer is reachable. `answered` means that its probe responded or that its data arrived recently. The
  * `unanswered` values name the strongest evidence that it is unreachable.
  */
-export const REACHES = [
+export const PEER_REACHABILITY_STATES = [
   'answered',
   'connection-unanswered',
   'data-unanswered',
   'probe-unanswered',
   'unknown',
 ] as const;
-export type Reach = (typeof REACHES)[number];
+export type Reach = (typeof PEER_REACHABILITY_STATES)[number];
 
 export const PEER_STATUSES = [
   'linked',
@@ -81,7 +81,7 @@ export const MTLS_MODES = ['strict', 'permissive', 'disable', 'not-captured', 'u
  * The possible reasons why an Istio proxy forwards inbound connections to localhost instead of the
  * pod's IP address. That was the default before Istio 1.10.
  */
-export const LOOPBACK_CAUSES = [
+export const LOOPBACK_FORWARDING_CAUSES = [
   'istio-before-1.10',
   'inbound-passthrough-disabled',
   'inbound-traffic-policy-localhost',

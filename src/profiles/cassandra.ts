@@ -1,6 +1,11 @@
 import type { Profile } from '../model/profile.ts';
 import { CASSANDRA_LOGS } from './logs/cassandra.ts';
-import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
+import {
+  type DetectionRules,
+  definePort,
+  HOST_PATTERN,
+  OPTIONAL_ADVICE_DEFAULTS,
+} from './system.ts';
 
 /**
  * A Cassandra node opens three one-way connections to each peer at start-up, for urgent, small and
@@ -26,7 +31,7 @@ export const cassandra: Profile = {
     listenEverywhere:
       "listen_address set to the pod's address in cassandra.yaml (0.0.0.0 is refused)",
     memberList: 'the seeds in cassandra.yaml',
-    ...NO_ADVICE,
+    ...OPTIONAL_ADVICE_DEFAULTS,
     givesUp: 'when its failure detector marks the others as down (phi_convict_threshold)',
     withoutQuorum:
       'The Cassandra nodes do not reach one another: queries that need more than one replica fail.',

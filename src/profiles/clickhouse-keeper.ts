@@ -1,5 +1,10 @@
 import type { Profile } from '../model/profile.ts';
-import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
+import {
+  type DetectionRules,
+  definePort,
+  HOST_PATTERN,
+  OPTIONAL_ADVICE_DEFAULTS,
+} from './system.ts';
 
 /**
  * ClickHouse Keeper uses NuRaft (`raft_configuration` in `programs/keeper/keeper_config.xml`). The
@@ -22,7 +27,7 @@ export const clickhouseKeeper: Profile = {
   advice: {
     listenEverywhere: '<listen_host>0.0.0.0</listen_host> in keeper_config.xml',
     memberList: 'raft_configuration in keeper_config.xml',
-    ...NO_ADVICE,
+    ...OPTIONAL_ADVICE_DEFAULTS,
     resolvesNames: 'at each new connection',
     staleAddress:
       'Use pod names instead of IP addresses as the hostname in raft_configuration, because Keeper resolves a name for each connection.',

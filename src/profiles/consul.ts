@@ -1,5 +1,10 @@
 import type { Profile } from '../model/profile.ts';
-import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
+import {
+  type DetectionRules,
+  definePort,
+  HOST_PATTERN,
+  OPTIONAL_ADVICE_DEFAULTS,
+} from './system.ts';
 
 /**
  * Consul servers run hashicorp/raft on the server port. The leader dials each follower for
@@ -22,7 +27,7 @@ export const consul: Profile = {
   advice: {
     listenEverywhere: 'bind_addr = "0.0.0.0" in the configuration',
     memberList: 'retry_join, later consul operator raft list-peers',
-    ...NO_ADVICE,
+    ...OPTIONAL_ADVICE_DEFAULTS,
     staleAddress:
       'Run consul operator raft list-peers to see the stored addresses. Consul updates an address when the server rejoins with the same node ID.',
     givesUp: 'after an election timeout without a heartbeat (1 to 2 s, times raft_multiplier)',

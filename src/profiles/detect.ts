@@ -7,7 +7,7 @@ import type { ContainerMatcher } from './system.ts';
  * Maps the container names of mesh proxies to their admin ports. The port is null if the probe
  * cannot query that proxy.
  */
-export const MESH_CONTAINERS: ReadonlyMap<string, number | null> = new Map([
+export const ADMIN_PORT_BY_MESH_CONTAINER: ReadonlyMap<string, number | null> = new Map([
   ['istio-proxy', 15_000],
   ['linkerd-proxy', null],
   ['kuma-sidecar', 9_901],
@@ -52,7 +52,7 @@ export function detectFromContainers(containers: readonly ContainerSummary[]): C
 }
 
 /** Whether a container runs the system of the given profile. */
-export function runsSystem(profile: string, container: ContainerSummary): boolean {
+export function isContainerRunningSystem(profile: string, container: ContainerSummary): boolean {
   return (
     DETECTION_RULES.get(profile)?.containers.some((mark) => matchesContainer(mark, container)) ===
     true

@@ -1,6 +1,11 @@
 import type { Profile } from '../model/profile.ts';
 import { ELASTICSEARCH_LOGS } from './logs/elasticsearch.ts';
-import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
+import {
+  type DetectionRules,
+  definePort,
+  HOST_PATTERN,
+  OPTIONAL_ADVICE_DEFAULTS,
+} from './system.ts';
 
 /**
  * An Elasticsearch node opens 13 connections to every other node: 2 for recovery, 3 for bulk
@@ -27,7 +32,7 @@ export const elasticsearch: Profile = {
   advice: {
     listenEverywhere: 'network.host: 0.0.0.0 or _site_ in elasticsearch.yml',
     memberList: 'discovery.seed_hosts and cluster.initial_master_nodes in elasticsearch.yml',
-    ...NO_ADVICE,
+    ...OPTIONAL_ADVICE_DEFAULTS,
     staleAddress: 'Java caches the old address for es.networkaddress.cache.ttl (60 s by default).',
     givesUp: 'after three failed checks of 10 s each (cluster.fault_detection)',
     withoutQuorum: 'Elasticsearch has no elected master: it refuses writes and changes to indices.',

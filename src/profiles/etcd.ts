@@ -1,6 +1,11 @@
 import type { Profile } from '../model/profile.ts';
 import { ETCD_LOGS } from './logs/etcd.ts';
-import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
+import {
+  type DetectionRules,
+  definePort,
+  HOST_PATTERN,
+  OPTIONAL_ADVICE_DEFAULTS,
+} from './system.ts';
 
 /**
  * An etcd member dials every other member for two streams, on which it receives messages
@@ -22,7 +27,7 @@ export const etcd: Profile = {
   advice: {
     listenEverywhere: '--listen-peer-urls=http://0.0.0.0:2380',
     memberList: '--initial-cluster, later etcdctl member list',
-    ...NO_ADVICE,
+    ...OPTIONAL_ADVICE_DEFAULTS,
     staleAddress:
       'If a peer URL contains an IP address, replace it with a DNS name: etcdctl member update ID --peer-urls=https://NAME:2380.',
     givesUp: 'after its election timeout (--election-timeout, 1 s by default)',

@@ -1,5 +1,10 @@
 import type { Profile } from '../model/profile.ts';
-import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
+import {
+  type DetectionRules,
+  definePort,
+  HOST_PATTERN,
+  OPTIONAL_ADVICE_DEFAULTS,
+} from './system.ts';
 
 /**
  * Every two Galera nodes share one connection on the group port (`gcomm/src/gmcast.cpp`), on which
@@ -26,7 +31,7 @@ export const galera: Profile = {
   advice: {
     listenEverywhere: 'gmcast.listen_addr=tcp://0.0.0.0:4567 in wsrep_provider_options',
     memberList: 'wsrep_cluster_address',
-    ...NO_ADVICE,
+    ...OPTIONAL_ADVICE_DEFAULTS,
     givesUp: 'after evs.suspect_timeout (5 s by default)',
     withoutQuorum:
       'Every Galera node becomes non-primary and refuses queries with "WSREP has not yet prepared node for application use".',

@@ -1,4 +1,4 @@
-import { listConfigurablePorts, type Profile, RELAY_ROLE } from '../model/profile.ts';
+import { listConfigurablePorts, OBSERVER_RELAY_PORT_ROLE, type Profile } from '../model/profile.ts';
 import { cassandra, cassandraDetectionRules } from './cassandra.ts';
 import { clickhouseKeeper, clickhouseKeeperDetectionRules } from './clickhouse-keeper.ts';
 import { consul, consulDetectionRules } from './consul.ts';
@@ -67,9 +67,9 @@ export function overridePorts(profile: Profile, override: PortOverride): Profile
     ports: numbers.get(spec.role) ?? spec.ports,
   }));
   const { quorum } = profile;
-  const relayPort = ports.some(({ role }) => role === RELAY_ROLE)
+  const relayPort = ports.some(({ role }) => role === OBSERVER_RELAY_PORT_ROLE)
     ? undefined
-    : numbers.get(RELAY_ROLE)?.[0];
+    : numbers.get(OBSERVER_RELAY_PORT_ROLE)?.[0];
   if (quorum.kind !== 'hub' || relayPort === undefined) return { ...profile, ports };
   // The port on which followers relay commits to observers is added to the quorum ports, because
   // its connections use the same protocol and heartbeats.

@@ -1,5 +1,10 @@
 import type { Profile } from '../model/profile.ts';
-import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
+import {
+  type DetectionRules,
+  definePort,
+  HOST_PATTERN,
+  OPTIONAL_ADVICE_DEFAULTS,
+} from './system.ts';
 
 /**
  * In KRaft mode every controller listens, and followers and brokers fetch from the active
@@ -25,7 +30,7 @@ export const kafkaKraft: Profile = {
   advice: {
     listenEverywhere: 'listeners=PLAINTEXT://:9092,CONTROLLER://:9093 without a host',
     memberList: 'controller.quorum.voters or controller.quorum.bootstrap.servers',
-    ...NO_ADVICE,
+    ...OPTIONAL_ADVICE_DEFAULTS,
     givesUp: 'after controller.quorum.fetch.timeout.ms (2 s by default)',
     withoutQuorum:
       'Kafka elects no partition leaders and accepts no new topics or brokers; existing leaders keep serving.',

@@ -1,5 +1,10 @@
 import type { Profile } from '../model/profile.ts';
-import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
+import {
+  type DetectionRules,
+  definePort,
+  HOST_PATTERN,
+  OPTIONAL_ADVICE_DEFAULTS,
+} from './system.ts';
 
 /**
  * Every two NATS servers share four route connections, all dialed by one side: a pool of three and
@@ -22,7 +27,7 @@ export const nats: Profile = {
   advice: {
     listenEverywhere: 'cluster { listen: "0.0.0.0:6222" } in the server configuration',
     memberList: 'cluster.routes in the server configuration',
-    ...NO_ADVICE,
+    ...OPTIONAL_ADVICE_DEFAULTS,
     resolvesNames: 'at each attempt to connect a route',
     givesUp: 'after 4 to 9 s without a heartbeat of the meta leader',
     withoutQuorum:

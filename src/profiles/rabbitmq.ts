@@ -1,5 +1,10 @@
 import type { Profile } from '../model/profile.ts';
-import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
+import {
+  type DetectionRules,
+  definePort,
+  HOST_PATTERN,
+  OPTIONAL_ADVICE_DEFAULTS,
+} from './system.ts';
 
 /**
  * Every two RabbitMQ nodes share one Erlang distribution connection, on the AMQP port plus 20000.
@@ -26,7 +31,7 @@ export const rabbitmq: Profile = {
   advice: {
     listenEverywhere: 'no inet_dist_use_interface in the kernel settings, and no ERL_EPMD_ADDRESS',
     memberList: 'cluster_formation in rabbitmq.conf, or rabbitmqctl join_cluster',
-    ...NO_ADVICE,
+    ...OPTIONAL_ADVICE_DEFAULTS,
     givesUp: 'after net_ticktime (60 s by default)',
     withoutQuorum:
       'Quorum queues stop, and nothing can be declared; before 4.3 every node pauses with pause_minority.',

@@ -1,6 +1,6 @@
 import type { Profile } from '../model/profile.ts';
 import { REDIS_LOGS } from './logs/redis.ts';
-import { type DetectionRules, definePort, NO_ADVICE } from './system.ts';
+import { type DetectionRules, definePort, OPTIONAL_ADVICE_DEFAULTS } from './system.ts';
 
 /**
  * A Redis Cluster node dials every other node on the bus port, which is the client port plus 10000.
@@ -23,7 +23,7 @@ export const redisCluster: Profile = {
   advice: {
     listenEverywhere: 'bind * -::* in redis.conf, with a password or protected-mode no',
     memberList: 'CLUSTER NODES, kept in nodes.conf; CLUSTER MEET joins them',
-    ...NO_ADVICE,
+    ...OPTIONAL_ADVICE_DEFAULTS,
     staleAddress:
       "Run redis-cli CLUSTER MEET ADDRESS PORT on this server with the node's new address.",
     givesUp: 'after cluster-node-timeout (15 s by default)',

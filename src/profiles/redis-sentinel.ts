@@ -1,6 +1,6 @@
 import type { Profile } from '../model/profile.ts';
 import { REDIS_LOGS } from './logs/redis.ts';
-import { type DetectionRules, definePort, NO_ADVICE } from './system.ts';
+import { type DetectionRules, definePort, OPTIONAL_ADVICE_DEFAULTS } from './system.ts';
 
 /**
  * A sentinel keeps one command connection to every other sentinel and pings it each second
@@ -24,7 +24,7 @@ export const redisSentinel: Profile = {
     listenEverywhere: 'bind * -::* in sentinel.conf, with a password or protected-mode no',
     memberList:
       'sentinel monitor in sentinel.conf; sentinels learn of each other through the master',
-    ...NO_ADVICE,
+    ...OPTIONAL_ADVICE_DEFAULTS,
     staleAddress:
       'Run SENTINEL RESET MASTER-NAME on one sentinel at a time to remove old addresses. Set resolve-hostnames and announce-hostnames to yes to use DNS names instead.',
     withoutQuorum: 'No sentinel can start a failover; the Redis servers keep running.',

@@ -4,7 +4,7 @@ import type { Advice, PortSpec } from '../model/profile.ts';
  * Sets the optional fields of a profile's `advice`, the system-specific hints in problem messages,
  * to null. A profile spreads this object and overrides the hints that it has.
  */
-export const NO_ADVICE = {
+export const OPTIONAL_ADVICE_DEFAULTS = {
   keepalive: null,
   memberListChanges: null,
   resolvesNames: null,

@@ -1,5 +1,10 @@
 import type { Profile } from '../model/profile.ts';
-import { type DetectionRules, definePort, HOST_PATTERN, NO_ADVICE } from './system.ts';
+import {
+  type DetectionRules,
+  definePort,
+  HOST_PATTERN,
+  OPTIONAL_ADVICE_DEFAULTS,
+} from './system.ts';
 
 /**
  * With integrated storage, Vault and OpenBao run hashicorp/raft on the cluster port, and the leader
@@ -23,7 +28,7 @@ export const vault: Profile = {
   advice: {
     listenEverywhere: 'cluster_address = "0.0.0.0:8201" in the listener "tcp" block',
     memberList: 'retry_join in the storage "raft" block, later vault operator raft list-peers',
-    ...NO_ADVICE,
+    ...OPTIONAL_ADVICE_DEFAULTS,
     staleAddress:
       "Run vault operator raft list-peers to see the stored addresses. Use the pod's DNS name in cluster_addr, so that the entry survives an address change.",
     givesUp:

@@ -1,4 +1,4 @@
-import { type Profile, RELAY_ROLE } from '../model/profile.ts';
+import { OBSERVER_RELAY_PORT_ROLE, type Profile } from '../model/profile.ts';
 import { ZOOKEEPER_LOGS } from './logs/zookeeper.ts';
 import { type DetectionRules, definePort, HOST_PATTERN } from './system.ts';
 
@@ -67,7 +67,10 @@ export const zookeeperDetectionRules: DetectionRules = {
       key: /(?:^|\.)(?:secure\.?)?client\.?port$|^zoo\.(?:tls\.)?port\.number$/,
     },
     quorum: { name: /follower|peer|quorum|^server(?:-port)?$/, key: /^(?:zk\.)?server\.port$/ },
-    [RELAY_ROLE]: { name: /^observer-?master$/, key: /(?:^|\.)observer\.?master\.?port$/ },
+    [OBSERVER_RELAY_PORT_ROLE]: {
+      name: /^observer-?master$/,
+      key: /(?:^|\.)observer\.?master\.?port$/,
+    },
     election: { name: /elect/, key: /(?:^|\.)election\.port$/ },
   },
   voters: {

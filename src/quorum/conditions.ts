@@ -58,7 +58,7 @@ export interface ConditionTracker {
 export const ONE_SHOT_TRACKER: ConditionTracker = { nowMs: 0, persistMs: 0, conditions: new Map() };
 
 /** Returns true if no scan precedes or follows this one, so that durations cannot be measured. */
-export function isOneShot({ persistMs }: Pick<ConditionTracker, 'persistMs'>): boolean {
+export function isOneShotScan({ persistMs }: Pick<ConditionTracker, 'persistMs'>): boolean {
   return persistMs === 0;
 }
 
@@ -72,13 +72,14 @@ export function getConditionAge(
 }
 
 /** Returns true if a condition that is active now has lasted `durationMs`. Always true in a one-shot scan. */
-export function hasLasted(
+export function hasConditionLasted(
   tracker: ConditionTracker,
   condition: Condition,
   durationMs: number,
 ): boolean {
   return (
-    isOneShot(tracker) || tracker.nowMs - getConditionAge(tracker, condition).sinceMs >= durationMs
+    isOneShotScan(tracker) ||
+    tracker.nowMs - getConditionAge(tracker, condition).sinceMs >= durationMs
   );
 }
 

@@ -2,12 +2,16 @@ import type { MemberReport } from '../model/evidence.ts';
 import type { Link } from '../model/link.ts';
 import type { Observation } from '../model/observation.ts';
 import type { Address, Endpoint, Socket, SocketTable } from '../model/socket.ts';
-import { getConditionAge, hasLasted } from './conditions.ts';
-import { getRowAge, isConnectUnanswered, isPendingConnect } from './links.ts';
-import type { RuleInput } from './peers.ts';
-import { type ConfiguredPeer, getRelevantPort, type QuorumStatus } from './quorum-status.ts';
+import { getConditionAge, hasConditionLasted } from './conditions.ts';
+import { getSocketAge, isConnectUnanswered, isPendingConnect } from './links.ts';
+import type { QuorumRuleInput } from './peers.ts';
+import {
+  type ConfiguredPeer,
+  getPeerPortForCurrentRole,
+  type QuorumStatus,
+} from './quorum-status.ts';
 import { evaluateReachability } from './reachability.ts';
-import type { LastStableLinks } from './traffic.ts';
+import type { LastStableLinkTimes } from './traffic.ts';
 
 /** A recent failure to connect to a peer. */
 export interface ConnectFailure {
@@ -18,11 +22,11 @@ export interface ConnectFailure {
   readonly lastSeenMs: number;
 }
 
-type FailureInput = RuleInput & {
+type FailureInput = QuorumRuleInput & {
   readonly table: SocketTable;
   readonly quorumStatus: QuorumStatus;
   readonly peers: readonly ConfiguredPeer[];
-  readonly lastStableLinks: LastStableLinks;
+  readonly lastStableLinks: LastStableLinkTimes;
 };
 
 /**
@@ -78,7 +82,7 @@ function findHandshakeFailures(
   input: FailureInput,
 ): ConnectFailure[] {
   const { sockets, settings, quorumStatus, peers, history } = input;
-  const spec = getRelevantPort(settings.profile, quorumStatus);
+  const spec = getPeerPortForCurrentRole(settings.profile, quorumStatus);
   // Closed connections do not indicate a failed handshake in a service mesh, because the proxy also
   // accepts and then closes a connection if the peer is simply down.
   if (sockets.mesh.kind !== 'none' || spec === null) return [];
@@ -107,8 +111,8 @@ function keepsClosing(input: FailureInput, { name }: ConfiguredPeer, target: End
   const { history, quorumStatus, lastStableLinks, observation } = input;
   const isStuck =
     quorumStatus.inQuorum.kind === 'out' &&
-    hasLasted(history, 'server-running', REJOIN_MS) &&
-    hasLasted(history, `role ${quorumStatus.role}`, history.persistMs);
+    hasConditionLasted(history, 'server-running', REJOIN_MS) &&
+    hasConditionLasted(history, `role ${quorumStatus.role}`, history.persistMs);
   if (isStuck && getPeerReport(observation, name)?.inQuorum === true) {
     return countClosedConnections(input, target) >= MIN_CLOSED_WITH_HEALTHY_PEER;
   }
@@ -169,7 +173,7 @@ function hasOpenLink(
   return sockets.links.some(
     (link) =>
       isOpenTo(link, target) &&
-      link.rows.every((row) => history.nowMs - getRowAge(history, row).sinceMs >= minAgeMs),
+      link.rows.every((row) => history.nowMs - getSocketAge(history, row).sinceMs >= minAgeMs),
   );
 }
 

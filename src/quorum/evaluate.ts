@@ -1,9 +1,9 @@
-import { foldSockets } from '../links/fold.ts';
+import { extractServerSockets } from '../links/fold.ts';
 import type { Observation } from '../model/observation.ts';
 import { getQuorumPort } from '../model/profile.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import type { SocketTable } from '../model/socket.ts';
-import { type ConditionTracker, isOneShot } from './conditions.ts';
+import { type ConditionTracker, isOneShotScan } from './conditions.ts';
 import { updateConnectFailures } from './connect-failures.ts';
 import { evaluateEnsemble } from './ensemble/evaluate-ensemble.ts';
 import type { Evaluation } from './evaluation.ts';
@@ -18,14 +18,14 @@ import {
 } from './members.ts';
 import { findFaultyPeers } from './peer-faults.ts';
 import { findQuorumPeers } from './peers.ts';
-import { detectHungServer, readQueueLevels, updateQueues } from './queues.ts';
+import { detectHungServer, readSocketQueueLengths, updateQueues } from './queues.ts';
 import { evaluateConfiguredPeers, evaluateQuorumStatus } from './quorum-status.ts';
 import { evaluateReadiness } from './readiness.ts';
 import { applyServerVoters, compareVoterLists } from './server-voters.ts';
 import { attributeServiceLinks, listsServiceAddresses } from './service-addresses.ts';
 import type { EvaluatorState } from './state.ts';
 import { findSyncingLinks } from './syncing.ts';
-import { updateLastStableLinks, updateTraffic } from './traffic.ts';
+import { updateLastStableLinkTimes, updateTraffic } from './traffic.ts';
 
 /** Decides from one scan whether this member is in a quorum and whether it is ready. This function is pure. */
 export function evaluate(
@@ -38,7 +38,7 @@ export function evaluate(
   const ensemble = applyServerVoters(configured.ensemble, podName, observation);
   const settings = { ...configured, ensemble };
   const { names, podAddresses } = observation;
-  const folded = foldSockets(table, {
+  const folded = extractServerSockets(table, {
     profile: settings.profile,
     mesh: settings.mesh,
     podAddresses,
@@ -77,7 +77,7 @@ export function evaluate(
     voterListDifference: compareVoterLists(configured, ensemble),
     addressHistory: updateAddressHistory(previous.addressHistory, members),
     traffic: updateTraffic(previous.traffic, input),
-    lastStableLinks: updateLastStableLinks(previous.lastStableLinks, input),
+    lastStableLinks: updateLastStableLinkTimes(previous.lastStableLinks, input),
   };
   return {
     ...result,
@@ -101,7 +101,7 @@ function buildLinkHistory(
   };
   const queues = updateQueues(
     previous.queues,
-    readQueueLevels(sockets, persistMs),
+    readSocketQueueLengths(sockets, persistMs),
     nowMs,
     persistMs,
   );
@@ -115,6 +115,6 @@ function buildLinkHistory(
       silences.flatMap(({ hasTimedOut, peers }) => (hasTimedOut ? peers : [])),
     ),
     quorumRole: getQuorumPort(profile)?.role ?? null,
-    everLinked: previous.everLinked || isOneShot(tracker),
+    everLinked: previous.everLinked || isOneShotScan(tracker),
   };
 }

@@ -7,10 +7,10 @@ import type { EnsembleEvaluation } from './ensemble/evaluate-ensemble.ts';
 import type { HeartbeatsByPeer, PeerSilence } from './heartbeat.ts';
 import type { AddressHistory } from './members.ts';
 import type { MissingPodState } from './missing-pod.ts';
-import type { RuleInput } from './peers.ts';
+import type { QuorumRuleInput } from './peers.ts';
 import type { ConfiguredPeer, QuorumStatus } from './quorum-status.ts';
 import type { VoterListDifference } from './server-voters.ts';
-import type { LastStableLinks, TrafficByPeer } from './traffic.ts';
+import type { LastStableLinkTimes, TrafficByPeer } from './traffic.ts';
 
 /**
  * The values of the kernel's network counters, such as failed TCP connection attempts, at one point
@@ -32,7 +32,7 @@ export interface PeerRecords {
   /** Samples of the kernel's network counters from the last two minutes, oldest first. */
   readonly counterSamples: readonly CounterSample[];
   readonly traffic: TrafficByPeer;
-  readonly lastStableLinks: LastStableLinks;
+  readonly lastStableLinks: LastStableLinkTimes;
 }
 
 /**
@@ -40,7 +40,7 @@ export interface PeerRecords {
  * readiness, together with the input. The report is built from this object and does not change
  * these conclusions.
  */
-export interface Evaluation extends RuleInput, PeerRecords, EnsembleEvaluation {
+export interface Evaluation extends QuorumRuleInput, PeerRecords, EnsembleEvaluation {
   /** The members according to the probe's own configuration, even if the server reports other voters. */
   readonly configuredEnsemble: Ensemble;
   readonly voterListDifference: VoterListDifference | null;

@@ -1,14 +1,14 @@
-import { isStalling } from '../links/stall.ts';
+import { isStartingToRetransmit } from '../links/stall.ts';
 import type { Address } from '../model/socket.ts';
 import type { Evaluation } from './evaluation.ts';
-import { isFallingSilent } from './heartbeat.ts';
-import { getRowAge, isLinkSeenTwice, listPeerRows } from './links.ts';
-import { findMemberByAddress, needsSecondLookup } from './members.ts';
-import { hasUndecidedQueue } from './queues.ts';
+import { isHeartbeatNewlyLate } from './heartbeat.ts';
+import { getSocketAge, isLinkSeenInTwoScans, listPeerSockets } from './links.ts';
+import { findMemberByAddress, needsConfirmingDnsLookup } from './members.ts';
+import { hasPossiblyStuckQueue } from './queues.ts';
 import { getFreshServerStatus } from './server-status.ts';
 
 /** The work that the polling loop should do after an evaluation. */
-export interface FollowUp {
+export interface PostScanActions {
   /**
    * Whether another scan is useful even if no kernel counter changes. `soon`: a new socket, a late heartbeat or a
    * retransmission needs confirmation. `later`: a queue may be stuck, or the member is about to become ready.
@@ -28,16 +28,16 @@ export interface FollowUp {
   readonly links: ReadonlyMap<string, number>;
 }
 
-export const NO_FOLLOW_UP: FollowUp = {
+export const NO_POST_SCAN_ACTIONS: PostScanActions = {
   rescan: 'none',
   unknownAddresses: [],
   unattributed: false,
   links: new Map(),
 };
 
-export function planFollowUp(evaluation: Evaluation): FollowUp {
+export function planPostScanActions(evaluation: Evaluation): PostScanActions {
   const { sockets, history } = evaluation;
-  const confirmed = sockets.links.filter((link) => isLinkSeenTwice(link, history));
+  const confirmed = sockets.links.filter((link) => isLinkSeenInTwoScans(link, history));
   return {
     rescan: planRescan(evaluation),
     unknownAddresses: findAddressesToLookUp(evaluation),
@@ -59,17 +59,19 @@ function planRescan({
   readiness,
   observation,
   timeline,
-}: Evaluation): FollowUp['rescan'] {
-  const needsConfirmation = listPeerRows(sockets).some(
-    (row) => getRowAge(history, row).scans === 1 || isStalling(row),
+}: Evaluation): PostScanActions['rescan'] {
+  const needsConfirmation = listPeerSockets(sockets).some(
+    (row) => getSocketAge(history, row).scans === 1 || isStartingToRetransmit(row),
   );
-  if (needsConfirmation || [...heartbeats.values()].some(isFallingSilent)) return 'soon';
+  if (needsConfirmation || [...heartbeats.values()].some(isHeartbeatNewlyLate)) return 'soon';
   const isServing = getFreshServerStatus(observation)?.status.state === 'serving';
   const isRejoining =
     readiness.kind === 'out' && history.nowMs - timeline.roleSinceMs < REJOIN_WINDOW_MS;
   if (isServing && (isRejoining || readiness.kind === 'settling')) return 'soon';
   const isAlmostReady = readiness.kind === 'settling' || readiness.kind === 'awaiting-server';
-  return isAlmostReady || hasUndecidedQueue(history.queues, history.persistMs) ? 'later' : 'none';
+  return isAlmostReady || hasPossiblyStuckQueue(history.queues, history.persistMs)
+    ? 'later'
+    : 'none';
 }
 
 function findAddressesToLookUp({
@@ -84,8 +86,10 @@ function findAddressesToLookUp({
   const askedMs = Math.min(...named.map(({ answer }) => answer?.atMs ?? Number.NEGATIVE_INFINITY));
   const unknown = sockets.links.filter(({ peer, rows: [row] }) => {
     if (peer === null || findMemberByAddress(members, peer) !== undefined) return false;
-    const firstSeenMs = row === undefined ? nowMs : getRowAge(history, row).sinceMs;
-    return askedMs < firstSeenMs || needsSecondLookup(peer, addressHistory, { askedMs, nowMs });
+    const firstSeenMs = row === undefined ? nowMs : getSocketAge(history, row).sinceMs;
+    return (
+      askedMs < firstSeenMs || needsConfirmingDnsLookup(peer, addressHistory, { askedMs, nowMs })
+    );
   });
   return [...new Set(unknown.flatMap(({ peer }) => peer ?? []))];
 }

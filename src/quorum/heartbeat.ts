@@ -2,7 +2,7 @@ import { getQuorumPort, type Heartbeat } from '../model/profile.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import type { Address, Socket } from '../model/socket.ts';
 import type { EvaluationInput } from './input.ts';
-import { groupRoleRowsByPeer, groupRowsByPeer } from './links.ts';
+import { groupPortSocketsByPeer, groupSocketsByPeer } from './links.ts';
 import { findMemberByAddress } from './members.ts';
 
 type HeartbeatInput = Pick<EvaluationInput, 'settings' | 'observation' | 'sockets' | 'members'>;
@@ -40,7 +40,7 @@ interface ReceiveAge {
  * a cluster becomes idle after ten minutes of load. See `test/quorum/accrual.test.ts`.
  */
 const BEATS_TO_ESTABLISH = 5;
-export const BEATS_UNTIL_LATE = 1.5;
+export const HEARTBEAT_INTERVALS_UNTIL_LATE = 1.5;
 const BEATS_UNTIL_SILENT = 2.5;
 const MIN_SILENCE_MS = 1_000;
 /**
@@ -78,7 +78,7 @@ export function measureSilenceMs({ ageMs, nowMs, awakeSinceMs }: ReceiveAge): nu
 }
 
 /** Returns true if two scans confirm that an established heartbeat has stopped. */
-export function isSilent(
+export function hasHeartbeatStopped(
   { steadySinceMs, lateReadings }: HeartbeatState,
   silentMs: number,
   { warnAfterMs }: SilenceThresholds,
@@ -87,7 +87,7 @@ export function isSilent(
 }
 
 /** Returns true if one scan found the heartbeat late, so that a second scan should confirm it. */
-export function isFallingSilent({ steadySinceMs, lateReadings }: HeartbeatState): boolean {
+export function isHeartbeatNewlyLate({ steadySinceMs, lateReadings }: HeartbeatState): boolean {
   return steadySinceMs === null && lateReadings === 1;
 }
 
@@ -109,10 +109,11 @@ export function updateHeartbeat(
   const hasLeft =
     receivedAtMs < before.lastReceivedAtMs - CLOCK_TOLERANCE_MS && before.lateReadings === 0;
   const { steadySinceMs } = before;
-  const isBroken = hasLeft || (steadySinceMs !== null && ageMs > BEATS_UNTIL_LATE * everyMs);
+  const isBroken =
+    hasLeft || (steadySinceMs !== null && ageMs > HEARTBEAT_INTERVALS_UNTIL_LATE * everyMs);
   const sinceMs = isBroken ? nowMs : steadySinceMs;
   const isProven = sinceMs === null || nowMs - sinceMs >= BEATS_TO_ESTABLISH * everyMs;
-  const isLate = measureSilenceMs({ ...age, ageMs }) >= BEATS_UNTIL_LATE * everyMs;
+  const isLate = measureSilenceMs({ ...age, ageMs }) >= HEARTBEAT_INTERVALS_UNTIL_LATE * everyMs;
   return {
     lastReceivedAtMs,
     steadySinceMs: isProven ? null : sinceMs,
@@ -172,7 +173,7 @@ export function updateHeartbeats(
   const beat = getQuorumHeartbeat(settings);
   if (beat === null || awakeSinceMs === null) return new Map();
   const { role, heartbeat } = beat;
-  const ages = [...groupRoleRowsByPeer(sockets, role)].flatMap(
+  const ages = [...groupPortSocketsByPeer(sockets, role)].flatMap(
     ([peer, rows]): [Address, number][] => {
       // Connections in the accept queue do not count, because peers keep reconnecting to a hung server.
       const held = rows.filter(({ accepted }) => accepted);
@@ -204,10 +205,10 @@ export function findSilentPeers(
       nowMs,
       awakeSinceMs,
     });
-    if (!isSilent(state, silentMs, thresholds)) return [];
+    if (!hasHeartbeatStopped(state, silentMs, thresholds)) return [];
     const coversAllPeers = peer === ANY_PEER;
     const peers = coversAllPeers
-      ? [...groupRoleRowsByPeer(input.sockets, beat.role).keys()]
+      ? [...groupPortSocketsByPeer(input.sockets, beat.role).keys()]
       : [peer];
     // Evidence against a single peer does not corroborate the silence of all peers.
     const corroboration = coversAllPeers ? null : findCorroboration(peer, input);
@@ -222,7 +223,7 @@ function findCorroboration(
 ): Corroboration | null {
   const isUnacknowledged = ({ state, timer, txQueueBytes, retransmits }: Socket): boolean =>
     state === 'established' && timer === 'retransmit' && txQueueBytes > 0 && retransmits > 0;
-  if (groupRowsByPeer(sockets).get(peer)?.some(isUnacknowledged)) return 'unacknowledged';
+  if (groupSocketsByPeer(sockets).get(peer)?.some(isUnacknowledged)) return 'unacknowledged';
   const name = findMemberByAddress(members, peer)?.name ?? '';
   const history = observation.asked.peers?.answer.history.get(name);
   return history !== undefined && history.silentSinceMs !== null ? 'probe-silent' : null;

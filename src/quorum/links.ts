@@ -8,7 +8,7 @@ import {
   type ConditionAges,
   type ConditionTracker,
   getConditionAge,
-  isOneShot,
+  isOneShotScan,
 } from './conditions.ts';
 import type { LinkHistory } from './input.ts';
 import { getReceiveQueueKey, isQueueStuck } from './queues.ts';
@@ -29,14 +29,14 @@ export function getLinksByRole(sockets: ServerSockets, role: string): readonly L
  * Lists the sockets of all peer connections, including those on which the mesh proxy accepted
  * connections from other pods.
  */
-export function listPeerRows({ links, capturedPeers }: ServerSockets): readonly Socket[] {
+export function listPeerSockets({ links, capturedPeers }: ServerSockets): readonly Socket[] {
   return [...links, ...capturedPeers].flatMap(({ rows }) => rows);
 }
 
 type RowsByPeer = ReadonlyMap<Address, readonly Socket[]>;
 
 /** Groups the peer-facing sockets of all peer ports by the peer's address. */
-export const groupRowsByPeer = memoizeByObject(
+export const groupSocketsByPeer = memoizeByObject(
   (sockets: ServerSockets): RowsByPeer => groupRows(sockets, sockets.links),
 );
 
@@ -44,12 +44,12 @@ export const groupRowsByPeer = memoizeByObject(
  * Groups the sockets that lead to other pods by remote address, for the ports with the given role,
  * such as `election`.
  */
-export function groupRoleRowsByPeer(sockets: ServerSockets, role: string): RowsByPeer {
+export function groupPortSocketsByPeer(sockets: ServerSockets, role: string): RowsByPeer {
   return groupRows(sockets, getLinksByRole(sockets, role));
 }
 
 /** Returns the socket that is connected to the peer. Behind a mesh, this is the proxy's socket. */
-export function getPeerFacingRow({ path, rows }: Link): Socket | undefined {
+export function getPeerFacingSocket({ path, rows }: Link): Socket | undefined {
   return path === 'direct' ? rows[0] : rows[1];
 }
 
@@ -67,7 +67,7 @@ function groupRows({ capturedPeers }: ServerSockets, links: readonly Link[]): Ro
     else known.add(row);
   };
   for (const link of links) {
-    const row = getPeerFacingRow(link);
+    const row = getPeerFacingSocket(link);
     if (link.peer !== null && row !== undefined) add(link.peer, row);
   }
   if (links.some(({ peer }) => peer === null)) {
@@ -90,7 +90,7 @@ const toSocketCondition = memoizeByObject(
 const toStallCondition = (row: Socket): Condition => `stalled ${formatFourTuple(row)}`;
 
 export function listSocketConditions(sockets: ServerSockets): Condition[] {
-  const rows = listPeerRows(sockets);
+  const rows = listPeerSockets(sockets);
   const stalled = rows.filter((row) => detectStall(row) !== null);
   return [...rows.map(toSocketCondition), ...stalled.map(toStallCondition)];
 }
@@ -104,7 +104,7 @@ export function isKeyOfPresentSocket(conditions: ConditionAges, key: string): bo
 }
 
 /** Returns when a socket was first seen, and how many consecutive scans have seen it. */
-export function getRowAge(tracker: ConditionTracker, row: Socket): ConditionAge {
+export function getSocketAge(tracker: ConditionTracker, row: Socket): ConditionAge {
   return getConditionAge(tracker, toSocketCondition(row));
 }
 
@@ -114,16 +114,20 @@ export function getRowAge(tracker: ConditionTracker, row: Socket): ConditionAge 
  * lookup.
  */
 export function getFirstSeenMs(rows: readonly Socket[], history: LinkHistory): number {
-  if (isOneShot(history)) return Number.MIN_SAFE_INTEGER;
-  return Math.min(...rows.map((row) => getRowAge(history, row).sinceMs));
+  if (isOneShotScan(history)) return Number.MIN_SAFE_INTEGER;
+  return Math.min(...rows.map((row) => getSocketAge(history, row).sinceMs));
 }
 
 /**
  * Returns true if the socket first appeared after all of the `stalled` sockets had stalled, which
  * indicates a successful reconnection.
  */
-export function isNewer(row: Socket, stalled: readonly Socket[], history: LinkHistory): boolean {
-  const { sinceMs } = getRowAge(history, row);
+export function wasSocketOpenedAfterStall(
+  row: Socket,
+  stalled: readonly Socket[],
+  history: LinkHistory,
+): boolean {
+  const { sinceMs } = getSocketAge(history, row);
   return stalled.every((one) => sinceMs > getStallStartMs(history, one));
 }
 
@@ -145,18 +149,18 @@ export function getStallDurationMs({ rows }: Link, history: LinkHistory): number
  * connections of health checks and scripts from being counted as members. If only one scan is run,
  * the result is always true.
  */
-export function isSeenTwice(row: Socket, history: LinkHistory): boolean {
-  return isOneShot(history) || getRowAge(history, row).scans >= 2;
+export function isSocketSeenInTwoScans(row: Socket, history: LinkHistory): boolean {
+  return isOneShotScan(history) || getSocketAge(history, row).scans >= 2;
 }
 
-export function isLinkSeenTwice({ rows: [row] }: Link, history: LinkHistory): boolean {
-  return row !== undefined && isSeenTwice(row, history);
+export function isLinkSeenInTwoScans({ rows: [row] }: Link, history: LinkHistory): boolean {
+  return row !== undefined && isSocketSeenInTwoScans(row, history);
 }
 
 /** Returns true if the local server has left the peer's data unread for longer than `persistMs`. */
 export function hasStuckReceiveQueue(link: Link, history: LinkHistory): boolean {
   if (link.unreadBytes === 0 || !isQueueStuck(history, getReceiveQueueKey(link))) return false;
-  return history.isServerHung || !isOneShot(history);
+  return history.isServerHung || !isOneShotScan(history);
 }
 
 /** Returns true if this is a quorum link whose peer has missed too many heartbeats. */
@@ -172,8 +176,8 @@ export function hasHeartbeatTimedOut(
  * have not timed out, and the local server reads from it. A full receive buffer at the peer (TCP
  * zero window) is tolerated for `history.persistMs`.
  */
-export function isUsable(link: Link, history: LinkHistory): boolean {
-  if (!isLinkSeenTwice(link, history) || hasStuckReceiveQueue(link, history)) return false;
+export function isLinkUsable(link: Link, history: LinkHistory): boolean {
+  if (!isLinkSeenInTwoScans(link, history) || hasStuckReceiveQueue(link, history)) return false;
   if (hasHeartbeatTimedOut(link, history)) return false;
   // On the leader, a follower that is still receiving a snapshot does not count as a vote. On the
   // follower, the same connection stays usable, because the fault `syncing` already keeps that
@@ -198,6 +202,6 @@ export function isConnectUnanswered(link: Link, history: LinkHistory): boolean {
     link.rows.some(
       ({ state, timer, retransmits }) =>
         state === 'syn_sent' && (retransmits > 0 || timer === 'none'),
-    ) && isLinkSeenTwice(link, history)
+    ) && isLinkSeenInTwoScans(link, history)
   );
 }

@@ -2,9 +2,9 @@ import { memoizeByObject } from '../model/collections.ts';
 import type { DnsAnswer, DnsAnswers } from '../model/names.ts';
 import { needsMajority, type PortSpec, type Profile } from '../model/profile.ts';
 import type {
+  ConfiguredEnsembleMember,
   Ensemble,
   EvaluationSettings,
-  MemberName,
   QuorumVerifier,
 } from '../model/settings.ts';
 import type { Address } from '../model/socket.ts';
@@ -43,7 +43,7 @@ export function resolveMembers(
   return members.map((member) => ({ ...member, self: own.has(member) }));
 }
 
-function resolve(member: MemberName, names: DnsAnswers): Member {
+function resolve(member: ConfiguredEnsembleMember, names: DnsAnswers): Member {
   const hosts = [member, ...(member.also ?? [])];
   return {
     name: member.name,
@@ -156,17 +156,20 @@ export function countObservers(ensemble: Ensemble): number {
 }
 
 /** Returns true if the local member has no vote. */
-export function isObserver(members: readonly Member[]): boolean {
+export function isLocalMemberObserver(members: readonly Member[]): boolean {
   return members.some((member) => member.self && member.observer);
 }
 
 /** Returns true if the local member must listen on the port, given whether it votes. */
-export function mustListen(spec: PortSpec, members: readonly Member[]): boolean {
-  return spec.listens === 'every-member' || (spec.listens === 'voters' && !isObserver(members));
+export function mustListenOnPort(spec: PortSpec, members: readonly Member[]): boolean {
+  return (
+    spec.listens === 'every-member' ||
+    (spec.listens === 'voters' && !isLocalMemberObserver(members))
+  );
 }
 
 export function listRequiredPorts({ ports }: Profile, members: readonly Member[]): PortSpec[] {
-  return ports.filter((spec) => mustListen(spec, members));
+  return ports.filter((spec) => mustListenOnPort(spec, members));
 }
 
 /** Lists the ports that the member needs in order to serve. The election port is only needed for elections. */
@@ -215,18 +218,18 @@ export function updateAddressHistory(
  * A member whose DNS name no longer resolves to an earlier IP address, typically because its pod
  * was replaced.
  */
-export interface FormerMember {
+export interface FormerAddressOwner {
   readonly member: Member;
   /** The time of the first lookup that no longer returned the old address. */
   readonly leftMs: number;
 }
 
 /** Finds the member that used to have this address. Returns null if the address is current or unknown. */
-export function findFormerMember(
+export function findFormerAddressOwner(
   named: AddressHistory,
   members: readonly Member[],
   address: Address,
-): FormerMember | null {
+): FormerAddressOwner | null {
   const { name, leftMs } = named.get(address) ?? { name: '', leftMs: null };
   const member = members.find((each) => each.name === name);
   return member === undefined || leftMs === null ? null : { member, leftMs };
@@ -239,7 +242,7 @@ export function findFormerMember(
 export const DNS_CONFIRMATION_MS = 5_000;
 
 /** Returns true if the lookup that confirms a changed address is due. */
-export function needsSecondLookup(
+export function needsConfirmingDnsLookup(
   address: Address,
   named: AddressHistory,
   { askedMs, nowMs }: { readonly askedMs: number; readonly nowMs: number },

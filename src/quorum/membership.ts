@@ -1,6 +1,6 @@
 import type { Link, ServerSockets } from '../model/link.ts';
 import { getElectionPort, getQuorumPort, needsMajority, type PortSpec } from '../model/profile.ts';
-import { coversConnections, coversListener } from '../model/socket.ts';
+import { includesAllConnectionsOnPort, includesAllListenersOnPort } from '../model/socket.ts';
 import type { EvaluationInput } from './input.ts';
 import { listRequiredPorts } from './members.ts';
 
@@ -67,7 +67,7 @@ type RoleDetails =
   | { readonly role: 'looking' | 'standalone' | 'absent' | 'unknown' };
 
 /** The role and quorum membership that a quorum rule derives from the connections. */
-export type RuleResult = RoleDetails & {
+export type QuorumRuleResult = RoleDetails & {
   readonly inQuorum: Membership;
   /**
    * Identifies how the member joined the quorum, for example as the leader or through one specific
@@ -89,7 +89,7 @@ export type ListenerState = 'open' | 'closed' | 'not-seen';
  */
 export function getListenerState(sockets: ServerSockets, { role, ports }: PortSpec): ListenerState {
   if (isListening(sockets, role)) return 'open';
-  const seen = ports.every((port) => coversListener(sockets.coverage, port));
+  const seen = ports.every((port) => includesAllListenersOnPort(sockets.coverage, port));
   return seen ? 'closed' : 'not-seen';
 }
 
@@ -101,11 +101,14 @@ export function isListening({ listeners, provenRoles }: ServerSockets, role: str
  * Returns true if the socket data includes every connection on these ports. If the data was
  * filtered or truncated, a connection may exist although it is not listed.
  */
-export function coversAllConnections({ coverage }: ServerSockets, { ports }: PortSpec): boolean {
-  return ports.every((port) => coversConnections(coverage, port));
+export function isConnectionListComplete(
+  { coverage }: ServerSockets,
+  { ports }: PortSpec,
+): boolean {
+  return ports.every((port) => includesAllConnectionsOnPort(coverage, port));
 }
 
-export function getCoverageGapReason({ coverage }: ServerSockets): UnknownReason {
+export function getIncompleteScanReason({ coverage }: ServerSockets): UnknownReason {
   return coverage.kind === 'truncated' ? 'truncated' : 'not-listed';
 }
 
@@ -113,13 +116,13 @@ export function getCoverageGapReason({ coverage }: ServerSockets): UnknownReason
  * Changes the quorum result to `unknown` if it was concluded from the absence of a socket, but the
  * socket data was filtered or truncated and could have omitted that socket.
  */
-export function markUnknownIfRowsMissing(
+export function markUnknownIfScanIncomplete(
   { sockets, settings: { profile }, members }: EvaluationInput,
-  result: RuleResult,
-): RuleResult {
+  result: QuorumRuleResult,
+): QuorumRuleResult {
   if (sockets.coverage.kind === 'whole') return result;
-  const inQuorum = createUnknownMembership(getCoverageGapReason(sockets));
-  const unknown: RuleResult = { role: 'unknown', inQuorum, basis: 'none' };
+  const inQuorum = createUnknownMembership(getIncompleteScanReason(sockets));
+  const unknown: QuorumRuleResult = { role: 'unknown', inQuorum, basis: 'none' };
   if (result.role === 'absent') {
     const required = listRequiredPorts(profile, members);
     const watched = required.length > 0 ? required : profile.ports;
@@ -132,7 +135,7 @@ export function markUnknownIfRowsMissing(
   if (result.role === 'looking' || result.role === 'standalone' || result.role === 'unknown') {
     const areSeen = [quorumSpec, electionSpec].every(
       (spec) =>
-        getListenerState(sockets, spec) !== 'not-seen' && coversAllConnections(sockets, spec),
+        getListenerState(sockets, spec) !== 'not-seen' && isConnectionListComplete(sockets, spec),
     );
     if (!areSeen) return unknown;
   }
@@ -140,27 +143,31 @@ export function markUnknownIfRowsMissing(
   // needs no majority, "in the cluster" is concluded from the absence of failing ones. Both
   // conclusions require a complete list of connections.
   const restsOnAbsence = result.inQuorum.kind === 'out' || !needsMajority(profile.quorum);
-  return restsOnAbsence && !coversAllConnections(sockets, quorumSpec)
+  return restsOnAbsence && !isConnectionListComplete(sockets, quorumSpec)
     ? { ...result, inQuorum }
     : result;
 }
 
 /** Returns the number of connected voters including this member, or null if its role cannot count them. */
-export function getVotes(quorumStatus: RuleResult): number | null {
+export function getVotes(quorumStatus: QuorumRuleResult): number | null {
   return quorumStatus.role === 'leader' || quorumStatus.role === 'member'
     ? quorumStatus.votes
     : null;
 }
 
 /** Counts the votes that come from addresses of no known member. */
-export function countUnmatchedVotes(quorumStatus: RuleResult): number {
+export function countUnmatchedVotes(quorumStatus: QuorumRuleResult): number {
   return quorumStatus.role === 'leader' || quorumStatus.role === 'member'
     ? quorumStatus.unmatched
     : 0;
 }
 
-export const ABSENT_RESULT: RuleResult = { role: 'absent', inQuorum: OUT_OF_QUORUM, basis: 'none' };
-export const LOOKING_RESULT: RuleResult = {
+export const SERVER_NOT_RUNNING_RESULT: QuorumRuleResult = {
+  role: 'absent',
+  inQuorum: OUT_OF_QUORUM,
+  basis: 'none',
+};
+export const LOOKING_FOR_LEADER_RESULT: QuorumRuleResult = {
   role: 'looking',
   inQuorum: OUT_OF_QUORUM,
   basis: 'none',

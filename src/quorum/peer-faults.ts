@@ -1,11 +1,11 @@
-import { isReceiving } from '../links/stall.ts';
+import { hasReceivedDataRecently } from '../links/stall.ts';
 import type { Observation } from '../model/observation.ts';
 import { needsMajority } from '../model/profile.ts';
 import type { Address } from '../model/socket.ts';
 import type { ServerFault } from '../model/vocabulary.ts';
-import { type Condition, type ConditionTracker, hasLasted } from './conditions.ts';
+import { type Condition, type ConditionTracker, hasConditionLasted } from './conditions.ts';
 import type { EvaluationInput, LinkHistory } from './input.ts';
-import { groupRoleRowsByPeer } from './links.ts';
+import { groupPortSocketsByPeer } from './links.ts';
 import { getFreshServerStatus } from './server-status.ts';
 
 /**
@@ -50,13 +50,16 @@ export function findFaultyPeers(
   // (quorum rule `hub`), or the local server confirms that the quorum works.
   const trafficProvesVote =
     quorum.kind === 'hub' || getFreshServerStatus(observation)?.status.state === 'serving';
-  const rowsByPeer = groupRoleRowsByPeer(sockets, quorum.port);
+  const rowsByPeer = groupPortSocketsByPeer(sockets, quorum.port);
   for (const { name, addresses } of members) {
     const fault = faults.get(name);
-    if (fault === undefined || !hasLasted(tracker, `peer-fault ${name}`, MIN_FAULT_MS)) continue;
+    if (fault === undefined || !hasConditionLasted(tracker, `peer-fault ${name}`, MIN_FAULT_MS))
+      continue;
     const maySend = addresses
       .flatMap((address) => rowsByPeer.get(address) ?? [])
-      .some((row) => (row.vitals === undefined ? fault !== 'syncing' : isReceiving(row)));
+      .some((row) =>
+        row.vitals === undefined ? fault !== 'syncing' : hasReceivedDataRecently(row),
+      );
     if (trafficProvesVote && maySend) continue;
     for (const address of addresses)
       faulty.set(address, fault === 'syncing' ? fault : 'not-serving');

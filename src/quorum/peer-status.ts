@@ -1,24 +1,24 @@
 import {
   detectStall,
   estimateUnansweredMs,
-  isReceiving,
-  RECEIVING_WITHIN_MS,
+  hasReceivedDataRecently,
+  MAX_RECENT_DATA_AGE_MS,
 } from '../links/stall.ts';
 import { groupBy, memoizeByObject } from '../model/collections.ts';
-import type { CapturedPeer, Link, ServerSockets } from '../model/link.ts';
+import type { Link, MeshInterceptedPeer, ServerSockets } from '../model/link.ts';
 import { dialsBothWays, getLinksPerPair, type PortSpec } from '../model/profile.ts';
 import type { PeerReport } from '../model/report.ts';
 import type { Socket } from '../model/socket.ts';
-import { isOneShot } from './conditions.ts';
+import { isOneShotScan } from './conditions.ts';
 import type { EvaluationInput, LinkHistory } from './input.ts';
 import {
   hasHeartbeatTimedOut,
   hasStuckReceiveQueue,
   isConnectUnanswered,
-  isLinkSeenTwice,
-  isNewer,
-  isSeenTwice,
-  isUsable,
+  isLinkSeenInTwoScans,
+  isLinkUsable,
+  isSocketSeenInTwoScans,
+  wasSocketOpenedAfterStall,
 } from './links.ts';
 
 export type PeerStatus = PeerReport['status'];
@@ -43,11 +43,11 @@ export function combineLinkStatus(
   const stalled = new Set(
     links.filter(
       (link) =>
-        isLinkSeenTwice(link, history) &&
+        isLinkSeenInTwoScans(link, history) &&
         (link.stall === 'retransmission' || isAboutToStall(input, link, spec)),
     ),
   );
-  const usable = links.filter((link) => isUsable(link, history) && !stalled.has(link));
+  const usable = links.filter((link) => isLinkUsable(link, history) && !stalled.has(link));
   if (stalled.size > 0 && !hasRecovered(usable, [...stalled], spec, history)) return 'stalled';
   const unanswered = links.filter((link) => isConnectUnanswered(link, history));
   if (unanswered.length > 0 && !receivesSinceFailure(listRows(usable), listRows(unanswered)))
@@ -65,7 +65,7 @@ export function combineLinkStatus(
   if (links.some(isBlocked)) return 'stalled';
   // An established link in only one direction does not mean "connecting", because it may be half-open.
   const isOpening = (link: Link): boolean =>
-    link.state === 'connecting' || (link.state === 'up' && !isLinkSeenTwice(link, history));
+    link.state === 'connecting' || (link.state === 'up' && !isLinkSeenInTwoScans(link, history));
   return links.some(isOpening) ? 'connecting' : 'missing';
 }
 
@@ -73,9 +73,9 @@ export function combineLinkStatus(
  * Computes a peer's status from the connections that it has opened to the local mesh proxy. These
  * sockets show the peer's real address, which the server's own sockets may not.
  */
-export function getCapturedPeerStatus(peer: CapturedPeer, history: LinkHistory): PeerStatus {
+export function getPeerStatusAtProxy(peer: MeshInterceptedPeer, history: LinkHistory): PeerStatus {
   const established = peer.rows.filter(
-    (row) => row.state === 'established' && isSeenTwice(row, history),
+    (row) => row.state === 'established' && isSocketSeenInTwoScans(row, history),
   );
   if (established.length === 0) return peer.rows.length > 0 ? 'connecting' : 'missing';
   if (history.timedOutPeers.has(peer.address)) return 'stalled';
@@ -130,7 +130,7 @@ function hasRecovered(
   // A single scan cannot tell which connection is newer. If two members normally share one
   // connection, a working connection next to a stalled one must be a reconnection.
   const hasReconnected =
-    isOneShot(history) &&
+    isOneShotScan(history) &&
     getLinksPerPair(spec)?.usual === 1 &&
     usable.some(({ direction }) => stalled.every((link) => link.direction === direction));
   return hasReconnected || supersedes(listRows(usable), listRows(stalled), history);
@@ -143,7 +143,8 @@ function supersedes(
   history: LinkHistory,
 ): boolean {
   return (
-    working.some((row) => isNewer(row, stalled, history)) || receivesSinceFailure(working, stalled)
+    working.some((row) => wasSocketOpenedAfterStall(row, stalled, history)) ||
+    receivesSinceFailure(working, stalled)
   );
 }
 
@@ -153,8 +154,8 @@ const IN_FLIGHT_MS = 400;
 function receivesSinceFailure(working: readonly Socket[], failing: readonly Socket[]): boolean {
   const durationsMs = failing.map(estimateUnansweredMs).filter((ms) => ms > 0);
   if (durationsMs.length === 0) return false;
-  const withinMs = Math.min(RECEIVING_WITHIN_MS, Math.min(...durationsMs) - IN_FLIGHT_MS);
-  return working.some((row) => row.retransmits === 0 && isReceiving(row, withinMs));
+  const withinMs = Math.min(MAX_RECENT_DATA_AGE_MS, Math.min(...durationsMs) - IN_FLIGHT_MS);
+  return working.some((row) => row.retransmits === 0 && hasReceivedDataRecently(row, withinMs));
 }
 
 /**

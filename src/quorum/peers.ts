@@ -1,11 +1,11 @@
 import { groupBy } from '../model/collections.ts';
-import type { CapturedPeer, Link, ServerSockets } from '../model/link.ts';
+import type { Link, MeshInterceptedPeer, ServerSockets } from '../model/link.ts';
 import { dialsBothWays, getQuorumPort, type PortSpec } from '../model/profile.ts';
 import type { Address } from '../model/socket.ts';
 import type { EvaluationInput } from './input.ts';
-import { getFirstSeenMs, getLinksByRole, isUsable } from './links.ts';
+import { getFirstSeenMs, getLinksByRole, isLinkUsable } from './links.ts';
 import { findMemberByAddress, type Member } from './members.ts';
-import { combineLinkStatus, getCapturedPeerStatus, type PeerStatus } from './peer-status.ts';
+import { combineLinkStatus, getPeerStatusAtProxy, type PeerStatus } from './peer-status.ts';
 
 /** One peer's links on the quorum port, and their combined status. */
 export interface Peer {
@@ -30,14 +30,14 @@ export interface QuorumPeers {
    * The remote pods that are connected to the local mesh proxy. All of their connections are
    * redirected to one proxy port, so the sockets do not show which server port they are meant for.
    */
-  readonly captured: readonly (CapturedPeer & { readonly status: PeerStatus })[];
+  readonly captured: readonly (MeshInterceptedPeer & { readonly status: PeerStatus })[];
 }
 
 /**
  * The data from which a quorum rule determines the local member's role and whether it is in a
  * quorum.
  */
-export interface RuleInput extends EvaluationInput {
+export interface QuorumRuleInput extends EvaluationInput {
   readonly quorumPeers: QuorumPeers;
 }
 
@@ -45,13 +45,13 @@ export interface RuleInput extends EvaluationInput {
 export function findQuorumPeers(input: EvaluationInput): QuorumPeers {
   const { sockets, history, settings } = input;
   const captured = sockets.capturedPeers.map((peer) => {
-    return { ...peer, status: getCapturedPeerStatus(peer, history) };
+    return { ...peer, status: getPeerStatusAtProxy(peer, history) };
   });
   const spec = getQuorumPort(settings.profile);
   if (spec === null) return { members: [], clientLinks: [], ambiguousCount: 0, captured };
   const { links, clientLinks, ambiguousCount } = separateMemberLinks(input, spec);
   const members = [...groupBy(links, ({ peer }) => peer)].map(([address, own]): Peer => {
-    const usable = own.filter((link) => isUsable(link, history)).length;
+    const usable = own.filter((link) => isLinkUsable(link, history)).length;
     return { address, links: own, usable, status: combineLinkStatus(input, own, spec) };
   });
   return { members, clientLinks, ambiguousCount, captured };
@@ -62,7 +62,7 @@ export function listPeerLinks(peers: readonly Peer[]): readonly Link[] {
 }
 
 /** Counts the usable links whose source address a mesh hides. */
-export function countUsableHiddenLinks(peers: readonly Peer[]): number {
+export function countUsableLinksWithHiddenSource(peers: readonly Peer[]): number {
   return peers.find(({ address }) => address === null)?.usable ?? 0;
 }
 
@@ -72,7 +72,7 @@ export function countUsableHiddenLinks(peers: readonly Peer[]): number {
  */
 export function countConnectedPeers(peers: readonly Peer[]): number {
   const named = peers.filter(({ address, status }) => address !== null && status === 'linked');
-  return Math.max(named.length, countUsableHiddenLinks(peers) > 0 ? 1 : 0);
+  return Math.max(named.length, countUsableLinksWithHiddenSource(peers) > 0 ? 1 : 0);
 }
 
 /**
@@ -99,7 +99,7 @@ function separateMemberLinks(
   // the local server also connects to it, which is never true for a client.
   if ((!isShared && !isFollowed) || dialsBothWays(spec))
     return { links, clientLinks: [], ambiguousCount: 0 };
-  const lookedUpMs = getOldestLookupMs(members);
+  const lookedUpMs = getOldestDnsLookupTimeMs(members);
   const dialled = new Set(
     links
       .filter(({ direction }) => direction === 'outbound')
@@ -122,7 +122,11 @@ function separateMemberLinks(
   const named = new Set(clientLinks.flatMap(({ peer }) => peer ?? [])).size;
   const unnamed = hidden.length - hiddenMembers.size;
   const ambiguousCount =
-    membersAreKnown && isShared ? (showsCapturePort(sockets) ? 0 : unnamed) : named + unnamed;
+    membersAreKnown && isShared
+      ? includesProxyInboundSockets(sockets)
+        ? 0
+        : unnamed
+      : named + unnamed;
   return { links: links.filter(isKnown), clientLinks, ambiguousCount };
 }
 
@@ -130,7 +134,7 @@ function separateMemberLinks(
  * Returns true if the socket data includes the mesh proxy's inbound sockets, which show the real
  * peer addresses. Filtered `ss` or `netstat` output may omit them.
  */
-export function showsCapturePort({ capturedPeers, mesh }: ServerSockets): boolean {
+export function includesProxyInboundSockets({ capturedPeers, mesh }: ServerSockets): boolean {
   return capturedPeers.length > 0 || mesh.proxyOwner.kind === 'uid';
 }
 
@@ -138,7 +142,7 @@ export function showsCapturePort({ capturedPeers, mesh }: ServerSockets): boolea
  * Returns the time of the oldest lookup among the names that resolve. An unknown address that appeared later may
  * be a member's new address. Names that do not resolve are ignored, so they never give an unknown address a vote.
  */
-export function getOldestLookupMs(members: readonly Member[]): number {
+export function getOldestDnsLookupTimeMs(members: readonly Member[]): number {
   return Math.min(
     ...members
       .filter(({ literal, self }) => !literal && !self)

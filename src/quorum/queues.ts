@@ -2,7 +2,7 @@ import { memoizeByObject } from '../model/collections.ts';
 import type { Link, ServerSockets } from '../model/link.ts';
 import type { Profile } from '../model/profile.ts';
 import { getQuorumPort } from '../model/profile.ts';
-import { isOneShot } from './conditions.ts';
+import { isOneShotScan } from './conditions.ts';
 
 /** A receive queue or accept queue that has not shrunk since `sinceMs`. */
 interface QueueState {
@@ -37,7 +37,7 @@ const MAX_READING_GAP_MS = 4_000;
 export const MIN_BACKLOG_BYTES = 64;
 
 /** Returns the length of every non-empty queue, by queue key. */
-export function readQueueLevels(
+export function readSocketQueueLengths(
   { links, listeners }: ServerSockets,
   persistMs: number,
 ): Map<string, number> {
@@ -95,7 +95,7 @@ function isStuck({ sinceMs, seenMs, readings }: QueueState, persistMs: number): 
 }
 
 /** Returns true if further scans are needed to decide whether a queue is stuck. */
-export function hasUndecidedQueue(queues: QueueStates, persistMs: number): boolean {
+export function hasPossiblyStuckQueue(queues: QueueStates, persistMs: number): boolean {
   return persistMs > 0 && [...queues.values()].some((queue) => !isStuck(queue, persistMs));
 }
 
@@ -122,7 +122,7 @@ export function detectHungServer(
   const unread = links.filter((link) => isQueueStuck(history, getReceiveQueueKey(link)));
   const countPeers = (some: readonly Link[]): number => new Set(some.map(({ peer }) => peer)).size;
   const readsNoPeer = links.length > 0 && countPeers(unread) === countPeers(links);
-  return isOneShot(history)
+  return isOneShotScan(history)
     ? profile.quorum.kind === 'pairwise' && backlogged && readsNoPeer
     : backlogged || readsNoPeer;
 }

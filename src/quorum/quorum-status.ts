@@ -9,24 +9,24 @@ import {
   type Profile,
 } from '../model/profile.ts';
 import type { PeerReport } from '../model/report.ts';
-import { coversListener } from '../model/socket.ts';
+import { includesAllListenersOnPort } from '../model/socket.ts';
 import type { ServerFault } from '../model/vocabulary.ts';
 import type { EvaluationInput } from './input.ts';
-import { getLinksByRole, isLinkSeenTwice, isPendingConnect, isUsable } from './links.ts';
+import { getLinksByRole, isLinkSeenInTwoScans, isLinkUsable, isPendingConnect } from './links.ts';
 import { findMemberByAddress, listServingPorts, type Member } from './members.ts';
 import {
-  coversAllConnections,
   createUnknownMembership,
   getListenerState,
   getVotes,
+  isConnectionListComplete,
   type ListenerState,
   type Membership,
-  markUnknownIfRowsMissing,
+  markUnknownIfScanIncomplete,
   OUT_OF_QUORUM,
-  type RuleResult,
+  type QuorumRuleResult,
 } from './membership.ts';
 import { combineLinkStatus, type PeerStatus } from './peer-status.ts';
-import { listPeerLinks, type RuleInput, showsCapturePort } from './peers.ts';
+import { includesProxyInboundSockets, listPeerLinks, type QuorumRuleInput } from './peers.ts';
 import { getReceiveQueueKey, isQueueStuck, MIN_BACKLOG_BYTES } from './queues.ts';
 import { evaluateIsolation, evaluateReachability, type Isolation } from './reachability.ts';
 import { applyQuorumRule } from './rules/index.ts';
@@ -36,7 +36,7 @@ import { detectServerFault } from './server-status.ts';
  * The local member's role and whether it is in a quorum, based on its connections, its listening
  * ports and the server's own status.
  */
-export type QuorumStatus = RuleResult & {
+export type QuorumStatus = QuorumRuleResult & {
   /**
    * Whether the member is in a quorum according to its TCP connections alone, without regard to the
    * server's own status.
@@ -60,11 +60,11 @@ export type QuorumStatus = RuleResult & {
  * Determines the local member's role and whether it is in a quorum. The connections give the
  * initial result. A closed port, a server fault or a network partition then overrides it.
  */
-export function evaluateQuorumStatus(input: RuleInput): QuorumStatus {
+export function evaluateQuorumStatus(input: QuorumRuleInput): QuorumStatus {
   const { sockets } = input;
   const result = markUnknownIfTimersMissing(
     input,
-    markUnknownIfRowsMissing(input, markUnknownIfPeersAmbiguous(input, applyQuorumRule(input))),
+    markUnknownIfScanIncomplete(input, markUnknownIfPeersAmbiguous(input, applyQuorumRule(input))),
   );
   // The connections prove nothing if they may belong to another process in the pod.
   const isOwned = sockets.owner.kind !== 'unproven' || sockets.owner.trusted;
@@ -85,7 +85,7 @@ export function evaluateQuorumStatus(input: RuleInput): QuorumStatus {
  * Returns true if the member's ports and connections are healthy, and it is out of the quorum only
  * because its server has a fault, such as still syncing.
  */
-export function isOutByFaultOnly({
+export function isServerFaultTheOnlyProblem({
   fault,
   inQuorumByLinks,
   serving,
@@ -105,9 +105,9 @@ export function isOutByFaultOnly({
  * stall or normal traffic.
  */
 function markUnknownIfTimersMissing(
-  { sockets, quorumPeers, majority, history, settings }: RuleInput,
-  result: RuleResult,
-): RuleResult {
+  { sockets, quorumPeers, majority, history, settings }: QuorumRuleInput,
+  result: QuorumRuleResult,
+): QuorumRuleResult {
   if (sockets.coverage.kind !== 'listing' || result.inQuorum.kind !== 'in') return result;
   const readsOften = settings.profile.quorum.kind === 'pairwise';
   const linked = quorumPeers.members.filter(({ status }) => status === 'linked');
@@ -129,9 +129,9 @@ function markUnknownIfTimersMissing(
  * clients, and counting them as members could produce a quorum.
  */
 function markUnknownIfPeersAmbiguous(
-  { quorumPeers, majority, settings }: RuleInput,
-  result: RuleResult,
-): RuleResult {
+  { quorumPeers, majority, settings }: QuorumRuleInput,
+  result: QuorumRuleResult,
+): QuorumRuleResult {
   const { ambiguousCount } = quorumPeers;
   if (result.inQuorum.kind !== 'out' || ambiguousCount === 0) return result;
   const { quorum } = settings.profile;
@@ -157,7 +157,7 @@ function checkServingPorts({ sockets, settings, members, size }: EvaluationInput
     const own = getListenerState(sockets, spec);
     const isHidden = own === 'open' && !isAlone && isPeerPort(spec) && !isReachable(spec);
     if (!isHidden) return own;
-    return spec.ports.every((port) => coversListener(sockets.coverage, port))
+    return spec.ports.every((port) => includesAllListenersOnPort(sockets.coverage, port))
       ? 'closed'
       : 'not-seen';
   });
@@ -173,10 +173,10 @@ export type ConfiguredPeer = Omit<PeerReport, 'vitals'>;
  * while the local member is looking for a leader, and to the quorum port otherwise.
  */
 export function evaluateConfiguredPeers(
-  input: RuleInput,
+  input: QuorumRuleInput,
   quorumStatus: QuorumStatus,
 ): ConfiguredPeer[] {
-  const spec = getRelevantPort(input.settings.profile, quorumStatus);
+  const spec = getPeerPortForCurrentRole(input.settings.profile, quorumStatus);
   const readStatus =
     spec === null ? (): PeerStatus => 'unknown' : createStatusReader(input, spec, quorumStatus);
   return input.members
@@ -190,7 +190,10 @@ export function evaluateConfiguredPeers(
 }
 
 /** Returns the quorum port, or the election port while this member is looking for a leader. */
-export function getRelevantPort(profile: Profile, { role }: QuorumStatus): PortSpec | null {
+export function getPeerPortForCurrentRole(
+  profile: Profile,
+  { role }: QuorumStatus,
+): PortSpec | null {
   if (role === 'looking') return getElectionPort(profile);
   return role === 'leader' || role === 'learner' || role === 'member'
     ? getQuorumPort(profile)
@@ -199,19 +202,19 @@ export function getRelevantPort(profile: Profile, { role }: QuorumStatus): PortS
 
 /** Returns a function that computes a configured member's status on one port. */
 function createStatusReader(
-  input: RuleInput,
+  input: QuorumRuleInput,
   spec: PortSpec,
   quorumStatus: QuorumStatus,
 ): (member: Member) => PeerStatus {
   const { sockets, history, quorumPeers } = input;
   const links = getLinksByRole(sockets, spec.role);
   const hidden = links.filter(({ peer }) => peer === null);
-  const usableHidden = hidden.filter((link) => isUsable(link, history)).length;
+  const usableHidden = hidden.filter((link) => isLinkUsable(link, history)).length;
   const captured = new Map(quorumPeers.captured.map(({ address, status }) => [address, status]));
   const behindProxy = [...captured.values()].filter((status) => status === 'linked').length;
   // A peer without a visible connection counts as missing only if the socket data is complete for
   // this port. Filtered or truncated data could have omitted the connection.
-  const missing: PeerStatus = coversAllConnections(sockets, spec) ? 'missing' : 'unknown';
+  const missing: PeerStatus = isConnectionListComplete(sockets, spec) ? 'missing' : 'unknown';
   const hasAllVotes = input.size !== null && getVotes(quorumStatus) === input.size;
   const hasUnknownSource = links.some(
     ({ peer }) => findMemberByAddress(input.members, peer ?? '') === undefined,
@@ -232,7 +235,8 @@ function createStatusReader(
     // connection.
     const [status] = dialsBothWays(spec) ? [] : addresses.flatMap((one) => captured.get(one) ?? []);
     if (status === undefined) {
-      const mayBeHidden = !dialsBothWays(spec) && usableHidden > 0 && !showsCapturePort(sockets);
+      const mayBeHidden =
+        !dialsBothWays(spec) && usableHidden > 0 && !includesProxyInboundSockets(sockets);
       return mayBeHidden || (addresses.length === 0 && !literal) ? 'unknown' : missing;
     }
     if (status !== 'linked') return status === 'missing' ? missing : status;
@@ -244,7 +248,7 @@ function createStatusReader(
 }
 
 /** Returns true if an observer may receive its commits from a follower, so that it needs no link to the leader. */
-function mayUseRelay({ settings, observation }: RuleInput, name: string): boolean {
+function mayUseRelay({ settings, observation }: QuorumRuleInput, name: string): boolean {
   const { quorum } = settings.profile;
   const response = observation.asked.peers?.answer.answers.get(name);
   const reportsQuorum = response?.kind === 'answered' && response.report.inQuorum === true;
@@ -255,11 +259,11 @@ function mayUseRelay({ settings, observation }: RuleInput, name: string): boolea
  * Counts the voters without any link if only the ensemble size is known. Stalled and connecting peers are
  * excluded, because they have their own findings.
  */
-export function countMissingVoters(input: RuleInput, quorumStatus: QuorumStatus): number {
+export function countMissingVoters(input: QuorumRuleInput, quorumStatus: QuorumStatus): number {
   const { sockets, history, settings, size, quorumPeers } = input;
   const { profile } = settings;
   const spec = getQuorumPort(profile);
-  if (spec === null || size === null || !coversAllConnections(sockets, spec)) return 0;
+  if (spec === null || size === null || !isConnectionListComplete(sockets, spec)) return 0;
   if (!needsMajority(profile.quorum)) {
     // This system has no vote count to compare with the cluster size, so peers are known to be
     // missing only if the local member has no connection at all.
@@ -274,7 +278,7 @@ export function countMissingVoters(input: RuleInput, quorumStatus: QuorumStatus)
   // In leader-and-followers systems (quorum rule `star`), a follower to which the leader is still
   // trying to connect has no vote. Count it as failing instead of missing.
   const isDialled = (link: Link): boolean =>
-    profile.quorum.kind === 'star' && isPendingConnect(link) && isLinkSeenTwice(link, history);
+    profile.quorum.kind === 'star' && isPendingConnect(link) && isLinkSeenInTwoScans(link, history);
   const failing = named.filter(
     ({ links, status }) => (status !== 'linked' && status !== 'missing') || links.some(isDialled),
   ).length;

@@ -1,14 +1,14 @@
-import { detectStall, isReceiving, RECEIVING_WITHIN_MS } from '../links/stall.ts';
+import { detectStall, hasReceivedDataRecently, MAX_RECENT_DATA_AGE_MS } from '../links/stall.ts';
 import type { PeerQueryHistory, PeerResponse } from '../model/evidence.ts';
 import { getQuorumPort, needsMajority, type QuorumRule } from '../model/profile.ts';
-import { isQuorum, listWeightedVoters, type QuorumVerifier } from '../model/settings.ts';
+import { hasWeightedQuorum, listWeightedVoters, type QuorumVerifier } from '../model/settings.ts';
 import type { Address, Socket } from '../model/socket.ts';
 import type { Reach } from '../model/vocabulary.ts';
-import { BEATS_UNTIL_LATE, getQuorumHeartbeat } from './heartbeat.ts';
+import { getQuorumHeartbeat, HEARTBEAT_INTERVALS_UNTIL_LATE } from './heartbeat.ts';
 import type { EvaluationInput } from './input.ts';
-import { getLinksByRole, groupRowsByPeer } from './links.ts';
+import { getLinksByRole, groupSocketsByPeer } from './links.ts';
 import { findMemberByAddress, getQuorumVerifier } from './members.ts';
-import type { RuleResult } from './membership.ts';
+import type { QuorumRuleResult } from './membership.ts';
 
 export const EMPTY_PEER_HISTORY: PeerQueryHistory = {
   lastAnswerMs: null,
@@ -104,7 +104,7 @@ export function detectIsolation(
  * Checks whether timeouts of requests to the other members' sidecars show that a network partition
  * isolates this pod. A follower that still reaches its leader is never considered isolated.
  */
-export function evaluateIsolation(input: EvaluationInput, result: RuleResult): Isolation {
+export function evaluateIsolation(input: EvaluationInput, result: QuorumRuleResult): Isolation {
   const { observation, settings, members } = input;
   const { asked, nowMs } = observation;
   const { profile, ensemble } = settings;
@@ -135,10 +135,11 @@ function receivesDespiteTimeouts(
 ): boolean {
   const spec = getQuorumPort(settings.profile);
   if (spec === null) return false;
-  const lateMs = BEATS_UNTIL_LATE * (getQuorumHeartbeat(settings)?.heartbeat.everyMs ?? 0);
+  const lateMs =
+    HEARTBEAT_INTERVALS_UNTIL_LATE * (getQuorumHeartbeat(settings)?.heartbeat.everyMs ?? 0);
   const sinceTimeoutsMs = Math.min(
     observation.nowMs - sinceMs,
-    Math.max(RECEIVING_WITHIN_MS, lateMs),
+    Math.max(MAX_RECENT_DATA_AGE_MS, lateMs),
   );
   // An idle connection between a leader and a follower (quorum rule `hub`) carries only heartbeats,
   // so it counts as receiving data until the next heartbeat is overdue.
@@ -152,7 +153,9 @@ function receivesDespiteTimeouts(
       member === undefined
         ? direction === 'outbound' || spec.alsoUsedBy === undefined
         : silent.includes(member.name);
-    return isSilentPeer && state === 'up' && row !== undefined && isReceiving(row, withinMs);
+    return (
+      isSilentPeer && state === 'up' && row !== undefined && hasReceivedDataRecently(row, withinMs)
+    );
   });
 }
 
@@ -161,7 +164,7 @@ function receivesDespiteTimeouts(
  */
 function hasQuorumWithout(verifier: QuorumVerifier, silent: readonly string[]): boolean {
   if (verifier.kind === 'oracle') return true;
-  return isQuorum(
+  return hasWeightedQuorum(
     verifier,
     new Set(listWeightedVoters(verifier).filter((name) => !silent.includes(name))),
   );
@@ -193,8 +196,8 @@ export function evaluateReachability(
   { sockets, observation }: Pick<EvaluationInput, 'sockets' | 'observation'>,
   { name, addresses }: { readonly name: string; readonly addresses: readonly Address[] },
 ): Reach {
-  const rows = addresses.flatMap((address) => groupRowsByPeer(sockets).get(address) ?? []);
-  if (rows.some((row) => isReceiving(row))) return 'answered';
+  const rows = addresses.flatMap((address) => groupSocketsByPeer(sockets).get(address) ?? []);
+  if (rows.some((row) => hasReceivedDataRecently(row))) return 'answered';
   const isAttemptUnanswered = ({ state, retransmits }: Socket): boolean =>
     state === 'syn_sent' && retransmits >= UNANSWERED_SYNS;
   if (rows.some(isAttemptUnanswered)) return 'connection-unanswered';

@@ -2,7 +2,7 @@ import { isOwnName, type PodIdentity } from '../model/names.ts';
 import { isPeerPort } from '../model/profile.ts';
 import { getReadinessOverride, type Readiness } from '../model/readiness.ts';
 import { getConditionAge } from './conditions.ts';
-import { isUnsafeAddition } from './ensemble/split-brain.ts';
+import { isNewVoterRiskingSplitBrain } from './ensemble/split-brain.ts';
 import type { Bootstrap, Evaluation } from './evaluation.ts';
 import { getMajoritySize, listRequiredPorts, type Member, resolveMembers } from './members.ts';
 import { isListening } from './membership.ts';
@@ -12,7 +12,7 @@ import {
   type MissingPodState,
   updateMissingPodState,
 } from './missing-pod.ts';
-import { isOutByFaultOnly } from './quorum-status.ts';
+import { isServerFaultTheOnlyProblem } from './quorum-status.ts';
 import { evaluateReachability } from './reachability.ts';
 import { getFreshServerStatus } from './server-status.ts';
 
@@ -58,7 +58,8 @@ export function evaluateReadiness(
   else if (pod !== null) result = { kind: 'ready', by: 'missing-pod', pod };
   // Keep a newly added pod unready if its voter list risks a split brain. This stops the rollout
   // before the StatefulSet controller replaces any original member.
-  if (isUnsafeAddition(input.model.voterLists, settings.podName)) result = { kind: 'out' };
+  if (isNewVoterRiskingSplitBrain(input.model.voterLists, settings.podName))
+    result = { kind: 'out' };
   const isSame = result.kind === before.readiness.kind;
   const sinceMs = isSame ? before.readiness.sinceMs : nowMs;
   return { readiness: { ...result, sinceMs }, bootstrap, missingPods };
@@ -77,7 +78,7 @@ function evaluateQuorumReadiness(input: ReadinessInput, before: Readiness): Read
   if (quorumStatus.inQuorum.kind === 'out') {
     return {
       kind:
-        isOutByFaultOnly(quorumStatus) && server?.status.state === 'not-serving'
+        isServerFaultTheOnlyProblem(quorumStatus) && server?.status.state === 'not-serving'
           ? 'awaiting-server'
           : 'out',
     };
@@ -128,7 +129,7 @@ function updateBootstrap(
   if (before.kind === 'given') {
     return nowMs - before.sinceMs >= MAX_BOOTSTRAP_MS ? { kind: 'ended' } : before;
   }
-  const answer = findUnpublishedSelf(members, settings.identity)?.answer;
+  const answer = findLocalMemberMissingFromDns(members, settings.identity)?.answer;
   const isDeadlock = answer?.kind === 'unpublished' && nowMs - answer.sinceMs >= UNPUBLISHED_MS;
   return !isIn && portsListen && isDeadlock ? { kind: 'given', sinceMs: nowMs } : before;
 }
@@ -138,7 +139,7 @@ function updateBootstrap(
  * the pod's, for example because `--service` is wrong, is ignored because DNS would never publish
  * it.
  */
-export function findUnpublishedSelf(
+export function findLocalMemberMissingFromDns(
   members: readonly Member[],
   identity: PodIdentity,
 ): Member | null {

@@ -4,7 +4,7 @@ import type { Address } from '../model/socket.ts';
 import type { ServerFault } from '../model/vocabulary.ts';
 import type { EvaluationInput } from './input.ts';
 import { doesLeaderServeClients, findMemberByAddress } from './members.ts';
-import type { ListenerState, RuleResult } from './membership.ts';
+import type { ListenerState, QuorumRuleResult } from './membership.ts';
 
 const STATUS_VALID_MS = 10_000;
 /**
@@ -54,7 +54,7 @@ export function isLeaderByServerStatus({
  */
 export function detectServerFault(
   { observation, settings, history }: EvaluationInput,
-  result: RuleResult,
+  result: QuorumRuleResult,
   servingPorts: ListenerState,
 ): ServerFault | null {
   if (result.role === 'absent') return 'not-running';

@@ -2,7 +2,12 @@ import { groupBy } from '../model/collections.ts';
 import { getFirstDnsLabel } from '../model/member-names.ts';
 import type { DnsAnswers } from '../model/names.ts';
 import type { Observation } from '../model/observation.ts';
-import type { Ensemble, EvaluationSettings, HostName, MemberName } from '../model/settings.ts';
+import type {
+  ConfiguredEnsembleMember,
+  Ensemble,
+  EvaluationSettings,
+  HostName,
+} from '../model/settings.ts';
 import { findMemberByAddress, getQuorumVerifier, type Member, resolveMembers } from './members.ts';
 
 /**
@@ -34,7 +39,7 @@ export function applyServerVoters(
   const self = known[resolved.findIndex((member) => member.self)];
   const findMember = createMemberFinder(known, resolved, names);
   const matches = entries.map(({ hosts }) => findMember(hosts));
-  const listed = entries.map((entry, index): MemberName => {
+  const listed = entries.map((entry, index): ConfiguredEnsembleMember => {
     const observer = !entry.voter;
     // A server may list itself under a wildcard address.
     const isSelf =
@@ -73,13 +78,13 @@ function toHostName(name: string): HostName {
 
 /** Returns a function that matches hosts to a configured member by name, then by address, then by pod name. */
 function createMemberFinder(
-  known: readonly MemberName[],
+  known: readonly ConfiguredEnsembleMember[],
   resolved: readonly Member[],
   names: DnsAnswers,
-): (hosts: readonly string[]) => MemberName | undefined {
+): (hosts: readonly string[]) => ConfiguredEnsembleMember | undefined {
   const byName = new Map(known.map((member) => [member.name, member]));
   const byPodName = groupBy(known, ({ name }) => getFirstDnsLabel(name));
-  const findByHost = (host: string): MemberName | undefined => {
+  const findByHost = (host: string): ConfiguredEnsembleMember | undefined => {
     const addresses = names.get(host)?.addresses ?? [host];
     const [byAddress] = addresses.flatMap(
       (address) => findMemberByAddress(resolved, address) ?? [],
@@ -107,7 +112,7 @@ export function compareVoterLists(
   // In some systems, a failover changes which members vote. For those systems, compare all members
   // regardless of whether they currently vote.
   const votesMove = quorum.kind === 'pairwise' && quorum.voters === 'moving';
-  const listNames = (members: readonly MemberName[]) =>
+  const listNames = (members: readonly ConfiguredEnsembleMember[]) =>
     new Set(members.filter(({ observer }) => votesMove || !observer).map(({ name }) => name));
   const onServer = listNames(actual.members);
   if (configured.kind === 'size') {

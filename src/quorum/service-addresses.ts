@@ -1,4 +1,4 @@
-import { isReceiving } from '../links/stall.ts';
+import { hasReceivedDataRecently } from '../links/stall.ts';
 import { groupBy } from '../model/collections.ts';
 import type { Direction, Link, ServerSockets } from '../model/link.ts';
 import { dialsBothWays, getQuorumPort, type Profile } from '../model/profile.ts';
@@ -64,7 +64,10 @@ function listOneWayPeers(links: readonly Link[], direction: Direction): Address[
     .flatMap(([address, own]) => {
       const isOneWay = own.every((link) => link.direction === direction);
       if (address === null || !isOneWay || !own.some(({ state }) => state === 'up')) return [];
-      return { address, isActive: own.some(({ rows }) => rows.some((row) => isReceiving(row))) };
+      return {
+        address,
+        isActive: own.some(({ rows }) => rows.some((row) => hasReceivedDataRecently(row))),
+      };
     })
     .sort((a, b) => Number(b.isActive) - Number(a.isActive) || a.address.localeCompare(b.address))
     .map(({ address }) => address);

@@ -3,18 +3,23 @@ import type { DnsAnswers } from '../model/names.ts';
 import type { Observation } from '../model/observation.ts';
 import type { Readiness } from '../model/readiness.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
-import { type Address, formatOwner, isPassthroughSource, type RowFilter } from '../model/socket.ts';
+import {
+  type Address,
+  formatOwner,
+  isMeshProxySourceAddress,
+  type SocketRetentionFilter,
+} from '../model/socket.ts';
 import { type Condition, type ConditionAges, updateConditions } from './conditions.ts';
 import type { ConnectFailure } from './connect-failures.ts';
 import { listEnsembleConditions } from './ensemble/evaluate-ensemble.ts';
 import type { CounterSample, Evaluation, PeerRecords } from './evaluation.ts';
-import { isKeyOfPresentSocket, isUsable, listSocketConditions } from './links.ts';
+import { isKeyOfPresentSocket, isLinkUsable, listSocketConditions } from './links.ts';
 import { listMemberAddresses, type Member, resolveMembers } from './members.ts';
 import { countUnmatchedVotes } from './membership.ts';
 import { INITIAL_MISSING_POD_STATE } from './missing-pod.ts';
 import { listPeerFaultConditions } from './peer-faults.ts';
 import type { QueueStates } from './queues.ts';
-import { isOutByFaultOnly } from './quorum-status.ts';
+import { isServerFaultTheOnlyProblem } from './quorum-status.ts';
 import type { ReadinessState } from './readiness.ts';
 
 /** The state that the caller passes from one scan to the next. */
@@ -105,7 +110,7 @@ export function buildNextState(
     trustedOwners: updateTrustedOwners(owner, before.trustedOwners, readiness),
     everInQuorum: before.everInQuorum || isIn,
     // A client's link also counts, because a member accepts clients only after it has joined.
-    everLinked: before.everLinked || sockets.links.some((link) => isUsable(link, history)),
+    everLinked: before.everLinked || sockets.links.some((link) => isLinkUsable(link, history)),
   };
 }
 
@@ -147,7 +152,7 @@ function listActiveConditions(evaluation: Evaluation): Condition[] {
     `role ${role}`,
   ];
   if (role !== 'absent') active.push('server-running');
-  if (inQuorum.kind === 'in' || isOutByFaultOnly(evaluation.quorumStatus))
+  if (inQuorum.kind === 'in' || isServerFaultTheOnlyProblem(evaluation.quorumStatus))
     active.push(`in-quorum ${basis}`);
   return active;
 }
@@ -195,11 +200,11 @@ function updateCounterSamples(
  * keep in full. It prefers the sockets of the local server and its mesh proxy, and connections with
  * other members.
  */
-export function buildRowFilter(
+export function buildSocketPriorityFilter(
   { ensemble, serverUids }: Pick<EvaluationSettings, 'ensemble' | 'serverUids'>,
   names: DnsAnswers,
   { serverOwners, proxyOwner }: Pick<EvaluatorState, 'serverOwners' | 'proxyOwner'>,
-): RowFilter {
+): SocketRetentionFilter {
   const server = serverUids.length > 0 ? serverUids : serverOwners.flatMap(parseUid);
   const uids = new Set(server.length === 0 ? [] : [...server, ...parseUid(proxyOwner ?? '')]);
   // If a member has no address yet, the filter cannot distinguish its sockets from unrelated ones.
@@ -208,7 +213,7 @@ export function buildRowFilter(
   );
   const addresses = isLocated ? listMemberAddresses(ensemble, names) : null;
   const isMember = (address: Address): boolean =>
-    addresses?.has(address) === true || isPassthroughSource(address);
+    addresses?.has(address) === true || isMeshProxySourceAddress(address);
   return { uids, isMember: addresses === null ? null : isMember };
 }
 

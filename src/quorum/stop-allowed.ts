@@ -3,7 +3,7 @@ import type { StopState } from '../model/vocabulary.ts';
 import { checkQuorumWithout, type QuorumModel } from './ensemble/quorum-model.ts';
 import { countMajority } from './members.ts';
 
-export interface StopEvidence {
+export interface StopDecisionInput {
   readonly model: QuorumModel;
   /** The name of the member whose pod is terminating, as it appears in `model.members`. */
   readonly name: string;
@@ -61,7 +61,7 @@ const MAX_ELECTION_MS = 60_000;
  * The server may stop if the cluster's state is unknown. If several pods terminate at once, the one
  * whose name sorts first stops first.
  */
-export function decideStop(evidence: StopEvidence): StopDecision {
+export function decideIfServerMayStop(evidence: StopDecisionInput): StopDecision {
   const { model, name, configuredSize, stopRisk, outForMs, stopping, rounds } = evidence;
   const { size, majority, members } = model;
   const self = members.find((member) => member.name === name);
@@ -90,7 +90,7 @@ export function decideStop(evidence: StopEvidence): StopDecision {
 }
 
 function decideByRemainingVoters(
-  { model, name, stopping, unresponsive, rejoined }: StopEvidence,
+  { model, name, stopping, unresponsive, rejoined }: StopDecisionInput,
   majority: number,
 ): StopDecision {
   const ahead = stopping.filter(

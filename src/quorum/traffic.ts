@@ -1,6 +1,6 @@
 import { type Address, formatFourTuple, type Socket } from '../model/socket.ts';
 import type { EvaluationInput } from './input.ts';
-import { getRowAge, groupRowsByPeer } from './links.ts';
+import { getSocketAge, groupSocketsByPeer } from './links.ts';
 import { findMemberByAddress, type Member } from './members.ts';
 
 /** Cumulative TCP counters of one or more connections. */
@@ -99,7 +99,7 @@ function readCountersByPeer({
   Map<string, TrafficCounters>
 > {
   const byPeer = new Map<string, Map<string, TrafficCounters>>();
-  for (const [address, rows] of groupRowsByPeer(sockets)) {
+  for (const [address, rows] of groupSocketsByPeer(sockets)) {
     const peer = getTrafficKey(members, address);
     const isUnknownAddress =
       members.length > 0 && findMemberByAddress(members, address) === undefined;
@@ -173,17 +173,17 @@ const MIN_STABLE_LINK_MS = 1_000;
  * Maps each member's name to the last time that it had a connection that had stayed open long
  * enough to complete the application's handshake.
  */
-export type LastStableLinks = ReadonlyMap<string, number>;
+export type LastStableLinkTimes = ReadonlyMap<string, number>;
 
-export function updateLastStableLinks(
-  before: LastStableLinks,
+export function updateLastStableLinkTimes(
+  before: LastStableLinkTimes,
   { sockets, members, history }: EvaluationInput,
-): LastStableLinks {
+): LastStableLinkTimes {
   const { nowMs } = history;
   const names = new Set(members.map(({ name }) => name));
   const lastStable = new Map([...before].filter(([name]) => names.has(name)));
   const isOld = (row: Socket): boolean =>
-    row.state === 'established' && nowMs - getRowAge(history, row).sinceMs >= MIN_STABLE_LINK_MS;
+    row.state === 'established' && nowMs - getSocketAge(history, row).sinceMs >= MIN_STABLE_LINK_MS;
   for (const { peer, rows } of sockets.links) {
     const name = peer === null ? undefined : findMemberByAddress(members, peer)?.name;
     if (name !== undefined && rows.some(isOld)) lastStable.set(name, nowMs);

@@ -2,7 +2,7 @@ import { dialsBothWays, getLinksPerPair, type PortSpec } from '../model/profile.
 import type { Ensemble } from '../model/settings.ts';
 import type { Address, Socket } from '../model/socket.ts';
 import type { EvaluationInput } from './input.ts';
-import { getFirstSeenMs, isLinkSeenTwice, isPendingConnect } from './links.ts';
+import { getFirstSeenMs, isLinkSeenInTwoScans, isPendingConnect } from './links.ts';
 import { countObservers, findMemberByAddress, type Member } from './members.ts';
 import {
   compareWithMajority,
@@ -11,11 +11,11 @@ import {
   type Membership,
 } from './membership.ts';
 import {
-  countUsableHiddenLinks,
-  getOldestLookupMs,
+  countUsableLinksWithHiddenSource,
+  getOldestDnsLookupTimeMs,
+  includesProxyInboundSockets,
   type Peer,
-  type RuleInput,
-  showsCapturePort,
+  type QuorumRuleInput,
 } from './peers.ts';
 import { isLeaderByServerStatus } from './server-status.ts';
 
@@ -31,7 +31,11 @@ interface LinkedVoters {
 }
 
 /** Counts the other voters that have a working link on the quorum port. */
-function countLinkedVoters(input: RuleInput, peers: readonly Peer[], spec: PortSpec): LinkedVoters {
+function countLinkedVoters(
+  input: QuorumRuleInput,
+  peers: readonly Peer[],
+  spec: PortSpec,
+): LinkedVoters {
   const { ensemble } = input.settings;
   const linked = dropTransientPeers(input, listLinkedPeers(peers, spec));
   const named = matchVoters(input, linked);
@@ -41,7 +45,7 @@ function countLinkedVoters(input: RuleInput, peers: readonly Peer[], spec: PortS
   const unknownAddresses = linked
     .filter(({ address }) => !isEachNamed && named.unknownAddresses.has(address))
     .flatMap(({ address, pairs }) => Array.from({ length: pairs }, () => address));
-  const hidden = isEachNamed ? 0 : countUsableHiddenLinks(peers);
+  const hidden = isEachNamed ? 0 : countUsableLinksWithHiddenSource(peers);
   if (hidden === 0) {
     const unanswered = spec.alsoUsedBy === undefined ? 0 : countUnansweredPeers(input, peers);
     return {
@@ -66,7 +70,7 @@ function countLinkedVoters(input: RuleInput, peers: readonly Peer[], spec: PortS
  * that are connected to the proxy.
  */
 function countHiddenVoters(
-  input: RuleInput,
+  input: QuorumRuleInput,
   known: ReadonlySet<Address>,
   links: number,
 ): Pick<VoterMatch, 'voters' | 'linked'> {
@@ -85,7 +89,7 @@ function countHiddenVoters(
   const voterLinks = Math.max(0, links - observers);
   // If the socket data omits some of the mesh proxy's inbound sockets, the distinct pods cannot be
   // counted, so the number of connections to the server is used alone.
-  const isShown = sockets.coverage.kind !== 'truncated' && showsCapturePort(sockets);
+  const isShown = sockets.coverage.kind !== 'truncated' && includesProxyInboundSockets(sockets);
   return { voters: isShown ? Math.min(voterLinks, voters) : voterLinks, linked };
 }
 
@@ -121,7 +125,7 @@ function countUnansweredPeers({ history }: EvaluationInput, peers: readonly Peer
   return peers.filter(
     ({ address, links }) =>
       address !== null &&
-      links.every((link) => isPendingConnect(link) && isLinkSeenTwice(link, history)),
+      links.every((link) => isPendingConnect(link) && isLinkSeenInTwoScans(link, history)),
   ).length;
 }
 
@@ -190,7 +194,7 @@ function matchVoters(
     const voters = Math.max(0, seen.length - countObservers(ensemble));
     return { voters, linked, missing: [], unknownAddresses, tooMany: false };
   }
-  const lookedUpMs = getOldestLookupMs(members);
+  const lookedUpMs = getOldestDnsLookupTimeMs(members);
   let fresh = 0;
   for (const { address, rows } of seen) {
     const member = findMemberByAddress(members, address);
@@ -244,7 +248,7 @@ export function replaceVoteCount(
  * server confirms that it leads, or if the members' addresses appear to be translated.
  */
 export function countVotes(
-  input: RuleInput,
+  input: QuorumRuleInput,
   peers: readonly Peer[],
   spec: PortSpec,
   ownVote: number,

@@ -2,13 +2,17 @@ import type { Observation } from '../model/observation.ts';
 import type { Report } from '../model/report.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import { evaluate } from '../quorum/evaluate.ts';
-import { type FollowUp, NO_FOLLOW_UP, planFollowUp } from '../quorum/follow-up.ts';
+import {
+  NO_POST_SCAN_ACTIONS,
+  type PostScanActions,
+  planPostScanActions,
+} from '../quorum/follow-up.ts';
 import { buildNextState, type EvaluatorState } from '../quorum/state.ts';
 import { buildReport } from './build-report.ts';
 import { listFindingConditions } from './findings/index.ts';
-import { buildUnobservableReport } from './unobservable.ts';
+import { buildFailedScanReport } from './unobservable.ts';
 
-export interface Assessment extends FollowUp {
+export interface Assessment extends PostScanActions {
   readonly report: Report;
   readonly state: EvaluatorState;
 }
@@ -25,12 +29,12 @@ export function assess(
   const { table } = observation;
   if (table === null) {
     // A failed scan leaves the state unchanged.
-    return { ...NO_FOLLOW_UP, report: buildUnobservableReport(observation, settings), state };
+    return { ...NO_POST_SCAN_ACTIONS, report: buildFailedScanReport(observation, settings), state };
   }
   const evaluation = evaluate(table, observation, state, settings);
   const report = buildReport(evaluation);
   return {
-    ...planFollowUp(evaluation),
+    ...planPostScanActions(evaluation),
     report,
     state: buildNextState(state, evaluation, listFindingConditions(evaluation)),
   };

@@ -1,5 +1,5 @@
 import { formatPrimaryFinding } from '../model/findings.ts';
-import { isOpen, type Link, type Listener } from '../model/link.ts';
+import { isLinkEstablished, type Link, type Listener } from '../model/link.ts';
 import type { Observation } from '../model/observation.ts';
 import { dialsBothWays, getLinksPerPair, isPeerPort, type PortSpec } from '../model/profile.ts';
 import {
@@ -18,13 +18,13 @@ import type {
   Report,
   Verdict,
 } from '../model/report.ts';
-import { createStateCounts } from '../model/socket.ts';
+import { createTcpStateCounts } from '../model/socket.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import {
   getLinksByRole,
-  getPeerFacingRow,
+  getPeerFacingSocket,
   getStallDurationMs,
-  groupRowsByPeer,
+  groupSocketsByPeer,
 } from '../quorum/links.ts';
 import { countObservers, countVoters, findMemberByAddress } from '../quorum/members.ts';
 import { toInQuorumFlag } from '../quorum/membership.ts';
@@ -149,7 +149,7 @@ function reportPorts(evaluation: Evaluation): PortReport[] {
       const listener = sockets.listeners.find((candidate) => candidate.port === port);
       const counts = table.ports.get(port);
       const links = getLinksByRole(sockets, spec.role).filter((link) => link.port === port);
-      const open = links.filter(isOpen);
+      const open = links.filter(isLinkEstablished);
       // The scan keeps only totals for client connections.
       const counted = isPeerPort(spec) ? links : [counts ?? { unreadBytes: 0, unackedBytes: 0 }];
       return {
@@ -167,7 +167,7 @@ function reportPorts(evaluation: Evaluation): PortReport[] {
         },
         unreadBytes: counted.reduce((sum, one) => sum + one.unreadBytes, 0),
         unackedBytes: counted.reduce((sum, one) => sum + one.unackedBytes, 0),
-        states: { ...(counts?.states ?? createStateCounts()) },
+        states: { ...(counts?.states ?? createTcpStateCounts()) },
       };
     }),
   );
@@ -198,14 +198,14 @@ function reportLinks({ sockets, members, history }: Evaluation): Report['links']
         unackedBytes,
         peer: peer === null ? null : (findMemberByAddress(members, peer)?.name ?? peer),
         stalledMs: state === 'stalled' ? getStallDurationMs(link, history) : null,
-        vitals: getPeerFacingRow(link)?.vitals ?? null,
+        vitals: getPeerFacingSocket(link)?.vitals ?? null,
       };
     });
 }
 
 /** Adds TCP statistics to each configured peer. */
 function reportPeers(evaluation: Evaluation): PeerReport[] {
-  const rows = groupRowsByPeer(evaluation.sockets);
+  const rows = groupSocketsByPeer(evaluation.sockets);
   return evaluation.peers.map((peer) => {
     const total = evaluation.traffic.get(peer.name)?.total;
     if (total === undefined) return { ...peer, vitals: null };
@@ -248,7 +248,7 @@ function countExpectedLinks(
  */
 function countStalledLinks({ quorumPeers }: Evaluation, links: readonly Link[]): number {
   const own = links.filter(({ state }) => state === 'stalled').length;
-  const hidden = links.filter((link) => link.peer === null && isOpen(link)).length;
+  const hidden = links.filter((link) => link.peer === null && isLinkEstablished(link)).length;
   const peers = quorumPeers.captured.filter(({ status }) => status === 'stalled').length;
   return own + Math.min(hidden, peers);
 }

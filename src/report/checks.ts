@@ -1,17 +1,17 @@
 import type { Link } from '../model/link.ts';
 import { isPeerPort, needsMajority, type PortSpec, type Profile } from '../model/profile.ts';
 import { type Check, type CheckStatus, type Finding, NOT_APPLICABLE } from '../model/report.ts';
-import { coversConnections, coversListener } from '../model/socket.ts';
+import { includesAllConnectionsOnPort, includesAllListenersOnPort } from '../model/socket.ts';
 import { formatRole, type ServerFault } from '../model/vocabulary.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import { hasHeartbeatTimedOut } from '../quorum/links.ts';
-import { mustListen } from '../quorum/members.ts';
+import { mustListenOnPort } from '../quorum/members.ts';
 import {
-  coversAllConnections,
   describeUnknownReason,
-  getCoverageGapReason,
+  getIncompleteScanReason,
   getListenerState,
   getVotes,
+  isConnectionListComplete,
 } from '../quorum/membership.ts';
 import type { QuorumStatus } from '../quorum/quorum-status.ts';
 import { getFreshServerStatus } from '../quorum/server-status.ts';
@@ -71,8 +71,8 @@ function checkPeers(evaluation: Evaluation, findings: readonly Finding[]): Resul
   const finding = findings.find(({ code }) => PEER_FINDINGS.has(code));
   if (finding !== undefined) return ['warn', finding.summary];
   const peerPorts = settings.profile.ports.filter(isPeerPort);
-  if (!peerPorts.every((spec) => coversAllConnections(sockets, spec))) {
-    return ['unknown', describeUnknownReason(getCoverageGapReason(sockets))];
+  if (!peerPorts.every((spec) => isConnectionListComplete(sockets, spec))) {
+    return ['unknown', describeUnknownReason(getIncompleteScanReason(sockets))];
   }
   const { role, inQuorum } = quorumStatus;
   if (role === 'absent' || role === 'standalone' || settings.profile.quorum.kind === 'none') {
@@ -147,7 +147,10 @@ function checkScan({ table, observation, settings }: Evaluation): Result {
   if (malformed > 0) {
     return ['warn', `${malformed} of ${rowsRead + malformed} rows could not be read`];
   }
-  return ports.every((port) => coversListener(coverage, port) && coversConnections(coverage, port))
+  return ports.every(
+    (port) =>
+      includesAllListenersOnPort(coverage, port) && includesAllConnectionsOnPort(coverage, port),
+  )
     ? ['pass', `${rowsRead} rows read`]
     : ['warn', 'the listing shows only some of the sockets, so rows may be missing'];
 }
@@ -170,13 +173,13 @@ function checkPort(evaluation: Evaluation, spec: PortSpec): Result {
   if (getListenerState(evaluation.sockets, spec) === 'not-seen') {
     return [
       'unknown',
-      `cannot tell whether port ${ports} is open: ${describeUnknownReason(getCoverageGapReason(evaluation.sockets))}`,
+      `cannot tell whether port ${ports} is open: ${describeUnknownReason(getIncompleteScanReason(evaluation.sockets))}`,
     ];
   }
   if (spec.listens === 'leader') {
     return ['pass', `port ${ports} is closed; only the leader listens`];
   }
-  if (!mustListen(spec, evaluation.members)) {
+  if (!mustListenOnPort(spec, evaluation.members)) {
     return ['pass', `port ${ports} is closed; only voters listen`];
   }
   return isPeerPort(spec) && evaluation.size === 1

@@ -1,6 +1,6 @@
 import type { EnvoyResponse, PeerResponse, SrvrResponse } from '../model/evidence.ts';
 import type { Observation } from '../model/observation.ts';
-import type { AskedReport, Report } from '../model/report.ts';
+import type { QueryResultsReport, Report } from '../model/report.ts';
 import type { ServerStatus } from '../model/server-status.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import { SCHEMA_VERSION } from '../model/vocabulary.ts';
@@ -50,11 +50,11 @@ function reportServerStatus({
   role,
   leader,
   clusterId,
-}: ServerStatus): NonNullable<AskedReport['server']> {
+}: ServerStatus): NonNullable<QueryResultsReport['server']> {
   return { state, reason, warning, role, leader, clusterId };
 }
 
-function reportSrvr(answer: SrvrResponse): NonNullable<AskedReport['srvr']> {
+function reportSrvr(answer: SrvrResponse): NonNullable<QueryResultsReport['srvr']> {
   const serving = answer.kind === 'serving' ? answer : null;
   return {
     state: answer.kind,
@@ -68,7 +68,7 @@ function reportSrvr(answer: SrvrResponse): NonNullable<AskedReport['srvr']> {
   };
 }
 
-function reportEnvoy(answer: EnvoyResponse): NonNullable<AskedReport['envoy']> {
+function reportEnvoy(answer: EnvoyResponse): NonNullable<QueryResultsReport['envoy']> {
   if (answer.kind === 'failed') {
     return {
       state: 'failed',
@@ -93,7 +93,10 @@ function reportEnvoy(answer: EnvoyResponse): NonNullable<AskedReport['envoy']> {
   };
 }
 
-function reportPeer(name: string, answer: PeerResponse): NonNullable<AskedReport['peers']>[number] {
+function reportPeer(
+  name: string,
+  answer: PeerResponse,
+): NonNullable<QueryResultsReport['peers']>[number] {
   const report = answer.kind === 'answered' ? answer.report : null;
   return {
     name,

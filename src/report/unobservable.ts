@@ -1,7 +1,7 @@
 import type { Observation } from '../model/observation.ts';
 import type { Report } from '../model/report.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
-import { createStateCounts } from '../model/socket.ts';
+import { createTcpStateCounts } from '../model/socket.ts';
 import { createUnknownEnsemble } from '../quorum/ensemble/summary.ts';
 import { countVoters, getMajoritySize, resolveMembers } from '../quorum/members.ts';
 import { listCheckNames } from './checks.ts';
@@ -9,7 +9,7 @@ import { type FindingDraft, finalizeFindings } from './findings/finding.ts';
 import { reportObservation } from './observed.ts';
 
 /** Builds the report for a scan that could not read the socket table. */
-export function buildUnobservableReport(
+export function buildFailedScanReport(
   observation: Observation,
   settings: EvaluationSettings,
 ): Report {
@@ -38,7 +38,7 @@ export function buildUnobservableReport(
         listener: null,
         unreadBytes: 0,
         unackedBytes: 0,
-        states: createStateCounts(),
+        states: createTcpStateCounts(),
         links: { inbound: 0, outbound: 0, stalled: 0, connecting: 0, expected: null },
       })),
     ),

@@ -53,7 +53,7 @@ export function parseCounters(snmp: string | null, netstat: string | null): Coun
  * Parses the number of sockets in use from `sockstat` or `sockstat6`. The kernel excludes
  * TIME_WAIT.
  */
-export function parseInUse(text: string, protocol: 'TCP' | 'TCP6'): number | null {
+export function parseSocketsInUse(text: string, protocol: 'TCP' | 'TCP6'): number | null {
   const match = new RegExp(`^${protocol}: inuse (\\d+)`, 'm').exec(text);
   return match === null ? null : Number(match[1]);
 }

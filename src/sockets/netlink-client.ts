@@ -1,5 +1,5 @@
 import type { Socket } from '../model/socket.ts';
-import { getErrnoName, type Netlink } from './netlink.ts';
+import { getErrnoName, type NetlinkSocket } from './netlink.ts';
 import {
   ADDRESS_FAMILIES,
   createResponseReader,
@@ -10,7 +10,7 @@ import {
   type ResponseStatus,
 } from './netlink-messages.ts';
 import { isSameSocket } from './netlink-row.ts';
-import type { RowSink } from './table.ts';
+import type { SocketRowConsumer } from './table.ts';
 import type { TimeSlicer } from './timing.ts';
 
 type DumpQuery = Omit<DumpRequest, 'sequence' | 'comparison'>;
@@ -59,7 +59,7 @@ export type NetlinkClient = ReturnType<typeof createNetlinkClient>;
  * Sends sock_diag requests to the kernel, one at a time. The methods throw `DUMP_INTERRUPTED`, or an
  * error if the kernel rejects the request or its response is malformed.
  */
-export function createNetlinkClient(netlink: Netlink, littleEndian: boolean) {
+export function createNetlinkClient(netlink: NetlinkSocket, littleEndian: boolean) {
   const responses = createResponseReader(littleEndian);
   const buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES);
   let comparison: PortComparison = 'equal';
@@ -73,7 +73,7 @@ export function createNetlinkClient(netlink: Netlink, littleEndian: boolean) {
 
   async function dumpOnce(
     query: DumpQuery,
-    sink: RowSink,
+    sink: SocketRowConsumer,
     slices: TimeSlicer,
   ): Promise<ResponseStatus> {
     const request = encodeDumpRequest(
@@ -101,7 +101,7 @@ export function createNetlinkClient(netlink: Netlink, littleEndian: boolean) {
   /** Reads the response to a lookup. Returns `null` if the socket no longer exists. */
   function receiveRow(): Socket | null {
     const found: (Socket | string)[] = [];
-    const sink: RowSink = {
+    const sink: SocketRowConsumer = {
       keep: (row) => void found.push(row.socket()),
       refuse: (reason) => void found.push(reason),
     };
@@ -125,7 +125,7 @@ export function createNetlinkClient(netlink: Netlink, littleEndian: boolean) {
 
   return {
     /** Requests all sockets that match `query` from the kernel, and passes each one to `sink`. */
-    async dump(query: DumpQuery, sink: RowSink, slices: TimeSlicer): Promise<void> {
+    async dump(query: DumpQuery, sink: SocketRowConsumer, slices: TimeSlicer): Promise<void> {
       let end = await dumpOnce(query, sink, slices);
       if (query.ports !== null && comparison === 'equal' && isRefusedBy(end, EINVAL)) {
         // Older kernels reject the equality filter before they send any row, so a retry is safe.
@@ -153,7 +153,7 @@ export function createNetlinkClient(netlink: Netlink, littleEndian: boolean) {
      * Passes the sockets destroyed since the last call to `sink`. Returns `some` if notifications
      * were lost.
      */
-    drain(sink: RowSink): 'all' | 'some' {
+    drain(sink: SocketRowConsumer): 'all' | 'some' {
       for (let chunks = 0; chunks < MAX_EVENTS; chunks += 1) {
         const length = netlink.receiveEvent(buffer);
         if (length === -EAGAIN) return 'all';

@@ -1,6 +1,11 @@
 import { TCP_STATES, type TcpState } from '../model/socket.ts';
-import { alignToFourBytes, createRowReader, getIntegerReader, SOCKID_AT } from './netlink-row.ts';
-import type { RowSink } from './table.ts';
+import {
+  alignToFourBytes,
+  createRowReader,
+  getIntegerReader,
+  SOCKET_ID_OFFSET,
+} from './netlink-row.ts';
+import type { SocketRowConsumer } from './table.ts';
 
 /** The values of AF_INET and AF_INET6. */
 export const ADDRESS_FAMILIES = { tcp: 2, tcp6: 10 } as const;
@@ -66,7 +71,7 @@ export function encodeLookupRequest(
   const family = kernelId[0] ?? 0;
   const wanted = { sequence, family, states: TCP_STATES, withInfo: true };
   const { bytes } = encodeRequest(wanted, 0, 0, littleEndian);
-  bytes.set(kernelId.subarray(SOCKID_AT), 24);
+  bytes.set(kernelId.subarray(SOCKET_ID_OFFSET), 24);
   return bytes;
 }
 
@@ -173,7 +178,7 @@ export function createResponseReader(littleEndian: boolean) {
     chunk: Uint8Array,
     from: number,
     to: number,
-    sink: RowSink,
+    sink: SocketRowConsumer,
   ): ResponseStatus {
     const type = u16(chunk, from + 4);
     switch (type) {
@@ -198,7 +203,7 @@ export function createResponseReader(littleEndian: boolean) {
 
   return {
     /** Passes the rows that respond to request `sequence` to `sink`, and skips other messages. */
-    read(chunk: Uint8Array, sequence: number, sink: RowSink): ParsedChunk {
+    read(chunk: Uint8Array, sequence: number, sink: SocketRowConsumer): ParsedChunk {
       let interrupted = false;
       for (let from = 0; from < chunk.length; ) {
         if (from + HEADER_BYTES > chunk.length) {

@@ -1,6 +1,6 @@
 import type { Endpoint, Socket, TcpInfo, TcpState } from '../model/socket.ts';
 import { formatAddress, getSocketOwner, STATE_BY_NUMBER, TIMER_BY_NUMBER } from './proc-row.ts';
-import type { RowQueues, TableRow } from './table.ts';
+import type { SocketQueuesAndUid, TableRow } from './table.ts';
 
 /**
  * The size of `struct inet_diag_msg`, which describes one socket
@@ -12,7 +12,7 @@ const ROW_BYTES = 72;
  * inet_diag_sockid`, which ends with the cookie.
  */
 const ID_BYTES = 52;
-export const SOCKID_AT = 4;
+export const SOCKET_ID_OFFSET = 4;
 const UID_AT = 64;
 /**
  * The byte offset of the socket's inode number. The inode is 0 if no process holds the socket, and
@@ -126,7 +126,7 @@ function readQueues(
   at: number,
   state: TcpState,
   { u32 }: IntegerReader,
-): RowQueues {
+): SocketQueuesAndUid {
   return {
     // For a listener this field holds the backlog limit, whereas /proc prints 0.
     tx: state === 'listen' ? 0 : u32(bytes, at + 60),
@@ -167,7 +167,7 @@ function findTcpInfo(
 /** Whether two rows describe the same socket: their endpoints and unique kernel cookies match. */
 export function isSameSocket({ kernelId: a }: Socket, { kernelId: b }: Socket): boolean {
   if (a === undefined || b === undefined) return false;
-  return a[0] === b[0] && a.every((byte, at) => at < SOCKID_AT || byte === b[at]);
+  return a[0] === b[0] && a.every((byte, at) => at < SOCKET_ID_OFFSET || byte === b[at]);
 }
 
 /** The fields used from `struct tcp_info` (`include/uapi/linux/tcp.h`). */

@@ -1,17 +1,23 @@
 import { endianness } from 'node:os';
 import {
-  type BriefConnection,
   formatFourTuple,
-  type PortCounts,
+  type PortSocketCounts,
+  type ShortLivedConnection,
   type Socket,
   type SocketTable,
 } from '../model/socket.ts';
-import type { Netlink } from './netlink.ts';
+import type { NetlinkSocket } from './netlink.ts';
 import { createNetlinkClient, DUMP_INTERRUPTED, type NetlinkClient } from './netlink-client.ts';
 import { ADDRESS_FAMILIES, CONNECTION_STATES } from './netlink-messages.ts';
-import type { ReadRequest, RowSink, SourceReading, TableRow, WatchedPorts } from './table.ts';
+import type {
+  ReadRequest,
+  SocketRowConsumer,
+  SocketSourceResult,
+  TableRow,
+  WatchedPorts,
+} from './table.ts';
 import { createListenerStore, createTableBuilder } from './table-builder.ts';
-import { createTimeSlicer, type ReadTiming, type TimeSlicer } from './timing.ts';
+import { createTimeSlicer, type TimeSliceOptions, type TimeSlicer } from './timing.ts';
 
 /**
  * The maximum number of attempts to read the socket table. A read is repeated if the table changes
@@ -24,11 +30,14 @@ const LISTENERS = { states: ['listen'], ports: null, withInfo: false } as const;
 export type NetlinkTable = ReturnType<typeof createNetlinkTable>;
 
 /** Reads the socket table of this network namespace through netlink. Calls must not overlap. */
-export function createNetlinkTable(netlink: Netlink, littleEndian = endianness() === 'LE') {
+export function createNetlinkTable(netlink: NetlinkSocket, littleEndian = endianness() === 'LE') {
   const client = createNetlinkClient(netlink, littleEndian);
   let known: SocketTable | null = null;
 
-  async function attempt(request: ReadRequest, timing: ReadTiming): Promise<SourceReading> {
+  async function attempt(
+    request: ReadRequest,
+    timing: TimeSliceOptions,
+  ): Promise<SocketSourceResult> {
     const slices = createTimeSlicer(timing);
     const nowMs = timing.clock();
     let result: ScanResult;
@@ -47,7 +56,7 @@ export function createNetlinkTable(netlink: Netlink, littleEndian = endianness()
   return {
     /** Whether an earlier scan provided connections that can be looked up individually. */
     canRefresh: () => known !== null,
-    async read(request: ReadRequest, timing: ReadTiming): Promise<SourceReading> {
+    async read(request: ReadRequest, timing: TimeSliceOptions): Promise<SocketSourceResult> {
       for (let attempts = 0; attempts < MAX_ATTEMPTS; attempts += 1) {
         try {
           return await attempt(request, timing);
@@ -61,7 +70,7 @@ export function createNetlinkTable(netlink: Netlink, littleEndian = endianness()
   };
 }
 
-type ScanResult = Pick<SourceReading, 'table' | 'moved'>;
+type ScanResult = Pick<SocketSourceResult, 'table' | 'moved'>;
 
 /**
  * Dumps the whole table, then fetches `tcp_info` only for the connections that were kept.
@@ -120,7 +129,7 @@ async function refresh(
   const destroyed = createDestroyedSocketSink(watched);
   const missedSome = client.drain(destroyed) === 'some';
   const listeners = createListenerStore(rowCap, watched);
-  const sink: RowSink = { keep: (row) => void listeners.offer(row), refuse() {} };
+  const sink: SocketRowConsumer = { keep: (row) => void listeners.offer(row), refuse() {} };
   for (const file of files) {
     await client.dump({ ...LISTENERS, family: ADDRESS_FAMILIES[file] }, sink, slices);
   }
@@ -162,7 +171,7 @@ function updateQueueTotals(
   { connections, ports }: SocketTable,
   now: readonly (Socket | null)[],
   peerPorts: readonly number[],
-): ReadonlyMap<number, PortCounts> {
+): ReadonlyMap<number, PortSocketCounts> {
   const counts = new Map(ports);
   connections.forEach((before, at) => {
     const { port } = before.local;
@@ -220,15 +229,15 @@ export function createDestroyedSocketSink({
  * refused connects and TCP health checks, are ignored.
  */
 export function recordShortLivedConnections(
-  before: readonly BriefConnection[],
+  before: readonly ShortLivedConnection[],
   destroyed: readonly Socket[],
   shown: readonly Socket[],
   nowMs: number,
-): readonly BriefConnection[] {
+): readonly ShortLivedConnection[] {
   const known = new Set(destroyed.length === 0 ? [] : shown.map(formatFourTuple));
   const added = destroyed
     .filter((socket) => hasTransferredData(socket) && !known.has(formatFourTuple(socket)))
-    .map(({ local, remote }): BriefConnection => ({ local, remote, goneMs: nowMs }));
+    .map(({ local, remote }): ShortLivedConnection => ({ local, remote, goneMs: nowMs }));
   return [
     ...before.filter(({ goneMs }) => nowMs - goneMs < SHORT_LIVED_RETENTION_MS),
     ...added,

@@ -3,7 +3,7 @@ import { getSystemErrorName } from 'node:util';
 import { getErrorMessage } from '../model/errors.ts';
 
 /** A non-blocking NETLINK_SOCK_DIAG socket. Each call returns a byte count or a negative errno. */
-export interface Netlink {
+export interface NetlinkSocket {
   send(request: Uint8Array): number;
   /** Returns the full length of the next message, even if it did not fit into the buffer. */
   receive(into: Uint8Array): number;
@@ -15,8 +15,8 @@ export interface Netlink {
   close(): void;
 }
 
-export type OpenedNetlink =
-  | { readonly kind: 'open'; readonly netlink: Netlink }
+export type NetlinkOpenResult =
+  | { readonly kind: 'open'; readonly netlink: NetlinkSocket }
   /** The optional `koffi` package or the kernel's support is missing, which is not an error. */
   | { readonly kind: 'absent'; readonly reason: string }
   | { readonly kind: 'denied'; readonly reason: string };
@@ -46,7 +46,7 @@ const EAGAIN = 11;
  * Opens a netlink socket by calling libc through the optional `koffi` package. For memory safety,
  * every length passed to libc is that of its buffer and never comes from received data.
  */
-export async function openNetlink(): Promise<OpenedNetlink> {
+export async function openNetlink(): Promise<NetlinkOpenResult> {
   const loaded = await loadLibc();
   if (typeof loaded === 'string') return { kind: 'absent', reason: loaded };
   try {
@@ -59,7 +59,7 @@ export async function openNetlink(): Promise<OpenedNetlink> {
 
 type Libc = Exclude<Awaited<ReturnType<typeof loadLibc>>, string>;
 
-function open(libc: Libc): OpenedNetlink {
+function open(libc: Libc): NetlinkOpenResult {
   const calls = bindLibcCalls(libc);
   const opened = openSocket(calls, NO_GROUPS);
   if (typeof opened === 'string') {
@@ -72,7 +72,7 @@ function open(libc: Libc): OpenedNetlink {
   // Subscribe to notifications about destroyed sockets. A failure is tolerated, because polling
   // each known socket also reveals that it has closed.
   const events = openSocket(calls, DESTROYED_TCP);
-  const netlink: Netlink = {
+  const netlink: NetlinkSocket = {
     send: (request) => result(send(fd, request, request.length, MSG_DONTWAIT)),
     receive,
     receiveEvent: typeof events === 'string' ? () => -EAGAIN : events.receive,

@@ -6,10 +6,10 @@ import {
   TCP_STATES,
   type TcpState,
 } from '../model/socket.ts';
-import type { RowQueues } from './table.ts';
+import type { SocketQueuesAndUid } from './table.ts';
 
 /** The reason why a line of `/proc/net/tcp` or `tcp6` could not be parsed. */
-export type MalformedRow =
+export type SocketLineParseError =
   | 'no-slot'
   | 'short'
   | 'bad-address'
@@ -43,7 +43,7 @@ export const TIMER_BY_NUMBER: readonly SocketTimer[] = [
  * The leading fields of a line of `/proc/net/tcp`. The scanner uses the ports and state to skip
  * irrelevant sockets without parsing the rest of the line.
  */
-export interface RowHead {
+export interface SocketLinePrefix {
   /** The number of hex digits in an address: 8 for IPv4 and 32 for IPv6. */
   digits: number;
   /** The byte offset of the local address in the buffer. */
@@ -54,7 +54,7 @@ export interface RowHead {
 }
 
 /** Returns the offset of the `tx_queue` column. */
-function getQueuesOffset(head: RowHead): number {
+function getQueuesOffset(head: SocketLinePrefix): number {
   return head.at + 2 * (head.digits + 6) + 3;
 }
 
@@ -63,12 +63,12 @@ function getQueuesOffset(head: RowHead): number {
  * the first colon, because the slot number before it widens above 9999. Returns an error if the row
  * is malformed.
  */
-export function readHead(
+export function parseSocketLinePrefix(
   bytes: Uint8Array,
   from: number,
   end: number,
-  head: RowHead,
-): MalformedRow | null {
+  head: SocketLinePrefix,
+): SocketLineParseError | null {
   let colon = from;
   while (colon < end && bytes[colon] !== COLON) colon += 1;
   if (colon === end || colon === from || bytes[colon + 1] !== SPACE) return 'no-slot';
@@ -95,8 +95,8 @@ export function readHead(
 export function readQueues(
   bytes: Uint8Array,
   end: number,
-  head: RowHead,
-): (RowQueues & { readonly probes: number }) | MalformedRow {
+  head: SocketLinePrefix,
+): (SocketQueuesAndUid & { readonly probes: number }) | SocketLineParseError {
   const queues = getQueuesOffset(head);
   const uidEnd = findColumnEnd(bytes, queues + 38, end);
   const timeoutEnd = findColumnEnd(bytes, uidEnd, end);
@@ -114,7 +114,7 @@ export function readQueues(
 }
 
 /** Hashes the remote address without allocating a string. */
-export function hashRemoteAddress(bytes: Uint8Array, head: RowHead): number {
+export function hashRemoteAddress(bytes: Uint8Array, head: SocketLinePrefix): number {
   const end = head.at + 2 * head.digits + 6;
   const last = parseHex(bytes, end - 8, 8);
   return head.digits === 8 ? last : (parseHex(bytes, end - 16, 8) % 2 ** 21) * 2 ** 32 + last;
@@ -126,7 +126,7 @@ const PASSTHROUGH = { little: 0x0600_007f, big: 0x7f00_0006 } as const;
 /** Whether the local address is 127.0.0.6, from which Istio and Kuma dial the application. */
 export function isFromMeshPassthrough(
   bytes: Uint8Array,
-  head: RowHead,
+  head: SocketLinePrefix,
   littleEndian: boolean,
 ): boolean {
   if (head.digits !== 8) return false;
@@ -136,9 +136,9 @@ export function isFromMeshPassthrough(
 export function readSocket(
   bytes: Uint8Array,
   end: number,
-  head: RowHead,
+  head: SocketLinePrefix,
   littleEndian: boolean,
-): Socket | MalformedRow {
+): Socket | SocketLineParseError {
   const { digits, localPort, remotePort, state } = head;
   const local = parseHexAddress(bytes, head.at, digits, littleEndian);
   const remote = parseHexAddress(bytes, head.at + digits + 6, digits, littleEndian);
@@ -165,7 +165,7 @@ export function readSocket(
  * Returns a socket's owner and whether the socket has been accepted. A negative uid means that no
  * process holds the socket, so it counts as not accepted.
  */
-export function getSocketOwner({ uid }: RowQueues): Pick<Socket, 'owner' | 'accepted'> {
+export function getSocketOwner({ uid }: SocketQueuesAndUid): Pick<Socket, 'owner' | 'accepted'> {
   return uid < 0
     ? { owner: { kind: 'unknown' }, accepted: false }
     : { owner: { kind: 'uid', uid }, accepted: true };

@@ -13,19 +13,19 @@ import {
   type InterfaceCounters,
   parseCounters,
   parseInterfaceCounters,
-  parseInUse,
+  parseSocketsInUse,
 } from './counters.ts';
 import {
   hashRemoteAddress,
   isFromMeshPassthrough,
-  type RowHead,
-  readHead,
+  parseSocketLinePrefix,
   readQueues,
   readSocket,
+  type SocketLinePrefix,
 } from './proc-row.ts';
-import type { TableBuilderOptions, TableFile, TableReading, TableRow } from './table.ts';
+import type { SocketTableReadResult, TableBuilderOptions, TableFile, TableRow } from './table.ts';
 import { createTableBuilder } from './table-builder.ts';
-import { createTimeSlicer, type ReadTiming, type TimeSlicer } from './timing.ts';
+import { createTimeSlicer, type TimeSliceOptions, type TimeSlicer } from './timing.ts';
 
 /**
  * All reads share this buffer. `readFileSync` would allocate a new one for each /proc file, because
@@ -63,8 +63,8 @@ export async function readTables(
   root: string,
   files: readonly TableFile[],
   options: TableOptions,
-  timing: ReadTiming,
-): Promise<TableReading> {
+  timing: TimeSliceOptions,
+): Promise<SocketTableReadResult> {
   const scanner = createTableScanner(options);
   const slices = createTimeSlicer(timing);
   try {
@@ -127,7 +127,7 @@ export function listTablesInUse(root: string): readonly TableFile[] {
   return TABLE_FILES.filter((file) => {
     const isFirst = file === 'tcp';
     const text = readText(root, isFirst ? 'sockstat' : 'sockstat6');
-    return text === null || parseInUse(text, isFirst ? 'TCP' : 'TCP6') !== 0;
+    return text === null || parseSocketsInUse(text, isFirst ? 'TCP' : 'TCP6') !== 0;
   });
 }
 
@@ -166,14 +166,14 @@ function readText(root: string, file: string): string | null {
 }
 
 /** Throws if the socket table cannot be opened, so that a wrong path fails at startup. */
-export function assertReadable(root: string): void {
+export function assertSocketTableReadable(root: string): void {
   closeSync(openRegularFile(getTablePath(root, 'tcp'), MAX_TABLE_BYTES).fd);
 }
 
 const MAX_VERSION_BYTES = 4_096;
 
 /** Identifies the kernel from `/proc/version`, which a capture may lack. */
-export async function readKernel(root: string): Promise<Kernel> {
+export async function readKernelKind(root: string): Promise<Kernel> {
   try {
     return detectKernel(await readRegularFile(`${root}/version`, MAX_VERSION_BYTES));
   } catch {
@@ -200,7 +200,7 @@ const MAX_ROW_BYTES = 512;
 export function createTableScanner(options: TableOptions) {
   const { littleEndian = endianness() === 'LE' } = options;
   const builder = createTableBuilder(options);
-  const head: RowHead = { digits: 8, at: 0, localPort: 0, remotePort: 0, state: 'close' };
+  const head: SocketLinePrefix = { digits: 8, at: 0, localPort: 0, remotePort: 0, state: 'close' };
   let rowBytes: Uint8Array = Buffer.alloc(0);
   let rowEnd = 0;
   const row: TableRow = {
@@ -220,7 +220,8 @@ export function createTableScanner(options: TableOptions) {
   };
   function readRow(bytes: Uint8Array, from: number, end: number): void {
     if (isBlankOrHeader(bytes, from, end)) return;
-    const error = end - from > MAX_ROW_BYTES ? 'long' : readHead(bytes, from, end, head);
+    const error =
+      end - from > MAX_ROW_BYTES ? 'long' : parseSocketLinePrefix(bytes, from, end, head);
     rowBytes = bytes;
     rowEnd = end;
     if (error === null) builder.keep(row);

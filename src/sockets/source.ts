@@ -1,17 +1,17 @@
 import { getErrorMessage } from '../model/errors.ts';
 import type { SocketSourceName } from '../model/settings.ts';
 import { formatFourTuple, type SocketTable } from '../model/socket.ts';
-import { type OpenedNetlink, openNetlink } from './netlink.ts';
+import { type NetlinkOpenResult, openNetlink } from './netlink.ts';
 import { createNetlinkTable, type NetlinkTable } from './netlink-table.ts';
 import { readTables, TABLE_FILES } from './proc.ts';
 import type {
   ReadRequest,
   SocketSource,
+  SocketSourceResult,
   SourceName,
-  SourceReading,
   WatchedPorts,
 } from './table.ts';
-import { createCpuMeter, type ReadTiming } from './timing.ts';
+import { createCpuMeter, type TimeSliceOptions } from './timing.ts';
 
 interface SourceDependencies {
   /**
@@ -19,7 +19,7 @@ interface SourceDependencies {
    * `proc` reads /proc immediately and postpones that verification until the next scan.
    */
   readonly first: 'compare' | 'proc';
-  readonly open: () => Promise<OpenedNetlink>;
+  readonly open: () => Promise<NetlinkOpenResult>;
   /** A monotonic clock, in milliseconds. */
   readonly clock: () => number;
   readonly onError: (code: SourceError, reason: string) => void;
@@ -34,7 +34,7 @@ interface SourceDependencies {
  * Opens the source that `--socket-source` selects. Rejects if `netlink` is required but
  * unavailable.
  */
-export async function openSource(
+export async function openSocketSource(
   name: SocketSourceName,
   root: string,
   deps: Omit<SourceDependencies, 'open'>,
@@ -45,7 +45,7 @@ export async function openSource(
     case 'netlink':
       return openNetlinkSource(openNetlink);
     case 'auto':
-      return createAutoSource(root, { ...deps, open: openNetlink });
+      return createNetlinkSourceWithProcFallback(root, { ...deps, open: openNetlink });
   }
 }
 
@@ -72,7 +72,7 @@ export async function openNetlinkSource(open: SourceDependencies['open']): Promi
     table = null;
   }
 
-  async function read(request: ReadRequest, timing: ReadTiming): Promise<SourceReading> {
+  async function read(request: ReadRequest, timing: TimeSliceOptions): Promise<SocketSourceResult> {
     try {
       if (table === null) {
         const opened = await open();
@@ -106,7 +106,7 @@ const TRIAL: ReadRequest = {
   rowCap: 1,
 };
 
-const TRIAL_TIMING: ReadTiming = {
+const TRIAL_TIMING: TimeSliceOptions = {
   sliceMs: 4,
   clock: () => performance.now(),
   pause: () => new Promise((resolve) => setImmediate(resolve)),
@@ -120,7 +120,10 @@ const NETLINK_RETRY_MS = 600_000;
  * Starts with /proc and switches to netlink once both have returned the same sockets. Falls back to
  * /proc after any netlink failure.
  */
-export function createAutoSource(root: string, deps: SourceDependencies): SocketSource {
+export function createNetlinkSourceWithProcFallback(
+  root: string,
+  deps: SourceDependencies,
+): SocketSource {
   const proc = createProcSource(root);
   let netlink: NetlinkTable | null = null;
   /** When to try netlink next. `null` postpones the attempt until after the first scan. */
@@ -138,7 +141,7 @@ export function createAutoSource(root: string, deps: SourceDependencies): Socket
     reportedError = code;
   }
 
-  async function tryNetlink(watched: WatchedPorts, timing: ReadTiming): Promise<void> {
+  async function tryNetlink(watched: WatchedPorts, timing: TimeSliceOptions): Promise<void> {
     const opened = await deps.open();
     if (opened.kind === 'absent') {
       tryAtMs = Number.POSITIVE_INFINITY;
@@ -196,7 +199,7 @@ async function compareSources(
   root: string,
   netlink: NetlinkTable,
   { counted, peer, ...others }: WatchedPorts,
-  timing: ReadTiming,
+  timing: TimeSliceOptions,
 ): Promise<{ readonly code: SourceError; readonly reason: string } | null> {
   // A scan normally only counts the sockets on client ports. Treat those ports as peer ports here,
   // so that their sockets are stored and can be compared.

@@ -1,11 +1,11 @@
 import {
-  createStateCounts,
-  FULL_COVERAGE,
+  COMPLETE_SOCKET_SCAN,
+  createTcpStateCounts,
   formatFourTuple,
-  KEEP_ALL_ROWS,
-  type PortCounts,
-  type RowFilter,
+  KEEP_ALL_SOCKETS,
+  type PortSocketCounts,
   type Socket,
+  type SocketRetentionFilter,
   type SocketTable,
   type TcpState,
 } from '../model/socket.ts';
@@ -30,7 +30,7 @@ const MAX_PENDING_CONNECTS = 32;
 
 /** Builds a `SocketTable` of bounded size. The /proc and netlink readers share this builder. */
 export function createTableBuilder(options: TableBuilderOptions) {
-  const { watched, rowCap, rowFilter = KEEP_ALL_ROWS } = options;
+  const { watched, rowCap, rowFilter = KEEP_ALL_SOCKETS } = options;
   const kindOfPort = classifyPorts(watched);
   const ports = createPortCounter([...watched.counted, ...watched.peer, ...watched.capture]);
   const listeners = createListenerStore(rowCap, watched);
@@ -85,7 +85,7 @@ export function createTableBuilder(options: TableBuilderOptions) {
       coverage:
         connections.isTruncated() || listeners.isTruncated()
           ? { kind: 'truncated', listenersMissing: listeners.isTruncated() }
-          : FULL_COVERAGE,
+          : COMPLETE_SOCKET_SCAN,
     }),
   };
 }
@@ -173,13 +173,13 @@ function createPortCounter(ports: readonly number[]) {
       }
       return null;
     },
-    counts: () => new Map<number, PortCounts>(counting),
+    counts: () => new Map<number, PortSocketCounts>(counting),
   };
 }
 
 function createPortCounts(): MutablePortCounts {
   return {
-    states: createStateCounts(),
+    states: createTcpStateCounts(),
     inboundByUid: new Map(),
     passthrough: { open: 0, timeWait: 0 },
     unreadBytes: 0,
@@ -266,7 +266,7 @@ type Kind = 'member' | 'unknown' | 'foreign' | 'captured';
  * Keeps connections with a separate quota for members, unknown addresses, other users and the mesh
  * proxy, so that a flood of one kind cannot displace the others.
  */
-function createConnectionStore(maxRows: number, { uids, isMember }: RowFilter) {
+function createConnectionStore(maxRows: number, { uids, isMember }: SocketRetentionFilter) {
   const unknownQuota = isMember === null ? 0 : Math.floor(maxRows / 4);
   const quota: Record<Kind, number> = {
     member: maxRows - unknownQuota,

@@ -1,9 +1,9 @@
 import { isPeerPort, type Profile } from '../model/profile.ts';
-import type { RowFilter, Socket, SocketTable, TcpState } from '../model/socket.ts';
-import type { ReadTiming } from './timing.ts';
+import type { Socket, SocketRetentionFilter, SocketTable, TcpState } from '../model/socket.ts';
+import type { TimeSliceOptions } from './timing.ts';
 
 /** A socket's queue sizes in bytes and its owner's uid, which is -1 if unknown. */
-export interface RowQueues {
+export interface SocketQueuesAndUid {
   readonly tx: number;
   readonly rx: number;
   readonly uid: number;
@@ -21,7 +21,7 @@ export interface TableRow {
   remoteHash(): number;
   /** Whether the local address is 127.0.0.6, from which a mesh proxy dials the application. */
   isPassthrough(): boolean;
-  queues(): RowQueues | string;
+  queues(): SocketQueuesAndUid | string;
   socket(): Socket | string;
 }
 
@@ -29,7 +29,7 @@ export interface TableRow {
  * Receives the entries of the kernel's socket table, one per socket, as they are read from /proc or
  * netlink.
  */
-export interface RowSink {
+export interface SocketRowConsumer {
   /**
    * Receives one socket entry. The reader reuses the `row` object, so it is valid only during this
    * call.
@@ -76,7 +76,7 @@ export interface ReadRequest extends TableBuilderOptions {
   readonly whole: boolean;
 }
 
-export interface SourceReading extends TableReading {
+export interface SocketSourceResult extends SocketTableReadResult {
   readonly source: SourceName;
   /**
    * True if a partial scan noticed that connections have closed or changed state, so the whole
@@ -90,7 +90,7 @@ export interface SocketSource {
   /** Whether the source can refresh known connections without walking the host's whole table. */
   canRefresh(): boolean;
   /** Rejects if the table cannot be read. */
-  read(request: ReadRequest, timing: ReadTiming): Promise<SourceReading>;
+  read(request: ReadRequest, timing: TimeSliceOptions): Promise<SocketSourceResult>;
 }
 
 export interface TableBuilderOptions {
@@ -100,12 +100,12 @@ export interface TableBuilderOptions {
    * each other.
    */
   readonly rowCap: number;
-  readonly rowFilter?: RowFilter;
+  readonly rowFilter?: SocketRetentionFilter;
 }
 
 export type TableFile = 'tcp' | 'tcp6';
 
-export interface TableReading {
+export interface SocketTableReadResult {
   readonly table: SocketTable;
   /** The longest time that the scan blocked the event loop. */
   readonly longestHoldMs: number;

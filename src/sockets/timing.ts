@@ -28,7 +28,7 @@ export function createCpuMeter(cpuMs: () => number = readProcessCpuMs): CpuMeter
   };
 }
 
-export interface ReadTiming {
+export interface TimeSliceOptions {
   /** How long a scan may block the event loop before it yields. */
   readonly sliceMs: number;
   /** A monotonic clock, in milliseconds. */
@@ -41,7 +41,7 @@ export interface ReadTiming {
 export type TimeSlicer = ReturnType<typeof createTimeSlicer>;
 
 /** Divides a scan into time slices, so that HTTP requests are served in between. */
-export function createTimeSlicer({ sliceMs, clock, pause, meter }: ReadTiming) {
+export function createTimeSlicer({ sliceMs, clock, pause, meter }: TimeSliceOptions) {
   let longestHoldMs = 0;
   let beganMs = clock();
   meter.begin();

@@ -32,7 +32,7 @@ export function openRegularFile(path: string, maxBytes: number): OpenFile {
 }
 
 /**
- * Reads a regular file as text. For a pipe that `readSettings` has consumed, returns the cached
+ * Reads a regular file as text. For a pipe that `readConfigFileOrPipe` has consumed, returns the cached
  * text.
  */
 export async function readRegularFile(path: string, maxBytes: number): Promise<string> {
@@ -75,7 +75,7 @@ const piped = new Map<string, string>();
 const PIPE_TIMEOUT_MS = 30_000;
 
 /** Reads a configuration file, which may be a pipe, as in `--config <(…)`. */
-export async function readSettings(path: string): Promise<string> {
+export async function readConfigFileOrPipe(path: string): Promise<string> {
   if (!piped.has(path) && (await stat(path)).isFIFO()) {
     const pipe = openPipe(path).setTimeout(PIPE_TIMEOUT_MS, () =>
       pipe.destroy(

@@ -4,7 +4,7 @@ import { createEnvoyPoller, type EnvoyQueries } from '../../src/agent/envoy-poll
 import type { ConnectFailuresResponse, EnvoyQuery } from '../../src/collectors/envoy/admin.ts';
 import type {
   ConnectFailures,
-  EnvoyPart,
+  EnvoyAdminRequestName,
   EnvoyResponse,
   TimedResponse,
 } from '../../src/model/evidence.ts';
@@ -29,7 +29,7 @@ interface Proxy {
 
 function createResponse(
   connectFailures: readonly ConnectFailures[] | null,
-  tooLong: readonly EnvoyPart[] = [],
+  tooLong: readonly EnvoyAdminRequestName[] = [],
 ): EnvoyResponse {
   return {
     kind: 'answered',

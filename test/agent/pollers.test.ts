@@ -7,7 +7,7 @@ import type {
   EnvoyResponse,
   PeerResponse,
   QueryableMember,
-  ServingResponse,
+  ServingSrvrResponse,
   SrvrResponse,
 } from '../../src/model/evidence.ts';
 import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
@@ -16,7 +16,7 @@ import { createLeaderReport } from '../http/sample-report.ts';
 import { DEFAULT_ENVOY_PORT } from '../quorum/asked-evidence.ts';
 import { createFakeClock, createFakeSource, type FakeClock } from './fakes.ts';
 
-const SERVING: ServingResponse = {
+const SERVING: ServingSrvrResponse = {
   kind: 'serving',
   mode: 'follower',
   version: '3.9.3',

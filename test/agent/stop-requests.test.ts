@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createStopRequests, type StopAnswer } from '../../src/agent/stop-requests.ts';
+import { createPreStopCoordinator, type PreStopResponse } from '../../src/agent/stop-requests.ts';
 import {
   NO_QUERY_RESULTS,
   type PeerResponse,
@@ -50,7 +50,7 @@ function member(own: Partial<Report> = {}) {
   let work: (() => void) | null = null;
   const listeners = new Set<(report: Report) => void>();
   const states: string[] = [];
-  const requests = createStopRequests({
+  const requests = createPreStopCoordinator({
     report: () => report,
     onReport: (listener) => listeners.add(listener),
     asked: () => asked,
@@ -114,8 +114,8 @@ const LEARNER = {
 } as const;
 
 function collect() {
-  const answers: StopAnswer[] = [];
-  return { answers, take: (answer: StopAnswer) => void answers.push(answer) };
+  const answers: PreStopResponse[] = [];
+  return { answers, take: (answer: PreStopResponse) => void answers.push(answer) };
 }
 
 test('a stop waits for two rounds of peer requests, and is then allowed and reported', () => {

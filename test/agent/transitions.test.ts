@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import {
   MAX_RECENT_TRANSITIONS,
   NO_TRANSITIONS,
-  recordReport,
+  recordReportTransitions,
 } from '../../src/agent/transitions.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { Transition } from '../../src/model/transition.ts';
@@ -13,7 +13,7 @@ import { createLeaderReport, createLookingReport } from '../http/sample-report.t
 function note(...reports: readonly Report[]): (readonly Transition[])[] {
   let memory = NO_TRANSITIONS;
   return reports.map((report, second) => {
-    const noted = recordReport(memory, report, second * 1000);
+    const noted = recordReportTransitions(memory, report, second * 1000);
     memory = noted.memory;
     return noted.fresh;
   });
@@ -86,7 +86,7 @@ test('only the newest transitions are kept, oldest first', () => {
   let memory = NO_TRANSITIONS;
   for (let second = 0; second < 400; second += 1) {
     const report = second % 2 === 0 ? createLeaderReport() : createLookingReport();
-    memory = recordReport(memory, report, second * 1000).memory;
+    memory = recordReportTransitions(memory, report, second * 1000).memory;
   }
   assert.equal(memory.recent.length, MAX_RECENT_TRANSITIONS);
   assert.equal(memory.recent.at(-1)?.to, 'no-quorum');

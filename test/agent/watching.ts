@@ -5,7 +5,7 @@ import {
   type PodContext,
   type ScanFeedback,
 } from '../../src/agent/loop.ts';
-import { createTotals } from '../../src/agent/totals.ts';
+import { createTotalsRecorder } from '../../src/agent/totals.ts';
 import { NO_QUERY_RESULTS } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { EvaluationSettings, ScanSettings } from '../../src/model/settings.ts';
@@ -87,7 +87,7 @@ export function watch(
       }),
       onScan: (one) => seen.push(one),
     },
-    totals: createTotals(settings.profile),
+    totals: createTotalsRecorder(settings.profile),
     onFault(error) {
       throw error;
     },

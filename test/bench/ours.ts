@@ -7,7 +7,7 @@ import { openNetlinkSource } from '../../src/sockets/source.ts';
 import {
   groupWatchedPorts,
   type SocketSource,
-  type TableReading,
+  type SocketTableReadResult,
 } from '../../src/sockets/table.ts';
 import { createCpuMeter } from '../../src/sockets/timing.ts';
 
@@ -28,13 +28,13 @@ const NO_CLIENTS = { ...OPTIONS, watched: { ...OPTIONS.watched, counted: [] } };
 let netlink: Promise<SocketSource> | null = null;
 
 /** Runs one full scan through netlink. */
-export async function scanByNetlink(): Promise<TableReading> {
+export async function scanByNetlink(): Promise<SocketTableReadResult> {
   netlink ??= openNetlinkSource(openNetlink);
   return (await netlink).read({ ...OPTIONS, ...WHOLE }, TIMING);
 }
 
 /** Scans through netlink without the flooded port, so that the kernel filters those sockets out. */
-export async function scanOthersByNetlink(): Promise<TableReading> {
+export async function scanOthersByNetlink(): Promise<SocketTableReadResult> {
   netlink ??= openNetlinkSource(openNetlink);
   return (await netlink).read({ ...NO_CLIENTS, ...WHOLE }, TIMING);
 }
@@ -46,6 +46,6 @@ export async function watchKnown(): Promise<unknown> {
 }
 
 /** Runs one full scan of /proc, including the flooded client port. */
-export function scanOnce(): Promise<TableReading> {
+export function scanOnce(): Promise<SocketTableReadResult> {
   return readTables('/proc', TABLE_FILES, OPTIONS, TIMING);
 }

@@ -4,13 +4,13 @@ import { connect, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import express, { type RequestHandler } from 'express';
 import { createPeerPool } from '../../src/collectors/peer-pool.ts';
-import { fingerprintReport, PEER_LIMITS, queryPeers } from '../../src/collectors/peers.ts';
+import { fingerprintReport, PEER_REQUEST_LIMITS, queryPeers } from '../../src/collectors/peers.ts';
 import { createReportChannelRouter } from '../../src/http/report-channel.ts';
 import { listen } from '../../src/http/server.ts';
 import { REPORT_CHANNEL } from '../../src/model/report-channel.ts';
 import { createLeaderReport, createLookingReport } from '../http/sample-report.ts';
 
-const LIMITS = { ...PEER_LIMITS, timeoutMs: 10_000 };
+const LIMITS = { ...PEER_REQUEST_LIMITS, timeoutMs: 10_000 };
 const UPGRADE = `Connection: Upgrade\r\nUpgrade: ${REPORT_CHANNEL.protocol}\r\n\r\n`;
 
 /** Starts a peer. `handleUpgrade` replaces the real channel endpoint. */

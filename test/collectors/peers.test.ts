@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { type TestContext, test } from 'node:test';
-import { PEER_LIMITS, queryPeers } from '../../src/collectors/peers.ts';
+import { PEER_REQUEST_LIMITS, queryPeers } from '../../src/collectors/peers.ts';
 import type { PeerResponse } from '../../src/model/evidence.ts';
 import { createLeaderReport } from '../http/sample-report.ts';
 import {
@@ -26,7 +26,7 @@ async function serve(t: TestContext, behave: (socket: Socket) => void): Promise<
 
 async function ask(port: number, timeoutMs = 2000): Promise<PeerResponse> {
   const target = { name: 'zk-1.zk', address: '127.0.0.1', port };
-  const answers = await queryPeers([target], { ...PEER_LIMITS, timeoutMs });
+  const answers = await queryPeers([target], { ...PEER_REQUEST_LIMITS, timeoutMs });
   const answer = answers.get('zk-1.zk');
   assert.ok(answer);
   return answer;
@@ -173,7 +173,7 @@ for (const [title, entry] of [
   test(`256 KiB of empty ${title} is rejected before it can block the process`, async (t) => {
     const links = Array.from({ length: 80_000 }, () => entry).join(',');
     const report = REPORT.replace(/"links":\[.*?\]/, `"links":[${links}]`);
-    assert.ok(report.length < PEER_LIMITS.maxBytes && report.length > 150_000);
+    assert.ok(report.length < PEER_REQUEST_LIMITS.maxBytes && report.length > 150_000);
     const server = await serve(t, (socket) => socket.write(withBody(report)));
     const lag = monitorEventLoopDelay({ resolution: 5 });
     lag.enable();
@@ -206,7 +206,7 @@ test('a closed port is reported as refused, not as a timeout', async () => {
 
 test('a name that does not resolve is not reported as a timeout', async () => {
   const target = { name: 'zk-1.zk', address: 'no-such-host.invalid', port: 4888 };
-  const answers = await queryPeers([target], { ...PEER_LIMITS, timeoutMs: 5000 });
+  const answers = await queryPeers([target], { ...PEER_REQUEST_LIMITS, timeoutMs: 5000 });
   assert.equal(answers.get('zk-1.zk')?.kind, 'not-asked');
 });
 
@@ -235,7 +235,7 @@ test('peers are queried concurrently, up to the limit', async (t) => {
     address: '127.0.0.1',
     port: server.port,
   }));
-  const answers = await queryPeers(targets, { ...PEER_LIMITS, timeoutMs: 5000, atOnce: 3 });
+  const answers = await queryPeers(targets, { ...PEER_REQUEST_LIMITS, timeoutMs: 5000, atOnce: 3 });
   assert.equal(answers.size, 9);
   assert.ok([...answers.values()].every(({ kind }) => kind === 'answered'));
   assert.equal(most, 3);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import test from 'node:test';
 import {
   buildPreStopHook,
-  HOLD_GRACE_SECONDS,
+  PRE_STOP_GRACE_PERIOD_SECONDS,
   PROBE_PORT,
 } from '../../src/commands/inject/sidecar.ts';
 import { readProfileFile } from '../../src/config/profile-file.ts';
@@ -136,7 +136,7 @@ for (const more of [[], ['components/native-sidecar-gate']]) {
     const bare = getStatefulSet(renderComponents('full', without));
     const set = getStatefulSet(renderComponents('full', [...without, 'components/hold']));
     const { spec } = set.spec.template;
-    assert.equal(spec['terminationGracePeriodSeconds'], HOLD_GRACE_SECONDS);
+    assert.equal(spec['terminationGracePeriodSeconds'], PRE_STOP_GRACE_PERIOD_SECONDS);
     const [server, ...others] = spec.containers;
     assert.deepEqual(server?.['lifecycle'], { preStop: buildPreStopHook(PROBE_PORT) });
     assert.ok(others.every((one) => one['lifecycle'] === undefined));

@@ -5,7 +5,11 @@ import type { Report } from '../../src/model/report.ts';
 import type { Ensemble } from '../../src/model/settings.ts';
 import type { Socket, SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { buildRowFilter, type EvaluatorState, INITIAL_STATE } from '../../src/quorum/state.ts';
+import {
+  buildSocketPriorityFilter,
+  type EvaluatorState,
+  INITIAL_STATE,
+} from '../../src/quorum/state.ts';
 import { assess } from '../../src/report/assess.ts';
 import { createTableScanner } from '../../src/sockets/proc.ts';
 import { groupWatchedPorts } from '../../src/sockets/table.ts';
@@ -25,7 +29,7 @@ function watch(rows: readonly Socket[], before: readonly Socket[], ensemble: Ens
   let report: Report | null = null;
   for (let nowMs = 0; nowMs < 11_000; nowMs += 1_000) {
     const present = nowMs < 8_000 ? before : rows;
-    const table = scanned(present, buildRowFilter(settings, new Map(), memory));
+    const table = scanned(present, buildSocketPriorityFilter(settings, new Map(), memory));
     const assessment = assess({ ...observe(table), nowMs }, memory, settings);
     ({ state: memory, report } = assessment);
   }
@@ -35,7 +39,7 @@ function watch(rows: readonly Socket[], before: readonly Socket[], ensemble: Ens
 
 function scanned(
   rows: readonly Socket[],
-  rowFilter: ReturnType<typeof buildRowFilter>,
+  rowFilter: ReturnType<typeof buildSocketPriorityFilter>,
 ): SocketTable {
   const watched = groupWatchedPorts(zookeeper, CAPTURE_PORTS, MESH_MARKER_PORTS);
   const scanner = createTableScanner({

@@ -10,7 +10,7 @@ import type { Profile } from '../../src/model/profile.ts';
 import type { Report } from '../../src/model/report.ts';
 import { reportSchema } from '../../src/model/report-schema.ts';
 import type { Ensemble } from '../../src/model/settings.ts';
-import { REACHES } from '../../src/model/vocabulary.ts';
+import { PEER_REACHABILITY_STATES } from '../../src/model/vocabulary.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
 import { listCheckNames } from '../../src/report/checks.ts';
@@ -80,7 +80,7 @@ const peerAnswer: fc.Arbitrary<PeerResponse> = fc.oneof(
       schema: fc.constantFrom('same' as const, 'other' as const),
       state: fc.constantFrom('up' as const, 'unknown' as const),
       isWhole: fc.boolean(),
-      reach: fc.constantFrom(...REACHES, null),
+      reach: fc.constantFrom(...PEER_REACHABILITY_STATES, null),
     })
     .map(
       ({ member, role, inQuorum, peer, schema, state, isWhole, reach }): PeerResponse => ({

@@ -12,7 +12,7 @@ import { readConfigFile } from '../../src/config/config-file.ts';
 import { readProfileFile } from '../../src/config/profile-file.ts';
 import { UsageError } from '../../src/config/usage-error.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { parseCounters, parseInUse } from '../../src/sockets/counters.ts';
+import { parseCounters, parseSocketsInUse } from '../../src/sockets/counters.ts';
 import { createLeaderReport } from '../http/sample-report.ts';
 import { row } from '../links/rows.ts';
 import { fileText } from '../sockets/kernel-text.ts';
@@ -140,7 +140,7 @@ const READERS: readonly {
     text: COUNTERS,
     read(text) {
       parseCounters(text, text);
-      parseInUse(text, 'TCP');
+      parseSocketsInUse(text, 'TCP');
     },
     runs: 5_000,
   },

@@ -8,7 +8,11 @@ import { parseYamlFile } from '../../src/config/config-file.ts';
 import { parsePodIdentity } from '../../src/config/ensemble.ts';
 import { ALL_OPTIONS } from '../../src/config/options.ts';
 import { readEnvironment } from '../../src/config/sources.ts';
-import { parseCounters, parseInterfaceCounters, parseInUse } from '../../src/sockets/counters.ts';
+import {
+  parseCounters,
+  parseInterfaceCounters,
+  parseSocketsInUse,
+} from '../../src/sockets/counters.ts';
 
 const BYTES = 100_000;
 
@@ -23,7 +27,7 @@ type Reader = (text: string) => unknown;
 /** What reads a text, and how such a text may begin. */
 const READERS: Readonly<Record<string, readonly [Reader, ...string[]]>> = {
   snmp: [(text) => parseCounters(text, text), 'Tcp: '],
-  sockstat: [(text) => parseInUse(text, 'TCP'), 'TCP: inuse '],
+  sockstat: [(text) => parseSocketsInUse(text, 'TCP'), 'TCP: inuse '],
   'net/dev': [parseInterfaceCounters, 'eth0:'],
   'members file': [
     (text) => parseMembersFile(text, 'zk-0'),

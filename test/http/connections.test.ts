@@ -6,7 +6,7 @@ import {
   type ConnectionLimits,
   DEFAULT_CONNECTION_LIMITS,
   type HttpServer,
-  keepOpen,
+  keepConnectionOpen,
   listen,
 } from '../../src/http/server.ts';
 import { connectRawClient, formatRequest, type RawClient } from './raw-client.ts';
@@ -22,7 +22,7 @@ const large = Buffer.alloc(32 * 1024 * 1024);
 const listener: RequestListener = async (request, response) => {
   switch (request.url) {
     case '/open':
-      keepOpen(request);
+      keepConnectionOpen(request);
       response.write('begun');
       return;
     case '/stream':
@@ -80,7 +80,7 @@ for (const text of ['', 'GET /livez HTTP/1.1\r\nX: ', formatRequest('/stream')])
   });
 }
 
-test('only responses marked with keepOpen survive the idle timeout and eviction', async (t) => {
+test('only responses marked with keepConnectionOpen survive the idle timeout and eviction', async (t) => {
   const server = await startServer(t, { idleMs: 100 });
   const [open] = await clients(t, server.port, 1, formatRequest('/open'));
   const [silent] = await clients(t, server.port, 1, formatRequest('/stream'));

@@ -8,7 +8,7 @@ import {
   type ConnectionLimits,
   DEFAULT_CONNECTION_LIMITS,
   type HttpServer,
-  keepOpen,
+  keepConnectionOpen,
   listen,
 } from '../../src/http/server.ts';
 import {
@@ -57,7 +57,7 @@ async function startTlsServer(
   const server = await listen(
     (asked, response) => {
       if (asked.url === '/open') {
-        keepOpen(asked);
+        keepConnectionOpen(asked);
         response.write('begun');
       } else response.end(asked.url === '/large' ? large : 'ok');
     },
@@ -166,7 +166,7 @@ test('unfinished handshakes are evicted for new clients', { skip }, async (t) =>
   await waitUntil(() => server.connections().open <= 8);
 });
 
-test('a TLS response marked with keepOpen is not evicted', { skip }, async (t) => {
+test('a TLS response marked with keepConnectionOpen is not evicted', { skip }, async (t) => {
   const { server } = await startTlsServer(t, { limits: { maxConnections: 8 } });
   const open = await connectTls(t, server.port);
   open.write(formatRequest('/open'));

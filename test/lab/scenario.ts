@@ -53,20 +53,20 @@ export async function runScenario(
   await waitUntilSettled(ensemble);
   await agreement.takeDisagreements();
   const { watch } = ensemble;
-  const { subject, finding, metric, timeoutMs: patienceMs } = scenario;
+  const { subject, finding, metric, timeoutMs } = scenario;
   const noticed = scenario.noticed ?? ((mode: Mode) => !isServing(mode));
   agreement.markDisruption();
   const shown = Promise.all([
-    watch.when(subject.pod.index, patienceMs, ({ readyz }) => readyz === 503),
+    watch.when(subject.pod.index, timeoutMs, ({ readyz }) => readyz === 503),
     finding === undefined
       ? null
-      : watch.when(finding.at.pod.index, patienceMs, (state) => hasFinding(state, finding.code)),
+      : watch.when(finding.at.pod.index, timeoutMs, (state) => hasFinding(state, finding.code)),
     metric === undefined
       ? null
-      : watch.when(metric.at.pod.index, patienceMs, ({ series }) =>
+      : watch.when(metric.at.pod.index, timeoutMs, ({ series }) =>
           series === null ? false : metric.changed(series),
         ),
-    watch.when(subject.pod.index, patienceMs, ({ mode }) => mode !== null && noticed(mode)),
+    watch.when(subject.pod.index, timeoutMs, ({ mode }) => mode !== null && noticed(mode)),
   ]);
   const raised = collectFindings(watch, ensemble.fabric);
   await scenario.fault();

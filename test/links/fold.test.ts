@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { type FoldOptions, foldSockets } from '../../src/links/fold.ts';
+import { extractServerSockets, type ServerSocketOptions } from '../../src/links/fold.ts';
 import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../../src/links/mesh.ts';
 import type { Link, ServerSockets } from '../../src/model/link.ts';
 import type { Socket, SocketTable } from '../../src/model/socket.ts';
@@ -27,10 +27,10 @@ const [PEER, OTHER] = PEERS;
 
 function folded(
   table: SocketTable | readonly Socket[],
-  options: Partial<FoldOptions> = {},
+  options: Partial<ServerSocketOptions> = {},
 ): ServerSockets {
   const whole = 'listeners' in table ? table : buildTable(table);
-  return foldSockets(whole, {
+  return extractServerSockets(whole, {
     profile: zookeeper,
     podAddresses: [POD],
     mesh: 'auto',

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import {
   getSilenceThresholds,
   type HeartbeatState,
-  isSilent,
+  hasHeartbeatStopped,
   measureSilenceMs,
   updateHeartbeat,
 } from '../../src/quorum/heartbeat.ts';
@@ -33,7 +33,7 @@ function ours(): Detector {
     awakeSinceMs ??= nowMs - 60_000;
     const age = { ageMs: nowMs - heardAtMs, nowMs, awakeSinceMs };
     heard = updateHeartbeat(heard, age, heartbeat);
-    return isSilent(heard, measureSilenceMs(age), getSilenceThresholds(heartbeat));
+    return hasHeartbeatStopped(heard, measureSilenceMs(age), getSilenceThresholds(heartbeat));
   };
 }
 

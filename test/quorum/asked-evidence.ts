@@ -2,19 +2,19 @@ import { convertSrvrToStatus } from '../../src/collectors/zookeeper/srvr.ts';
 import type {
   EnvoyPort,
   EnvoyResponse,
-  LoopbackCause,
+  LoopbackForwardingCause,
   PeerQueryHistory,
   PeerReportTiming,
   PeerResponse,
   QueryResults,
   ResourceName,
-  ServingResponse,
+  ServingSrvrResponse,
   SrvrResponse,
 } from '../../src/model/evidence.ts';
 import { recordServerStatus } from '../../src/model/server-status.ts';
 import { PEERS } from '../links/rows.ts';
 
-export const SERVING: ServingResponse = {
+export const SERVING: ServingSrvrResponse = {
   kind: 'serving',
   mode: 'follower',
   version: '3.9.3',
@@ -66,7 +66,7 @@ export const DEFAULT_ENVOY_PORT = {
 
 export function admin(
   delivery: EnvoyPort['delivery'],
-  causes: readonly LoopbackCause[] = [],
+  causes: readonly LoopbackForwardingCause[] = [],
   more: { readonly sidecar?: ResourceName; readonly redirection?: 'told' | 'not-told' } = {},
 ): Pick<QueryResults, 'envoy'> {
   const sidecar = more.sidecar ?? null;

@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Report } from '../../src/model/report.ts';
-import type { Coverage, CoveredPorts, Socket, SocketTable } from '../../src/model/socket.ts';
+import type {
+  FullyScannedPorts,
+  Socket,
+  SocketScanCompleteness,
+  SocketTable,
+} from '../../src/model/socket.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
 import { buildTable, listens, PEERS, POD, row } from '../links/rows.ts';
 import { listByAddress, listCodes, type ONE_SHOT, scanOnce } from './scans.ts';
@@ -12,17 +17,17 @@ const OF_ABSENCE = ['client-port-closed', 'peer-port-closed', 'no-quorum', 'peer
 
 function cut(
   rows: readonly Socket[],
-  coverage: Coverage,
+  coverage: SocketScanCompleteness,
   profile?: typeof ONE_SHOT.profile,
 ): SocketTable {
   return { ...buildTable(rows, 4096, profile), coverage };
 }
 
 function listing(
-  listeners: CoveredPorts,
-  connections: CoveredPorts,
+  listeners: FullyScannedPorts,
+  connections: FullyScannedPorts,
   basis: 'stated' | 'assumed' = 'stated',
-): Coverage {
+): SocketScanCompleteness {
   return { kind: 'listing', listeners, connections, basis };
 }
 
@@ -104,7 +109,7 @@ test('a peer port on loopback is a fault even in an incomplete listing', () => {
 });
 
 test('truncation turns a missing quorum into unknown but keeps an observed quorum', () => {
-  const truncated: Coverage = { kind: 'truncated', listenersMissing: false };
+  const truncated: SocketScanCompleteness = { kind: 'truncated', listenersMissing: false };
   const leader = scanOnce(cut(LEADER, truncated));
   assert.deepEqual([leader.inQuorum, leader.ready], [true, true]);
   const lonely = scanOnce(

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   parseMembersFile,
-  resolveFilePorts,
+  resolveConfigFilePorts,
 } from '../../src/collectors/zookeeper/parse-members-file.ts';
 import type { Report } from '../../src/model/report.ts';
 import { createServerStatus, recordServerStatus } from '../../src/model/server-status.ts';
@@ -28,7 +28,7 @@ const LEADER_LINKS = [FOLLOWER, OTHER].map((peer) => row(`${LEADER}:2888`, `${pe
 function scan(self: string, rows: readonly Socket[], zooCfg = ZOO_CFG, asked = {}): Report {
   const file = parseMembersFile(zooCfg, self);
   assert.equal(file.kind, 'members');
-  const profile = overridePorts(zookeeper, resolveFilePorts(zookeeper, file.ports, []));
+  const profile = overridePorts(zookeeper, resolveConfigFilePorts(zookeeper, file.ports, []));
   return scanOnce(
     [...member(self, self === LEADER ? 'leader' : 'other'), ...rows],
     { profile, ensemble: file.ensemble, podName: self },

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import type { EnsembleView } from '../../src/model/ensemble.ts';
 import type { PeerResponse } from '../../src/model/evidence.ts';
-import { REACHES, type Reach } from '../../src/model/vocabulary.ts';
+import { PEER_REACHABILITY_STATES, type Reach } from '../../src/model/vocabulary.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { type ConditionAges, updateConditions } from '../../src/quorum/conditions.ts';
 import {
@@ -246,7 +246,7 @@ test('a partition always requires positive evidence', () => {
 });
 
 test('combining reachability is symmetric and requires that both ends agree', () => {
-  const said = fc.constantFrom<Reach | 'unasked'>(...REACHES, 'unasked');
+  const said = fc.constantFrom<Reach | 'unasked'>(...PEER_REACHABILITY_STATES, 'unasked');
   fc.assert(
     fc.property(said, said, (a, b) => {
       const word = combineReachability(a, b);
@@ -258,7 +258,10 @@ test('combining reachability is symmetric and requires that both ends agree', ()
 });
 
 test('every member derives the same partitioned pairs from the same reports', () => {
-  const sayings = fc.array(fc.constantFrom(...REACHES), { minLength: 25, maxLength: 25 });
+  const sayings = fc.array(fc.constantFrom(...PEER_REACHABILITY_STATES), {
+    minLength: 25,
+    maxLength: 25,
+  });
   fc.assert(
     fc.property(sayings, (words) => {
       const says: Saying = (from, to) =>

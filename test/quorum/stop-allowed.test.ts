@@ -3,15 +3,19 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import type { StopState } from '../../src/model/vocabulary.ts';
 import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
-import { decideStop, type StopEvidence } from '../../src/quorum/stop-allowed.ts';
+import { decideIfServerMayStop, type StopDecisionInput } from '../../src/quorum/stop-allowed.ts';
 import { MEMBER_CONDITIONS, type Scenario, simulate, toAddress } from './simulated-ensemble.ts';
 
 const THREE: Scenario = { conditions: ['healthy', 'healthy', 'healthy'] };
 const FIVE: Scenario = { conditions: [...THREE.conditions, 'healthy', 'healthy'] };
 const ONE_DEAD: Scenario = { conditions: ['healthy', 'healthy', 'dead'] };
 
-function decide(scenario: Scenario, self: number, changes: Partial<StopEvidence> = {}): string {
-  return decideStop({
+function decide(
+  scenario: Scenario,
+  self: number,
+  changes: Partial<StopDecisionInput> = {},
+): string {
+  return decideIfServerMayStop({
     model: changes.model ?? simulate(scenario)(self).model,
     name: toAddress(self),
     configuredSize: null,

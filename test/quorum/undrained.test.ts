@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Socket } from '../../src/model/socket.ts';
 import {
-  hasUndecidedQueue,
+  hasPossiblyStuckQueue,
   isQueueStuck,
   type QueueStates,
   updateQueues,
@@ -82,12 +82,12 @@ test('a stuck queue stays stuck until it shrinks', () => {
 test('any backlog counts in a one-shot scan', () => {
   const queues = updateQueues(new Map(), new Map([[NAME, 1]]), 0, 0);
   assert.equal(isQueueStuck({ queues, persistMs: 0 }, NAME), true);
-  assert.equal(hasUndecidedQueue(queues, 0), false);
+  assert.equal(hasPossiblyStuckQueue(queues, 0), false);
 });
 
 test('rescans continue until a queue shrinks or is stuck', () => {
   const wants = (levels: readonly (readonly [number, number])[]) =>
-    hasUndecidedQueue(follow(levels), PERSIST_MS);
+    hasPossiblyStuckQueue(follow(levels), PERSIST_MS);
   assert.equal(wants([]), false);
   assert.equal(wants([[0, 57]]), true);
   assert.equal(
@@ -120,12 +120,12 @@ test('a busy link is not mistaken for a hang in a simulated week', () => {
         };
         for (let atMs = 0; atMs < WEEK_MS; atMs += scanMs) {
           read(atMs);
-          let again = hasUndecidedQueue(queues, PERSIST_MS);
+          let again = hasPossiblyStuckQueue(queues, PERSIST_MS);
           for (let nowMs = atMs; again && nowMs < atMs + scanMs; ) {
             // The agent limits scanning to 2% of a core.
             nowMs += Math.max(1_000, costMs / 0.02);
             read(nowMs);
-            again = hasUndecidedQueue(queues, PERSIST_MS);
+            again = hasPossiblyStuckQueue(queues, PERSIST_MS);
           }
         }
         assert.equal(hangs, 0, `scan each ${scanMs} ms, unread at ${share} of the readings`);

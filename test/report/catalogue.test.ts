@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
-import type { EnvoyPort, LoopbackCause } from '../../src/model/evidence.ts';
+import type { EnvoyPort, LoopbackForwardingCause } from '../../src/model/evidence.ts';
 import { FINDING_CODES, type FindingCode } from '../../src/model/findings.ts';
 import type { Report } from '../../src/model/report.ts';
 import { createServerStatus, type ServerStatus } from '../../src/model/server-status.ts';
@@ -392,7 +392,7 @@ for (const [cause, way, remedy] of [
   ],
   ['inbound-traffic-policy-localhost', /LOCALHOST/, /inboundTrafficPolicy\.mode to PASSTHROUGH/],
   ['sidecar-default-endpoint', /defaultEndpoint/, /Remove defaultEndpoint/],
-] as const satisfies readonly (readonly [LoopbackCause, RegExp, RegExp])[]) {
+] as const satisfies readonly (readonly [LoopbackForwardingCause, RegExp, RegExp])[]) {
   test(`Envoy's admin interface confirms loopback delivery caused by ${cause}`, () => {
     const asked = admin(toLoopback, [cause]);
     for (const report of [looped({ asked }), once(LOOPED, { asked })]) {

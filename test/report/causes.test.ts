@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { NO_TRANSITIONS, recordReport } from '../../src/agent/transitions.ts';
+import { NO_TRANSITIONS, recordReportTransitions } from '../../src/agent/transitions.ts';
 import { groupFindingsByCause } from '../../src/model/findings.ts';
 import type { Report } from '../../src/model/report.ts';
 import { createServerStatus, type ServerStatus } from '../../src/model/server-status.ts';
@@ -96,7 +96,11 @@ test('the startup grace period ends after 30 s, and the escalation is a transiti
     [before, after].map((report) => getFinding(report, 'no-quorum').severity),
     ['info', 'critical'],
   );
-  const { fresh } = recordReport(recordReport(NO_TRANSITIONS, before, 0).memory, after, 1_000);
+  const { fresh } = recordReportTransitions(
+    recordReportTransitions(NO_TRANSITIONS, before, 0).memory,
+    after,
+    1_000,
+  );
   assert.deepEqual(
     fresh.map(({ from, to }) => [from, to]),
     [['no-quorum', 'no-quorum']],

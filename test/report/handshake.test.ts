@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import type { Report } from '../../src/model/report.ts';
-import type { BriefConnection, Socket } from '../../src/model/socket.ts';
+import type { ShortLivedConnection, Socket } from '../../src/model/socket.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
 import { buildTable, istioSidecar, listens, member, PEERS, POD, row } from '../links/rows.ts';
 import { listCodes, startScans } from '../quorum/scans.ts';
@@ -11,13 +11,13 @@ const [PEER, OTHER] = PEERS;
 const LOOKING = member(POD, 'other');
 
 /** Creates short-lived outbound connections that closed at the given times. */
-const to = (goneMs: readonly number[], peer: string = PEER, port = 3888): BriefConnection[] =>
+const to = (goneMs: readonly number[], peer: string = PEER, port = 3888): ShortLivedConnection[] =>
   goneMs.map((ms, at) => ({
     local: { address: POD, port: 40_000 + at },
     remote: { address: peer, port },
     goneMs: ms,
   }));
-const from = (goneMs: readonly number[], peer: string = PEER): BriefConnection[] =>
+const from = (goneMs: readonly number[], peer: string = PEER): ShortLivedConnection[] =>
   to(goneMs, peer).map(({ local, remote, ...rest }, at) => ({
     local: { address: local.address, port: 3888 },
     remote: { address: remote.address, port: 50_000 + at },
@@ -27,7 +27,7 @@ const every = (count: number, stepMs = 1_000): number[] =>
   Array.from({ length: count }, (_, at) => 1_000 + at * stepMs);
 
 function scanAfterClosing(
-  brief: readonly BriefConnection[] | undefined,
+  brief: readonly ShortLivedConnection[] | undefined,
   rows: readonly Socket[] = LOOKING,
   nowMs = 10_000,
 ): Report {
@@ -75,8 +75,11 @@ test('the duplicate connections that an election closes are ignored', () => {
 test('a peer that had a stable connection in the last minute may be restarting', () => {
   const linked = [...LOOKING, row(`${POD}:3888`, `${PEER}:50000`)];
   const scans = startScans();
-  const scanWith = (nowMs: number, rows: readonly Socket[], brief: readonly BriefConnection[]) =>
-    scans.scan(nowMs, rows, { table: { ...buildTable(rows), brief } });
+  const scanWith = (
+    nowMs: number,
+    rows: readonly Socket[],
+    brief: readonly ShortLivedConnection[],
+  ) => scans.scan(nowMs, rows, { table: { ...buildTable(rows), brief } });
   scanWith(0, linked, []);
   scanWith(2_000, linked, []);
   const brief = (untilMs: number) => to(Array.from({ length: 8 }, (_, at) => untilMs - at * 1_000));

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { PROXY_LIMITS } from '../../src/collectors/bounded.ts';
+import { PROXY_REQUEST_LIMITS } from '../../src/collectors/bounded.ts';
 import { queryEnvoy } from '../../src/collectors/envoy/admin.ts';
 import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../../src/links/mesh.ts';
 import { listPeerPorts } from '../../src/model/profile.ts';
@@ -90,7 +90,12 @@ export async function queryCapturedEnvoy(
 ) {
   const port = await startFakeAdmin(t, buildAdminResponses(...given));
   const watchedPorts = zookeeper.ports.flatMap((spec) => spec.ports);
-  const question = { watchedPorts, peerPorts: listPeerPorts(zookeeper), ...PROXY_LIMITS, port };
+  const question = {
+    watchedPorts,
+    peerPorts: listPeerPorts(zookeeper),
+    ...PROXY_REQUEST_LIMITS,
+    port,
+  };
   return { envoy: { answer: await queryEnvoy(question), atMs: 0 } };
 }
 

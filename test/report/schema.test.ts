@@ -5,7 +5,7 @@ import { Ajv2020 } from 'ajv/dist/2020.js';
 import * as z from 'zod';
 import type { Report } from '../../src/model/report.ts';
 import { reportSchema, toPublishedJsonSchema } from '../../src/model/report-schema.ts';
-import { buildUnobservableReport } from '../../src/report/unobservable.ts';
+import { buildFailedScanReport } from '../../src/report/unobservable.ts';
 import { PEERS, POD } from '../links/rows.ts';
 import { observe } from '../quorum/observation.ts';
 import { AGENT, scanCapture } from '../quorum/scans.ts';
@@ -41,14 +41,14 @@ test('the report of every capture is valid by the JSON Schema', async () => {
 });
 
 test('the report of a failed scan matches the JSON Schema', () => {
-  assertValid(buildUnobservableReport(observe([]), AGENT), 'before the first look');
+  assertValid(buildFailedScanReport(observe([]), AGENT), 'before the first look');
 });
 
 test('the published schema accepts additions of later releases', () => {
   const published = new Ajv2020({ formats: { 'date-time': isInstant } }).compile(
     Object(toPublishedJsonSchema(reportSchema)),
   );
-  const report = buildUnobservableReport(observe([]), AGENT);
+  const report = buildFailedScanReport(observe([]), AGENT);
   const later = { ...report.quorum, weight: 1 };
   assert.equal(published({ ...report, extra: 1, role: 'witness', quorum: later }), true);
   assert.equal(published({ ...report, role: 1 }), false);
@@ -57,7 +57,7 @@ test('the published schema accepts additions of later releases', () => {
 });
 
 test('the schema refuses what is not a report', () => {
-  const report = buildUnobservableReport(observe([]), AGENT);
+  const report = buildFailedScanReport(observe([]), AGENT);
   for (const wrong of [
     {},
     { ...report, verdict: 'fine' },

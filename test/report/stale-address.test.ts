@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Ensemble } from '../../src/model/settings.ts';
-import { findFormerMember, type Member, updateAddressHistory } from '../../src/quorum/members.ts';
+import {
+  findFormerAddressOwner,
+  type Member,
+  updateAddressHistory,
+} from '../../src/quorum/members.ts';
 import { APP, POD, row, unanswered } from '../links/rows.ts';
 import { published } from '../quorum/observation.ts';
 import { getFinding, listCodes, startScans } from '../quorum/scans.ts';
@@ -112,9 +116,9 @@ test('a former address belongs to its last owner unless another member has it no
   ]);
   const moved = [member('a', '10.0.0.2'), member('b', '10.0.0.3')];
   const now = updateAddressHistory(before, moved);
-  assert.equal(findFormerMember(now, moved, '10.0.0.1')?.member.name, 'a');
-  assert.equal(findFormerMember(now, moved, '10.0.0.2'), null);
-  assert.equal(findFormerMember(now, moved, '10.0.0.9'), null);
+  assert.equal(findFormerAddressOwner(now, moved, '10.0.0.1')?.member.name, 'a');
+  assert.equal(findFormerAddressOwner(now, moved, '10.0.0.2'), null);
+  assert.equal(findFormerAddressOwner(now, moved, '10.0.0.9'), null);
   assert.deepEqual(updateAddressHistory(now, moved), now);
 });
 

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { parseCounters, parseInterfaceCounters, parseInUse } from '../../src/sockets/counters.ts';
+import {
+  parseCounters,
+  parseInterfaceCounters,
+  parseSocketsInUse,
+} from '../../src/sockets/counters.ts';
 
 const SNMP = `Ip: Forwarding DefaultTTL
 Ip: 1 64
@@ -45,9 +49,9 @@ test('an invalid counter is null, and the others are still parsed', () => {
 
 test('TCP and TCP6 socket counts are not confused', () => {
   const text = 'sockets: used 300\nTCP6: inuse 4\nTCP: inuse 9 orphan 0 tw 3 alloc 12 mem 1\n';
-  assert.equal(parseInUse(text, 'TCP'), 9);
-  assert.equal(parseInUse(text, 'TCP6'), 4);
-  assert.equal(parseInUse('TCP: tw 3\n', 'TCP'), null);
+  assert.equal(parseSocketsInUse(text, 'TCP'), 9);
+  assert.equal(parseSocketsInUse(text, 'TCP6'), 4);
+  assert.equal(parseSocketsInUse('TCP: tw 3\n', 'TCP'), null);
 });
 
 test('interface counters are parsed with or without a space after the colon', () => {
@@ -69,7 +73,7 @@ test('arbitrary text never makes the counter parsers throw', () => {
   fc.assert(
     fc.property(fc.string(), fc.string(), (one, other) => {
       parseCounters(`Tcp: ${one}\nTcp: ${other}`, `TcpExt: ${one}\nTcpExt: ${other}`);
-      parseInUse(one, 'TCP');
+      parseSocketsInUse(one, 'TCP');
       assert.equal(parseInterfaceCounters(`${one}:${other}`).get('no such'), undefined);
     }),
   );

@@ -1,5 +1,5 @@
 import type { Socket } from '../../src/model/socket.ts';
-import type { Netlink } from '../../src/sockets/netlink.ts';
+import type { NetlinkSocket } from '../../src/sockets/netlink.ts';
 import { familyOf } from './kernel-text.ts';
 import { doneMessage, errorMessage, rowMessage, type Writing } from './messages.ts';
 
@@ -10,7 +10,7 @@ export type Answer = (request: Buffer, writing: Writing) => Buffer[];
 
 /** Creates a fake netlink socket that records its requests. */
 export function fakeNetlink(answer: Answer): {
-  readonly netlink: Netlink;
+  readonly netlink: NetlinkSocket;
   readonly requests: Buffer[];
   readonly isClosed: () => boolean;
   /** Queues a destroy notification or an errno. */
@@ -27,7 +27,7 @@ export function fakeNetlink(answer: Answer): {
     return request.length;
   };
   const receive = (into: Uint8Array): number => taken(pieces, into);
-  const netlink: Netlink = {
+  const netlink: NetlinkSocket = {
     send,
     receive,
     receiveEvent: (into) => taken(events, into),

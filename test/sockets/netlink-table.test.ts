@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import { setImmediate as pause } from 'node:timers/promises';
 import fc from 'fast-check';
 import type { SocketTable } from '../../src/model/socket.ts';
-import type { Netlink } from '../../src/sockets/netlink.ts';
+import type { NetlinkSocket } from '../../src/sockets/netlink.ts';
 import { createNetlinkTable } from '../../src/sockets/netlink-table.ts';
 import { createTableScanner, TABLE_FILES } from '../../src/sockets/proc.ts';
-import type { ReadTiming } from '../../src/sockets/timing.ts';
+import type { TimeSliceOptions } from '../../src/sockets/timing.ts';
 import recorded from '../fixtures/netlink/every-kind.json' with { type: 'json' };
 import { row } from '../links/rows.ts';
 import { type Answer, fakeNetlink } from './fake-kernel.ts';
@@ -16,8 +16,8 @@ import { portable, replay, WATCHED } from './recording.ts';
 const OPTIONS = { watched: WATCHED, rowCap: 1000 };
 
 /** The table, or why there is none. */
-async function read(netlink: Netlink): Promise<SocketTable | string> {
-  const timing: ReadTiming = {
+async function read(netlink: NetlinkSocket): Promise<SocketTable | string> {
+  const timing: TimeSliceOptions = {
     sliceMs: 4,
     clock: () => performance.now(),
     pause: () => pause(),

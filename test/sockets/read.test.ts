@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { parseCounters } from '../../src/sockets/counters.ts';
 import {
-  assertReadable,
+  assertSocketTableReadable,
   listTablesInUse,
   readCounters,
   readInterfaceCounters,
   readTables,
 } from '../../src/sockets/proc.ts';
-import { createCpuMeter, type ReadTiming } from '../../src/sockets/timing.ts';
+import { createCpuMeter, type TimeSliceOptions } from '../../src/sockets/timing.ts';
 import { listens, row } from '../links/rows.ts';
 import { CAPTURES } from '../support/captures.ts';
 import { makeFifo } from '../support/pipe.ts';
@@ -32,7 +32,7 @@ function folder(t: TestContext, files: Readonly<Record<string, string>>): string
 }
 
 /** A clock on which each asking takes `stepMs`, and what was let run in between. */
-function timing(sliceMs: number, stepMs: number): ReadTiming & { pauses(): number } {
+function timing(sliceMs: number, stepMs: number): TimeSliceOptions & { pauses(): number } {
   let nowMs = 0;
   let pauses = 0;
   return {
@@ -64,13 +64,13 @@ test('tcp6 may be missing, tcp may not', async (t) => {
   const root = folder(t, { tcp: fileText([listens('*:3888')]) });
   const { table } = await readTables(root, ['tcp', 'tcp6'], OPTIONS, timing(4, 0));
   assert.equal(table.listeners.length, 1);
-  assertReadable(root);
+  assertSocketTableReadable(root);
   const without = folder(t, { tcp6: fileText([listens('*:3888')]) });
   await assert.rejects(
     readTables(without, ['tcp', 'tcp6'], OPTIONS, timing(4, 0)),
     /ENOENT.*net\/tcp/,
   );
-  assert.throws(() => assertReadable(without), /ENOENT/);
+  assert.throws(() => assertSocketTableReadable(without), /ENOENT/);
 });
 
 test('a table that is not a regular file fails in one line without blocking', async (t) => {
@@ -90,7 +90,7 @@ test('a table that is not a regular file fails in one line without blocking', as
     rmSync(path, { force: true });
     place(path);
     await assert.rejects(readTables(root, ['tcp', 'tcp6'], OPTIONS, timing(4, 0)), expected);
-    if (file === 'tcp') assert.throws(() => assertReadable(root), expected);
+    if (file === 'tcp') assert.throws(() => assertSocketTableReadable(root), expected);
   }
 });
 

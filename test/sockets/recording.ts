@@ -1,5 +1,5 @@
 import type { SocketTable } from '../../src/model/socket.ts';
-import type { Netlink } from '../../src/sockets/netlink.ts';
+import type { NetlinkSocket } from '../../src/sockets/netlink.ts';
 import { ownProgram, startProgram } from '../support/programs.ts';
 
 /** The ports on which `world.ts` opens sockets. */
@@ -28,7 +28,7 @@ export interface Recording {
 /**
  * Creates a netlink socket that replays recorded responses and appends its requests to `requests`.
  */
-export function replay(exchanges: readonly Exchange[], requests: Buffer[] = []): Netlink {
+export function replay(exchanges: readonly Exchange[], requests: Buffer[] = []): NetlinkSocket {
   let turn = -1;
   let pieces: Buffer[] = [];
   const netlink = {

@@ -2,8 +2,12 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import type { Socket } from '../../src/model/socket.ts';
 import { TABLE_FILES } from '../../src/sockets/proc.ts';
-import { createAutoSource, createProcSource, openNetlinkSource } from '../../src/sockets/source.ts';
-import type { ReadTiming } from '../../src/sockets/timing.ts';
+import {
+  createNetlinkSourceWithProcFallback,
+  createProcSource,
+  openNetlinkSource,
+} from '../../src/sockets/source.ts';
+import type { TimeSliceOptions } from '../../src/sockets/timing.ts';
 import { podFolder } from '../agent/pod.ts';
 import { listens, row } from '../links/rows.ts';
 import { type Answer, answering, fakeNetlink } from './fake-kernel.ts';
@@ -21,7 +25,7 @@ const OPTIONS = {
   whole: true,
 };
 const KNOWN = { ...OPTIONS, whole: false };
-const TIMING: ReadTiming = {
+const TIMING: TimeSliceOptions = {
   sliceMs: 4,
   clock: () => 0,
   pause: () => Promise.resolve(),
@@ -192,7 +196,7 @@ test('the first scan and every /proc scan read the whole table', async (t) => {
 async function served(t: TestContext, then: Answer) {
   const said: string[] = [];
   let answer: Answer = answering(ROWS);
-  const source = createAutoSource(podFolder(t, ROWS).root, {
+  const source = createNetlinkSourceWithProcFallback(podFolder(t, ROWS).root, {
     first: 'compare',
     async open() {
       const { netlink } = fakeNetlink((request, writing) => answer(request, writing));

@@ -1,9 +1,13 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import type { Socket } from '../../src/model/socket.ts';
-import type { OpenedNetlink } from '../../src/sockets/netlink.ts';
+import type { NetlinkOpenResult } from '../../src/sockets/netlink.ts';
 import { TABLE_FILES } from '../../src/sockets/proc.ts';
-import { createAutoSource, createProcSource, openNetlinkSource } from '../../src/sockets/source.ts';
+import {
+  createNetlinkSourceWithProcFallback,
+  createProcSource,
+  openNetlinkSource,
+} from '../../src/sockets/source.ts';
 import { podFolder } from '../agent/pod.ts';
 import { listens, row } from '../links/rows.ts';
 import { type Answer, answering, fakeNetlink } from './fake-kernel.ts';
@@ -30,9 +34,9 @@ function auto(t: TestContext, first: 'compare' | 'proc' = 'proc') {
   const said: string[] = [];
   let nowMs = 0;
   let answer: Answer = answering(rows);
-  let opened: (() => OpenedNetlink) | null = null;
+  let opened: (() => NetlinkOpenResult) | null = null;
   let opens = 0;
-  const source = createAutoSource(pod.root, {
+  const source = createNetlinkSourceWithProcFallback(pod.root, {
     first,
     async open() {
       opens += 1;
@@ -51,7 +55,7 @@ function auto(t: TestContext, first: 'compare' | 'proc' = 'proc') {
     answers(next: Answer): void {
       answer = next;
     },
-    opensAs(next: OpenedNetlink): void {
+    opensAs(next: NetlinkOpenResult): void {
       opened = () => next;
     },
     passes(ms: number): void {

@@ -10,7 +10,7 @@ import { type Socket as Connection, connect, createServer, type Server } from 'n
 import { createInterface } from 'node:readline';
 import { setImmediate as pause } from 'node:timers/promises';
 import type { Socket } from '../../src/model/socket.ts';
-import { type Netlink, openNetlink } from '../../src/sockets/netlink.ts';
+import { type NetlinkSocket, openNetlink } from '../../src/sockets/netlink.ts';
 import { createNetlinkTable } from '../../src/sockets/netlink-table.ts';
 import { readTables } from '../../src/sockets/proc.ts';
 import { createCpuMeter } from '../../src/sockets/timing.ts';
@@ -152,7 +152,7 @@ function timing() {
 }
 
 /** Records the traffic of a netlink socket. */
-function recording(netlink: Netlink, exchanges: Exchange[]): Netlink {
+function recording(netlink: NetlinkSocket, exchanges: Exchange[]): NetlinkSocket {
   const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
   const sent = (request: Uint8Array): void => {
     exchanges.push({ request: base64(request), pieces: [] });

@@ -1,7 +1,11 @@
-import type { ConnectFailures, EnvoyPart, EnvoyResponse } from '../../model/evidence.ts';
+import type {
+  ConnectFailures,
+  EnvoyAdminRequestName,
+  EnvoyResponse,
+} from '../../model/evidence.ts';
 import type { Address } from '../../model/socket.ts';
 import { parseBoundedJson } from '../bounded.ts';
-import { type BoundedGet, boundedGet, type GetResult } from '../bounded-get.ts';
+import { type BoundedGetOptions, type HttpGetResult, sendBoundedGet } from '../bounded-get.ts';
 import { readConnectFailures, readInboundClusters, readOutboundTransports } from './clusters.ts';
 import { readServerInfo } from './info.ts';
 import { readInboundListeners } from './listeners.ts';
@@ -14,7 +18,7 @@ import { describeEnvoyPort } from './ports.ts';
 const LOOPBACK_HOSTS = ['127.0.0.1', '::1'] as const;
 export const ENVOY_ADMIN_PORT = 15_000;
 
-type GetLimits = Pick<BoundedGet, 'timeoutMs' | 'maxBytes'>;
+type GetLimits = Pick<BoundedGetOptions, 'timeoutMs' | 'maxBytes'>;
 
 export interface EnvoyQuery {
   readonly watchedPorts: readonly number[];
@@ -35,9 +39,9 @@ export interface EnvoyQuery {
   /** Defaults to `ENVOY_ADMIN_PORT`. */
   readonly port?: number;
   /** Replaces the HTTP client. It is called once for each path. */
-  readonly get?: (path: string, limits: GetLimits) => Promise<GetResult>;
+  readonly get?: (path: string, limits: GetLimits) => Promise<HttpGetResult>;
   /** The admin API requests to skip, because their previous response exceeded `maxBytes`. */
-  readonly skip?: readonly EnvoyPart[];
+  readonly skip?: readonly EnvoyAdminRequestName[];
 }
 
 /**
@@ -57,8 +61,8 @@ export async function queryEnvoy(query: EnvoyQuery): Promise<EnvoyResponse> {
   const peerPorts = query.peerPorts ?? query.watchedPorts;
   const paths = buildEnvoyPaths(query.watchedPorts, peerPorts, info.podAddresses, info.namespace);
   const missing: string[] = [];
-  const tooLong: EnvoyPart[] = [];
-  const fetchPart = async (part: EnvoyPart): Promise<unknown> => {
+  const tooLong: EnvoyAdminRequestName[] = [];
+  const fetchPart = async (part: EnvoyAdminRequestName): Promise<unknown> => {
     const path = paths[part];
     const json: Json =
       query.skip?.includes(part) === true
@@ -147,7 +151,7 @@ async function getJson(
 ): Promise<Json> {
   if (timeoutMs < MIN_TIMEOUT_MS) return { kind: 'refused', reason: 'no time was left to ask' };
   const { port = ENVOY_ADMIN_PORT, maxBytes } = query;
-  const { get = (_, limits) => boundedGet({ host, port, path, ...limits }) } = query;
+  const { get = (_, limits) => sendBoundedGet({ host, port, path, ...limits }) } = query;
   const result = await get(path, { timeoutMs, maxBytes });
   switch (result.kind) {
     case 'body': {
@@ -190,7 +194,7 @@ export function buildEnvoyPaths(
   peerPorts: readonly number[],
   podAddresses: readonly Address[],
   namespace: string | null = null,
-): Readonly<Record<EnvoyPart, string>> {
+): Readonly<Record<EnvoyAdminRequestName, string>> {
   const bound =
     podAddresses.length === 0
       ? '.*'

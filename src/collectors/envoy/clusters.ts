@@ -1,7 +1,13 @@
 import type { ConnectFailures, InboundDelivery, OutboundTransport } from '../../model/evidence.ts';
 import type { Address } from '../../model/socket.ts';
 import { parseAddress } from '../../sockets/printed-address.ts';
-import { getCount, getField, getList, getRootList, getString } from '../json-fields.ts';
+import {
+  getField,
+  getList,
+  getNonNegativeInteger,
+  getRootList,
+  getString,
+} from '../json-fields.ts';
 import { findSourceResource } from './listeners.ts';
 
 /**
@@ -127,7 +133,8 @@ export function readConnectFailures(
       );
       const key = `${peer.address} ${peer.port}`;
       // Protobuf's JSON omits a zero value.
-      const failed = (getCount(stat, 'value') ?? 0) + (failures.get(key)?.failures ?? 0);
+      const failed =
+        (getNonNegativeInteger(stat, 'value') ?? 0) + (failures.get(key)?.failures ?? 0);
       if (failures.has(key) || failures.size < MAX_FAILURES) {
         failures.set(key, { ...peer, failures: failed });
       }
@@ -147,6 +154,6 @@ function readSocketAddress(
   address: unknown,
 ): { readonly address: Address; readonly port: number } | null {
   const host = parseAddress(getString(address, 'socket_address', 'address') ?? '');
-  const port = getCount(address, 'socket_address', 'port_value');
+  const port = getNonNegativeInteger(address, 'socket_address', 'port_value');
   return host === null || port === null || port > 65_535 ? null : { address: host, port };
 }

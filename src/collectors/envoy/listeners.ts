@@ -1,5 +1,11 @@
 import type { InboundProtocol, MtlsMode, ResourceName } from '../../model/evidence.ts';
-import { getCount, getField, getList, getRootList, getString } from '../json-fields.ts';
+import {
+  getField,
+  getList,
+  getNonNegativeInteger,
+  getRootList,
+  getString,
+} from '../json-fields.ts';
 
 /** The filter chains of one listener, including the default chain. */
 export type FilterChains = readonly unknown[];
@@ -32,7 +38,7 @@ export function readInboundListeners(dump: unknown): InboundListeners | null {
       const name = getString(listener, 'name') ?? getString(holder, 'name');
       if (name === 'virtualInbound') virtualInbound = listChains(listener);
       else if (isBoundInbound(listener)) {
-        const port = getCount(listener, 'address', 'socket_address', 'port_value');
+        const port = getNonNegativeInteger(listener, 'address', 'socket_address', 'port_value');
         if (port !== null) byPort.set(port, listChains(listener));
       }
     }
@@ -72,7 +78,7 @@ function isLoopback(host: string): boolean {
 const CAPTURE_PORT = 15_006;
 
 /** Determines how a listener's filter chains handle connections to `port`. */
-export function readChains(port: number, chains: FilterChains, meshCertificate: string) {
+export function readPortFilterChains(port: number, chains: FilterChains, meshCertificate: string) {
   const own = chains.filter((chain) => readChainPort(chain) === port);
   // If no chain matches the port, Envoy uses the chains that match any port.
   const serving = own.length > 0 ? own : chains.filter((chain) => readChainPort(chain) === null);
@@ -127,14 +133,14 @@ function hasConnectRetries(chains: FilterChains): boolean | null {
   return chains.every((chain) =>
     getList(chain, 'filters').some(
       (filter) =>
-        (getCount(filter, 'typed_config', 'max_connect_attempts') ?? 1) > 1 &&
+        (getNonNegativeInteger(filter, 'typed_config', 'max_connect_attempts') ?? 1) > 1 &&
         getField(filter, 'typed_config', 'backoff_options') !== undefined,
     ),
   );
 }
 
 function readChainPort(chain: unknown): number | null {
-  const port = getCount(chain, 'filter_chain_match', 'destination_port');
+  const port = getNonNegativeInteger(chain, 'filter_chain_match', 'destination_port');
   // The chain that prevents loops has this name since Istio 1.5. Earlier versions identify it only
   // by its port.
   if (getString(chain, 'name') === 'virtualInbound-blackhole') return CAPTURE_PORT;
@@ -157,13 +163,13 @@ function detectTls(chain: unknown, meshCertificate: string): 'none' | 'mutual' |
 }
 
 /** The Istio resource from which a port's filter chains were generated. */
-export type ChainOrigin =
+export type FilterChainOrigin =
   | { readonly kind: 'sidecar'; readonly sidecar: ResourceName }
   /** The port has chains of its own, and none of them names a Sidecar. */
   | { readonly kind: 'no-sidecar' }
   | { readonly kind: 'unknown' };
 
-function findOrigin(chains: FilterChains): ChainOrigin {
+function findOrigin(chains: FilterChains): FilterChainOrigin {
   const sidecar = chains
     .map((chain) => findSourceResource(chain, 'sidecar'))
     .find((name) => name !== null);

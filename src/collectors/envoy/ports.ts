@@ -1,12 +1,12 @@
-import type { EnvoyPort, InboundDelivery, LoopbackCause } from '../../model/evidence.ts';
-import { LOOPBACK_CAUSES } from '../../model/vocabulary.ts';
+import type { EnvoyPort, InboundDelivery, LoopbackForwardingCause } from '../../model/evidence.ts';
+import { LOOPBACK_FORWARDING_CAUSES } from '../../model/vocabulary.ts';
 import type { InboundClusters, OutboundTransports } from './clusters.ts';
 import { type EnvoyInfo, isRedirected } from './info.ts';
 import {
-  type ChainOrigin,
+  type FilterChainOrigin,
   hasSourceMetadata,
   type InboundListeners,
-  readChains,
+  readPortFilterChains,
 } from './listeners.ts';
 
 /** The proxy's configuration. A part is null if it could not be read. */
@@ -61,7 +61,7 @@ function describeInbound(
   const { proxyMinor, meshCertificate } = info;
   // A listener that binds the port takes precedence over the virtual inbound listener.
   const chains = listeners?.byPort.get(port) ?? listeners?.virtualInbound ?? [];
-  const { origin, ...chainSettings } = readChains(port, chains, meshCertificate);
+  const { origin, ...chainSettings } = readPortFilterChains(port, chains, meshCertificate);
   const configsNamed = listeners !== null && hasSourceMetadata(listeners);
   return {
     ...chainSettings,
@@ -104,7 +104,7 @@ interface CauseHints {
   readonly clusters: InboundClusters;
   /** The proxy's Istio minor version, or null if unknown. */
   readonly proxyMinor: number | null;
-  readonly origin: ChainOrigin;
+  readonly origin: FilterChainOrigin;
   /** Whether istiod records the source resource of each filter chain. */
   readonly configsNamed: boolean;
 }
@@ -117,7 +117,7 @@ const MAX_VERSION_SKEW = 2;
  * minor version of istiod that can have it. `[10, 20]` means 1.10 to 1.20.
  */
 const AFFECTED_MINOR_VERSIONS: Readonly<
-  Record<Exclude<LoopbackCause, 'sidecar-default-endpoint'>, readonly [number, number]>
+  Record<Exclude<LoopbackForwardingCause, 'sidecar-default-endpoint'>, readonly [number, number]>
 > = {
   'istio-before-1.10': [0, 9],
   // Istio 1.21.0 removed PILOT_ENABLE_INBOUND_PASSTHROUGH (istio#48718).
@@ -138,7 +138,10 @@ const SOURCE_METADATA_SINCE = 24;
  * if istiod records source resources. Otherwise two signs point to a Sidecar's `defaultEndpoint`:
  * the destination port differs, or other ports are not delivered to loopback.
  */
-export function findLoopbackCauses(port: number, hints: CauseHints): readonly LoopbackCause[] {
+export function findLoopbackCauses(
+  port: number,
+  hints: CauseHints,
+): readonly LoopbackForwardingCause[] {
   const { clusters, proxyMinor, origin, configsNamed } = hints;
   const delivery = clusters.get(port);
   if (delivery?.kind !== 'loopback') return [];
@@ -154,8 +157,8 @@ export function findLoopbackCauses(port: number, hints: CauseHints): readonly Lo
   return isMixed ? ['sidecar-default-endpoint'] : [...meshWideCauses, 'sidecar-default-endpoint'];
 }
 
-function listMeshWideCauses(proxyMinor: number | null): readonly LoopbackCause[] {
-  return LOOPBACK_CAUSES.filter((cause) => {
+function listMeshWideCauses(proxyMinor: number | null): readonly LoopbackForwardingCause[] {
+  return LOOPBACK_FORWARDING_CAUSES.filter((cause) => {
     if (cause === 'sidecar-default-endpoint') return false;
     const [since, until] = AFFECTED_MINOR_VERSIONS[cause];
     return proxyMinor === null || (proxyMinor <= until && proxyMinor + MAX_VERSION_SKEW >= since);

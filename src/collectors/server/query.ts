@@ -1,6 +1,6 @@
 import { listStatusPorts, type Profile, type StatusQuery } from '../../model/profile.ts';
 import { createServerStatus } from '../../model/server-status.ts';
-import { SERVER_LIMITS } from '../bounded.ts';
+import { SERVER_REQUEST_LIMITS } from '../bounded.ts';
 import type { HttpClientConfig } from '../bounded-get.ts';
 import type { ServerResponse, StatusAdapter } from './adapter.ts';
 import type { ServerTarget } from './connection.ts';
@@ -51,7 +51,7 @@ export function buildLocalTarget(
 ): ServerTarget {
   const ports = portOverride === null ? listStatusPorts(profile) : [portOverride];
   const preferred = client?.tls == null ? ports : ports.toReversed();
-  return { ...chooseEndpoint(preferred, ports[0] ?? 0, local), client, ...SERVER_LIMITS };
+  return { ...chooseEndpoint(preferred, ports[0] ?? 0, local), client, ...SERVER_REQUEST_LIMITS };
 }
 
 /** Queries a server's status and member list once, and closes the connection. */
@@ -70,7 +70,7 @@ export async function queryServerOnce(
     isOneShot: true,
   });
   try {
-    return await adapter.query({ ...SERVER_LIMITS, ...target });
+    return await adapter.query({ ...SERVER_REQUEST_LIMITS, ...target });
   } finally {
     adapter.close?.();
   }

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ServingResponse } from '../../model/evidence.ts';
+import type { ServingSrvrResponse } from '../../model/evidence.ts';
 import type { ServerResponse, StatusAdapter } from '../server/adapter.ts';
 import { type ServerTarget, toRequestError } from '../server/connection.ts';
 import { readConfigNode, type ServerConfig } from './config-node.ts';
@@ -34,7 +34,7 @@ export function createZooKeeperAdapter({
   let config: ServerConfig = { members: null, isDynamic: false };
   let readAtMs = Number.NEGATIVE_INFINITY;
   let isOutdated = true;
-  let previous: ServingResponse | null = null;
+  let previous: ServingSrvrResponse | null = null;
   /**
    * The server's last transaction ID (zxid) when reading the member list timed out, or null if the
    * latest read did not time out.

@@ -1,14 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import { normalizeHostName } from '../../config/hosts.ts';
 import { quote, UsageError } from '../../config/usage-error.ts';
-import { checkPorts, parsePort } from '../../config/values.ts';
+import { parsePort, validatePortOverrides } from '../../config/values.ts';
 import {
   type Heartbeat,
   listConfigurablePorts,
+  OBSERVER_RELAY_PORT_ROLE,
   type Profile,
-  RELAY_ROLE,
 } from '../../model/profile.ts';
-import type { Ensemble, MemberName, QuorumVerifier } from '../../model/settings.ts';
+import type { ConfiguredEnsembleMember, Ensemble, QuorumVerifier } from '../../model/settings.ts';
 import type { PortOverride } from '../../profiles/index.ts';
 import { getProperty, type Property, readProperties } from './properties.ts';
 import { parseServerLine, type ServerLine } from './server-line.ts';
@@ -18,13 +18,13 @@ export type MembersFile =
   | {
       readonly kind: 'members';
       readonly ensemble: Extract<Ensemble, { kind: 'members' }>;
-      readonly ports: FilePorts;
+      readonly ports: ConfigFilePorts;
     }
   /** `problem` is a one-line message that names the invalid line and the fix. */
   | { readonly kind: 'invalid'; readonly problem: string };
 
 /** The ports that the file sets. A field is empty or null if the file does not set it. */
-export interface FilePorts {
+export interface ConfigFilePorts {
   readonly quorum: readonly number[];
   readonly election: readonly number[];
   /**
@@ -101,9 +101,9 @@ function explainTrailingComment(
  * Returns the file's ports by role, except for the roles in `given`, which `--ports` has set.
  * Throws if one port would have two roles.
  */
-export function resolveFilePorts(
+export function resolveConfigFilePorts(
   profile: Profile,
-  ports: FilePorts,
+  ports: ConfigFilePorts,
   given: readonly string[],
 ): PortOverride {
   if (!hasFileRoles(profile)) return new Map();
@@ -115,10 +115,10 @@ export function resolveFilePorts(
       quorum: ports.quorum,
       election: ports.election,
       client,
-      [RELAY_ROLE]: relay,
+      [OBSERVER_RELAY_PORT_ROLE]: relay,
     }).filter(([role, numbers]) => roles.has(role) && !given.includes(role) && numbers.length > 0),
   );
-  checkPorts(profile, override);
+  validatePortOverrides(profile, override);
   return override;
 }
 
@@ -128,7 +128,7 @@ export function resolveFilePorts(
  */
 export function describeUnwatchedPort(
   profile: Profile,
-  ports: FilePorts,
+  ports: ConfigFilePorts,
   given: readonly string[],
 ): string | null {
   if (!hasFileRoles(profile)) return null;
@@ -151,7 +151,7 @@ function hasFileRoles({ ports }: Profile): boolean {
   return ['quorum', 'election'].every((role) => ports.some((spec) => spec.role === role));
 }
 
-function groupPortsByRole(ports: FilePorts): ReadonlyMap<string, readonly number[]> {
+function groupPortsByRole(ports: ConfigFilePorts): ReadonlyMap<string, readonly number[]> {
   const client = [...ports.client, ...(ports.secureClient === null ? [] : [ports.secureClient])];
   return new Map(Object.entries({ quorum: ports.quorum, election: ports.election, client }));
 }
@@ -162,7 +162,7 @@ function groupPortsByRole(ports: FilePorts): ReadonlyMap<string, readonly number
  * `secureClientPort`.
  */
 function mergeClientPorts(
-  { client, secureClient }: FilePorts,
+  { client, secureClient }: ConfigFilePorts,
   known: readonly number[],
 ): readonly number[] {
   if (client.length === 0 && secureClient === null) return [];
@@ -227,7 +227,7 @@ function explainMissingServers(properties: readonly Property[]): string {
     : `has no server.N= line; its dynamicConfigFile ${quote(dynamic)} cannot be read, so mount that file's directory in this container`;
 }
 
-function toMember({ hosts: [first, ...also], observer }: ServerLine): MemberName {
+function toMember({ hosts: [first, ...also], observer }: ServerLine): ConfiguredEnsembleMember {
   return { ...first, observer, ...(also.length > 0 ? { also } : {}) };
 }
 
@@ -235,7 +235,7 @@ function parsePorts(
   properties: readonly Property[],
   servers: readonly Server[],
   podName: string,
-): FilePorts {
+): ConfigFilePorts {
   const pod = normalizeHostName(podName).split('.')[0];
   const isOwn = ({ entry }: Server): boolean =>
     entry.hosts.some(

@@ -1,4 +1,8 @@
-import type { ParsedSrvrResponse, ServingResponse, SrvrResponse } from '../../model/evidence.ts';
+import type {
+  ParsedSrvrResponse,
+  ServingSrvrResponse,
+  SrvrResponse,
+} from '../../model/evidence.ts';
 import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
 import { SERVER_MODES } from '../../model/vocabulary.ts';
 import {
@@ -102,7 +106,7 @@ function parseVersion(text: string | null): string | null {
  * Parses a `min/avg/max` latency such as `0/1.5/12`. Since ZooKeeper 3.6 the average is a Java
  * double, which can be printed as `6.0E-4`.
  */
-function parseLatency(text: string | null): ServingResponse['latencyMs'] | null {
+function parseLatency(text: string | null): ServingSrvrResponse['latencyMs'] | null {
   const match = /^(\d{1,15})\/(\d{1,15}(?:\.\d{1,17}(?:E-?\d)?)?)\/(\d{1,15})$/.exec(text ?? '');
   if (match === null) return null;
   return { min: Number(match[1]), avg: Number(match[2]), max: Number(match[3]) };

@@ -8,13 +8,13 @@ import { AUTO_PROFILE } from '../../config/values.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
 import type { PortOverride } from '../../profiles/index.ts';
-import { readSettings } from '../../util/regular-file.ts';
+import { readConfigFileOrPipe } from '../../util/regular-file.ts';
 
 /** The parsed command line of `diagnose`. */
 export interface DiagnoseSettings {
   readonly source: ClusterSource | { readonly kind: 'folder' | 'log'; readonly path: string };
   readonly output: 'table' | 'json' | 'short';
-  readonly overrides: Overrides;
+  readonly overrides: DetectionOverrides;
 }
 
 export interface ClusterSource {
@@ -28,7 +28,7 @@ export interface ClusterSource {
 }
 
 /** Options that replace the values that `diagnose` would otherwise detect. */
-export interface Overrides {
+export interface DetectionOverrides {
   readonly profile: Profile | null;
   /** If true, listening ports identify the system when the pod specs do not. */
   readonly auto: boolean;
@@ -115,7 +115,7 @@ export function buildKubectlFlags(options: InspectOptions): string[] {
 }
 
 /** Reads the options that describe the ensemble, and loads the files that they name. */
-export async function readOverrides(options: InspectOptions): Promise<Overrides> {
+export async function readOverrides(options: InspectOptions): Promise<DetectionOverrides> {
   const { profile, profileFile, serverClientConfig } = options;
   if (profile !== null && profileFile !== null) {
     throw new UsageError(
@@ -123,7 +123,7 @@ export async function readOverrides(options: InspectOptions): Promise<Overrides>
     );
   }
   const custom = await loadFile('--profile-file', profileFile, async (path) =>
-    readProfileFile(path, await readSettings(path)),
+    readProfileFile(path, await readConfigFileOrPipe(path)),
   );
   return {
     profile: custom ?? (profile === AUTO_PROFILE ? null : profile),

@@ -7,7 +7,7 @@ import { type ClusterSource, type DiagnoseSettings, readDiagnoseArguments } from
 import { applyOverrides } from './collect/collect.ts';
 import { readCollection, saveCollection } from './collect/folder.ts';
 import type { CollectDependencies } from './collect/read-pod.ts';
-import { formatDiagnosis, formatFirstLine } from './format.ts';
+import { formatDiagnosis, formatHealthSummaryLine } from './format.ts';
 import { analyzeCollection, createCollectDependencies, inspectEnsemble } from './inspect.ts';
 import { explainLog } from './logs/explain-log.ts';
 
@@ -103,7 +103,7 @@ function printDiagnosis(
   io: DiagnoseIo,
 ): number {
   if (output === 'json') io.out(`${JSON.stringify(diagnosis, null, 2)}\n`);
-  else if (output === 'short') io.out(formatFirstLine(diagnosis, io));
+  else if (output === 'short') io.out(formatHealthSummaryLine(diagnosis, io));
   else io.out(formatDiagnosis(diagnosis, io));
   return EXIT_CODES[diagnosis.health];
 }

@@ -23,7 +23,7 @@ const HEALTH_LABELS: Readonly<Record<Health, readonly [string, Style]>> = {
 const MAX_EVIDENCE_ROWS = 8;
 
 /** Formats the health label and the summary. */
-export function formatFirstLine(
+export function formatHealthSummaryLine(
   { health, summary }: EnsembleDiagnosis,
   form: Pick<TerminalFormat, 'colour'>,
 ): string {
@@ -48,7 +48,7 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalForm
   };
   const blocks = [
     // The first line is never wrapped, because scripts read it on its own.
-    [formatFirstLine(diagnosis, form).trimEnd()],
+    [formatHealthSummaryLine(diagnosis, form).trimEnd()],
     ...main.map((cause) => formatCause(cause, form)),
     ...list(
       `${SYMPTOMS_HEADING}:`,

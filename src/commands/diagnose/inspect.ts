@@ -2,9 +2,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { createKubectl } from '../../kubernetes/kubectl.ts';
 import { analyzeEnsemble } from './analyze/analyze.ts';
 import type { EnsembleDiagnosis } from './analyze/schema.ts';
-import { formatTarget, type Overrides } from './arguments.ts';
+import { type DetectionOverrides, formatTarget } from './arguments.ts';
 import { applyOverrides, type CollectRequest, collect } from './collect/collect.ts';
-import type { Collection } from './collect/collection.ts';
+import type { CollectedEnsembleData } from './collect/collection.ts';
 import { decodeCollection } from './collect/decode.ts';
 import { resolveProfile } from './collect/detect-profile.ts';
 import { type LocatedEnsemble, locateEnsemble } from './collect/locate.ts';
@@ -14,7 +14,7 @@ import type { CollectDependencies } from './collect/read-pod.ts';
 /** The current state of an ensemble: its Kubernetes objects, the collected data and their analysis. */
 export interface Inspection {
   readonly located: LocatedEnsemble;
-  readonly collection: Collection;
+  readonly collection: CollectedEnsembleData;
   readonly diagnosis: EnsembleDiagnosis;
 }
 
@@ -47,7 +47,10 @@ export async function inspectEnsemble(
   return { located, collection: explained, diagnosis: analyzeCollection(explained, overrides) };
 }
 
-export function analyzeCollection(collection: Collection, overrides: Overrides): EnsembleDiagnosis {
+export function analyzeCollection(
+  collection: CollectedEnsembleData,
+  overrides: DetectionOverrides,
+): EnsembleDiagnosis {
   return analyzeEnsemble(decodeCollection(collection, overrides));
 }
 

@@ -13,13 +13,17 @@ import {
 import { adviseOnMesh } from './mesh.ts';
 import { adviseOnNetworkPolicies } from './network-policy.ts';
 import {
-  getKubeletPort,
+  getHealthCheckPort,
   PROBE_PORT,
   SERVER_CLIENT_FILE,
   type SidecarPlan,
-  WEB_FILES,
+  WEB_CONFIG_SECRET_KEYS,
 } from './sidecar.ts';
-import { formatRolloutCommand, hasManualUpdates, isParallel } from './update-strategy.ts';
+import {
+  formatRolloutCommand,
+  hasManualUpdates,
+  hasParallelPodManagement,
+} from './update-strategy.ts';
 
 /** A line of advice, or `false` or `null` if the advice does not apply. */
 type Advice = string | false | null;
@@ -85,7 +89,7 @@ function adviseOnRollout(
   if (switchesToOnDelete) {
     return [
       gate &&
-        isParallel(set) &&
+        hasParallelPodManagement(set) &&
         'the gate needs updateStrategy: OnDelete here, because with podManagementPolicy: Parallel a rolling update can replace all members at once',
     ];
   }
@@ -162,7 +166,7 @@ function adviseOnNonVotingReplicas({ profile, ask, overrides }: SidecarPlan): Ad
 }
 
 function adviseOnPorts(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
-  const probePorts = [PROBE_PORT, getKubeletPort(plan)];
+  const probePorts = [PROBE_PORT, getHealthCheckPort(plan)];
   return [
     set.spec.template.spec.hostNetwork === true &&
       `it has hostNetwork: true, so the probe sees the sockets of the whole node and uses the node's port ${PROBE_PORT}. Turn hostNetwork off`,
@@ -199,7 +203,7 @@ function adviseOnUids(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
 function adviseOnServerContainer(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
   const { gate, hold, ask, profile } = plan;
   const server = findServerContainer(set, profile);
-  const port = getKubeletPort(plan);
+  const port = getHealthCheckPort(plan);
   const request = server?.readinessProbe?.httpGet;
   const usesProbe = request?.path === '/readyz' && request.port === port;
   return [
@@ -227,8 +231,8 @@ export function adviseOnSidecar({
   image,
 }: SidecarPlan): readonly Advice[] {
   const webFiles = ask.includes('peers')
-    ? `${WEB_FILES.web} and ${WEB_FILES.peers}`
-    : WEB_FILES.web;
+    ? `${WEB_CONFIG_SECRET_KEYS.web} and ${WEB_CONFIG_SECRET_KEYS.peers}`
+    : WEB_CONFIG_SECRET_KEYS.web;
   return [
     webConfigSecret !== null &&
       `Secret ${webConfigSecret} must contain ${webFiles} and the files named there, or the probe does not start. Prometheus needs matching TLS settings and credentials to scrape port ${PROBE_PORT}`,

@@ -2,32 +2,32 @@ import { isDeepStrictEqual } from 'node:util';
 import { isCollection, isMap, isPair, type Pair, type YAMLMap } from 'yaml';
 import { isRecord } from '../../config/config-file.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { createEditError, type LocatedSet, parseEditedDocument } from './documents.ts';
+import { createEditError, parseEditedDocument, type StatefulSetInDocument } from './documents.ts';
 import { formatListEntry, formatMapEntry, formatValue } from './format.ts';
 import { formatObjectName } from './manifest.ts';
-import { type FieldChange, type FieldPath, type Json, PROBE_PATHS } from './sidecar.ts';
-import { ANNOTATION_PATH, formatFieldName, type UndoRecord } from './undo-record.ts';
+import { type FieldChange, type FieldPath, type Json, SIDECAR_FIELD_PATHS } from './sidecar.ts';
+import { formatFieldName, INJECTED_ANNOTATION_PATH, type UndoRecord } from './undo-record.ts';
 import { copySharedNode } from './yaml/aliases.ts';
 import { type EditStep, runEditSteps } from './yaml/editor.ts';
 import {
   findEntry,
   findNode,
   formatFlowNode,
-  getKey,
-  getValue,
+  getYamlEntryKey,
+  getYamlEntryValue,
   type YamlPath,
   type YamlSource,
 } from './yaml/source.ts';
 import {
   addEntry,
-  getColumn,
+  getNodeColumn,
   getSourceText,
   replaceValue,
   type TextEdit,
 } from './yaml/text-edits.ts';
 
 /** The changes to one StatefulSet of a document. */
-export interface StatefulSetChanges extends LocatedSet {
+export interface StatefulSetChanges extends StatefulSetInDocument {
   readonly changes: readonly FieldChange[];
   /** The initial content of the undo annotation, or `null` to write no annotation. */
   readonly annotation: UndoRecord | null;
@@ -40,7 +40,7 @@ interface Target extends StatefulSetChanges {
 
 const LIST_FIELDS = ['containers', 'initContainers', 'volumes'];
 /** These fields are always removed by name, so the record need not list them. */
-const UNRECORDED_FIELDS = [...PROBE_PATHS, ANNOTATION_PATH].map(formatFieldName);
+const UNRECORDED_FIELDS = [...SIDECAR_FIELD_PATHS, INJECTED_ANNOTATION_PATH].map(formatFieldName);
 
 /**
  * Applies changes to the StatefulSets of one document and leaves all other text as it is. Throws a
@@ -60,7 +60,7 @@ export function applyChanges(text: string, sets: readonly StatefulSetChanges[]):
 }
 
 function buildAnnotation({ record }: Target): FieldChange {
-  return { path: ANNOTATION_PATH, value: JSON.stringify(record) };
+  return { path: INJECTED_ANNOTATION_PATH, value: JSON.stringify(record) };
 }
 
 function listAllChanges(target: Target): readonly FieldChange[] {
@@ -113,10 +113,10 @@ function setField(source: YamlSource, target: Target, change: FieldChange): read
       // New fields of the StatefulSet's spec are easier to find there than below the pod template.
       return [addEntry(text, parent, formatMapEntry(key, value), 'replicas')];
     }
-    if (parent.items.filter((item) => getKey(item) === key).length > 1) {
+    if (parent.items.filter((item) => getYamlEntryKey(item) === key).length > 1) {
       throw new UsageError(`${formatObjectName(target.set)}: ${name} is written twice; remove one`);
     }
-    const child = getValue(entry);
+    const child = getYamlEntryValue(entry);
     const hasEntries = isCollection(child) && child.items.length > 0;
     if (isMap(parent) && isPair(entry) && (!hasEntries || depth === change.path.length - 1)) {
       recordOriginal(record, name, text, parent, entry);
@@ -139,7 +139,7 @@ function recordOriginal(
   const original = isMultiline ? formatFlowNode(pair.value) : getSourceText(text, pair.value);
   record.was = { ...record.was, [name]: original };
   if (isMultiline) {
-    const layout = { column: getColumn(text, pair), flow: map.flow === true, text: entryText };
+    const layout = { column: getNodeColumn(text, pair), flow: map.flow === true, text: entryText };
     record.multiline = { ...record.multiline, [name]: layout };
   }
 }

@@ -6,7 +6,7 @@ import {
   selectServices,
 } from '../../kubernetes/objects.ts';
 import { readServerSettings } from '../../kubernetes/server-settings.ts';
-import { type ContainerSummary, runsSystem } from '../../profiles/detect.ts';
+import { type ContainerSummary, isContainerRunningSystem } from '../../profiles/detect.ts';
 import {
   findNonVoterSetting,
   readDeclaredPorts,
@@ -274,7 +274,9 @@ function listVotingPods(set: StatefulSet, profile: string, manifests: Manifests)
     .filter(
       (one) =>
         isSameNamespace(one, set) &&
-        listAppContainers(one).some((server) => runsSystem(profile, summarizeContainer(server))) &&
+        listAppContainers(one).some((server) =>
+          isContainerRunningSystem(profile, summarizeContainer(server)),
+        ) &&
         explainNonVoting(one, profile, manifests) === null,
     )
     .flatMap(listPods);

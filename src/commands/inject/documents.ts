@@ -10,13 +10,13 @@ import { parseYamlSource, type YamlPath } from './yaml/source.ts';
 export interface ManifestDocument {
   readonly text: string;
   /** The document itself if it is a StatefulSet, or the StatefulSets among the items of a List. */
-  readonly sets: readonly LocatedSet[];
+  readonly sets: readonly StatefulSetInDocument[];
   /** All objects in the document, with Lists flattened. */
   readonly objects: readonly unknown[];
 }
 
 /** A StatefulSet and its position in a document. */
-export interface LocatedSet {
+export interface StatefulSetInDocument {
   readonly path: YamlPath;
   readonly set: StatefulSet;
 }
@@ -93,7 +93,7 @@ function flattenLists(
 }
 
 /** Parses a document that was edited for `sets`. Throws a UsageError if the edit made it invalid. */
-export function parseEditedDocument(text: string, sets: readonly LocatedSet[]): unknown {
+export function parseEditedDocument(text: string, sets: readonly StatefulSetInDocument[]): unknown {
   const { document } = parseYamlSource(text);
   if (document.errors.length > 0) throw createEditError(sets);
   try {
@@ -104,10 +104,10 @@ export function parseEditedDocument(text: string, sets: readonly LocatedSet[]): 
 }
 
 /** Reads StatefulSets again from an edited document, and pairs each with its previous state. */
-export function relocateSets<Previous extends LocatedSet>(
+export function reparseStatefulSets<Previous extends StatefulSetInDocument>(
   text: string,
   sets: readonly Previous[],
-): readonly (LocatedSet & { readonly previous: Previous })[] {
+): readonly (StatefulSetInDocument & { readonly previous: Previous })[] {
   const objects = flattenLists(parseEditedDocument(text, sets), []);
   const byPath = new Map(objects.map(({ path, value }) => [path.join('.'), value]));
   return sets.map((previous) => {
@@ -117,7 +117,7 @@ export function relocateSets<Previous extends LocatedSet>(
   });
 }
 
-export function createEditError(sets: readonly LocatedSet[]): UsageError {
+export function createEditError(sets: readonly StatefulSetInDocument[]): UsageError {
   const names = sets.map(({ set }) => formatObjectName(set)).join(', ');
   return new UsageError(
     `${names}: the manifest has YAML syntax or a field type that inject cannot edit in place; normalize it first with kubectl create --dry-run=client -o yaml -f FILE`,

@@ -11,7 +11,7 @@ import { parseManifests } from './documents.ts';
 import { writeToHelmConsole } from './helm.ts';
 import { findSetsWithInvalidReplicas, type StatefulSet } from './manifest.ts';
 import { adviseOnOperators, generatePolicies } from './policy.ts';
-import { addProbes, type InjectResult, removeProbes } from './transform.ts';
+import { addSidecars, type InjectResult, removeSidecars } from './transform.ts';
 
 export interface InjectIo {
   readonly out: (text: string) => void;
@@ -116,8 +116,8 @@ export function injectInto(
       ({ set }) => !isNamed || names.includes(set.metadata.name),
     );
     return action.kind === 'remove'
-      ? removeProbes(document.text, selected, action.onDelete)
-      : addProbes(document.text, selected, action, settings, manifests);
+      ? removeSidecars(document.text, selected, action.onDelete)
+      : addSidecars(document.text, selected, action, settings, manifests);
   });
   const report = [
     ...results.flatMap((one) => one.report),

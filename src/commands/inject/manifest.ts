@@ -5,7 +5,7 @@ import {
   type StatefulSetManifest,
   selectStatefulSetManifests,
 } from '../../kubernetes/objects.ts';
-import { runsSystem } from '../../profiles/detect.ts';
+import { isContainerRunningSystem } from '../../profiles/detect.ts';
 import { isProbeContainer, summarizeContainer } from '../diagnose/collect/pods.ts';
 
 /** A StatefulSet that has containers. */
@@ -62,7 +62,8 @@ export function listProbeContainers({ spec: { template } }: StatefulSet): Contai
 /** Finds the container that runs the profile's system, falling back to the first container. */
 export function findServerContainer(set: StatefulSet, profile: string): ContainerObject | null {
   const containers = listAppContainers(set);
-  const shows = (one: ContainerObject) => runsSystem(profile, summarizeContainer(one));
+  const shows = (one: ContainerObject) =>
+    isContainerRunningSystem(profile, summarizeContainer(one));
   return containers.find(shows) ?? containers[0] ?? null;
 }
 

@@ -1,5 +1,5 @@
 import { UsageError } from '../../config/usage-error.ts';
-import { portOverride } from '../../config/values.ts';
+import { portOverrideType } from '../../config/values.ts';
 import { selectEnvoyFilters, selectNamespaces } from '../../kubernetes/objects.ts';
 import { overridePorts, PROFILES } from '../../profiles/index.ts';
 import { buildConnectRetryFilter } from '../../report/findings/mesh-remedies.ts';
@@ -40,7 +40,10 @@ function hasNamespaceInjection({ metadata }: StatefulSet, objects: readonly unkn
  * (`terminationDrainDuration`), which aborts the hook. The `nativeSidecar` annotation exists since
  * Istio 1.24 (istio#53452).
  */
-export function checkHoldInMesh(set: StatefulSet, objects: readonly unknown[]): void {
+export function assertMeshProxyOutlivesPreStop(
+  set: StatefulSet,
+  objects: readonly unknown[],
+): void {
   const { metadata, spec } = set.spec.template;
   const native = metadata?.annotations?.['sidecar.istio.io/nativeSidecar'];
   const hasProxy = (all: readonly { readonly name: string }[] | null | undefined) =>
@@ -66,7 +69,10 @@ export function adviseOnMesh(
   const profile = PROFILES.get(name);
   if (profile === undefined || !isInMesh(set, objects)) return null;
   const text = overrides.QUORUM_PROBE_PORTS;
-  const ports = overridePorts(profile, text === undefined ? new Map() : portOverride.parse(text))
+  const ports = overridePorts(
+    profile,
+    text === undefined ? new Map() : portOverrideType.parse(text),
+  )
     .ports.filter(({ listens }) => listens === 'leader')
     .flatMap((spec) => spec.ports);
   const hasFilter = selectEnvoyFilters(objects).some(

@@ -1,6 +1,6 @@
 import { withErrorContext } from '../../config/sources.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { checkPorts, getBuiltInProfile, portOverride } from '../../config/values.ts';
+import { getBuiltInProfile, portOverrideType, validatePortOverrides } from '../../config/values.ts';
 import { isTestedProfile } from '../../model/profile.ts';
 import type { QuerySource } from '../../model/settings.ts';
 import { detectFromContainers } from '../../profiles/detect.ts';
@@ -21,7 +21,7 @@ import {
   listProbeContainers,
   type StatefulSet,
 } from './manifest.ts';
-import { checkHoldInMesh, isInMesh } from './mesh.ts';
+import { assertMeshProxyOutlivesPreStop, isInMesh } from './mesh.ts';
 import {
   buildPreStopHook,
   buildReadinessProbe,
@@ -30,21 +30,21 @@ import {
   CONTAINER_NAME,
   type EnvOverrides,
   type FieldChange,
-  GATE_SPEC_FIELDS,
-  getKubeletPort,
-  HOLD_GRACE_SECONDS,
-  LABEL_PATH,
+  getHealthCheckPort,
   type MembershipConfig,
   OVERRIDE_VARIABLES,
   POD_SPEC_PATH,
+  PRE_STOP_GRACE_PERIOD_SECONDS,
   PROBE_LABEL,
   PROBE_UID,
+  QUORUM_READINESS_SPEC_FIELDS,
+  SIDECAR_POD_LABEL_PATH,
   type SidecarPlan,
 } from './sidecar.ts';
 import { readUndoRecord } from './undo-record.ts';
 
 /** The settings of a probe that `inject` added before. */
-export interface ExistingProbe {
+export interface InjectedSidecarSettings {
   /** `null` if the probe does not use a built-in profile. */
   readonly profile: string | null;
   /** The ports and members that the user set, with an option or by editing the manifest. */
@@ -52,7 +52,7 @@ export interface ExistingProbe {
 }
 
 /** Returns `null` if `inject` has not added a probe to this StatefulSet. */
-export function findExistingProbe(set: StatefulSet): ExistingProbe | null {
+export function findInjectedSidecar(set: StatefulSet): InjectedSidecarSettings | null {
   const record = readUndoRecord(set);
   if (record === null) return null;
   const derived = record.said ?? {};
@@ -86,7 +86,7 @@ export function chooseProfile(
   isNamed: boolean,
   manifests: Manifests,
 ): ProfileChoice {
-  const existing = findExistingProbe(set);
+  const existing = findInjectedSidecar(set);
   if (existing === null && listProbeContainers(set).length > 0) {
     return { kind: 'leave', reason: 'it has a probe that inject did not add' };
   }
@@ -135,8 +135,8 @@ export function planInjection(
   manifests: Manifests,
 ): InjectionPlan {
   const title = formatObjectName(set);
-  if (options.hold) checkHoldInMesh(set, manifests.objects);
-  const existing = findExistingProbe(set);
+  if (options.hold) assertMeshProxyOutlivesPreStop(set, manifests.objects);
+  const existing = findInjectedSidecar(set);
   const manual = {
     ...(existing?.profile === profile ? existing.overrides : {}),
     ...options.overrides,
@@ -205,7 +205,9 @@ export function planSidecar(
   const ports = members.overrides.QUORUM_PROBE_PORTS;
   if (ports !== undefined) {
     // The probe would not start with invalid ports, and its pod would never be ready.
-    withErrorContext(`${title}: --ports`, () => checkPorts(profile, portOverride.parse(ports)));
+    withErrorContext(`${title}: --ports`, () =>
+      validatePortOverrides(profile, portOverrideType.parse(ports)),
+    );
   }
   const defaultSources: QuerySource[] = [];
   if (gate || serverClientSecret !== null) defaultSources.push('server');
@@ -221,14 +223,17 @@ export function planSidecar(
 }
 
 /** Lists the changes that add the probe to a StatefulSet. The server's own probes and hooks are kept. */
-export function listChanges(set: StatefulSet, plan: SidecarPlan): readonly FieldChange[] {
+export function listSidecarFieldChanges(
+  set: StatefulSet,
+  plan: SidecarPlan,
+): readonly FieldChange[] {
   const list = plan.placement === 'container' ? 'containers' : 'initContainers';
-  const port = getKubeletPort(plan);
+  const port = getHealthCheckPort(plan);
   const server = findServerContainer(set, plan.profile);
-  const { minReadySeconds } = GATE_SPEC_FIELDS;
+  const { minReadySeconds } = QUORUM_READINESS_SPEC_FIELDS;
   const grace = set.spec.template.spec.terminationGracePeriodSeconds ?? 0;
   const changes: readonly (FieldChange | false)[] = [
-    { path: LABEL_PATH, value: PROBE_LABEL.value },
+    { path: SIDECAR_POD_LABEL_PATH, value: PROBE_LABEL.value },
     { path: [...POD_SPEC_PATH, list, CONTAINER_NAME], value: buildSidecarContainer(plan) },
     ...buildVolumes(plan).map((value) => ({
       path: [...POD_SPEC_PATH, 'volumes', String(value['name'])],
@@ -246,9 +251,9 @@ export function listChanges(set: StatefulSet, plan: SidecarPlan): readonly Field
         value: buildReadinessProbe(port),
       },
     plan.hold &&
-      grace < HOLD_GRACE_SECONDS && {
+      grace < PRE_STOP_GRACE_PERIOD_SECONDS && {
         path: [...POD_SPEC_PATH, 'terminationGracePeriodSeconds'],
-        value: HOLD_GRACE_SECONDS,
+        value: PRE_STOP_GRACE_PERIOD_SECONDS,
       },
     plan.hold &&
       server !== null &&

@@ -72,7 +72,7 @@ const SERVER_FOLDER = '/etc/quorum-probe/server';
 /** The key of the `--server-client-secret` Secret that holds the client configuration. */
 export const SERVER_CLIENT_FILE = 'server.yaml';
 /** The keys of the `--web-config-secret` Secret that hold the two configuration files. */
-export const WEB_FILES = { web: 'web.yaml', peers: 'peers.yaml' };
+export const WEB_CONFIG_SECRET_KEYS = { web: 'web.yaml', peers: 'peers.yaml' };
 /** Kubernetes limits port names to 15 characters. */
 export const HEALTH_PORT_NAME = 'quorum-health';
 /** The default port for the kubelet if the main port requires TLS or a password. */
@@ -81,11 +81,17 @@ export const HEALTH_PORT = 4889;
 export const PROBE_LABEL = { key: 'quorum-probe', value: 'observed' };
 
 export const POD_SPEC_PATH: FieldPath = ['spec', 'template', 'spec'];
-export const LABEL_PATH: FieldPath = ['spec', 'template', 'metadata', 'labels', PROBE_LABEL.key];
+export const SIDECAR_POD_LABEL_PATH: FieldPath = [
+  'spec',
+  'template',
+  'metadata',
+  'labels',
+  PROBE_LABEL.key,
+];
 
 /** The fields of a StatefulSet whose names show that they belong to the probe. */
-export const PROBE_PATHS: readonly FieldPath[] = [
-  LABEL_PATH,
+export const SIDECAR_FIELD_PATHS: readonly FieldPath[] = [
+  SIDECAR_POD_LABEL_PATH,
   [...POD_SPEC_PATH, 'containers', CONTAINER_NAME],
   [...POD_SPEC_PATH, 'initContainers', CONTAINER_NAME],
   [...POD_SPEC_PATH, 'volumes', NO_TOKEN_VOLUME_NAME],
@@ -100,10 +106,10 @@ export const SIDECAR_RESOURCES = {
 };
 
 /** The fields that the gate sets in the StatefulSet's `spec`. */
-export const GATE_SPEC_FIELDS = { minReadySeconds: 20 };
+export const QUORUM_READINESS_SPEC_FIELDS = { minReadySeconds: 20 };
 
 /** Returns the port to which the kubelet sends its probes and preStop requests. */
-export function getKubeletPort({ healthPort }: Pick<SidecarPlan, 'healthPort'>): number {
+export function getHealthCheckPort({ healthPort }: Pick<SidecarPlan, 'healthPort'>): number {
   return healthPort ?? PROBE_PORT;
 }
 
@@ -117,7 +123,7 @@ export function buildPreStopHook(port: number): JsonObject {
 /**
  * The grace period includes the preStop hook: 60 s for the hook and the usual 30 s for the server.
  */
-export const HOLD_GRACE_SECONDS = 90;
+export const PRE_STOP_GRACE_PERIOD_SECONDS = 90;
 
 /** The YAML comment that explains the empty mount in generated manifests. */
 export const NO_TOKEN_COMMENT = [
@@ -166,7 +172,7 @@ export function buildReadinessProbe(port: number | string): JsonObject {
 function buildStartupProbe(plan: SidecarPlan, portName: string): JsonObject {
   // Istio routes HTTP and TCP probes through its proxy. If that is a regular container, it starts only
   // after a native sidecar's startupProbe has succeeded. An exec probe avoids the deadlock.
-  const connect = `net.connect(${getKubeletPort(plan)}, 'localhost', process.exit)`;
+  const connect = `net.connect(${getHealthCheckPort(plan)}, 'localhost', process.exit)`;
   const handler: JsonObject =
     plan.placement === 'native-sidecar'
       ? { exec: { command: ['/nodejs/bin/node', '--eval', connect] } }
@@ -208,7 +214,7 @@ export function buildSidecarContainer(plan: SidecarPlan): JsonObject {
     livenessProbe: buildLivenessProbe(portName),
     // Regular containers stop in parallel. The same hook keeps the probe alive while the server's hook waits.
     ...(plan.hold && plan.placement === 'container'
-      ? { lifecycle: { preStop: buildPreStopHook(getKubeletPort(plan)) } }
+      ? { lifecycle: { preStop: buildPreStopHook(getHealthCheckPort(plan)) } }
       : {}),
     resources: SIDECAR_RESOURCES,
     securityContext: {
@@ -243,10 +249,13 @@ function buildEnv(plan: SidecarPlan): readonly JsonObject[] {
     QUORUM_PROBE_FIRST_ORDINAL: byService && firstOrdinal !== 0 && String(firstOrdinal),
     QUORUM_PROBE_ASK: ask.length > 0 && ask.join(','),
     QUORUM_PROBE_LISTEN_HEALTH: healthPort !== null && String(healthPort),
-    QUORUM_PROBE_WEB_CONFIG: webConfigSecret !== null && `${WEB_FOLDER}/${WEB_FILES.web}`,
+    QUORUM_PROBE_WEB_CONFIG:
+      webConfigSecret !== null && `${WEB_FOLDER}/${WEB_CONFIG_SECRET_KEYS.web}`,
     // The other members' probes use the same web configuration, so requests need credentials.
     QUORUM_PROBE_PEER_CLIENT_CONFIG:
-      webConfigSecret !== null && ask.includes('peers') && `${WEB_FOLDER}/${WEB_FILES.peers}`,
+      webConfigSecret !== null &&
+      ask.includes('peers') &&
+      `${WEB_FOLDER}/${WEB_CONFIG_SECRET_KEYS.peers}`,
     QUORUM_PROBE_SERVER_CLIENT_CONFIG:
       plan.serverClientSecret !== null && `${SERVER_FOLDER}/${SERVER_CLIENT_FILE}`,
     // The gate requires publishNotReadyAddresses, so a name without an address means a missing pod.

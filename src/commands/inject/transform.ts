@@ -4,21 +4,25 @@ import { adviseOnUngatedRollout, listAdvice } from './advice.ts';
 import { applyChanges, type StatefulSetChanges } from './apply-changes.ts';
 import type { AddProbeOptions, InjectSettings } from './arguments.ts';
 import type { Manifests } from './declared-config.ts';
-import { type LocatedSet, parseEditedDocument, relocateSets } from './documents.ts';
+import {
+  parseEditedDocument,
+  reparseStatefulSets,
+  type StatefulSetInDocument,
+} from './documents.ts';
 import { formatObjectName, listAppContainers, type StatefulSet } from './manifest.ts';
 import {
   chooseProfile,
-  findExistingProbe,
+  findInjectedSidecar,
   type InjectionPlan,
-  listChanges,
+  listSidecarFieldChanges,
   planInjection,
 } from './plan.ts';
 import type { SidecarPlan } from './sidecar.ts';
 import { undoChanges } from './undo-changes.ts';
 import {
   adviseOnUpdateStrategy,
+  hasParallelPodManagement,
   isOnDelete,
-  isParallel,
   listOnDeleteChanges,
   shouldSwitchToOnDelete,
 } from './update-strategy.ts';
@@ -29,21 +33,21 @@ export interface InjectResult {
   readonly report: readonly string[];
 }
 
-export function removeProbes(
+export function removeSidecars(
   text: string,
-  sets: readonly LocatedSet[],
+  sets: readonly StatefulSetInDocument[],
   onDelete: boolean,
 ): InjectResult {
-  const injected = sets.filter(({ set }) => findExistingProbe(set) !== null);
+  const injected = sets.filter(({ set }) => findInjectedSidecar(set) !== null);
   if (injected.length === 0) return { text, report: [] };
   let result = undoChanges(text, injected);
   if (onDelete) {
-    const switches = relocateSets(result, injected)
+    const switches = reparseStatefulSets(result, injected)
       .filter(({ set }) => !isOnDelete(set))
       .map((located) => ({ ...located, changes: listOnDeleteChanges(), annotation: null }));
     result = applyChanges(result, switches);
   }
-  const report = relocateSets(result, injected).flatMap(({ set, previous }) =>
+  const report = reparseStatefulSets(result, injected).flatMap(({ set, previous }) =>
     prefixLines(set, [
       'removed the probe',
       ...compareSets(previous.set, set),
@@ -53,9 +57,9 @@ export function removeProbes(
   return { text: result, report };
 }
 
-export function addProbes(
+export function addSidecars(
   text: string,
-  sets: readonly LocatedSet[],
+  sets: readonly StatefulSetInDocument[],
   options: AddProbeOptions,
   { statefulSets, isHelm }: InjectSettings,
   manifests: Manifests,
@@ -70,7 +74,7 @@ export function addProbes(
   if (chosen.length === 0) return { text, report };
 
   const withoutProbes = undoChanges(text, chosen);
-  const targets = relocateSets(withoutProbes, chosen).map(({ path, set, previous }) => {
+  const targets = reparseStatefulSets(withoutProbes, chosen).map(({ path, set, previous }) => {
     const { set: input, choice } = previous;
     const injection = planInjection(input, choice.profile, options, manifests);
     const { plan, derived } = injection;
@@ -78,7 +82,7 @@ export function addProbes(
     const target: StatefulSetChanges = {
       path,
       set,
-      changes: [...listChanges(set, plan), ...(onDelete ? listOnDeleteChanges() : [])],
+      changes: [...listSidecarFieldChanges(set, plan), ...(onDelete ? listOnDeleteChanges() : [])],
       annotation: Object.keys(derived).length > 0 ? { said: derived } : {},
     };
     const lines = [
@@ -90,7 +94,7 @@ export function addProbes(
     return { ...target, input, lines };
   });
   const result = applyChanges(withoutProbes, targets);
-  for (const { set, previous } of relocateSets(result, targets)) {
+  for (const { set, previous } of reparseStatefulSets(result, targets)) {
     report.push(...prefixLines(set, [...previous.lines, ...compareSets(previous.input, set)]));
   }
   // A manifest that already has the same probe keeps its formatting.
@@ -108,7 +112,7 @@ function prefixLines(set: StatefulSet, lines: readonly (string | null)[]): strin
 /** Explains the differences between input and output that affect how the result is applied. */
 function compareSets(input: StatefulSet, output: StatefulSet): readonly (string | null)[] {
   return [
-    isParallel(input) && !isParallel(output)
+    hasParallelPodManagement(input) && !hasParallelPodManagement(output)
       ? 'an earlier release of --gate set podManagementPolicy: Parallel, and the output no longer has it. Kubernetes rejects a change of that field, so follow "Parallel sets" in deploy/READINESS.md'
       : null,
     ...adviseOnUpdateStrategy(input, output),
@@ -123,7 +127,7 @@ function listDroppedSettings(
   const lines = (options.ask ?? [])
     .filter((source) => !plan.ask.includes(source))
     .map((source) => `--ask ${source} is left out, because ${plan.profile} does not support it`);
-  const previousProfile = findExistingProbe(input)?.profile;
+  const previousProfile = findInjectedSidecar(input)?.profile;
   if (previousProfile && previousProfile !== plan.profile) {
     lines.push(
       `the probe with profile ${previousProfile} was replaced; for a second probe in the pod see deploy/PROFILES.md`,

@@ -1,13 +1,13 @@
 import { isCollection, isMap, isPair, isSeq, type YAMLMap } from 'yaml';
 import * as z from 'zod';
 import { tryParseJson } from '../../kubernetes/objects.ts';
-import { createEditError, type LocatedSet, parseEditedDocument } from './documents.ts';
+import { createEditError, parseEditedDocument, type StatefulSetInDocument } from './documents.ts';
 import { formatMapEntry } from './format.ts';
 import { listAppContainers } from './manifest.ts';
-import { type FieldPath, POD_SPEC_PATH, PROBE_PATHS } from './sidecar.ts';
+import { type FieldPath, POD_SPEC_PATH, SIDECAR_FIELD_PATHS } from './sidecar.ts';
 import {
-  ANNOTATION_PATH,
   formatFieldName,
+  INJECTED_ANNOTATION_PATH,
   readUndoRecord,
   type UndoRecord,
 } from './undo-record.ts';
@@ -16,7 +16,7 @@ import { type EditStep, runEditSteps } from './yaml/editor.ts';
 import { findEntry, findNode, type YamlSource } from './yaml/source.ts';
 import {
   addEntry,
-  getColumn,
+  getNodeColumn,
   isBlockCollection,
   removeEntry,
   replaceNode,
@@ -41,12 +41,12 @@ const SHARED_CONTAINER_FIELDS: readonly FieldPath[] = [
   ['lifecycle', 'preStop'],
 ];
 
-interface Target extends LocatedSet {
+interface Target extends StatefulSetInDocument {
   readonly record: UndoRecord;
 }
 
 /** Removes from the StatefulSets of one document what this or an earlier release injected. */
-export function undoChanges(text: string, sets: readonly LocatedSet[]): string {
+export function undoChanges(text: string, sets: readonly StatefulSetInDocument[]): string {
   const targets = sets.flatMap((located): Target[] => {
     const record = readUndoRecord(located.set);
     return record === null ? [] : [{ ...located, record }];
@@ -66,7 +66,7 @@ function listUndoSteps(target: Target): readonly EditStep[] {
   const recorded = [...SHARED_FIELDS, ...containerFields].filter((path) =>
     isRecorded(target.record, path),
   );
-  return [...recorded, ...PROBE_PATHS, ANNOTATION_PATH].map(
+  return [...recorded, ...SIDECAR_FIELD_PATHS, INJECTED_ANNOTATION_PATH].map(
     (path) => (source) => undoField(source, target, path),
   );
 }
@@ -123,7 +123,7 @@ function restoreField(
     return key === 'rollingUpdate' ? [addEntry(text, parent, formatMapEntry(key, value))] : [];
   }
   const layout = target.record.multiline?.[formatFieldName(path)];
-  if (layout?.column === getColumn(text, pair) && layout.flow === (parent.flow === true)) {
+  if (layout?.column === getNodeColumn(text, pair) && layout.flow === (parent.flow === true)) {
     return [replaceNode(pair, layout.text)];
   }
   const needsJson =

@@ -6,7 +6,7 @@ import type { FieldPath } from './sidecar.ts';
 
 /** The annotation that marks an injected StatefulSet. Its value is an UndoRecord in JSON. */
 export const INJECTED_ANNOTATION = 'quorum-probe/injected';
-export const ANNOTATION_PATH: FieldPath = ['metadata', 'annotations', INJECTED_ANNOTATION];
+export const INJECTED_ANNOTATION_PATH: FieldPath = ['metadata', 'annotations', INJECTED_ANNOTATION];
 
 /** The field names are stored in users' manifests and must not change. */
 const undoRecordSchema = z.strictObject({

@@ -12,7 +12,7 @@ const STRATEGY_PATH = ['spec', 'updateStrategy'];
  */
 const ON_DELETE = { type: 'OnDelete', rollingUpdate: null };
 
-export function isParallel({ spec }: StatefulSetObject): boolean {
+export function hasParallelPodManagement({ spec }: StatefulSetObject): boolean {
   return spec.podManagementPolicy === 'Parallel';
 }
 
@@ -36,7 +36,7 @@ export function shouldSwitchToOnDelete(
   isHelm: boolean,
 ): boolean {
   if (options.onDelete) return !isOnDelete(set);
-  if (!options.gate || !isParallel(set) || hasManualUpdates(set)) return false;
+  if (!options.gate || !hasParallelPodManagement(set) || hasManualUpdates(set)) return false;
   if (!isHelm) return true;
   throw new UsageError(
     `${formatObjectName(set)}: --gate: podManagementPolicy: Parallel requires updateStrategy: OnDelete, after which helm upgrade reports success without replacing any pod. Confirm that with --on-delete, and run ${formatRolloutCommand(set)} after every upgrade`,

@@ -3,7 +3,7 @@ import { parseCommandLine, parseOptions } from '../../config/sources.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import {
   buildKubectlFlags,
-  type Overrides,
+  type DetectionOverrides,
   parseTarget,
   readOverrides,
 } from '../diagnose/arguments.ts';
@@ -20,7 +20,7 @@ export interface RolloutSettings {
   readonly timeoutMs: number;
   /** Flags that are passed to every kubectl call. */
   readonly flags: readonly string[];
-  readonly overrides: Overrides;
+  readonly overrides: DetectionOverrides;
   readonly debugImage: string | null;
 }
 

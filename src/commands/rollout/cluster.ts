@@ -1,6 +1,6 @@
 /** The reads and the two writes that `rollout` performs through kubectl. */
 import { UsageError } from '../../config/usage-error.ts';
-import { CALL_LIMITS, getObjects } from '../../kubernetes/kubectl.ts';
+import { DEFAULT_KUBECTL_LIMITS, getObjects } from '../../kubernetes/kubectl.ts';
 import { selectPods } from '../../kubernetes/objects.ts';
 import { resolveProfile } from '../diagnose/collect/detect-profile.ts';
 import { locateEnsemble } from '../diagnose/collect/locate.ts';
@@ -9,13 +9,13 @@ import { inspectEnsemble } from '../diagnose/inspect.ts';
 import type { RolloutSettings } from './arguments.ts';
 import {
   buildRolloutState,
-  fingerprintObjects,
-  RESTARTED_AT,
+  fingerprintStatefulSetAndPods,
+  RESTARTED_AT_ANNOTATION,
   type RolloutPod,
   type RolloutState,
 } from './state.ts';
 
-export interface Cluster {
+export interface RolloutClusterClient {
   /** Rejects with a UsageError if the StatefulSet or its pods cannot be read. */
   readState(): Promise<RolloutState>;
   /** Changes the template's restart annotation, which makes every pod outdated. */
@@ -29,7 +29,7 @@ export interface Cluster {
 export function connectToCluster(
   { name, overrides, debugImage }: RolloutSettings,
   dependencies: CollectDependencies,
-): Cluster {
+): RolloutClusterClient {
   const { kubectl, wallClock } = dependencies;
   const target = { kind: 'statefulset', name } as const;
   // After a server has reported its status, a failed request must not weaken the check.
@@ -52,11 +52,11 @@ export function connectToCluster(
     },
 
     async markRestart() {
-      const annotations = { [RESTARTED_AT]: wallClock().toISOString() };
+      const annotations = { [RESTARTED_AT_ANNOTATION]: wallClock().toISOString() };
       const patch = JSON.stringify({ spec: { template: { metadata: { annotations } } } });
       const result = await kubectl.run(
         ['patch', 'statefulset', name, '--type=merge', '-p', patch],
-        CALL_LIMITS,
+        DEFAULT_KUBECTL_LIMITS,
       );
       if (result.kind === 'failed') {
         throw new UsageError(
@@ -67,9 +67,9 @@ export function connectToCluster(
 
     async evict(pod, { namespace, fingerprint }) {
       // Reading the members takes several seconds, in which a drain or a crash may have removed one.
-      const latest = await locateEnsemble(kubectl, target).catch(keepUsageError);
+      const latest = await locateEnsemble(kubectl, target).catch(returnUsageErrorOrRethrow);
       if (latest instanceof UsageError) return latest.message;
-      if (fingerprintObjects(latest) !== fingerprint)
+      if (fingerprintStatefulSetAndPods(latest) !== fingerprint)
         return 'the pods changed while they were being checked';
       const input = JSON.stringify({
         apiVersion: 'policy/v1',
@@ -79,7 +79,7 @@ export function connectToCluster(
       });
       const path = `/api/v1/namespaces/${namespace}/pods/${pod.name}/eviction`;
       const result = await kubectl.run(['create', '--raw', path, '-f', '-'], {
-        ...CALL_LIMITS,
+        ...DEFAULT_KUBECTL_LIMITS,
         input,
       });
       if (result.kind === 'ok') return null;
@@ -91,7 +91,7 @@ export function connectToCluster(
 }
 
 /** Returns a UsageError as a value. Any other error is a bug and is rethrown. */
-export function keepUsageError(error: unknown): UsageError {
+export function returnUsageErrorOrRethrow(error: unknown): UsageError {
   if (error instanceof UsageError) return error;
   throw error;
 }

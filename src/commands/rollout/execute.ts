@@ -2,13 +2,19 @@
 import { quote, UsageError } from '../../config/usage-error.ts';
 import { formatDuration } from '../../model/duration.ts';
 import type { RolloutSettings } from './arguments.ts';
-import { type Cluster, keepUsageError } from './cluster.ts';
+import { type RolloutClusterClient, returnUsageErrorOrRethrow } from './cluster.ts';
 import { describeMember, formatElapsed, formatPlan } from './format.ts';
-import { chooseNextStep, isSelected, listPendingPods, type Selection, type Step } from './plan.ts';
+import {
+  chooseNextStep,
+  isPodSelected,
+  listPodsToReplace,
+  type RolloutPodSelection,
+  type RolloutStep,
+} from './plan.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 
 export interface RolloutDependencies {
-  readonly cluster: Cluster;
+  readonly cluster: RolloutClusterClient;
   /** Returns the monotonic time in milliseconds. */
   readonly clock: () => number;
   readonly delay: (ms: number) => Promise<unknown>;
@@ -41,7 +47,7 @@ export async function executeRollout(
   const selection = selectPods(state, options);
   const step = chooseNextStep(state, selection);
   if (step.kind === 'refuse') throw createRefusal(step.reason);
-  const pending = listPendingPods(state, selection);
+  const pending = listPodsToReplace(state, selection);
   print(`statefulset/${options.name} in namespace ${state.namespace}: ${state.summary}`);
   if (options.restart && selection.restartUids.size === 0)
     print('Continuing the restart that is in progress.');
@@ -81,7 +87,7 @@ function requireOnDelete({ isOnDelete, namespace }: RolloutState, { name }: Roll
 function selectPods(
   { pods }: RolloutState,
   { name, only, departing, restart }: RolloutOptions,
-): Selection {
+): RolloutPodSelection {
   const names = pods.map((pod) => pod.name);
   const unknown = [...(only ?? []), departing].find((pod) => pod !== null && !names.includes(pod));
   if (typeof unknown === 'string') {
@@ -89,8 +95,8 @@ function selectPods(
       `${quote(unknown)} is not a pod of statefulset/${name}; choose from ${names.join(', ')}`,
     );
   }
-  const outdated: Selection = { only, departing, restartUids: new Set() };
-  const selected = pods.filter((pod) => isSelected(pod, outdated));
+  const outdated: RolloutPodSelection = { only, departing, restartUids: new Set() };
+  const selected = pods.filter((pod) => isPodSelected(pod, outdated));
   const isResuming = only === null && selected.some(({ awaitsRestart }) => awaitsRestart);
   if (!restart || isResuming) return outdated;
   return { only, departing, restartUids: new Set(selected.map(({ uid }) => uid)) };
@@ -98,7 +104,7 @@ function selectPods(
 
 async function replacePods(
   initialState: RolloutState | null,
-  selection: Selection,
+  selection: RolloutPodSelection,
   options: RolloutOptions,
   { cluster, clock, delay, print }: RolloutDependencies,
 ): Promise<void> {
@@ -119,7 +125,7 @@ async function replacePods(
   async function readNextState(): Promise<RolloutState | UsageError> {
     await delay(POLL_INTERVAL_MS);
     // The first read has succeeded, so a failure here is probably a temporary problem of the API server.
-    return await cluster.readState().catch(keepUsageError);
+    return await cluster.readState().catch(returnUsageErrorOrRethrow);
   }
 
   async function waitForReplacement(pod: RolloutPod): Promise<void> {
@@ -148,7 +154,7 @@ async function replacePods(
       reportWait(rejection);
       continue;
     }
-    const total = evicted + listPendingPods(state, selection).length;
+    const total = evicted + listPodsToReplace(state, selection).length;
     evicted += 1;
     deadlineMs = clock() + options.timeoutMs;
     lastReason = '';
@@ -158,7 +164,7 @@ async function replacePods(
 }
 
 /** Returns a function that turns an eviction into a wait until its precondition has lasted long enough. */
-function createDebouncer(clock: () => number): (step: Step) => Step {
+function createDebouncer(clock: () => number): (step: RolloutStep) => RolloutStep {
   let candidate: { readonly uid: string; readonly sinceMs: number } | null = null;
   return (step) => {
     if (step.kind !== 'evict' || step.precondition === null) {

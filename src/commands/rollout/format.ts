@@ -1,4 +1,4 @@
-import type { Step } from './plan.ts';
+import type { RolloutStep } from './plan.ts';
 import type { RolloutPod } from './state.ts';
 
 /** Describes a member's role or state in a few words. */
@@ -10,7 +10,7 @@ export function describeMember({ state, isLeader, isVoter }: RolloutPod): string
   return isVoter ? 'voter' : 'non-voter';
 }
 
-export function formatPlan(pending: readonly RolloutPod[], firstStep: Step): string[] {
+export function formatPlan(pending: readonly RolloutPod[], firstStep: RolloutStep): string[] {
   const heading =
     pending.length === 0
       ? 'No pod needs to be replaced.'

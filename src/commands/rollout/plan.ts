@@ -2,7 +2,7 @@
 import type { RolloutPod, RolloutState } from './state.ts';
 
 /** Selects the pods that a rollout replaces. */
-export interface Selection {
+export interface RolloutPodSelection {
   /** If this is not `null`, all other pods are left alone. */
   readonly only: readonly string[] | null;
   /** The pod that is leaving the ensemble. It keeps running with the old voter list. */
@@ -11,7 +11,7 @@ export interface Selection {
   readonly restartUids: ReadonlySet<string>;
 }
 
-export type Step =
+export type RolloutStep =
   | { readonly kind: 'done' }
   | { readonly kind: 'wait'; readonly reason: string }
   | { readonly kind: 'refuse'; readonly reason: string }
@@ -22,17 +22,20 @@ export type Step =
       readonly precondition: string | null;
     };
 
-export function isSelected(
+export function isPodSelected(
   { name, isSurplus }: RolloutPod,
-  { only, departing }: Selection,
+  { only, departing }: RolloutPodSelection,
 ): boolean {
   return !isSurplus && name !== departing && (only === null || only.includes(name));
 }
 
 /** Lists the pods to replace: members that are out, then followers, then the leader, each by ordinal. */
-export function listPendingPods({ pods }: RolloutState, selection: Selection): RolloutPod[] {
+export function listPodsToReplace(
+  { pods }: RolloutState,
+  selection: RolloutPodSelection,
+): RolloutPod[] {
   return pods
-    .filter((pod) => isSelected(pod, selection) && pod.lifecycle === 'present')
+    .filter((pod) => isPodSelected(pod, selection) && pod.lifecycle === 'present')
     .filter(({ isOutdated, uid }) => isOutdated || selection.restartUids.has(uid))
     .sort((a, b) => rankPod(a) - rankPod(b));
 }
@@ -48,9 +51,9 @@ function isOut({ state }: RolloutPod): boolean {
   return state === 'out' || state === 'syncing';
 }
 
-export function chooseNextStep(state: RolloutState, selection: Selection): Step {
+export function chooseNextStep(state: RolloutState, selection: RolloutPodSelection): RolloutStep {
   if (!state.isObserved) return wait('the controller has not seen the latest template yet');
-  const pending = listPendingPods(state, selection);
+  const pending = listPodsToReplace(state, selection);
   const refusal = state.splitBrain ?? findResizeMistake(state, pending, selection);
   if (refusal !== null) return { kind: 'refuse', reason: refusal };
   const terminating = state.pods.find(({ lifecycle }) => lifecycle === 'terminating');
@@ -69,7 +72,7 @@ export function chooseNextStep(state: RolloutState, selection: Selection): Step 
   return replaceWorkingMember(state, next, pending);
 }
 
-function wait(reason: string): Step {
+function wait(reason: string): RolloutStep {
   return { kind: 'wait', reason };
 }
 
@@ -77,7 +80,7 @@ function wait(reason: string): Step {
 function findResizeMistake(
   { pods }: RolloutState,
   pending: readonly RolloutPod[],
-  { departing, only }: Selection,
+  { departing, only }: RolloutPodSelection,
 ): string | null {
   if (pending.length > 0 && pods.some(({ name, isLeader }) => name === departing && isLeader)) {
     return `the departing member ${departing} is the leader, and members with the new voter list cannot follow it. Apply the previous manifest, run rollout with --restart --only ${departing}, and then apply the new manifest again`;
@@ -108,7 +111,7 @@ function describeUnfinishedPod(pod: RolloutPod): string | null {
     : `${descriptions[state]} (${problem})`;
 }
 
-function replaceFailedMember({ pods }: RolloutState, pod: RolloutPod): Step {
+function replaceFailedMember({ pods }: RolloutState, pod: RolloutPod): RolloutStep {
   if (pod.quorumWithout === 'kept') return { kind: 'evict', pod, precondition: null };
   // Without a quorum, healthy members are out too. They may only be waiting for a replacement to
   // start, and if the new template is broken, replacing them would prolong the outage.
@@ -127,7 +130,7 @@ function replaceWorkingMember(
   state: RolloutState,
   next: RolloutPod,
   pending: readonly RolloutPod[],
-): Step {
+): RolloutStep {
   // An OrderedReady StatefulSet would not recreate the pod while one with a lower ordinal is unready.
   const lowerPods = state.isOrdered ? state.pods.slice(0, state.pods.indexOf(next)) : [];
   const blocker = lowerPods.find(({ isReady }) => !isReady);

@@ -55,11 +55,11 @@ export interface RolloutState {
   /** Describes a split brain or the risk of one, with its remedy. */
   readonly splitBrain: string | null;
   readonly summary: string;
-  /** The result of `fingerprintObjects` for the objects that this state is based on. */
+  /** The result of `fingerprintStatefulSetAndPods` for the objects that this state is based on. */
   readonly fingerprint: string;
 }
 
-export const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
+export const RESTARTED_AT_ANNOTATION = 'kubectl.kubernetes.io/restartedAt';
 const REVISION_LABEL = 'controller-revision-hash';
 
 const SPLIT_BRAIN_CODES = ['split-brain', 'split-brain-risk'];
@@ -112,12 +112,12 @@ export function buildRolloutState(
         ? null
         : `${splitBrain.code}: ${splitBrain.summary} ${splitBrain.remedy}`,
     summary: diagnosis.summary,
-    fingerprint: fingerprintObjects(located),
+    fingerprint: fingerprintStatefulSetAndPods(located),
   };
 }
 
 /** Returns a value that changes if the StatefulSet's spec changes, or if a pod is replaced, restarts or changes readiness. */
-export function fingerprintObjects({ set, pods }: LocatedEnsemble): string {
+export function fingerprintStatefulSetAndPods({ set, pods }: LocatedEnsemble): string {
   const states = pods.map(({ metadata, status }) => [
     metadata.uid,
     metadata.deletionTimestamp,
@@ -143,13 +143,14 @@ function readPodStatus(
   }
   const { uid, deletionTimestamp, labels, annotations } = pod.metadata;
   const index = Number(name.split('-').at(-1)) - (spec.ordinals?.start ?? 0);
-  const restartedAt = spec.template?.metadata?.annotations?.[RESTARTED_AT];
+  const restartedAt = spec.template?.metadata?.annotations?.[RESTARTED_AT_ANNOTATION];
   return {
     uid: uid ?? '',
     lifecycle: deletionTimestamp ? 'terminating' : 'present',
     isSurplus: index < 0 || index >= (spec.replicas ?? 1),
     isOutdated: labels?.[REVISION_LABEL] !== status?.updateRevision,
-    awaitsRestart: restartedAt !== undefined && annotations?.[RESTARTED_AT] !== restartedAt,
+    awaitsRestart:
+      restartedAt !== undefined && annotations?.[RESTARTED_AT_ANNOTATION] !== restartedAt,
     isReady: pod.status.conditions?.find(({ type }) => type === 'Ready')?.status === 'True',
   };
 }

@@ -1,21 +1,25 @@
-import { EMPTY_CONTEXT, getWatchedPorts, summarizeScan } from '../../agent/socket-poller.ts';
+import {
+  EMPTY_OBSERVATION_CONTEXT,
+  getWatchedPorts,
+  summarizeScan,
+} from '../../agent/socket-poller.ts';
 import type { ScanCommand } from '../../config/settings.ts';
 import type { Observation } from '../../model/observation.ts';
 import {
-  type Coverage,
   isLoopback,
-  isPassthroughSource,
+  isMeshProxySourceAddress,
   type Socket,
+  type SocketScanCompleteness,
   type SocketTable,
 } from '../../model/socket.ts';
 import { parseCounters } from '../../sockets/counters.ts';
 import type { WatchedPorts } from '../../sockets/table.ts';
 import { createTableBuilder } from '../../sockets/table-builder.ts';
 import { decodeText } from '../../util/regular-file.ts';
-import { computeCoverage } from './listings/coverage.ts';
+import { assessSocketListCompleteness } from './listings/coverage.ts';
 import { explainUnsupportedInput } from './listings/formats.ts';
-import { isForwarded } from './listings/host-setups.ts';
-import { groupByHost, type HostListing } from './listings/hosts.ts';
+import { isOwnedByPortForwarder } from './listings/host-setups.ts';
+import { groupOutputsByHost, type HostSocketList } from './listings/hosts.ts';
 import { detectBinaryFormat } from './listings/lines.ts';
 import { parseListing } from './listings/listing.ts';
 import { buildListingReport } from './listings/notes.ts';
@@ -51,21 +55,21 @@ export function parseListeners(path: string, bytes: Uint8Array): readonly Socket
   );
 }
 
-function parseHosts(path: string, bytes: Uint8Array): readonly HostListing[] {
+function parseHosts(path: string, bytes: Uint8Array): readonly HostSocketList[] {
   const where = path === '-' ? 'standard input' : path;
   const binary = detectBinaryFormat(bytes);
   if (binary !== null) {
     throw new Error(`${where} is ${binary}, which cannot be read; paste the text of the listing`);
   }
   const text = decodeText(bytes);
-  const hosts = groupByHost(parseListing(text));
+  const hosts = groupOutputsByHost(parseListing(text));
   if (hosts.every(({ sockets }) => sockets.length === 0)) {
     throw new Error(`${where} ${explainEmptyListing(hosts, text)}`);
   }
   return hosts;
 }
 
-function explainEmptyListing(hosts: readonly HostListing[], text: string): string {
+function explainEmptyListing(hosts: readonly HostSocketList[], text: string): string {
   const unread = hosts.flatMap(({ sections }) => sections.flatMap((section) => section.unread));
   const [first] = unread;
   if (first === undefined) return explainUnsupportedInput(text);
@@ -77,17 +81,22 @@ function explainEmptyListing(hosts: readonly HostListing[], text: string): strin
 }
 
 function observe(
-  host: HostListing,
+  host: HostSocketList,
   { evaluation, podAddresses, listen }: ScanCommand,
   startMs: number,
 ): Observation {
   const watched = getWatchedPorts(evaluation.profile);
   const votersKnown = evaluation.ensemble.kind === 'members';
-  const reading = computeCoverage(host, evaluation.profile, watched.capture, votersKnown);
+  const reading = assessSocketListCompleteness(
+    host,
+    evaluation.profile,
+    watched.capture,
+    votersKnown,
+  );
   const table = buildHostTable(host, watched, reading.coverage);
   const at = new Date().toISOString();
   return {
-    ...EMPTY_CONTEXT,
+    ...EMPTY_OBSERVATION_CONTEXT,
     podAddresses:
       podAddresses ??
       (reading.gaps.has('several-members') ? findLoopbackAddresses(host, watched) : null),
@@ -109,14 +118,14 @@ function observe(
 
 /** Builds a host's socket table with the same row filtering and limits as a live scan. */
 export function buildHostTable(
-  host: HostListing,
+  host: HostSocketList,
   watched: WatchedPorts,
-  coverage: Coverage,
+  coverage: SocketScanCompleteness,
 ): SocketTable {
   const { duplicates, sockets, sections } = host;
   const keeper = createTableBuilder({ watched, rowCap: sockets.length });
   const numbers = new Map<string, number>();
-  for (const socket of sockets.filter((row) => !isForwarded(row))) {
+  for (const socket of sockets.filter((row) => !isOwnedByPortForwarder(row))) {
     const { local, remote, state, owner, txQueueBytes: tx, rxQueueBytes: rx } = socket;
     const uid = owner.kind === 'uid' ? owner.uid : -1;
     const hash = numbers.get(remote.address) ?? numbers.size;
@@ -126,7 +135,7 @@ export function buildHostTable(
       localPort: local.port,
       remotePort: remote.port,
       remoteHash: () => hash,
-      isPassthrough: () => isPassthroughSource(local.address),
+      isPassthrough: () => isMeshProxySourceAddress(local.address),
       queues: () => ({ tx, rx, uid }),
       socket: () => socket,
     });
@@ -146,7 +155,10 @@ export function buildHostTable(
  * Members that share a host reach each other through loopback. If all peer listeners are on loopback,
  * their addresses count as the member's own, so that the listeners are not reported as unreachable.
  */
-function findLoopbackAddresses({ sockets }: HostListing, watched: WatchedPorts): string[] | null {
+function findLoopbackAddresses(
+  { sockets }: HostSocketList,
+  watched: WatchedPorts,
+): string[] | null {
   const addresses = sockets
     .filter(({ state, local }) => state === 'listen' && watched.peer.includes(local.port))
     .map(({ local }) => local.address);

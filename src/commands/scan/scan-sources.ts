@@ -1,6 +1,6 @@
 import { pollPeers } from '../../agent/peer-poller.ts';
-import { EMPTY_CONTEXT, observeSockets } from '../../agent/socket-poller.ts';
-import { PROXY_LIMITS } from '../../collectors/bounded.ts';
+import { EMPTY_OBSERVATION_CONTEXT, observeSockets } from '../../agent/socket-poller.ts';
+import { PROXY_REQUEST_LIMITS } from '../../collectors/bounded.ts';
 import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
 import type { EnvoyQuery } from '../../collectors/envoy/admin.ts';
 import { readNodeLoad, watchInterfaces } from '../../collectors/interfaces.ts';
@@ -19,12 +19,17 @@ import { listPeerPorts, type Profile } from '../../model/profile.ts';
 import { listServerHostNames, recordServerStatus } from '../../model/server-status.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
 import { listNamesToResolve } from '../../quorum/members.ts';
-import { buildRowFilter, INITIAL_STATE } from '../../quorum/state.ts';
-import { assertReadable, readCounters, readKernel, TABLE_FILES } from '../../sockets/proc.ts';
-import { openSource } from '../../sockets/source.ts';
+import { buildSocketPriorityFilter, INITIAL_STATE } from '../../quorum/state.ts';
+import {
+  assertSocketTableReadable,
+  readCounters,
+  readKernelKind,
+  TABLE_FILES,
+} from '../../sockets/proc.ts';
+import { openSocketSource } from '../../sockets/source.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
 import { listOtherMembers } from '../serve/collectors.ts';
-import { isServerQueried } from '../serve/queries.ts';
+import { isServerStatusQueryEnabled } from '../serve/queries.ts';
 
 /** Timeout for resolving the members' DNS names. */
 const DNS_TIMEOUT_MS = 3_000;
@@ -37,9 +42,9 @@ export async function observeProc(
   judge: EvaluationSettings,
   source: ProcSource,
 ): Promise<Observation> {
-  assertReadable(source.root);
+  assertSocketTableReadable(source.root);
   const clock = () => performance.now();
-  const sockets = await openSource(command.socketSource, source.root, {
+  const sockets = await openSocketSource(command.socketSource, source.root, {
     first: 'compare',
     clock,
     onError() {},
@@ -58,7 +63,7 @@ export async function observeProc(
       meter: createCpuMeter,
       wallClock: () => new Date(),
       pause: () => new Promise((resolve) => setImmediate(resolve)),
-      kernel: await readKernel(source.root),
+      kernel: await readKernelKind(source.root),
     },
     {
       profile: judge.profile,
@@ -66,9 +71,9 @@ export async function observeProc(
       reason: 'start',
       counters: readCounters(source.root),
       files: TABLE_FILES,
-      rowFilter: buildRowFilter(judge, names, INITIAL_STATE),
+      rowFilter: buildSocketPriorityFilter(judge, names, INITIAL_STATE),
       context: {
-        ...EMPTY_CONTEXT,
+        ...EMPTY_OBSERVATION_CONTEXT,
         names,
         podAddresses,
         interfaces: source.live ? interfaces.interfaces() : [],
@@ -94,7 +99,7 @@ async function queryServer(
   profile: Profile,
   local: LocalListeners,
 ): Promise<Pick<QueryResults, 'server' | 'srvr'>> {
-  if (!isServerQueried(command)) return { server: null, srvr: null };
+  if (!isServerStatusQueryEnabled(command)) return { server: null, srvr: null };
   const { ask, serverClientConfig, serverStatusPort } = command;
   const { buildLocalTarget, queryServerOnce } = await import('../../collectors/server/query.ts');
   const client = serverClientConfig === null ? undefined : await loadClient(serverClientConfig);
@@ -152,7 +157,7 @@ export async function queryMeshProxy(profile: Profile, admin: Partial<EnvoyQuery
   return await queryEnvoy({
     watchedPorts: profile.ports.flatMap((spec) => spec.ports),
     peerPorts: listPeerPorts(profile),
-    ...PROXY_LIMITS,
+    ...PROXY_REQUEST_LIMITS,
     ...admin,
   });
 }
@@ -162,7 +167,7 @@ async function queryPeerProbes(
   port: number,
   peerClientConfig: string | null,
 ): Promise<PeerQueryResults> {
-  const { queryPeers, PEER_LIMITS } = await import('../../collectors/peers.ts');
+  const { queryPeers, PEER_REQUEST_LIMITS } = await import('../../collectors/peers.ts');
   const client = peerClientConfig === null ? undefined : await loadClient(peerClientConfig);
   return await pollPeers(
     {
@@ -173,7 +178,7 @@ async function queryPeerProbes(
       clientPort: null,
       isAnswered: () => Promise.resolve(false),
     },
-    (targets) => queryPeers(targets, PEER_LIMITS, client),
+    (targets) => queryPeers(targets, PEER_REQUEST_LIMITS, client),
     port,
     null,
   );

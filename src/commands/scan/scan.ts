@@ -1,4 +1,4 @@
-import type { AutoScan, ScanCommand } from '../../config/settings.ts';
+import type { AutoProfileScanSettings, ScanCommand } from '../../config/settings.ts';
 import { describeFileError, UsageError } from '../../config/usage-error.ts';
 import { getBuiltInProfile } from '../../config/values.ts';
 import { buildEnsembleDocument } from '../../model/ensemble.ts';
@@ -15,7 +15,7 @@ import { overridePorts } from '../../profiles/index.ts';
 import { buildEnsembleView } from '../../quorum/ensemble/view.ts';
 import { INITIAL_STATE } from '../../quorum/state.ts';
 import { assess } from '../../report/assess.ts';
-import { assertReadable, readTables, TABLE_FILES } from '../../sockets/proc.ts';
+import { assertSocketTableReadable, readTables, TABLE_FILES } from '../../sockets/proc.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
 import { readInput } from '../../util/regular-file.ts';
 import type { TerminalFormat, TerminalOutput } from '../../util/terminal.ts';
@@ -170,7 +170,10 @@ export function getEnsembleExitCode(
  * Detects the profile from the listening ports and then scans. If the ports do not identify exactly
  * one system, it prints a one-line error and returns 2.
  */
-export async function scanWithDetectedProfile(auto: AutoScan, io: TerminalOutput): Promise<number> {
+export async function scanWithDetectedProfile(
+  auto: AutoProfileScanSettings,
+  io: TerminalOutput,
+): Promise<number> {
   let command: ScanCommand;
   let bytes: Uint8Array | null;
   try {
@@ -217,13 +220,13 @@ interface ReadListeners {
   readonly bytes: Uint8Array | null;
 }
 
-async function readListeners({ source, ports }: AutoScan): Promise<ReadListeners> {
+async function readListeners({ source, ports }: AutoProfileScanSettings): Promise<ReadListeners> {
   if (source.kind === 'input') {
     const bytes = await readInput(source.path);
     const { parseListeners } = await import('./observe-listing.ts');
     return { hosts: parseListeners(source.path, bytes), bytes };
   }
-  assertReadable(source.root);
+  assertSocketTableReadable(source.root);
   const counted = [...DETECTION_PORTS, ...[...ports.values()].flat()];
   const { table } = await readTables(
     source.root,

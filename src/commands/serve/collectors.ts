@@ -9,7 +9,7 @@ import {
   createMissingPodCheck,
 } from '../../collectors/names.ts';
 import { readMembersFile, watchMembersFile } from '../../collectors/zookeeper/members-file.ts';
-import { resolveFilePorts } from '../../collectors/zookeeper/parse-members-file.ts';
+import { resolveConfigFilePorts } from '../../collectors/zookeeper/parse-members-file.ts';
 import type { ServeCommand, Settings } from '../../config/settings.ts';
 import type { ScanError } from '../../model/agent-view.ts';
 import { getErrorMessage } from '../../model/errors.ts';
@@ -26,7 +26,7 @@ import {
   resolveMembers,
 } from '../../quorum/members.ts';
 import { applyServerVoters } from '../../quorum/server-voters.ts';
-import { readSettings } from '../../util/regular-file.ts';
+import { readConfigFileOrPipe } from '../../util/regular-file.ts';
 import { loadEnvoyQueries, loadPeerQuery, loadServerQuery } from './queries.ts';
 
 interface CollectorDependencies {
@@ -274,10 +274,14 @@ export async function applyMembersFile<Command extends Settings>(
 ): Promise<Command> {
   const { membersFile, evaluation, givenPorts } = command;
   if (membersFile === null) return command;
-  const { ensemble, ports } = await readMembersFile(membersFile, evaluation.podName, readSettings);
+  const { ensemble, ports } = await readMembersFile(
+    membersFile,
+    evaluation.podName,
+    readConfigFileOrPipe,
+  );
   const { profile } = evaluation;
   try {
-    const override = resolveFilePorts(profile, ports, givenPorts);
+    const override = resolveConfigFilePorts(profile, ports, givenPorts);
     return {
       ...command,
       evaluation: { ...evaluation, ensemble, profile: overridePorts(profile, override) },

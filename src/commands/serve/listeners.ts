@@ -25,7 +25,7 @@ interface ListenersOptions {
   /** Called if a connection cannot be accepted. */
   readonly onError: (error: Error) => void;
   /** Creates the TLS server for `--listen`. It is `null` for plain HTTP. */
-  readonly by: ServerFactory | null;
+  readonly factory: ServerFactory | null;
 }
 
 /** The main listener and the optional health listener, managed as one server. */
@@ -38,9 +38,9 @@ export interface Listeners extends HttpServer {
 export async function openListeners(
   { listen: mainPlace, listenHealth: healthPlace }: Pick<ServeCommand, 'listen' | 'listenHealth'>,
   { app, healthApp }: Apps,
-  { onError, by: factory }: ListenersOptions,
+  { onError, factory }: ListenersOptions,
 ): Promise<Listeners> {
-  const main = await listen(app, { ...mainPlace, onError, ...(factory && { factory: factory }) });
+  const main = await listen(app, { ...mainPlace, onError, ...(factory && { factory }) });
   if (healthPlace === null) return { ...main, healthPort: null };
   const option = '--listen-health';
   const health = await listen(healthApp, { ...healthPlace, option, onError }).catch(

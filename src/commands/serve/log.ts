@@ -47,7 +47,7 @@ export function createLog(level: ServeCommand['logLevel']): AgentLog {
  * Returns a function that logs a warning about a failing component (`what`), unless the previous
  * warning for that component had the same reason.
  */
-export function createChangeWarner(log: Log): (what: string, reason: string) => void {
+export function createDeduplicatingWarningLogger(log: Log): (what: string, reason: string) => void {
   const lastReasons = new Map<string, string>();
   return (what, reason) => {
     if (lastReasons.get(what) === reason) return;

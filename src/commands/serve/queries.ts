@@ -20,7 +20,7 @@ export interface ServerQuery {
   invalidate(): void;
 }
 
-export function isServerQueried({ ask, evaluation }: Settings): boolean {
+export function isServerStatusQueryEnabled({ ask, evaluation }: Settings): boolean {
   return (
     evaluation.profile.status !== undefined && (ask.includes('server') || ask.includes('srvr'))
   );
@@ -32,7 +32,7 @@ export async function loadServerQuery(
   onError: ReloadErrorHandler,
 ): Promise<ServerQuery | null> {
   const { profile } = command.evaluation;
-  if (profile.status === undefined || !isServerQueried(command)) return null;
+  if (profile.status === undefined || !isServerStatusQueryEnabled(command)) return null;
   const { buildLocalTarget, loadStatusAdapter } = await import('../../collectors/server/query.ts');
   const srvrOnly = !command.ask.includes('server');
   const adapter = await loadStatusAdapter(profile.status, { clock, srvrOnly, isOneShot: false });

@@ -1,20 +1,26 @@
 import { createAgent } from '../../agent/loop.ts';
 import { trackOutboundConnections } from '../../agent/outbound-connections.ts';
-import { createStopRequests } from '../../agent/stop-requests.ts';
-import { createTotals } from '../../agent/totals.ts';
+import { createPreStopCoordinator } from '../../agent/stop-requests.ts';
+import { createTotalsRecorder } from '../../agent/totals.ts';
 import { trackTransitions } from '../../agent/transitions.ts';
 import { waitUntilUnmodified } from '../../collectors/zookeeper/members-file.ts';
 import { isHostProc, type ServeCommand } from '../../config/settings.ts';
 import type { ScanError } from '../../model/agent-view.ts';
 import { getErrorMessage } from '../../model/errors.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
-import { assertReadable, readKernel } from '../../sockets/proc.ts';
-import { openSource } from '../../sockets/source.ts';
+import { assertSocketTableReadable, readKernelKind } from '../../sockets/proc.ts';
+import { openSocketSource } from '../../sockets/source.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
 import { applyMembersFile, createCollectors } from './collectors.ts';
 import { createApps, type Listeners, openListeners } from './listeners.ts';
-import { type AgentLog, createChangeWarner, createLog, type Log, logTransitions } from './log.ts';
-import { openWebAccess } from './web-access.ts';
+import {
+  type AgentLog,
+  createDeduplicatingWarningLogger,
+  createLog,
+  type Log,
+  logTransitions,
+} from './log.ts';
+import { loadListenerSecurity } from './web-access.ts';
 
 /** On shutdown, `/readyz` returns 503 for this long before the listener closes. */
 const LAME_DUCK_MS = 1_000;
@@ -54,8 +60,8 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
   const command = await loadMembersFile(given);
   const { evaluation, procRoot } = command;
   const clock = (): number => performance.now();
-  const totals = createTotals(evaluation.profile);
-  const logError = createChangeWarner(log);
+  const totals = createTotalsRecorder(evaluation.profile);
+  const logError = createDeduplicatingWarningLogger(log);
   const onError = (error: ScanError, what: string, reason: string): void => {
     totals.countError(error);
     logError(what, reason);
@@ -63,8 +69,8 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
   const onFault = (error: unknown): void =>
     logError('judging', error instanceof Error ? (error.stack ?? error.message) : String(error));
 
-  assertReadable(procRoot);
-  const sockets = await openSource(command.socketSource, procRoot, {
+  assertSocketTableReadable(procRoot);
+  const sockets = await openSocketSource(command.socketSource, procRoot, {
     first: 'proc',
     clock,
     onError: (error, reason) => onError(error, 'netlink', reason),
@@ -76,7 +82,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
     onFault,
     onFailedConnects: totals.countFailedConnects,
   });
-  const access = await openWebAccess(command, {
+  const access = await loadListenerSecurity(command, {
     onReloadError: (reason) => onError('web-config-unreadable', 'web configuration', reason),
     onChange: () => log.info({}, 'web configuration read again'),
     onError: (error) => log.error({ err: error }, 'a password could not be checked'),
@@ -91,7 +97,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
     totals,
     onFault,
     isLiveProc: isHostProc(procRoot),
-    kernel: await readKernel(procRoot),
+    kernel: await readKernelKind(procRoot),
     wallClock: () => new Date(),
     meter: createCpuMeter,
     pause: () => new Promise((resolve) => setImmediate(resolve)),
@@ -108,7 +114,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
   const history = trackTransitions(agent, clock);
   logTransitions(history, agent.report, log, (work, afterMs) => setTimeout(work, afterMs).unref());
   const { getQueryResults, listObservers } = podContext;
-  const stops = createStopRequests({
+  const stops = createPreStopCoordinator({
     asked: getQueryResults,
     observers: listObservers,
     clock,
@@ -138,7 +144,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
       log.error({ err: error }, 'a request failed because of a fault in the probe'),
   });
   const opened = await openListeners(command, apps, {
-    by: access.maker,
+    factory: access.maker,
     onError: (error) => logError('listener', error.message),
   });
   listeners = opened;

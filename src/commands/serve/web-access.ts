@@ -21,7 +21,7 @@ interface WebAccessCallbacks {
 }
 
 /** TLS and authentication for the `--listen` port. */
-export interface WebAccess {
+export interface ListenerSecurity {
   /** The factory that creates the HTTPS server, or `null` if the listener uses plain HTTP. */
   readonly maker: TlsServerFactory | null;
   /** The middleware that checks HTTP Basic credentials, or `null` if authentication is disabled. */
@@ -29,13 +29,13 @@ export interface WebAccess {
   stop(): void;
 }
 
-const OPEN: WebAccess = { maker: null, authenticate: null, stop() {} };
+const OPEN: ListenerSecurity = { maker: null, authenticate: null, stop() {} };
 
 /** Loads the `--web-config` file and watches it for changes. Rejects if it is invalid. */
-export async function openWebAccess(
+export async function loadListenerSecurity(
   command: AccessSettings,
   { onReloadError, onChange, onError }: WebAccessCallbacks,
-): Promise<WebAccess> {
+): Promise<ListenerSecurity> {
   const { webConfig: path } = command;
   if (path === null) return OPEN;
   let first: WebMaterial | null = null;

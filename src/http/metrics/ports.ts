@@ -1,4 +1,4 @@
-import type { ListenerReach } from '../../model/link.ts';
+import type { ListenerBindScope } from '../../model/link.ts';
 import type { Counters, InterfaceReport, PortReport } from '../../model/report.ts';
 import { TCP_STATES } from '../../model/socket.ts';
 import {
@@ -12,7 +12,7 @@ import {
   type Series,
 } from './definition.ts';
 
-const REACHES = ['wildcard', 'pod', 'loopback'] as const satisfies readonly ListenerReach[];
+const REACHES = ['wildcard', 'pod', 'loopback'] as const satisfies readonly ListenerBindScope[];
 const DIRECTIONS = ['inbound', 'outbound'] as const;
 
 /** Metrics about the listener, sockets, connections and queues of each monitored port. */

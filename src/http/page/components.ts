@@ -24,7 +24,7 @@ export function renderStatus(tone: string, label: string | number = tone): Marku
  * Renders a note that `count` items were left out of a list, with a link to the full JSON report.
  * Renders nothing if no item was left out.
  */
-export function renderOmitted(count: number): Markup {
+export function renderOmittedCount(count: number): Markup {
   if (count <= 0) return EMPTY_MARKUP;
   return markup`<p class="legend">${count} more in the <a href="api/v1/report">report</a>.</p>`;
 }
@@ -37,7 +37,7 @@ export function renderCommand(command: string): Markup {
 }
 
 /** Renders text in which backticks enclose code. A command gets a copy button. */
-export function renderProse(text: string): readonly Markup[] {
+export function renderTextWithInlineCode(text: string): readonly Markup[] {
   return text.split(/`([^`]+)`/).map((part, i) => {
     if (i % 2 === 0) return markup`${part}`;
     return /^(?:kubectl|quorum-probe) \S+ /.test(part)

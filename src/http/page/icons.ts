@@ -5,7 +5,7 @@ import { type Markup, markup, trustMarkup } from './markup.ts';
  * The status that determines the colour and icon of the page: the member's health verdict, or
  * `settling` during startup and while a healthy member is not ready yet.
  */
-export type Tone = Verdict | 'settling';
+export type DisplayStatus = Verdict | 'settling';
 
 export const LEADER_ICON = markup`<svg viewBox="0 0 18 18" class="star" aria-hidden="true"><path d="M9 1l2.4 5.2 5.6.7-4.1 3.9 1 5.6L9 13.7l-4.9 2.7 1-5.6L1 6.9l5.6-.7z"/></svg>`;
 
@@ -22,7 +22,7 @@ const SHAPES = {
 } as const;
 
 /** `skipped` is the status of a check that does not apply. */
-type IconStatus = Tone | CheckStatus | Severity | 'skipped';
+type IconStatus = DisplayStatus | CheckStatus | Severity | 'skipped';
 
 const SHAPE_BY_STATUS: Readonly<Record<IconStatus, keyof typeof SHAPES>> = {
   settling: 'clock',
@@ -40,7 +40,7 @@ const SHAPE_BY_STATUS: Readonly<Record<IconStatus, keyof typeof SHAPES>> = {
 };
 
 /** Text symbols for the page title, which cannot contain an icon. */
-export const TITLE_SYMBOLS: Readonly<Record<Tone, string>> = {
+export const TITLE_SYMBOLS: Readonly<Record<DisplayStatus, string>> = {
   healthy: '✓',
   degraded: '⚠',
   broken: '✗',
@@ -52,7 +52,7 @@ export function renderIcon(status: IconStatus): Markup {
   return markup`<svg class="icon ${status}" viewBox="0 0 24 24" aria-hidden="true">${trustMarkup(SHAPES[SHAPE_BY_STATUS[status]])}</svg>`;
 }
 
-const FAVICON_COLOURS: Readonly<Record<Tone, string>> = {
+const FAVICON_COLOURS: Readonly<Record<DisplayStatus, string>> = {
   healthy: '#12704a',
   degraded: '#b37400',
   broken: '#b01c27',
@@ -61,7 +61,7 @@ const FAVICON_COLOURS: Readonly<Record<Tone, string>> = {
 };
 
 /** Returns the icon for the browser tab as a data URL. */
-export function createFaviconUrl(tone: Tone): string {
+export function createFaviconUrl(tone: DisplayStatus): string {
   const svg = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 24 24" fill="${FAVICON_COLOURS[tone]}" stroke="#fff" stroke-width="2.6" stroke-linecap="round">${SHAPES[SHAPE_BY_STATUS[tone]]}</svg>`;
   return `data:image/svg+xml,${encodeURIComponent(svg)}`;
 }

@@ -7,7 +7,7 @@ import { renderChanges } from './sections/changes.ts';
 import { renderChecks } from './sections/checks.ts';
 import { renderDiagram } from './sections/diagram.ts';
 import { renderFindings } from './sections/findings.ts';
-import { renderMatrix } from './sections/matrix.ts';
+import { renderConnectivityMatrix } from './sections/matrix.ts';
 import { renderPorts } from './sections/ports.ts';
 import { renderQuorum } from './sections/quorum.ts';
 import { renderPeerTables } from './sections/tables.ts';
@@ -17,9 +17,9 @@ import {
   formatClockTime,
   formatCount,
   formatHeadline,
-  getPhase,
+  getDisplayStatus,
   getReadinessBadge,
-  getTone,
+  getTransientPhase,
 } from './text.ts';
 import type { PageState } from './view.ts';
 
@@ -29,7 +29,7 @@ export const SECTIONS = {
   findings: { label: 'Findings', render: renderFindings },
   ports: { label: 'Ports', render: renderPorts },
   graph: { label: 'Quorum', render: renderQuorum },
-  ensemble: { label: 'Who sees whom', render: renderMatrix },
+  ensemble: { label: 'Who sees whom', render: renderConnectivityMatrix },
   picture: { label: 'Connection diagram', render: renderDiagram },
   timeline: { label: 'Timeline', render: renderTimeline },
   checks: { label: 'Checks', render: renderChecks },
@@ -50,10 +50,10 @@ export interface PageUpdate {
   readonly sections: Readonly<Record<string, string>>;
 }
 
-export function renderUpdate(state: PageState): PageUpdate {
+export function renderPageUpdate(state: PageState): PageUpdate {
   const { report } = state;
-  const tone = getTone(report);
-  const status = getPhase(report) ?? report.verdict;
+  const tone = getDisplayStatus(report);
+  const status = getTransientPhase(report) ?? report.verdict;
   // Before the first scan, the other sections would show every port as closed.
   const sections = Object.entries(SECTIONS).map(([id, { render }]) => [
     id,
@@ -71,7 +71,7 @@ export function renderUpdate(state: PageState): PageUpdate {
 /** Renders the complete status page. It needs JavaScript only for live updates and copy buttons. */
 export function renderPage(state: PageState): string {
   const { report, profile, nowMs } = state;
-  const update = renderUpdate(state);
+  const update = renderPageUpdate(state);
   const sections = Object.entries(SECTIONS).map(
     ([id, { label }]) =>
       markup`<section id="${id}" aria-label="${label}">${trustMarkup(update.sections[id] ?? '')}</section>\n`,

@@ -2,7 +2,7 @@ import { type Response, Router } from 'express';
 import type { Report } from '../../model/report.ts';
 import { memoizeLast } from '../memoize.ts';
 import { CONTENT_SECURITY_POLICY } from './document.ts';
-import { renderPage, renderUpdate } from './render.ts';
+import { renderPage, renderPageUpdate } from './render.ts';
 import { readRunbookSection } from './runbook.ts';
 import { createStreamHandler, STREAM_LIMITS, type StreamLimits } from './stream.ts';
 import type { PageState, PageView } from './view.ts';
@@ -29,7 +29,7 @@ export function createPageRouter(
   router.get('/', (_request, response) => sendHtml(response, getPage()));
   router.get(
     '/api/v1/stream',
-    createStreamHandler(view, cacheRendering(renderUpdate), limits, getNowMs),
+    createStreamHandler(view, cacheRendering(renderPageUpdate), limits, getNowMs),
   );
   router.get('/runbook/:code', async (request, response) => {
     const section = await readRunbookSection(request.params.code);

@@ -5,7 +5,7 @@ import type { Profile } from '../../model/profile.ts';
 import { describeReadiness } from '../../model/readiness.ts';
 import type { CheckStatus, Finding, MemberRole, Report } from '../../model/report.ts';
 import type { ServerFault } from '../../model/vocabulary.ts';
-import type { Tone } from './icons.ts';
+import type { DisplayStatus } from './icons.ts';
 
 export const LINK_STATUS_LABELS: Readonly<Record<LinkStatus, string>> = {
   linked: 'connected',
@@ -77,20 +77,20 @@ export function canReadSockets({ checks }: Report): boolean {
  */
 export type TransientPhase = 'starting' | 'settling';
 
-export function getPhase({ scan, verdict, readiness }: Report): TransientPhase | null {
+export function getTransientPhase({ scan, verdict, readiness }: Report): TransientPhase | null {
   if (scan.at === null && scan.error === null) return 'starting';
 
   const isAlmostReady = readiness.state === 'settling' || readiness.state === 'awaiting-server';
   return verdict === 'healthy' && isAlmostReady ? 'settling' : null;
 }
 
-export function getTone(report: Report): Tone {
-  return getPhase(report) === null ? report.verdict : 'settling';
+export function getDisplayStatus(report: Report): DisplayStatus {
+  return getTransientPhase(report) === null ? report.verdict : 'settling';
 }
 
 /** Describes this member's verdict in one line. */
 export function formatHeadline(report: Report): string {
-  if (getPhase(report) === 'starting') return 'Starting';
+  if (getTransientPhase(report) === 'starting') return 'Starting';
   if (report.verdict === 'unknown') {
     return canReadSockets(report)
       ? 'Unknown: the sockets do not show whether there is a quorum'
@@ -148,7 +148,7 @@ function formatSentence(text: string): string {
 
 interface Badge {
   readonly label: string;
-  readonly tone: Tone;
+  readonly tone: DisplayStatus;
 }
 
 const READINESS_BADGES: Readonly<Record<Report['readiness']['state'], Badge>> = {
@@ -160,6 +160,6 @@ const READINESS_BADGES: Readonly<Record<Report['readiness']['state'], Badge>> = 
 };
 
 export function getReadinessBadge(report: Report): Badge {
-  if (getPhase(report) === 'starting') return { label: 'not ready yet', tone: 'settling' };
+  if (getTransientPhase(report) === 'starting') return { label: 'not ready yet', tone: 'settling' };
   return READINESS_BADGES[report.readiness.state];
 }

@@ -6,11 +6,11 @@ import type { MemberReport, PeerResponse } from '../../model/evidence.ts';
 import type { Report } from '../../model/report.ts';
 import type { VoterState } from '../../model/vocabulary.ts';
 
-export const RETENTION_SECONDS = 30 * 60;
+export const TIMELINE_RETENTION_SECONDS = 30 * 60;
 /** If no report arrives for this long, the timeline shows a gap instead of the last status. */
 const MAX_REPORT_AGE_SECONDS = 30;
 /** The page shows at most this many members in the timeline, the diagram and the matrix. */
-export const MAX_MEMBERS = 15;
+export const MAX_DISPLAYED_MEMBERS = 15;
 
 /**
  * The statuses that the timeline can show for a member, ordered from best to worst. `unreported`
@@ -113,11 +113,11 @@ export function recordSamples(
 ): Timeline {
   const second = Math.floor(atMs / 1_000);
   return new Map(
-    [...samples].slice(0, MAX_MEMBERS).map(([name, sample]) => {
+    [...samples].slice(0, MAX_DISPLAYED_MEMBERS).map(([name, sample]) => {
       // A period can start in the future if the clock was set back.
       const periods = (timeline.get(name) ?? []).filter(
         ({ startSeconds, endSeconds }) =>
-          startSeconds <= second && endSeconds > second - RETENTION_SECONDS,
+          startSeconds <= second && endSeconds > second - TIMELINE_RETENTION_SECONDS,
       );
       return [name, appendSample(periods, sample, second)];
     }),

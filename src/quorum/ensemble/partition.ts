@@ -1,8 +1,13 @@
-import type { EnsembleView, MemberReach } from '../../model/ensemble.ts';
+import type { EnsembleView, MemberReachability } from '../../model/ensemble.ts';
 import { formatNames } from '../../model/lists.ts';
 import type { NameShortener } from '../../model/member-names.ts';
 import type { Reach } from '../../model/vocabulary.ts';
-import { type Condition, type ConditionTracker, hasLasted, isOneShot } from '../conditions.ts';
+import {
+  type Condition,
+  type ConditionTracker,
+  hasConditionLasted,
+  isOneShotScan,
+} from '../conditions.ts';
 
 /**
  * Whether two members can reach each other over the network. `meet` means that they can. `cut`
@@ -32,9 +37,9 @@ export interface PartialPartition {
  * The largest cluster for which the connectivity of every pair of members is checked. The work in
  * each scan grows quadratically with the number of members.
  */
-export const MAX_MATRIX_MEMBERS = 64;
+export const MAX_MEMBERS_FOR_PAIR_CHECKS = 64;
 
-export function isUnanswered(reach: Reach): boolean {
+export function isPeerUnreachable(reach: Reach): boolean {
   return reach !== 'answered' && reach !== 'unknown';
 }
 
@@ -50,7 +55,7 @@ export function listMemberPairs({
   members,
   reaches,
 }: Pick<EnsembleView, 'members' | 'reaches'>): MemberPair[] {
-  if (reaches.length === 0 || members.length > MAX_MATRIX_MEMBERS) return [];
+  if (reaches.length === 0 || members.length > MAX_MEMBERS_FOR_PAIR_CHECKS) return [];
   const reported = new Map(reaches.map((one) => [toPairKey(one), one.reach]));
   const asked = new Set(reaches.map(({ from }) => from));
   const names = members.map(({ name }) => name);
@@ -63,7 +68,7 @@ export function listMemberPairs({
   );
 }
 
-function toPairKey({ from, to }: Pick<MemberReach, 'from' | 'to'>): string {
+function toPairKey({ from, to }: Pick<MemberReachability, 'from' | 'to'>): string {
   return `${from} ${to}`;
 }
 
@@ -74,7 +79,7 @@ function toPairKey({ from, to }: Pick<MemberReach, 'from' | 'to'>): string {
 export function combineReachability(a: Reach | 'unasked', b: Reach | 'unasked'): PairReachability {
   const ends = [a, b];
   const unanswered = ends.filter(
-    (reachability) => reachability !== 'unasked' && isUnanswered(reachability),
+    (reachability) => reachability !== 'unasked' && isPeerUnreachable(reachability),
   ).length;
   if (unanswered === 2) return 'cut';
   if (unanswered === 1) return ends.includes('unasked') ? 'cut-by-one' : 'unknown';
@@ -134,9 +139,9 @@ export function findLastingPartition(
   const pairs = listMemberPairs(view);
   const bridged = new Set(findPartialPartition(pairs)?.pairs);
   const isLasting = ({ between: [a, b], reachability }: MemberPair): boolean =>
-    isOneShot(tracker)
+    isOneShotScan(tracker)
       ? reachability === 'cut'
-      : hasLasted(
+      : hasConditionLasted(
           tracker,
           `partitioned ${a} ${b}`,
           reachability === 'cut' ? BOTH_ENDS_MS : ONE_END_MS,

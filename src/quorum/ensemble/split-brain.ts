@@ -35,7 +35,7 @@ export function findSplitBrainRisk(lists: readonly VoterList[]): SplitBrainRisk 
  * e are a majority of the new one. The result is then true for d and e as long as any member still
  * has the old list. It is never true for the original members.
  */
-export function isUnsafeAddition(lists: readonly VoterList[], member: string): boolean {
+export function isNewVoterRiskingSplitBrain(lists: readonly VoterList[], member: string): boolean {
   const own = lists.find((list) => list.member === member)?.voters ?? [];
   return (
     own.includes(member) &&

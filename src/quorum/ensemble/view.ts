@@ -3,18 +3,18 @@ import type {
   EnsembleLink,
   EnsembleMember,
   EnsembleView,
-  LinkNeed,
+  LinkRequirement,
   MemberListMismatch,
-  MemberReach,
+  MemberReachability,
   ObservedLinkState,
 } from '../../model/ensemble.ts';
-import type { MemberPeer, MemberReport, PeerResponse } from '../../model/evidence.ts';
+import type { MemberReport, PeerInMemberReport, PeerResponse } from '../../model/evidence.ts';
 import { compareNames } from '../../model/member-names.ts';
 import { isPeerPort, type PortSpec, type Profile, type QuorumRule } from '../../model/profile.ts';
 import type { PeerReport, Report } from '../../model/report.ts';
 import type { Address } from '../../model/socket.ts';
 import { createNameResolver, type NameResolver } from './name-resolver.ts';
-import { isUnanswered, MAX_MATRIX_MEMBERS } from './partition.ts';
+import { isPeerUnreachable, MAX_MEMBERS_FOR_PAIR_CHECKS } from './partition.ts';
 
 /**
  * The local sidecar's report. The cluster-wide summary (`ensemble`) is optional because it is
@@ -273,7 +273,7 @@ function getLinkNeed(
   pair: readonly [string, string],
   reports: Reports,
   leaders: readonly string[],
-): LinkNeed {
+): LinkRequirement {
   const roles = pair.map((name) => reports.get(name)?.role ?? 'unknown');
   switch (links.kind) {
     case 'clients':
@@ -295,7 +295,7 @@ function listComparedPairs(
   queriesPeers: boolean,
 ): (readonly [string, string])[] {
   const names = members.map(({ name }) => name);
-  if (queriesPeers && names.length <= MAX_MATRIX_MEMBERS) {
+  if (queriesPeers && names.length <= MAX_MEMBERS_FOR_PAIR_CHECKS) {
     return names.flatMap((a, index) => names.slice(index + 1).map((b) => [a, b] as const));
   }
   const selfIndex = names.indexOf(self);
@@ -310,7 +310,7 @@ function findListMismatches(
   reports: Reports,
   resolveName: NameResolver,
 ): MemberListMismatch[] {
-  const listMembers = (name: string, peers: readonly MemberPeer[]) =>
+  const listMembers = (name: string, peers: readonly PeerInMemberReport[]) =>
     new Set([name, ...peers.map((peer) => resolveName(peer.name))]);
   const localPeers = local.report.peers.entries;
   const ours = listMembers(local.name, localPeers);
@@ -328,9 +328,9 @@ function findListMismatches(
  * Lists whether each member can reach each other member, according to its own report. The list is
  * empty if no member reports an unreachable peer.
  */
-function listReachability(reports: Reports, resolveName: NameResolver): MemberReach[] {
+function listReachability(reports: Reports, resolveName: NameResolver): MemberReachability[] {
   const hasFailure = [...reports.values()].some(({ peers }) =>
-    peers.entries.some(({ reach }) => reach !== null && isUnanswered(reach)),
+    peers.entries.some(({ reach }) => reach !== null && isPeerUnreachable(reach)),
   );
   if (!hasFailure) return [];
   // Skip reports with another schema version, because a misread field could cause a false report of
@@ -341,7 +341,7 @@ function listReachability(reports: Reports, resolveName: NameResolver): MemberRe
       : peers.entries.map((entry) => ({ from, to: resolveName(entry.name), entry })),
   );
   const moved = findMovedMembers(reported);
-  return reported.flatMap(({ from, to, entry: { reach } }): MemberReach[] =>
+  return reported.flatMap(({ from, to, entry: { reach } }): MemberReachability[] =>
     reach === null || from === to ? [] : [{ from, to, reach: moved.has(to) ? 'unknown' : reach }],
   );
 }
@@ -352,7 +352,7 @@ function listReachability(reports: Reports, resolveName: NameResolver): MemberRe
  * partition.
  */
 function findMovedMembers(
-  reported: readonly { readonly to: string; readonly entry: MemberPeer }[],
+  reported: readonly { readonly to: string; readonly entry: PeerInMemberReport }[],
 ): ReadonlySet<string> {
   const known = new Map<string, ReadonlySet<Address>>();
   const moved = new Set<string>();

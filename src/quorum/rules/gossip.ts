@@ -1,6 +1,6 @@
-import { isLinkSeenTwice, isPendingConnect } from '../links.ts';
-import { IN_QUORUM, OUT_OF_QUORUM, type RuleResult } from '../membership.ts';
-import { countConnectedPeers, listPeerLinks, type RuleInput } from '../peers.ts';
+import { isLinkSeenInTwoScans, isPendingConnect } from '../links.ts';
+import { IN_QUORUM, OUT_OF_QUORUM, type QuorumRuleResult } from '../membership.ts';
+import { countConnectedPeers, listPeerLinks, type QuorumRuleInput } from '../peers.ts';
 
 /**
  * Decides whether the local member is part of a gossip-based cluster, which needs no majority. The
@@ -10,7 +10,11 @@ import { countConnectedPeers, listPeerLinks, type RuleInput } from '../peers.ts'
  * that has never had a working connection also counts as the first to start, because it may be
  * connecting to outdated addresses.
  */
-export function applyGossipRule({ sockets, history, quorumPeers }: RuleInput): RuleResult {
+export function applyGossipRule({
+  sockets,
+  history,
+  quorumPeers,
+}: QuorumRuleInput): QuorumRuleResult {
   // The output of `ss` or `netstat` may lack retransmission counts. For such input, any outbound
   // connection that is not established counts as a failing attempt.
   const isListing = sockets.coverage.kind === 'listing';
@@ -19,7 +23,7 @@ export function applyGossipRule({ sockets, history, quorumPeers }: RuleInput): R
     (link) =>
       (isPendingConnect(link) && link.rows.some(({ retransmits }) => retransmits > 0)) ||
       (isListing && link.direction === 'outbound' && link.state !== 'up') ||
-      (link.state !== 'closing' && isLinkSeenTwice(link, history)),
+      (link.state !== 'closing' && isLinkSeenInTwoScans(link, history)),
   );
   const isInCluster =
     !hasLinks || !history.everLinked || countConnectedPeers(quorumPeers.members) > 0;

@@ -1,23 +1,23 @@
 import { getPortSpec, type QuorumRule } from '../../model/profile.ts';
 import {
-  isQuorum,
+  hasWeightedQuorum,
   listWeightedVoters,
   type QuorumVerifier,
   type VoteWeights,
 } from '../../model/settings.ts';
-import { isLinkSeenTwice, isUsable } from '../links.ts';
+import { isLinkSeenInTwoScans, isLinkUsable } from '../links.ts';
 import { findMemberByAddress, getQuorumVerifier } from '../members.ts';
 import {
-  ABSENT_RESULT,
   createUnknownMembership,
   IN_QUORUM,
   isListening,
-  LOOKING_RESULT,
+  LOOKING_FOR_LEADER_RESULT,
   type Membership,
   OUT_OF_QUORUM,
-  type RuleResult,
+  type QuorumRuleResult,
+  SERVER_NOT_RUNNING_RESULT,
 } from '../membership.ts';
-import { countUsableHiddenLinks, listPeerLinks, type RuleInput } from '../peers.ts';
+import { countUsableLinksWithHiddenSource, listPeerLinks, type QuorumRuleInput } from '../peers.ts';
 import { getFreshServerStatus } from '../server-status.ts';
 import { countVotes } from '../votes.ts';
 
@@ -27,9 +27,9 @@ import { countVotes } from '../votes.ts';
  * member listens on the election port and the client port.
  */
 export function applyHubRule(
-  input: RuleInput,
+  input: QuorumRuleInput,
   rule: Extract<QuorumRule, { kind: 'hub' }>,
-): RuleResult {
+): QuorumRuleResult {
   const { sockets, size, history, settings } = input;
   const peers = input.quorumPeers.members;
   const isLeader =
@@ -43,8 +43,8 @@ export function applyHubRule(
     return { role: 'leader', basis: 'leader', ...count, inQuorum };
   }
   const outbound = listPeerLinks(peers).filter((link) => link.direction === 'outbound');
-  const usable = outbound.find((link) => isUsable(link, history));
-  const leader = usable ?? outbound.find((link) => isLinkSeenTwice(link, history));
+  const usable = outbound.find((link) => isLinkUsable(link, history));
+  const leader = usable ?? outbound.find((link) => isLinkSeenInTwoScans(link, history));
   if (leader !== undefined) {
     const inQuorum = usable === undefined ? OUT_OF_QUORUM : IN_QUORUM;
     return { role: 'learner', inQuorum, basis: `learner ${leader.key}`, leader };
@@ -58,9 +58,9 @@ export function applyHubRule(
       getFreshServerStatus(input.observation)?.status.role === 'observer';
     return isRelayed
       ? { role: 'learner', inQuorum: IN_QUORUM, basis: 'relayed', leader: null }
-      : LOOKING_RESULT;
+      : LOOKING_FOR_LEADER_RESULT;
   }
-  if (sockets.listeners.length === 0) return ABSENT_RESULT;
+  if (sockets.listeners.length === 0) return SERVER_NOT_RUNNING_RESULT;
   if (size === 1) return { role: 'standalone', inQuorum: IN_QUORUM, basis: 'standalone' };
   const inQuorum = size === null ? createUnknownMembership('ensemble-size') : OUT_OF_QUORUM;
   return { role: 'unknown', inQuorum, basis: 'none' };
@@ -70,7 +70,11 @@ export function applyHubRule(
  * Decides whether the local leader has a quorum if the cluster uses weighted votes or an external
  * tiebreaker (an oracle) instead of a simple majority.
  */
-function applyVerifier(input: RuleInput, verifier: QuorumVerifier, votes: number): Membership {
+function applyVerifier(
+  input: QuorumRuleInput,
+  verifier: QuorumVerifier,
+  votes: number,
+): Membership {
   if (verifier.kind === 'weights') return applyWeights(input, verifier);
   return votes >= 2 ? IN_QUORUM : createUnknownMembership('oracle');
 }
@@ -79,17 +83,17 @@ function applyVerifier(input: RuleInput, verifier: QuorumVerifier, votes: number
  * Decides whether the weighted votes of the leader and its connected followers form a quorum. The
  * result can be unknown if a connection matches no member, because its weight is then unknown.
  */
-function applyWeights({ members, quorumPeers }: RuleInput, weights: VoteWeights): Membership {
+function applyWeights({ members, quorumPeers }: QuorumRuleInput, weights: VoteWeights): Membership {
   const self = members.find((member) => member.self);
   const linked = quorumPeers.members
     .filter(({ status }) => status === 'linked')
     .flatMap(({ address }) => (address === null ? [] : [findMemberByAddress(members, address)]));
   const names = [self, ...linked].flatMap((member) => member?.name ?? []);
-  if (isQuorum(weights, new Set(names))) return IN_QUORUM;
+  if (hasWeightedQuorum(weights, new Set(names))) return IN_QUORUM;
   if (self === undefined) return createUnknownMembership('whose-votes');
   const hasUnknownPeer =
-    linked.includes(undefined) || countUsableHiddenLinks(quorumPeers.members) > 0;
-  return hasUnknownPeer && isQuorum(weights, new Set(listWeightedVoters(weights)))
+    linked.includes(undefined) || countUsableLinksWithHiddenSource(quorumPeers.members) > 0;
+  return hasUnknownPeer && hasWeightedQuorum(weights, new Set(listWeightedVoters(weights)))
     ? createUnknownMembership('whose-votes')
     : OUT_OF_QUORUM;
 }

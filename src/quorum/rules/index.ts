@@ -1,15 +1,20 @@
 import { listRequiredPorts } from '../members.ts';
-import { ABSENT_RESULT, IN_QUORUM, isListening, type RuleResult } from '../membership.ts';
-import type { RuleInput } from '../peers.ts';
+import {
+  IN_QUORUM,
+  isListening,
+  type QuorumRuleResult,
+  SERVER_NOT_RUNNING_RESULT,
+} from '../membership.ts';
+import type { QuorumRuleInput } from '../peers.ts';
 import { applyGossipRule } from './gossip.ts';
 import { applyHubRule } from './hub.ts';
 import { applyPairwiseRule } from './pairwise.ts';
 import { applyStarRule } from './star.ts';
 
 /** Derives this member's role and quorum membership from its connections, using the profile's quorum rule. */
-export function applyQuorumRule(input: RuleInput): RuleResult {
+export function applyQuorumRule(input: QuorumRuleInput): QuorumRuleResult {
   const rule = input.settings.profile.quorum;
-  if (rule.kind !== 'hub' && !isServerRunning(input)) return ABSENT_RESULT;
+  if (rule.kind !== 'hub' && !isServerRunning(input)) return SERVER_NOT_RUNNING_RESULT;
   switch (rule.kind) {
     case 'hub':
       return applyHubRule(input, rule);
@@ -24,7 +29,7 @@ export function applyQuorumRule(input: RuleInput): RuleResult {
   }
 }
 
-function isServerRunning({ sockets, settings, members }: RuleInput): boolean {
+function isServerRunning({ sockets, settings, members }: QuorumRuleInput): boolean {
   const required = listRequiredPorts(settings.profile, members);
   // If no port is required, any listener on a watched port shows that the server is running.
   return required.length === 0

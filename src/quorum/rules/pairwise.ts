@@ -1,16 +1,16 @@
 import { getPortSpec, type QuorumRule } from '../../model/profile.ts';
-import { countObservers, countVoters, isObserver } from '../members.ts';
-import type { RuleResult } from '../membership.ts';
-import { countConnectedPeers, type RuleInput } from '../peers.ts';
+import { countObservers, countVoters, isLocalMemberObserver } from '../members.ts';
+import type { QuorumRuleResult } from '../membership.ts';
+import { countConnectedPeers, type QuorumRuleInput } from '../peers.ts';
 import { countVotes, replaceVoteCount } from '../votes.ts';
 
 /** Under the `pairwise` rule, every voter connects to every other voter, and a member must reach a majority. */
 export function applyPairwiseRule(
-  input: RuleInput,
+  input: QuorumRuleInput,
   rule: Extract<QuorumRule, { kind: 'pairwise' }>,
-): RuleResult {
+): QuorumRuleResult {
   const { members, quorumPeers, settings, majority } = input;
-  const ownVote = isObserver(members) ? 0 : 1;
+  const ownVote = isLocalMemberObserver(members) ? 0 : 1;
   const count = countVotes(
     input,
     quorumPeers.members,
@@ -29,7 +29,7 @@ export function applyPairwiseRule(
  * count to the range that is possible for the number of connected members.
  */
 function estimateVotesAfterFailovers(
-  { settings: { ensemble }, quorumPeers }: RuleInput,
+  { settings: { ensemble }, quorumPeers }: QuorumRuleInput,
   configured: number | null,
 ): number | null {
   const voters = countVoters(ensemble);

@@ -1,24 +1,24 @@
 import { groupBy } from '../../model/collections.ts';
-import { type Direction, isOpen, type Link } from '../../model/link.ts';
+import { type Direction, isLinkEstablished, type Link } from '../../model/link.ts';
 import { getPortSpec, type QuorumRule } from '../../model/profile.ts';
-import { isOneShot } from '../conditions.ts';
+import { isOneShotScan } from '../conditions.ts';
 import type { LinkHistory } from '../input.ts';
 import {
-  getRowAge,
+  getSocketAge,
   isConnectUnanswered,
-  isLinkSeenTwice,
+  isLinkSeenInTwoScans,
+  isLinkUsable,
   isPendingConnect,
-  isUsable,
 } from '../links.ts';
-import { isObserver } from '../members.ts';
+import { isLocalMemberObserver } from '../members.ts';
 import {
   createUnknownMembership,
   IN_QUORUM,
-  LOOKING_RESULT,
+  LOOKING_FOR_LEADER_RESULT,
   OUT_OF_QUORUM,
-  type RuleResult,
+  type QuorumRuleResult,
 } from '../membership.ts';
-import { listPeerLinks, type RuleInput } from '../peers.ts';
+import { listPeerLinks, type QuorumRuleInput } from '../peers.ts';
 import { isLeaderByServerStatus, listReportedLeaderAddresses } from '../server-status.ts';
 import { countVotes, replaceVoteCount } from '../votes.ts';
 
@@ -53,11 +53,11 @@ interface StarLinks {
  * the same port and most connections join the leader with a follower (quorum rule `star`).
  * `rule.dials` states which side opens these connections, so their direction indicates the role.
  */
-export function applyStarRule(input: RuleInput, rule: StarRule): RuleResult {
+export function applyStarRule(input: QuorumRuleInput, rule: StarRule): QuorumRuleResult {
   const links = listPeerLinks(input.quorumPeers.members).filter((link) =>
-    isLinkSeenTwice(link, input.history),
+    isLinkSeenInTwoScans(link, input.history),
   );
-  const open = dropIdleLinks(links.filter(isOpen));
+  const open = dropIdleLinks(links.filter(isLinkEstablished));
   const leaderDirection: Direction = rule.dials === 'followers' ? 'inbound' : 'outbound';
   const star: StarLinks = {
     links,
@@ -82,10 +82,14 @@ export function applyStarRule(input: RuleInput, rule: StarRule): RuleResult {
  * local server reports. Returns null if the server reports no leader or no active connection to
  * that leader is visible.
  */
-function followReportedLeader({ observation, quorumPeers, history }: RuleInput): RuleResult | null {
+function followReportedLeader({
+  observation,
+  quorumPeers,
+  history,
+}: QuorumRuleInput): QuorumRuleResult | null {
   const addresses = listReportedLeaderAddresses(observation);
   const peer = quorumPeers.members.find(({ address }) => addresses.includes(address ?? ''));
-  const leader = peer?.links.find((link) => isUsable(link, history) && !isIdle(link));
+  const leader = peer?.links.find((link) => isLinkUsable(link, history) && !isIdle(link));
   if (peer === undefined || leader === undefined) return null;
   return {
     role: 'learner',
@@ -96,16 +100,16 @@ function followReportedLeader({ observation, quorumPeers, history }: RuleInput):
 }
 
 function appearsToLead(
-  { size, history, quorumPeers, members }: RuleInput,
+  { size, history, quorumPeers, members }: QuorumRuleInput,
   rule: StarRule,
   { withLeader, withFollowers, unansweredPeers }: StarLinks,
 ): boolean {
-  if (isObserver(members)) return false;
+  if (isLocalMemberObserver(members)) return false;
   // Non-voters also fetch from the leader, so their links reveal a leader that has lost all of its followers.
   const servesNonVoters =
     rule.dials === 'followers' &&
     withLeader.length + withFollowers.length === 0 &&
-    quorumPeers.clientLinks.some((link) => isUsable(link, history));
+    quorumPeers.clientLinks.some((link) => isLinkUsable(link, history));
   // In some server versions, the leader and each follower dial each other, so the directions are balanced. The
   // leader is then the member that talks to several peers.
   const followers = new Set(withFollowers.filter(isActive).map(({ peer }) => peer));
@@ -115,10 +119,10 @@ function appearsToLead(
 }
 
 function evaluateLeader(
-  input: RuleInput,
+  input: QuorumRuleInput,
   rule: StarRule,
   { unansweredPeers, withFollowers }: StarLinks,
-): RuleResult {
+): QuorumRuleResult {
   const { size, majority, settings } = input;
   // A peer that does not answer a connection attempt is not a follower. Its remaining links may be half-open.
   const following = new Set(withFollowers.map(({ peer }) => peer));
@@ -133,25 +137,25 @@ function evaluateLeader(
   const result = replaceVoteCount(count, votes, majority);
   // A leader soon stops dialing unreachable peers, but a candidate keeps retrying. Pending connections without a
   // majority therefore mean an election.
-  if (result.inQuorum.kind === 'out' && unansweredPeers.size > 0) return LOOKING_RESULT;
+  if (result.inQuorum.kind === 'out' && unansweredPeers.size > 0) return LOOKING_FOR_LEADER_RESULT;
   return { role: 'leader', basis: BASIS, ...result };
 }
 
 function evaluateFollower(
-  input: RuleInput,
+  input: QuorumRuleInput,
   rule: StarRule,
   { links, unansweredPeers, withLeader, withFollowers }: StarLinks,
-): RuleResult {
+): QuorumRuleResult {
   const { size, majority, history, quorumPeers } = input;
   // A server without links may be the only member of its cluster.
-  if (size === null && links.length === 0 && isOneShot(history)) {
+  if (size === null && links.length === 0 && isOneShotScan(history)) {
     return { role: 'unknown', inQuorum: createUnknownMembership('ensemble-size'), basis: 'none' };
   }
   const linked = new Set(
     quorumPeers.members.filter(({ status }) => status === 'linked').map(({ address }) => address),
   );
   const isWorking = (link: Link): boolean =>
-    linked.has(link.peer) && isUsable(link, history) && !isIdle(link);
+    linked.has(link.peer) && isLinkUsable(link, history) && !isIdle(link);
   // For each peer, subtract the connections whose direction suggests a follower from those whose
   // direction suggests a leader. The peer with the highest result is most likely the leader.
   const leaders = groupBy(withLeader, ({ peer }) => peer);
@@ -162,15 +166,15 @@ function evaluateFollower(
   const [leader] = (working.length > 0 ? working : withLeader).toSorted(
     (a, b) => countSurplus(b) - countSurplus(a),
   );
-  if (leader === undefined) return LOOKING_RESULT;
+  if (leader === undefined) return LOOKING_FOR_LEADER_RESULT;
   // A member that has a leader does not keep dialing other peers, so these links are left over from an election.
-  if (rule.dials === 'followers' && keepsDialing(links, history)) return LOOKING_RESULT;
-  if (unansweredPeers.size > 0 && countSurplus(leader) <= 0) return LOOKING_RESULT;
+  if (rule.dials === 'followers' && keepsDialing(links, history)) return LOOKING_FOR_LEADER_RESULT;
+  if (unansweredPeers.size > 0 && countSurplus(leader) <= 0) return LOOKING_FOR_LEADER_RESULT;
   const unreachable = new Set(
     links.filter((link) => isConnectUnanswered(link, history)).map(({ peer }) => peer),
   );
   if (size !== null && majority !== null && size - unreachable.size < majority)
-    return LOOKING_RESULT;
+    return LOOKING_FOR_LEADER_RESULT;
   const inQuorum = isWorking(leader) ? IN_QUORUM : OUT_OF_QUORUM;
   return { role: 'learner', inQuorum, basis: BASIS, leader };
 }
@@ -184,7 +188,7 @@ function keepsDialing(links: readonly Link[], history: LinkHistory): boolean {
   return links
     .filter(isPendingConnect)
     .flatMap(({ rows }) => rows)
-    .some((row) => history.nowMs - getRowAge(history, row).sinceMs > history.persistMs);
+    .some((row) => history.nowMs - getSocketAge(history, row).sinceMs > history.persistMs);
 }
 
 /**

@@ -1,9 +1,9 @@
 import type { Listener } from '../../model/link.ts';
 import { formatNames, truncateList } from '../../model/lists.ts';
 import type { Socket } from '../../model/socket.ts';
-import { type ConditionTracker, isOneShot } from '../../quorum/conditions.ts';
+import { type ConditionTracker, isOneShotScan } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { getRowAge } from '../../quorum/links.ts';
+import { getSocketAge } from '../../quorum/links.ts';
 import { getAcceptQueueKey, getReceiveQueueKey, isQueueStuck } from '../../quorum/queues.ts';
 import { formatEvidence, formatPeer } from '../format.ts';
 import { type Detector, type FindingDraft, HUNG_SERVER_REMEDY } from './finding.ts';
@@ -50,7 +50,11 @@ function detectExhaustedDescriptors(evaluation: Evaluation): FindingDraft | null
   const listeners = listStuckListeners(evaluation).filter(({ port }) =>
     hasStartedAccepting(evaluation, port),
   );
-  if (listeners.length === 0 || isOneShot(history) || quorumStatus.inQuorumByLinks.kind !== 'in')
+  if (
+    listeners.length === 0 ||
+    isOneShotScan(history) ||
+    quorumStatus.inQuorumByLinks.kind !== 'in'
+  )
     return null;
   const active = sockets.links.filter(
     ({ state, rows }) => state === 'up' && rows.every((row) => isSendingOnOldSocket(history, row)),
@@ -86,7 +90,8 @@ function hasStartedAccepting({ settings, table }: Evaluation, port: number): boo
 function isSendingOnOldSocket(history: ConditionTracker, row: Socket): boolean {
   const lastSentMs = row.vitals?.lastSentMs ?? Number.POSITIVE_INFINITY;
   return (
-    lastSentMs < RECENT_SEND_MS && history.nowMs - getRowAge(history, row).sinceMs > RECENT_SEND_MS
+    lastSentMs < RECENT_SEND_MS &&
+    history.nowMs - getSocketAge(history, row).sinceMs > RECENT_SEND_MS
   );
 }
 

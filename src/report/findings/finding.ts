@@ -33,7 +33,7 @@ export type Explanation = Pick<FindingDraft, 'cause' | 'remedy' | 'explainedBy'>
  * applies if another user listens on a monitored port, because the server may have restarted as
  * that user.
  */
-export function getAbsenceCertainty({ sockets }: Evaluation): FindingDraft['certainty'] {
+export function getMissingSocketCertainty({ sockets }: Evaluation): FindingDraft['certainty'] {
   const { coverage, foreign } = sockets;
   const isAssumed = coverage.kind === 'listing' && coverage.basis === 'assumed';
   const othersListen = foreign.some(({ state }) => state === 'listen');

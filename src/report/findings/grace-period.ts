@@ -1,4 +1,4 @@
-import { type Condition, hasLasted } from '../../quorum/conditions.ts';
+import { type Condition, hasConditionLasted } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { countReachableVoters } from './peer-facts.ts';
 
@@ -12,15 +12,15 @@ const OUTAGE: Condition = 'finding no-quorum outage';
 
 export function listGraceConditions(evaluation: Evaluation): Condition[] {
   if (evaluation.quorumStatus.role === 'absent') return [STARTING];
-  if (hasRecovered(evaluation)) return [];
-  return isStarting(evaluation) ? [STARTING, OUTAGE] : [OUTAGE];
+  if (isReadyAndInQuorum(evaluation)) return [];
+  return isServerStartingUp(evaluation) ? [STARTING, OUTAGE] : [OUTAGE];
 }
 
 /**
  * Returns true if the member is both in the quorum and ready. Being in the quorum is not enough,
  * because a member that keeps joining and dropping out is in it for moments at a time.
  */
-export function hasRecovered({ quorumStatus, readiness }: Evaluation): boolean {
+export function isReadyAndInQuorum({ quorumStatus, readiness }: Evaluation): boolean {
   return quorumStatus.inQuorum.kind === 'in' && readiness.kind === 'ready';
 }
 
@@ -28,7 +28,7 @@ export function hasRecovered({ quorumStatus, readiness }: Evaluation): boolean {
 export function isInGracePeriod(evaluation: Evaluation): boolean {
   return (
     evaluation.quorumStatus.inQuorum.kind !== 'in' &&
-    (isStarting(evaluation) || isElecting(evaluation))
+    (isServerStartingUp(evaluation) || isElecting(evaluation))
   );
 }
 
@@ -36,8 +36,11 @@ export function isInGracePeriod(evaluation: Evaluation): boolean {
  * Returns true if the member has been out of the quorum for longer than a startup or an election
  * takes.
  */
-export function isOutageLasting(evaluation: Evaluation): boolean {
-  return !isStarting(evaluation) && hasLasted(evaluation.history, OUTAGE, ELECTION_GRACE_MS);
+export function hasOutageExceededGracePeriod(evaluation: Evaluation): boolean {
+  return (
+    !isServerStartingUp(evaluation) &&
+    hasConditionLasted(evaluation.history, OUTAGE, ELECTION_GRACE_MS)
+  );
 }
 
 /**
@@ -45,11 +48,11 @@ export function isOutageLasting(evaluation: Evaluation): boolean {
  * running at the first scan does not count as starting, because it may have been without a quorum
  * for hours.
  */
-export function isStarting({ quorumStatus, history }: Evaluation): boolean {
+export function isServerStartingUp({ quorumStatus, history }: Evaluation): boolean {
   return (
     quorumStatus.role !== 'absent' &&
     history.conditions.has(STARTING) &&
-    !hasLasted(history, 'server-running', STARTUP_GRACE_MS)
+    !hasConditionLasted(history, 'server-running', STARTUP_GRACE_MS)
   );
 }
 
@@ -61,5 +64,5 @@ function isElecting(evaluation: Evaluation): boolean {
   const { quorumStatus, majority, sockets } = evaluation;
   if (quorumStatus.role !== 'looking' && quorumStatus.role !== 'leader') return false;
   const connected = countReachableVoters(evaluation, sockets.links);
-  return connected >= (majority ?? 2) && !isOutageLasting(evaluation);
+  return connected >= (majority ?? 2) && !hasOutageExceededGracePeriod(evaluation);
 }

@@ -1,6 +1,6 @@
 import { type FindingCode, REDUCED_SEVERITIES } from '../../model/findings.ts';
 import type { Finding } from '../../model/report.ts';
-import { type Condition, isOneShot } from '../../quorum/conditions.ts';
+import { type Condition, isOneShotScan } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { CAPACITY_DETECTORS } from './capacity.ts';
 import { ENSEMBLE_DETECTORS } from './ensemble.ts';
@@ -68,7 +68,7 @@ export function detectFindings(evaluation: Evaluation): Finding[] {
     findings = moveCauseForward(findings, 'client-port-closed', ['no-quorum']);
   // Do not move suspected causes ahead of their symptoms if there is only one scan, because one
   // scan cannot distinguish a lasting cause from a momentary state.
-  if (isOneShot(evaluation.history)) return findings;
+  if (isOneShotScan(evaluation.history)) return findings;
   for (const { code, explainedBy = [] } of drafts)
     findings = moveCauseForward(findings, code, explainedBy);
   return findings;

@@ -2,14 +2,14 @@ import type { Link } from '../../model/link.ts';
 import { formatNames, truncateList } from '../../model/lists.ts';
 import { getQuorumPort } from '../../model/profile.ts';
 import type { Endpoint } from '../../model/socket.ts';
-import { isOneShot } from '../../quorum/conditions.ts';
+import { isOneShotScan } from '../../quorum/conditions.ts';
 import {
   type ConnectFailure,
   countClosedConnections,
   getPeerReport,
 } from '../../quorum/connect-failures.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { isLinkSeenTwice, isPendingConnect } from '../../quorum/links.ts';
+import { isLinkSeenInTwoScans, isPendingConnect } from '../../quorum/links.ts';
 import { findMemberByAddress } from '../../quorum/members.ts';
 import {
   formatEndpoint,
@@ -19,7 +19,7 @@ import {
   formatSockets,
 } from '../format.ts';
 import type { Detector, Explanation, FindingDraft } from './finding.ts';
-import { findWorkingLeader, isMeshUnverified } from './peer-facts.ts';
+import { findWorkingLeader, isMeshConfigUnknown } from './peer-facts.ts';
 
 /** Detects failed attempts to connect to peers. */
 export const JOIN_DETECTORS: readonly Detector[] = [detectConnectTimeouts, detectFailingHandshakes];
@@ -31,7 +31,7 @@ export const HANDSHAKE_FAILURE: Explanation = {
     'Read the server logs on both sides, because the side that closes the connection logs the reason. Compare the certificates (dates, names, issuer), the TLS and SASL settings, and the server IDs.',
 };
 
-export function listFailures(
+export function listConnectFailures(
   { connectFailures }: Evaluation,
   kind: ConnectFailure['kind'],
 ): ConnectFailure[] {
@@ -39,11 +39,11 @@ export function listFailures(
 }
 
 /** Returns the address and port of each link whose peer is known. */
-export function listTargets(links: readonly Link[]): Endpoint[] {
+export function listPeerEndpoints(links: readonly Link[]): Endpoint[] {
   return links.flatMap(({ peer, port }) => (peer === null ? [] : { address: peer, port }));
 }
 
-export function formatTargets(evaluation: Evaluation, targets: readonly Endpoint[]): string {
+export function formatPeerEndpoints(evaluation: Evaluation, targets: readonly Endpoint[]): string {
   return formatNames(
     targets.map(({ address, port }) => `${formatPeer(evaluation, address)} on port ${port}`),
   );
@@ -52,13 +52,13 @@ export function formatTargets(evaluation: Evaluation, targets: readonly Endpoint
 function detectConnectTimeouts(evaluation: Evaluation): FindingDraft | null {
   const { sockets, history } = evaluation;
   const links = sockets.links.filter(
-    (link) => isPendingConnect(link) && isLinkSeenTwice(link, history),
+    (link) => isPendingConnect(link) && isLinkSeenInTwoScans(link, history),
   );
-  const earlier = listFailures(evaluation, 'timeout').filter(
+  const earlier = listConnectFailures(evaluation, 'timeout').filter(
     ({ lastSeenMs }) => lastSeenMs < history.nowMs,
   );
   if (links.length === 0 && earlier.length === 0) return null;
-  const targets = [...listTargets(links), ...earlier];
+  const targets = [...listPeerEndpoints(links), ...earlier];
   const rows = links.flatMap((link) => link.rows);
   const waiting = rows.filter(({ state }) => state === 'syn_sent');
   const proxyNote = links.some(({ path }) => path === 'through-proxy')
@@ -67,7 +67,7 @@ function detectConnectTimeouts(evaluation: Evaluation): FindingDraft | null {
   return {
     code: 'peer-connecting',
     certainty: 'confirmed',
-    summary: `Connection attempts get no response from ${formatTargets(evaluation, targets)}.${proxyNote}`,
+    summary: `Connection attempts get no response from ${formatPeerEndpoints(evaluation, targets)}.${proxyNote}`,
     evidence: [
       ...formatSockets(waiting.length > 0 ? waiting : rows),
       ...truncateList(
@@ -109,12 +109,12 @@ export function explainDroppedPackets(
 }
 
 function detectFailingHandshakes(evaluation: Evaluation): FindingDraft | null {
-  const failures = listFailures(evaluation, 'handshake');
+  const failures = listConnectFailures(evaluation, 'handshake');
   if (failures.length === 0) return null;
   return {
     code: 'handshake-fails',
     certainty: 'suspected',
-    summary: `Connections with ${formatTargets(evaluation, failures)} open and then close immediately.`,
+    summary: `Connections with ${formatPeerEndpoints(evaluation, failures)} open and then close immediately.`,
     evidence: truncateList(failures.map((failure) => formatClosedCount(evaluation, failure))),
     ...HANDSHAKE_FAILURE,
   };
@@ -137,7 +137,7 @@ const MIN_REJOIN_ATTEMPTS = 10;
 function findRejoinLoop(evaluation: Evaluation): Endpoint | undefined {
   const { settings, sockets, table, history } = evaluation;
   const spec = getQuorumPort(settings.profile);
-  if (spec?.listens !== 'leader' || sockets.mesh.kind !== 'none' || isOneShot(history))
+  if (spec?.listens !== 'leader' || sockets.mesh.kind !== 'none' || isOneShotScan(history))
     return undefined;
   // Consider only peers that are still connected, because closed connections remain visible for a
   // minute after a peer has gone.
@@ -162,7 +162,9 @@ export function describeJoinFailure(evaluation: Evaluation): FindingDraft | null
   const name = leader?.name ?? (loop && formatPeer(evaluation, loop.address));
   if (name === undefined) return null;
   const isConnected = loop !== undefined || leader?.status === 'linked';
-  const meshNote = isMeshUnverified(evaluation) ? ' The mesh may also reject the connection.' : '';
+  const meshNote = isMeshConfigUnknown(evaluation)
+    ? ' The mesh may also reject the connection.'
+    : '';
   return {
     code: 'cannot-join-leader',
     certainty: leader === undefined ? 'suspected' : 'confirmed',

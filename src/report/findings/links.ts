@@ -1,22 +1,22 @@
 import { detectStall } from '../../links/stall.ts';
-import { isOpen } from '../../model/link.ts';
+import { isLinkEstablished } from '../../model/link.ts';
 import { formatNames, truncateList } from '../../model/lists.ts';
 import { dialsBothWays, isPeerPort } from '../../model/profile.ts';
 import type { Counters } from '../../model/report.ts';
 import type { Address, Socket } from '../../model/socket.ts';
-import { type Condition, hasLasted, isOneShot } from '../../quorum/conditions.ts';
+import { type Condition, hasConditionLasted, isOneShotScan } from '../../quorum/conditions.ts';
 import { getPeerReport } from '../../quorum/connect-failures.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { PeerSilence } from '../../quorum/heartbeat.ts';
 import {
   getLinksByRole,
-  groupRoleRowsByPeer,
+  groupPortSocketsByPeer,
+  isLinkUsable,
   isPendingConnect,
-  isSeenTwice,
-  isUsable,
+  isSocketSeenInTwoScans,
 } from '../../quorum/links.ts';
-import { countObservers, findFormerMember } from '../../quorum/members.ts';
-import { coversAllConnections } from '../../quorum/membership.ts';
+import { countObservers, findFormerAddressOwner } from '../../quorum/members.ts';
+import { isConnectionListComplete } from '../../quorum/membership.ts';
 import { type ConfiguredPeer, countMissingVoters } from '../../quorum/quorum-status.ts';
 import {
   formatEvidence,
@@ -28,14 +28,14 @@ import {
 import {
   type Detector,
   type FindingDraft,
-  getAbsenceCertainty,
+  getMissingSocketCertainty,
   HUNG_SERVER_REMEDY,
   ISOLATED_POD_REMEDY,
   SILENT_PEER_REMEDY,
 } from './finding.ts';
 import { listUnresolvedMembers } from './members.ts';
 import { confirmMtuEvidence } from './network.ts';
-import { areAllPeersUnreachable, describeMissingPeers, isMeshUnverified } from './peer-facts.ts';
+import { areAllPeersUnreachable, describeMissingPeers, isMeshConfigUnknown } from './peer-facts.ts';
 
 /** Detects peer connections that are stalled, silent, missing or closed while idle. */
 export const LINK_DETECTORS: readonly Detector[] = [
@@ -60,7 +60,7 @@ export function listLinkConditions(evaluation: Evaluation): Condition[] {
 function detectStalledLink(evaluation: Evaluation): FindingDraft | null {
   const { history, sockets, addressHistory, members, quorumStatus } = evaluation;
   const links = evaluation.sockets.links.filter(
-    (link) => link.state === 'stalled' && !isUsable(link, history),
+    (link) => link.state === 'stalled' && !isLinkUsable(link, history),
   );
   const captured = sockets.capturedPeers.flatMap(({ rows }) =>
     rows.filter((row) => detectStall(row) === 'retransmission'),
@@ -86,7 +86,8 @@ function detectStalledLink(evaluation: Evaluation): FindingDraft | null {
     };
   }
   const moved = rows.flatMap(
-    ({ remote }) => findFormerMember(addressHistory, members, remote.address)?.member.name ?? [],
+    ({ remote }) =>
+      findFormerAddressOwner(addressHistory, members, remote.address)?.member.name ?? [],
   );
   // After a network partition, a server can keep writing to the address of a replaced pod.
   const mustRestart = moved.length === rows.length && quorumStatus.inQuorum.kind !== 'in';
@@ -106,7 +107,7 @@ function detectStalledLink(evaluation: Evaluation): FindingDraft | null {
 function detectSilentPeer(evaluation: Evaluation): FindingDraft | null {
   const { history, sockets, silences: all, settings, quorumStatus } = evaluation;
   const role = history.quorumRole ?? '';
-  const rows = groupRoleRowsByPeer(sockets, role);
+  const rows = groupPortSocketsByPeer(sockets, role);
   const getRows = (peer: Address): readonly Socket[] => rows.get(peer) ?? [];
   // Connections that the kernel sees as stalled are already reported as `stalled-link`.
   const silences = all.filter(
@@ -180,10 +181,10 @@ function detectMissingPeers(evaluation: Evaluation): FindingDraft | null {
     : '';
   return {
     code: 'peer-missing',
-    certainty: getAbsenceCertainty(evaluation),
+    certainty: getMissingSocketCertainty(evaluation),
     summary: `These peers are missing from the quorum: ${missing}.`,
     evidence: formatLinkEvidence(evaluation),
-    cause: `${describeMissingPeers(evaluation, peers)}${isMeshUnverified(evaluation) ? ' The mesh may also reject a peer, for example if its pod has no sidecar.' : ''}${leftover}`,
+    cause: `${describeMissingPeers(evaluation, peers)}${isMeshConfigUnknown(evaluation) ? ' The mesh may also reject a peer, for example if its pod has no sidecar.' : ''}${leftover}`,
     remedy: `Check the pods first (kubectl get pod, kubectl logs). If they are running, read their own probes' findings and check the network policies between the pods.${members.length > 0 ? '' : ' Set --members, or --service and --replicas, to see the names of the missing peers.'}`,
   };
 }
@@ -199,9 +200,9 @@ function listMissingPeers(evaluation: Evaluation): ConfiguredPeer[] {
   const unresolved = new Set(listUnresolvedMembers(evaluation).map(({ name }) => name));
   return peers.filter(lacksWorkingLink).filter(({ name, addresses, status }) => {
     if (status === 'stalled' || status === 'syncing' || unresolved.has(name)) return false;
-    return isOneShot(history)
+    return isOneShotScan(history)
       ? !addresses.some((address) => attempts.has(address))
-      : hasLasted(history, `finding peer-missing ${name}`, history.persistMs);
+      : hasConditionLasted(history, `finding peer-missing ${name}`, history.persistMs);
   });
 }
 
@@ -220,7 +221,10 @@ function describeMissingCount(evaluation: Evaluation): string | null {
   const { settings, history, size } = evaluation;
   const { profile, ensemble } = settings;
   const missing = countMissingVoters(evaluation, evaluation.quorumStatus);
-  if (missing === 0 || !hasLasted(history, 'finding peer-missing by-count', history.persistMs))
+  if (
+    missing === 0 ||
+    !hasConditionLasted(history, 'finding peer-missing by-count', history.persistMs)
+  )
     return null;
   // A count cannot distinguish a missing observer from a missing voter.
   return countObservers(ensemble) > 0 || profile.quorum.kind === 'gossip'
@@ -276,14 +280,14 @@ function detectIdleElectionLinks(evaluation: Evaluation): FindingDraft | null {
     ({ mayBeIdleCut, links }) => mayBeIdleCut && links.kind === 'pairwise' && !links.bothWays,
   );
   if (spec === undefined || quorumStatus.inQuorum.kind !== 'in' || size === null) return null;
-  const open = getLinksByRole(sockets, spec.role).filter(isOpen);
+  const open = getLinksByRole(sockets, spec.role).filter(isLinkEstablished);
   // Do not expect a connection to a peer whose server is down, because an idle timeout is not the
   // reason why that connection is missing.
   const stopped = evaluation.peers.filter(
     ({ name }) => getPeerReport(evaluation.observation, name)?.role === 'absent',
   );
   const wanted = size - 1 - Math.max(stopped.length, countMissingVoters(evaluation, quorumStatus));
-  if (open.length >= wanted || !coversAllConnections(sockets, spec)) return null;
+  if (open.length >= wanted || !isConnectionListComplete(sockets, spec)) return null;
   const port = formatRolePorts(evaluation, spec.role);
   return {
     code: 'idle-election-links',
@@ -307,7 +311,7 @@ function detectKeepaliveOff(evaluation: Evaluation): FindingDraft | null {
     .filter(({ role, state }) => roles.includes(role) && state === 'up')
     .flatMap((link) => link.rows)
     .filter(({ timer, owner }) => timer === 'none' && owner.kind === 'uid')
-    .filter((row) => isSeenTwice(row, evaluation.history));
+    .filter((row) => isSocketSeenInTwoScans(row, evaluation.history));
   if (rows.length === 0) return null;
   return {
     code: 'keepalive-off',

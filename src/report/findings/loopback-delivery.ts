@@ -1,14 +1,19 @@
-import type { EnvoyResponse, LoopbackCause, ResourceName } from '../../model/evidence.ts';
+import type { EnvoyResponse, LoopbackForwardingCause, ResourceName } from '../../model/evidence.ts';
 import type { Listener } from '../../model/link.ts';
 import { formatNames } from '../../model/lists.ts';
 import { listPeerPorts } from '../../model/profile.ts';
 import type { Counters } from '../../model/report.ts';
 import { isLoopback, isWildcard, type Socket } from '../../model/socket.ts';
-import { type Condition, getConditionAge, hasLasted, isOneShot } from '../../quorum/conditions.ts';
+import {
+  type Condition,
+  getConditionAge,
+  hasConditionLasted,
+  isOneShotScan,
+} from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { formatEndpoint, formatEvidence, formatSentence, formatSockets } from '../format.ts';
 import type { Explanation, FindingDraft } from './finding.ts';
-import { isStarting } from './grace-period.ts';
+import { isServerStartingUp } from './grace-period.ts';
 import { adviseExcludingPorts } from './mesh-remedies.ts';
 
 /**
@@ -160,25 +165,26 @@ export function explainLoopbackDelivery(evaluation: Evaluation): Explanation {
   return { cause: formatSentence([...causes].join(', or ')), remedy: [...remedies].join(' Or: ') };
 }
 
-const EXPLANATIONS: Readonly<Record<LoopbackCause, (sidecar: ResourceName | null) => Explanation>> =
-  {
-    'istio-before-1.10': () => ({
-      cause: 'Istiod is older than Istio 1.10',
-      remedy: 'Upgrade Istiod to Istio 1.10 or later.',
-    }),
-    'inbound-passthrough-disabled': () => ({
-      cause: 'PILOT_ENABLE_INBOUND_PASSTHROUGH=false is set on istiod',
-      remedy: 'Remove PILOT_ENABLE_INBOUND_PASSTHROUGH=false from istiod.',
-    }),
-    'inbound-traffic-policy-localhost': () => ({
-      cause: 'the mesh has meshConfig.inboundTrafficPolicy.mode: LOCALHOST',
-      remedy: 'Set meshConfig.inboundTrafficPolicy.mode to PASSTHROUGH (its default).',
-    }),
-    'sidecar-default-endpoint': (sidecar) => ({
-      cause: `${sidecar === null ? 'a Sidecar ingress' : `the ingress of Sidecar ${sidecar.name} in namespace ${sidecar.namespace}`} sets defaultEndpoint 127.0.0.1`,
-      remedy: `Remove defaultEndpoint from ${sidecar === null ? "the Sidecar's ingress" : `Sidecar ${sidecar.namespace}/${sidecar.name}`}, or set it to 0.0.0.0:PORT.`,
-    }),
-  };
+const EXPLANATIONS: Readonly<
+  Record<LoopbackForwardingCause, (sidecar: ResourceName | null) => Explanation>
+> = {
+  'istio-before-1.10': () => ({
+    cause: 'Istiod is older than Istio 1.10',
+    remedy: 'Upgrade Istiod to Istio 1.10 or later.',
+  }),
+  'inbound-passthrough-disabled': () => ({
+    cause: 'PILOT_ENABLE_INBOUND_PASSTHROUGH=false is set on istiod',
+    remedy: 'Remove PILOT_ENABLE_INBOUND_PASSTHROUGH=false from istiod.',
+  }),
+  'inbound-traffic-policy-localhost': () => ({
+    cause: 'the mesh has meshConfig.inboundTrafficPolicy.mode: LOCALHOST',
+    remedy: 'Set meshConfig.inboundTrafficPolicy.mode to PASSTHROUGH (its default).',
+  }),
+  'sidecar-default-endpoint': (sidecar) => ({
+    cause: `${sidecar === null ? 'a Sidecar ingress' : `the ingress of Sidecar ${sidecar.name} in namespace ${sidecar.namespace}`} sets defaultEndpoint 127.0.0.1`,
+    remedy: `Remove defaultEndpoint from ${sidecar === null ? "the Sidecar's ingress" : `Sidecar ${sidecar.namespace}/${sidecar.name}`}, or set it to 0.0.0.0:PORT.`,
+  }),
+};
 
 const GENERIC_CAUSE =
   'Istiod is older than 1.10, or is configured for the old inbound delivery: PILOT_ENABLE_INBOUND_PASSTHROUGH=false (1.10 to 1.20), meshConfig.inboundTrafficPolicy.mode: LOCALHOST (1.22 and later), or a Sidecar ingress with defaultEndpoint 127.0.0.1.';
@@ -194,7 +200,7 @@ function findResetEvidence(evaluation: Evaluation): string[] | null {
   const { attemptFails, outRsts } = counters;
   const role: Condition = `role ${quorumStatus.role}`;
   // Some attempts fail during every startup and election, so weak evidence must persist.
-  const hasPersisted = hasLasted(history, role, history.persistMs);
+  const hasPersisted = hasConditionLasted(history, role, history.persistMs);
   if (attemptFails === null || outRsts === null) {
     // The output of `ss` or `netstat` has no kernel counters. For such input, the fault is
     // suspected if the proxy closed the server's connections, or if the user passed --mesh.
@@ -212,9 +218,9 @@ function findResetEvidence(evaluation: Evaluation): string[] | null {
   // long-running sidecar therefore relies on the totals only if no peer connection has ever worked.
   const areTotalsConclusive =
     !history.everLinked &&
-    !isStarting(evaluation) &&
+    !isServerStartingUp(evaluation) &&
     outRsts <= attemptFails * MAX_RESETS_PER_FAILURE;
-  if (haveManyFailed && (isOneShot(history) || areTotalsConclusive)) {
+  if (haveManyFailed && (isOneShotScan(history) || areTotalsConclusive)) {
     return [
       `${attemptFails} of ${opens} connection attempts failed (AttemptFails), ${outRsts} resets were sent (OutRsts) since the pod started`,
     ];

@@ -4,21 +4,21 @@ import { formatPodFqdn, isOwnService } from '../../model/names.ts';
 import { getQuorumPort } from '../../model/profile.ts';
 import { getReadinessOverride } from '../../model/readiness.ts';
 import type { Address } from '../../model/socket.ts';
-import { type Condition, hasLasted, isOneShot } from '../../quorum/conditions.ts';
+import { type Condition, hasConditionLasted, isOneShotScan } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { LinkHistory } from '../../quorum/input.ts';
-import { getLinksByRole, isLinkSeenTwice } from '../../quorum/links.ts';
+import { getLinksByRole, isLinkSeenInTwoScans } from '../../quorum/links.ts';
 import {
   countVoters,
   DNS_CONFIRMATION_MS,
-  type FormerMember,
-  findFormerMember,
+  type FormerAddressOwner,
+  findFormerAddressOwner,
   findMemberByAddress,
   listRequiredPorts,
   type Member,
 } from '../../quorum/members.ts';
 import { countUnmatchedVotes, isListening } from '../../quorum/membership.ts';
-import { findUnpublishedSelf } from '../../quorum/readiness.ts';
+import { findLocalMemberMissingFromDns } from '../../quorum/readiness.ts';
 import { formatEvidence, formatRolePorts } from '../format.ts';
 import type { Detector, FindingDraft } from './finding.ts';
 
@@ -107,7 +107,10 @@ function detectUnlistedPod(evaluation: Evaluation): FindingDraft | null {
   // A name that does not resolve yet could be this pod's.
   const isUnsure = members.some(isUnresolved);
   const neededMs = isUnsure ? UNRESOLVED_GRACE_MS : history.persistMs;
-  if (!isPodUnlisted(evaluation) || !hasLasted(history, 'finding not-a-member self', neededMs))
+  if (
+    !isPodUnlisted(evaluation) ||
+    !hasConditionLasted(history, 'finding not-a-member self', neededMs)
+  )
     return null;
   return {
     code: 'not-a-member',
@@ -126,7 +129,7 @@ export function listUnresolvedMembers({ members, history }: Evaluation): Member[
   return members.filter(
     (member) =>
       isUnresolved(member) &&
-      hasLasted(history, `finding members-unresolved ${member.name}`, UNRESOLVED_GRACE_MS),
+      hasConditionLasted(history, `finding members-unresolved ${member.name}`, UNRESOLVED_GRACE_MS),
   );
 }
 
@@ -137,7 +140,7 @@ function detectUnresolvedMembers(evaluation: Evaluation): FindingDraft | null {
   const full = formatPodFqdn(evaluation.settings.identity);
   return {
     code: 'members-unresolved',
-    certainty: isOneShot(evaluation.history) || isDnsFailing ? 'suspected' : 'confirmed',
+    certainty: isOneShotScan(evaluation.history) || isDnsFailing ? 'suspected' : 'confirmed',
     summary: `These member names have not resolved since the probe started: ${formatNames(unresolved.map(({ name }) => name))}.`,
     evidence: formatDnsResults(unresolved),
     cause: isDnsFailing
@@ -156,7 +159,7 @@ function detectUnpublishedPod(evaluation: Evaluation): FindingDraft | null {
   // Keep reporting the problem in that case, because the Service is still misconfigured.
   const self = bootstrap
     ? members.find((member) => member.self)
-    : findUnpublishedSelf(members, identity);
+    : findLocalMemberMissingFromDns(members, identity);
   if ((!bootstrap && quorumStatus.inQuorum.kind === 'in') || self == null) return null;
   const hidden = members.filter(({ answer }) => answer?.kind === 'unpublished');
   const required = listRequiredPorts(profile, members);
@@ -230,8 +233,8 @@ function detectStaleAddresses(evaluation: Evaluation): FindingDraft | null {
   const { members, addressHistory, history, settings } = evaluation;
   const { resolvesNames, staleAddress } = settings.profile.advice;
   const stale = listLinksToNonMembers(evaluation).flatMap(({ link, address }) => {
-    const former = findFormerMember(addressHistory, members, address);
-    if (!isStale(link, former, history) || !isLinkSeenTwice(link, history)) return [];
+    const former = findFormerAddressOwner(addressHistory, members, address);
+    if (!isStale(link, former, history) || !isLinkSeenInTwoScans(link, history)) return [];
     const now =
       former === null
         ? null
@@ -252,10 +255,10 @@ function detectStaleAddresses(evaluation: Evaluation): FindingDraft | null {
 /**
  * An address is stale once two lookups confirm that its member has moved, or after a grace period.
  */
-function isStale(link: Link, former: FormerMember | null, history: LinkHistory): boolean {
+function isStale(link: Link, former: FormerAddressOwner | null, history: LinkHistory): boolean {
   // A working connection to an address that no member ever had goes through a ClusterIP, NAT or a mesh.
   if (former === null && link.state === 'up') return false;
-  if (hasLasted(history, `finding stale-peer-address ${link.key}`, STALE_ADDRESS_GRACE_MS))
+  if (hasConditionLasted(history, `finding stale-peer-address ${link.key}`, STALE_ADDRESS_GRACE_MS))
     return true;
   const answer = former?.member.answer;
   return answer?.kind === 'published' && answer.atMs >= (former?.leftMs ?? 0) + DNS_CONFIRMATION_MS;
@@ -266,7 +269,8 @@ function detectUnmatchedMembers(evaluation: Evaluation): FindingDraft | null {
   const { history, sockets, members, peers } = evaluation;
   const port = getQuorumPort(evaluation.settings.profile);
   if (countUnmatchedVotes(evaluation.quorumStatus) === 0 || port === null) return null;
-  if (!hasLasted(history, 'finding members-unmatched votes', history.persistMs)) return null;
+  if (!hasConditionLasted(history, 'finding members-unmatched votes', history.persistMs))
+    return null;
   const links = getLinksByRole(sockets, port.role).filter(
     ({ peer }) => peer !== null && findMemberByAddress(members, peer) === undefined,
   );
@@ -292,7 +296,7 @@ function detectVoterDifference({
 }: Evaluation): FindingDraft | null {
   if (
     voterListDifference === null ||
-    !hasLasted(history, 'finding configured-voters-differ list', history.persistMs)
+    !hasConditionLasted(history, 'finding configured-voters-differ list', history.persistMs)
   )
     return null;
   const { onlyOnServer, onlyConfigured } = voterListDifference;

@@ -30,7 +30,7 @@ export function adviseFasterElections(
 }
 
 /** The StatefulSet whose pods an EnvoyFilter selects. */
-export interface FilterTarget {
+export interface EnvoyFilterTarget {
   readonly name: string;
   readonly namespace: string | null;
   readonly labels: Readonly<Record<string, string>> | null;
@@ -43,7 +43,11 @@ export interface FilterTarget {
  */
 export function buildConnectRetryFilter(
   ports: readonly number[],
-  { name, namespace, labels }: FilterTarget = { name: 'members', namespace: null, labels: null },
+  { name, namespace, labels }: EnvoyFilterTarget = {
+    name: 'members',
+    namespace: null,
+    labels: null,
+  },
 ): object {
   const tcpProxy = 'type.googleapis.com/envoy.extensions.filters.network.tcp_proxy.v3.TcpProxy';
   return {

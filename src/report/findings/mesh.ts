@@ -2,9 +2,9 @@ import type { MeshKind } from '../../model/link.ts';
 import { formatNames, truncateList } from '../../model/lists.ts';
 import { listPeerPorts } from '../../model/profile.ts';
 import { isLoopback } from '../../model/socket.ts';
-import { type Condition, hasLasted } from '../../quorum/conditions.ts';
+import { type Condition, hasConditionLasted } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { isLinkSeenTwice } from '../../quorum/links.ts';
+import { isLinkSeenInTwoScans } from '../../quorum/links.ts';
 import {
   formatEvidence,
   formatLinkEvidence,
@@ -112,7 +112,7 @@ function findInboundOnlyExclusion(evaluation: Evaluation): FindingDraft | null {
 
 function detectInboundOnlyExclusion(evaluation: Evaluation): FindingDraft | null {
   const { history } = evaluation;
-  return hasLasted(history, 'finding mesh-refuses-peers exclusion', history.persistMs)
+  return hasConditionLasted(history, 'finding mesh-refuses-peers exclusion', history.persistMs)
     ? findInboundOnlyExclusion(evaluation)
     : null;
 }
@@ -123,9 +123,13 @@ function detectMissingUpstream(evaluation: Evaluation): FindingDraft | null {
   const links = evaluation.sockets.links.filter(
     (link) =>
       link.path === 'unattributed' &&
-      hasLasted(history, `finding proxy-missing-upstream ${link.key}`, history.persistMs) &&
+      hasConditionLasted(
+        history,
+        `finding proxy-missing-upstream ${link.key}`,
+        history.persistMs,
+      ) &&
       link.state === 'up' &&
-      isLinkSeenTwice(link, history),
+      isLinkSeenInTwoScans(link, history),
   );
   if (links.length === 0) return null;
   const peers = links.map(({ peer, port }) => `${formatPeer(evaluation, peer)} port ${port}`);

@@ -1,9 +1,9 @@
 import { detectStall } from '../../links/stall.ts';
 import { formatNames, truncateList } from '../../model/lists.ts';
 import { formatFourTuple, type Socket } from '../../model/socket.ts';
-import { type Condition, getConditionAge, isOneShot } from '../../quorum/conditions.ts';
+import { type Condition, getConditionAge, isOneShotScan } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { getStallStartMs, groupRowsByPeer } from '../../quorum/links.ts';
+import { getStallStartMs, groupSocketsByPeer } from '../../quorum/links.ts';
 import { getTrafficKey, measureRecentTraffic, type RecentTraffic } from '../../quorum/traffic.ts';
 import { formatPeer, formatSockets } from '../format.ts';
 import type { Detector, FindingDraft } from './finding.ts';
@@ -45,7 +45,7 @@ function findMtuEvidence({ history }: Evaluation, row: Socket): MtuEvidence {
 export function confirmMtuEvidence(evaluation: Evaluation, row: Socket): MtuEvidence {
   const { history } = evaluation;
   const evidence = detectStall(row) === 'retransmission' ? findMtuEvidence(evaluation, row) : null;
-  if (evidence === null || isOneShot(history)) return evidence;
+  if (evidence === null || isOneShotScan(history)) return evidence;
   const [suspected, retransmitted] = getMtuConditions(row);
   const isLostAgain =
     getConditionAge(history, retransmitted).sinceMs > getConditionAge(history, suspected).sinceMs;
@@ -63,14 +63,14 @@ function getMtuConditions(row: Socket): [Condition, Condition] {
 }
 
 export function listNetworkConditions(evaluation: Evaluation): Condition[] {
-  return [...groupRowsByPeer(evaluation.sockets).values()]
+  return [...groupSocketsByPeer(evaluation.sockets).values()]
     .flat()
     .filter((row) => findMtuEvidence(evaluation, row) !== null)
     .flatMap(getMtuConditions);
 }
 
 function detectMtuBlackHole(evaluation: Evaluation): FindingDraft | null {
-  const stuck = [...groupRowsByPeer(evaluation.sockets)].flatMap(([peer, rows]) =>
+  const stuck = [...groupSocketsByPeer(evaluation.sockets)].flatMap(([peer, rows]) =>
     rows.flatMap((row) => {
       const evidence = confirmMtuEvidence(evaluation, row);
       return evidence === null ? [] : [{ peer, row, passes: evidence }];
@@ -116,7 +116,7 @@ interface PeerActivity {
  */
 function measurePeerActivity(evaluation: Evaluation, withinMs: number): readonly PeerActivity[] {
   const { members, history, traffic, sockets } = evaluation;
-  return [...groupRowsByPeer(sockets)].flatMap(([peer, rows]) => {
+  return [...groupSocketsByPeer(sockets)].flatMap(([peer, rows]) => {
     const known = traffic.get(getTrafficKey(members, peer));
     if (known === undefined || rows.some((row) => detectStall(row) === 'retransmission')) return [];
     const recent = measureRecentTraffic(known, withinMs, history.nowMs);

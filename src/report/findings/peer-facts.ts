@@ -64,7 +64,7 @@ export function findWorkingLeader({ peers, observation }: Evaluation): Configure
  * Returns true if the pod is in a mesh whose configuration the probe has not read. A proxy accepts every
  * connection, so a peer that is down looks the same as one that the mesh rejects.
  */
-export function isMeshUnverified({ sockets, observation }: Evaluation): boolean {
+export function isMeshConfigUnknown({ sockets, observation }: Evaluation): boolean {
   return sockets.mesh.kind !== 'none' && observation.asked.envoy?.answer.kind !== 'answered';
 }
 

@@ -3,15 +3,15 @@ import type { FindingCode } from '../../model/findings.ts';
 import { formatNames } from '../../model/lists.ts';
 import { dialsBothWays, getElectionPort, listPeerPorts } from '../../model/profile.ts';
 import {
-  coversListener,
   type Endpoint,
+  includesAllListenersOnPort,
   isLoopback,
-  isPassthroughSource,
+  isMeshProxySourceAddress,
   type Socket,
 } from '../../model/socket.ts';
 import { getPeerReport } from '../../quorum/connect-failures.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { isLinkSeenTwice, isPendingConnect } from '../../quorum/links.ts';
+import { isLinkSeenInTwoScans, isPendingConnect } from '../../quorum/links.ts';
 import { formatEndpoint, formatPeer, formatPeerPorts } from '../format.ts';
 import {
   type Explanation,
@@ -22,10 +22,10 @@ import {
 import {
   describeJoinFailure,
   explainDroppedPackets,
-  formatTargets,
+  formatPeerEndpoints,
   HANDSHAKE_FAILURE,
-  listFailures,
-  listTargets,
+  listConnectFailures,
+  listPeerEndpoints,
 } from './join.ts';
 import { adviseExcludingPorts } from './mesh-remedies.ts';
 import {
@@ -34,7 +34,7 @@ import {
   describeMissingPeers,
   findWorkingLeader,
   hasElectionMajority,
-  isMeshUnverified,
+  isMeshConfigUnknown,
   listUnlinkedPeers,
 } from './peer-facts.ts';
 
@@ -53,7 +53,7 @@ const CONFIGURATION_CAUSES: readonly FindingCode[] = [
   'stale-peer-address',
 ];
 
-export const HUNG_SERVER: Explanation = {
+export const HUNG_SERVER_EXPLANATION: Explanation = {
   cause:
     "This server's own process is hung or still starting. It does not read its peers' data or accept their connections.",
   remedy: HUNG_SERVER_REMEDY,
@@ -108,7 +108,7 @@ function explainIsolation(evaluation: Evaluation): Explanation | null {
 }
 
 function explainHungServer({ history }: Evaluation): Explanation | null {
-  return history.isServerHung ? HUNG_SERVER : null;
+  return history.isServerHung ? HUNG_SERVER_EXPLANATION : null;
 }
 
 /**
@@ -133,7 +133,7 @@ export function listConnectionsToProxy({ table, sockets, settings }: Evaluation)
   const serverPorts = settings.profile.ports.flatMap(({ ports }) => ports);
   return table.connections.filter(
     ({ local, remote }) =>
-      isPassthroughSource(remote.address) &&
+      isMeshProxySourceAddress(remote.address) &&
       peerPorts.includes(remote.port) &&
       !serverPorts.includes(local.port),
   );
@@ -156,30 +156,32 @@ function selectBlocking(evaluation: Evaluation, targets: readonly Endpoint[]): r
 function explainTimeouts(evaluation: Evaluation): Explanation | null {
   const { sockets, history } = evaluation;
   const pending = sockets.links.filter(
-    (link) => isPendingConnect(link) && isLinkSeenTwice(link, history),
+    (link) => isPendingConnect(link) && isLinkSeenInTwoScans(link, history),
   );
   const targets = selectBlocking(evaluation, [
-    ...listTargets(pending),
-    ...listFailures(evaluation, 'timeout'),
+    ...listPeerEndpoints(pending),
+    ...listConnectFailures(evaluation, 'timeout'),
   ]);
   if (targets.length === 0) return null;
   const { cause, remedy } = explainDroppedPackets(evaluation, targets);
   return {
-    cause: `Connection attempts get no response from ${formatTargets(evaluation, targets)}. ${cause}`,
+    cause: `Connection attempts get no response from ${formatPeerEndpoints(evaluation, targets)}. ${cause}`,
     remedy,
     explainedBy: ['stale-peer-address', 'peer-connecting'],
   };
 }
 
 function explainHandshakes(evaluation: Evaluation): Explanation | null {
-  const failures = selectBlocking(evaluation, listFailures(evaluation, 'handshake'));
+  const failures = selectBlocking(evaluation, listConnectFailures(evaluation, 'handshake'));
   return failures.length === 0 ? null : { ...HANDSHAKE_FAILURE, explainedBy: ['handshake-fails'] };
 }
 
 function explainJoinFailure(evaluation: Evaluation): Explanation | null {
   const failure = describeJoinFailure(evaluation);
   if (failure === null) return null;
-  const stalled = listTargets(evaluation.sockets.links.filter(({ state }) => state === 'stalled'));
+  const stalled = listPeerEndpoints(
+    evaluation.sockets.links.filter(({ state }) => state === 'stalled'),
+  );
   if (selectBlocking(evaluation, stalled).length > 0) {
     return {
       cause: 'A leader exists, but the connection to it has stalled.',
@@ -294,7 +296,7 @@ function explainRejectedProbes(evaluation: Evaluation): Explanation | null {
 }
 
 function explainMesh(evaluation: Evaluation): Explanation | null {
-  if (!isMeshUnverified(evaluation)) return null;
+  if (!isMeshConfigUnknown(evaluation)) return null;
   const missing = explainMissingPeers(evaluation);
   return {
     ...missing,
@@ -314,7 +316,7 @@ function explainClosedConnections(evaluation: Evaluation): Explanation | null {
     sockets.links.filter(({ state }) => state !== 'closing').map(({ peer }) => peer),
   );
   const closed = [
-    ...listTargets(
+    ...listPeerEndpoints(
       sockets.links.filter(({ rows }) => rows.some(({ state }) => state === 'close_wait')),
     ),
     ...table.timeWaits.map(({ remote }) => remote).filter(({ port }) => ports.includes(port)),
@@ -326,7 +328,7 @@ function explainClosedConnections(evaluation: Evaluation): Explanation | null {
   const missing = explainMissingPeers(evaluation);
   return {
     ...missing,
-    cause: `Connections with ${formatTargets(evaluation, closed)} opened and were closed again. If that keeps happening, the handshake fails because of a TLS certificate, SASL credentials or a wrong server ID. ${missing.cause}`,
+    cause: `Connections with ${formatPeerEndpoints(evaluation, closed)} opened and were closed again. If that keeps happening, the handshake fails because of a TLS certificate, SASL credentials or a wrong server ID. ${missing.cause}`,
   };
 }
 
@@ -337,7 +339,7 @@ function explainClosedConnections(evaluation: Evaluation): Explanation | null {
  */
 function describeHiddenMesh({ sockets, settings }: Evaluation): string {
   const showsProxyPorts = [...CAPTURE_PORTS].every((port) =>
-    coversListener(sockets.coverage, port),
+    includesAllListenersOnPort(sockets.coverage, port),
   );
   if (sockets.mesh.kind !== 'none' || settings.mesh !== 'auto' || showsProxyPorts) return '';
   const ports = listPeerPorts(settings.profile);

@@ -14,9 +14,9 @@ import {
   type Detector,
   type Explanation,
   type FindingDraft,
-  getAbsenceCertainty,
+  getMissingSocketCertainty,
 } from './finding.ts';
-import { isOutageLasting } from './grace-period.ts';
+import { hasOutageExceededGracePeriod } from './grace-period.ts';
 import { describeJoinFailure } from './join.ts';
 import {
   countElectionPeers,
@@ -27,7 +27,7 @@ import {
 import {
   adviseCheckingPeers,
   explainMissingQuorum,
-  HUNG_SERVER,
+  HUNG_SERVER_EXPLANATION,
   listConnectionsToProxy,
   listDiscoveryAttempts,
   NETWORK_CAUSES,
@@ -50,13 +50,13 @@ function detectNoQuorum(evaluation: Evaluation): FindingDraft[] {
   ];
   const finding: FindingDraft = {
     code: 'no-quorum',
-    certainty: getAbsenceCertainty(evaluation),
+    certainty: getMissingSocketCertainty(evaluation),
     summary: summarize(evaluation, rule),
     evidence: [...listeners, ...formatLinkEvidence(evaluation), ...formatSockets(otherSockets)],
     ...explainMissingQuorum(evaluation),
   };
   const isJoinFailing =
-    finding.explainedBy?.includes('cannot-join-leader') && isOutageLasting(evaluation);
+    finding.explainedBy?.includes('cannot-join-leader') && hasOutageExceededGracePeriod(evaluation);
   const joinFailure = isJoinFailing ? describeJoinFailure(evaluation) : null;
   return joinFailure === null ? [finding] : [finding, joinFailure];
 }
@@ -102,7 +102,7 @@ function describeLostLeader(evaluation: Evaluation, link: Link): FindingDraft {
     certainty: 'confirmed',
     summary: `This member follows ${leader}, but ${problem}.`,
     evidence: formatSockets(link.rows),
-    ...(isHung ? HUNG_SERVER : lostConnection),
+    ...(isHung ? HUNG_SERVER_EXPLANATION : lostConnection),
   };
 }
 
@@ -122,9 +122,9 @@ function detectLeaderWithoutQuorum(evaluation: Evaluation): FindingDraft | null 
   };
   return {
     code: 'leader-without-quorum',
-    certainty: getAbsenceCertainty(evaluation),
+    certainty: getMissingSocketCertainty(evaluation),
     summary: `This member is the leader but has no quorum. It has ${votes} of ${size ?? '?'} votes, including its own, and ${majority === null ? 'their weights and groups do not form a quorum' : `${majority} are needed`}.`,
     evidence: formatLinkEvidence(evaluation),
-    ...(history.isServerHung ? HUNG_SERVER : lostFollowers),
+    ...(history.isServerHung ? HUNG_SERVER_EXPLANATION : lostFollowers),
   };
 }

@@ -1,11 +1,11 @@
 import { formatDuration } from '../../model/duration.ts';
 import { formatNames } from '../../model/lists.ts';
-import { type Condition, hasLasted } from '../../quorum/conditions.ts';
+import { type Condition, hasConditionLasted } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../../quorum/server-status.ts';
 import { formatLinkEvidence } from '../format.ts';
 import type { Detector, Explanation, FindingDraft } from './finding.ts';
-import { hasRecovered } from './grace-period.ts';
+import { isReadyAndInQuorum } from './grace-period.ts';
 import { hasElectionMajority } from './peer-facts.ts';
 
 /** Detects members that are connected but do not replicate writes. */
@@ -26,7 +26,7 @@ export function listReplicationConditions(evaluation: Evaluation): Condition[] {
   const { fault, role, inQuorumByLinks } = quorumStatus;
   if (
     role === 'absent' ||
-    hasRecovered(evaluation) ||
+    isReadyAndInQuorum(evaluation) ||
     sockets.links.some(({ stall }) => stall === 'retransmission')
   )
     return [];
@@ -76,7 +76,7 @@ function detectSyncingMembers(evaluation: Evaluation): FindingDraft | null {
     ({ name, status }) =>
       status === 'syncing' &&
       (quorumStatus.inQuorum.kind === 'out' ||
-        hasLasted(history, `finding peer-missing ${name}`, history.persistMs)),
+        hasConditionLasted(history, `finding peer-missing ${name}`, history.persistMs)),
   );
   if (!isLocal && syncing.length === 0) return null;
   return {

@@ -3,11 +3,11 @@ import type { FindingCode } from '../../model/findings.ts';
 import type { Observation } from '../../model/observation.ts';
 import type { ServerStatus } from '../../model/server-status.ts';
 import type { MemberRole } from '../../model/vocabulary.ts';
-import { type Condition, hasLasted, isOneShot } from '../../quorum/conditions.ts';
+import { type Condition, hasConditionLasted, isOneShotScan } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { doesLeaderServeClients } from '../../quorum/members.ts';
 import { toInQuorumFlag } from '../../quorum/membership.ts';
-import { isOutByFaultOnly } from '../../quorum/quorum-status.ts';
+import { isServerFaultTheOnlyProblem } from '../../quorum/quorum-status.ts';
 import { getFreshServerStatus } from '../../quorum/server-status.ts';
 import { formatEvidence, formatSentence } from '../format.ts';
 import { type Detector, type FindingDraft, HUNG_SERVER_REMEDY } from './finding.ts';
@@ -145,7 +145,7 @@ function detectUnknownStatus({
 }: Evaluation): FindingDraft | null {
   const server = getFreshServerStatus(observation);
   if (server?.status.state !== 'unknown' || quorumStatus.fault !== null) return null;
-  if (!isOneShot(history) && server.consecutive < MIN_UNKNOWN_RESPONSES) return null;
+  if (!isOneShotScan(history) && server.consecutive < MIN_UNKNOWN_RESPONSES) return null;
   return {
     code: 'server-status-unknown',
     certainty: 'confirmed',
@@ -166,7 +166,7 @@ function detectSrvrDisagreement(evaluation: Evaluation): FindingDraft | null {
   const claim = findContradiction(evaluation);
   if (
     claim === null ||
-    !hasLasted(evaluation.history, 'finding srvr-disagrees role', DISAGREEMENT_MS)
+    !hasConditionLasted(evaluation.history, 'finding srvr-disagrees role', DISAGREEMENT_MS)
   )
     return null;
   const { role, inQuorumByLinks: inQuorum } = evaluation.quorumStatus;
@@ -186,7 +186,8 @@ function detectSrvrDisagreement(evaluation: Evaluation): FindingDraft | null {
 function findContradiction({ observation, quorumStatus, settings }: Evaluation): string | null {
   const answer = observation.asked.srvr?.answer;
   const { role } = quorumStatus;
-  const inQuorum = isOutByFaultOnly(quorumStatus) || toInQuorumFlag(quorumStatus.inQuorum);
+  const inQuorum =
+    isServerFaultTheOnlyProblem(quorumStatus) || toInQuorumFlag(quorumStatus.inQuorum);
   if (answer === undefined || inQuorum === null) return null;
   if (answer.kind === 'serving') {
     return matchesRole(answer.mode, role, inQuorum) ? null : `reports itself as ${answer.mode}`;

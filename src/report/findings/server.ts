@@ -1,12 +1,12 @@
 import { formatDuration } from '../../model/duration.ts';
 import { formatNames } from '../../model/lists.ts';
 import { isPeerPort, type PortSpec } from '../../model/profile.ts';
-import { coversListener, formatOwner } from '../../model/socket.ts';
+import { formatOwner, includesAllListenersOnPort } from '../../model/socket.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { listRequiredPorts } from '../../quorum/members.ts';
 import { getListenerState } from '../../quorum/membership.ts';
 import { formatEvidence, formatRolePorts, formatSockets } from '../format.ts';
-import { type Detector, type FindingDraft, getAbsenceCertainty } from './finding.ts';
+import { type Detector, type FindingDraft, getMissingSocketCertainty } from './finding.ts';
 
 /** Detects problems with the local server's listeners, socket owners and certificate. */
 export const SERVER_DETECTORS: readonly Detector[] = [
@@ -50,7 +50,7 @@ function detectAbsentServer(evaluation: Evaluation): FindingDraft | null {
       forClients !== undefined || listeners.length === 0
         ? 'client-port-closed'
         : 'peer-port-closed',
-    certainty: getAbsenceCertainty(evaluation),
+    certainty: getMissingSocketCertainty(evaluation),
     summary: `${profile.title} is not listening on any of its ports: ${ports}.`,
     evidence: formatListeners(evaluation),
     cause: `The server process is not running, has not started yet, or uses other ports.${open === '' ? '' : ` The listener on ${open} belongs to another process or to a non-voting member (--observers).`}`,
@@ -65,7 +65,7 @@ function detectClosedClientPort(evaluation: Evaluation): FindingDraft | null {
   if (getListenerState(evaluation.sockets, spec) !== 'closed') return null;
   return {
     code: 'client-port-closed',
-    certainty: getAbsenceCertainty(evaluation),
+    certainty: getMissingSocketCertainty(evaluation),
     summary: `${profile.title} is not listening on its ${spec.title} ${formatRolePorts(evaluation, spec.role)}.`,
     evidence: formatListeners(evaluation),
     cause: 'The server is starting, uses another port number, or opens this port only in a quorum.',
@@ -87,7 +87,7 @@ function detectClosedPeerPorts(evaluation: Evaluation): FindingDraft[] {
       : `The server ${sockets.listeners.length > 0 ? '' : 'is not running, '}runs standalone because its configuration lists no other members, could not bind the port, or uses another port number.`;
     const finding: FindingDraft = {
       code: 'peer-port-closed',
-      certainty: getAbsenceCertainty(evaluation),
+      certainty: getMissingSocketCertainty(evaluation),
       summary: `This server is not listening on its ${port}, so other members cannot connect to it.`,
       evidence: formatListeners(evaluation),
       cause: spec.closedWhile === undefined ? cause : `${spec.closedWhile} Otherwise: ${cause}`,
@@ -118,7 +118,7 @@ function detectLoopbackListeners({
     code: 'loopback-only-listener',
     // The finding is only suspected if the socket data is incomplete, because it may omit another
     // listener that is not bound to loopback.
-    certainty: unreachable.every(({ port }) => coversListener(sockets.coverage, port))
+    certainty: unreachable.every(({ port }) => includesAllListenersOnPort(sockets.coverage, port))
       ? 'confirmed'
       : 'suspected',
     summary: `The server listens only on loopback, so other pods cannot connect to its ${formatNames(unreachable.map(({ role, port }) => `${role} port ${port}`))}.`,

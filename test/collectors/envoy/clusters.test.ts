@@ -7,8 +7,8 @@ import {
   readInboundClusters,
 } from '../../../src/collectors/envoy/clusters.ts';
 import { findLoopbackCauses } from '../../../src/collectors/envoy/ports.ts';
-import type { LoopbackCause } from '../../../src/model/evidence.ts';
-import { LOOPBACK_CAUSES } from '../../../src/model/vocabulary.ts';
+import type { LoopbackForwardingCause } from '../../../src/model/evidence.ts';
+import { LOOPBACK_FORWARDING_CAUSES } from '../../../src/model/vocabulary.ts';
 import { parseBothSpellings, readEnvoyFixture } from './fixture.ts';
 
 function readClusters(name: string): InboundClusters {
@@ -59,14 +59,14 @@ function findCauses(
   proxyMinor: number | null,
   port = 3888,
   more: Partial<Parameters<typeof findLoopbackCauses>[1]> = {},
-): readonly LoopbackCause[] {
+): readonly LoopbackForwardingCause[] {
   const origin = { kind: 'unknown' } as const;
   return findLoopbackCauses(port, { clusters, proxyMinor, origin, configsNamed: false, ...more });
 }
 
 test('the loopback causes cover every istiod version that supports the proxy', () => {
   const loopback = readClusters('clusters-loopback');
-  const [old, off, policy, sidecar] = LOOPBACK_CAUSES;
+  const [old, off, policy, sidecar] = LOOPBACK_FORWARDING_CAUSES;
   for (const [minor, expected] of [
     [7, [old]],
     [8, [old, off, sidecar]],

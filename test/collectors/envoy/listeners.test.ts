@@ -3,15 +3,15 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import {
   type FilterChains,
-  readChains,
   readInboundListeners,
+  readPortFilterChains,
 } from '../../../src/collectors/envoy/listeners.ts';
 import { parseBothSpellings, readEnvoyFixture } from './fixture.ts';
 
 const readInboundChains = (dump: unknown): FilterChains | null =>
   readInboundListeners(dump)?.virtualInbound ?? null;
 const readMtlsMode = (port: number, chains: FilterChains, meshCertificate = 'default') =>
-  readChains(port, chains, meshCertificate).mtls;
+  readPortFilterChains(port, chains, meshCertificate).mtls;
 
 test("a port's chains determine its mTLS mode, in both key spellings", () => {
   for (const dump of parseBothSpellings('listeners')) {
@@ -124,8 +124,10 @@ test('only a well-formed name of a Sidecar is taken from the metadata', () => {
     [`${prefix}/lab/virtual-service/zk`, { kind: 'no-sidecar' }],
     [7, { kind: 'no-sidecar' }],
   ] as const) {
-    assert.deepEqual(readChains(2888, [chain(config)], 'default').origin, origin);
-    assert.deepEqual(readChains(3888, [chain(config)], 'default').origin, { kind: 'unknown' });
+    assert.deepEqual(readPortFilterChains(2888, [chain(config)], 'default').origin, origin);
+    assert.deepEqual(readPortFilterChains(3888, [chain(config)], 'default').origin, {
+      kind: 'unknown',
+    });
   }
 });
 

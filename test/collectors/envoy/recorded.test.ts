@@ -4,7 +4,10 @@ import {
   readConnectFailures,
   readInboundClusters,
 } from '../../../src/collectors/envoy/clusters.ts';
-import { readChains, readInboundListeners } from '../../../src/collectors/envoy/listeners.ts';
+import {
+  readInboundListeners,
+  readPortFilterChains,
+} from '../../../src/collectors/envoy/listeners.ts';
 import { readEnvoyFixture } from './fixture.ts';
 
 /** Reads a response recorded from the lab's Envoy, which has mTLS on the peer ports only. */
@@ -29,7 +32,7 @@ test('a recorded cluster dump yields the delivery', () => {
 test('a recorded listener dump yields the ports that require mTLS', () => {
   const chains = readInboundListeners(readRecording('listeners'))?.virtualInbound ?? [];
   assert.deepEqual(
-    PORTS.map((port) => readChains(port, chains, 'default').mtls),
+    PORTS.map((port) => readPortFilterChains(port, chains, 'default').mtls),
     ['disable', 'strict', 'strict'],
   );
 });

@@ -5,9 +5,9 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import {
   parseMembersFile,
-  resolveFilePorts,
+  resolveConfigFilePorts,
 } from '../../../src/collectors/zookeeper/parse-members-file.ts';
-import { isQuorum } from '../../../src/model/settings.ts';
+import { hasWeightedQuorum } from '../../../src/model/settings.ts';
 import { etcd } from '../../../src/profiles/etcd.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
 
@@ -276,7 +276,7 @@ test('the weighted quorums match those of ZooKeeper 3.8', () => {
     for (let set = 1; set < 2 ** members.length; set += 1) {
       const voters = members.filter((_, index) => (set >> index) % 2 === 1);
       if (voters.some(({ observer }) => observer)) continue;
-      if (isQuorum(verifier, new Set(voters.map(({ name }) => name)))) seen.push(set);
+      if (hasWeightedQuorum(verifier, new Set(voters.map(({ name }) => name)))) seen.push(set);
     }
     assert.deepEqual(seen, quorums, text);
   }
@@ -341,7 +341,7 @@ const PORTS: readonly (readonly [what: string, text: string, ports: Record<strin
 for (const [what, text, expected] of PORTS) {
   test(`the ports that are watched are ${what}`, () => {
     assert.deepEqual(
-      Object.fromEntries(resolveFilePorts(zookeeper, read(text).ports, [])),
+      Object.fromEntries(resolveConfigFilePorts(zookeeper, read(text).ports, [])),
       expected,
     );
   });
@@ -349,16 +349,19 @@ for (const [what, text, expected] of PORTS) {
 
 test('the file does not override --ports or the ports of other profiles', () => {
   const { ports } = read('clientPort=2182\nserver.1=zk-0:2890:3890');
-  assert.deepEqual(Object.fromEntries(resolveFilePorts(zookeeper, ports, ['client', 'quorum'])), {
-    election: [3890],
-  });
-  assert.equal(resolveFilePorts(etcd, ports, []).size, 0);
+  assert.deepEqual(
+    Object.fromEntries(resolveConfigFilePorts(zookeeper, ports, ['client', 'quorum'])),
+    {
+      election: [3890],
+    },
+  );
+  assert.equal(resolveConfigFilePorts(etcd, ports, []).size, 0);
 });
 
 test('a port with two roles is rejected', () => {
   const { ports } = read('server.1=a:2888:3888\nserver.2=b:3888:2888');
   assert.throws(
-    () => resolveFilePorts(zookeeper, ports, []),
+    () => resolveConfigFilePorts(zookeeper, ports, []),
     /port 3888 cannot be both quorum and election|port 2888 cannot be both/,
   );
 });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { inject } from '../../../src/commands/inject/inject.ts';
 import {
   buildPreStopHook,
-  HOLD_GRACE_SECONDS,
+  PRE_STOP_GRACE_PERIOD_SECONDS,
   PROBE_PORT,
 } from '../../../src/commands/inject/sidecar.ts';
 import { DETECTION_RULES } from '../../../src/profiles/index.ts';
@@ -201,7 +201,7 @@ test('--hold adds a preStop hook and a grace period, and queries the peers', () 
     ['server', hook],
     ['quorum-probe', hook],
   ]);
-  assert.equal(ordinary.graceSeconds, HOLD_GRACE_SECONDS);
+  assert.equal(ordinary.graceSeconds, PRE_STOP_GRACE_PERIOD_SECONDS);
   assert.equal(readEnv(ordinary.probe)['QUORUM_PROBE_ASK'], 'peers');
   const native = held(both, '--native-sidecar', '--gate');
   assert.deepEqual(native.hooks.slice(1), [['server', hook]]);

@@ -13,7 +13,7 @@ const APPS: Parameters<typeof openListeners>[1] = {
 type Listen = Parameters<typeof openListeners>[0];
 
 function open(listen: Listen): Promise<Listeners> {
-  return openListeners(listen, APPS, { onError: assert.fail, by: null });
+  return openListeners(listen, APPS, { onError: assert.fail, factory: null });
 }
 
 async function ask(port: number): Promise<string> {

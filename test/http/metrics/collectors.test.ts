@@ -3,14 +3,14 @@ import { test } from 'node:test';
 import { collectorMetrics } from '../../../src/http/metrics/collectors.ts';
 import type { Sample } from '../../../src/http/metrics/definition.ts';
 import type { AgentTotals } from '../../../src/model/agent-view.ts';
-import type { AskedReport } from '../../../src/model/report.ts';
+import type { QueryResultsReport } from '../../../src/model/report.ts';
 import { BUILD, createLeaderReport, TOTALS, WATCHED } from '../sample-report.ts';
 
-const NOTHING: AskedReport = { srvr: null, envoy: null, peers: null };
+const NOTHING: QueryResultsReport = { srvr: null, envoy: null, peers: null };
 
 function samples(
   name: string,
-  asked: Partial<AskedReport>,
+  asked: Partial<QueryResultsReport>,
   totals: AgentTotals = TOTALS,
 ): readonly Sample[] {
   const definition = collectorMetrics.find((one) => one.name === name);

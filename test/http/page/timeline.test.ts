@@ -5,9 +5,9 @@ import {
   EMPTY_TIMELINE,
   MEMBER_STATUSES,
   type MemberStatus,
-  RETENTION_SECONDS,
   recordSamples,
   sampleMembers,
+  TIMELINE_RETENTION_SECONDS,
   type Timeline,
 } from '../../../src/http/page/timeline.ts';
 import type { PeerResponse } from '../../../src/model/evidence.ts';
@@ -53,7 +53,10 @@ test('the timeline has a gap if no report arrives for 30 seconds', () => {
 });
 
 test('expired periods are dropped', () => {
-  assert.equal(listPeriods(record([0, 'out'], [RETENTION_SECONDS + 60, 'ready'])).length, 1);
+  assert.equal(
+    listPeriods(record([0, 'out'], [TIMELINE_RETENTION_SECONDS + 60, 'ready'])).length,
+    1,
+  );
 });
 
 test('setting the clock back drops only the periods in the future', () => {

@@ -4,13 +4,13 @@ import type { Report } from '../../../model/report.ts';
 import type { EvaluationSettings } from '../../../model/settings.ts';
 import { reportEnsemble } from '../../../quorum/ensemble/summary.ts';
 import { buildEnsembleView, toMemberReport } from '../../../quorum/ensemble/view.ts';
-import type { Collection } from '../collect/collection.ts';
+import type { CollectedEnsembleData } from '../collect/collection.ts';
 import { findCauses } from './causes.ts';
 import {
   type EvaluatedMember,
   evaluateMember,
-  isDown,
   isLeader,
+  isMemberDown,
   type ObservedMember,
 } from './members.ts';
 import { analyzeNetworkPaths } from './paths.ts';
@@ -21,7 +21,7 @@ import { summarizeDiagnosis } from './summary.ts';
 /** The input of the analysis. */
 export interface EnsembleEvidence
   extends Pick<
-    Collection,
+    CollectedEnsembleData,
     'at' | 'target' | 'namespace' | 'size' | 'surroundings' | 'gaps' | 'damage'
   > {
   /** All members in ordinal order, including those that could not be read. */
@@ -127,7 +127,7 @@ function toPeerResponse(member: EvaluatedMember): PeerResponse {
   const { report, probe, unread } = member;
   const memberReport =
     report === null
-      ? isDown(member)
+      ? isMemberDown(member)
         ? createAbsentReport(member)
         : probe
       : toMemberReport(report);
@@ -217,7 +217,7 @@ function determineHealth(
       (severity === 'warning' && (affected.length > 0 || certainty === 'confirmed')),
   );
   const isEnsembleFailing = ensemble?.verdict === 'degraded' || ensemble?.verdict === 'broken';
-  if (hasFailingMember || hasSeriousCause || isEnsembleFailing || members.some(isDown))
+  if (hasFailingMember || hasSeriousCause || isEnsembleFailing || members.some(isMemberDown))
     return 'not-healthy';
   const areAllHealthy = members.every(
     ({ report, unread }) =>

@@ -1,9 +1,9 @@
 import { SYMPTOM_CODES } from '../../../model/findings.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import {
-  findBrokenProbeReports,
   findDownMembers,
   findHungMembers,
+  findMembersReportedBroken,
   groupMemberFindings,
 } from './member-causes.ts';
 import { type AnalysisContext, createCause, isInQuorum } from './members.ts';
@@ -41,10 +41,12 @@ export function findCauses(context: AnalysisContext, podCauses: readonly Cause[]
     ...hung,
     ...findNetworkCauses(context, collectMembers([...down, ...hung])),
   ];
-  const failures = findings.filter((cause) => isSerious(cause) && !SYMPTOM_CODES.has(cause.code));
+  const failures = findings.filter(
+    (cause) => isWarningOrCritical(cause) && !SYMPTOM_CODES.has(cause.code),
+  );
   const observed = [...outages, ...failures].filter((cause) => !down.includes(cause));
   // While the quorum holds, a questionable Kubernetes object is not the reason for a failure.
-  const suspects = !context.hasQuorum ? resources.filter(isSerious) : [];
+  const suspects = !context.hasQuorum ? resources.filter(isWarningOrCritical) : [];
   const naming = suspects.filter(({ code }) => NAMING_CODES.has(code));
   const roots = [
     ...splitBrain,
@@ -74,9 +76,9 @@ export function findCauses(context: AnalysisContext, podCauses: readonly Cause[]
   );
   return [
     ...ranked,
-    ...findBrokenProbeReports(context.members, collectMembers(ranked)),
-    ...rest.filter(isSerious),
-    ...rest.filter((cause) => !isSerious(cause)),
+    ...findMembersReportedBroken(context.members, collectMembers(ranked)),
+    ...rest.filter(isWarningOrCritical),
+    ...rest.filter((cause) => !isWarningOrCritical(cause)),
   ];
 }
 
@@ -119,7 +121,7 @@ function isDnsError({ code }: Cause): boolean {
   return code === 'own-name-unresolved' || code === 'peer-name-unresolved';
 }
 
-export function isSerious({ severity }: Cause): boolean {
+export function isWarningOrCritical({ severity }: Cause): boolean {
   return severity !== 'info';
 }
 

@@ -5,7 +5,7 @@ import { createCause } from './members.ts';
 import type { Cause } from './schema.ts';
 
 /** The reason why one member is failing, according to its pod status, events or log. */
-export interface Explanation
+export interface MemberFailureExplanation
   extends Pick<Cause, 'code' | 'summary' | 'cause' | 'remedy' | 'evidence'>,
     Partial<Pick<Cause, 'severity' | 'certainty' | 'follows'>> {
   /** The pod's name. It is empty for a pasted log without prefixes. */
@@ -14,7 +14,10 @@ export interface Explanation
   readonly title: string;
 }
 
-export function describeLogMatch(member: string, { signature, lines }: LogMatch): Explanation {
+export function describeLogMatch(
+  member: string,
+  { signature, lines }: LogMatch,
+): MemberFailureExplanation {
   const { code, title, cause, remedy, symptom = false } = signature;
   return {
     member,
@@ -30,7 +33,7 @@ export function describeLogMatch(member: string, { signature, lines }: LogMatch)
 }
 
 /** Creates one cause for each code, with all members that it affects. */
-export function mergeExplanations(explanations: readonly Explanation[]): Cause[] {
+export function mergeExplanations(explanations: readonly MemberFailureExplanation[]): Cause[] {
   return [...groupBy(explanations, ({ code }) => code).values()].flatMap((group) => {
     if (group[0] === undefined) return [];
     const { member: _, title, ...first } = group[0];

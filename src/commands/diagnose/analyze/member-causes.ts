@@ -6,14 +6,14 @@ import {
   createCause,
   type EvaluatedMember,
   findHungSockets,
-  findServerState,
-  isDown,
+  findServerContainerState,
+  isMemberDown,
 } from './members.ts';
 import { describeContainer } from './pod-causes.ts';
 import type { Cause } from './schema.ts';
 
 export function findDownMembers({ members, profile }: AnalysisContext): Cause[] {
-  const down = members.filter(isDown);
+  const down = members.filter(isMemberDown);
   const [first] = down;
   if (first === undefined) return [];
   const names = down.map(({ name }) => name);
@@ -38,7 +38,7 @@ export function findDownMembers({ members, profile }: AnalysisContext): Cause[] 
 function describeDownMember(member: EvaluatedMember): string {
   const { phase, restarts, report, details } = member;
   if (phase === 'Absent') return 'the pod does not exist';
-  const server = findServerState(member);
+  const server = findServerContainerState(member);
   return [
     `the pod is ${details.isTerminating ? 'Terminating' : phase} (restarts: ${restarts})`,
     ...(server && (!server.isRunning || server.lastExit) ? [describeContainer(server)] : []),
@@ -123,7 +123,7 @@ export function groupMemberFindings(
  * Reports members whose installed probe says broken although no other cause affects them. A probe watches
  * continuously, so it can detect faults that two reads miss.
  */
-export function findBrokenProbeReports(
+export function findMembersReportedBroken(
   members: readonly EvaluatedMember[],
   explained: ReadonlySet<string>,
 ): Cause[] {

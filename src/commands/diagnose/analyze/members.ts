@@ -21,7 +21,7 @@ import type { TimedSocketTable } from './paths.ts';
 import type { Cause, NetworkPath } from './schema.ts';
 
 /** One parsed read of a member's socket tables. */
-export interface ObservedRead extends TimedSocketTable {
+export interface ParsedSocketSnapshot extends TimedSocketTable {
   readonly observation: Observation;
 }
 
@@ -34,7 +34,7 @@ export interface ObservedMember extends PodFacts {
   /** The container in which the socket tables were read. */
   readonly container: string | null;
   /** The successful reads, oldest first. */
-  readonly reads: readonly ObservedRead[];
+  readonly reads: readonly ParsedSocketSnapshot[];
   /** The report of the probe in the pod, if one is installed and responded. */
   readonly probe: MemberReport | null;
   readonly details: PodDetails;
@@ -82,10 +82,10 @@ export function evaluateMember(
 }
 
 /** Returns true if the sockets or the pod status show that the server is not running. */
-export function isDown(member: EvaluatedMember): boolean {
+export function isMemberDown(member: EvaluatedMember): boolean {
   const { report, failure, details } = member;
   if (report !== null) return report.role === 'absent';
-  const server = findServerState(member);
+  const server = findServerContainerState(member);
   // Older saved folders list only failing containers. If the server is not among them, it was running.
   if (server === undefined && details.containers.length > 0) return false;
   return failure === 'not-running' || server?.isRunning === false;
@@ -96,14 +96,14 @@ export function isLeader({ report }: EvaluatedMember): boolean {
   return report?.role === 'leader' && report.inQuorum === true;
 }
 
-export function findServerState({ details }: ObservedMember): ContainerState | undefined {
+export function findServerContainerState({ details }: ObservedMember): ContainerState | undefined {
   return details.containers.find(({ role }) => role === 'server');
 }
 
 /** Returns null if neither the sockets, the pod status nor an installed probe show the answer. */
 export function isInQuorum(member: EvaluatedMember): boolean | null {
   const report = member.report ?? member.probe;
-  return isDown(member) || report?.verdict === 'broken' ? false : (report?.inQuorum ?? null);
+  return isMemberDown(member) || report?.verdict === 'broken' ? false : (report?.inQuorum ?? null);
 }
 
 /** Returns the sockets that show that the server process is hung, or an empty list. */

@@ -7,9 +7,9 @@ import {
   type AnalysisContext,
   createCause,
   type EvaluatedMember,
-  isDown,
   isInQuorum,
   isLeader,
+  isMemberDown,
 } from './members.ts';
 import type { Cause } from './schema.ts';
 
@@ -151,7 +151,7 @@ export function findDifferingVoterLists(context: AnalysisContext): Cause[] {
   );
   if (follower === undefined || blocked.length === 0) return [unfinished];
   // The remedy stops a working voter, so every other member must be running and able to vote.
-  if (context.members.some(isDown)) return [unfinished];
+  if (context.members.some(isMemberDown)) return [unfinished];
   return [
     {
       ...unfinished,
@@ -170,7 +170,7 @@ function listMembersWithOwnList({ members, profile }: AnalysisContext): MemberWi
   const allPods = listNames(members.filter(({ isSurplus }) => !isSurplus));
   return members.flatMap((member) => {
     const { name, list, report, server } = member;
-    if (isDown(member) || server?.role === 'standalone') return [];
+    if (isMemberDown(member) || server?.role === 'standalone') return [];
     if (list !== null) return [{ ...member, list }];
     // A running server always lists itself. If no other server knows it, its list was probably generated from `replicas`.
     const isAdded =

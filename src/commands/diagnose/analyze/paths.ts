@@ -1,4 +1,4 @@
-import { detectStall, isStalling } from '../../../links/stall.ts';
+import { detectStall, isStartingToRetransmit } from '../../../links/stall.ts';
 import type { MeshKind } from '../../../model/link.ts';
 import {
   type Address,
@@ -182,7 +182,12 @@ function indexSocketsToPeer(
 function isUnacknowledged(row: Socket, before: Socket | undefined): boolean {
   if (row.state === 'established') {
     if (detectStall(row) === 'retransmission') return true;
-    return isStalling(row) && before !== undefined && before.txQueueBytes > 0 && isStalling(before);
+    return (
+      isStartingToRetransmit(row) &&
+      before !== undefined &&
+      before.txQueueBytes > 0 &&
+      isStartingToRetransmit(before)
+    );
   }
   const closing = row.state === 'fin_wait1' || row.state === 'last_ack' || row.state === 'closing';
   return closing && row.retransmits > 0 && before?.state === row.state;

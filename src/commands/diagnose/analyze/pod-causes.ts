@@ -1,19 +1,23 @@
 import { joinWithAnd } from '../../../util/terminal.ts';
 import type { ContainerState, PodDetails } from '../collect/collection.ts';
-import { describeLogMatch, type Explanation, mergeExplanations } from './explanations.ts';
+import {
+  describeLogMatch,
+  type MemberFailureExplanation,
+  mergeExplanations,
+} from './explanations.ts';
 import {
   type AnalysisContext,
   createCause,
   type EvaluatedMember,
-  findServerState,
-  isDown,
+  findServerContainerState,
   isInQuorum,
+  isMemberDown,
 } from './members.ts';
 import type { Cause } from './schema.ts';
 
 type PodEvent = PodDetails['events'][number];
 
-interface EventRule extends Pick<Explanation, 'code' | 'title' | 'cause' | 'remedy'> {
+interface EventRule extends Pick<MemberFailureExplanation, 'code' | 'title' | 'cause' | 'remedy'> {
   /** Matches `REASON: MESSAGE`. */
   readonly pattern: RegExp;
   /** Events outlive their cause, so a rule applies only while the pod is still in the matching state. */
@@ -46,7 +50,7 @@ const EVENT_RULES: readonly EventRule[] = [
   {
     code: 'pod-evicted',
     pattern: /^Evicted:/,
-    appliesTo: isDown,
+    appliesTo: isMemberDown,
     title: 'the kubelet evicted the pod',
     cause: 'The node ran short of a resource, or the pod exceeded its ephemeral storage limit.',
     remedy: "Free that resource on the node, or raise the pod's request and limit for it.",
@@ -83,7 +87,7 @@ const EVENT_RULES: readonly EventRule[] = [
     code: 'liveness-probe-failed',
     pattern: /^Killing: .*failed (?:liveness|startup) probe/,
     appliesTo: (member) =>
-      KUBELET_KILL_EXIT_CODES.includes(findServerState(member)?.lastExit?.code ?? -1),
+      KUBELET_KILL_EXIT_CODES.includes(findServerContainerState(member)?.lastExit?.code ?? -1),
     title: 'the kubelet restarts the server because a liveness or startup probe fails',
     cause:
       'The check is wrong, depends on the quorum, or gives the server too little time to load its data.',
@@ -111,7 +115,7 @@ export function findPodCauses({ members }: AnalysisContext): Cause[] {
     // If the sockets are unavailable, a join in the log shows that the server has recovered from its last exit.
     const hasRecovered =
       member.log?.state === 'joined' || (member.ready === true && isInQuorum(member) === null);
-    const fromContainers = !isDown(member) && hasRecovered ? null : explainContainers(member);
+    const fromContainers = !isMemberDown(member) && hasRecovered ? null : explainContainers(member);
     const fromEvents = member.ready === true ? null : explainEvents(member);
     const fromLog = explainLog(member, members.length);
     return (
@@ -121,7 +125,10 @@ export function findPodCauses({ members }: AnalysisContext): Cause[] {
   return mergeExplanations(explanations);
 }
 
-function explainLog(member: EvaluatedMember, ensembleSize: number): Explanation | null {
+function explainLog(
+  member: EvaluatedMember,
+  ensembleSize: number,
+): MemberFailureExplanation | null {
   const { name, log } = member;
   if (!log?.match) return null;
   const explanation = describeLogMatch(name, log.match);
@@ -131,7 +138,7 @@ function explainLog(member: EvaluatedMember, ensembleSize: number): Explanation 
   return seemsOut && ensembleSize > 1 ? { ...explanation, certainty: 'suspected' } : null;
 }
 
-function explainEvents(member: EvaluatedMember): Explanation | null {
+function explainEvents(member: EvaluatedMember): MemberFailureExplanation | null {
   const events = member.details.events.map(formatEvent);
   for (const { pattern, appliesTo, ...texts } of EVENT_RULES) {
     const summary = events.find((event) => pattern.test(event));
@@ -142,8 +149,8 @@ function explainEvents(member: EvaluatedMember): Explanation | null {
 }
 
 /** Finds the container that keeps the server from running. A failing init container or native sidecar blocks its start. */
-function explainContainers(member: EvaluatedMember): Explanation | null {
-  const server = findServerState(member);
+function explainContainers(member: EvaluatedMember): MemberFailureExplanation | null {
+  const server = findServerContainerState(member);
   const blocker =
     server?.reason === 'PodInitializing' ? member.details.containers.find(isFailing) : undefined;
   if (blocker !== undefined)
@@ -166,7 +173,10 @@ export function describeContainer({ name, isRunning, reason, lastExit }: Contain
 }
 
 /** Explains the failures that the container's status identifies without a log. */
-function explainContainer(member: string, container: ContainerState): Explanation | null {
+function explainContainer(
+  member: string,
+  container: ContainerState,
+): MemberFailureExplanation | null {
   const { name, reason, message, lastExit, memoryLimit } = container;
   const common = {
     member,
@@ -211,7 +221,7 @@ function explainContainer(member: string, container: ContainerState): Explanatio
 const REPLACE_POD =
   'After a change to the template, delete the failing pods one at a time, lowest ordinal first.';
 
-function describeCrash(member: string, container: ContainerState): Explanation {
+function describeCrash(member: string, container: ContainerState): MemberFailureExplanation {
   return {
     member,
     code: 'init-container-failed',
@@ -229,12 +239,12 @@ const UNREADY_GRACE_MS = 90_000;
 /** Reports pods that Services do not route to although their server is running. */
 export function findUnreadyPods({ members }: AnalysisContext): Cause[] {
   const unready = members.filter(
-    (member) => member.ready === false && !isDown(member) && !member.details.isTerminating,
+    (member) => member.ready === false && !isMemberDown(member) && !member.details.isTerminating,
   );
   const hasEndpoints = members.some(({ ready }) => ready === true);
   const severity = hasEndpoints ? 'warning' : 'critical';
   const impact = hasEndpoints ? '' : ', so the client Service has no endpoints';
-  const sidecars = unready.flatMap((member): Explanation[] => {
+  const sidecars = unready.flatMap((member): MemberFailureExplanation[] => {
     const { name, details } = member;
     const sidecar = details.containers.find(
       (container) => container.role === 'sidecar' && isFailing(container),

@@ -1,11 +1,11 @@
 import { type EnsembleDocument, formatEnsembleLine } from '../../../model/ensemble.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
-import type { Collection } from '../collect/collection.ts';
-import { isSerious } from './causes.ts';
-import { type EvaluatedMember, isDown } from './members.ts';
+import type { CollectedEnsembleData } from '../collect/collection.ts';
+import { isWarningOrCritical } from './causes.ts';
+import { type EvaluatedMember, isMemberDown } from './members.ts';
 import type { Cause, Health } from './schema.ts';
 
-interface SummaryInput extends Pick<Collection, 'damage' | 'size'> {
+interface SummaryInput extends Pick<CollectedEnsembleData, 'damage' | 'size'> {
   readonly members: readonly EvaluatedMember[];
   /** Null if no socket table could be evaluated. */
   readonly ensemble: EnsembleDocument | null;
@@ -33,7 +33,7 @@ export function summarizeDiagnosis(input: SummaryInput): string {
   if (damaged !== undefined) {
     return `${damaged}${more.length === 0 ? '' : `, and ${more.length} more ${more.length === 1 ? 'fault' : 'faults'}`}`;
   }
-  const causes = health === 'healthy' ? [] : input.causes.filter(isSerious);
+  const causes = health === 'healthy' ? [] : input.causes.filter(isWarningOrCritical);
   const headlines = selectHeadlines(causes);
   // During a split brain, no single count of voters is meaningful.
   if (causes[0]?.code === 'split-brain') return causes[0].headline;
@@ -94,7 +94,7 @@ function summarizeWithoutSockets(
   members: readonly EvaluatedMember[],
   headlines: readonly string[],
 ): string {
-  const running = members.find((member) => !isDown(member));
+  const running = members.find((member) => !isMemberDown(member));
   if (running === undefined) return ['No quorum', ...headlines].join('; ');
   const reason =
     running.failure === 'forbidden'

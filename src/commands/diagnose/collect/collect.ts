@@ -1,7 +1,7 @@
 import { quote, UsageError } from '../../../config/usage-error.ts';
 import { MIN_READ_INTERVAL_MS } from '../analyze/paths.ts';
-import { formatTarget, type Overrides, type Target } from '../arguments.ts';
-import type { Collection } from './collection.ts';
+import { type DetectionOverrides, formatTarget, type Target } from '../arguments.ts';
+import type { CollectedEnsembleData } from './collection.ts';
 import {
   detectProfileFromListeners,
   detectProfileFromPods,
@@ -16,7 +16,7 @@ import { checkResources } from './resource-checks.ts';
 
 export interface CollectRequest {
   readonly target: Target;
-  readonly overrides: Overrides;
+  readonly overrides: DetectionOverrides;
   readonly debugImage: string | null;
   /** If false, only the quorum state is collected, without logs, events and related Kubernetes objects. */
   readonly explain: boolean;
@@ -33,7 +33,7 @@ export async function collect(
   located: LocatedEnsemble,
   { target, overrides, debugImage, explain }: CollectRequest,
   dependencies: CollectDependencies,
-): Promise<Collection> {
+): Promise<CollectedEnsembleData> {
   const { kubectl, onProgress, wallClock, clock, delay } = dependencies;
   const at = wallClock().toISOString();
   const names = selectMembers(located, overrides.members);
@@ -105,7 +105,10 @@ function selectMembers(
 }
 
 /** Replaces the detected profile and size with the values from the command line. */
-export function applyOverrides(collection: Collection, { profile, size }: Overrides): Collection {
+export function applyOverrides(
+  collection: CollectedEnsembleData,
+  { profile, size }: DetectionOverrides,
+): CollectedEnsembleData {
   const detected = collection.profile;
   const matching = detected.kind === 'known' && detected.name === profile?.name ? detected : {};
   return {

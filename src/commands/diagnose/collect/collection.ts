@@ -17,7 +17,7 @@ import { LOG_STATES } from '../logs/scanner.ts';
  * Increases only if folders of earlier releases can no longer be read. New fields must have
  * defaults.
  */
-export const FOLDER_VERSION = 1;
+export const SAVED_FOLDER_FORMAT_VERSION = 1;
 
 /** Pod names are used as folder names, so the pattern also prevents path traversal. */
 const podName = z.string().regex(/^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/);
@@ -57,10 +57,10 @@ type FailedRead = Immutable<z.infer<typeof failedRead>>;
 export type ReadFailure = FailedRead['why'];
 
 const read = z.discriminatedUnion('kind', [successfulRead, failedRead]);
-export type SavedRead = z.infer<typeof read>;
+export type SavedProcSnapshot = z.infer<typeof read>;
 
 /** The result of reading a pod's socket tables and counters once. */
-export type PodRead =
+export type PodProcSnapshot =
   | (Omit<Immutable<z.infer<typeof successfulRead>>, 'files'> & {
       /** The raw file contents. Files that could not be read are omitted. */
       readonly files: ReadonlyMap<ProcFile, Buffer>;
@@ -146,7 +146,7 @@ const pod = z.strictObject({
  * did not respond.
  */
 export type CollectedPod = Omit<Immutable<z.infer<typeof pod>>, 'reads'> & {
-  readonly reads: readonly [PodRead, PodRead];
+  readonly reads: readonly [PodProcSnapshot, PodProcSnapshot];
 };
 
 /** A problem in the ensemble's Kubernetes objects, with its remedy. */
@@ -213,7 +213,7 @@ const pods = z
 
 /** The format of `collection.json` in a saved folder. */
 export const savedCollectionSchema = z.strictObject({
-  schemaVersion: z.literal(FOLDER_VERSION),
+  schemaVersion: z.literal(SAVED_FOLDER_FORMAT_VERSION),
   /** The time at which the collection started. */
   at: z.iso.datetime(),
   /** The target from the command line, such as `statefulset/NAME`. */
@@ -230,7 +230,7 @@ export const savedCollectionSchema = z.strictObject({
 export type SavedCollection = z.infer<typeof savedCollectionSchema>;
 
 /** All data about one ensemble, collected from a cluster or loaded from a saved folder. */
-export type Collection = Immutable<Omit<SavedCollection, 'schemaVersion' | 'pods'>> & {
+export type CollectedEnsembleData = Immutable<Omit<SavedCollection, 'schemaVersion' | 'pods'>> & {
   readonly pods: readonly CollectedPod[];
   /**
    * One message for each damaged file of a saved folder. A damaged folder is never reported as

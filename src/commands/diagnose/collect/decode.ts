@@ -1,4 +1,8 @@
-import { EMPTY_CONTEXT, getWatchedPorts, summarizeScan } from '../../../agent/socket-poller.ts';
+import {
+  EMPTY_OBSERVATION_CONTEXT,
+  getWatchedPorts,
+  summarizeScan,
+} from '../../../agent/socket-poller.ts';
 import { convertSrvrToStatus } from '../../../collectors/zookeeper/srvr.ts';
 import type { QueryResults } from '../../../model/evidence.ts';
 import { type DnsAnswers, UNKNOWN_POD } from '../../../model/names.ts';
@@ -10,16 +14,19 @@ import { detectKernel, formatFourTuple } from '../../../model/socket.ts';
 import { PROFILES } from '../../../profiles/index.ts';
 import { parseCounterGroup, parseCounters } from '../../../sockets/counters.ts';
 import type { EnsembleEvidence } from '../analyze/analyze.ts';
-import type { ObservedMember, ObservedRead } from '../analyze/members.ts';
-import type { Overrides } from '../arguments.ts';
-import type { CollectedPod, Collection, PodRead } from './collection.ts';
+import type { ObservedMember, ParsedSocketSnapshot } from '../analyze/members.ts';
+import type { DetectionOverrides } from '../arguments.ts';
+import type { CollectedEnsembleData, CollectedPod, PodProcSnapshot } from './collection.ts';
 import { resolveProfile } from './detect-profile.ts';
 import { type Membership, resolveMembership } from './membership.ts';
 import { restorePodDetails } from './pod-details.ts';
 import { parseSocketTable } from './read-pod.ts';
 
 /** Parses the collected files and responses into the input of the analysis. */
-export function decodeCollection(collection: Collection, overrides: Overrides): EnsembleEvidence {
+export function decodeCollection(
+  collection: CollectedEnsembleData,
+  overrides: DetectionOverrides,
+): EnsembleEvidence {
   const detected = collection.profile;
   const profile = resolveProfile(detected, overrides);
   const membership = resolveMembership(collection, profile, overrides);
@@ -49,7 +56,7 @@ export function decodeCollection(collection: Collection, overrides: Overrides): 
 function buildEvaluationSettings(
   profile: Profile,
   ensemble: Ensemble,
-  overrides: Overrides,
+  overrides: DetectionOverrides,
 ): EvaluationSettings {
   return {
     profile,
@@ -98,9 +105,9 @@ function decodeMember(
  * they were queued in both reads and the server committed nothing in between.
  */
 function ignoreDrainingQueues(
-  reads: readonly ObservedRead[],
+  reads: readonly ParsedSocketSnapshot[],
   isCommitting: boolean,
-): readonly ObservedRead[] {
+): readonly ParsedSocketSnapshot[] {
   const [first, second] = reads;
   if (first === undefined || second === undefined) return reads;
   const queued = new Map(
@@ -117,11 +124,11 @@ function ignoreDrainingQueues(
 
 /** Converts one read to an observation. Returns an error message if the read is unusable. */
 function decodeRead(
-  read: PodRead,
+  read: PodProcSnapshot,
   pod: CollectedPod,
   profile: Profile,
   names: DnsAnswers,
-): ObservedRead | string {
+): ParsedSocketSnapshot | string {
   if (read.kind === 'failed') return read.reason;
   const { files, startMs, endMs, at } = read;
   const tcp = files.get('net/tcp');
@@ -141,7 +148,7 @@ function decodeRead(
     table,
     duplicates: parseCounterGroup(text('net/netstat') ?? '', 'TcpExt').get('TCPDSACKOldSent') ?? 0,
     observation: {
-      ...EMPTY_CONTEXT,
+      ...EMPTY_OBSERVATION_CONTEXT,
       names,
       nowMs: endMs,
       at,

@@ -1,20 +1,24 @@
 import { withErrorContext } from '../../../config/sources.ts';
 import { UsageError } from '../../../config/usage-error.ts';
-import { checkPorts, getBuiltInProfile, portOverride } from '../../../config/values.ts';
+import {
+  getBuiltInProfile,
+  portOverrideType,
+  validatePortOverrides,
+} from '../../../config/values.ts';
 import type { PodObject } from '../../../kubernetes/objects.ts';
 import { readServerSettings } from '../../../kubernetes/server-settings.ts';
 import type { Profile } from '../../../model/profile.ts';
 import {
+  ADMIN_PORT_BY_MESH_CONTAINER,
   DETECTION_PORTS,
   detectFromContainers,
   detectFromListeners,
-  MESH_CONTAINERS,
-  runsSystem,
+  isContainerRunningSystem,
 } from '../../../profiles/detect.ts';
 import { readDeclaredPorts } from '../../../profiles/from-settings.ts';
 import { formatPorts, overridePorts, type PortOverride } from '../../../profiles/index.ts';
-import type { Overrides } from '../arguments.ts';
-import type { DetectedProfile, PodRead } from './collection.ts';
+import type { DetectionOverrides } from '../arguments.ts';
+import type { DetectedProfile, PodProcSnapshot } from './collection.ts';
 import type { LocatedEnsemble } from './locate.ts';
 import {
   isProbeContainer,
@@ -31,7 +35,7 @@ export function detectProfileFromPods({
 }: Pick<LocatedEnsemble, 'pods' | 'configMaps'>): DetectedProfile {
   const containers = pods.flatMap((pod) =>
     listLongRunningContainers(pod)
-      .filter((one) => !isProbeContainer(one) && !MESH_CONTAINERS.has(one.name))
+      .filter((one) => !isProbeContainer(one) && !ADMIN_PORT_BY_MESH_CONTAINER.has(one.name))
       .map(summarizeContainer),
   );
   const found = detectFromContainers(containers);
@@ -63,14 +67,14 @@ function detectPorts(
   const profile = getBuiltInProfile(name);
   const servers = pods
     .flatMap(listLongRunningContainers)
-    .filter((one) => runsSystem(name, summarizeContainer(one)));
+    .filter((one) => isContainerRunningSystem(name, summarizeContainer(one)));
   const [own, files] = readServerSettings(servers, configMaps, configMaps);
   return readDeclaredPorts(profile, [own, files], servers.flatMap(listDeclaredPorts)).ports;
 }
 
 /** Identifies the system from the ports on which the pods listen. */
 export function detectProfileFromListeners(
-  reads: readonly PodRead[],
+  reads: readonly PodProcSnapshot[],
   ports: PortOverride | null,
 ): DetectedProfile {
   const counted = [...DETECTION_PORTS, ...[...(ports?.values() ?? [])].flat()];
@@ -96,7 +100,7 @@ export function detectProfileFromListeners(
  * Returns the profile from `--profile`, or else the detected one, with the detected and overridden
  * ports applied. Throws a UsageError if the system is unknown.
  */
-export function resolveProfile(detected: DetectedProfile, overrides: Overrides): Profile {
+export function resolveProfile(detected: DetectedProfile, overrides: DetectionOverrides): Profile {
   if (overrides.profile === null && detected.kind === 'unknown') {
     throw new UsageError(`the system is not known: ${detected.reason}; give --profile`);
   }
@@ -105,11 +109,11 @@ export function resolveProfile(detected: DetectedProfile, overrides: Overrides):
   const isDetected = detected.kind === 'known' && detected.name === profile.name;
   const own =
     isDetected && detected.ports !== undefined
-      ? overridePorts(profile, portOverride.parse(detected.ports))
+      ? overridePorts(profile, portOverrideType.parse(detected.ports))
       : profile;
   const { ports } = overrides;
   if (ports === null) return own;
-  withErrorContext('--ports', () => checkPorts(own, ports));
+  withErrorContext('--ports', () => validatePortOverrides(own, ports));
   return overridePorts(own, ports);
 }
 
@@ -121,7 +125,7 @@ export interface ProxyAdmin {
 /** Returns the mesh proxy's container and admin port, or null if the pod has no supported proxy. */
 export function findMeshProxy(pod: PodObject): ProxyAdmin | null {
   const [proxy] = listLongRunningContainers(pod).flatMap(({ name }) => {
-    const port = MESH_CONTAINERS.get(name) ?? null;
+    const port = ADMIN_PORT_BY_MESH_CONTAINER.get(name) ?? null;
     return port === null ? [] : [{ container: name, port }];
   });
   return proxy ?? null;

@@ -7,14 +7,14 @@ import { getErrorMessage } from '../../../model/errors.ts';
 import { readBytes } from '../../../util/regular-file.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import {
-  type Collection,
-  FOLDER_VERSION,
-  type PodRead,
+  type CollectedEnsembleData,
+  type PodProcSnapshot,
   PROC_FILES,
   type ProcFile,
+  SAVED_FOLDER_FORMAT_VERSION,
   type SavedCollection,
   type SavedFile,
-  type SavedRead,
+  type SavedProcSnapshot,
   savedCollectionSchema,
   savedVersionSchema,
 } from './collection.ts';
@@ -28,7 +28,10 @@ const MAX_FILE_BYTES = 64 * 1024 * 1024;
 /**
  * Saves a collection for `diagnose --from`. Each read becomes a folder that `scan --proc` accepts.
  */
-export async function saveCollection(folder: string, collection: Collection): Promise<void> {
+export async function saveCollection(
+  folder: string,
+  collection: CollectedEnsembleData,
+): Promise<void> {
   try {
     await mkdir(folder, { recursive: true });
     if ((await readdir(folder)).length > 0) {
@@ -61,8 +64,8 @@ function buildFilePath(pod: string, read: number, file: ProcFile): string {
   return `pods/${pod}/read-${read + 1}/${file}`;
 }
 
-function serializeCollection({ damage: _, ...collection }: Collection): unknown {
-  const serializeRead = (read: PodRead): unknown =>
+function serializeCollection({ damage: _, ...collection }: CollectedEnsembleData): unknown {
+  const serializeRead = (read: PodProcSnapshot): unknown =>
     read.kind === 'failed'
       ? read
       : {
@@ -72,7 +75,7 @@ function serializeCollection({ damage: _, ...collection }: Collection): unknown 
           ),
         };
   return {
-    schemaVersion: FOLDER_VERSION,
+    schemaVersion: SAVED_FOLDER_FORMAT_VERSION,
     ...collection,
     pods: collection.pods.map(({ reads, envoy, ...pod }) => ({
       ...pod,
@@ -90,10 +93,14 @@ function computeChecksum(bytes: Buffer): SavedFile {
  * Loads a saved folder. Rejects with a UsageError if its index is unusable. If another file is
  * missing, truncated or modified, the file is listed in `damage` and its read counts as failed.
  */
-export async function readCollection(folder: string): Promise<Collection> {
+export async function readCollection(folder: string): Promise<CollectedEnsembleData> {
   const saved = await readIndex(folder);
   const damage: string[] = [];
-  const loadRead = async (pod: string, at: number, read: SavedRead): Promise<PodRead> => {
+  const loadRead = async (
+    pod: string,
+    at: number,
+    read: SavedProcSnapshot,
+  ): Promise<PodProcSnapshot> => {
     if (read.kind === 'failed') return read;
     const files = new Map<ProcFile, Buffer>();
     const faults: string[] = [];
@@ -109,7 +116,7 @@ export async function readCollection(folder: string): Promise<Collection> {
     if (faults.length === 0) return { ...read, files };
     return { kind: 'failed', why: 'unreadable', reason: faults.join('; ') };
   };
-  const pods: Collection['pods'][number][] = [];
+  const pods: CollectedEnsembleData['pods'][number][] = [];
   for (const pod of saved.pods) {
     const { name } = pod.facts;
     const [first, second] = pod.reads;
@@ -133,9 +140,9 @@ async function readIndex(folder: string): Promise<SavedCollection> {
     throw new UsageError(`${index} ${why}`);
   }
   const version = savedVersionSchema.safeParse(json.value).data?.schemaVersion;
-  if (version !== undefined && version !== FOLDER_VERSION) {
+  if (version !== undefined && version !== SAVED_FOLDER_FORMAT_VERSION) {
     throw new UsageError(
-      `--from: ${quote(folder)} was saved by another release: its schemaVersion is ${version}, and this release reads ${FOLDER_VERSION}; use the release that saved it`,
+      `--from: ${quote(folder)} was saved by another release: its schemaVersion is ${version}, and this release reads ${SAVED_FOLDER_FORMAT_VERSION}; use the release that saved it`,
     );
   }
   const { data, error } = savedCollectionSchema.safeParse(json.value);

@@ -1,5 +1,5 @@
 import { UsageError } from '../../../config/usage-error.ts';
-import { type GetFailure, getObjects, type Kubectl } from '../../../kubernetes/kubectl.ts';
+import { getObjects, type Kubectl, type KubectlGetFailure } from '../../../kubernetes/kubectl.ts';
 import {
   type ConfigMapObject,
   type PodObject,
@@ -177,7 +177,7 @@ async function getPods(
   return objects;
 }
 
-function createLookupError(target: Target, { why, reason }: GetFailure): UsageError {
+function createLookupError(target: Target, { why, reason }: KubectlGetFailure): UsageError {
   if (why === 'no-kubectl') {
     return new UsageError(`${reason}; install kubectl, or put it on the PATH`);
   }
@@ -191,7 +191,7 @@ function createLookupError(target: Target, { why, reason }: GetFailure): UsageEr
   return new UsageError(`cannot get ${formatTarget(target)}: ${reason}; ${advice}`);
 }
 
-const LOOKUP_ADVICE: Partial<Record<GetFailure['why'], string>> = {
+const LOOKUP_ADVICE: Partial<Record<KubectlGetFailure['why'], string>> = {
   forbidden: 'request the RBAC permissions to get and list pods',
   'not-found': 'check the name with kubectl get statefulsets,pods, and set -n NAMESPACE',
   timeout: 'run kubectl get pods to check the connection and to complete any interactive login',

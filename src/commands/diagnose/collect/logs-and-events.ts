@@ -1,4 +1,4 @@
-import { CALL_LIMITS, getObjects, type Kubectl } from '../../../kubernetes/kubectl.ts';
+import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../../kubernetes/kubectl.ts';
 import { type PodObject, selectEvents } from '../../../kubernetes/objects.ts';
 import type { LogRules } from '../../../model/log-schema.ts';
 import type { Profile } from '../../../model/profile.ts';
@@ -6,12 +6,12 @@ import { sanitizeLine } from '../../../util/terminal.ts';
 import { isRelevantEvent } from '../analyze/pod-causes.ts';
 import { readLogLines } from '../logs/lines.ts';
 import { createLogScanner, type LogResult } from '../logs/scanner.ts';
-import type { CollectedPod, Collection, PodDetails } from './collection.ts';
+import type { CollectedEnsembleData, CollectedPod, PodDetails } from './collection.ts';
 import type { LocatedEnsemble } from './locate.ts';
-import { NO_DETAILS } from './pod-details.ts';
+import { EMPTY_POD_DETAILS } from './pod-details.ts';
 
 const MAX_LOG_LINES = 5_000;
-const LOG_LIMITS = { ...CALL_LIMITS, maxBytes: 16 * 1024 * 1024 };
+const LOG_LIMITS = { ...DEFAULT_KUBECTL_LIMITS, maxBytes: 16 * 1024 * 1024 };
 const MAX_EVENTS = 8;
 
 interface Reader {
@@ -22,16 +22,19 @@ interface Reader {
 /** Adds the events and the log matches of the `suspects` to a collection. Unreadable sources become gaps. */
 export async function addLogsAndEvents(
   kubectl: Kubectl,
-  { located, collection }: { readonly located: LocatedEnsemble; readonly collection: Collection },
+  {
+    located,
+    collection,
+  }: { readonly located: LocatedEnsemble; readonly collection: CollectedEnsembleData },
   { logs }: Profile,
   suspects: ReadonlySet<string>,
-): Promise<Collection> {
+): Promise<CollectedEnsembleData> {
   const reader = { kubectl, gaps: new Set<string>() };
   const pods = await Promise.all(
     collection.pods.map(async (collected): Promise<CollectedPod> => {
       const { name } = collected.facts;
       if (!suspects.has(name)) return collected;
-      const details = collected.details ?? NO_DETAILS;
+      const details = collected.details ?? EMPTY_POD_DETAILS;
       // If a pod cannot be created, the controller records the event on the StatefulSet.
       const object = located.pods.find(({ metadata }) => metadata.name === name) ?? located.set;
       const [events, log] = await Promise.all([

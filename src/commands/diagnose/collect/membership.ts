@@ -2,11 +2,11 @@ import { quote, UsageError } from '../../../config/usage-error.ts';
 import type { Profile } from '../../../model/profile.ts';
 import type { Ensemble } from '../../../model/settings.ts';
 import { type MemberList, resolveMemberLists } from '../analyze/member-lists.ts';
-import type { Overrides } from '../arguments.ts';
-import type { Collection } from './collection.ts';
+import type { DetectionOverrides } from '../arguments.ts';
+import type { CollectedEnsembleData } from './collection.ts';
 import { createMissingPod } from './pod-details.ts';
 
-export interface Membership extends Pick<Collection, 'pods' | 'size'> {
+export interface Membership extends Pick<CollectedEnsembleData, 'pods' | 'size'> {
   /** The members against which a pod without a list of its own is evaluated. */
   readonly ensemble: Ensemble;
   readonly byPod: ReadonlyMap<string, { readonly list: MemberList; readonly ensemble: Ensemble }>;
@@ -17,9 +17,9 @@ export interface Membership extends Pick<Collection, 'pods' | 'size'> {
  * lists, and `replicas` is the fallback. Voters without a pod are added to the pods.
  */
 export function resolveMembership(
-  collection: Collection,
+  collection: CollectedEnsembleData,
   profile: Profile,
-  { observers }: Overrides,
+  { observers }: DetectionOverrides,
 ): Membership {
   const { size } = collection;
   const fallback = buildEnsembleFromPods(collection, observers);
@@ -69,7 +69,10 @@ function buildEnsembleFromList(
  * Lists the members by name if all of them are known. Otherwise it returns only their number, if
  * that is known.
  */
-function buildEnsembleFromPods({ pods, size }: Collection, observers: readonly string[]): Ensemble {
+function buildEnsembleFromPods(
+  { pods, size }: CollectedEnsembleData,
+  observers: readonly string[],
+): Ensemble {
   const names = pods.map(({ facts }) => facts.name);
   const unknownName = observers.find((name) => !names.includes(name));
   if (unknownName !== undefined) {

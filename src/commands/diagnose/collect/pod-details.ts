@@ -1,7 +1,10 @@
 import type { PodObject } from '../../../kubernetes/objects.ts';
 import { readServerSettings } from '../../../kubernetes/server-settings.ts';
 import type { Profile } from '../../../model/profile.ts';
-import { MESH_CONTAINERS, runsSystem } from '../../../profiles/detect.ts';
+import {
+  ADMIN_PORT_BY_MESH_CONTAINER,
+  isContainerRunningSystem,
+} from '../../../profiles/detect.ts';
 import { readDeclaredVoters } from '../../../profiles/from-settings.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import type { CollectedPod, ContainerState, PodDetails, PodFacts } from './collection.ts';
@@ -18,7 +21,7 @@ import {
 /** An older termination does not explain the state of a running container. The longest restart backoff is 5 minutes. */
 const RECENT_EXIT_MS = 600_000;
 
-export const NO_DETAILS: PodDetails = {
+export const EMPTY_POD_DETAILS: PodDetails = {
   containers: [],
   isTerminating: false,
   unreadyMs: 0,
@@ -29,13 +32,14 @@ export const NO_DETAILS: PodDetails = {
 function findServerContainer({ spec }: PodObject, profileName: string) {
   const candidates = spec.containers.filter(({ name }) => !isKnownSidecar(name));
   return (
-    candidates.find((container) => runsSystem(profileName, summarizeContainer(container))) ??
-    candidates[0]
+    candidates.find((container) =>
+      isContainerRunningSystem(profileName, summarizeContainer(container)),
+    ) ?? candidates[0]
   );
 }
 
 function isKnownSidecar(name: string): boolean {
-  return isProbeContainer({ name }) || MESH_CONTAINERS.has(name);
+  return isProbeContainer({ name }) || ADMIN_PORT_BY_MESH_CONTAINER.has(name);
 }
 
 /** Creates the entry for a member whose pod does not exist. */
@@ -43,7 +47,7 @@ export function createMissingPod(name: string): CollectedPod {
   const read = { kind: 'failed', why: 'not-running', reason: 'the pod does not exist' } as const;
   return {
     facts: { ...MISSING_POD_FACTS, name },
-    details: NO_DETAILS,
+    details: EMPTY_POD_DETAILS,
     configuredMembers: null,
     revision: null,
     isSurplus: false,
@@ -157,5 +161,5 @@ export function restorePodDetails({ troubles }: PodFacts): PodDetails {
       memoryLimit: null,
     };
   });
-  return { ...NO_DETAILS, containers };
+  return { ...EMPTY_POD_DETAILS, containers };
 }

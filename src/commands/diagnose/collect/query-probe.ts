@@ -1,6 +1,6 @@
 import type { HttpClientConfig } from '../../../collectors/bounded-get.ts';
-import { PEER_LIMITS, queryPeers, readReport } from '../../../collectors/peers.ts';
-import { CALL_LIMITS, type Kubectl } from '../../../kubernetes/kubectl.ts';
+import { PEER_REQUEST_LIMITS, queryPeers, readReport } from '../../../collectors/peers.ts';
+import { DEFAULT_KUBECTL_LIMITS, type Kubectl } from '../../../kubernetes/kubectl.ts';
 import type { PodObject } from '../../../kubernetes/objects.ts';
 import type { MemberReport, PeerResponse } from '../../../model/evidence.ts';
 
@@ -19,7 +19,9 @@ export async function fetchProbeReport(
 ): Promise<MemberReport | string> {
   const target = { name: pod, address: '127.0.0.1', port: localPort };
   const query = async (client?: HttpClientConfig): Promise<PeerResponse | undefined> =>
-    (await queryPeers([target], { ...PEER_LIMITS, timeoutMs: PROBE_TIMEOUT_MS }, client)).get(pod);
+    (
+      await queryPeers([target], { ...PEER_REQUEST_LIMITS, timeoutMs: PROBE_TIMEOUT_MS }, client)
+    ).get(pod);
   const plain = await query();
   // A probe that uses TLS responds to plain HTTP with status 400 (`http/tls.ts`).
   const usesTls = plain?.kind === 'http-error' && plain.reason.endsWith(' 400');
@@ -47,8 +49,8 @@ export async function fetchProbeReportByProxy(
   for (const scheme of ['', 'https:']) {
     const path = `/api/v1/namespaces/${namespace}/pods/${scheme}${name}:${port}/proxy/api/v1/report`;
     const result = await kubectl.run(['get', '--raw', path], {
-      ...CALL_LIMITS,
-      maxBytes: PEER_LIMITS.maxBytes,
+      ...DEFAULT_KUBECTL_LIMITS,
+      maxBytes: PEER_REQUEST_LIMITS.maxBytes,
     });
     const response = result.kind === 'ok' ? readReport(result.out.toString('utf8'), 0) : result;
     if (response.kind === 'answered') return response.report;

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import {
-  CALL_LIMITS,
+  DEFAULT_KUBECTL_LIMITS,
   getObjects,
   type Kubectl,
   type KubectlFailure,
@@ -11,7 +11,7 @@ import type { SocketTable } from '../../../model/socket.ts';
 import { createTableScanner } from '../../../sockets/proc.ts';
 import type { WatchedPorts } from '../../../sockets/table.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
-import { type PodRead, PROC_FILES, type ProcFile } from './collection.ts';
+import { type PodProcSnapshot, PROC_FILES, type ProcFile } from './collection.ts';
 import { isProbeContainer, listLongRunningContainers, readPodFacts } from './pods.ts';
 
 /**
@@ -77,9 +77,9 @@ export async function createPodReader(
   dependencies: CollectDependencies,
   pod: PodObject | undefined,
   debugImage: string | null,
-): Promise<() => Promise<PodRead>> {
+): Promise<() => Promise<PodProcSnapshot>> {
   const alwaysFail = (why: 'not-running' | 'unreadable', reason: string) => () =>
-    Promise.resolve<PodRead>({ kind: 'failed', why, reason });
+    Promise.resolve<PodProcSnapshot>({ kind: 'failed', why, reason });
   if (pod === undefined) return alwaysFail('not-running', 'the pod does not exist');
   const { name, phase, troubles } = readPodFacts(pod);
   if (!isRunning(pod)) {
@@ -112,7 +112,7 @@ async function readPod(
   { kubectl, clock, wallClock }: CollectDependencies,
   pod: string,
   readers: readonly ProcReader[],
-): Promise<PodRead> {
+): Promise<PodProcSnapshot> {
   const reasons: string[] = [];
   const failures: (KubectlFailure | null)[] = [];
   for (const { container, program } of readers) {
@@ -188,7 +188,7 @@ export async function startDebugContainer(
     const options = [`--image=${image}`, `--container=${container}`, `--profile=${profile}`];
     const added = await dependencies.kubectl.run(
       ['debug', pod, ...options, '--attach=false', '--quiet', '--', ...idle],
-      CALL_LIMITS,
+      DEFAULT_KUBECTL_LIMITS,
     );
     const reason =
       added.kind === 'failed' ? added.reason : await waitForContainer(dependencies, pod, container);

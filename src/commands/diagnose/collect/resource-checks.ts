@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { CALL_LIMITS, getObjects, type Kubectl } from '../../../kubernetes/kubectl.ts';
+import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../../kubernetes/kubectl.ts';
 import {
   type DisruptionBudgetObject,
   type EndpointSliceObject,
@@ -12,9 +12,9 @@ import {
   selectServices,
 } from '../../../kubernetes/objects.ts';
 import { listPeerPorts, type Profile } from '../../../model/profile.ts';
-import { MESH_CONTAINERS } from '../../../profiles/detect.ts';
+import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../../profiles/detect.ts';
 import { joinWithAnd, sanitizeLine } from '../../../util/terminal.ts';
-import { hasManualUpdates, isParallel } from '../../inject/update-strategy.ts';
+import { hasManualUpdates, hasParallelPodManagement } from '../../inject/update-strategy.ts';
 import type { ResourceFinding } from './collection.ts';
 import type { LocatedEnsemble } from './locate.ts';
 import {
@@ -80,7 +80,7 @@ export async function checkResources(
 
 /** Some providers add a suffix to the minor version, as in `37+`. */
 async function getKubernetesMinorVersion(kubectl: Kubectl): Promise<number | null> {
-  const { out } = await kubectl.run(['get', '--raw', '/version'], CALL_LIMITS);
+  const { out } = await kubectl.run(['get', '--raw', '/version'], DEFAULT_KUBECTL_LIMITS);
   const [, minor] = /"minor":\s*"(\d+)/.exec(out.toString()) ?? [];
   return minor === undefined ? null : Number(minor);
 }
@@ -108,7 +108,8 @@ function checkParallelGatedSet({ set, pods, minor }: ClusterResources): Resource
       (one) => isProbeContainer(one) && Boolean(one.readinessProbe),
     ),
   );
-  if (set === null || !isGated || !isParallel(set) || hasManualUpdates(set)) return null;
+  if (set === null || !isGated || !hasParallelPodManagement(set) || hasManualUpdates(set))
+    return null;
   const { name } = set.metadata;
   const deletesAll = minor !== null && minor >= FIRST_MINOR_THAT_DELETES_ALL;
   return createResourceFinding({
@@ -205,7 +206,7 @@ function checkPublishedMembers({ set, pods, slices }: ClusterResources): Resourc
 }
 
 function hasSidecar(pod: PodObject): boolean {
-  return listLongRunningContainers(pod).some(({ name }) => MESH_CONTAINERS.has(name));
+  return listLongRunningContainers(pod).some(({ name }) => ADMIN_PORT_BY_MESH_CONTAINER.has(name));
 }
 
 /** Reports pods that have no mesh sidecar although a policy requires mutual TLS. */

@@ -10,12 +10,18 @@ import {
   findMergedValue,
   findNode,
   formatFlowNode,
-  getKey,
-  getValue,
+  getYamlEntryKey,
+  getYamlEntryValue,
   type YamlPath,
   type YamlSource,
 } from './source.ts';
-import { addEntry, getStart, removeEntry, replaceNode, type TextEdit } from './text-edits.ts';
+import {
+  addEntry,
+  getNodeStartOffset,
+  removeEntry,
+  replaceNode,
+  type TextEdit,
+} from './text-edits.ts';
 
 /** A place where a shared node was replaced with a copy. */
 export interface NodeCopy {
@@ -42,7 +48,7 @@ export function copySharedNode(source: YamlSource, path: YamlPath): readonly Cop
       const edit = addEntry(source.text, node, { block: [line], flow: [line], inline: line });
       return [{ copy: { path: path.slice(0, depth + 1), anchor: null }, edit }];
     }
-    node = getValue(entry);
+    node = getYamlEntryValue(entry);
     const mayBeShared = isAlias(node) || (isNode(node) && node.anchor !== undefined);
     const copies = mayBeShared ? expandAliases(source, node) : [];
     if (copies.length > 0) return copies;
@@ -58,7 +64,7 @@ function expandAliases({ document, aliasTargets }: YamlSource, node: unknown): C
       const target = aliasTargets.get(alias);
       if (alias !== node && target !== node) return;
       const path = ancestors.flatMap((ancestor, index): YamlPath => {
-        if (isPair(ancestor)) return [getKey(ancestor) ?? ''];
+        if (isPair(ancestor)) return [getYamlEntryKey(ancestor) ?? ''];
         return isSeq(ancestor) ? [ancestor.items.indexOf(ancestors[index + 1] ?? alias)] : [];
       });
       const edit = replaceNode(alias, formatFlowNode(target));
@@ -85,7 +91,8 @@ export function restoreSharedNode(source: YamlSource, { path, anchor }: NodeCopy
   let anchored: unknown;
   visit(document, {
     Value: (_, node) => {
-      if (node.anchor === anchor && getStart(node) < getStart(copy)) anchored = node;
+      if (node.anchor === anchor && getNodeStartOffset(node) < getNodeStartOffset(copy))
+        anchored = node;
     },
   });
   return equalsCopy(anchored) ? [replaceNode(copy, `*${anchor}`)] : [];

@@ -51,18 +51,18 @@ export function parseYamlSource(text: string): YamlSource {
 }
 
 /** Returns the key of a mapping entry, or `undefined` for any other node. */
-export function getKey(entry: unknown): string | undefined {
+export function getYamlEntryKey(entry: unknown): string | undefined {
   return isPair(entry) && isScalar(entry.key) ? entry.key.source : undefined;
 }
 
 /** Returns the value of a mapping entry, or a list entry itself. */
-export function getValue(entry: unknown): unknown {
+export function getYamlEntryValue(entry: unknown): unknown {
   return isPair(entry) ? entry.value : entry;
 }
 
 /** Finds the entry that one path step addresses. Entries inherited through `<<` are not found. */
 export function findEntry(source: YamlSource, parent: unknown, step: string | number): unknown {
-  if (isMap(parent)) return parent.items.findLast((pair) => getKey(pair) === step);
+  if (isMap(parent)) return parent.items.findLast((pair) => getYamlEntryKey(pair) === step);
   if (!isSeq(parent)) return undefined;
   if (typeof step === 'number') return parent.items[step];
   return parent.items.find((item) => {
@@ -74,7 +74,7 @@ export function findEntry(source: YamlSource, parent: unknown, step: string | nu
 /** Finds the node at a path, without following aliases. */
 export function findNode(source: YamlSource, path: YamlPath): unknown {
   return path.reduce<unknown>(
-    (node, step) => getValue(findEntry(source, node, step)),
+    (node, step) => getYamlEntryValue(findEntry(source, node, step)),
     source.document.contents,
   );
 }
@@ -82,7 +82,7 @@ export function findNode(source: YamlSource, path: YamlPath): unknown {
 /** Finds the value that a mapping inherits for `key` through its merge keys. */
 export function findMergedValue(source: YamlSource, map: YAMLMap, key: string): unknown {
   return map.items
-    .filter((pair) => getKey(pair) === '<<')
+    .filter((pair) => getYamlEntryKey(pair) === '<<')
     .flatMap(({ value }) => (isSeq(value) ? value.items : [value]))
     .map((base) => lookUpKey(source, base, key))
     .find((value) => value !== undefined);
@@ -91,7 +91,7 @@ export function findMergedValue(source: YamlSource, map: YAMLMap, key: string): 
 function lookUpKey(source: YamlSource, node: unknown, key: string): unknown {
   const map = resolveAlias(source, node);
   if (!isMap(map)) return undefined;
-  const value = getValue(findEntry(source, map, key)) ?? findMergedValue(source, map, key);
+  const value = getYamlEntryValue(findEntry(source, map, key)) ?? findMergedValue(source, map, key);
   return resolveAlias(source, value);
 }
 

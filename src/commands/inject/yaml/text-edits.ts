@@ -3,7 +3,7 @@
  * `inject --remove` must restore the original bytes.
  */
 import { isCollection, isMap, isNode, isPair, type Pair, type YAMLMap } from 'yaml';
-import { getKey, type YamlCollection } from './source.ts';
+import { getYamlEntryKey, type YamlCollection } from './source.ts';
 
 /** Replaces the characters from `start` up to `end` with `text`. */
 export interface TextEdit {
@@ -34,7 +34,7 @@ export function applyEdits(text: string, edits: readonly TextEdit[]): string {
 }
 
 /** Returns the offset of the first character of a node or a mapping entry. */
-export function getStart(entry: unknown): number {
+export function getNodeStartOffset(entry: unknown): number {
   const node = isPair(entry) ? entry.key : entry;
   return (isNode(node) && node.range?.[0]) || 0;
 }
@@ -52,11 +52,11 @@ export function isBlockCollection(node: unknown): node is YamlCollection & { flo
 
 /** Returns the source text of a node or a mapping entry. */
 export function getSourceText(text: string, entry: unknown): string {
-  return text.slice(getStart(entry), getEnd(entry));
+  return text.slice(getNodeStartOffset(entry), getEnd(entry));
 }
 
-export function getColumn(text: string, node: unknown): number {
-  return getStart(node) - findLineStart(text, getStart(node));
+export function getNodeColumn(text: string, node: unknown): number {
+  return getNodeStartOffset(node) - findLineStart(text, getNodeStartOffset(node));
 }
 
 function findLineStart(text: string, offset: number): number {
@@ -100,7 +100,7 @@ function deleteLines(text: string, start: number, entry: unknown): TextEdit {
 }
 
 export function replaceNode(node: unknown, replacement: string): TextEdit {
-  return { start: getStart(node), end: getEnd(node), text: replacement };
+  return { start: getNodeStartOffset(node), end: getEnd(node), text: replacement };
 }
 
 /** Adds an entry to a collection: after the key `afterKey` if that exists, and otherwise at the end. */
@@ -111,18 +111,21 @@ export function addEntry(
   afterKey?: string,
 ): TextEdit {
   const previous =
-    collection.items.find((item) => afterKey !== undefined && getKey(item) === afterKey) ??
+    collection.items.find((item) => afterKey !== undefined && getYamlEntryKey(item) === afterKey) ??
     collection.items.at(-1);
-  if (previous === undefined) return insertText(getStart(collection) + 1, entry.inline);
+  if (previous === undefined) return insertText(getNodeStartOffset(collection) + 1, entry.inline);
   if (!collection.flow) {
-    const column = getColumn(text, collection);
+    const column = getNodeColumn(text, collection);
     // Comments that are indented further belong to the previous entry.
     const nestedComments = new RegExp(`(?:\\r?\\n {${column + 1},}#.*)*`, 'y');
     nestedComments.lastIndex = findLastLineEnd(text, previous);
     nestedComments.test(text);
     return insertText(nestedComments.lastIndex, formatLines(text, entry.block, ' '.repeat(column)));
   }
-  const indent = text.slice(findLineStart(text, getStart(previous)), getStart(previous));
+  const indent = text.slice(
+    findLineStart(text, getNodeStartOffset(previous)),
+    getNodeStartOffset(previous),
+  );
   const added = indent.trim() === '' ? formatLines(text, entry.flow, indent) : ` ${entry.inline}`;
   return insertText(getEnd(previous), `,${added}`);
 }
@@ -132,16 +135,18 @@ export function removeEntry(text: string, collection: YamlCollection, entry: unk
   const items: readonly unknown[] = collection.items;
   const index = items.indexOf(entry);
   const [previous, next] = [items[index - 1], items[index + 1]];
-  const start = getStart(entry);
+  const start = getNodeStartOffset(entry);
   if (!collection.flow) {
     if (!isMap(collection)) return deleteLines(text, text.lastIndexOf('-', start), entry);
     const followsDash = text.slice(findLineStart(text, start), start).trim() !== '';
-    return followsDash ? deleteText(start, getStart(next)) : deleteLines(text, start, entry);
+    return followsDash
+      ? deleteText(start, getNodeStartOffset(next))
+      : deleteLines(text, start, entry);
   }
   if (previous !== undefined) return deleteText(getEnd(previous), getEnd(entry));
-  if (next !== undefined) return deleteText(start, getStart(next));
+  if (next !== undefined) return deleteText(start, getNodeStartOffset(next));
   // `addEntry` writes no padding, so any padding before the only entry came from a formatter.
-  const contentStart = getStart(collection) + 1;
+  const contentStart = getNodeStartOffset(collection) + 1;
   return deleteText(contentStart, start > contentStart ? getEnd(collection) - 1 : getEnd(entry));
 }
 
@@ -160,9 +165,9 @@ export function replaceValue(
     return [{ start: colonEnd, end: getEnd(pair), text: ` ${inline}` }];
   }
   // `restoreValue` puts one space after the colon, so other spacing needs an inline value.
-  const hasUsualSpacing = isEmpty || text.slice(colonEnd, getStart(pair.value)) === ' ';
+  const hasUsualSpacing = isEmpty || text.slice(colonEnd, getNodeStartOffset(pair.value)) === ' ';
   if (isCollectionValue && !map.flow && hasUsualSpacing) {
-    const indent = ' '.repeat(getColumn(text, map) + 2);
+    const indent = ' '.repeat(getNodeColumn(text, map) + 2);
     return [
       deleteText(colonEnd, isEmpty ? colonEnd : getEnd(pair)),
       insertText(findLastLineEnd(text, pair), formatLines(text, value.block, indent)),
@@ -174,7 +179,7 @@ export function replaceValue(
 /** Restores the inline value that `replaceValue` replaced. `original` is empty if the key had no value. */
 export function restoreValue(text: string, pair: Pair, original: string): readonly TextEdit[] {
   const colonEnd = findColonEnd(text, pair);
-  const start = getStart(pair.value);
+  const start = getNodeStartOffset(pair.value);
   const insertion = insertText(colonEnd, original === '' ? '' : ` ${original}`);
   if (getSourceText(text, pair.value) === '') return [insertion];
   if (original !== '' && !isBlockCollection(pair.value)) return [replaceNode(pair.value, original)];

@@ -1,4 +1,4 @@
-import { parseFilters, type SocketSelection } from './filters.ts';
+import { parsePipelineFilters, type SocketSelection } from './filters.ts';
 import { parseLsofArguments } from './lsof-arguments.ts';
 import { collectOptionLetters, splitPipeline } from './shell.ts';
 import { parseSsArguments } from './ss-arguments.ts';
@@ -45,7 +45,7 @@ function parseToolCommand(text: string, before: string): ListingCommand | null {
       : tool === 'lsof'
         ? parseLsofArguments(args, ROOT.test(before.slice(-200)))
         : parseNetstatArguments(args);
-  const filters = [...selection.filters, ...parseFilters(rest, tool === 'netstat' ? 2 : 1)];
+  const filters = [...selection.filters, ...parsePipelineFilters(rest, tool === 'netstat' ? 2 : 1)];
   return { ...selection, tool, text: text.slice(0, 200).trim(), filters };
 }
 
@@ -61,7 +61,7 @@ function parseProcCommand(text: string): ListingCommand {
     listeners: true,
     connections: true,
     part: isBoth ? null : 'one-family',
-    filters: parseFilters([reader, ...rest], 1),
+    filters: parsePipelineFilters([reader, ...rest], 1),
   };
 }
 

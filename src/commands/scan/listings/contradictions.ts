@@ -1,10 +1,10 @@
 import { groupBy } from '../../../model/collections.ts';
 import type { Socket } from '../../../model/socket.ts';
-import type { HostListing } from './hosts.ts';
+import type { HostSocketList } from './hosts.ts';
 import type { PortGroups } from './port-groups.ts';
 
 /** A reason why a listing does not show all relevant sockets of a host. */
-export type CoverageGap =
+export type IncompleteOutputReason =
   | 'no-listeners'
   | 'no-connections'
   | 'filtered'
@@ -28,12 +28,12 @@ export type CoverageGap =
  * connection implies a listener, a connected member listens on its client port, and a connection
  * within the host has two rows.
  */
-export function removeContradictedCoverage(
-  host: HostListing,
+export function excludePortsWithOmittedSockets(
+  host: HostSocketList,
   ports: PortGroups,
   origin: { readonly stated: boolean; readonly unfiltered: boolean },
   extents: { readonly listeners: Set<number>; readonly connections: Set<number> },
-  gaps: Set<CoverageGap>,
+  gaps: Set<IncompleteOutputReason>,
 ): void {
   const { sockets } = host;
   // Both rows of a local connection are not guaranteed in /proc/net/tcp, which is not read

@@ -1,6 +1,6 @@
 import type { Profile } from '../../../model/profile.ts';
-import type { Coverage, CoveredPorts, Socket } from '../../../model/socket.ts';
-import { type CoverageGap, removeContradictedCoverage } from './contradictions.ts';
+import type { FullyScannedPorts, Socket, SocketScanCompleteness } from '../../../model/socket.ts';
+import { excludePortsWithOmittedSockets, type IncompleteOutputReason } from './contradictions.ts';
 import type { SocketSelection } from './filters.ts';
 import {
   findLoopbackPeerPorts,
@@ -8,17 +8,17 @@ import {
   findPortForwarders,
   findShiftedClientPorts,
   hasLoopbackPeers,
-  hasSeveralMembers,
+  hasSeveralMembersOnHost,
 } from './host-setups.ts';
-import type { HostListing } from './hosts.ts';
+import type { HostSocketList } from './hosts.ts';
 import { groupProfilePorts, hasRequiredListener, type PortGroups } from './port-groups.ts';
-import { hasRows } from './section.ts';
-import { coversPort, type SectionWithKnownSelection } from './selection.ts';
+import { hasSocketRows } from './section.ts';
+import { type OutputWithKnownSocketSelection, printsAllSocketsOnPort } from './selection.ts';
 
 /** How much of a host's socket table a listing covers, and the reasons for any gaps. */
-export interface ListingCoverage {
-  readonly coverage: Coverage;
-  readonly gaps: ReadonlySet<CoverageGap>;
+export interface SocketListCompleteness {
+  readonly coverage: SocketScanCompleteness;
+  readonly gaps: ReadonlySet<IncompleteOutputReason>;
   /** Profile ports that have no rows because the commands' filters exclude them. */
   readonly filtered: readonly number[];
 }
@@ -32,15 +32,15 @@ interface Extents {
  * Determines which profile ports and mesh proxy ports a host's listing covers. `votersKnown` is
  * true if a configured member list identifies the voters.
  */
-export function computeCoverage(
-  host: HostListing,
+export function assessSocketListCompleteness(
+  host: HostSocketList,
   profile: Profile,
   capture: readonly number[],
   votersKnown = false,
-): ListingCoverage {
+): SocketListCompleteness {
   const ports = groupProfilePorts(profile);
-  const gaps = new Set<CoverageGap>();
-  const selection = host.sections.flatMap((section): SectionWithKnownSelection[] =>
+  const gaps = new Set<IncompleteOutputReason>();
+  const selection = host.sections.flatMap((section): OutputWithKnownSocketSelection[] =>
     section.selection === null ? [] : [{ ...section, selection: section.selection }],
   );
   const usable = selection.filter((one) => isUsable(one.selection, host, ports, gaps));
@@ -60,8 +60,8 @@ export function computeCoverage(
   const moved = findShiftedClientPorts(host.sockets, ports);
   if (moved.length > 0) gaps.add('moved');
   for (const port of [...nonVoterPorts, ...moved]) extents.listeners.delete(port);
-  removeContradictedCoverage(host, ports, { stated, unfiltered }, extents, gaps);
-  const toExtent = (set: ReadonlySet<number>): CoveredPorts =>
+  excludePortsWithOmittedSockets(host, ports, { stated, unfiltered }, extents, gaps);
+  const toExtent = (set: ReadonlySet<number>): FullyScannedPorts =>
     unfiltered && [...ports.all, ...capture].every((port) => set.has(port)) ? 'every-port' : set;
   return {
     coverage: {
@@ -80,12 +80,12 @@ export function computeCoverage(
  * scan in the pod.
  */
 function isCompleteProcTable(
-  host: HostListing,
-  usable: readonly SectionWithKnownSelection[],
+  host: HostSocketList,
+  usable: readonly OutputWithKnownSocketSelection[],
 ): boolean {
   return (
     usable.length > 0 &&
-    usable.length === host.sections.filter(hasRows).length &&
+    usable.length === host.sections.filter(hasSocketRows).length &&
     usable.every(
       ({ selection, contiguous, omits, unread, tables }) =>
         selection.filters.length === 0 &&
@@ -103,9 +103,9 @@ function isCompleteProcTable(
  */
 function isUsable(
   selection: SocketSelection,
-  host: HostListing,
+  host: HostSocketList,
   ports: PortGroups,
-  gaps: Set<CoverageGap>,
+  gaps: Set<IncompleteOutputReason>,
 ): boolean {
   if (selection.part === null || hasRequiredListener(host.sockets, ports)) return true;
   gaps.add(selection.part);
@@ -113,10 +113,10 @@ function isUsable(
 }
 
 function computeStatedExtents(
-  sections: readonly SectionWithKnownSelection[],
+  sections: readonly OutputWithKnownSocketSelection[],
   { all: own, roles, required, links }: PortGroups,
   capture: readonly number[],
-  gaps: Set<CoverageGap>,
+  gaps: Set<IncompleteOutputReason>,
 ): Extents {
   const server = sections
     .flatMap(({ sockets }) => sockets)
@@ -129,7 +129,7 @@ function computeStatedExtents(
   const shown = (listens: boolean): Set<number> => {
     const ports = new Set(
       [...own, ...capture].filter((port) =>
-        sections.some((section) => coversPort(section, port, listens, getOwner(port))),
+        sections.some((section) => printsAllSocketsOnPort(section, port, listens, getOwner(port))),
       ),
     );
     // A user filters by the ports that are in use, so one port covers a role that has alternative
@@ -158,7 +158,7 @@ function computeStatedExtents(
 function computeAssumedExtents(
   sockets: readonly Socket[],
   ports: PortGroups,
-  gaps: Set<CoverageGap>,
+  gaps: Set<IncompleteOutputReason>,
 ): Extents {
   const listens = sockets.some(({ state }) => state === 'listen');
   const connects = sockets.some(({ state }) => state !== 'listen');
@@ -186,14 +186,14 @@ function computeAssumedExtents(
  * Reduces the coverage if rows were omitted or unreadable, or may belong to another host or member.
  */
 function removeUncertainCoverage(
-  { sections, sockets, wasSplit }: HostListing,
+  { sections, sockets, wasSplit }: HostSocketList,
   profile: Profile,
   ports: PortGroups,
   { listeners, connections }: Extents,
-  gaps: Set<CoverageGap>,
+  gaps: Set<IncompleteOutputReason>,
 ): void {
   const all = [listeners, connections];
-  const unsure: readonly (readonly [CoverageGap, boolean, readonly Set<number>[]])[] = [
+  const unsure: readonly (readonly [IncompleteOutputReason, boolean, readonly Set<number>[]])[] = [
     ['omitted', sections.some(({ omits }) => omits), all],
     // Any unresolved name could be a relevant port or peer.
     ['names', sections.some(({ namedRows }) => namedRows > 0), all],
@@ -202,7 +202,7 @@ function removeUncertainCoverage(
     ['forwarded', findPortForwarders(sockets, ports).length > 0, all],
     [
       'several-members',
-      hasSeveralMembers(sockets, profile, ports) || hasLoopbackPeers(sockets, ports),
+      hasSeveralMembersOnHost(sockets, profile, ports) || hasLoopbackPeers(sockets, ports),
       [connections],
     ],
   ];

@@ -2,14 +2,14 @@ import type { Endpoint, TcpState } from '../../../model/socket.ts';
 import { compilePatterns, type PatternOptions } from './pattern.ts';
 
 /** A row as filters see it. `grep` tests the text, while `ss` and `lsof` test the endpoints. */
-export interface FilterInput {
+export interface PrintedSocket {
   readonly text: string;
   readonly local: Endpoint;
   readonly remote: Endpoint;
 }
 
 /** Tests whether a row passes a filter. `null` represents an unsupported filter. */
-export type RowFilter = ((row: FilterInput) => boolean) | null;
+export type RowFilter = ((row: PrintedSocket) => boolean) | null;
 
 /** Describes which sockets a command prints. */
 export interface SocketSelection {
@@ -29,7 +29,7 @@ const NEUTRAL = /^(?:sort|cat|more|less|most|tee|column|nl|tac|uniq|(?:un)?expan
  * Converts the commands after a pipe to filters. Commands that remove no rows are skipped.
  * `headerLines` is the number of lines that the listing tool prints before the first row.
  */
-export function parseFilters(
+export function parsePipelineFilters(
   commands: readonly (readonly string[])[],
   headerLines: number,
 ): readonly RowFilter[] {

@@ -70,7 +70,7 @@ const FORWARDERS = [
 const MIN_CHARS = 8;
 
 /** Returns whether the socket belongs to a port-forwarding program. */
-export function isForwarded({ owner }: Socket): boolean {
+export function isOwnedByPortForwarder({ owner }: Socket): boolean {
   return owner.kind === 'process' && isForwarder(owner.program);
 }
 
@@ -82,7 +82,7 @@ export function findPortForwarders(sockets: readonly Socket[], { required }: Por
   const listeners = sockets.filter(
     ({ state, local }) => state === 'listen' && required.has(local.port),
   );
-  if (!listeners.every(isForwarded)) return [];
+  if (!listeners.every(isOwnedByPortForwarder)) return [];
   return [
     ...new Set(listeners.flatMap(({ owner }) => (owner.kind === 'process' ? [owner.program] : []))),
   ];
@@ -100,7 +100,7 @@ function isForwarder(program: string): boolean {
  * is a connection from the host to one of its own peer ports. Some systems connect to their own
  * port, so for those a second local connection to a listener outside the profile is also required.
  */
-export function hasSeveralMembers(
+export function hasSeveralMembersOnHost(
   sockets: readonly Socket[],
   profile: Profile,
   ports: PortGroups,

@@ -7,15 +7,15 @@ import {
   type Socket,
 } from '../../../model/socket.ts';
 import { isSameHost } from './host-names.ts';
-import { hasRows, type ListingSection } from './section.ts';
-import { type SectionWithSelection, splitSupersededSections } from './selection.ts';
+import { hasSocketRows, type SocketCommandOutput } from './section.ts';
+import { type OutputWithSocketSelection, splitCurrentAndObsoleteOutputs } from './selection.ts';
 
 /** The rows of one host, from one or several sections. */
-export interface HostListing {
+export interface HostSocketList {
   /** The host name from a prompt, heading or line prefix, or `null` if the text has none. */
   readonly name: string | null;
   /** The host's sections, except those that a later listing supersedes. */
-  readonly sections: readonly SectionWithSelection[];
+  readonly sections: readonly OutputWithSocketSelection[];
   /** The number of superseded sections. */
   readonly earlier: number;
   /** The sockets in input order, without duplicates. */
@@ -26,21 +26,21 @@ export interface HostListing {
 }
 
 /** Groups sections by host name. Sections without a name are grouped by their local addresses. */
-export function groupByHost(sections: readonly ListingSection[]): HostListing[] {
-  const groups: ListingSection[][] = [];
+export function groupOutputsByHost(sections: readonly SocketCommandOutput[]): HostSocketList[] {
+  const groups: SocketCommandOutput[][] = [];
   for (const section of sections) {
     const group = findGroup(section, groups);
     if (group === undefined) groups.push([section]);
     else group.push(section);
   }
-  const withRows = groups.filter((group) => group.some(hasRows));
+  const withRows = groups.filter((group) => group.some(hasSocketRows));
   return withRows.flatMap((group) => splitByAddress(mergeSections(group)));
 }
 
 function findGroup(
-  section: ListingSection,
-  groups: readonly ListingSection[][],
-): ListingSection[] | undefined {
+  section: SocketCommandOutput,
+  groups: readonly SocketCommandOutput[][],
+): SocketCommandOutput[] | undefined {
   const { host } = section;
   const last = groups.at(-1);
   if (host !== null) {
@@ -50,15 +50,15 @@ function findGroup(
     // Reuse a preceding group that has no name or rows, such as the prompt from which a container's
     // shell was opened.
     const empty =
-      last !== undefined && !last.some(hasRows) && last.every((one) => one.host === null);
+      last !== undefined && !last.some(hasSocketRows) && last.every((one) => one.host === null);
     return named ?? (empty ? last : undefined);
   }
   if (last === undefined) return undefined;
-  if (!hasRows(section) || !last.some(hasRows)) return last;
+  if (!hasSocketRows(section) || !last.some(hasSocketRows)) return last;
   return groups.find((group) => !areTwoHosts(group, section));
 }
 
-function listSockets(group: readonly ListingSection[]): Socket[] {
+function listSockets(group: readonly SocketCommandOutput[]): Socket[] {
   return group.flatMap(({ sockets }) => sockets);
 }
 
@@ -67,7 +67,7 @@ function listSockets(group: readonly ListingSection[]): Socket[] {
  * They must also show opposite ends of a connection, listen on the same port, or repeat the same
  * /proc table.
  */
-function areTwoHosts(group: readonly ListingSection[], section: ListingSection): boolean {
+function areTwoHosts(group: readonly SocketCommandOutput[], section: SocketCommandOutput): boolean {
   const [a, b] = [listSockets(group), section.sockets];
   const meshed = isMeshed([...a, ...b]);
   const [own, other] = [findLocalAddresses(a, meshed), findLocalAddresses(b, meshed)];
@@ -125,8 +125,8 @@ function isMirrored(a: readonly Socket[], b: readonly Socket[]): boolean {
   );
 }
 
-function mergeSections(group: readonly ListingSection[]): HostListing {
-  const { newest, repeated } = splitSupersededSections(group);
+function mergeSections(group: readonly SocketCommandOutput[]): HostSocketList {
+  const { newest, repeated } = splitCurrentAndObsoleteOutputs(group);
   const sockets: Socket[] = [];
   const indexes = new Map<string, number>();
   let duplicates = 0;
@@ -167,7 +167,7 @@ function mergeSections(group: readonly ListingSection[]): HostListing {
  * which means that it mixes two hosts. Wildcard listeners are dropped because their host is
  * unknown. /proc tables and listings with a mesh proxy are never split.
  */
-function splitByAddress(host: HostListing): HostListing[] {
+function splitByAddress(host: HostSocketList): HostSocketList[] {
   const { sockets, sections } = host;
   const isOfKernel = sections.some(({ tools }) => tools.has('proc'));
   if (isOfKernel || isMeshed(sockets) || !isMirrored(sockets, sockets)) return [host];

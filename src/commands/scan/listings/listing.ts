@@ -3,27 +3,27 @@ import { isSameHost, parseHostMarker, parseHostPrefix } from './host-names.ts';
 import { readCleanLines } from './lines.ts';
 import { createUnreadableRow } from './row.ts';
 import {
-  continuesRow,
   isPartialRow,
-  looksLikeRow,
-  type MatchedRow,
+  isSocketRowContinuation,
+  looksLikeSocketRow,
+  type MatchedSocketRow,
   parseRowsInLine,
   type RowLayout,
 } from './rows.ts';
 import {
-  createSection,
-  detectOmission,
-  hasRows,
-  type ListingHeader,
-  type ListingSection,
-  parseHeader,
+  createCommandOutput,
+  detectOmittedOutputNote,
+  hasSocketRows,
+  parseSocketTableHeader,
+  type SocketCommandOutput,
+  type SocketTableHeader,
 } from './section.ts';
 
 /** The state that the parser keeps between lines. */
 interface ParserState {
-  readonly sections: ListingSection[];
+  readonly sections: SocketCommandOutput[];
   /** The section to which the next row belongs. */
-  section: ListingSection;
+  section: SocketCommandOutput;
   /**
    * What precedes the next line: a listing, a listing followed by blank lines, or unrelated text.
    */
@@ -45,8 +45,8 @@ const MAX_FILTERED_LINE_CHARS = 1_000;
  * `/proc/net/tcp` with prompts, headers, log prefixes and other lines. Parsing takes linear time,
  * and sections are returned in input order.
  */
-export function parseListing(text: string): readonly ListingSection[] {
-  const first = createSection(null, null);
+export function parseListing(text: string): readonly SocketCommandOutput[] {
+  const first = createCommandOutput(null, null);
   const parser: ParserState = {
     sections: [first],
     section: first,
@@ -55,7 +55,7 @@ export function parseListing(text: string): readonly ListingSection[] {
   };
   let row = '';
   for (const line of readCleanLines(text)) {
-    if (continuesRow(row, line)) {
+    if (isSocketRowContinuation(row, line)) {
       row += ` ${line.trim()}`;
       continue;
     }
@@ -70,7 +70,7 @@ export function parseListing(text: string): readonly ListingSection[] {
 }
 
 /** Starts a new section for the following rows. */
-function startSection(parser: ParserState, section: ListingSection): void {
+function startSection(parser: ParserState, section: SocketCommandOutput): void {
   parser.sections.push(section);
   parser.section = section;
 }
@@ -95,17 +95,17 @@ function readLine(parser: ParserState, line: string): void {
       );
     return;
   }
-  const header = parseHeader(line);
+  const header = parseSocketTableHeader(line);
   if (header !== null) applyHeader(parser, header, line);
   applyCommandAndHost(parser, line, false);
   if (header === null) applyOmission(parser, line);
   const text = line.slice(0, 160);
   if (isPartialRow(line)) parser.section.unread.push({ reason: 'short', text });
-  else if (!layout.datagrams && looksLikeRow(line))
+  else if (!layout.datagrams && looksLikeSocketRow(line))
     parser.section.unread.push({ reason: 'unknown-form', text });
 }
 
-function applyHeader(parser: ParserState, header: ListingHeader, line: string): void {
+function applyHeader(parser: ParserState, header: SocketTableHeader, line: string): void {
   parser.previous = 'listing';
   if (header.kind === 'datagrams') {
     parser.layout = { ...NO_HEADER, datagrams: true };
@@ -115,11 +115,11 @@ function applyHeader(parser: ParserState, header: ListingHeader, line: string): 
   const isRepeated =
     header.kind === 'proc'
       ? parser.section.tables.has(header.family)
-      : header.kind !== 'columns' && hasRows(parser.section);
-  if (isRepeated) startSection(parser, createSection(parser.section.host, null));
+      : header.kind !== 'columns' && hasSocketRows(parser.section);
+  if (isRepeated) startSection(parser, createCommandOutput(parser.section.host, null));
   const { section } = parser;
   // An ellipsis above a header does not belong to this listing.
-  if (!hasRows(section)) section.omits = false;
+  if (!hasSocketRows(section)) section.omits = false;
   if (header.kind === 'netstat') section.header = header.selection;
   if (header.kind === 'proc') {
     section.tables.add(header.family);
@@ -146,8 +146,8 @@ function applyCommandAndHost(parser: ParserState, text: string, beforeRow: boole
   if (command === null && !isNewHost) return;
   parser.layout = NO_HEADER;
   // If the current section is still empty, assign the host to it instead of starting a new one.
-  if (command === null && !hasRows(section) && section.command === null) section.host = host;
-  else startSection(parser, createSection(host ?? section.host, command));
+  if (command === null && !hasSocketRows(section) && section.command === null) section.host = host;
+  else startSection(parser, createCommandOutput(host ?? section.host, command));
 }
 
 /**
@@ -156,17 +156,21 @@ function applyCommandAndHost(parser: ParserState, text: string, beforeRow: boole
  */
 function applyOmission(parser: ParserState, line: string): void {
   const { section, previous } = parser;
-  const omission = detectOmission(line);
+  const omission = detectOmittedOutputNote(line);
   const named = section.command !== null && line.includes(section.command.text.slice(0, 20));
   const applies =
     omission === 'mark'
-      ? previous !== 'other' || !hasRows(section)
+      ? previous !== 'other' || !hasSocketRows(section)
       : previous === 'listing' || named;
   if (omission !== null && applies) section.omits = true;
   if (omission !== 'mark') parser.previous = named ? 'listing' : 'other';
 }
 
-function addRow(section: ListingSection, { tool, row, slot }: MatchedRow, line: string): void {
+function addRow(
+  section: SocketCommandOutput,
+  { tool, row, slot }: MatchedSocketRow,
+  line: string,
+): void {
   section.tools.add(tool);
   if (tool === 'proc') {
     if (slot !== section.nextSlot) section.contiguous = false;

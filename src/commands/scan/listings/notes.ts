@@ -1,26 +1,26 @@
 import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../../../links/mesh.ts';
 import { findMostFrequent } from '../../../model/collections.ts';
 import { isPeerPort, type Profile } from '../../../model/profile.ts';
-import type { ListingReport } from '../../../model/report.ts';
-import type { Coverage } from '../../../model/socket.ts';
+import type { SocketToolOutputReport } from '../../../model/report.ts';
+import type { SocketScanCompleteness } from '../../../model/socket.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
-import type { CoverageGap } from './contradictions.ts';
-import type { ListingCoverage } from './coverage.ts';
+import type { IncompleteOutputReason } from './contradictions.ts';
+import type { SocketListCompleteness } from './coverage.ts';
 import { type ListingTool, SUPPORTED_FORMATS } from './formats.ts';
 import { findPortForwarders, findShiftedClientPorts } from './host-setups.ts';
-import type { HostListing } from './hosts.ts';
+import type { HostSocketList } from './hosts.ts';
 import { groupProfilePorts } from './port-groups.ts';
-import { hasRows } from './section.ts';
+import { hasSocketRows } from './section.ts';
 
 const FIRST_UNPRIVILEGED_PORT = 1024;
 
 /** Builds the part of the report that describes a host's listing and its gaps. */
 export function buildListingReport(
-  host: HostListing,
-  { coverage, gaps, filtered }: ListingCoverage,
+  host: HostSocketList,
+  { coverage, gaps, filtered }: SocketListCompleteness,
   profile: Profile,
   probePort: number,
-): ListingReport {
+): SocketToolOutputReport {
   const unread = host.sections.flatMap((section) => section.unread);
   const tools = [...new Set(host.sections.flatMap((section) => [...section.tools]))];
   const ports = groupProfilePorts(profile).all;
@@ -54,7 +54,7 @@ export function buildListingReport(
  * Explains that no row uses a profile port, and suggests the most frequent port as the peer port.
  */
 function describeUnmatchedPorts(
-  { sockets }: HostListing,
+  { sockets }: HostSocketList,
   profile: Profile,
   probePort: number,
 ): string {
@@ -73,26 +73,29 @@ function describeUnmatchedPorts(
 }
 
 function serializeCoverage(
-  coverage: Coverage,
-): Pick<ListingReport, 'listeners' | 'connections' | 'basis'> {
+  coverage: SocketScanCompleteness,
+): Pick<SocketToolOutputReport, 'listeners' | 'connections' | 'basis'> {
   if (coverage.kind !== 'listing') {
     return { listeners: 'every-port', connections: 'every-port', basis: 'stated' };
   }
   const { listeners, connections, basis } = coverage;
-  const plain = (extent: typeof listeners): ListingReport['listeners'] =>
+  const plain = (extent: typeof listeners): SocketToolOutputReport['listeners'] =>
     extent === 'every-port' ? extent : [...extent].sort((a, b) => a - b);
   return { listeners: plain(listeners), connections: plain(connections), basis };
 }
 
-function suggestCommand(tools: readonly ListingTool[], gaps: ReadonlySet<CoverageGap>): string {
+function suggestCommand(
+  tools: readonly ListingTool[],
+  gaps: ReadonlySet<IncompleteOutputReason>,
+): string {
   const tool = tools[0] ?? 'netstat';
   const { run } = SUPPORTED_FORMATS[tool];
   return tool === 'netstat' && gaps.has('cut') ? `${run}W` : run;
 }
 
 function describeGaps(
-  host: HostListing,
-  gaps: ReadonlySet<CoverageGap>,
+  host: HostSocketList,
+  gaps: ReadonlySet<IncompleteOutputReason>,
   profile: Profile,
   filtered: readonly number[],
 ): string[] {
@@ -103,10 +106,10 @@ function describeGaps(
     .flatMap((section) => section.unread)
     .filter(({ reason }) => reason !== 'name');
   const commands = sections
-    .filter(hasRows)
+    .filter(hasSocketRows)
     .flatMap(({ command }) => (command === null ? [] : [`\`${command.text}\``]));
   const by = commands.length === 0 ? '' : ` by ${[...new Set(commands)].join(' and ')}`;
-  const messages: Readonly<Record<CoverageGap, string>> = {
+  const messages: Readonly<Record<IncompleteOutputReason, string>> = {
     'no-listeners': `No listeners were listed${by}, so the open ports are unknown.`,
     'no-connections': `Only listeners were listed${by}, so the connections are unknown.`,
     filtered: `The listing was filtered${by}: ${describeFilteredPorts(profile, filtered)}`,

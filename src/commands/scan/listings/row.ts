@@ -6,17 +6,17 @@ import {
   TCP_STATES,
   type TcpState,
 } from '../../../model/socket.ts';
-import type { MalformedRow } from '../../../sockets/proc-row.ts';
+import type { SocketLineParseError } from '../../../sockets/proc-row.ts';
 import { type EndpointParseError, parseEndpoint } from './endpoint.ts';
 import type { ListingTool } from './formats.ts';
 
 /**
  * Why a row could not be parsed: a malformed field, an unreadable endpoint or an unknown format.
  */
-export type RowParseError = MalformedRow | EndpointParseError | 'unknown-form';
+export type RowParseError = SocketLineParseError | EndpointParseError | 'unknown-form';
 
 /** The result of parsing one row of a listing. */
-export type ListingRow =
+export type ParsedSocketRow =
   | {
       readonly kind: 'socket';
       readonly socket: Socket;
@@ -41,17 +41,17 @@ interface PrintedRow {
   readonly impliedState: TcpState | null;
   readonly rxQueue: string | undefined;
   readonly txQueue: string | undefined;
-  readonly timer: TimerReading | null;
+  readonly timer: TcpTimerState | null;
   readonly owner: Owner;
 }
 
 /** The kernel stores queue lengths as 32-bit integers. */
 const MAX_QUEUE = 0xffff_ffff;
 
-const NO_TIMER: TimerReading = { timer: 'none', retransmits: 0, unansweredProbes: 0 };
+const NO_TIMER: TcpTimerState = { timer: 'none', retransmits: 0, unansweredProbes: 0 };
 
 /** Converts the columns of a row to a socket, or returns the reason why they are unreadable. */
-export function parseRowColumns(printed: PrintedRow): ListingRow {
+export function parseRowColumns(printed: PrintedRow): ParsedSocketRow {
   const local = parseEndpoint(printed.local, printed.tool);
   const remote = parseEndpoint(printed.remote ?? '*:*', printed.tool);
   if (typeof local === 'string' || typeof remote === 'string') {
@@ -92,12 +92,12 @@ export function parseRowColumns(printed: PrintedRow): ListingRow {
  */
 function inferState({ state, impliedState }: PrintedRow, remote: Endpoint): TcpState | null {
   if (state === undefined) return remote.port === 0 ? 'listen' : impliedState;
-  const known = parseStateName(state);
+  const known = parseTcpStateName(state);
   const isWord = /^\p{L}{4}/u.test(state) && state !== 'UNKNOWN';
   return known === null && remote.port === 0 && isWord ? 'listen' : known;
 }
 
-export function createUnreadableRow(reason: RowParseError): ListingRow {
+export function createUnreadableRow(reason: RowParseError): ParsedSocketRow {
   return { kind: 'unread', reason };
 }
 
@@ -129,12 +129,12 @@ const STATES: ReadonlyMap<string, TcpState> = new Map(
 );
 
 /** Parses a TCP state name in any supported language. Returns `null` for an unknown name. */
-export function parseStateName(word: string): TcpState | null {
+export function parseTcpStateName(word: string): TcpState | null {
   return STATES.get(word.toUpperCase()) ?? null;
 }
 
 /** A socket's active timer and its counts of unacknowledged retransmissions and probes. */
-export type TimerReading = Pick<Socket, 'timer' | 'retransmits' | 'unansweredProbes'>;
+export type TcpTimerState = Pick<Socket, 'timer' | 'retransmits' | 'unansweredProbes'>;
 
 const TIMERS: ReadonlyMap<string, SocketTimer> = new Map<string, SocketTimer>([
   ['off', 'none'],
@@ -150,7 +150,7 @@ const TIMERS: ReadonlyMap<string, SocketTimer> = new Map<string, SocketTimer>([
  * `null` if there is none. `ss` prints one retry count for the active timer. `netstat` prints
  * retransmissions and then probes.
  */
-export function parseTimer(text: string): TimerReading | null {
+export function parseTcpTimer(text: string): TcpTimerState | null {
   const ss = /timer:\((\w{1,16}),[^,()]{1,24},(\d{1,5})\)/.exec(text);
   const match = ss ?? /(?:^|\s)(\w{1,16}) \([\d.,]{1,24}\/(\d{1,5})\/(\d{1,5})\)/.exec(text);
   if (match === null) return parseBackoff(text);
@@ -170,23 +170,23 @@ export function parseTimer(text: string): TimerReading | null {
  * timeout was doubled (`backoff:7`) and how many retransmitted segments are unacknowledged
  * (`retrans:1/8`).
  */
-function parseBackoff(text: string): TimerReading | null {
+function parseBackoff(text: string): TcpTimerState | null {
   const backoff = /\bbackoff:(\d{1,5})\b/.exec(text)?.[1];
   if (backoff === undefined || !/\bretrans:[1-9]\d{0,9}\//.test(text)) return null;
   return { timer: 'retransmit', retransmits: Number(backoff), unansweredProbes: 0 };
 }
 
-export const NO_OWNER: Owner = { kind: 'unknown' };
+export const UNKNOWN_SOCKET_OWNER: Owner = { kind: 'unknown' };
 
 /**
  * Parses the socket's owner from the columns after the addresses. The process from `-p` is
  * preferred, because users filter by it. Otherwise `-e` provides a uid and an inode; `ss` omits the
  * uid for root. Inode 0 means that no process owns the socket.
  */
-export function parseOwner(text: string): Owner {
+export function parseSocketOwner(text: string): Owner {
   const inode = /\bino:(\d{1,12})/.exec(text)?.[1];
   const [, user, netstatInode] = /^\s*(\d{1,10})\s+(\d{1,12})(?!\S)/.exec(text) ?? [];
-  if ((inode ?? netstatInode) === '0') return NO_OWNER;
+  if ((inode ?? netstatInode) === '0') return UNKNOWN_SOCKET_OWNER;
   // Before 2014 `ss` printed ("java",1,2).
   const [, name, pid] = /\(\("([^"]{1,64})",(?:pid=)?(\d{1,10})/.exec(text) ?? [];
   if (name !== undefined) return { kind: 'process', pid: Number(pid), program: name };
@@ -194,11 +194,13 @@ export function parseOwner(text: string): Owner {
   if (program !== undefined) return { kind: 'process', pid: Number(number), program };
   if (inode !== undefined)
     return { kind: 'uid', uid: Number(/\buid:(\d{1,10})/.exec(text)?.[1] ?? 0) };
-  return user === undefined ? NO_OWNER : { kind: 'uid', uid: Number(user) };
+  return user === undefined ? UNKNOWN_SOCKET_OWNER : { kind: 'uid', uid: Number(user) };
 }
 
 /** Parses the owner from the COMMAND and PID columns of `lsof`, if they are present. */
 export function parseLsofOwner(line: string): Owner {
   const [, program, pid] = /(?<!\S)(?!IPv)(\S{1,64})\s+(\d{1,10})\s/.exec(line.slice(0, 160)) ?? [];
-  return program === undefined ? NO_OWNER : { kind: 'process', pid: Number(pid), program };
+  return program === undefined
+    ? UNKNOWN_SOCKET_OWNER
+    : { kind: 'process', pid: Number(pid), program };
 }

@@ -1,22 +1,26 @@
 import type { TcpState } from '../../../model/socket.ts';
-import { type RowHead, readHead, readSocket } from '../../../sockets/proc-row.ts';
+import {
+  parseSocketLinePrefix,
+  readSocket,
+  type SocketLinePrefix,
+} from '../../../sockets/proc-row.ts';
 import { hasDottedPort } from './endpoint.ts';
 import type { ListingTool } from './formats.ts';
 import {
   createUnreadableRow,
-  type ListingRow,
-  NO_OWNER,
+  type ParsedSocketRow,
   parseLsofOwner,
-  parseOwner,
   parseRowColumns,
-  parseStateName,
-  parseTimer,
+  parseSocketOwner,
+  parseTcpStateName,
+  parseTcpTimer,
+  UNKNOWN_SOCKET_OWNER,
 } from './row.ts';
 
 /** One row found in a line. */
-export interface MatchedRow {
+export interface MatchedSocketRow {
   readonly tool: ListingTool;
-  readonly row: ListingRow;
+  readonly row: ParsedSocketRow;
   /** The row number (the `sl` column) in a `/proc/net` table. */
   readonly slot?: number;
 }
@@ -25,7 +29,7 @@ export interface MatchedRow {
  * The rows in one line, and the text before the first row, such as a prompt, log prefix or command.
  */
 export interface ParsedLine {
-  readonly rows: readonly MatchedRow[];
+  readonly rows: readonly MatchedSocketRow[];
   readonly before: string;
 }
 
@@ -129,14 +133,19 @@ function matchRows(
       tool !== 'ss' || remote !== undefined || state === 'LISTEN',
   );
   let end = 0;
-  const rows = matches.map((match, at): MatchedRow => {
+  const rows = matches.map((match, at): MatchedSocketRow => {
     const { local = '', remote, state, rxQueue, txQueue } = match.groups ?? {};
     const before = line.slice(end, match.index);
     end = match.index + match[0].length;
     const after = line.slice(end, matches[at + 1]?.index);
     const isBsd = tool === 'netstat' && hasDottedPort(local);
-    const owner = tool === 'lsof' ? parseLsofOwner(before) : isBsd ? NO_OWNER : parseOwner(after);
-    const timer = parseTimer(after);
+    const owner =
+      tool === 'lsof'
+        ? parseLsofOwner(before)
+        : isBsd
+          ? UNKNOWN_SOCKET_OWNER
+          : parseSocketOwner(after);
+    const timer = parseTcpTimer(after);
     const found = isBsd ? 'bsd-netstat' : tool;
     const ends = { tool: found, local, remote, state, impliedState };
     return { tool: found, row: parseRowColumns({ ...ends, rxQueue, txQueue, timer, owner }) };
@@ -151,8 +160,8 @@ function parseProcLine(line: string): ParsedLine | null {
   if (match === null) return null;
   // Forums replace spaces with tabs and non-breaking spaces.
   const row = Buffer.from(match[0].trimStart().replace(/\s/g, ' '), 'latin1');
-  const head: RowHead = { digits: 8, at: 0, localPort: 0, remotePort: 0, state: 'close' };
-  const wrong = readHead(row, 0, row.length, head);
+  const head: SocketLinePrefix = { digits: 8, at: 0, localPort: 0, remotePort: 0, state: 'close' };
+  const wrong = parseSocketLinePrefix(row, 0, row.length, head);
   const before = line.slice(0, match.index);
   const slot = Number(match[1]);
   if (wrong !== null)
@@ -160,7 +169,7 @@ function parseProcLine(line: string): ParsedLine | null {
   // The text does not reveal the host's byte order, so assume little-endian, which is far more
   // common.
   const socket = readSocket(row, row.length, head, true);
-  const found: ListingRow =
+  const found: ParsedSocketRow =
     typeof socket === 'string'
       ? createUnreadableRow(socket)
       : { kind: 'socket', socket, named: false, truncated: false };
@@ -186,12 +195,12 @@ export function isPartialRow(line: string): boolean {
 }
 
 /** Returns whether a line continues the previous row with its remote endpoint, state or details. */
-export function continuesRow(row: string, line: string): boolean {
+export function isSocketRowContinuation(row: string, line: string): boolean {
   if (row.length > 4096) return false;
   if (DETAILS.test(line)) return LIKE_A_ROW.test(row);
   if (line === '' || !isPartialRow(row)) return false;
   const [first = ''] = line.trim().split(/\s/, 1);
-  return /^\(|[:.](?:[\w-]+|\*)$/.test(first) || parseStateName(first) !== null;
+  return /^\(|[:.](?:[\w-]+|\*)$/.test(first) || parseTcpStateName(first) !== null;
 }
 
 /**
@@ -208,11 +217,12 @@ const REDACTED_ROW =
  * Returns whether a line that could not be parsed resembles a socket row, with two endpoints and a
  * state.
  */
-export function looksLikeRow(line: string): boolean {
+export function looksLikeSocketRow(line: string): boolean {
   const text = line.slice(0, 512);
   if (OTHER_FAMILY.test(text)) return false;
   if (REDACTED_ROW.test(text)) return true;
   return (
-    LIKE_A_ROW.test(text) && text.split(/[\s,;|()]+/).some((word) => parseStateName(word) !== null)
+    LIKE_A_ROW.test(text) &&
+    text.split(/[\s,;|()]+/).some((word) => parseTcpStateName(word) !== null)
   );
 }

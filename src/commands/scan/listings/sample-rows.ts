@@ -1,26 +1,26 @@
 import type { Endpoint } from '../../../model/socket.ts';
-import type { FilterInput } from './filters.ts';
+import type { PrintedSocket } from './filters.ts';
 import type { ListingTool } from './formats.ts';
 
 const LOCAL_ADDRESS = '198.51.100.7';
 const REMOTE_ADDRESS = '203.0.113.9';
 const EPHEMERAL_PORT = 40_001;
 
-export interface SampleProcess {
+export interface ExampleSocketOwner {
   readonly program: string;
   readonly pid: number;
 }
 
-type Endpoints = Pick<FilterInput, 'local' | 'remote'>;
+type Endpoints = Pick<PrintedSocket, 'local' | 'remote'>;
 
 /**
  * Creates the rows that a tool could print for the listeners (or the connections) on a port. If a
  * command's filters pass all of these rows, then a socket that the listing lacks does not exist.
  */
-export function createSampleRows(
+export function createExampleSocketRows(
   tool: ListingTool,
-  { port, listens, process }: { port: number; listens: boolean; process: SampleProcess },
-): readonly FilterInput[] {
+  { port, listens, process }: { port: number; listens: boolean; process: ExampleSocketOwner },
+): readonly PrintedSocket[] {
   const connect = (localPort: number, remotePort: number): Endpoints => ({
     local: { address: LOCAL_ADDRESS, port: localPort },
     remote: { address: REMOTE_ADDRESS, port: remotePort },
@@ -40,7 +40,7 @@ export function createSampleRows(
 function formatRows(
   tool: ListingTool,
   { local, remote }: Endpoints,
-  { program, pid }: SampleProcess,
+  { program, pid }: ExampleSocketOwner,
 ): string[] {
   const listens = remote.port === 0;
   const state = listens ? 'LISTEN' : 'ESTABLISHED';

@@ -11,7 +11,7 @@ interface UnreadRow {
 }
 
 /** The output of one command, or the part of a pasted text between two headers. */
-export interface ListingSection {
+export interface SocketCommandOutput {
   /** The host name from a prompt, heading or line prefix. */
   host: string | null;
   readonly command: ListingCommand | null;
@@ -46,7 +46,10 @@ export interface ListingSection {
   ended: boolean;
 }
 
-export function createSection(host: string | null, command: ListingCommand | null): ListingSection {
+export function createCommandOutput(
+  host: string | null,
+  command: ListingCommand | null,
+): SocketCommandOutput {
   return {
     host,
     command,
@@ -66,13 +69,13 @@ export function createSection(host: string | null, command: ListingCommand | nul
 }
 
 /** Returns whether the section has any TCP rows, including unreadable ones. */
-export function hasRows(section: ListingSection): boolean {
+export function hasSocketRows(section: SocketCommandOutput): boolean {
   return section.sockets.length > 0 || section.unread.length > 0;
 }
 
 /** A parsed header line, which identifies the table or the kinds of rows below it. */
-export type ListingHeader =
-  | { readonly kind: 'netstat'; readonly selection: ListingSection['header'] }
+export type SocketTableHeader =
+  | { readonly kind: 'netstat'; readonly selection: SocketCommandOutput['header'] }
   /**
    * `cut` is true if the header ends inside the peer address column, because the terminal truncated
    * it.
@@ -94,7 +97,7 @@ const TOGETHER = /including|\s(?:and|y|und|et|e|i|a|och|ja|и|da)\s|と|和|及|
 const MIN_HEADER_CHARS = 12;
 
 /** Reads the header lines of `netstat`, `ss` and `/proc/net`. */
-export function parseHeader(line: string): ListingHeader | null {
+export function parseSocketTableHeader(line: string): SocketTableHeader | null {
   if (line.length < MIN_HEADER_CHARS) return null;
   if (/\blocal_address\s+rem(?:ote)?_address\b/.test(line)) {
     // Only datagram tables have a `drops` column.
@@ -142,7 +145,7 @@ const MAX_CHARS = 160;
  * Detects whether a line indicates omitted rows, either with a marker (`...`, `[snip]`, `--More--`)
  * or in words (`(20 more lines omitted)`).
  */
-export function detectOmission(line: string): 'mark' | 'words' | null {
+export function detectOmittedOutputNote(line: string): 'mark' | 'words' | null {
   if (line.length > MAX_CHARS) return null;
   if (DOTS.test(line) || SNIP.test(line)) return 'mark';
   return OMISSION_PHRASE.test(line) ? 'words' : null;

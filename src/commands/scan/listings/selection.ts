@@ -1,21 +1,21 @@
 import type { SocketSelection } from './filters.ts';
-import { createSampleRows, type SampleProcess } from './sample-rows.ts';
-import { hasRows, type ListingSection } from './section.ts';
+import { createExampleSocketRows, type ExampleSocketOwner } from './sample-rows.ts';
+import { hasSocketRows, type SocketCommandOutput } from './section.ts';
 
 /**
  * A section and the sockets that its command selected. The selection is `null` if no command or
  * header reveals it.
  */
-export interface SectionWithSelection extends ListingSection {
+export interface OutputWithSocketSelection extends SocketCommandOutput {
   readonly selection: SocketSelection | null;
 }
 
 /** A section whose selection is known. */
-export interface SectionWithKnownSelection extends SectionWithSelection {
+export interface OutputWithKnownSocketSelection extends OutputWithSocketSelection {
   readonly selection: SocketSelection;
 }
 
-function inferSelection(section: ListingSection): SocketSelection | null {
+function inferSelection(section: SocketCommandOutput): SocketSelection | null {
   const { command, header, sockets, tables } = section;
   const listens = sockets.some(({ state }) => state === 'listen');
   const connects = sockets.some(({ state }) => state !== 'listen');
@@ -24,7 +24,7 @@ function inferSelection(section: ListingSection): SocketSelection | null {
     !section.contradicted &&
     (command?.listeners !== false || !listens) &&
     (command?.connections !== false || !connects);
-  if (command !== null && isPrinted && (hasRows(section) || section.ended)) return command;
+  if (command !== null && isPrinted && (hasSocketRows(section) || section.ended)) return command;
   const all: SocketSelection = { listeners: true, connections: true, part: null, filters: [] };
   if (header === 'all') return all;
   if (header === 'as-shown') return { ...all, listeners: listens, connections: connects };
@@ -39,11 +39,11 @@ const MAX_PROGRAMS = 6;
  * Returns whether the section would include every listener (or every connection) on the port.
  * `server` is the process that would own them, if it is known. This supports filters like `grep PID`.
  */
-export function coversPort(
-  { selection, sockets, tools, command }: SectionWithKnownSelection,
+export function printsAllSocketsOnPort(
+  { selection, sockets, tools, command }: OutputWithKnownSocketSelection,
   port: number,
   listens: boolean,
-  server: SampleProcess | undefined,
+  server: ExampleSocketOwner | undefined,
 ): boolean {
   if (!(listens ? selection.listeners : selection.connections)) return false;
   if (selection.filters.length === 0) return true;
@@ -54,7 +54,7 @@ export function coversPort(
   const tried = ['-', ...programs].slice(0, MAX_PROGRAMS).map((program) => ({ program, pid: 1 }));
   if (server !== undefined) tried.push(server);
   return tried.some((process) =>
-    createSampleRows(tool, { port, listens, process }).every((row) =>
+    createExampleSocketRows(tool, { port, listens, process }).every((row) =>
       selection.filters.every((filter) => filter?.(row) === true),
     ),
   );
@@ -65,21 +65,22 @@ export function coversPort(
  * `netstat -c` or a loop. Connections in a superseded section may no longer exist. Sections that
  * complement each other, such as `ss -4tan` and `ss -6tan`, all count as latest.
  */
-export function splitSupersededSections(
-  sections: readonly ListingSection[],
-): Readonly<Record<'newest' | 'repeated', readonly SectionWithSelection[]>> {
+export function splitCurrentAndObsoleteOutputs(
+  sections: readonly SocketCommandOutput[],
+): Readonly<Record<'newest' | 'repeated', readonly OutputWithSocketSelection[]>> {
   const all = sections.map((section) => ({ ...section, selection: inferSelection(section) }));
   const repeated = all.filter(
-    (one, at) => hasRows(one) && all.some((later, place) => place > at && supersedes(later, one)),
+    (one, at) =>
+      hasSocketRows(one) && all.some((later, place) => place > at && supersedes(later, one)),
   );
   return { newest: all.filter((one) => !repeated.includes(one)), repeated };
 }
 
 /** Returns whether the later section selects every socket that the earlier section selected. */
-function supersedes(later: SectionWithSelection, earlier: SectionWithSelection): boolean {
+function supersedes(later: OutputWithSocketSelection, earlier: OutputWithSocketSelection): boolean {
   // Sorting a listing can move its header between the rows.
   const isSorted = later.command === null && earlier.header === null && earlier.tables.size === 0;
-  if (later.selection === null || !hasRows(later) || isSorted) return false;
+  if (later.selection === null || !hasSocketRows(later) || isSorted) return false;
   if ([...earlier.tables].some((table) => !later.tables.has(table))) return false;
   const { listeners, connections, part, filters } = later.selection;
   const isWhole = part === null && filters.length === 0;

@@ -1,7 +1,7 @@
 import { TCP_STATES, type TcpState } from '../../../model/socket.ts';
 import { parsePort } from './endpoint.ts';
 import type { RowFilter, SocketSelection } from './filters.ts';
-import { parseStateName } from './row.ts';
+import { parseTcpStateName } from './row.ts';
 import { collectOptionLetters } from './shell.ts';
 
 const OPTION_WITH_VALUE = /^(?:-\w*[fADN]|--family|--query|--socket|--net)$/;
@@ -48,7 +48,7 @@ function extractStates(text: string): { states: Set<TcpState> | null; expression
   let states: Set<TcpState> | null = null;
   let expression = text;
   for (const [clause, keyword, name = ''] of text.matchAll(/\b(state|exclude|excl) (\S+)/g)) {
-    const single = parseStateName(name);
+    const single = parseTcpStateName(name);
     const named = single === null ? STATE_GROUPS.get(name) : [single];
     // A clause that stays in the expression makes the filter unsupported. That applies to unknown
     // states, and to hiding connection attempts, which are the evidence of an unreachable peer.

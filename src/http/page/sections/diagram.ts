@@ -1,12 +1,12 @@
 import { formatDuration } from '../../../model/duration.ts';
 import type { NameShortener } from '../../../model/member-names.ts';
 import { formatRole } from '../../../model/vocabulary.ts';
-import { renderOmitted } from '../components.ts';
+import { renderOmittedCount } from '../components.ts';
 import { LEADER_ICON } from '../icons.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
 import { createNameFormatter } from '../members.ts';
-import { formatBytes, formatRtt, getTone } from '../text.ts';
-import { MAX_MEMBERS } from '../timeline.ts';
+import { formatBytes, formatRtt, getDisplayStatus } from '../text.ts';
+import { MAX_DISPLAYED_MEMBERS } from '../timeline.ts';
 import type { PageState } from '../view.ts';
 import {
   buildDiagramPeers,
@@ -31,12 +31,12 @@ export function renderDiagram(state: PageState): Markup {
   const formatName = createNameFormatter(state);
   const { kind } = report.mesh;
   return markup`${heading}<div class="diagram">
-<div class="box member ${getTone(report)}"><p class="address">this member</p>
+<div class="box member ${getDisplayStatus(report)}"><p class="address">this member</p>
 <p class="name">${report.role === 'leader' ? LEADER_ICON : EMPTY_MARKUP}${formatName(report.member.name)}</p>
 <p class="address">${report.member.addresses.join(', ')}</p><p class="status">${formatRole(report.role)}</p></div>
 ${kind === 'none' || kind === 'unknown' ? EMPTY_MARKUP : markup`<p class="proxy">${kind} proxy</p>`}
-<ul class="peers">${limitPeers(peers, MAX_MEMBERS).map((peer) => drawPeer(peer, formatName))}</ul></div>
-${renderOmitted(peers.length - MAX_MEMBERS)}`;
+<ul class="peers">${limitPeers(peers, MAX_DISPLAYED_MEMBERS).map((peer) => drawPeer(peer, formatName))}</ul></div>
+${renderOmittedCount(peers.length - MAX_DISPLAYED_MEMBERS)}`;
 }
 
 function drawPeer(peer: DiagramPeer, formatName: NameShortener): Markup {

@@ -1,12 +1,12 @@
 import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../../model/findings.ts';
 import type { Finding } from '../../../model/report.ts';
-import { renderOmitted, renderProse } from '../components.ts';
+import { renderOmittedCount, renderTextWithInlineCode } from '../components.ts';
 import { renderIcon } from '../icons.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
 import { listMembers } from '../members.ts';
 import { fillInPodName, renderPortForwards } from '../pod-commands.ts';
 import { canReadSockets, findMainFinding, formatCount } from '../text.ts';
-import { MAX_MEMBERS } from '../timeline.ts';
+import { MAX_DISPLAYED_MEMBERS } from '../timeline.ts';
 import type { PageState } from '../view.ts';
 
 const MAX_FINDINGS = 12;
@@ -23,14 +23,14 @@ export function renderFindings(state: PageState): Markup {
   const remaining = [...others, ...notes].filter((finding) => finding !== main);
   const visible = remaining.slice(0, MAX_FINDINGS - 1);
   const renderCard = (finding: Finding) => markup`<article class="finding ${finding.severity}">
-<h3>${renderIcon(finding.severity)} ${renderProse(finding.summary)}</h3>${renderDetails(finding, state)}</article>`;
+<h3>${renderIcon(finding.severity)} ${renderTextWithInlineCode(finding.summary)}</h3>${renderDetails(finding, state)}</article>`;
   const collapsed = visible.filter(({ severity }) => severity === 'info').map(renderCard);
   return markup`<h2 class="sr-only">Findings</h2>
 ${main === null ? renderNoFinding(state) : markup`<article class="finding">${renderDetails(main, state)}${renderSymptoms(following, runbookUrl)}</article>`}
 ${renderFaultyPeers(state)}
 ${visible.filter(({ severity }) => severity !== 'info').map(renderCard)}
 ${collapsed.length === 0 ? EMPTY_MARKUP : markup`<details id="notes"><summary>${formatCount(collapsed.length, 'informational finding')}</summary>${collapsed}</details>`}
-${renderOmitted(remaining.length - visible.length)}`;
+${renderOmittedCount(remaining.length - visible.length)}`;
 }
 
 function renderNoFinding({ report }: PageState): Markup {
@@ -47,7 +47,9 @@ function renderNoFinding({ report }: PageState): Markup {
  */
 function renderFaultyPeers(state: PageState): Markup {
   if (state.report.verdict === 'broken') return EMPTY_MARKUP;
-  const faulty = listMembers(state, MAX_MEMBERS).filter(({ self, isFaulty }) => isFaulty && !self);
+  const faulty = listMembers(state, MAX_DISPLAYED_MEMBERS).filter(
+    ({ self, isFaulty }) => isFaulty && !self,
+  );
   const commands = renderPortForwards(faulty, state.probePort);
   if (commands.length === 0) return EMPTY_MARKUP;
   const states = faulty.map((member) => `${member.shortName} is ${member.state}`).join(', ');
@@ -58,7 +60,7 @@ function renderDetails(
   { code, severity, certainty, evidence, cause, remedy }: Finding,
   { report, runbookUrl }: PageState,
 ): Markup {
-  return markup`<dl><dt>Cause</dt><dd>${renderProse(cause)}</dd>
+  return markup`<dl><dt>Cause</dt><dd>${renderTextWithInlineCode(cause)}</dd>
 <dt>Remedy</dt><dd>${renderRemedy(fillInPodName(remedy, report))}</dd>
 ${evidence.length === 0 ? EMPTY_MARKUP : markup`<dt>Evidence</dt><dd>${renderEvidence(evidence)}</dd>`}
 <dt>Runbook</dt><dd>${renderRunbookLink(code, runbookUrl)} <span class="badge ${severity}">${severity}</span> <span class="muted">${certainty}</span></dd></dl>`;
@@ -70,21 +72,21 @@ ${evidence.length === 0 ? EMPTY_MARKUP : markup`<dt>Evidence</dt><dd>${renderEvi
  */
 function renderRemedy(remedy: string): readonly Markup[] {
   const sentences = remedy.match(/(?:`[^`]*`|.)+?(?:\. (?=[A-Z])|$)/gs) ?? [];
-  return sentences.map((sentence) => markup`<p>${renderProse(sentence)}</p>`);
+  return sentences.map((sentence) => markup`<p>${renderTextWithInlineCode(sentence)}</p>`);
 }
 
 function renderSymptoms(symptoms: readonly Finding[], runbookUrl: string | null): Markup {
   if (symptoms.length === 0) return EMPTY_MARKUP;
   const items = symptoms.map(
     ({ code, summary }) =>
-      markup`<li>${renderRunbookLink(code, runbookUrl)}: ${renderProse(summary)}</li>`,
+      markup`<li>${renderRunbookLink(code, runbookUrl)}: ${renderTextWithInlineCode(summary)}</li>`,
   );
   return markup`<div class="symptoms"><p>${SYMPTOMS_HEADING}:</p><ul>${items}</ul></div>`;
 }
 
 function renderEvidence(evidence: readonly string[]): Markup {
   const rows = evidence.slice(0, MAX_EVIDENCE_ROWS).map((row) => markup`<li>${row}</li>`);
-  return markup`<ul class="evidence scroll" tabindex="0" aria-label="Evidence">${rows}</ul>${renderOmitted(evidence.length - rows.length)}`;
+  return markup`<ul class="evidence scroll" tabindex="0" aria-label="Evidence">${rows}</ul>${renderOmittedCount(evidence.length - rows.length)}`;
 }
 
 /** Links to the runbook at `--runbook-url`, or else to the copy that this probe serves. */

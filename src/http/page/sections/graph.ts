@@ -1,5 +1,5 @@
 import { type EnsembleView, getCombinedLinkStatus } from '../../../model/ensemble.ts';
-import { renderOmitted } from '../components.ts';
+import { renderOmittedCount } from '../components.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
 import { type DisplayedMember, listMembers } from '../members.ts';
 import { FAULTY_LINK_STATUSES, LINK_STATUS_LABELS } from '../text.ts';
@@ -43,7 +43,7 @@ export function drawEnsembleGraph(state: PageState): Markup {
     .join('; ');
   return markup`<svg class="graph" role="img" aria-label="${description}" viewBox="0 0 ${WIDTH} ${height}">
 ${edges}${nodes.map((node) => drawNode(node, nodeWidth, isCompact))}</svg>
-${renderOmitted(state.ensemble.members.length - members.length)}`;
+${renderOmittedCount(state.ensemble.members.length - members.length)}`;
 }
 
 /**

@@ -5,12 +5,12 @@ import {
   type LinkStatus,
 } from '../../../model/ensemble.ts';
 import type { NameShortener } from '../../../model/member-names.ts';
-import { renderOmitted, renderStatus, renderTable } from '../components.ts';
+import { renderOmittedCount, renderStatus, renderTable } from '../components.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
 import { createNameFormatter, listMembers } from '../members.ts';
 import { renderPortForwards } from '../pod-commands.ts';
 import { FAULTY_LINK_STATUSES, LINK_STATUS_LABELS } from '../text.ts';
-import { MAX_MEMBERS } from '../timeline.ts';
+import { MAX_DISPLAYED_MEMBERS } from '../timeline.ts';
 import type { PageState } from '../view.ts';
 
 const SYMBOLS = new Map<LinkStatus, string>([
@@ -23,10 +23,10 @@ const SYMBOLS = new Map<LinkStatus, string>([
 ]);
 
 /** Renders how each member sees its connections to the others. This requires `--ask peers`. */
-export function renderMatrix(state: PageState): Markup {
+export function renderConnectivityMatrix(state: PageState): Markup {
   const { ensemble, probePort } = state;
   if (!ensemble.asked) return EMPTY_MARKUP;
-  const members = listMembers(state, MAX_MEMBERS);
+  const members = listMembers(state, MAX_DISPLAYED_MEMBERS);
   const renderCell = (from: string, to: string) =>
     ensemble.roles.map((role) => {
       const status = getLinkStatus(ensemble, role, from, to);
@@ -47,7 +47,7 @@ export function renderMatrix(state: PageState): Markup {
   return markup`<h2>Who sees whom</h2>
 <div class="matrix">${renderTable('Connections between members', ['Seen by', ...members.map(({ shortName }) => shortName)], rows)}</div>
 <p class="legend">Each cell has one symbol per port: ${ensemble.roles.join(', ')}.<br>${legend}</p>
-${renderOmitted(ensemble.members.length - members.length)}
+${renderOmittedCount(ensemble.members.length - members.length)}
 ${renderFaultyLinks(state)}
 ${commands.length === 0 ? EMPTY_MARKUP : markup`<details id="pages" ${commands.length <= 4 ? 'open' : ''}><summary>Open another member's page</summary>${commands}</details>`}`;
 }
@@ -59,7 +59,7 @@ function renderFaultyLinks(state: PageState): Markup {
       (link) =>
         link.need !== 'not-needed' && FAULTY_LINK_STATUSES.includes(getCombinedLinkStatus(link)),
     )
-    .slice(0, MAX_MEMBERS)
+    .slice(0, MAX_DISPLAYED_MEMBERS)
     .map((link) => renderFaultyLink(link, formatName));
   return items.length === 0 ? EMPTY_MARKUP : markup`<ul class="faulty-links">${items}</ul>`;
 }

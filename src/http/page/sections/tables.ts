@@ -1,5 +1,5 @@
 import { formatDuration } from '../../../model/duration.ts';
-import { renderOmitted, renderStatus, renderTable } from '../components.ts';
+import { renderOmittedCount, renderStatus, renderTable } from '../components.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
 import { createNameFormatter } from '../members.ts';
 import { formatBytes, formatRtt } from '../text.ts';
@@ -30,7 +30,7 @@ function renderPeers(state: PageState): Markup {
     ];
   });
   const headers = ['Member', 'State', 'Role', 'Connection', 'Addresses', 'Probe response'];
-  return markup`<h2>Peers</h2>${renderTable('Peers', headers, rows)}${renderOmitted(peers.length - rows.length)}`;
+  return markup`<h2>Peers</h2>${renderTable('Peers', headers, rows)}${renderOmittedCount(peers.length - rows.length)}`;
 }
 
 function renderConnections(state: PageState): Markup {
@@ -53,5 +53,5 @@ function renderConnections(state: PageState): Markup {
       vitals?.rttMs == null ? '–' : formatRtt(vitals.rttMs),
     ]);
   const headers = ['Port', 'Peer', 'Direction', 'State', 'Unacknowledged', 'Last received', 'RTT'];
-  return markup`<h2>Connections</h2>${renderTable('Connections', headers, rows)}${renderOmitted(links.length - rows.length)}`;
+  return markup`<h2>Connections</h2>${renderTable('Connections', headers, rows)}${renderOmittedCount(links.length - rows.length)}`;
 }

@@ -8,8 +8,8 @@ import {
   type MemberSample,
   type MemberStatus,
   mergeSamples,
-  RETENTION_SECONDS,
   type StatusPeriod,
+  TIMELINE_RETENTION_SECONDS,
 } from '../timeline.ts';
 import type { PageState } from '../view.ts';
 
@@ -55,13 +55,13 @@ export function renderTimeline(state: PageState): Markup {
   const endSeconds = Math.floor(state.nowMs / 1_000) + 1;
   const starts = [...state.timeline.values()].flatMap(([first]) => first?.startSeconds ?? []);
   if (starts.length === 0) return EMPTY_MARKUP;
-  const recordedSeconds = Math.min(RETENTION_SECONDS, endSeconds - Math.min(...starts));
+  const recordedSeconds = Math.min(TIMELINE_RETENTION_SECONDS, endSeconds - Math.min(...starts));
   const fitSeconds = Math.max(MIN_RANGE_SECONDS, recordedSeconds);
   const columnSeconds = Math.ceil(fitSeconds / MAX_COLUMNS);
   const ranges = [
     { id: 'range-fit', label: 'Fit', seconds: fitSeconds },
     { id: 'range-15', label: '15 min', seconds: 15 * 60 },
-    { id: 'range-30', label: '30 min', seconds: RETENTION_SECONDS },
+    { id: 'range-30', label: '30 min', seconds: TIMELINE_RETENTION_SECONDS },
   ];
   const formatName = createNameFormatter(state);
   const rows = [...state.timeline]

@@ -1,25 +1,31 @@
 import { formatDuration } from '../../../model/duration.ts';
 import { formatEnsembleLine } from '../../../model/ensemble.ts';
-import { renderProse } from '../components.ts';
+import { renderTextWithInlineCode } from '../components.ts';
 import { renderIcon } from '../icons.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
-import { explainVerdict, formatHeadline, getPhase, getReadinessBadge, getTone } from '../text.ts';
+import {
+  explainVerdict,
+  formatHeadline,
+  getDisplayStatus,
+  getReadinessBadge,
+  getTransientPhase,
+} from '../text.ts';
 import type { PageState } from '../view.ts';
 
 /** Renders the verdicts of the ensemble and of this member. */
 export function renderVerdict(state: PageState): Markup {
   const { report, profile, nowMs } = state;
-  const tone = getTone(report);
+  const tone = getDisplayStatus(report);
   const readiness = getReadinessBadge(report);
   const verdict =
-    getPhase(report) === null
+    getTransientPhase(report) === null
       ? markup`<strong class="badge ${tone}">${report.verdict}</strong> `
       : EMPTY_MARKUP;
   return markup`${renderEnsembleVerdict(state)}
 <div class="verdict ${tone}">${renderIcon(tone)}<div>
 <p class="badges">${verdict}<strong class="badge ${readiness.tone}">${readiness.label}</strong></p>
 <h1>${formatHeadline(report)}${renderDuration(state)}</h1>
-<p class="reason">${renderProse(explainVerdict(report, profile, nowMs))}</p>
+<p class="reason">${renderTextWithInlineCode(explainVerdict(report, profile, nowMs))}</p>
 </div></div>`;
 }
 
@@ -29,7 +35,8 @@ export function renderVerdict(state: PageState): Markup {
  */
 function renderEnsembleVerdict({ report, ensemble: { asked }, nowMs }: PageState): Markup {
   const { verdict } = report.ensemble;
-  if (getPhase(report) === 'starting' || (!asked && verdict === 'unknown')) return EMPTY_MARKUP;
+  if (getTransientPhase(report) === 'starting' || (!asked && verdict === 'unknown'))
+    return EMPTY_MARKUP;
   return markup`<p class="ensemble-verdict ${verdict}">${renderIcon(verdict)}<span><strong>Ensemble ${verdict}</strong> ${formatEnsembleLine(report.ensemble, nowMs)}</span></p>`;
 }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Overrides } from '../../../../src/commands/diagnose/arguments.ts';
+import type { DetectionOverrides } from '../../../../src/commands/diagnose/arguments.ts';
 import type { CollectedPod } from '../../../../src/commands/diagnose/collect/collection.ts';
 import { analyzeCollection, inspectEnsemble } from '../../../../src/commands/diagnose/inspect.ts';
 import { createServerStatus, type ServerStatus } from '../../../../src/model/server-status.ts';
@@ -15,7 +15,7 @@ import {
 } from '../fake-cluster.ts';
 
 const HEALTHY = loadCapturedCluster('none-basic', 'healthy', 'healthy');
-const OVERRIDES: Overrides = {
+const OVERRIDES: DetectionOverrides = {
   profile: null,
   auto: false,
   ports: null,

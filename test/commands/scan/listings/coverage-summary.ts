@@ -1,12 +1,12 @@
 import {
-  computeCoverage,
-  type ListingCoverage,
+  assessSocketListCompleteness,
+  type SocketListCompleteness,
 } from '../../../../src/commands/scan/listings/coverage.ts';
-import { groupByHost } from '../../../../src/commands/scan/listings/hosts.ts';
+import { groupOutputsByHost } from '../../../../src/commands/scan/listings/hosts.ts';
 import { parseListing } from '../../../../src/commands/scan/listings/listing.ts';
 import { CAPTURE_PORTS } from '../../../../src/links/mesh.ts';
 import type { Profile } from '../../../../src/model/profile.ts';
-import type { CoveredPorts } from '../../../../src/model/socket.ts';
+import type { FullyScannedPorts } from '../../../../src/model/socket.ts';
 import { zookeeper } from '../../../../src/profiles/zookeeper.ts';
 
 /**
@@ -19,9 +19,12 @@ export interface CoverageSummary {
   readonly gaps: string;
 }
 
-export function computeHostCoverage(text: string, profile: Profile = zookeeper): ListingCoverage[] {
-  const hosts = groupByHost(parseListing(text));
-  return hosts.map((host) => computeCoverage(host, profile, CAPTURE_PORTS));
+export function computeHostCoverage(
+  text: string,
+  profile: Profile = zookeeper,
+): SocketListCompleteness[] {
+  const hosts = groupOutputsByHost(parseListing(text));
+  return hosts.map((host) => assessSocketListCompleteness(host, profile, CAPTURE_PORTS));
 }
 
 export function summarizeCoverage(text: string, profile: Profile = zookeeper): CoverageSummary {
@@ -34,7 +37,7 @@ export function summarizeCoverage(text: string, profile: Profile = zookeeper): C
     return { listeners: 'every-port', connections: 'every-port', basis: 'whole', gaps: words };
   }
   const own = profile.ports.flatMap(({ ports }) => ports);
-  const named = (extent: CoveredPorts): string => {
+  const named = (extent: FullyScannedPorts): string => {
     if (extent === 'every-port') return extent;
     return own.filter((port) => extent.has(port)).join(' ') || '-';
   };

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { coversConnections, coversListener } from '../../../../src/model/socket.ts';
+import {
+  includesAllConnectionsOnPort,
+  includesAllListenersOnPort,
+} from '../../../../src/model/socket.ts';
 import { etcd } from '../../../../src/profiles/etcd.ts';
 import { redisCluster } from '../../../../src/profiles/redis-cluster.ts';
 import {
@@ -401,9 +404,9 @@ test('a port filter does not cover the listeners of a mesh proxy', () => {
     ['$ netstat -an | egrep "2181|2888|3888"', CLIENT, LINK].join('\n'),
   );
   assert.ok(reading);
-  assert.equal(coversListener(reading.coverage, 3888), true);
-  assert.equal(coversListener(reading.coverage, 15_006), false);
-  assert.equal(coversConnections(reading.coverage, 15_006), false);
+  assert.equal(includesAllListenersOnPort(reading.coverage, 3888), true);
+  assert.equal(includesAllListenersOnPort(reading.coverage, 15_006), false);
+  assert.equal(includesAllConnectionsOnPort(reading.coverage, 15_006), false);
 });
 
 test("the listing of the article's broken pod is assumed to cover all profile ports", () => {

@@ -1,12 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseFilters } from '../../../../src/commands/scan/listings/filters.ts';
+import { parsePipelineFilters } from '../../../../src/commands/scan/listings/filters.ts';
 import { splitPipeline } from '../../../../src/commands/scan/listings/shell.ts';
 
 /** Returns whether the command prints the row, or `undefined` if the command is unsupported. */
 function applyFilter(command: string, text: string): boolean | undefined {
   const endpoint = { address: '*', port: 0 };
-  return parseFilters(splitPipeline(command), 1)[0]?.({ text, local: endpoint, remote: endpoint });
+  return parsePipelineFilters(splitPipeline(command), 1)[0]?.({
+    text,
+    local: endpoint,
+    remote: endpoint,
+  });
 }
 
 test('filters select the same rows as the real tools', () => {

@@ -1,7 +1,7 @@
-import { groupByHost } from '../../../../src/commands/scan/listings/hosts.ts';
+import { groupOutputsByHost } from '../../../../src/commands/scan/listings/hosts.ts';
 import { parseListing } from '../../../../src/commands/scan/listings/listing.ts';
 import { buildHostTable } from '../../../../src/commands/scan/observe-listing.ts';
-import { FULL_COVERAGE, type Socket } from '../../../../src/model/socket.ts';
+import { COMPLETE_SOCKET_SCAN, type Socket } from '../../../../src/model/socket.ts';
 import type { WatchedPorts } from '../../../../src/sockets/table.ts';
 
 /** The combined sockets of all hosts in a listing. */
@@ -18,11 +18,11 @@ const NONE: WatchedPorts = { counted: [], peer: [], capture: [], markers: [] };
 
 export function read(text: string): ParsedListing {
   const sections = parseListing(text);
-  const hosts = groupByHost(sections);
+  const hosts = groupOutputsByHost(sections);
   const malformed: Record<string, number> = {};
   for (const host of hosts) {
     for (const [reason, rows] of Object.entries(
-      buildHostTable(host, NONE, FULL_COVERAGE).malformed,
+      buildHostTable(host, NONE, COMPLETE_SOCKET_SCAN).malformed,
     )) {
       malformed[reason] = (malformed[reason] ?? 0) + rows;
     }

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { groupByHost } from '../../../../src/commands/scan/listings/hosts.ts';
+import { groupOutputsByHost } from '../../../../src/commands/scan/listings/hosts.ts';
 import { parseListing } from '../../../../src/commands/scan/listings/listing.ts';
 import { buildHostTable } from '../../../../src/commands/scan/observe-listing.ts';
-import { FULL_COVERAGE, type SocketTable } from '../../../../src/model/socket.ts';
+import { COMPLETE_SOCKET_SCAN, type SocketTable } from '../../../../src/model/socket.ts';
 import { createTableScanner } from '../../../../src/sockets/proc.ts';
 import type { WatchedPorts } from '../../../../src/sockets/table.ts';
 import { CAPTURES } from '../../../support/captures.ts';
@@ -21,11 +21,11 @@ const watched: WatchedPorts = {
 
 /** Builds the socket table of a single-host listing. */
 function buildTable(text: string): SocketTable {
-  const hosts = groupByHost(parseListing(text));
+  const hosts = groupOutputsByHost(parseListing(text));
   assert.ok(hosts.length <= 1);
   const [host] = hosts;
   if (host === undefined) return createTableScanner({ watched, rowCap: 1 }).table();
-  return buildHostTable(host, watched, FULL_COVERAGE);
+  return buildHostTable(host, watched, COMPLETE_SOCKET_SCAN);
 }
 
 const captures = [fixtures, CAPTURES].flatMap((folder) =>
