@@ -17,7 +17,7 @@ import { freePort } from '../support/free-port.ts';
 import { skipWithout, toolPath } from '../support/tools.ts';
 
 const skip = skipWithout('prometheus-alertmanager');
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /**
  * For each fault, the firing alerts (`Alert` or `Alert pod`) and the one that must be delivered.
@@ -99,9 +99,9 @@ function portOf(address: AddressInfo | string | null): number {
 }
 
 async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  const deadline = Date.now() + PATIENCE_MS;
+  const deadline = Date.now() + TIMEOUT_MS;
   while (!(await holds())) {
-    if (Date.now() > deadline) throw new Error(`not within ${PATIENCE_MS} ms: ${what}`);
+    if (Date.now() > deadline) throw new Error(`not within ${TIMEOUT_MS} ms: ${what}`);
     await sleep(100);
   }
 }

@@ -19,7 +19,7 @@ import { skipWithout } from '../support/tools.ts';
 import { expandVariables, listDashboardQueries } from './dashboard-queries.ts';
 
 const skip = skipWithout('prometheus');
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 const leads = { role: 'leader', inQuorum: true } as const;
 const follows = { role: 'learner', inQuorum: true } as const;
@@ -83,6 +83,8 @@ interface Pods {
 function pods(): Pods {
   const nowSeconds = Math.floor(Date.now() / 1000);
   const write = podExposition();
+  // Rendering all pods every second would exceed the scrape timeout on a busy machine.
+  const rendered = new Map<string, Promise<string>>();
   const scrapes = new Map<string, number>();
   const calmScrapes = new Map<string, number>();
   let isCalm = false;
@@ -111,7 +113,11 @@ function pods(): Pods {
         scanErrors: count,
         logLinesDropped: count,
       };
-      return write({ member, ...(count % 2 === 0 && count > 0 ? follows : shown) }, growing);
+      const key = `${ensemble}/${index}/${count}`;
+      const state = count % 2 === 0 && count > 0 ? follows : shown;
+      const text = rendered.get(key) ?? write({ member, ...state }, growing);
+      rendered.set(key, text);
+      return text;
     },
   };
 }
@@ -175,7 +181,7 @@ async function firing(prometheus: Prometheus, cluster: string): Promise<string[]
 }
 
 async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
-  const deadline = Date.now() + PATIENCE_MS;
+  const deadline = Date.now() + TIMEOUT_MS;
   while (!(await holds())) {
     assert.ok(Date.now() < deadline, what);
     await sleep(300);

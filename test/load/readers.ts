@@ -12,7 +12,7 @@ const [origin = '', count, seconds] = process.argv.slice(2);
 const untilMs = performance.now() + Number(seconds) * 1_000;
 const STREAM_EVERY = 8;
 const STREAM_MS = 1_000;
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 
 const answers: Record<string, number> = {};
 const note = (what: string): void => {
@@ -44,11 +44,7 @@ async function read(reader: number): Promise<void> {
 function open(path: string, streams: boolean): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const headers = streams ? { accept: 'text/event-stream' } : {};
-    const asking = get(
-      `${origin}${path}`,
-      { agent: false, headers, timeout: PATIENCE_MS },
-      resolve,
-    );
+    const asking = get(`${origin}${path}`, { agent: false, headers, timeout: TIMEOUT_MS }, resolve);
     asking.on('timeout', () => asking.destroy()).on('error', reject);
   });
 }
