@@ -19,6 +19,7 @@ export const TIMING_TESTS: ReadonlyMap<string, string> = new Map([
   ['lab/redis-cluster.test.ts', 'detection time'],
   ['lab/redis-sentinel.test.ts', 'detection time'],
   ['lab/rolling.test.ts', 'gaps between writes'],
+  ['lab/soak.test.ts', 'response time under load'],
   ['lab/variants.test.ts', 'detection time'],
 ]);
 
