@@ -27,7 +27,7 @@ test('rules with custom labels pass the same unit tests', { skip }, () => {
   const unitTests = readFileSync(join(deployFolder, 'prometheus/rules.test.yaml'), 'utf8')
     .replaceAll('ensemble="', 'statefulset="')
     .replace(/^( +)ensemble: /gm, '$1statefulset: ')
-    .replaceAll('label \\"ensemble\\"', 'label \\"statefulset\\"')
+    .replace(/ensemble(?=\\?" label)/g, 'statefulset')
     .replaceAll('cluster="', 'k8s="')
     .replace(/^( +)cluster: /gm, '$1k8s: ');
   assert.match(unitTests, /k8s="a",namespace="data",statefulset="zk"/);
