@@ -19,7 +19,10 @@ const HEALTH_LABELS: Readonly<Record<Health, readonly [string, Style]>> = {
   unknown: ['UNKNOWN', 'yellow'],
 };
 
-/** The text output shows this many rows for each cause. The JSON output contains all rows. */
+/**
+ * The maximum number of evidence lines, such as sockets or log lines, that the text output shows
+ * for each problem. The JSON output contains all lines.
+ */
 const MAX_EVIDENCE_ROWS = 8;
 
 /** Formats the health label and the summary. */
@@ -81,7 +84,10 @@ function mergeSimilarGaps(gaps: readonly string[], members: readonly DiagnosedMe
   );
 }
 
-/** Further causes are listed with their summary only. */
+/**
+ * The maximum number of problems that are printed with their remedy and evidence. Further problems
+ * are listed with their summary only.
+ */
 const MAX_DETAILED_CAUSES = 3;
 
 function formatHeader(
@@ -148,5 +154,8 @@ function sanitize(text: string): string {
   return sanitizeLine(text, MAX_TEXT_LENGTH);
 }
 
-/** This limit is longer than any built-in cause or remedy. */
+/**
+ * The length at which a printed text is truncated. Every built-in explanation is shorter, so the
+ * limit affects only text from the cluster.
+ */
 const MAX_TEXT_LENGTH = 2_000;

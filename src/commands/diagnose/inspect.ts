@@ -18,7 +18,10 @@ export interface Inspection {
   readonly diagnosis: EnsembleDiagnosis;
 }
 
-/** Each kubectl process takes about 60 MB and mostly waits for the network. */
+/**
+ * The maximum number of kubectl processes that run in parallel. Each process mostly waits for the
+ * network, but takes about 60 MB of memory.
+ */
 const MAX_KUBECTL_PROCESSES = 12;
 
 /** Collects and analyzes a live ensemble. Rejects with a UsageError if its pods or its system cannot be identified. */

@@ -28,7 +28,10 @@ import {
 /** A line of advice, or `false` or `null` if the advice does not apply. */
 type Advice = string | false | null;
 
-/** Lists what the user should change or check. `set` is the StatefulSet without the probe. */
+/**
+ * Lists the warnings that `inject` prints about settings that the user should change or check.
+ * `set` is the StatefulSet before the quorum-probe sidecar is added.
+ */
 export function listAdvice(
   set: StatefulSet,
   plan: SidecarPlan,
@@ -60,7 +63,7 @@ function adviseOnService(
   const { serviceName } = set.spec;
   if (!serviceName) {
     return [
-      'it has no serviceName, so its pods have no DNS names. Set serviceName to a headless Service',
+      'the StatefulSet has no serviceName, so its pods have no DNS names. Set serviceName to a headless Service',
     ];
   }
   const service = services.find(
@@ -90,7 +93,7 @@ function adviseOnRollout(
     return [
       gate &&
         hasParallelPodManagement(set) &&
-        'the gate needs updateStrategy: OnDelete here, because with podManagementPolicy: Parallel a rolling update can replace all members at once',
+        '--gate needs updateStrategy: OnDelete here, because with podManagementPolicy: Parallel a rolling update can replace all members at once',
     ];
   }
   const { maxUnavailable, partition } = set.spec.updateStrategy?.rollingUpdate ?? {};
@@ -155,7 +158,10 @@ function adviseOnAutoscaler(set: StatefulSet, objects: readonly unknown[]): Advi
   );
 }
 
-/** In some systems only the current masters vote, and a manifest cannot say which pods those are. */
+/**
+ * Warns that the sidecar may count non-voting replicas as voters. In some systems only the current
+ * masters vote, and a manifest cannot show which pods those are.
+ */
 function adviseOnNonVotingReplicas({ profile, ask, overrides }: SidecarPlan): Advice {
   const { quorum, title } = getBuiltInProfile(profile);
   const hasMovingVotes = quorum.kind === 'pairwise' && quorum.voters === 'moving';
@@ -169,7 +175,7 @@ function adviseOnPorts(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
   const probePorts = [PROBE_PORT, getHealthCheckPort(plan)];
   return [
     set.spec.template.spec.hostNetwork === true &&
-      `it has hostNetwork: true, so the probe sees the sockets of the whole node and uses the node's port ${PROBE_PORT}. Turn hostNetwork off`,
+      `the pod template has hostNetwork: true, so the probe sees the sockets of the whole node and uses the node's port ${PROBE_PORT}. Turn hostNetwork off`,
     ...listAppContainers(set).flatMap(({ name, ports }) =>
       (ports ?? []).map(
         ({ containerPort: port }) =>
@@ -199,7 +205,11 @@ function adviseOnUids(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
   ];
 }
 
-/** Reports where the server's own probe or hook keeps `--gate` or `--hold` from taking full effect. */
+/**
+ * Warns about settings that weaken `--gate` (readiness depends on the quorum) or `--hold` (shutdown
+ * waits until the quorum is safe), such as an existing readinessProbe or preStop hook on the server
+ * container.
+ */
 function adviseOnServerContainer(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
   const { gate, hold, ask, profile } = plan;
   const server = findServerContainer(set, profile);
@@ -223,7 +233,10 @@ function adviseOnServerContainer(set: StatefulSet, plan: SidecarPlan): readonly 
   ];
 }
 
-/** Lists what the sidecar needs in order to start. */
+/**
+ * Returns reminders about what the quorum-probe sidecar needs in order to start: the files in its
+ * Secrets, and an image in a registry.
+ */
 export function adviseOnSidecar({
   webConfigSecret,
   serverClientSecret,

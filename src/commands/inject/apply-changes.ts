@@ -29,17 +29,26 @@ import {
 /** The changes to one StatefulSet of a document. */
 export interface StatefulSetChanges extends StatefulSetInDocument {
   readonly changes: readonly FieldChange[];
-  /** The initial content of the undo annotation, or `null` to write no annotation. */
+  /**
+   * The initial content of the annotation from which `inject --remove` restores the original
+   * manifest. If it is `null`, no annotation is written.
+   */
   readonly annotation: UndoRecord | null;
 }
 
 interface Target extends StatefulSetChanges {
-  /** Grows with each edit. */
+  /**
+   * The information that `inject --remove` needs to revert the edits. Each edit adds the fields
+   * that it created or replaced.
+   */
   readonly record: UndoRecord;
 }
 
 const LIST_FIELDS = ['containers', 'initContainers', 'volumes'];
-/** These fields are always removed by name, so the record need not list them. */
+/**
+ * `inject --remove` recognizes these fields by their quorum-probe names and always deletes them, so
+ * the undo annotation does not need to list them.
+ */
 const UNRECORDED_FIELDS = [...SIDECAR_FIELD_PATHS, INJECTED_ANNOTATION_PATH].map(formatFieldName);
 
 /**
@@ -67,7 +76,10 @@ function listAllChanges(target: Target): readonly FieldChange[] {
   return target.annotation === null ? target.changes : [...target.changes, buildAnnotation(target)];
 }
 
-/** Copies shared nodes until none is left on the path of any change. */
+/**
+ * Replaces YAML aliases and merged values with copies wherever a change would otherwise also affect
+ * another field that shares the same node.
+ */
 function copySharedNodes(text: string, targets: readonly Target[]): string {
   const sequences = targets.map((target) =>
     listAllChanges(target).map(
@@ -90,7 +102,9 @@ function listEditSteps(target: Target): readonly EditStep[] {
         setField(source, target, change),
   );
   const annotate: EditStep = (source) => {
-    // The annotation must describe its own insertion, so a dry run completes the record first.
+    // The undo annotation must also list the keys that are created to hold it, such as
+    // `metadata.annotations`. The first call only records those keys, and the second call produces
+    // the edits.
     setField(source, target, buildAnnotation(target));
     return setField(source, { ...target, record: {} }, buildAnnotation(target));
   };
@@ -144,14 +158,20 @@ function recordOriginal(
   }
 }
 
-/** Builds the value for the first key of a path, with `leaf` at the end of the path. */
+/**
+ * Wraps `leaf` in the parents that a path requires below its first key. For example, the path
+ * `['a', 'b', 'c']` gives `{ b: { c: leaf } }` as the value for `a`.
+ */
 function nestValue([key = '', ...rest]: FieldPath, leaf: Json): Json {
   const [next] = rest;
   if (next === undefined) return leaf;
   return LIST_FIELDS.includes(key) ? [nestValue(rest, leaf)] : { [next]: nestValue(rest, leaf) };
 }
 
-/** Returns a copy of plain data with one value set. It is the reference for checking the text edits. */
+/**
+ * Returns a copy of a parsed document with the value at one path replaced. `applyChanges` compares
+ * the result with the edited YAML text to verify its edits.
+ */
 function setValue(data: unknown, [step, ...rest]: YamlPath, value: Json): unknown {
   if (step === undefined) return value;
   if (Array.isArray(data)) {

@@ -29,9 +29,15 @@ export interface AddProbeOptions extends SidecarOptions {
   readonly kind: 'add';
   /** The profile's name, or `null` to detect it from the manifest. */
   readonly profile: string | null;
-  /** Whether a manifest that matches several systems is an error. */
+  /**
+   * True for `--profile auto`. A StatefulSet that matches several supported systems then causes an
+   * error instead of being skipped.
+   */
   readonly auto: boolean;
-  /** The value of `--ask`, or `null` for the default. */
+  /**
+   * The sources that the sidecar queries (`--ask`), such as the local server or the other sidecars.
+   * `null` selects the default.
+   */
   readonly ask: readonly QuerySource[] | null;
   /** The values of `--ports`, `--members` and `--observers`. */
   readonly overrides: EnvOverrides;

@@ -40,8 +40,9 @@ export interface DeclaredConfig {
 export interface DerivedOverrides {
   readonly overrides: EnvOverrides;
   /**
-   * One warning for each value that differs from the default but cannot be derived. Any warning
-   * rules out `--gate`.
+   * One warning for each port or member list that seems to differ from the default but cannot be
+   * determined from the manifest. If there is a warning, `inject` rejects `--gate`, because a
+   * misconfigured readiness check could keep healthy pods unready.
    */
   readonly unclear: readonly string[];
 }
@@ -183,7 +184,11 @@ interface ListedMember extends Member {
   readonly pods: readonly Pod[];
 }
 
-/** Derives the member list if it differs from the StatefulSet's own pods. */
+/**
+ * Derives the sidecar's QUORUM_PROBE_MEMBERS and QUORUM_PROBE_OBSERVERS variables from the
+ * manifests. The variables are omitted if the voting members are exactly the StatefulSet's own
+ * pods.
+ */
 function deriveMembers(
   set: StatefulSet,
   profile: string,
@@ -283,8 +288,8 @@ function listVotingPods(set: StatefulSet, profile: string, manifests: Manifests)
 }
 
 /**
- * Describes a listed member container ordinal its StatefulSet does not have, which suggests an outdated
- * list.
+ * Returns a warning if the configured member list names a pod that its StatefulSet will not create,
+ * such as `db-4` with three replicas. Such a list is probably outdated.
  */
 function describeMissingPod(
   listed: readonly ListedMember[],
@@ -302,8 +307,8 @@ function describeMissingPod(
 }
 
 /**
- * Summarizes the containers together with their settings, because some systems can only be detected
- * from those.
+ * Returns the image, command and ports of each application container, together with the settings
+ * from its ConfigMaps. Some systems can be identified only by those settings.
  */
 export function describeContainersWithFiles(
   set: StatefulSet,

@@ -124,11 +124,15 @@ export function createEditError(sets: readonly StatefulSetInDocument[]): UsageEr
   );
 }
 
-/** The input, the output and intermediate copies are in memory at the same time. */
+/**
+ * The estimated heap usage per character of input. The estimate allows for the input, the output
+ * and intermediate copies being in memory at the same time.
+ */
 const BYTES_PER_CHARACTER = 16;
 /**
- * Each key, value, comment, indentation, punctuation mark and line break is a token. The worst case
- * is a JSON List of many small objects.
+ * The estimated heap usage per YAML token while a document is parsed. Each key, value, comment,
+ * indentation, punctuation mark and line break is a token. The worst case is a JSON List of many
+ * small objects.
  */
 const BYTES_PER_TOKEN = 1024;
 

@@ -2,7 +2,10 @@ import { Document, visit } from 'yaml';
 import { type Json, NO_TOKEN_COMMENT, NO_TOKEN_VOLUME_NAME } from './sidecar.ts';
 import type { YamlFragment } from './yaml/text-edits.ts';
 
-/** Formats a value as lines of block YAML, with a comment above the mount that hides the token. */
+/**
+ * Formats a value as lines of block YAML. If the value contains the empty volume mount that hides
+ * the service account token from the sidecar, a YAML comment explains that mount.
+ */
 export function formatBlockYaml(value: Json): readonly string[] {
   const document = new Document(value, { aliasDuplicateObjects: false, compat: 'yaml-1.1' });
   visit(document, {
@@ -14,7 +17,10 @@ export function formatBlockYaml(value: Json): readonly string[] {
   return document.toString({ lineWidth: 0 }).trimEnd().split('\n');
 }
 
-/** Formats a value for insertion. The flow styles are JSON, which is also valid YAML. */
+/**
+ * Formats a value as block YAML, as indented JSON and as single-line JSON, so that the editor can
+ * insert the style that matches the surrounding manifest.
+ */
 export function formatValue(value: Json): YamlFragment {
   return {
     block: formatBlockYaml(value),

@@ -86,9 +86,9 @@ async function readKustomization(file: string, { readText }: InjectIo): Promise<
 const BYTE_ORDER_MARK = '\uFEFF';
 
 /**
- * Adds the probe to the StatefulSets in `text`, or removes it. `source` names the input in messages.
- * `context` holds related objects from outside the input, such as its folder's kustomization.
- * Throws a UsageError if the input cannot be parsed or edited.
+ * Adds the quorum-probe sidecar to the StatefulSets in `text`, or removes it. `source` names the
+ * input in messages. `context` holds related objects from outside the input, such as its folder's
+ * kustomization. Throws a UsageError if the input cannot be parsed or edited.
  */
 export function injectInto(
   text: string,

@@ -8,10 +8,13 @@ import {
 import { isContainerRunningSystem } from '../../profiles/detect.ts';
 import { isProbeContainer, summarizeContainer } from '../diagnose/collect/pods.ts';
 
-/** A StatefulSet that has containers. */
+/** A StatefulSet manifest whose pod template defines containers, as opposed to a partial patch. */
 export type StatefulSet = StatefulSetManifest;
 
-/** Returns `null` for any other object, including a patch for a StatefulSet. */
+/**
+ * Parses a value as a StatefulSet with containers. Returns `null` for any other object, including a
+ * patch for a StatefulSet.
+ */
 export function parseStatefulSet(value: unknown): StatefulSet | null {
   return selectStatefulSetManifests([value])[0] ?? null;
 }
@@ -48,12 +51,15 @@ export function isSameNamespace(
   return !one || !other || one === other;
 }
 
-/** Lists the pod's containers other than the probe. */
+/** Lists the containers of the pod template, except the quorum-probe sidecar. */
 export function listAppContainers({ spec }: StatefulSet): ContainerObject[] {
   return spec.template.spec.containers.filter((one) => !isProbeContainer(one));
 }
 
-/** Lists the probe containers, including native sidecars. */
+/**
+ * Lists the quorum-probe containers of the pod template, including native sidecars in
+ * `initContainers`.
+ */
 export function listProbeContainers({ spec: { template } }: StatefulSet): ContainerObject[] {
   const { containers, initContainers } = template.spec;
   return [...(initContainers ?? []), ...containers].filter(isProbeContainer);

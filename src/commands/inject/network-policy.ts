@@ -1,4 +1,7 @@
-/** Finds NetworkPolicies in the input that block the probe's port. */
+/**
+ * Finds NetworkPolicies in the input manifests that block the HTTP port of the quorum-probe
+ * sidecar.
+ */
 import * as z from 'zod';
 import { isSameNamespace, type StatefulSet } from './manifest.ts';
 import { CONTAINER_NAME, PROBE_LABEL, PROBE_PORT, type SidecarPlan } from './sidecar.ts';
@@ -56,7 +59,10 @@ export function selectNetworkPolicies(objects: readonly unknown[]): readonly Net
   return objects.flatMap((object) => policySchema.safeParse(object).data ?? []);
 }
 
-/** Warns if NetworkPolicies keep Prometheus or the other members' probes from reaching the probe. */
+/**
+ * Warns if NetworkPolicies keep Prometheus or the other members' sidecars from reaching the
+ * quorum-probe sidecar.
+ */
 export function adviseOnNetworkPolicies(
   set: StatefulSet,
   plan: SidecarPlan,
@@ -111,7 +117,10 @@ function allowsProbePort({ ports }: Rule): boolean {
   });
 }
 
-/** An `ipBlock` does not count, because network plugins differ in whether it applies to pods. */
+/**
+ * Returns true if a NetworkPolicy rule allows traffic from or to the StatefulSet's own pods. An
+ * `ipBlock` does not count, because network plugins differ in whether they apply it to pods.
+ */
 function allowsMembers({ from, to }: Rule, set: StatefulSet): boolean {
   const peers = from ?? to;
   if (!peers?.length) return true;
@@ -143,7 +152,11 @@ function matchesLabels(
   );
 }
 
-/** The policy covers only directions that are already isolated, because it would close all other ports in a new one. */
+/**
+ * Builds a NetworkPolicy that lets the quorum-probe sidecars reach each other. `directions` must
+ * contain only directions that another policy already restricts, because the first policy for a
+ * direction blocks all traffic that it does not allow.
+ */
 function buildPeerPolicy(set: StatefulSet, directions: readonly Direction[]): object {
   const { name, namespace } = set.metadata;
   const probeLabel = { [PROBE_LABEL.key]: PROBE_LABEL.value };

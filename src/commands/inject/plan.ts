@@ -43,15 +43,21 @@ import {
 } from './sidecar.ts';
 import { readUndoRecord } from './undo-record.ts';
 
-/** The settings of a probe that `inject` added before. */
+/** The settings of a quorum-probe sidecar that an earlier run of `inject` added. */
 export interface InjectedSidecarSettings {
-  /** `null` if the probe does not use a built-in profile. */
+  /**
+   * The name of the built-in profile, which identifies the monitored system. The value is `null` if
+   * the sidecar does not use a built-in profile.
+   */
   readonly profile: string | null;
   /** The ports and members that the user set, with an option or by editing the manifest. */
   readonly overrides: EnvOverrides;
 }
 
-/** Returns `null` if `inject` has not added a probe to this StatefulSet. */
+/**
+ * Reads the settings of the quorum-probe sidecar that `inject` added to this StatefulSet earlier.
+ * Returns `null` if there is no such sidecar.
+ */
 export function findInjectedSidecar(set: StatefulSet): InjectedSidecarSettings | null {
   const record = readUndoRecord(set);
   if (record === null) return null;
@@ -71,7 +77,10 @@ export function findInjectedSidecar(set: StatefulSet): InjectedSidecarSettings |
   };
 }
 
-/** Whether a set gets the probe, and with which profile. */
+/**
+ * The decision for one StatefulSet: either add the sidecar with the profile of a given system, or
+ * leave the StatefulSet unchanged for the given reason.
+ */
 export type ProfileChoice =
   | { readonly kind: 'add'; readonly profile: string; readonly by: string }
   | { readonly kind: 'leave'; readonly reason: string };
@@ -121,13 +130,19 @@ export function chooseProfile(
 
 export interface InjectionPlan {
   readonly plan: SidecarPlan;
-  /** The overrides that were derived from the manifest rather than set by the user. */
+  /**
+   * The sidecar's port and member environment variables that `inject` derived from the manifest, as
+   * opposed to those that the user set.
+   */
   readonly derived: EnvOverrides;
   readonly namesPorts: boolean;
   readonly unclear: readonly string[];
 }
 
-/** Plans the sidecar for a StatefulSet. The user's overrides on an existing probe are carried over. */
+/**
+ * Determines the sidecar's configuration for a StatefulSet. If the StatefulSet already has a
+ * sidecar for the same system, the ports and members that the user set on it are kept.
+ */
 export function planInjection(
   set: StatefulSet,
   profile: string,
@@ -162,7 +177,8 @@ export function planInjection(
   if (options.gate && unclear.length > 0) {
     throw new UsageError(`${title}: --gate: ${unclear.join('; ')}`);
   }
-  // Only the proxy shows a mesh misconfiguration that will break the next election.
+  // In a service mesh, the sidecar queries the Envoy proxy by default, because only the proxy
+  // reveals a misconfiguration that will break the next leader election.
   const queriesProxy = options.ask === null && isInMesh(set, manifests.objects);
   return {
     derived,
@@ -211,7 +227,9 @@ export function planSidecar(
   }
   const defaultSources: QuerySource[] = [];
   if (gate || serverClientSecret !== null) defaultSources.push('server');
-  // Secured probes can only be queried with peers.yaml, which the Secret may not contain.
+  // If the sidecars require TLS or a password, they need the client settings in peers.yaml to query
+  // each other. The Secret may not contain that file, so `--gate` alone does not enable those
+  // queries.
   if (hold || (gate && webConfigSecret === null)) defaultSources.push('peers');
   return {
     ...options,
@@ -222,7 +240,10 @@ export function planSidecar(
   };
 }
 
-/** Lists the changes that add the probe to a StatefulSet. The server's own probes and hooks are kept. */
+/**
+ * Lists the field changes that add the quorum-probe sidecar to a StatefulSet. An existing
+ * readinessProbe or preStop hook on the server container is kept.
+ */
 export function listSidecarFieldChanges(
   set: StatefulSet,
   plan: SidecarPlan,

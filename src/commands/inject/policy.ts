@@ -110,7 +110,8 @@ export function generatePolicies(
       );
     }
     const members = { service: null, replicas: 1, firstOrdinal: 0, overrides };
-    // The pod is not known yet. It may set a user of its own, which the probe should not inherit.
+    // The operator creates the pod later and may set a pod-level `runAsUser`. The sidecar gets an
+    // explicit user ID so that it does not inherit that user.
     const plan = planSidecar(title, operator.profile, options, members, PROBE_UID);
     text += formatPolicy(resource, operator, plan);
     report.push(...adviseOnPolicy(operator, plan).map((line) => `${title}: ${line}`));
@@ -149,7 +150,10 @@ function deriveOverrides(
   };
 }
 
-/** A ResourceQuota on CPU limits rejects every pod that has a container without such a limit. */
+/**
+ * The CPU limit of a sidecar that the admission policy adds. The limit is needed because a
+ * ResourceQuota on CPU limits rejects every pod that has a container without one.
+ */
 const CPU_LIMIT = '250m';
 
 /**

@@ -9,7 +9,10 @@ export type Json =
   | { readonly [key: string]: Json };
 export type JsonObject = { readonly [key: string]: Json };
 
-/** The environment variables that override the profile's ports and the StatefulSet's members. */
+/**
+ * The sidecar's environment variables that replace its defaults, which are the standard ports of
+ * the monitored system and the StatefulSet's pods as voting members.
+ */
 export const OVERRIDE_VARIABLES = [
   'QUORUM_PROBE_PORTS',
   'QUORUM_PROBE_MEMBERS',
@@ -26,17 +29,32 @@ export interface SidecarOptions {
    */
   readonly hold: boolean;
   readonly placement: 'container' | 'native-sidecar';
-  /** The port of `--listen-health`, or `null` if the kubelet uses the probe's main port. */
+  /**
+   * A separate port for the kubelet's health checks (`--listen-health`), or `null` if the kubelet
+   * uses the sidecar's main port.
+   */
   readonly healthPort: number | null;
-  /** The Secret that holds the file of `--web-config`; `null` for plain HTTP. */
+  /**
+   * The name of the Secret with the TLS and authentication settings of the sidecar's HTTP server,
+   * or `null` for plain HTTP.
+   */
   readonly webConfigSecret: string | null;
-  /** The Secret that holds the file of `--server-client-config`; `null` for no credentials. */
+  /**
+   * The name of the Secret with the TLS settings and credentials that the sidecar uses to query the
+   * server in its pod, or `null` if none are needed.
+   */
   readonly serverClientSecret: string | null;
 }
 
-/** Tells the probe who the members are and which ports they use. */
+/**
+ * The settings from which the quorum-probe sidecar learns the members of the ensemble and their
+ * ports.
+ */
 export interface MembershipConfig {
-  /** The headless Service, or `null` if the probe should read its name from `/etc/hosts`. */
+  /**
+   * The name of the headless Service, or `null` if the sidecar should read the name from
+   * `/etc/hosts`.
+   */
   readonly service: string | null;
   readonly replicas: number;
   readonly firstOrdinal: number;
@@ -62,7 +80,7 @@ export interface FieldChange {
 
 export const CONTAINER_NAME = 'quorum-probe';
 export const PROBE_PORT = 4888;
-/** The user that the image runs as. */
+/** The non-root user ID that the quorum-probe image runs as. */
 export const PROBE_UID = 65_532;
 export const NO_TOKEN_VOLUME_NAME = 'quorum-probe-no-token';
 const WEB_VOLUME_NAME = 'quorum-probe-web';
@@ -71,13 +89,22 @@ const WEB_FOLDER = '/etc/quorum-probe/web';
 const SERVER_FOLDER = '/etc/quorum-probe/server';
 /** The key of the `--server-client-secret` Secret that holds the client configuration. */
 export const SERVER_CLIENT_FILE = 'server.yaml';
-/** The keys of the `--web-config-secret` Secret that hold the two configuration files. */
+/**
+ * The keys in the Secret that `--web-config-secret` names. `web` configures the sidecar's HTTP
+ * server, and `peers` configures its requests to the other sidecars.
+ */
 export const WEB_CONFIG_SECRET_KEYS = { web: 'web.yaml', peers: 'peers.yaml' };
-/** Kubernetes limits port names to 15 characters. */
+/**
+ * The name of the container port for the kubelet's health checks. The name is abbreviated because
+ * Kubernetes limits port names to 15 characters.
+ */
 export const HEALTH_PORT_NAME = 'quorum-health';
 /** The default port for the kubelet if the main port requires TLS or a password. */
 export const HEALTH_PORT = 4889;
-/** The label by which scraping and network policies select observed pods. */
+/**
+ * The label on pods that have the quorum-probe sidecar. Prometheus scrape configurations and
+ * NetworkPolicies select the pods by this label.
+ */
 export const PROBE_LABEL = { key: 'quorum-probe', value: 'observed' };
 
 export const POD_SPEC_PATH: FieldPath = ['spec', 'template', 'spec'];
@@ -89,7 +116,10 @@ export const SIDECAR_POD_LABEL_PATH: FieldPath = [
   PROBE_LABEL.key,
 ];
 
-/** The fields of a StatefulSet whose names show that they belong to the probe. */
+/**
+ * The paths of the label, container and volumes that `inject` adds to a StatefulSet. Their names
+ * start with `quorum-probe`, so `inject --remove` can always delete them.
+ */
 export const SIDECAR_FIELD_PATHS: readonly FieldPath[] = [
   SIDECAR_POD_LABEL_PATH,
   [...POD_SPEC_PATH, 'containers', CONTAINER_NAME],
@@ -99,13 +129,20 @@ export const SIDECAR_FIELD_PATHS: readonly FieldPath[] = [
   [...POD_SPEC_PATH, 'volumes', SERVER_VOLUME_NAME],
 ];
 
-/** The sidecar has no CPU limit, because a throttled probe would respond late. */
+/**
+ * The sidecar's resource requests and limits. There is no CPU limit, because a throttled sidecar
+ * would respond late to health checks.
+ */
 export const SIDECAR_RESOURCES = {
   requests: { cpu: '10m', memory: '64Mi' },
   limits: { memory: '128Mi' },
 };
 
-/** The fields that the gate sets in the StatefulSet's `spec`. */
+/**
+ * The StatefulSet `spec` fields that `inject --gate` sets when it makes pod readiness depend on the
+ * quorum. `minReadySeconds` makes a rollout wait until a replaced member has stayed ready for that
+ * time.
+ */
 export const QUORUM_READINESS_SPEC_FIELDS = { minReadySeconds: 20 };
 
 /** Returns the port to which the kubelet sends its probes and preStop requests. */
@@ -114,14 +151,16 @@ export function getHealthCheckPort({ healthPort }: Pick<SidecarPlan, 'healthPort
 }
 
 /**
- * Builds a preStop hook that waits until the probe allows the stop. The port must be a number,
- * because the kubelet resolves a port name only within the hook's own container.
+ * Builds a preStop hook that waits for up to 60 s until the quorum-probe sidecar reports that the
+ * member can stop without a quorum loss. The port must be a number, because the kubelet resolves a
+ * port name only within the hook's own container.
  */
 export function buildPreStopHook(port: number): JsonObject {
   return { httpGet: { path: '/stop-allowed?wait=60s', port } };
 }
 /**
- * The grace period includes the preStop hook: 60 s for the hook and the usual 30 s for the server.
+ * The `terminationGracePeriodSeconds` that `inject --hold` sets. It allows 60 s for the preStop
+ * hook that waits until stopping is safe, and the usual 30 s for the server to shut down.
  */
 export const PRE_STOP_GRACE_PERIOD_SECONDS = 90;
 
@@ -131,7 +170,11 @@ export const NO_TOKEN_COMMENT = [
   "The pod's other containers still get the token.",
 ];
 
-/** Hides the service account token. An `emptyDir` would make `kubectl drain` refuse to evict the pod. */
+/**
+ * An empty volume that is mounted over the service account token's path, so that the sidecar gets
+ * no token. It is a `downwardAPI` volume because an `emptyDir` would make `kubectl drain` refuse to
+ * evict the pod.
+ */
 export const NO_TOKEN_VOLUME: JsonObject = { name: NO_TOKEN_VOLUME_NAME, downwardAPI: {} };
 
 function listSecretMounts(plan: SidecarPlan) {
@@ -151,10 +194,12 @@ export function buildVolumes(plan: SidecarPlan): readonly JsonObject[] {
 }
 
 /**
- * Builds the gate's readinessProbe. The server's container gets it too, so that a restarted server
- * starts out unready. The period is one second because rollouts and drains act on the last result:
- * in simulation, a period of three seconds lost the quorum in 50 % more back-to-back drains. One
- * failure is tolerated because a busy node may miss a request.
+ * Builds the readinessProbe that makes pod readiness depend on the quorum. The server container
+ * gets the same readinessProbe as the sidecar, so that a restarted server starts out unready.
+ *
+ * The period is one second because rollouts and drains act on the last result: in simulation, a
+ * period of three seconds lost the quorum in 50 % more back-to-back drains. One failure is
+ * tolerated because a busy node may miss a request.
  */
 export function buildReadinessProbe(port: number | string): JsonObject {
   return {
@@ -166,8 +211,9 @@ export function buildReadinessProbe(port: number | string): JsonObject {
 }
 
 /**
- * A container without a startupProbe or readinessProbe is Ready as soon as its process exists. A probe
- * that crashes at start-up would be Ready for a moment, and the rollout would continue to the next pod.
+ * Builds the sidecar's startupProbe. A container without a startupProbe or readinessProbe is Ready
+ * as soon as its process exists. A sidecar that crashes at startup would therefore be Ready for a
+ * moment, and the rollout would continue to the next pod.
  */
 function buildStartupProbe(plan: SidecarPlan, portName: string): JsonObject {
   // Istio routes HTTP and TCP probes through its proxy. If that is a regular container, it starts only
@@ -195,7 +241,10 @@ function buildLivenessProbe(port: string): JsonObject {
   };
 }
 
-/** Builds the probe's container for `inject`, the kustomize components and the Helm values. */
+/**
+ * Builds the quorum-probe container spec that `inject`, the kustomize components and the Helm
+ * values share.
+ */
 export function buildSidecarContainer(plan: SidecarPlan): JsonObject {
   const portName = plan.healthPort === null ? CONTAINER_NAME : HEALTH_PORT_NAME;
   return {
@@ -212,7 +261,8 @@ export function buildSidecarContainer(plan: SidecarPlan): JsonObject {
     ...(plan.gate ? { readinessProbe: buildReadinessProbe(portName) } : {}),
     startupProbe: buildStartupProbe(plan, portName),
     livenessProbe: buildLivenessProbe(portName),
-    // Regular containers stop in parallel. The same hook keeps the probe alive while the server's hook waits.
+    // Regular containers stop in parallel. The sidecar gets the same preStop hook as the server
+    // container, so that it keeps running and can respond to the server container's hook.
     ...(plan.hold && plan.placement === 'container'
       ? { lifecycle: { preStop: buildPreStopHook(getHealthCheckPort(plan)) } }
       : {}),
@@ -251,14 +301,16 @@ function buildEnv(plan: SidecarPlan): readonly JsonObject[] {
     QUORUM_PROBE_LISTEN_HEALTH: healthPort !== null && String(healthPort),
     QUORUM_PROBE_WEB_CONFIG:
       webConfigSecret !== null && `${WEB_FOLDER}/${WEB_CONFIG_SECRET_KEYS.web}`,
-    // The other members' probes use the same web configuration, so requests need credentials.
+    // The other members' sidecars use the same TLS and authentication settings, so this sidecar
+    // needs client credentials to query them.
     QUORUM_PROBE_PEER_CLIENT_CONFIG:
       webConfigSecret !== null &&
       ask.includes('peers') &&
       `${WEB_FOLDER}/${WEB_CONFIG_SECRET_KEYS.peers}`,
     QUORUM_PROBE_SERVER_CLIENT_CONFIG:
       plan.serverClientSecret !== null && `${SERVER_FOLDER}/${SERVER_CLIENT_FILE}`,
-    // The gate requires publishNotReadyAddresses, so a name without an address means a missing pod.
+    // `--gate` requires a headless Service with publishNotReadyAddresses. The sidecar can therefore
+    // assume that a member without a DNS address has no pod, rather than an unready one.
     QUORUM_PROBE_BOOTSTRAP: plan.gate && 'false',
   };
   return [

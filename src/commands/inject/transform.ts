@@ -1,4 +1,6 @@
-/** Adds the probe to the StatefulSets of one document, or removes it. */
+/**
+ * Adds the quorum-probe sidecar to the StatefulSets of one YAML document, or removes the sidecar.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { adviseOnUngatedRollout, listAdvice } from './advice.ts';
 import { applyChanges, type StatefulSetChanges } from './apply-changes.ts';
@@ -97,7 +99,8 @@ export function addSidecars(
   for (const { set, previous } of reparseStatefulSets(result, targets)) {
     report.push(...prefixLines(set, [...previous.lines, ...compareSets(previous.input, set)]));
   }
-  // A manifest that already has the same probe keeps its formatting.
+  // If the manifest already has an identical sidecar, the original text is returned so that its
+  // formatting is preserved.
   const isUnchanged = isDeepStrictEqual(
     parseEditedDocument(result, chosen),
     parseEditedDocument(text, chosen),

@@ -25,8 +25,9 @@ import {
 } from './yaml/text-edits.ts';
 
 /**
- * Fields that any release of `inject` may have set, but that the user may also own. They are only
- * restored if the undo record lists them. Children come before their parents.
+ * The StatefulSet fields that either `inject` or the user may have set. `inject --remove` restores
+ * such a field only if the `quorum-probe/injected` annotation says that `inject` changed it. Nested
+ * fields are listed before their parents.
  */
 const SHARED_FIELDS: readonly FieldPath[] = [
   ['spec', 'podManagementPolicy'],
@@ -98,8 +99,9 @@ function undoField(source: YamlSource, target: Target, path: FieldPath): readonl
 }
 
 /**
- * One earlier release turned `[]` into a block list without recording it. Only that release wrote
- * empty `made` and `was` fields.
+ * Returns true if the undo annotation comes from the earlier release that turned `[]` into a block
+ * list without recording the change. That release is recognizable because no other release wrote an
+ * empty `made` or `was` field.
  */
 function mayHaveExpandedEmptyList({ made, was }: UndoRecord): boolean {
   return [made, was].some((field) => field !== undefined && Object.keys(field).length === 0);

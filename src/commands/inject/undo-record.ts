@@ -4,11 +4,17 @@ import { tryParseJson } from '../../kubernetes/objects.ts';
 import { formatObjectName, type StatefulSet } from './manifest.ts';
 import type { FieldPath } from './sidecar.ts';
 
-/** The annotation that marks an injected StatefulSet. Its value is an UndoRecord in JSON. */
+/**
+ * The annotation that marks a StatefulSet to which `inject` added the sidecar. Its JSON value
+ * records the changes, so that `inject --remove` can revert them.
+ */
 export const INJECTED_ANNOTATION = 'quorum-probe/injected';
 export const INJECTED_ANNOTATION_PATH: FieldPath = ['metadata', 'annotations', INJECTED_ANNOTATION];
 
-/** The field names are stored in users' manifests and must not change. */
+/**
+ * The format of the annotation from which `inject --remove` restores a manifest. The field names
+ * are stored in users' manifests and must not change.
+ */
 const undoRecordSchema = z.strictObject({
   /** The keys that `inject` created. Each is removed again if nothing else is left in it. */
   made: z.array(z.string()).optional(),
@@ -27,14 +33,20 @@ const undoRecordSchema = z.strictObject({
       }),
     )
     .optional(),
-  /** The variables that were derived from the manifest. Any other value was set by the user. */
+  /**
+   * The sidecar's environment variables that `inject` derived from the manifest. If a variable has
+   * a different value later, the user set it, and the next `inject` keeps it.
+   */
   said: z.record(z.string(), z.string()).optional(),
 });
 
 /** What `inject --remove` needs to know to restore the original manifest. */
 export type UndoRecord = z.infer<typeof undoRecordSchema>;
 
-/** Returns `null` if the StatefulSet was not injected. Throws a UsageError if the record is invalid. */
+/**
+ * Reads the annotation in which `inject` recorded its changes to a StatefulSet. Returns `null` if
+ * the annotation is missing, and throws a UsageError if it is invalid.
+ */
 export function readUndoRecord(set: StatefulSet): UndoRecord | null {
   const annotation = set.metadata.annotations?.[INJECTED_ANNOTATION];
   if (annotation === undefined) return null;
@@ -45,7 +57,10 @@ export function readUndoRecord(set: StatefulSet): UndoRecord | null {
   );
 }
 
-/** Formats a path as the record stores it: `spec.template.spec.containers/NAME/readinessProbe`. */
+/**
+ * Formats a field path as a key for the undo annotation, such as
+ * `spec.template.spec.containers/NAME/readinessProbe`.
+ */
 export function formatFieldName(path: FieldPath): string {
   return path.join('.').replace(/\.containers\.([^.]+)\./, '.containers/$1/');
 }

@@ -20,15 +20,21 @@ export function isOnDelete({ spec }: StatefulSetObject): boolean {
   return spec.updateStrategy?.type === 'OnDelete';
 }
 
-/** Whether the controller replaces no pod after a template change. A partition counts from `ordinals.start`. */
+/**
+ * Returns true if the StatefulSet controller replaces no pod after a template change, because the
+ * strategy is OnDelete or `rollingUpdate.partition` is at least `replicas`. The partition is
+ * relative to `ordinals.start`.
+ */
 export function hasManualUpdates(set: StatefulSetObject): boolean {
   const { updateStrategy, replicas } = set.spec;
   return isOnDelete(set) || (updateStrategy?.rollingUpdate?.partition ?? 0) >= (replicas || 1);
 }
 
 /**
- * Decides whether to switch a StatefulSet to OnDelete. A gated Parallel set needs that, because from
- * Kubernetes 1.37 on its controller deletes all outdated pods that are not available at once.
+ * Returns true if `inject` should set `updateStrategy: OnDelete`. A StatefulSet with
+ * `podManagementPolicy: Parallel` needs that strategy if its readiness depends on the quorum
+ * (`--gate`), because from Kubernetes 1.37 the controller deletes all unavailable outdated pods at
+ * once.
  */
 export function shouldSwitchToOnDelete(
   set: StatefulSet,

@@ -1,4 +1,7 @@
-/** The reads and the two writes that `rollout` performs through kubectl. */
+/**
+ * The Kubernetes operations of the `rollout` command, which run through kubectl: reading the
+ * members' state, setting the restart annotation, and evicting a pod.
+ */
 import { UsageError } from '../../config/usage-error.ts';
 import { DEFAULT_KUBECTL_LIMITS, getObjects } from '../../kubernetes/kubectl.ts';
 import { selectPods } from '../../kubernetes/objects.ts';
@@ -32,7 +35,9 @@ export function connectToCluster(
 ): RolloutClusterClient {
   const { kubectl, wallClock } = dependencies;
   const target = { kind: 'statefulset', name } as const;
-  // After a server has reported its status, a failed request must not weaken the check.
+  // Once any server has responded to a status request, all later reads require such responses.
+  // Otherwise failed requests would make the rollout rely on sockets alone, which do not show
+  // whether a member is still syncing.
   let requiresStatus = false;
   return {
     async readState() {

@@ -28,9 +28,15 @@ export type RolloutOptions = Omit<RolloutSettings, 'flags' | 'overrides' | 'debu
 export class RolloutStoppedError extends Error {}
 
 const POLL_INTERVAL_MS = 2_000;
-/** If a replacement is not running after this time, the full state is read to explain why. */
+/**
+ * How long the rollout polls only the evicted pod's replacement. If the new pod is not running by
+ * then, the rollout inspects all members so that it can report the reason.
+ */
 const MAX_REPLACEMENT_WAIT_MS = 60_000;
-/** The precondition of an eviction must last this long, which is longer than an election takes. */
+/**
+ * How long a possibly transient condition, such as a member being out of the quorum, must last
+ * before it justifies an eviction. The duration is longer than a leader election takes.
+ */
 const PRECONDITION_DURATION_MS = 30_000;
 
 const NO_STATUS_WARNING = `Warning: no server reports its status, so a member that is still syncing would count as working. The members must stay connected for ${formatDuration(PRECONDITION_DURATION_MS)} before each eviction. Set minReadySeconds if they need longer to sync.`;
@@ -63,7 +69,11 @@ export async function executeRollout(
   await replacePods(freshState, selection, options, dependencies);
 }
 
-/** Right after an apply, the StatefulSet's status still names the previous revision. */
+/**
+ * Polls until the StatefulSet controller has observed the latest spec, and returns the state at
+ * that time. Right after an apply, the status still names the previous revision, so outdated pods
+ * would appear up to date.
+ */
 async function readObservedState(
   { timeoutMs }: RolloutOptions,
   { cluster, clock, delay }: RolloutDependencies,
@@ -163,7 +173,11 @@ async function replacePods(
   }
 }
 
-/** Returns a function that turns an eviction into a wait until its precondition has lasted long enough. */
+/**
+ * Returns a function that delays evictions that depend on a possibly transient condition, such as a
+ * member being out of the quorum. The function returns a `wait` step until the same pod has been
+ * proposed for `PRECONDITION_DURATION_MS`.
+ */
 function createDebouncer(clock: () => number): (step: RolloutStep) => RolloutStep {
   let candidate: { readonly uid: string; readonly sinceMs: number } | null = null;
   return (step) => {

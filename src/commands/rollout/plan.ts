@@ -3,7 +3,10 @@ import type { RolloutPod, RolloutState } from './state.ts';
 
 /** Selects the pods that a rollout replaces. */
 export interface RolloutPodSelection {
-  /** If this is not `null`, all other pods are left alone. */
+  /**
+   * The pod names from `--only`, to which the rollout is limited. `null` means that any pod may be
+   * replaced.
+   */
   readonly only: readonly string[] | null;
   /** The pod that is leaving the ensemble. It keeps running with the old voter list. */
   readonly departing: string | null;
@@ -18,7 +21,11 @@ export type RolloutStep =
   | {
       readonly kind: 'evict';
       readonly pod: RolloutPod;
-      /** A condition that justifies the eviction only if it lasts, because it can also be transient. */
+      /**
+       * Describes a possibly transient condition on which the eviction depends, such as "db-0 is
+       * not in a quorum". The rollout evicts the pod only if the condition persists. `null` means
+       * that the pod can be evicted immediately.
+       */
       readonly precondition: string | null;
     };
 
@@ -29,7 +36,10 @@ export function isPodSelected(
   return !isSurplus && name !== departing && (only === null || only.includes(name));
 }
 
-/** Lists the pods to replace: members that are out, then followers, then the leader, each by ordinal. */
+/**
+ * Lists the pods that still need to be replaced, in eviction order: members outside the quorum
+ * first, then followers, and the leader last.
+ */
 export function listPodsToReplace(
   { pods }: RolloutState,
   selection: RolloutPodSelection,
@@ -59,7 +69,8 @@ export function chooseNextStep(state: RolloutState, selection: RolloutPodSelecti
   const terminating = state.pods.find(({ lifecycle }) => lifecycle === 'terminating');
   if (terminating !== undefined) return wait(`${terminating.name} is terminating`);
 
-  // A member that is out does not wait for the other pods, because its replacement may be the repair.
+  // If the next pod is outside the quorum, the rollout does not wait for the other pods to be
+  // healthy, because replacing this pod may be what repairs the ensemble.
   const [next] = pending;
   if (next !== undefined && isOut(next)) return replaceFailedMember(state, next);
 
@@ -76,7 +87,11 @@ function wait(reason: string): RolloutStep {
   return { kind: 'wait', reason };
 }
 
-/** Detects the two ways in which removing a voter would leave a replaced pod unable to join. */
+/**
+ * Returns an error message if a rollout that removes a voting member would leave a replaced pod
+ * unable to rejoin. That happens if the removed member is the leader, or if it would be restarted
+ * with a voter list that excludes it. Returns `null` otherwise.
+ */
 function findResizeMistake(
   { pods }: RolloutState,
   pending: readonly RolloutPod[],
@@ -113,10 +128,12 @@ function describeUnfinishedPod(pod: RolloutPod): string | null {
 
 function replaceFailedMember({ pods }: RolloutState, pod: RolloutPod): RolloutStep {
   if (pod.quorumWithout === 'kept') return { kind: 'evict', pod, precondition: null };
-  // Without a quorum, healthy members are out too. They may only be waiting for a replacement to
-  // start, and if the new template is broken, replacing them would prolong the outage.
+  // If the quorum is lost, even healthy members are reported as outside the quorum. They may only
+  // be waiting for a replaced pod to start. If the new template is broken, replacing them too would
+  // prolong the outage.
   const starting = pods.find(
-    // A missing pod may be blocked by this one, unless this one is ready.
+    // The controller may not create a missing pod until `pod` is ready. The rollout therefore waits
+    // for a missing pod only if `pod` is ready.
     ({ lifecycle, isOutdated, isRunning }) =>
       lifecycle === 'missing' ? pod.isReady : !isOutdated && !isRunning,
   );

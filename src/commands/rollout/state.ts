@@ -1,4 +1,7 @@
-/** Combines the Kubernetes objects and the quorum model into the state that a rollout acts on. */
+/**
+ * Combines the status of a StatefulSet and its pods with each member's quorum state. The `rollout`
+ * command chooses the next pod to evict from the result.
+ */
 import { UsageError } from '../../config/usage-error.ts';
 import type { PodObject, StatefulSetObject } from '../../kubernetes/objects.ts';
 import type { QuorumRule } from '../../model/profile.ts';
@@ -36,7 +39,10 @@ interface MemberStatus extends Pick<MemberState, 'state' | 'isLeader' | 'isVoter
 
 export interface RolloutPod extends PodStatus, MemberStatus {
   readonly name: string;
-  /** The server's own reason why it must not stop, even if a majority remains. */
+  /**
+   * The reason, reported by the server in this pod, why stopping it is unsafe even if a majority
+   * remains. `null` means that the server reported no such risk.
+   */
   readonly stopRisk: string | null;
 }
 
@@ -50,12 +56,19 @@ export interface RolloutState {
   readonly isObserved: boolean;
   /** True if every ready pod has been ready for `minReadySeconds`. */
   readonly areReadyPodsAvailable: boolean;
-  /** False if the only evidence is socket tables, in which a syncing member looks like a working one. */
+  /**
+   * True if at least one server has responded to a status request. Otherwise the rollout relies on
+   * TCP connections alone, and cannot distinguish a member that is still syncing from a working
+   * one.
+   */
   readonly hasServerStatus: boolean;
   /** Describes a split brain or the risk of one, with its remedy. */
   readonly splitBrain: string | null;
   readonly summary: string;
-  /** The result of `fingerprintStatefulSetAndPods` for the objects that this state is based on. */
+  /**
+   * A snapshot of the StatefulSet's generation and the pods' UIDs, readiness and restart counts.
+   * The rollout compares it again just before an eviction to detect that this state is stale.
+   */
   readonly fingerprint: string;
 }
 
@@ -66,7 +79,10 @@ const SPLIT_BRAIN_CODES = ['split-brain', 'split-brain-risk'];
 /** `diagnose` finds these faults by comparing socket tables, before the members' own reports show them. */
 const EARLY_FAULT_CODES = ['hung', 'partition', 'partial-partition', 'one-way-loss'];
 
-/** If `requiresStatus` is true, a member counts as working only if its server has reported its status. */
+/**
+ * Builds the state from which the rollout chooses the next pod to evict. If `requiresStatus` is
+ * true, a member counts as working only if its server has responded to a status request.
+ */
 export function buildRolloutState(
   { located, collection, diagnosis }: Inspection,
   rule: QuorumRule,
@@ -155,7 +171,10 @@ function readPodStatus(
   };
 }
 
-/** Lists the members whose votes a rollout must not rely on, even if the quorum model counts them. */
+/**
+ * Lists the members that are hung, affected by a network fault, or could not be inspected. A
+ * rollout must not rely on their votes, even if the other members still count them in the quorum.
+ */
 function listSuspects({ causes, members }: EnsembleDiagnosis): string[] {
   const faulty = causes
     .filter(({ code }) => EARLY_FAULT_CODES.includes(code))
@@ -176,12 +195,14 @@ function readMemberStatus(
   const isRunning = report
     ? report.role !== 'absent'
     : member?.phase === 'Running' && member.troubles.length === 0;
-  // The model lacks a pod that a resize has added, until the leader has the new voter list.
+  // After a scale-up, a new pod is missing from `model` until the leader has the new voter list.
+  // The pod's own report is the fallback.
   const ownState = toMemberState(isRunning ? report?.inQuorum : false);
   const state = modeled?.state ?? ownState;
   const quorumWithout =
     model === null ? 'unknown' : checkQuorumWithout(model, [name, ...suspects]).outcome;
-  // A member that is out may be evicted without a quorum, so its own report must then agree.
+  // The rollout may evict a non-working member even if no quorum remains. In that case, the
+  // member's own report must confirm that it is outside the quorum, or its state becomes unknown.
   const isDisputed =
     state === 'working' ? suspects.includes(name) : ownState !== 'out' && quorumWithout !== 'kept';
   return {

@@ -18,7 +18,10 @@ import {
 } from '../../util/terminal.ts';
 import { wrap } from '../../util/text-layout.ts';
 
-/** Formats the ensemble's verdict, its members, and a connection matrix for each port role. */
+/**
+ * Formats the output of `scan --ensemble`: the overall health, a table of the members, and one
+ * member-by-member table of connections for each kind of peer port.
+ */
 export function formatEnsembleTable(document: EnsembleDocument, form: TerminalFormat): string {
   const formatName = createNameFormatter(document);
   const blocks = [
@@ -35,7 +38,10 @@ export function formatEnsembleTable(document: EnsembleDocument, form: TerminalFo
   return `${blocks.join('\n\n')}\n`;
 }
 
-/** Formats a connection matrix for each port role, followed by notes and a legend. */
+/**
+ * Formats one member-by-member table of connections for each kind of peer port, such as an election
+ * port. Notes and a legend follow the tables.
+ */
 export function formatConnectionMatrices(
   document: EnsembleDocument,
   form: TerminalFormat,
@@ -113,7 +119,10 @@ const STATUS_CELLS: Readonly<Record<LinkStatus, Cell>> = {
   unknown: ['?', 'dim'],
 };
 
-/** Formats one matrix. Each row shows how that member sees its connections to the others. */
+/**
+ * Formats the table of connections for one kind of peer port (`role`). Each row shows how one
+ * member sees its connections to the members in the columns.
+ */
 function formatMatrix(
   role: string,
   view: EnsembleView,

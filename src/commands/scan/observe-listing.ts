@@ -24,7 +24,7 @@ import { detectBinaryFormat } from './listings/lines.ts';
 import { parseListing } from './listings/listing.ts';
 import { buildListingReport } from './listings/notes.ts';
 
-/** The observation that a listing provides for one host. */
+/** The name and the sockets of one host, in the form that the quorum evaluation takes as input. */
 export interface ObservedHost {
   /**
    * The host's name in the pasted text. The fallback is its address or its position in the text.
@@ -34,7 +34,8 @@ export interface ObservedHost {
 }
 
 /**
- * Parses a pasted listing into one observation per host. Throws if the listing contains no socket.
+ * Parses pasted netstat, ss, lsof or /proc/net/tcp output into the input of the quorum evaluation,
+ * with one entry per host. Throws if the text contains no socket.
  */
 export function observeListing(
   command: ScanCommand,
@@ -146,7 +147,8 @@ export function buildHostTable(
     ...table,
     rowsRead: sockets.length + duplicates,
     duplicates,
-    // If the row limit truncated the table, that takes precedence over the coverage of the listing.
+    // If the table builder dropped sockets because of its size limit, the table is reported as
+    // truncated, regardless of how complete the pasted text was.
     coverage: table.coverage.kind === 'whole' ? coverage : table.coverage,
   };
 }

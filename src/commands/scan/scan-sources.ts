@@ -127,7 +127,10 @@ async function lookUpOnce(
   return names.answers();
 }
 
-/** Queries the mesh proxy and the peers in parallel, if `--ask` enables them. */
+/**
+ * Queries the local service mesh proxy and the quorum-probe sidecars of the other members in
+ * parallel, if `--ask` or `--ensemble` enables those requests.
+ */
 async function queryOnce(
   { ask, listen, envoyAdmin, peerClientConfig, ensemble: wantsEnsemble }: ScanCommand,
   { ensemble, podName, profile }: EvaluationSettings,
@@ -173,8 +176,8 @@ async function queryPeerProbes(
     {
       clock: () => performance.now(),
       members: () => members,
-      // The client port is tried only after an earlier request has timed out, which cannot happen
-      // in a single scan.
+      // A long-running sidecar tries a peer's client port after an earlier request to that peer's
+      // sidecar has timed out. A single scan has no earlier request, so it needs no client port.
       clientPort: null,
       isAnswered: () => Promise.resolve(false),
     },

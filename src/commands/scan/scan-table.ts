@@ -47,7 +47,7 @@ function formatHeadline(report: Report, form: TerminalFormat): readonly string[]
   return formatLabelled(state, text, form, style);
 }
 
-/** Wraps a text behind a bold label. */
+/** Formats a bold label followed by a text, and wraps the text to the terminal width. */
 function formatLabelled(
   label: string,
   text: string,
@@ -58,7 +58,10 @@ function formatLabelled(
   return [applyStyle(label, form, 'bold', ...styles) + first.slice(label.length), ...rest];
 }
 
-/** Describes what a pasted listing covers and what it omits. */
+/**
+ * Formats the summary of a `scan --input` text: how many sockets were parsed, in which formats, and
+ * what is missing.
+ */
 function formatListing({ scan: { listing } }: Report, form: TerminalFormat): readonly string[] {
   if (listing === null) return [];
   const unread = listing.unread === 0 ? '' : `, ${listing.unread} not read`;

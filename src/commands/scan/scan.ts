@@ -216,7 +216,10 @@ function explainDetectionFailure(found: Exclude<ListenerDetection, { kind: 'know
 interface ReadListeners {
   /** The listening sockets of each host. */
   readonly hosts: readonly (readonly Listener[])[];
-  /** The listing is kept because standard input can be read only once. `null` without `--input`. */
+  /**
+   * The content of the `--input` file, which is kept for the scan because standard input can be
+   * read only once. The value is `null` without `--input`.
+   */
   readonly bytes: Uint8Array | null;
 }
 

@@ -18,7 +18,10 @@ import { findPodCauses } from './pod-causes.ts';
 import type { Cause, DiagnosedMember, EnsembleDiagnosis, Health } from './schema.ts';
 import { summarizeDiagnosis } from './summary.ts';
 
-/** The input of the analysis. */
+/**
+ * The parsed data about all members of an ensemble, from which `diagnose` determines the health and
+ * the causes of failures.
+ */
 export interface EnsembleEvidence
   extends Pick<
     CollectedEnsembleData,
@@ -28,7 +31,10 @@ export interface EnsembleEvidence
   readonly members: readonly ObservedMember[];
   /** The settings that all members share. */
   readonly settings: EvaluationSettings;
-  /** The evidence that identified the system. */
+  /**
+   * Describes how the monitored system was identified, for example by a container image or by
+   * `--profile`.
+   */
   readonly profileBy: string;
 }
 
@@ -72,7 +78,11 @@ export function analyzeEnsemble(evidence: EnsembleEvidence): EnsembleDiagnosis {
   };
 }
 
-/** If only some members have a mesh proxy, those are evaluated again with the reports of the others. */
+/**
+ * Evaluates the quorum state of each member. A service mesh proxy hides the peers of a connection,
+ * so if only some members have a proxy, those members are evaluated again with the reports of the
+ * members without one.
+ */
 function evaluateMembers(
   observed: readonly ObservedMember[],
   settings: EvaluationSettings,
@@ -87,7 +97,10 @@ function evaluateMembers(
   );
 }
 
-/** Merges the members' reports in the same way as the probes and the status page do. */
+/**
+ * Merges the members' reports into the state of the whole ensemble, in the same way as the
+ * quorum-probe sidecars and the status page do. Returns null if no member has a usable report.
+ */
 function buildEnsembleDocument(
   members: readonly EvaluatedMember[],
   { settings: { profile }, at }: EnsembleEvidence,

@@ -83,8 +83,10 @@ export function findCauses(context: AnalysisContext, podCauses: readonly Cause[]
 }
 
 /**
- * A headless Service without `publishNotReadyAddresses` is normally only a note. It becomes the cause if a member is
- * unready and out of the quorum, and either the logs show DNS errors or nothing else explains a lost quorum.
+ * Reports members that DNS does not publish because the headless Service lacks
+ * `publishNotReadyAddresses`. The missing field is normally only informational. It is reported as
+ * critical if a member is unready and outside the quorum, and either the logs show DNS errors or
+ * nothing else explains a lost quorum.
  */
 function findHiddenMembers(
   { members, hasQuorum }: AnalysisContext,

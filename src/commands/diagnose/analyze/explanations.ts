@@ -8,9 +8,15 @@ import type { Cause } from './schema.ts';
 export interface MemberFailureExplanation
   extends Pick<Cause, 'code' | 'summary' | 'cause' | 'remedy' | 'evidence'>,
     Partial<Pick<Cause, 'severity' | 'certainty' | 'follows'>> {
-  /** The pod's name. It is empty for a pasted log without prefixes. */
+  /**
+   * The pod's name. The name is empty if the explanation comes from a `--log` file whose lines do
+   * not name their pod.
+   */
   readonly member: string;
-  /** A short clause for the first line. */
+  /**
+   * A short description for the first line of the `diagnose` output, such as "the pod cannot be
+   * scheduled".
+   */
   readonly title: string;
 }
 
@@ -32,7 +38,10 @@ export function describeLogMatch(
   };
 }
 
-/** Creates one cause for each code, with all members that it affects. */
+/**
+ * Merges the explanations that have the same problem code, such as `oom-killed`, into one cause
+ * that lists all affected members.
+ */
 export function mergeExplanations(explanations: readonly MemberFailureExplanation[]): Cause[] {
   return [...groupBy(explanations, ({ code }) => code).values()].flatMap((group) => {
     if (group[0] === undefined) return [];

@@ -55,7 +55,7 @@ export function findHungMembers({ members, profile }: AnalysisContext): Cause[] 
       code: 'hung',
       members: [name],
       headline: `${name} is hung`,
-      summary: `The server in ${name} does not read from its sockets. Data stayed queued during both reads.`,
+      summary: `The server in ${name} does not read from its sockets. Received data stayed queued between two snapshots of the sockets.`,
       evidence: formatSockets(sockets).map((row) => `${name}: ${row}`),
       cause:
         'The process is stopped, starved of CPU, in a long garbage collection, or waiting for a disk.',
@@ -85,7 +85,10 @@ function getFirstSentence(text: string): string {
   return first.replace(/^(?:The|There|This|No|An?) /, (article) => article.toLowerCase());
 }
 
-/** Creates one cause for each finding code, with all running members that report it. */
+/**
+ * Merges the problems that were found on individual running members, so that each problem code,
+ * such as `no-quorum`, is reported once with all affected members.
+ */
 export function groupMemberFindings(
   { members }: AnalysisContext,
   down: ReadonlySet<string>,
@@ -120,8 +123,9 @@ export function groupMemberFindings(
 }
 
 /**
- * Reports members whose installed probe says broken although no other cause affects them. A probe watches
- * continuously, so it can detect faults that two reads miss.
+ * Reports members that their quorum-probe sidecar considers broken although `diagnose` found no
+ * cause. The sidecar watches continuously, so it can detect faults that the two socket snapshots of
+ * `diagnose` miss.
  */
 export function findMembersReportedBroken(
   members: readonly EvaluatedMember[],
@@ -145,7 +149,7 @@ export function findMembersReportedBroken(
           `${name}: its probe reports the role ${probe?.role ?? 'unknown'}, ${probe?.inQuorum === true ? '' : 'not '}in the quorum, at ${probe?.at ?? 'an unknown time'}`,
       ),
       cause:
-        'The probe watches continuously and may have detected a fault that two reads miss, such as a silent peer. Its report may also be a few seconds old.',
+        'The quorum-probe sidecar watches continuously and may have detected a fault that the two socket snapshots of diagnose miss, such as a silent peer. Its report may also be a few seconds old.',
       remedy: `Run kubectl port-forward pod/${names[0]} 4888 and read the findings at http://localhost:4888. Run diagnose again after ten seconds.`,
     }),
   ];

@@ -6,7 +6,10 @@ import type { CollectedPod } from '../collect/collection.ts';
 
 /** One member's view of the membership, with host names translated to pod names. */
 export interface MemberList {
-  /** An `assumed` list is inferred from the other pods. */
+  /**
+   * Where the member list comes from: the pod's running server, its configuration, or its
+   * quorum-probe sidecar. An `assumed` list is inferred from the other pods.
+   */
   readonly source: 'server' | 'configuration' | 'probe' | 'assumed';
   /** The voters in this StatefulSet, including those whose pods do not exist. */
   readonly voters: readonly string[];
@@ -21,7 +24,10 @@ export interface MemberLists {
   readonly byPod: ReadonlyMap<string, MemberList>;
 }
 
-/** Determines each pod's member list. Returns null if no server, configuration or probe provides one. */
+/**
+ * Determines which members each pod believes to be in the ensemble. Returns null if no server,
+ * configuration or quorum-probe sidecar provides a member list.
+ */
 export function resolveMemberLists(
   pods: readonly CollectedPod[],
   { quorum }: Profile,
@@ -31,7 +37,9 @@ export function resolveMemberLists(
     return entries ? [{ pod, list: translateList('server', entries, pod, pods) }] : [];
   });
   const byPod = new Map(fromServers.map(({ pod, list }) => [pod.facts.name, list]));
-  // Other systems replicate their membership, so their configuration shows only how the cluster started.
+  // The configuration is a fallback only for systems in which each server counts votes against its
+  // own list (the `hub` quorum rule). Other systems replicate their membership, so their
+  // configuration shows only how the cluster started.
   for (const pod of quorum.kind === 'hub' ? pods : []) {
     const { name } = pod.facts;
     if (byPod.has(name)) continue;
@@ -75,7 +83,8 @@ function readConfiguredList(pod: CollectedPod, pods: readonly CollectedPod[]): M
     pod,
     pods,
   );
-  // After a scale-down, a probe can still be configured with members that the servers have removed.
+  // After a scale-down, a quorum-probe sidecar can still be configured with members that the
+  // servers have removed. Its list is therefore used only if all listed pods exist.
   const allExist = list.voters.every((name) => pods.some((other) => other.facts.name === name));
   return allExist && list.externalVoters === 0 ? list : null;
 }

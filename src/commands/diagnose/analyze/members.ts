@@ -20,22 +20,34 @@ import type { MemberList } from './member-lists.ts';
 import type { TimedSocketTable } from './paths.ts';
 import type { Cause, NetworkPath } from './schema.ts';
 
-/** One parsed read of a member's socket tables. */
+/**
+ * One parsed snapshot of a member's TCP sockets. `diagnose` takes two snapshots a few seconds
+ * apart.
+ */
 export interface ParsedSocketSnapshot extends TimedSocketTable {
   readonly observation: Observation;
 }
 
 /** All parsed data about one member. */
 export interface ObservedMember extends PodFacts {
-  /** The reason why a read failed. Null if both reads succeeded. */
+  /**
+   * The reason why a snapshot of the pod's sockets could not be taken. Null if both snapshots
+   * succeeded.
+   */
   readonly unread: string | null;
-  /** The kind of failure if both reads failed, otherwise null. */
+  /**
+   * The kind of failure, such as `forbidden`, if both attempts to read the pod's sockets failed.
+   * Null otherwise.
+   */
   readonly failure: ReadFailure | null;
   /** The container in which the socket tables were read. */
   readonly container: string | null;
-  /** The successful reads, oldest first. */
+  /** The snapshots of the pod's sockets that were read successfully, oldest first. */
   readonly reads: readonly ParsedSocketSnapshot[];
-  /** The report of the probe in the pod, if one is installed and responded. */
+  /**
+   * The report of the quorum-probe sidecar in the pod. Null if there is no sidecar or it did not
+   * respond.
+   */
   readonly probe: MemberReport | null;
   readonly details: PodDetails;
   readonly server: ServerStatus | null;
@@ -56,7 +68,8 @@ export interface EvaluatedMember extends ObservedMember {
 }
 
 /**
- * Evaluates one member as `scan` does, with the first read as the baseline for the TCP counters.
+ * Determines one member's role and quorum state from its sockets, as the `scan` command does. The
+ * first snapshot provides the baseline for the TCP counters in the second.
  */
 export function evaluateMember(
   member: ObservedMember,
@@ -100,7 +113,10 @@ export function findServerContainerState({ details }: ObservedMember): Container
   return details.containers.find(({ role }) => role === 'server');
 }
 
-/** Returns null if neither the sockets, the pod status nor an installed probe show the answer. */
+/**
+ * Returns whether the member is in a working quorum, or null if neither its sockets, its pod status
+ * nor its quorum-probe sidecar show that.
+ */
 export function isInQuorum(member: EvaluatedMember): boolean | null {
   const report = member.report ?? member.probe;
   return isMemberDown(member) || report?.verdict === 'broken' ? false : (report?.inQuorum ?? null);
@@ -145,7 +161,10 @@ export function findHungSockets({ reads }: EvaluatedMember, profile: Profile): r
     : [];
 }
 
-/** The input of the functions that find causes. */
+/**
+ * The state of the members, the network and the Kubernetes objects, which `diagnose` searches for
+ * the causes of a failure.
+ */
 export interface AnalysisContext {
   readonly members: readonly EvaluatedMember[];
   readonly paths: readonly NetworkPath[];
@@ -155,7 +174,10 @@ export interface AnalysisContext {
   readonly hasQuorum: boolean;
 }
 
-/** Creates a cause. By default it is critical and confirmed. */
+/**
+ * Creates a problem entry for the `diagnose` output. By default, the problem is critical,
+ * confirmed, and not a symptom of another problem.
+ */
 export function createCause(
   one: Omit<Cause, 'severity' | 'certainty' | 'follows'> & Partial<Cause>,
 ): Cause {

@@ -123,7 +123,7 @@ export function findScaledDownVoters({ members }: AnalysisContext): Cause[] {
       summary:
         'The StatefulSet was scaled below its voter list, so the removed pods count as failed voters.',
       cause:
-        "kubectl scale does not change the servers' voter list. A gated probe may also stay ready without a quorum, because it expects the missing pods to return.",
+        "kubectl scale does not change the servers' voter list. Pods whose readiness comes from quorum-probe may also stay ready without a quorum, because the sidecar expects the missing pods to return.",
       remedy: `Run kubectl scale statefulset/${first.replace(/-\d+$/, '')} --replicas=${replicas + removed.length} before any rollout. Then remove one voter at a time (${RESIZE_GUIDE}).`,
       evidence: [...new Set(lists.map((list) => `voters: ${formatVoters(list)}`))],
     }),
@@ -157,13 +157,17 @@ export function findDifferingVoterLists(context: AnalysisContext): Cause[] {
       ...unfinished,
       headline: `the resize is stuck: ${joinWithAnd(listNames(blocked))} cannot join a leader that has the old voter list`,
       cause:
-        "The leader's supporters are not a majority of the new list, so the updated members do not accept it. A gated rolling update waits for them indefinitely.",
+        "The leader's supporters are not a majority of the new list, so the updated members do not accept it. If pod readiness depends on the quorum, a rolling update waits for those members indefinitely.",
       remedy: `If this lasts for more than a minute, run kubectl delete pod ${follower.name}, so that this follower gets the new list. Writes pause until the next election is over. For future resizes, follow ${RESIZE_GUIDE}.`,
     },
   ];
 }
 
-/** Only the `hub` rule counts votes against each server's own list. In other systems, a differing list is merely outdated. */
+/**
+ * Lists the running members together with the voter list that each one uses. The result is empty
+ * unless the system counts votes against each server's own list (the `hub` quorum rule). In other
+ * systems, a differing list is merely outdated and cannot cause a split brain.
+ */
 function listMembersWithOwnList({ members, profile }: AnalysisContext): MemberWithList[] {
   if (profile.quorum.kind !== 'hub') return [];
   const serverLists = members.flatMap(({ list }) => (list?.source === 'server' ? [list] : []));

@@ -61,7 +61,7 @@ function describeLossyPath(path: NetworkPath): Cause {
       members: [a, b],
       headline: `a connection of ${a} and ${b} is half-open`,
       summary:
-        'In both reads, one member has an ESTABLISHED connection that does not exist on the other member.',
+        'In two consecutive socket snapshots, one member has an ESTABLISHED connection that does not exist on the other member.',
       evidence,
       cause:
         'The other member restarted or closed the connection, but its FIN or RST was lost or dropped by a firewall.',
@@ -92,7 +92,10 @@ function describeLossyPath(path: NetworkPath): Cause {
 interface PartitionedGroup {
   readonly members: readonly string[];
   readonly others: readonly string[];
-  /** The paths between the two sides that lose packets. */
+  /**
+   * The pairs of members, one on each side of the network partition, between which packets are
+   * lost.
+   */
   readonly lost: readonly NetworkPath[];
 }
 

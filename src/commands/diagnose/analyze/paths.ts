@@ -21,7 +21,10 @@ export interface TimedSocketTable {
   readonly duplicates: number;
 }
 
-/** A member whose socket table was read twice. */
+/**
+ * A member at one end of a network path, with two snapshots of its sockets. Comparing the snapshots
+ * shows whether a connection is stuck.
+ */
 export interface PathEndpoint {
   readonly name: string;
   readonly addresses: readonly Address[];
@@ -30,7 +33,10 @@ export interface PathEndpoint {
   readonly reads: readonly [TimedSocketTable, TimedSocketTable];
 }
 
-/** Two reads must be at least this far apart to show that a connection is stuck. */
+/**
+ * The minimum time between the two snapshots of a pod's sockets. A shorter interval cannot show
+ * that a connection is stuck.
+ */
 export const MIN_READ_INTERVAL_MS = 2_000;
 
 const MAX_EVIDENCE_ROWS = 6;
@@ -89,7 +95,10 @@ function explainIncomparable(end: PathEndpoint, members: ReadonlySet<Address>): 
     : `${end.name} has a connection with ${translated.remote.address}, which is not a member's address, so NAT is in use`;
 }
 
-/** The sockets at both ends of one connection, in the second read and in the first (`before`). */
+/**
+ * The sockets at both ends of one connection. `row` and `other` are the local and the peer's socket
+ * in the second snapshot. `before` and `otherBefore` are the same sockets in the first snapshot.
+ */
 interface MatchedConnection {
   readonly row: Socket;
   readonly before: Socket | undefined;

@@ -18,7 +18,7 @@ import type { Cause } from './schema.ts';
 type PodEvent = PodDetails['events'][number];
 
 interface EventRule extends Pick<MemberFailureExplanation, 'code' | 'title' | 'cause' | 'remedy'> {
-  /** Matches `REASON: MESSAGE`. */
+  /** The pattern is tested against a Kubernetes event in the form `REASON: MESSAGE`. */
   readonly pattern: RegExp;
   /** Events outlive their cause, so a rule applies only while the pod is still in the matching state. */
   readonly appliesTo: (member: EvaluatedMember) => boolean;
@@ -90,13 +90,16 @@ const EVENT_RULES: readonly EventRule[] = [
       KUBELET_KILL_EXIT_CODES.includes(findServerContainerState(member)?.lastExit?.code ?? -1),
     title: 'the kubelet restarts the server because a liveness or startup probe fails',
     cause:
-      'The check is wrong, depends on the quorum, or gives the server too little time to load its data.',
+      'The liveness or startup probe is misconfigured, depends on the quorum, or gives the server too little time to load its data.',
     remedy:
       'Use a liveness probe that works without a quorum, and a startupProbe that allows for the slowest start.',
   },
 ];
 
-/** A stopped server exits cleanly, or by SIGKILL or SIGTERM. */
+/**
+ * The exit codes of a container that the kubelet has stopped: 0 for a clean shutdown, 137 for
+ * SIGKILL, and 143 for SIGTERM.
+ */
 const KUBELET_KILL_EXIT_CODES = [0, 137, 143];
 
 function formatEvent({ reason, message }: PodEvent): string {
@@ -112,7 +115,8 @@ export function isRelevantEvent(event: PodEvent): boolean {
 export function findPodCauses({ members }: AnalysisContext): Cause[] {
   const explanations = members.flatMap((member) => {
     if (isInQuorum(member) === true) return [];
-    // If the sockets are unavailable, a join in the log shows that the server has recovered from its last exit.
+    // A running server has recovered from its last exit if its log shows that it joined the
+    // cluster, or if its pod is ready and its quorum state is unknown.
     const hasRecovered =
       member.log?.state === 'joined' || (member.ready === true && isInQuorum(member) === null);
     const fromContainers = !isMemberDown(member) && hasRecovered ? null : explainContainers(member);
@@ -133,7 +137,9 @@ function explainLog(
   if (!log?.match) return null;
   const explanation = describeLogMatch(name, log.match);
   if (isInQuorum(member) === false) return explanation;
-  // Without sockets, only the log and the pod's readiness indicate that the member is out. A single server joins nothing.
+  // The sockets do not show the quorum state here, so only the log and the pod's readiness can
+  // indicate that the member is outside the quorum. A single server is skipped because it has no
+  // cluster to join.
   const seemsOut = log.state === 'out' || (member.ready === false && !explanation.follows);
   return seemsOut && ensembleSize > 1 ? { ...explanation, certainty: 'suspected' } : null;
 }
@@ -249,7 +255,8 @@ export function findUnreadyPods({ members }: AnalysisContext): Cause[] {
     const sidecar = details.containers.find(
       (container) => container.role === 'sidecar' && isFailing(container),
     );
-    // A running probe is unready on purpose while its member is out of the quorum.
+    // A running quorum-probe sidecar is unready on purpose while its member is outside the quorum,
+    // so that is not a sidecar failure.
     if (sidecar === undefined || (sidecar.isRunning && isInQuorum(member) !== true)) return [];
     const failure = explainContainer(name, sidecar) ?? describeCrash(name, sidecar);
     const cause =

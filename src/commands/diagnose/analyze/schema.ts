@@ -12,48 +12,83 @@ const cause = z.strictObject({
   code: text.describe(
     'A finding code, the code of a log signature, or one of the codes that DIAGNOSE.md lists, such as `member-down` or `oom-killed`.',
   ),
-  severity: z.enum(SEVERITIES).describe('`info` does not affect the health.'),
+  severity: z
+    .enum(SEVERITIES)
+    .describe(
+      'How serious the problem is. A problem with the severity `info` does not affect the `health` field.',
+    ),
   certainty: z
     .enum(['suspected', 'confirmed'])
-    .describe('`suspected` if another explanation is possible.'),
-  members: texts.describe('The affected members; empty for Kubernetes objects.'),
-  follows: z.boolean().describe('Whether it most likely follows from an earlier cause.'),
-  headline: text.describe('A short phrase for the first line.'),
-  summary: text.describe('The observation.'),
-  cause: text.describe('The most likely reason.'),
-  remedy: text.describe('What to do.'),
+    .describe(
+      'The value is `suspected` if the evidence allows another explanation, and `confirmed` otherwise.',
+    ),
+  members: texts.describe(
+    'The names of the affected pods. The list is empty for a problem in another Kubernetes object, such as a Service.',
+  ),
+  follows: z
+    .boolean()
+    .describe(
+      'True if this problem is most likely a symptom of a problem that is listed before it.',
+    ),
+  headline: text.describe(
+    'A short description of the problem for the first line of the text output.',
+  ),
+  summary: text.describe('A description of the problem that `diagnose` observed.'),
+  cause: text.describe('The most likely reason for the problem.'),
+  remedy: text.describe('The steps that an operator should take to fix the problem.'),
   evidence: texts.describe(
-    'Socket rows, log lines and other facts, each with the name of its pod.',
+    'The sockets, log lines and other facts that show the problem. Each entry names the pod or object that it comes from.',
   ),
 });
 
 const member = z.strictObject({
   name: text.describe("The pod's name."),
   addresses: texts.describe("The pod's addresses."),
-  node: nullableText.describe('The node of the pod; null if unknown.'),
-  phase: text.describe('As Kubernetes reports it; `Absent` if there is no such pod.'),
-  ready: z.boolean().nullable().describe('As Kubernetes reports it; null if unknown.'),
-  restarts: z.int().nonnegative().describe('Restarts of all its containers.'),
-  troubles: texts.describe('Why containers are waiting or have ended.'),
+  node: nullableText.describe(
+    'The name of the node that runs the pod, or null if the node is unknown.',
+  ),
+  phase: text.describe(
+    'The pod phase that Kubernetes reports, or `Absent` if the pod does not exist.',
+  ),
+  ready: z
+    .boolean()
+    .nullable()
+    .describe('Whether the pod is Ready according to Kubernetes, or null if that is unknown.'),
+  restarts: z.int().nonnegative().describe('The total restart count of all containers in the pod.'),
+  troubles: texts.describe(
+    'The name and reason of each waiting or terminated container, such as `server: CrashLoopBackOff`.',
+  ),
   voters: texts
     .nullable()
     .describe("The pods that vote according to this member's own list; null if it is unknown."),
   seenBy: z
     .enum(['tables', 'probe', 'nothing'])
-    .describe('The source of its state: its socket tables, its installed probe, or nothing.'),
+    .describe(
+      "The source of the member's state: `tables` for the pod's /proc/net/tcp tables, `probe` for its quorum-probe sidecar, or `nothing` if neither could be read.",
+    ),
   probe: reportSchema
     .pick({ verdict: true, role: true, inQuorum: true })
     .nullable()
-    .describe('What the probe in the pod reports; null if there is no probe or no response.'),
-  unread: nullableText.describe('Why it was not read twice; null if it was.'),
-  container: nullableText.describe('The container that it was read in; null if none.'),
+    .describe(
+      "The state that the pod's quorum-probe sidecar reports, or null if there is no sidecar or it did not respond.",
+    ),
+  unread: nullableText.describe(
+    "The reason why one of the two snapshots of the pod's sockets failed, or null if both succeeded.",
+  ),
+  container: nullableText.describe(
+    "The container in which the pod's sockets were read, or null if they could not be read.",
+  ),
   report: reportSchema
     .nullable()
-    .describe('The same report as that of `scan`; null if its tables were not read.'),
+    .describe(
+      "The evaluation of this member, in the JSON format of the `scan` command. The value is null if the pod's sockets could not be read.",
+    ),
 });
 
 const path = z.strictObject({
-  between: z.tuple([text, text]).describe('The two members.'),
+  between: z
+    .tuple([text, text])
+    .describe('The names of the two pods at the ends of this network path.'),
   kind: z
     .enum(['connected', 'one-way', 'cut', 'half-open', 'not-connected', 'unknown'])
     .describe(
@@ -61,7 +96,7 @@ const path = z.strictObject({
     ),
   lost: z
     .strictObject({
-      from: text.describe('The member that sends.'),
+      from: text.describe('The member whose outgoing packets are lost.'),
       to: text.describe('The member that does not receive the packets.'),
     })
     .nullable()
@@ -69,8 +104,12 @@ const path = z.strictObject({
   otherArrives: z
     .boolean()
     .describe('Whether packets arrive in the other direction of a `one-way` path.'),
-  reason: text.describe('Why it is unknown; empty otherwise.'),
-  evidence: texts.describe('The rows of both ends that show it.'),
+  reason: text.describe(
+    'The reason why the state of the network path is `unknown`. The text is empty for all other states.',
+  ),
+  evidence: texts.describe(
+    'The sockets on both members that show the packet loss or the half-open connection.',
+  ),
 });
 
 /** The output format of `diagnose --json`. */
@@ -78,34 +117,58 @@ export const diagnosisSchema = z
   .strictObject({
     schemaVersion: z
       .literal(1)
-      .describe('Increases when a field changes its meaning or is removed.'),
-    at: z.iso.datetime().describe('When the reading began.'),
-    target: text.describe('The target from the command line.'),
-    namespace: nullableText.describe('null if unknown.'),
+      .describe(
+        'The version of this output format. The version increases if a field changes its meaning or is removed.',
+      ),
+    at: z.iso.datetime().describe('The time at which `diagnose` started to collect data.'),
+    target: text.describe(
+      'The pods or the log that the command line selected, such as `statefulset/NAME`.',
+    ),
+    namespace: nullableText.describe('The namespace of the pods, or null if it is unknown.'),
     health: z
       .enum(['healthy', 'not-healthy', 'unknown'])
       .describe(
-        '`healthy` only if every member was read twice and nothing is wrong; exit codes 0, 1 and 2.',
+        'The overall result. The value is `healthy` only if the sockets of every member were read twice and no fault was found. The exit code is 0 for `healthy`, 1 for `not-healthy` and 2 for `unknown`.',
       ),
-    summary: text.describe('The first line, without the health label.'),
+    summary: text.describe(
+      'A one-line summary of the diagnosis, which the text output prints after the health label.',
+    ),
     profile: z.strictObject({
-      name: text.describe('The system.'),
-      by: text.describe('How it was recognized.'),
+      name: text.describe(
+        'The name of the profile, which identifies the system that the pods run.',
+      ),
+      by: text.describe(
+        'How the system was identified, for example by a container image or by `--profile`.',
+      ),
     }),
     size: z.strictObject({
-      members: z.int().positive().nullable().describe('null if unknown.'),
-      by: text.describe('Where the number comes from, or why it is unknown.'),
+      members: z
+        .int()
+        .positive()
+        .nullable()
+        .describe('The number of members in the ensemble, or null if it is unknown.'),
+      by: text.describe(
+        'The source of the member count, such as the replicas of a StatefulSet, or the reason why the count is unknown.',
+      ),
     }),
     mesh: z.enum(MESH_KINDS).describe('The service mesh of the pods.'),
-    causes: z.array(cause).describe('The most important one first.'),
+    causes: z
+      .array(cause)
+      .describe('The problems that were found, with root causes before their symptoms.'),
     members: z.array(member),
     paths: z
       .array(path)
-      .describe('The path between each pair of members whose tables were read twice.'),
+      .describe(
+        'The state of the network between each pair of members whose sockets were read twice.',
+      ),
     ensemble: ensembleDocumentSchema
       .nullable()
-      .describe('The same as in `scan --ensemble`; null if no socket table could be read.'),
-    gaps: texts.describe('What could not be read, one line each.'),
+      .describe(
+        "The combined quorum state of all members, in the JSON format of `scan --ensemble`. The value is null if no member's sockets could be evaluated.",
+      ),
+    gaps: texts.describe(
+      'One message for each piece of data that could not be collected, such as a log that RBAC forbids reading.',
+    ),
   })
   .meta({ title: 'quorum-probe diagnosis of an ensemble' });
 

@@ -26,7 +26,10 @@ const OUTAGE_CODES: ReadonlySet<string> = new Set([
 const EXEC_FORBIDDEN =
   'kubectl exec is forbidden (it needs the RBAC permission to create pods/exec)';
 
-/** Writes the first line: the state of the quorum, then its cause or the data that is missing for a verdict. */
+/**
+ * Builds the first line of the `diagnose` output. The line gives the state of the quorum, followed
+ * by the main cause of a failure or by the data that could not be collected.
+ */
 export function summarizeDiagnosis(input: SummaryInput): string {
   const { damage, ensemble, health } = input;
   const [damaged, ...more] = damage;
@@ -47,14 +50,20 @@ export function summarizeDiagnosis(input: SummaryInput): string {
   ].join('; ');
 }
 
-/** The first line names a second cause only if both are independent outages. */
+/**
+ * Selects the problems to name in the first line of the `diagnose` output. The second most
+ * important problem is included only if both it and the first are independent outages.
+ */
 function selectHeadlines(causes: readonly Cause[]): string[] {
   const leading = causes.slice(0, 2);
   const areOutages = leading.every(({ code, follows }) => OUTAGE_CODES.has(code) && !follows);
   return leading.slice(0, areOutages ? 2 : 1).map(({ headline }) => headline);
 }
 
-/** Servers count a hung or partitioned member until a timeout expires, so this function subtracts such members. */
+/**
+ * Describes how many voters remain in the quorum. Servers keep counting a hung or partitioned
+ * member until a timeout expires, so this function subtracts such members.
+ */
 function describeQuorum(ensemble: EnsembleDocument, causes: readonly Cause[]): string {
   const { summary, size, inQuorum, verdict, leaders, members, quorum } = ensemble;
   if (causes[0]?.code === 'quorum-at-risk') {

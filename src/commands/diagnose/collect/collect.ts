@@ -22,7 +22,10 @@ export interface CollectRequest {
   readonly explain: boolean;
 }
 
-/** Extra time between the two reads, because a timer can fire slightly early. */
+/**
+ * Extra waiting time between the two snapshots of a pod's sockets. A timer can fire slightly early,
+ * and snapshots that are too close together cannot be compared.
+ */
 const TIMER_MARGIN_MS = 50;
 
 /**
@@ -59,7 +62,8 @@ export async function collect(
   const [pods, resources] = await Promise.all([
     Promise.all(
       members.map(async ({ name, pod, read, first }) => {
-        // The queries run between the two reads, so that responses and sockets describe the same period.
+        // The status requests are sent between the two socket snapshots, so that the responses and
+        // the sockets describe the same period.
         const [{ gaps, ...responses }, second] = await Promise.all([
           isRunning(pod)
             ? queryPod({ ...dependencies, pod, profile, serverClient: overrides.serverClient })

@@ -14,8 +14,8 @@ import { type Immutable, SEVERITIES } from '../../../model/vocabulary.ts';
 import { LOG_STATES } from '../logs/scanner.ts';
 
 /**
- * Increases only if folders of earlier releases can no longer be read. New fields must have
- * defaults.
+ * The format version of the folders that `diagnose --save` writes. The version increases only if
+ * folders of earlier releases can no longer be read, so new fields must have defaults.
  */
 export const SAVED_FOLDER_FORMAT_VERSION = 1;
 
@@ -32,7 +32,10 @@ const savedFile = z.strictObject({
 });
 export type SavedFile = z.infer<typeof savedFile>;
 
-/** `startMs` and `endMs` come from a monotonic clock. */
+/**
+ * The metadata of one successful snapshot of a pod's /proc files. `startMs` and `endMs` come from a
+ * monotonic clock.
+ */
 const successfulRead = z.strictObject({
   kind: z.literal('read'),
   startMs: z.number().nonnegative(),
@@ -108,7 +111,10 @@ const podDetails = z.strictObject({
 });
 export type PodDetails = Immutable<z.infer<typeof podDetails>>;
 
-/** The server's own status, and how it changed while it was polled. */
+/**
+ * The status that the server in a pod reported, and whether its commits advanced while `diagnose`
+ * polled it.
+ */
 const polledStatus = z.strictObject({
   status: serverStatusSchema,
   consecutive: countSchema,
@@ -117,7 +123,10 @@ const polledStatus = z.strictObject({
   isCommitting: z.boolean(),
 });
 
-/** Only the matching lines of a log are kept. The signature is saved too, because profiles change. */
+/**
+ * The result of searching a server's log for known errors. Only the matching lines are kept. The
+ * definition of the error (`signature`) is saved too, because a later release may change it.
+ */
 const logResult = z.strictObject({
   state: z.enum(LOG_STATES),
   match: z.strictObject({ signature: logSignatureSchema, lines: printableLines }).nullable(),
@@ -125,7 +134,10 @@ const logResult = z.strictObject({
 
 const pod = z.strictObject({
   facts,
-  /** Null in folders that earlier releases saved. */
+  /**
+   * The pod's container states and events. Null if the data was saved by an earlier release that
+   * did not collect them.
+   */
   details: podDetails.nullable().default(null),
   log: logResult.nullable().default(null),
   server: polledStatus.nullable().default(null),
@@ -153,7 +165,7 @@ export type CollectedPod = Omit<Immutable<z.infer<typeof pod>>, 'reads'> & {
 const resourceFinding = z.strictObject({
   code: printableText,
   severity: z.enum(SEVERITIES),
-  /** A short phrase for the first line. */
+  /** A short description of the problem for the first line of the `diagnose` output. */
   headline: printableText,
   summary: printableText,
   evidence: printableLines,
@@ -191,7 +203,10 @@ export type EnsembleSize = Immutable<z.infer<typeof size>>;
 /** The part of `collection.json` that is the same in every release. */
 export const savedVersionSchema = z.looseObject({ schemaVersion: z.int() });
 
-/** Limits the memory that the files of a saved folder can occupy. */
+/**
+ * The maximum total size of the /proc files that `diagnose --from` loads into memory from a saved
+ * folder.
+ */
 const MAX_TOTAL_BYTES = 512 * 1024 * 1024;
 
 const pods = z
@@ -208,7 +223,7 @@ const pods = z
       );
       return files.reduce((sum, { bytes }) => sum + bytes, 0) <= MAX_TOTAL_BYTES;
     },
-    { error: `the reads hold more than ${MAX_TOTAL_BYTES} bytes` },
+    { error: `the saved /proc files contain more than ${MAX_TOTAL_BYTES} bytes` },
   );
 
 /** The format of `collection.json` in a saved folder. */
@@ -224,7 +239,10 @@ export const savedCollectionSchema = z.strictObject({
   /** The members in ordinal order, including members whose pod is missing. */
   pods,
   surroundings: z.array(resourceFinding).max(64),
-  /** One message for each source that could not be read. */
+  /**
+   * One message for each piece of data that could not be collected, such as a log that RBAC forbids
+   * reading.
+   */
   gaps: printableLines,
 });
 export type SavedCollection = z.infer<typeof savedCollectionSchema>;

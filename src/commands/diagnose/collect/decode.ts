@@ -101,8 +101,9 @@ function decodeMember(
 }
 
 /**
- * A single read often catches bytes that a healthy server is about to consume. Unread bytes therefore count only if
- * they were queued in both reads and the server committed nothing in between.
+ * Clears the receive queue sizes in the second socket snapshot unless a queue is stuck, because a
+ * snapshot often catches bytes that a healthy server is about to read. A queue is stuck if it was
+ * not empty in the first snapshot, has not shrunk, and the server committed nothing in between.
  */
 function ignoreDrainingQueues(
   reads: readonly ParsedSocketSnapshot[],
@@ -122,7 +123,10 @@ function ignoreDrainingQueues(
   return [first, { ...second, table, observation: { ...second.observation, table } }];
 }
 
-/** Converts one read to an observation. Returns an error message if the read is unusable. */
+/**
+ * Parses one snapshot of a pod's /proc files into the input of the quorum evaluation. Returns an
+ * error message if the snapshot is unusable.
+ */
 function decodeRead(
   read: PodProcSnapshot,
   pod: CollectedPod,

@@ -131,7 +131,10 @@ export function findMeshProxy(pod: PodObject): ProxyAdmin | null {
   return proxy ?? null;
 }
 
-/** Returns the port of the probe that watches this system, or null if the pod has no such probe. */
+/**
+ * Returns the HTTP port of the pod's quorum-probe sidecar that monitors the given system, or null
+ * if the pod has no such sidecar.
+ */
 export function findProbePort(pod: PodObject, profile: Profile): number | null {
   const probes = listLongRunningContainers(pod).filter(isProbeContainer);
   const probe =

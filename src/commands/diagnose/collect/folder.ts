@@ -26,7 +26,8 @@ const MAX_INDEX_VALUES = 400_000;
 const MAX_FILE_BYTES = 64 * 1024 * 1024;
 
 /**
- * Saves a collection for `diagnose --from`. Each read becomes a folder that `scan --proc` accepts.
+ * Saves the collected data in a folder, so that `diagnose --from` can analyze it without a cluster.
+ * Each snapshot of a pod's /proc files becomes a subfolder that `scan --proc` accepts.
  */
 export async function saveCollection(
   folder: string,

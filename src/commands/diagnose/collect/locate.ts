@@ -32,7 +32,10 @@ export interface LocatedEnsemble {
   readonly gaps: readonly string[];
 }
 
-/** Larger targets are refused, because each member takes several kubectl calls. */
+/**
+ * The maximum number of pods that can be inspected at once. The limit exists because each pod takes
+ * several kubectl calls.
+ */
 const MAX_MEMBERS = 64;
 
 /**

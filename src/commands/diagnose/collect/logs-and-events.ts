@@ -19,7 +19,10 @@ interface Reader {
   readonly gaps: Set<string>;
 }
 
-/** Adds the events and the log matches of the `suspects` to a collection. Unreadable sources become gaps. */
+/**
+ * Adds Kubernetes events and known log errors to the collected data, for the pods named in
+ * `suspects`. If a log or the events cannot be read, a message is added to `gaps` instead.
+ */
 export async function addLogsAndEvents(
   kubectl: Kubectl,
   {
@@ -86,7 +89,8 @@ async function scanServerLog(
   ]);
   if (current.kind === 'failed') {
     gaps.add(`${pod}: the log cannot be read: ${current.reason}`);
-    // The unread part may contain a join that supersedes the earlier errors.
+    // The previous log is not used alone, because the current log may show that the running server
+    // has since rejoined the cluster.
     if (server.isRunning) return null;
   }
   const scanner = createLogScanner(rules);

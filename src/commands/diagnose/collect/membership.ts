@@ -7,7 +7,7 @@ import type { CollectedEnsembleData } from './collection.ts';
 import { createMissingPod } from './pod-details.ts';
 
 export interface Membership extends Pick<CollectedEnsembleData, 'pods' | 'size'> {
-  /** The members against which a pod without a list of its own is evaluated. */
+  /** The default membership, which is used to evaluate a pod whose own member list is unknown. */
   readonly ensemble: Ensemble;
   readonly byPod: ReadonlyMap<string, { readonly list: MemberList; readonly ensemble: Ensemble }>;
 }

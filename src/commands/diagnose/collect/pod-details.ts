@@ -18,7 +18,10 @@ import {
   summarizeContainer,
 } from './pods.ts';
 
-/** An older termination does not explain the state of a running container. The longest restart backoff is 5 minutes. */
+/**
+ * How long the last termination of a running container is considered a possible cause of its
+ * problems. The value is twice the kubelet's longest restart backoff of 5 minutes.
+ */
 const RECENT_EXIT_MS = 600_000;
 
 export const EMPTY_POD_DETAILS: PodDetails = {
@@ -28,7 +31,10 @@ export const EMPTY_POD_DETAILS: PodDetails = {
   events: [],
 };
 
-/** Returns the container that runs the server. If no container is recognized, it is the first one that could be. */
+/**
+ * Returns the container that runs the monitored server. If no container is recognized, the function
+ * returns the first one that is neither quorum-probe nor a mesh proxy.
+ */
 function findServerContainer({ spec }: PodObject, profileName: string) {
   const candidates = spec.containers.filter(({ name }) => !isKnownSidecar(name));
   return (
@@ -96,7 +102,8 @@ function readPodDetails(pod: PodObject, profileName: string, nowMs: number): Pod
   const { metadata, status } = pod;
   const findFailedCondition = (type: string) =>
     status.conditions?.find((condition) => condition.type === type && condition.status === 'False');
-  // The status repeats two events, and it remains available after they expire or if RBAC hides them.
+  // The pod status also shows scheduling failures and evictions. Unlike the corresponding events,
+  // the status does not expire and needs no further RBAC permission.
   const events = [
     { reason: 'FailedScheduling', message: findFailedCondition('PodScheduled')?.message },
     { reason: status.reason, message: status.message },
@@ -140,7 +147,7 @@ function readContainerStates(pod: PodObject, profileName: string, nowMs: number)
   });
 }
 
-/** Returns 0 if the timestamp is missing or invalid. */
+/** Returns the milliseconds since a timestamp, or 0 if the timestamp is missing or invalid. */
 function getAgeMs(timestamp: string | null | undefined, nowMs: number): number {
   return nowMs - Date.parse(timestamp ?? '') || 0;
 }

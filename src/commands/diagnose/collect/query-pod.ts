@@ -37,13 +37,22 @@ const PORT_FORWARD_TIMEOUT_MS = 12_000;
 const SERVER_TIMEOUT_MS = 3_000;
 const STATUS_POLL_INTERVAL_MS = 1_000;
 
-/** These polls span five seconds, which is long enough for the evaluation to report stalled commits. */
+/**
+ * The maximum number of status requests to a server whose commits appear to be stalled. The
+ * requests span five seconds, which is long enough to report the stall.
+ */
 const MAX_STATUS_POLLS = 6;
 
-/** The total for all requests to a mesh proxy. Each request starts a process in the pod. */
+/**
+ * The total timeout for all `kubectl exec` requests to one mesh proxy. The timeout is long because
+ * each request starts a process in the pod.
+ */
 const EXEC_TIMEOUT_MS = 15_000;
 
-/** Queries the probe, the mesh proxy and the server of a pod. Failed requests are reported as gaps. */
+/**
+ * Requests the status of a pod's quorum-probe sidecar, mesh proxy and server. Each failed request
+ * adds a message to `gaps` in the result.
+ */
 export async function queryPod(request: Omit<PodQuery, 'reportGap'>): Promise<PodResponses> {
   const gaps: string[] = [];
   const reportGap = (message: string) => gaps.push(`${request.pod.metadata.name}: ${message}`);

@@ -12,7 +12,10 @@ const UNVERIFIED_TLS: HttpClientConfig = {
   authorization: null,
 };
 
-/** Fetches a probe's report from a forwarded port, over HTTP or HTTPS. Returns an error message on failure. */
+/**
+ * Fetches the report of a quorum-probe sidecar through a `kubectl port-forward`, over HTTP or
+ * HTTPS. Returns an error message on failure.
+ */
 export async function fetchProbeReport(
   pod: string,
   localPort: number,
@@ -23,13 +26,14 @@ export async function fetchProbeReport(
       await queryPeers([target], { ...PEER_REQUEST_LIMITS, timeoutMs: PROBE_TIMEOUT_MS }, client)
     ).get(pod);
   const plain = await query();
-  // A probe that uses TLS responds to plain HTTP with status 400 (`http/tls.ts`).
+  // A sidecar that uses TLS responds to plain HTTP with status 400 (`http/tls.ts`).
   const usesTls = plain?.kind === 'http-error' && plain.reason.endsWith(' 400');
   const response = usesTls ? await query(UNVERIFIED_TLS) : plain;
   if (response?.kind === 'answered') return response.report;
   const reason = response?.reason ?? 'it was not queried';
   if (/ 40[13]$/.test(reason)) return `the probe requires a password (${reason})`;
-  // The probe disconnects a client without a certificate after the handshake (`http/tls.ts`).
+  // A sidecar that requires client certificates disconnects a client without one after the TLS
+  // handshake (`http/tls.ts`).
   const isRejected = usesTls && (response?.kind === 'reset' || response?.kind === 'invalid');
   return isRejected
     ? `the probe requires a client certificate (${reason})`
@@ -37,8 +41,8 @@ export async function fetchProbeReport(
 }
 
 /**
- * Fetches a probe's report through the API server proxy, which needs the RBAC permission to get `pods/proxy`.
- * Returns an error message on failure.
+ * Fetches the report of a quorum-probe sidecar through the API server proxy, which needs the RBAC
+ * permission to get `pods/proxy`. Returns an error message on failure.
  */
 export async function fetchProbeReportByProxy(
   kubectl: Kubectl,

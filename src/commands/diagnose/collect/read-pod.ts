@@ -15,8 +15,8 @@ import { type PodProcSnapshot, PROC_FILES, type ProcFile } from './collection.ts
 import { isProbeContainer, listLongRunningContainers, readPodFacts } from './pods.ts';
 
 /**
- * The limits are generous because a table of 100,000 sockets takes 15 MB and a busy node reads it
- * slowly.
+ * The timeout and output limit for reading a pod's /proc files with `kubectl exec`. The limits are
+ * generous because a table of 100,000 sockets takes 15 MB and a busy node reads it slowly.
  */
 const READ_LIMITS = { timeoutMs: 15_000, maxBytes: 64 * 1024 * 1024 };
 
@@ -31,13 +31,16 @@ export interface CollectDependencies {
   readonly onProgress: (text: string) => void;
 }
 
-/** A container and the program in its image that prints files. */
+/**
+ * A container in which `kubectl exec` can read the pod's /proc files, and the program that prints
+ * them there.
+ */
 export interface ProcReader {
   readonly container: string;
   readonly program: 'cat' | 'node';
 }
 
-/** The path of Node.js in the probe's image, which has neither a shell nor `cat`. */
+/** The path of Node.js in the quorum-probe image, which has neither a shell nor `cat`. */
 const NODE = '/nodejs/bin/node';
 
 /** Emulates `cat`: it streams each file and exits with 1 if a file is missing. */
@@ -53,7 +56,8 @@ for (const path of process.argv.slice(1)) {
 process.exit(code);`;
 
 /**
- * The reader shares the container's memory limit with the running probe, so its heap must stay
+ * The flags for the Node.js process that prints /proc files in the quorum-probe container. That
+ * process shares the container's memory limit with the running sidecar, so its heap must stay
  * small.
  */
 const SMALL_HEAP_FLAGS = ['--max-old-space-size=16', '--max-semi-space-size=1'];
@@ -63,7 +67,10 @@ const CAT_COMMANDS: Readonly<Record<ProcReader['program'], readonly string[]>> =
   node: [NODE, ...SMALL_HEAP_FLAGS, '-e', CAT_IN_NODE],
 };
 
-/** A pod stays Pending until all its containers have started, so the server can run in a Pending pod. */
+/**
+ * Returns true if the pod's phase is Running or any of its containers is running. A pod stays
+ * Pending until all its containers have started, so the server can already run in a Pending pod.
+ */
 export function isRunning(pod: PodObject | undefined): pod is PodObject {
   const containers = pod?.status.containerStatuses ?? [];
   return pod?.status.phase === 'Running' || containers.some(({ state }) => state?.running);
@@ -94,8 +101,8 @@ export async function createPodReader(
 }
 
 /**
- * Lists the containers to try. The probe's container comes last, because Node.js costs more than
- * `cat`.
+ * Lists the containers in which to try reading /proc. The quorum-probe container comes last,
+ * because it has no `cat` and starting Node.js uses more resources.
  */
 function listReaders(pod: PodObject): ProcReader[] {
   const readers = listLongRunningContainers(pod).map(
@@ -138,8 +145,9 @@ async function readPod(
 }
 
 /**
- * If one file is missing, such as `tcp6` without IPv6, `cat` fails but still prints the other
- * files.
+ * Returns true if the output of `cat` contains the whole socket table. A nonzero exit code is
+ * acceptable, because `cat` fails if one file is missing, such as `tcp6` without IPv6, but still
+ * prints the other files.
  */
 function isCompleteRead(result: KubectlResult, files: ReadonlyMap<ProcFile, Buffer>): boolean {
   if (!files.has('net/tcp')) return false;

@@ -49,8 +49,9 @@ const CHECKS: readonly ((resources: ClusterResources) => ResourceFinding | null)
 ];
 
 /**
- * Checks the StatefulSet, Services, ConfigMaps and disruption budgets. Unreadable objects are
- * reported as gaps.
+ * Checks the StatefulSet, Services, ConfigMaps and PodDisruptionBudgets for settings that endanger
+ * the quorum. The result has the problems in `surroundings`, and a message in `gaps` for each kind
+ * of object that could not be read.
  */
 export async function checkResources(
   kubectl: Kubectl,
@@ -78,7 +79,10 @@ export async function checkResources(
   return { surroundings: CHECKS.flatMap((check) => check(resources) ?? []), gaps };
 }
 
-/** Some providers add a suffix to the minor version, as in `37+`. */
+/**
+ * Returns the API server's minor version, or null if it is unknown. A suffix that some providers
+ * add, as in `37+`, is ignored.
+ */
 async function getKubernetesMinorVersion(kubectl: Kubectl): Promise<number | null> {
   const { out } = await kubectl.run(['get', '--raw', '/version'], DEFAULT_KUBECTL_LIMITS);
   const [, minor] = /"minor":\s*"(\d+)/.exec(out.toString()) ?? [];
@@ -200,7 +204,7 @@ function checkPublishedMembers({ set, pods, slices }: ClusterResources): Resourc
       (one) => `${one.name}: ${one.addresses.join(', ')} is not an endpoint of ${name}`,
     ),
     cause:
-      'Their names do not resolve because the selector of the Service does not match them, or because it hides unready pods.',
+      'The DNS names of these pods do not resolve because the selector of the Service does not match them, or because it hides unready pods.',
     remedy: `Compare the selector of the service ${name} with the labels of the pods, and set publishNotReadyAddresses: true on it.`,
   });
 }
@@ -250,7 +254,7 @@ function checkDisruptionBudget({
       headline: `no PodDisruptionBudget selects the pods of ${set === null ? 'this ensemble' : `statefulset/${set.metadata.name}`}`,
       evidence: [],
       cause: 'Draining a node may evict several members at once.',
-      remedy: 'Create one with maxUnavailable: 1.',
+      remedy: 'Create a PodDisruptionBudget with maxUnavailable: 1.',
     });
   }
   const { metadata, spec } = budget;

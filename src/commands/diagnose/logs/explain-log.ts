@@ -9,7 +9,10 @@ import { createLogScanner, type LogResult, type LogScanner } from './scanner.ts'
 
 const MAX_LOG_SOURCES = 256;
 
-/** Explains a log file, or standard input for `-`. A log cannot prove that an ensemble is healthy. */
+/**
+ * Searches a server log for known errors and returns their causes and remedies. The path `-` means
+ * standard input. The result is never `healthy`, because a log cannot prove that an ensemble works.
+ */
 export async function explainLog(
   path: string,
   profile: Profile,
@@ -45,7 +48,10 @@ export async function explainLog(
   };
 }
 
-/** Scans the lines of each pod separately, so that one member's join does not supersede another member's error. */
+/**
+ * Searches a log for known errors, separately for each pod. A message that a member joined the
+ * cluster clears earlier errors, and it must not clear those of another member.
+ */
 async function scanLog(
   path: string,
   { name, logs }: Profile,

@@ -2,7 +2,10 @@ import { stripVTControlCharacters, TextDecoder } from 'node:util';
 import { tryParseJson } from '../../../kubernetes/objects.ts';
 import { detectEncoding } from '../../../util/regular-file.ts';
 
-/** The rest of a longer line is discarded. A JSON line with a stack trace fits. */
+/**
+ * The length at which a log line is truncated. The limit is large enough for a JSON entry with a
+ * stack trace.
+ */
 const MAX_LINE_LENGTH = 65_536;
 const MAX_JSON_DEPTH = 4;
 

@@ -6,13 +6,19 @@ export const LOG_STATES = ['joined', 'out', 'unknown'] as const;
 
 export interface LogMatch {
   readonly signature: LogSignature;
-  /** The matching line, after the line that provides its context. Both are sanitized and shortened. */
+  /**
+   * The log line that shows the error, preceded by the previous line if the error's pattern needs
+   * that line as context. The lines are sanitized and shortened.
+   */
   readonly lines: readonly string[];
 }
 
 export interface LogResult {
   readonly state: (typeof LOG_STATES)[number];
-  /** The most specific error that no later join supersedes. */
+  /**
+   * The most specific known error that was logged after the member last joined the cluster, or null
+   * if there is none.
+   */
   readonly match: LogMatch | null;
 }
 
@@ -22,11 +28,18 @@ export interface LogScanner {
 }
 
 interface RankedMatch extends LogMatch {
-  /** The position of the signature in the profile. A lower rank is more specific. */
+  /**
+   * The position of the matched pattern in the system's list of known log errors. A lower rank is
+   * more specific and takes precedence.
+   */
   readonly rank: number;
 }
 
-/** Symptoms change while peers start, for example from an unknown name to a timeout, so only recent ones count. */
+/**
+ * The number of recent log errors to keep that show only a symptom rather than a root cause. Older
+ * ones are dropped because symptoms change while peers start, for example from a DNS error to a
+ * timeout.
+ */
 const MAX_RECENT_SYMPTOMS = 4;
 
 const MAX_QUOTE_LENGTH = 280;

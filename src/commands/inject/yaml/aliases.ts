@@ -23,7 +23,10 @@ import {
   type TextEdit,
 } from './text-edits.ts';
 
-/** A place where a shared node was replaced with a copy. */
+/**
+ * A place in a YAML document where `inject` replaced an alias or a merged value (`<<`) with a copy
+ * of the value.
+ */
 export interface NodeCopy {
   readonly path: YamlPath;
   /** The anchor that the replaced alias named, or `null` if the value came from a merge key. */
@@ -35,7 +38,11 @@ interface CopyEdit {
   readonly edit: TextEdit;
 }
 
-/** Returns the edits that copy the first shared node on a path, or none if no node is shared. */
+/**
+ * Finds the first node on `path` that other fields share through a YAML alias or merge key, and
+ * returns the text edits that give the fields separate copies. Returns no edits if no node is
+ * shared.
+ */
 export function copySharedNode(source: YamlSource, path: YamlPath): readonly CopyEdit[] {
   let node: unknown = source.document.contents;
   for (const [depth, step] of path.entries()) {
@@ -74,7 +81,10 @@ function expandAliases({ document, aliasTargets }: YamlSource, node: unknown): C
   return copies;
 }
 
-/** Undoes a copy. The copy stays if the original node is gone or no longer has the same value. */
+/**
+ * Returns the edits that turn a copied value back into the YAML alias or merged value that it
+ * replaced. The copy stays if the original node is gone or no longer has the same value.
+ */
 export function restoreSharedNode(source: YamlSource, { path, anchor }: NodeCopy): TextEdit[] {
   const { text, document } = source;
   const copy = findNode(source, path);

@@ -3,7 +3,11 @@ import type { Socket } from '../../../model/socket.ts';
 import type { HostSocketList } from './hosts.ts';
 import type { PortGroups } from './port-groups.ts';
 
-/** A reason why a listing does not show all relevant sockets of a host. */
+/**
+ * A reason why pasted netstat, ss or lsof output may lack some of a host's sockets. For example,
+ * `filtered` means that a command such as grep removed rows. `notes.ts` has the message that the
+ * user sees for each reason.
+ */
 export type IncompleteOutputReason =
   | 'no-listeners'
   | 'no-connections'
@@ -24,9 +28,12 @@ export type IncompleteOutputReason =
   | 'parted';
 
 /**
- * Removes ports from `extents` if the rows prove that the listing is incomplete. An inbound
- * connection implies a listener, a connected member listens on its client port, and a connection
- * within the host has two rows.
+ * Checks pasted netstat, ss or lsof output for signs that sockets were left out. `extents` holds
+ * the ports for which the output is believed to be complete, and this function removes the affected
+ * ports from it, so that a missing socket is not reported as a fault.
+ *
+ * Complete output has a listener for every inbound connection, a client listener if the member is
+ * connected to peers, and both ends of every connection from the host to itself.
  */
 export function excludePortsWithOmittedSockets(
   host: HostSocketList,
@@ -85,8 +92,9 @@ export function excludePortsWithOmittedSockets(
 }
 
 /**
- * Yields the ports that must have a listener because they have an inbound connection. If `pairs` is
- * set, the targets of connections within the host count too.
+ * Yields the ports that must have a listener because they have an inbound connection. `pairs` is
+ * true if the tool always prints both ends of a connection from the host to itself. The destination
+ * ports of such connections are then yielded too.
  */
 function* inferListeningPorts(
   established: readonly Socket[],
@@ -120,8 +128,9 @@ function findUndercountedPorts(
 }
 
 /**
- * Returns the ports of connections within the host, grouped by whether both ends are listed or only
- * one.
+ * Returns the ports of the connections from the host to itself. Such a connection has two sockets.
+ * Its ports are in `whole` if `established` contains both sockets, and in `half` if it contains
+ * only one.
  */
 export function findLocalConnectionPorts(
   established: readonly Socket[],

@@ -15,11 +15,17 @@ import { groupProfilePorts, hasRequiredListener, type PortGroups } from './port-
 import { hasSocketRows } from './section.ts';
 import { type OutputWithKnownSocketSelection, printsAllSocketsOnPort } from './selection.ts';
 
-/** How much of a host's socket table a listing covers, and the reasons for any gaps. */
+/**
+ * The ports for which pasted netstat, ss or lsof output shows all of a host's sockets, and the
+ * reasons why the output is incomplete for other ports.
+ */
 export interface SocketListCompleteness {
   readonly coverage: SocketScanCompleteness;
   readonly gaps: ReadonlySet<IncompleteOutputReason>;
-  /** Profile ports that have no rows because the commands' filters exclude them. */
+  /**
+   * The ports of the monitored system that a filter, such as `| grep 8080`, removed from the
+   * output.
+   */
   readonly filtered: readonly number[];
 }
 
@@ -29,8 +35,11 @@ interface Extents {
 }
 
 /**
- * Determines which profile ports and mesh proxy ports a host's listing covers. `votersKnown` is
- * true if a configured member list identifies the voters.
+ * Determines the ports for which pasted netstat, ss or lsof output shows all of a host's sockets. A
+ * missing socket is evidence of a fault only on those ports.
+ *
+ * `capture` holds the ports on which a service mesh proxy intercepts traffic. `votersKnown` is true
+ * if a configured member list identifies the voting members.
  */
 export function assessSocketListCompleteness(
   host: HostSocketList,
@@ -76,8 +85,8 @@ export function assessSocketListCompleteness(
 }
 
 /**
- * Returns whether the listing has every row of /proc/net/tcp and tcp6, which is equivalent to a
- * scan in the pod.
+ * Returns true if the pasted text contains every row of /proc/net/tcp and /proc/net/tcp6. Such a
+ * text shows the same sockets as a scan inside the pod.
  */
 function isCompleteProcTable(
   host: HostSocketList,
@@ -98,8 +107,9 @@ function isCompleteProcTable(
 }
 
 /**
- * A listing of one address family or of some processes is usable only if it includes a listener of
- * the server.
+ * Returns true if a command's output can be expected to include the monitored server's sockets. If
+ * the command selects only one address family or some processes, the host's sockets must include a
+ * listener of that server. Otherwise this function adds the reason to `gaps`.
  */
 function isUsable(
   selection: SocketSelection,
@@ -132,8 +142,9 @@ function computeStatedExtents(
         sections.some((section) => printsAllSocketsOnPort(section, port, listens, getOwner(port))),
       ),
     );
-    // A user filters by the ports that are in use, so one port covers a role that has alternative
-    // ports.
+    // Some ports are alternatives for one purpose, such as a plaintext and a TLS client port. Users
+    // filter by the port that they use, so complete output for one port counts for its alternatives
+    // too.
     const used = roles.filter((role) => role.some((port) => ports.has(port)));
     return new Set([...ports, ...used.flat()]);
   };
@@ -151,9 +162,10 @@ function computeStatedExtents(
 }
 
 /**
- * Estimates the coverage of a listing without a command. If it has connections and a required
- * listener, it is assumed to cover all profile ports. If all its rows share one port, it covers
- * only that port.
+ * Estimates the ports for which pasted output is complete if the text does not show which command
+ * printed it. Output that has connections and one of the server's required listeners is assumed to
+ * be complete for all of the server's ports. If every socket uses the same port, the output was
+ * probably filtered and counts only for that port.
  */
 function computeAssumedExtents(
   sockets: readonly Socket[],
@@ -183,7 +195,9 @@ function computeAssumedExtents(
 }
 
 /**
- * Reduces the coverage if rows were omitted or unreadable, or may belong to another host or member.
+ * Removes ports from the sets for which the pasted output counts as complete, and records the
+ * reason in `gaps`. This applies if sockets were omitted, could not be parsed, or may belong to
+ * another host or member.
  */
 function removeUncertainCoverage(
   { sections, sockets, wasSplit }: HostSocketList,

@@ -2,7 +2,7 @@ import type { Endpoint } from '../../../model/socket.ts';
 import { parseAddress } from '../../../sockets/printed-address.ts';
 import type { ListingTool } from './formats.ts';
 
-/** The result of parsing an address column. */
+/** A parsed local or remote `ADDRESS:PORT` column of netstat, ss or lsof output. */
 interface ParsedEndpoint {
   readonly endpoint: Endpoint;
   /** True if the address or the port was printed as a name. */

@@ -1,17 +1,26 @@
 import type { Endpoint, TcpState } from '../../../model/socket.ts';
 import { compilePatterns, type PatternOptions } from './pattern.ts';
 
-/** A row as filters see it. `grep` tests the text, while `ss` and `lsof` test the endpoints. */
+/**
+ * One socket from netstat, ss or lsof output, as the input of an emulated filter. A `grep` filter
+ * tests the printed line, and the filter arguments of `ss` and `lsof` test the endpoints.
+ */
 export interface PrintedSocket {
   readonly text: string;
   readonly local: Endpoint;
   readonly remote: Endpoint;
 }
 
-/** Tests whether a row passes a filter. `null` represents an unsupported filter. */
+/**
+ * Emulates a filter in a pasted command line, such as `grep 8080`, and returns true if the filter
+ * would print the socket. `null` represents a filter that cannot be emulated.
+ */
 export type RowFilter = ((row: PrintedSocket) => boolean) | null;
 
-/** Describes which sockets a command prints. */
+/**
+ * Describes which sockets a netstat, ss or lsof command line prints. For example, `ss -ltn` prints
+ * listeners but no connections.
+ */
 export interface SocketSelection {
   readonly listeners: boolean;
   readonly connections: boolean;
@@ -26,8 +35,9 @@ export interface SocketSelection {
 const NEUTRAL = /^(?:sort|cat|more|less|most|tee|column|nl|tac|uniq|(?:un)?expand|dos2unix|fold)$/;
 
 /**
- * Converts the commands after a pipe to filters. Commands that remove no rows are skipped.
- * `headerLines` is the number of lines that the listing tool prints before the first row.
+ * Converts the piped commands of a pasted command line, such as the `grep` in `netstat -tan | grep
+ * 8080`, to functions that emulate them. Commands that remove no sockets, such as `sort`, are
+ * skipped. `headerLines` is the number of lines that precede the first socket in the output.
  */
 export function parsePipelineFilters(
   commands: readonly (readonly string[])[],

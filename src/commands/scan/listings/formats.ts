@@ -1,4 +1,4 @@
-/** The tools whose output can be parsed. */
+/** The tools whose lists of sockets `scan --input` can parse. */
 export type ListingTool =
   | 'netstat'
   | 'bsd-netstat'
@@ -8,12 +8,12 @@ export type ListingTool =
   | 'proc'
   | 'columns';
 
-/** Describes a supported listing format. */
+/** Describes an output format that `scan --input` accepts, such as that of netstat or ss. */
 export interface SupportedFormat {
   readonly name: string;
   /** Examples of supported commands. Additional options are allowed. */
   readonly commands: string;
-  /** The command that prints a complete listing. */
+  /** The command to recommend if a user's output is incomplete. It prints all TCP sockets. */
   readonly run: string;
   /** The information that this format does not include. */
   readonly lacks: string;
@@ -76,7 +76,11 @@ export interface UnsupportedFormat {
 
 const PROC = 'cat /proc/net/tcp /proc/net/tcp6';
 
-/** Unsupported formats that the error message names. Each pattern must run in linear time. */
+/**
+ * Output that users paste by mistake instead of a list of TCP sockets. Recognizing the format lets
+ * the error message suggest the right command. Each pattern must run in linear time, because the
+ * input is untrusted.
+ */
 export const UNSUPPORTED_FORMATS: readonly UnsupportedFormat[] = [
   {
     name: 'docker ps',

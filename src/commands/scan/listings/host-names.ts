@@ -30,8 +30,8 @@ const OPTION_WITH_VALUE =
   /^(?:-[ncupliFJoe]|--namespace|--container|--user|--context|--image|--target|--profile|--workdir)$/;
 
 /**
- * Identifies the host of the rows that follow a line. `host` is `null` for a prompt without a host
- * name.
+ * A shell prompt, remote command or heading in pasted terminal output that shows which host printed
+ * the following lines. `host` is `null` for a prompt without a host name.
  */
 export interface HostMarker {
   readonly host: string | null;
@@ -114,8 +114,8 @@ function parseHeading(text: string): string | null {
 }
 
 /**
- * Most host names contain a letter and also a digit, hyphen or dot. File and protocol names are
- * excluded.
+ * Guesses whether a word is a host name. The word must contain a letter and also a digit, hyphen or
+ * dot, as in `node1`, and must not be a file name or a protocol name such as `tcp6`.
  */
 function looksLikeHost(word: string): boolean {
   return (

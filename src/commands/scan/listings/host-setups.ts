@@ -1,4 +1,7 @@
-/** Recognizes setups in which a listing looks faulty although the server may be healthy. */
+/**
+ * Recognizes deployments in which a host's sockets suggest a fault although the monitored server
+ * may be healthy. Examples are Docker port forwarding and several members on one host.
+ */
 import { groupBy } from '../../../model/collections.ts';
 import type { Profile } from '../../../model/profile.ts';
 import { isLoopback, type Socket } from '../../../model/socket.ts';
@@ -28,8 +31,9 @@ export function findNonVoterPorts(sockets: readonly Socket[], { ports }: Profile
 }
 
 /**
- * Returns the closed client ports for which the server listens on the next higher port. This
- * numbering is common if a proxy runs in front of each server.
+ * Returns each expected client port N that has no listener while the monitored server listens on N
+ * + 1. Operators often move the client port in this way if a proxy runs in front of each server, so
+ * the closed port does not prove a fault.
  */
 export function findShiftedClientPorts(
   sockets: readonly Socket[],

@@ -10,22 +10,33 @@ import { isSameHost } from './host-names.ts';
 import { hasSocketRows, type SocketCommandOutput } from './section.ts';
 import { type OutputWithSocketSelection, splitCurrentAndObsoleteOutputs } from './selection.ts';
 
-/** The rows of one host, from one or several sections. */
+/**
+ * All sockets of one host in pasted terminal output, merged from one or several netstat, ss or lsof
+ * commands.
+ */
 export interface HostSocketList {
   /** The host name from a prompt, heading or line prefix, or `null` if the text has none. */
   readonly name: string | null;
-  /** The host's sections, except those that a later listing supersedes. */
+  /** The output of each command on this host, except output that a later command made obsolete. */
   readonly sections: readonly OutputWithSocketSelection[];
-  /** The number of superseded sections. */
+  /**
+   * The number of command outputs that are ignored because a later command printed the same sockets
+   * again.
+   */
   readonly earlier: number;
   /** The sockets in input order, without duplicates. */
   readonly sockets: readonly Socket[];
   readonly duplicates: number;
-  /** True if one listing mixed the rows of several hosts and was split by local address. */
+  /**
+   * True if the pasted output mixed the sockets of several hosts and was split by local address.
+   */
   readonly wasSplit: boolean;
 }
 
-/** Groups sections by host name. Sections without a name are grouped by their local addresses. */
+/**
+ * Groups the command outputs in a pasted text by the host that printed them. If no prompt or
+ * heading names the host, the local addresses of the sockets identify it.
+ */
 export function groupOutputsByHost(sections: readonly SocketCommandOutput[]): HostSocketList[] {
   const groups: SocketCommandOutput[][] = [];
   for (const section of sections) {
@@ -63,9 +74,9 @@ function listSockets(group: readonly SocketCommandOutput[]): Socket[] {
 }
 
 /**
- * Returns whether two unnamed listings come from different hosts. They must share no local address.
- * They must also show opposite ends of a connection, listen on the same port, or repeat the same
- * /proc table.
+ * Returns true if a command output without a host name (`section`) comes from a different host than
+ * the outputs in `group`. The two sides must share no local address. They must also show opposite
+ * ends of a connection, listen on the same port, or repeat the same /proc table.
  */
 function areTwoHosts(group: readonly SocketCommandOutput[], section: SocketCommandOutput): boolean {
   const [a, b] = [listSockets(group), section.sockets];
@@ -138,7 +149,8 @@ function mergeSections(group: readonly SocketCommandOutput[]): HostSocketList {
     if (known !== undefined) duplicates += 1;
     if (known === undefined || (known.owner.kind === 'unknown' && isNewest))
       sockets[index] = socket;
-    // A superseded row contributes only its owner.
+    // The state of a socket in older output may be outdated, so only its owning process or user is
+    // copied.
     else if (known.owner.kind === 'unknown') sockets[index] = { ...known, owner: socket.owner };
     // IPv4 and IPv6 wildcard listeners are merged, and the longer accept queue is kept.
     const kept = sockets[index];
@@ -185,9 +197,10 @@ function splitByAddress(host: HostSocketList): HostSocketList[] {
 export const TRUNCATION_MARK = '…';
 
 /**
- * Normalizes truncated local addresses to their longest prefix, because the truncation depends on
- * the length of the port. A remote address with the same prefix counts as a different host, unless
- * the other end of the connection is also listed.
+ * Replaces the truncated forms of the host's IPv6 address with the longest one. netstat cuts
+ * `ADDRESS:PORT` to a fixed width, so one address appears in several lengths, depending on the
+ * port. A remote address with the same prefix counts as a different host, unless the other end of
+ * the connection is also listed.
  */
 function normalizeTruncatedAddresses(rows: readonly Socket[]): readonly Socket[] {
   const prefixes = rows

@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 
-/** Longer lines are truncated. */
+/** The maximum length of a line of pasted text. The rest of a longer line is ignored. */
 const MAX_LINE_CHARS = 65_536;
 
 /** Detects HTML source and HTML-escaped text. */
@@ -72,7 +72,10 @@ function convertHtmlToText(text: string): string {
     });
 }
 
-/** Magic numbers of binary files that people attach instead of a listing. */
+/**
+ * The magic numbers of binary files, such as screenshots, that users may pass to `scan --input`
+ * instead of text.
+ */
 const BINARY: readonly (readonly [readonly number[], string])[] = [
   [[0x1f, 0x8b], 'a gzip archive'],
   [[0x50, 0x4b, 0x03, 0x04], 'a zip archive or an office document'],

@@ -22,22 +22,30 @@ import {
 /** The state that the parser keeps between lines. */
 interface ParserState {
   readonly sections: SocketCommandOutput[];
-  /** The section to which the next row belongs. */
+  /** The output of the command that is being parsed. The next socket is added to it. */
   section: SocketCommandOutput;
   /**
-   * What precedes the next line: a listing, a listing followed by blank lines, or unrelated text.
+   * What the parser read last: a table of sockets (`listing`), blank lines after such a table
+   * (`blank`), or unrelated text (`other`).
    */
   previous: 'listing' | 'blank' | 'other';
-  /** The row layout that the last header announced. */
+  /** The layout of the current table of sockets, according to its header line. */
   layout: RowLayout;
 }
 
 const NO_HEADER: RowLayout = { datagrams: false, stateless: false, edge: null };
 
-/** Parsing stops after this many sections, which is more than any real listing has. */
+/**
+ * The maximum number of command outputs that are parsed from one pasted text. Real input has far
+ * fewer.
+ */
 const MAX_SECTIONS = 1000;
 
-/** A longer line holds many rows, and testing it once per row would take quadratic time. */
+/**
+ * Lines above this length are not tested against the command's filters, such as grep. Such a line
+ * has lost its line breaks and holds many sockets, so testing it once per socket would take
+ * quadratic time.
+ */
 const MAX_FILTERED_LINE_CHARS = 1_000;
 
 /**
@@ -69,7 +77,7 @@ export function parseListing(text: string): readonly SocketCommandOutput[] {
   return parser.sections;
 }
 
-/** Starts a new section for the following rows. */
+/** Makes `section` the current command output, to which the parser adds the following sockets. */
 function startSection(parser: ParserState, section: SocketCommandOutput): void {
   parser.sections.push(section);
   parser.section = section;
@@ -131,7 +139,10 @@ function applyHeader(parser: ParserState, header: SocketTableHeader, line: strin
       : NO_HEADER;
 }
 
-/** Starts a new section if the text contains a command or names a different host. */
+/**
+ * Starts a new command output if `text` contains a command such as `netstat -tan`, or names a
+ * different host.
+ */
 function applyCommandAndHost(parser: ParserState, text: string, beforeRow: boolean): void {
   if (text.trim() === '') return;
   const { section } = parser;
@@ -151,8 +162,9 @@ function applyCommandAndHost(parser: ParserState, text: string, beforeRow: boole
 }
 
 /**
- * Records that rows were omitted. A marker such as `...` counts if it is above, inside or directly
- * below a listing. A sentence counts only if it directly follows the listing or names its command.
+ * Marks the current command output as incomplete if `line` says that sockets were left out. A
+ * marker such as `...` counts if it is above, inside or directly below the table of sockets. A
+ * sentence counts only if it directly follows the table or names its command.
  */
 function applyOmission(parser: ParserState, line: string): void {
   const { section, previous } = parser;

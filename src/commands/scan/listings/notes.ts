@@ -14,7 +14,10 @@ import { hasSocketRows } from './section.ts';
 
 const FIRST_UNPRIVILEGED_PORT = 1024;
 
-/** Builds the part of the report that describes a host's listing and its gaps. */
+/**
+ * Builds the part of a scan report that describes the pasted input: how many sockets were parsed,
+ * what the input leaves out, and which command would print the rest.
+ */
 export function buildListingReport(
   host: HostSocketList,
   { coverage, gaps, filtered }: SocketListCompleteness,
@@ -51,7 +54,8 @@ export function buildListingReport(
 }
 
 /**
- * Explains that no row uses a profile port, and suggests the most frequent port as the peer port.
+ * Builds the message for pasted output in which no socket uses a port of the monitored system. The
+ * message suggests a `--ports` value based on the most frequent port.
  */
 function describeUnmatchedPorts(
   { sockets }: HostSocketList,

@@ -3,7 +3,11 @@ import type { Socket } from '../../../model/socket.ts';
 
 export type PortGroups = ReturnType<typeof groupProfilePorts>;
 
-/** Groups a profile's ports by the conclusions that their sockets allow. */
+/**
+ * Groups the ports of the monitored system by the sockets that a healthy member has on them, such
+ * as a listener or long-lived peer connections. The groups are used to check whether pasted output
+ * is complete.
+ */
 export function groupProfilePorts({ ports }: Profile) {
   const required = ports.filter(
     ({ listens }) => listens === 'every-member' || listens === 'voters',
@@ -13,13 +17,22 @@ export function groupProfilePorts({ ports }: Profile) {
   return {
     all: ports.flatMap((spec) => spec.ports),
     roles: ports.map((spec) => spec.ports),
-    /** Every serving member listens on at least one of these ports per role. */
+    /**
+     * The ports on which every voting member must listen. If several ports have the same purpose,
+     * such as plaintext and TLS, one of them is enough.
+     */
     required: new Set(required.flatMap((spec) => spec.ports)),
-    /** The required client ports, grouped by role. */
+    /**
+     * The client ports on which a member must listen. Each inner list holds alternatives, such as a
+     * plaintext and a TLS port.
+     */
     requiredClient: required.filter((spec) => !isPeerPort(spec)).map((spec) => spec.ports),
     /** Ports with long-lived connections between members. */
     links: new Set(links.flatMap((spec) => spec.ports)),
-    /** The minimum number of connections between two members on each of those ports. */
+    /**
+     * The minimum number of connections between two members, for each port with long-lived peer
+     * connections.
+     */
     minConnections: new Map(
       links.flatMap((spec) => spec.ports.map((port) => [port, getLinksPerPair(spec)?.least ?? 1])),
     ),

@@ -15,7 +15,10 @@ import type { ListingTool } from './formats.ts';
  */
 export type RowParseError = SocketLineParseError | EndpointParseError | 'unknown-form';
 
-/** The result of parsing one row of a listing. */
+/**
+ * The result of parsing one line of netstat, ss or lsof output: a socket, or the reason why the
+ * line is unreadable.
+ */
 export type ParsedSocketRow =
   | {
       readonly kind: 'socket';
@@ -27,7 +30,10 @@ export type ParsedSocketRow =
     }
   | { readonly kind: 'unread'; readonly reason: RowParseError };
 
-/** The unparsed columns of a row. A column is undefined if the tool does not print it. */
+/**
+ * The columns that netstat, ss or lsof printed for one socket. A column is undefined if the tool
+ * does not print it.
+ */
 interface PrintedRow {
   readonly tool: ListingTool;
   readonly local: string;
@@ -87,8 +93,9 @@ export function parseRowColumns(printed: PrintedRow): ParsedSocketRow {
 }
 
 /**
- * Only a listener has no remote port (Windows prints 0), so listeners are recognized in any
- * language.
+ * Determines a socket's TCP state, or returns `null` if the state is unknown. Only a listener has
+ * no remote port (Windows prints 0), so a listener is recognized even if its state is printed in an
+ * unknown language.
  */
 function inferState({ state, impliedState }: PrintedRow, remote: Endpoint): TcpState | null {
   if (state === undefined) return remote.port === 0 ? 'listen' : impliedState;
@@ -133,7 +140,10 @@ export function parseTcpStateName(word: string): TcpState | null {
   return STATES.get(word.toUpperCase()) ?? null;
 }
 
-/** A socket's active timer and its counts of unacknowledged retransmissions and probes. */
+/**
+ * A socket's active TCP timer, and its counts of retransmissions and of unanswered keepalive or
+ * zero-window probes.
+ */
 export type TcpTimerState = Pick<Socket, 'timer' | 'retransmits' | 'unansweredProbes'>;
 
 const TIMERS: ReadonlyMap<string, SocketTimer> = new Map<string, SocketTimer>([

@@ -17,7 +17,10 @@ import {
   UNKNOWN_SOCKET_OWNER,
 } from './row.ts';
 
-/** One row found in a line. */
+/**
+ * One socket entry that was found in a line of pasted text, and the tool whose output format it
+ * matches.
+ */
 export interface MatchedSocketRow {
   readonly tool: ListingTool;
   readonly row: ParsedSocketRow;
@@ -26,14 +29,18 @@ export interface MatchedSocketRow {
 }
 
 /**
- * The rows in one line, and the text before the first row, such as a prompt, log prefix or command.
+ * The socket entries in one line of pasted text, and the text before the first entry, such as a
+ * prompt or a log prefix. A line has several entries if line breaks were lost in copying.
  */
 export interface ParsedLine {
   readonly rows: readonly MatchedSocketRow[];
   readonly before: string;
 }
 
-/** The layout of the rows below a header. */
+/**
+ * The properties of a table of sockets that its header line reveals and that are needed to parse
+ * the lines below it.
+ */
 export interface RowLayout {
   /** True for a UDP or raw socket table, whose rows look like TCP rows. */
   readonly datagrams: boolean;
@@ -89,7 +96,7 @@ const COLUMNS = new RegExp(
 const PROC_ROW =
   /(?:^|\s)(\d{1,10}):\s{1,8}((?:[\dA-F]{8}){1,4}:[\dA-F]{4}\s{1,8}(?:[\dA-F]{8}){1,4}:[\dA-F]{4}\s.*)/i;
 
-/** Shorter lines cannot contain a row. */
+/** A line below this length is too short to describe a socket, so the parser skips it. */
 const MIN_ROW_CHARS = 15;
 
 const NO_ROWS: ParsedLine = { rows: [], before: '' };
@@ -176,7 +183,7 @@ function parseProcLine(line: string): ParsedLine | null {
   return { rows: [{ tool: 'proc', row: found, slot }], before };
 }
 
-/** Matches two endpoints in one line. */
+/** Matches two adjacent `ADDRESS:PORT` pairs, which suggest that a line describes a socket. */
 const LIKE_A_ROW =
   /(?:^|\s)\S{1,255}[:.](?:\d{1,5}|\*)[\s,;|]{1,40}(?:->\s{0,4})?\S{1,255}[:.](?:\d{1,5}|\*)(?![\w/.])/;
 

@@ -14,8 +14,9 @@ export interface ExampleSocketOwner {
 type Endpoints = Pick<PrintedSocket, 'local' | 'remote'>;
 
 /**
- * Creates the rows that a tool could print for the listeners (or the connections) on a port. If a
- * command's filters pass all of these rows, then a socket that the listing lacks does not exist.
+ * Creates example lines that netstat, ss or lsof could print for the listeners (or the connections)
+ * on a port. The caller tests a pasted command's filters, such as grep, against them. If all
+ * examples pass, the filters cannot have hidden a socket on that port.
  */
 export function createExampleSocketRows(
   tool: ListingTool,

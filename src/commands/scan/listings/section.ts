@@ -3,21 +3,25 @@ import type { ListingCommand } from './command.ts';
 import type { ListingTool } from './formats.ts';
 import type { RowParseError } from './row.ts';
 
-/** A row that could not be parsed. */
+/** A line of pasted text that seems to describe a socket but could not be parsed. */
 interface UnreadRow {
   readonly reason: RowParseError;
   /** The start of the line, for error messages. */
   readonly text: string;
 }
 
-/** The output of one command, or the part of a pasted text between two headers. */
+/**
+ * The output of one netstat, ss, lsof or `cat /proc/net/tcp` command within a pasted text. If the
+ * text does not show the commands, a repeated table header starts the next section.
+ */
 export interface SocketCommandOutput {
   /** The host name from a prompt, heading or line prefix. */
   host: string | null;
   readonly command: ListingCommand | null;
   /**
-   * `all` if a `netstat` header announces both listeners and connections, and `as-shown` if only
-   * the rows can tell which.
+   * What the `netstat` header says about the output. `all` means that the output includes both
+   * listeners and connections. `as-shown` means that it includes only one of the two kinds, which
+   * must be inferred from the sockets. `null` means that no header was recognized.
    */
   header: 'all' | 'as-shown' | null;
   readonly sockets: Socket[];
@@ -29,11 +33,17 @@ export interface SocketCommandOutput {
    * The number of rows with a host or service name instead of a number, including unreadable rows.
    */
   namedRows: number;
-  /** The tables of `/proc/net` whose headers were seen. */
+  /**
+   * The IP versions whose table headers appear in the output: 4 for /proc/net/tcp, and 6 for
+   * /proc/net/tcp6.
+   */
   readonly tables: Set<4 | 6>;
   /** The expected number of the next row in a `/proc/net` table. */
   nextSlot: number;
-  /** False if the row numbers have gaps. */
+  /**
+   * False if the row numbers (the `sl` column) of a /proc/net table have gaps, which means that
+   * sockets were left out.
+   */
   contiguous: boolean;
   /**
    * True if a row does not pass the command's filters, which means that a different command printed
@@ -93,7 +103,7 @@ const INTERNET = /internet|интернет|インターネット|ინტე�
 const SERVERS = /ser[vw]|сервер|サーバ|სერვერ|서버|服务器|伺服器/i;
 const TOGETHER = /including|\s(?:and|y|und|et|e|i|a|och|ja|и|da)\s|と|和|及|და|및/i;
 
-/** Shorter lines cannot be a header. */
+/** A line below this length is too short to be the header of a table of sockets. */
 const MIN_HEADER_CHARS = 12;
 
 /** Reads the header lines of `netstat`, `ss` and `/proc/net`. */
@@ -138,7 +148,10 @@ const SNIP =
 const OMISSION_PHRASE =
   /\b(?:omitted|truncated|snipped|elided|trimmed|removed|skipped|left out|cut off)\b.{0,60}\b(?:lines?|rows?|entries|connections?|sockets?|output|listing|brevity|rest)\b|\b(?:lines?|rows?|entries|connections?|sockets?|output|listing)\s.{0,30}\b(?:omitted|truncated|snipped|elided|trimmed|removed|skipped|left out|cut off)\b|^[\s#*/<[({.…-]{0,12}(?:and )?(?:\d{1,7}|many|several|some|lots of) more\b/i;
 
-/** Longer lines are assumed to be unrelated prose. */
+/**
+ * The maximum length of a line that can count as a note about omitted output. A longer line is
+ * assumed to be unrelated prose.
+ */
 const MAX_CHARS = 160;
 
 /**

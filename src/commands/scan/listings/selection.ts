@@ -3,14 +3,18 @@ import { createExampleSocketRows, type ExampleSocketOwner } from './sample-rows.
 import { hasSocketRows, type SocketCommandOutput } from './section.ts';
 
 /**
- * A section and the sockets that its command selected. The selection is `null` if no command or
- * header reveals it.
+ * The pasted output of one command, together with the kinds of sockets that the command prints,
+ * such as only listeners. `selection` is `null` if neither a command line nor a header reveals
+ * them.
  */
 export interface OutputWithSocketSelection extends SocketCommandOutput {
   readonly selection: SocketSelection | null;
 }
 
-/** A section whose selection is known. */
+/**
+ * The pasted output of one command, for which the command line or a header shows which sockets it
+ * includes.
+ */
 export interface OutputWithKnownSocketSelection extends OutputWithSocketSelection {
   readonly selection: SocketSelection;
 }
@@ -32,12 +36,16 @@ function inferSelection(section: SocketCommandOutput): SocketSelection | null {
   return { ...all, part: tables.size > 1 ? null : 'one-family' };
 }
 
-/** Maximum number of program names against which filters are tested. */
+/**
+ * The maximum number of program names that are tried to find out whether a filter such as `grep
+ * java` would print a port's sockets.
+ */
 const MAX_PROGRAMS = 6;
 
 /**
- * Returns whether the section would include every listener (or every connection) on the port.
- * `server` is the process that would own them, if it is known. This supports filters like `grep PID`.
+ * Returns true if a pasted command, including its filters, would print every listener (or every
+ * connection) on the port. `server` is the process that would own those sockets, if it is known,
+ * and is needed for filters such as `grep PID`.
  */
 export function printsAllSocketsOnPort(
   { selection, sockets, tools, command }: OutputWithKnownSocketSelection,
@@ -61,9 +69,10 @@ export function printsAllSocketsOnPort(
 }
 
 /**
- * Separates a host's latest sections from the sections that they supersede, as in the output of
- * `netstat -c` or a loop. Connections in a superseded section may no longer exist. Sections that
- * complement each other, such as `ss -4tan` and `ss -6tan`, all count as latest.
+ * Splits the command outputs of one host into current ones (`newest`) and those that a later
+ * command made obsolete (`repeated`), as with `netstat -c` or a loop. Connections in obsolete
+ * output may no longer exist. Outputs that complement each other, such as those of `ss -4tan` and
+ * `ss -6tan`, are all current.
  */
 export function splitCurrentAndObsoleteOutputs(
   sections: readonly SocketCommandOutput[],
@@ -76,7 +85,10 @@ export function splitCurrentAndObsoleteOutputs(
   return { newest: all.filter((one) => !repeated.includes(one)), repeated };
 }
 
-/** Returns whether the later section selects every socket that the earlier section selected. */
+/**
+ * Returns true if the later command prints every socket that the earlier command would print, which
+ * makes the earlier output obsolete.
+ */
 function supersedes(later: OutputWithSocketSelection, earlier: OutputWithSocketSelection): boolean {
   // Sorting a listing can move its header between the rows.
   const isSorted = later.command === null && earlier.header === null && earlier.tables.size === 0;
