@@ -189,7 +189,7 @@ function splitByAddress(host: HostSocketList): HostSocketList[] {
     ...host,
     name: address,
     sockets: sockets.filter(({ local }) => local.address === address),
-    parted: true,
+    wasSplit: true,
   }));
 }
 

@@ -138,6 +138,7 @@ test('a listing with both ends of a connection is split into two hosts', () => {
   const found = read([...ONE, 'tcp6 0 0 10.0.0.3:2888 10.0.0.1:40000 ESTABLISHED'].join('\n'));
   assert.deepEqual(found.hosts, ['10.0.0.1', '10.0.0.3']);
   assert.ok(found.sockets.every(({ local }) => local.address !== '*'));
+  assert.equal(found.wasSplit, true);
 });
 
 test('a connection within a pod, or through its proxy, does not split the listing', () => {

@@ -10,6 +10,7 @@ export interface ParsedListing {
   readonly duplicates: number;
   readonly malformed: Readonly<Record<string, number>>;
   readonly mayBeCut: boolean;
+  readonly wasSplit: boolean;
   /** The name of each host, or `null` for an unnamed host. */
   readonly hosts: readonly (string | null)[];
 }
@@ -32,6 +33,7 @@ export function read(text: string): ParsedListing {
     duplicates: hosts.reduce((sum, { duplicates }) => sum + duplicates, 0),
     malformed,
     mayBeCut: sections.some(({ truncatedPorts: cutPorts }) => cutPorts.size > 0),
+    wasSplit: hosts.some(({ wasSplit }) => wasSplit),
     hosts: hosts.map(({ name }) => name),
   };
 }
