@@ -165,7 +165,7 @@ export const ENSEMBLE_OPTIONS = {
     help: 'Read the members from the server.N= lines of zoo.cfg or its dynamic configuration file. The file is reloaded when it changes.',
   }),
   service: defineOption('service', scalarType(parseServiceName, 'NAME'), {
-    help: "The StatefulSet's headless Service. The members' names are derived from it and --replicas. By default it is read from the pod's /etc/hosts.",
+    help: "The StatefulSet's headless Service. The members' names are derived from it and --replicas. By default the Service name is read from the pod's /etc/hosts.",
   }),
   replicas: defineOption('replicas', MEMBERS, {
     help: "The StatefulSet's number of replicas, including observers. The members' names are derived from it and --service.",

@@ -288,7 +288,10 @@ function trackClients(server: Server, maxConnections: number) {
 
   return {
     count: (): ConnectionCounts => ({ accepted, open }),
-    /** Closes the evictable connections that match the predicate. */
+    /**
+     * Closes the connections that match the predicate, except for event streams and delayed stop
+     * requests.
+     */
     end(matches: (client: Client) => boolean): void {
       for (const client of waiting.values()) if (matches(client)) client.transport.destroy();
     },

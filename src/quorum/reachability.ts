@@ -54,8 +54,8 @@ export type Isolation =
   | { readonly kind: 'connected' };
 
 /**
- * Timeouts of a peer's sidecar indicate a network partition only if that sidecar responded within
- * this time. A sidecar that has not responded recently may be absent or blocked by a NetworkPolicy.
+ * Timeouts of a peer's sidecar indicate a network partition only if its last response is at most
+ * this old. A sidecar that has not responded recently may be absent or blocked by a NetworkPolicy.
  */
 const ANSWERED_WITHIN_MS = 30_000;
 

@@ -136,7 +136,8 @@ export function createNetlinkSourceWithProcFallback(
     netlink?.close();
     netlink = null;
     tryAtMs = deps.clock() + NETLINK_RETRY_MS;
-    // A failed retry is not counted again, or a kernel without netlink would keep an alert firing.
+    // A repeated failure does not increment `quorum_probe_scan_errors_total` again. Otherwise its
+    // alert would fire permanently on a kernel without netlink.
     if (code !== reportedError) deps.onError(code, reason);
     reportedError = code;
   }

@@ -118,7 +118,8 @@ export function buildRolloutState(
     isOnDelete: spec.updateStrategy?.type === 'OnDelete',
     isOrdered: spec.podManagementPolicy !== 'Parallel',
     isObserved: (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0),
-    // The controller's count is used because the clocks of this machine and of the nodes may differ.
+    // The controller's `availableReplicas` shows whether `minReadySeconds` has passed. Timestamps
+    // are not compared, because this machine's clock may differ from those of the nodes.
     areReadyPodsAvailable:
       (spec.minReadySeconds ?? 0) === 0 ||
       (status?.availableReplicas ?? 0) >= pods.filter(({ isReady }) => isReady).length,

@@ -43,7 +43,8 @@ export const ETCD_LOGS: LogRules = {
       code: 'cluster-id-mismatch',
       pattern: /cluster ID mismatch/.source,
       title: 'the member belongs to another cluster',
-      cause: 'It was bootstrapped with another --initial-cluster or token than its peers.',
+      cause:
+        'This member was bootstrapped with a different --initial-cluster or --initial-cluster-token than its peers.',
       remedy: REPLACE_MEMBER,
       onlyWhileOut: true,
     },

@@ -155,7 +155,8 @@ export function findHungSockets({ reads }: EvaluatedMember, profile: Profile): r
   const countPeers = (rows: readonly Socket[]) =>
     new Set(rows.map(({ remote }) => remote.address)).size;
   const readsFromNoPeer = unread.length > 0 && countPeers(unread) === countPeers(links);
-  // A backlog alone proves nothing, because it may hold different connections in the second read.
+  // A non-empty accept queue alone does not prove that the server is hung, because the two samples
+  // of the socket table may show different connections.
   return readsFromNoPeer && (backlogs.length > 0 || unread.some(isStale))
     ? [...backlogs, ...unread]
     : [];

@@ -24,7 +24,10 @@ export type RowFilter = ((row: PrintedSocket) => boolean) | null;
 export interface SocketSelection {
   readonly listeners: boolean;
   readonly connections: boolean;
-  /** Set if the command covers only one address family or some processes. */
+  /**
+   * Set if the pasted command, such as `ss -4`, lists only one address family or only some
+   * processes.
+   */
   readonly part: 'one-family' | 'some-processes' | null;
   readonly filters: readonly RowFilter[];
   /** If `ss` filters by a single state, it omits the state column. This field holds that state. */
