@@ -225,7 +225,7 @@ function explainContainer(
 
 /** The StatefulSet controller does not replace an unready pod when its template changes. */
 const REPLACE_POD =
-  'After a change to the template, delete the failing pods one at a time, lowest ordinal first.';
+  'After a change to the template, delete the failing pods one at a time, lowest ordinal first, and wait until each has rejoined.';
 
 function describeCrash(member: string, container: ContainerState): MemberFailureExplanation {
   return {
