@@ -64,10 +64,10 @@ export function isRecord(value: unknown): value is Readonly<Record<string, unkno
 
 /** Parses a YAML file. Throws a UsageError that names the file if it is invalid. */
 export function parseYamlFile(file: string, text: string): unknown {
-  checkNestingDepth(file, text);
+  const parsedLength = checkNestingDepth(file, text);
   const lines = new LineCounter();
   // Pretty errors quote the source of every error, which takes seconds if a file has many.
-  const document = parseDocument(text, {
+  const document = parseDocument(text.slice(0, parsedLength), {
     prettyErrors: false,
     lineCounter: lines,
     // Suppresses the parser's warning about keys that are not strings.
@@ -126,7 +126,12 @@ const CLOSING = new Set([']', '}']);
  */
 const BLOCK = new Set(['-', '?', ':']);
 
-function checkNestingDepth(file: string, text: string): void {
+/**
+ * Throws if the text is nested too deeply. Returns the length that is worth parsing, which ends just
+ * after an unmatched closing bracket, because the parser would create an error for each later one.
+ */
+function checkNestingDepth(file: string, text: string): number {
+  let length = 0;
   let flow = 0;
   let block = 0;
   for (const lexeme of new Lexer().lex(text)) {
@@ -134,6 +139,8 @@ function checkNestingDepth(file: string, text: string): void {
     else if (CLOSING.has(lexeme)) flow -= 1;
     else if (lexeme === '\n' || lexeme === '\r\n') block = 0;
     else if (BLOCK.has(lexeme) && flow === 0) block += 1;
+    length += lexeme.length;
+    if (flow < 0) return length;
     const isWide = lexeme.length > MAX_INDENT && /^ +$/.test(lexeme);
     if (flow + block > MAX_DEPTH || isWide) {
       throw new UsageError(
@@ -141,4 +148,5 @@ function checkNestingDepth(file: string, text: string): void {
       );
     }
   }
+  return text.length;
 }

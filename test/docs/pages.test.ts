@@ -34,7 +34,7 @@ const PAGES = [
 ];
 
 /** Shorter ones, such as `As for QuorumLost.`, may stand in several sections. */
-const LEAST_REPEATED = 100;
+const MIN_REPEATED = 100;
 
 const manifest = z
   .object({
@@ -133,7 +133,7 @@ function partsOf(page: string): readonly { readonly text: string; readonly secti
     .flatMap((text) => {
       if (text.startsWith('## ')) section = text;
       if (text.startsWith('#')) return [{ text: `${section}: ${text}`, section }];
-      return text.length < LEAST_REPEATED ? [] : [{ text, section }];
+      return text.length < MIN_REPEATED ? [] : [{ text, section }];
     });
 }
 

@@ -11,7 +11,7 @@ const ANSWERED_WITHIN_MS = 1_000;
 /** While a thousand clients ask for real and come again at once: each costs an answer. */
 const ANSWERED_WHEN_BUSY_MS = 10_000;
 /** A crowd must not need more than this, of the 128 MiB that the manifests allow. */
-const MOST_BYTES = 110 * 1024 * 1024;
+const MAX_BYTES = 110 * 1024 * 1024;
 const PATHS = ['/livez', '/readyz', '/readyz/quorum-link', '/healthz'];
 
 let program: BuiltProgram;
@@ -116,7 +116,7 @@ for (const [name, clients] of CROWDS) {
     );
     assert.ok(most < clients.withinMs, `${most} ms`);
     assert.ok(apart.status === 200 && apart.tookMs < clients.withinMs);
-    assert.ok(peakBytes < MOST_BYTES, `${peakBytes} bytes`);
+    assert.ok(peakBytes < MAX_BYTES, `${peakBytes} bytes`);
     assert.ok(agent.openFiles() <= 512);
   });
 }

@@ -25,8 +25,8 @@ import { createSizedEnsemble, listByAddress, listByName, startScans } from '../q
 import { ADDRESSES, anyRows } from './any-rows.ts';
 import { iterations } from './iterations.ts';
 
-/** Of three members, that is two others; a further one has nine more. */
-const MOST_SERIES = 300;
+/** The limit that REFERENCE.md documents for three members, and the series of each further one. */
+const MAX_SERIES = 380;
 const MORE_SERIES = 9;
 const NAMES = ['zk-0.zk', 'zk-1.zk', `zk-2.${'x'.repeat(200)}`, HOSTILE] as const;
 
@@ -205,7 +205,7 @@ async function assertMetrics({ report, profile }: Campaign): Promise<void> {
     },
     logLinesDropped: 0,
   });
-  const most = MOST_SERIES + (NAMES.length - 2) * MORE_SERIES;
+  const most = MAX_SERIES + (NAMES.length - 2) * MORE_SERIES;
   const { length } = parseExposition(text);
   assert.ok(length <= most, `${length} series`);
 }

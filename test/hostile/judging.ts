@@ -91,7 +91,7 @@ function ensembleOf(membership: Membership, members: number): Ensemble {
 const MORE = 8;
 const LONGER = 24;
 /** Shorter times are measurement noise. */
-const LEAST_MS = 1;
+const MIN_MS = 1;
 const RUNS = 3;
 
 /**
@@ -105,7 +105,7 @@ export function findExcessGrowth(
   given: Parameters<typeof createEvaluator>[3] = {},
 ): string | null {
   const few = costMs(profile, crowd, count / MORE, given);
-  const allowedMs = Math.max(few, LEAST_MS) * LONGER;
+  const allowedMs = Math.max(few, MIN_MS) * LONGER;
   let many = Number.POSITIVE_INFINITY;
   // Noise slows down one measurement, but a quadratic algorithm slows down all of them.
   for (let tried = 0; tried < 3 && many > allowedMs; tried += 1) {

@@ -20,7 +20,7 @@ const BYTES = 100_000;
  * Milliseconds of CPU that a text of 100 KB may take. A reader that is linear takes a few, the YAML parser up
  * to a second; an expression that tries all ways took from four seconds up to hours.
  */
-const MOST_MS = 3_500;
+const MAX_MS = 3_500;
 
 type Reader = (text: string) => unknown;
 
@@ -131,7 +131,7 @@ for (const [name, [read, ...beginnings]] of Object.entries(READERS)) {
   test(`no long text makes the reader of ${name} slow`, () => {
     for (const text of longTexts(beginnings)) {
       const tookMs = cpuMs(() => read(text));
-      assert.ok(tookMs < MOST_MS, `${tookMs} ms for ${JSON.stringify(text.slice(0, 60))}…`);
+      assert.ok(tookMs < MAX_MS, `${tookMs} ms for ${JSON.stringify(text.slice(0, 60))}…`);
     }
   });
 }

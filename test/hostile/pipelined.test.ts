@@ -15,7 +15,7 @@ const PATHS = [
   '/',
   '/nowhere',
 ];
-const MOST_BYTES = 110 * 1024 * 1024;
+const MAX_BYTES = 110 * 1024 * 1024;
 
 let program: BuiltProgram;
 
@@ -53,7 +53,7 @@ test('120 connections that pipeline requests without reading use bounded resourc
       clients.push(client);
     }
     assert.equal((await agent.probe('/livez')).status, 200, path);
-    assert.ok(agent.peakBytes() < MOST_BYTES, `${path}: ${agent.peakBytes()} bytes`);
+    assert.ok(agent.peakBytes() < MAX_BYTES, `${path}: ${agent.peakBytes()} bytes`);
     for (const client of clients) client.socket.destroy();
   }
   t.diagnostic(`peak ${(agent.peakBytes() / 2 ** 20).toFixed(0)} MiB`);

@@ -6,7 +6,7 @@ import { connectRawClient, formatRequest } from './raw-client.ts';
 import { createFakeView, createLeaderReport } from './sample-report.ts';
 import { serve, waitUntil } from './test-server.ts';
 
-const MOST_HELD = 8;
+const MAX_HELD = 8;
 const CLOSE = 'Connection: close\r\n';
 const HOLD = formatRequest('/stop-allowed?wait=60s', 'GET', CLOSE);
 
@@ -105,12 +105,12 @@ test('at the limit, a new request evicts the oldest one', async (t) => {
   const first = await connectRawClient(t, port);
   first.send(HOLD);
   await waitUntil(() => waits().length === 1);
-  for (let count = 1; count <= MOST_HELD; count += 1) {
+  for (let count = 1; count <= MAX_HELD; count += 1) {
     const client = await connectRawClient(t, port);
     client.send(HOLD);
   }
   assert.match(await first.closed(), /^HTTP\/1\.1 503 [\s\S]*too many requests are waiting/);
-  assert.equal(waits().length, MOST_HELD);
+  assert.equal(waits().length, MAX_HELD);
 });
 
 test('a client with many requests evicts only its own', async (t) => {
@@ -118,7 +118,7 @@ test('a client with many requests evicts only its own', async (t) => {
   const other = await connectRawClient(t, port, '127.0.0.2');
   other.send(HOLD);
   await waitUntil(() => waits().length === 1);
-  for (let count = 0; count < 3 * MOST_HELD; count += 1) {
+  for (let count = 0; count < 3 * MAX_HELD; count += 1) {
     const client = await connectRawClient(t, port);
     client.send(HOLD);
   }

@@ -15,7 +15,7 @@ const START_MS = 60_000;
 /** ZooKeeper drops a silent peer only after syncLimit, and an election may follow. */
 const PATIENCE_MS = 45_000;
 /** The time limit for one diagnosis of three pods on a busy machine. */
-const MOST_MS = 15_000;
+const MAX_MS = 15_000;
 
 const skip = await checkRequirements(NEEDS.ensemble);
 
@@ -69,7 +69,7 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
       );
       if (line.test(first)) {
         assert.equal(got, code, out);
-        assert.ok(ms < MOST_MS, `it took ${ms} ms`);
+        assert.ok(ms < MAX_MS, `it took ${ms} ms`);
         return out;
       }
       assert.ok(afterMs < PATIENCE_MS, out);

@@ -8,7 +8,7 @@ export interface PhiDetector {
 }
 
 const WINDOW = 1_000;
-const LEAST_DEVIATION_MS = 100;
+const MIN_DEVIATION_MS = 100;
 /** Arrival times that are closer than this belong to the same message. */
 const SAME_MS = 20;
 
@@ -33,7 +33,7 @@ export function phiDetector(): PhiDetector {
 function phi(sinceMs: number, gapsMs: readonly number[]): number {
   const mean = gapsMs.reduce((sum, gap) => sum + gap, 0) / gapsMs.length;
   const variance = gapsMs.reduce((sum, gap) => sum + (gap - mean) ** 2, 0) / gapsMs.length;
-  const y = (sinceMs - mean) / Math.max(LEAST_DEVIATION_MS, Math.sqrt(variance));
+  const y = (sinceMs - mean) / Math.max(MIN_DEVIATION_MS, Math.sqrt(variance));
   const e = Math.exp(-y * (1.5976 + 0.070566 * y * y));
   return y > 0 ? -Math.log10(e / (1 + e)) : -Math.log10(1 - 1 / (1 + e));
 }

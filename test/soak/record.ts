@@ -26,8 +26,8 @@ export interface ClientCounts {
 }
 
 const ROWS = 12;
-const MOST_GROWTH_MIB = 1;
-const MOST_GROWTH_FILES = 2;
+const MAX_GROWTH_MIB = 1;
+const MAX_GROWTH_FILES = 2;
 
 /** How far a figure's median rose from the second quarter of a soak to the last; the first one warms up. */
 export function growth(samples: readonly SoakSample[], figure: keyof SoakSample): number {
@@ -45,8 +45,8 @@ export function faultsOf(samples: readonly SoakSample[], counts: ClientCounts): 
   const files = growth(samples, 'files');
   return [
     // Written so that a figure that is missing counts as a fault.
-    ...(heap <= MOST_GROWTH_MIB ? [] : [`the live heap grew by ${heap.toFixed(2)} MiB`]),
-    ...(files <= MOST_GROWTH_FILES ? [] : [`${files} more files are open`]),
+    ...(heap <= MAX_GROWTH_MIB ? [] : [`the live heap grew by ${heap.toFixed(2)} MiB`]),
+    ...(files <= MAX_GROWTH_FILES ? [] : [`${files} more files are open`]),
     ...(counts.probesUnanswered === 0 ? [] : [`${counts.probesUnanswered} probes had no answer`]),
     ...(counts.scrapesFailed === 0 ? [] : [`${counts.scrapesFailed} scrapes failed`]),
     ...(counts.answersFailed === 0 ? [] : [`${counts.answersFailed} requests had no answer`]),
