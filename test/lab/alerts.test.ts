@@ -61,6 +61,7 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
         ...everyPod('QuorumCriticalFinding'),
         // The repair restarts the members in turn, including the first leader, and their scrapes
         // are not simultaneous.
+        ...everyPod('QuorumMemberOut'),
         'QuorumMembersMissing',
         'QuorumTwoLeaders',
       ],
