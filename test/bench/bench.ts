@@ -44,7 +44,8 @@ const FULL = {
   ],
   tickRounds: 21,
   judge: { rounds: 9, every: 1 },
-  installed: { warmUpMs: 60_000, durationMs: 60_000 },
+  // The probes evaluate every second until about 90 s after the first election.
+  installed: { warmUpMs: 120_000, durationMs: 60_000 },
   idleMs: 60_000,
   pageMs: 30_000,
   memory: { scrapes: 6_000, readersSeconds: 60 },

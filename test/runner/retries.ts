@@ -4,6 +4,7 @@
  * would hide a race. The paths are relative to `test/`, and each value names the limit.
  */
 export const TIMING_TESTS: ReadonlyMap<string, string> = new Map([
+  ['commands/serve/serve-asked.test.ts', 'response time under load'],
   ['hostile/busy-clients.test.ts', 'response time under load'],
   ['hostile/full-house.test.ts', 'response time under load'],
   ['hostile/pipelined.test.ts', 'response time under load'],

@@ -58,7 +58,7 @@ export async function readConfigNode(target: ServerTarget): Promise<ServerConfig
 }
 
 /**
- * Parses the member list in the znode `/zookeeper/config`, which consists of `server.N=` lines and
+ * Parses the member list in the node `/zookeeper/config`, which consists of `server.N=` lines and
  * a `version=` line.
  */
 export function parseConfigNode(text: string): ServerConfig {
