@@ -62,7 +62,6 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
         // The repair restarts the members in turn, including the first leader, and their scrapes
         // are not simultaneous.
         ...everyPod('QuorumMemberOut'),
-        ...everyPod('QuorumMemberOut'),
         'QuorumMembersMissing',
         'QuorumTwoLeaders',
       ],
