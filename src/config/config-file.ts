@@ -64,15 +64,17 @@ export function isRecord(value: unknown): value is Readonly<Record<string, unkno
 
 /** Parses a YAML file. Throws a UsageError that names the file if it is invalid. */
 export function parseYamlFile(file: string, text: string): unknown {
-  const parsedLength = checkNestingDepth(file, text);
+  checkNestingDepth(file, text);
   const lines = new LineCounter();
   // Pretty errors quote the source of every error, which takes seconds if a file has many.
-  const document = parseDocument(text.slice(0, parsedLength), {
-    prettyErrors: false,
-    lineCounter: lines,
-    // Suppresses the parser's warning about keys that are not strings.
-    logLevel: 'error',
-  });
+  const document = runWithoutStackTraces(() =>
+    parseDocument(text, {
+      prettyErrors: false,
+      lineCounter: lines,
+      // Suppresses the parser's warning about keys that are not strings.
+      logLevel: 'error',
+    }),
+  );
   const [error] = document.errors;
   if (error !== undefined) {
     const { line, col } = lines.linePos(error.pos[0]);
@@ -126,12 +128,7 @@ const CLOSING = new Set([']', '}']);
  */
 const BLOCK = new Set(['-', '?', ':']);
 
-/**
- * Throws if the text is nested too deeply. Returns the length that is worth parsing, which ends just
- * after an unmatched closing bracket, because the parser would create an error for each later one.
- */
-function checkNestingDepth(file: string, text: string): number {
-  let length = 0;
+function checkNestingDepth(file: string, text: string): void {
   let flow = 0;
   let block = 0;
   for (const lexeme of new Lexer().lex(text)) {
@@ -139,8 +136,6 @@ function checkNestingDepth(file: string, text: string): number {
     else if (CLOSING.has(lexeme)) flow -= 1;
     else if (lexeme === '\n' || lexeme === '\r\n') block = 0;
     else if (BLOCK.has(lexeme) && flow === 0) block += 1;
-    length += lexeme.length;
-    if (flow < 0) return length;
     const isWide = lexeme.length > MAX_INDENT && /^ +$/.test(lexeme);
     if (flow + block > MAX_DEPTH || isWide) {
       throw new UsageError(
@@ -148,5 +143,15 @@ function checkNestingDepth(file: string, text: string): number {
       );
     }
   }
-  return text.length;
+}
+
+/** The parser creates an Error for each bad token, and capturing their stacks can take seconds. */
+function runWithoutStackTraces<Result>(parse: () => Result): Result {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  try {
+    return parse();
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
+  }
 }
