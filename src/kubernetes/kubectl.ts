@@ -70,7 +70,9 @@ export async function getObjects<T>(
   const result = await kubectl.run(['get', ...args, '-o', 'json'], OBJECT_LIMITS);
   const all = parseObjectList(result.out);
   const unread =
-    all === null ? ({ why: 'failed', reason: 'the response is not JSON' } as const) : null;
+    all === null
+      ? ({ why: 'failed', reason: 'the output of kubectl is not valid JSON' } as const)
+      : null;
   return { objects: read(all ?? []), failure: result.kind === 'failed' ? result : unread };
 }
 
@@ -141,7 +143,7 @@ function runProcess(
           resolve({ kind: 'failed', why, reason, out });
         if (error === null) resolve({ kind: 'ok', out });
         else if (error.code === 'ERR_CHILD_PROCESS_STDIO_MAXBUFFER') {
-          fail('too-long', `the response is longer than ${maxBytes} bytes`);
+          fail('too-long', `the output of kubectl exceeds the limit of ${maxBytes} bytes`);
         } else if (typeof error.code === 'string') {
           fail(
             error.code === 'ENOENT' ? 'no-kubectl' : 'failed',
@@ -152,7 +154,8 @@ function runProcess(
         else resolve(parseKubectlError(stderr.toString(), error.code ?? null, out));
       },
     );
-    // If kubectl exits without reading its input, the exit status reports the failure.
+    // Ignore write errors such as EPIPE. If kubectl exits without reading its input, its exit
+    // status already reports the failure.
     child.stdin?.on('error', () => {}).end(input);
     track(child);
   });
@@ -165,7 +168,7 @@ function runProcess(
  */
 function describeTimeout(timeoutMs: number, stderr: string): string {
   const printed = sanitizeLine(stderr);
-  return `no response within ${timeoutMs / 1000} s${printed === '' ? '' : ` (kubectl printed: ${printed})`}`;
+  return `kubectl timed out after ${timeoutMs / 1000} s${printed === '' ? '' : ` (kubectl printed: ${printed})`}`;
 }
 
 function describeSpawnError(program: string, code: string | undefined): string {
@@ -181,7 +184,8 @@ export function parseKubectlError(stderr: string, code: number | null, out: Buff
   const messages = lines.filter(
     (line) => !/^(?:W|I)\d{4} |^Defaulted container|^command terminated with/.test(line),
   );
-  // kubectl follows a credential error with several lines of general advice.
+  // Prefer an authentication error to the last line of output, because kubectl prints several lines
+  // of general advice after such an error.
   const line =
     messages.findLast((message) => LOGIN_ERROR.test(message)) ??
     messages.at(-1) ??
@@ -229,7 +233,7 @@ function waitForPortForward(
       resolve(reason);
     };
     const deadline = setTimeout(
-      () => fail(`no port-forward within ${timeoutMs / 1000} s`),
+      () => fail(`kubectl port-forward did not start within ${timeoutMs / 1000} s`),
       timeoutMs,
     );
     child.stdout.on('data', (chunk: Buffer) => {

@@ -22,13 +22,13 @@ function unescapeProperties(text: string): string {
     .replace(/\\{1,2}([:=;,])/g, '$1');
 }
 
-/** The fields of a container that configure its server. */
+/** The fields of a container spec from which the monitored server's settings are read. */
 type ContainerConfig = Pick<ContainerObject, 'command' | 'args' | 'env' | 'envFrom'>;
 
 /**
- * Returns two lists of server settings. The first comes from the containers' environment variables
- * and arguments, which can refer to `configMaps`. The second comes from the mounted ConfigMaps in
- * `files`.
+ * Extracts the monitored server's configuration from Kubernetes objects, as two lists of key-value
+ * settings. The first comes from the containers' environment variables and arguments, which can
+ * refer to `configMaps`. The second comes from the mounted ConfigMaps in `files`.
  */
 export function readServerSettings(
   servers: readonly ContainerConfig[],
@@ -174,7 +174,8 @@ function parseLines(text: string): Setting[] {
   let last = '';
   const lines = text
     .replace(/^\s*(?:[#;]|\/\/).*|\s+#.*$/gm, '')
-    // A list can span several lines.
+    // Join a bracketed list that spans several lines into one line, so that it is parsed as one
+    // value.
     .replace(/[=:]\s*\[[^\]]{0,10000}\]/g, (list) => list.replace(/\s+/g, ' '))
     .replace(/<!--[\s\S]*?-->/g, '')
     .replace(/<([\w.-]+)(?:\s[^>]*)?>/g, '\n$1\n{\n')

@@ -30,7 +30,10 @@ export interface ClusterSource {
 /** Options that replace the values that `diagnose` would otherwise detect. */
 export interface DetectionOverrides {
   readonly profile: Profile | null;
-  /** If true, listening ports identify the system when the pod specs do not. */
+  /**
+   * True for `--profile=auto`. If the pod specs do not show which system the pods run, `diagnose`
+   * then detects the system from their listening ports.
+   */
   readonly auto: boolean;
   readonly ports: PortOverride | null;
   readonly members: readonly string[] | null;
@@ -55,7 +58,7 @@ const CLUSTER_OPTIONS = [
   OPTIONS.watch,
 ];
 
-/** The only options that apply to `--log`. */
+/** The options that are allowed with `diagnose --log`, which analyzes a log file offline. */
 const LOG_OPTIONS = [
   OPTIONS.log,
   OPTIONS.profile,
@@ -91,7 +94,9 @@ export async function readDiagnoseArguments(args: readonly string[]): Promise<Di
   if (log !== null) {
     rejectUnused('--log', (name) => !LOG_OPTIONS.some((option) => option.name === name));
     if (settings.overrides.auto)
-      throw new UsageError('--log cannot detect the system; name it with --profile');
+      throw new UsageError(
+        '--profile=auto cannot be used with --log; set --profile to the system that wrote the log',
+      );
     return { ...settings, source: { kind: 'log', path: log } };
   }
   if (from !== null) {
@@ -114,7 +119,10 @@ export function buildKubectlFlags(options: InspectOptions): string[] {
   return [...flags, ...(options.asGroup ?? []).map((group) => `--as-group=${group}`)];
 }
 
-/** Reads the options that describe the ensemble, and loads the files that they name. */
+/**
+ * Reads the command-line options that override automatic detection, such as `--profile` and
+ * `--members`. Also loads the files given by `--profile-file` and `--server-client-config`.
+ */
 export async function readOverrides(options: InspectOptions): Promise<DetectionOverrides> {
   const { profile, profileFile, serverClientConfig } = options;
   if (profile !== null && profileFile !== null) {
@@ -171,7 +179,7 @@ export function parseTarget(args: readonly string[], selector: string | null): T
     const [, set, name] = OBJECT_REFERENCE.exec(arg) ?? [];
     if (name !== undefined) return { name, isSet: set !== undefined };
     throw new UsageError(
-      `${quote(arg)} is neither a StatefulSet nor a pod; write statefulset/NAME or a pod's name`,
+      `${quote(arg)} is neither a StatefulSet nor a pod; specify statefulset/NAME or a pod name`,
     );
   });
   const [first, second] = objects;
@@ -193,10 +201,14 @@ export function parseTarget(args: readonly string[], selector: string | null): T
     return { kind: 'pods', names: [...new Set(objects.map(({ name }) => name))] };
   }
   if (second === undefined) return { kind: 'statefulset', name: first.name };
-  throw new UsageError(`${quote(second.name)}: one StatefulSet is diagnosed at a time`);
+  throw new UsageError(
+    `unexpected argument ${quote(second.name)}: a StatefulSet cannot be diagnosed together with another target`,
+  );
 }
 
-/** Formats a target in command-line syntax. */
+/**
+ * Formats the selection of pods as on the command line, such as `statefulset/db` or `-l app=db`.
+ */
 export function formatTarget(target: Target): string {
   switch (target.kind) {
     case 'statefulset':

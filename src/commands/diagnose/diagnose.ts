@@ -14,7 +14,9 @@ import { explainLog } from './logs/explain-log.ts';
 interface DiagnoseIo extends TerminalOutput {
   /** Resolves when the process receives a stop signal. */
   readonly stopSignal: () => Promise<unknown>;
-  /** Replaces the progress line. Null if the output is not a terminal. */
+  /**
+   * Shows a progress message in place of the previous one. Null if the output is not a terminal.
+   */
   readonly progress?: ((line: string) => void) | null;
   /** Lets tests replace kubectl and the clocks. */
   readonly createDependencies?: (flags: readonly string[]) => CollectDependencies;

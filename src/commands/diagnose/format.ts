@@ -25,7 +25,7 @@ const HEALTH_LABELS: Readonly<Record<Health, readonly [string, Style]>> = {
  */
 const MAX_EVIDENCE_ROWS = 8;
 
-/** Formats the health label and the summary. */
+/** Formats the first line of the `diagnose` output, such as `HEALTHY  3 of 3 voters in quorum`. */
 export function formatHealthSummaryLine(
   { health, summary }: EnsembleDiagnosis,
   form: Pick<TerminalFormat, 'colour'>,
@@ -69,13 +69,19 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalForm
         remedy.startsWith('None needed') ? `${code}: ${summary}` : `${code}: ${summary} ${remedy}`,
       ),
     ),
-    ...list('Not seen:', mergeSimilarGaps(gaps, members)),
+    ...list('Data that could not be collected:', mergeMissingDataMessages(gaps, members)),
   ];
   return `${blocks.map((block) => block.join('\n')).join('\n\n')}\n`;
 }
 
-/** Merges messages that differ only in the member's name. */
-function mergeSimilarGaps(gaps: readonly string[], members: readonly DiagnosedMember[]): string[] {
+/**
+ * Merges the messages about missing data that differ only in the pod name, so that an error that
+ * affects every pod is printed once.
+ */
+function mergeMissingDataMessages(
+  gaps: readonly string[],
+  members: readonly DiagnosedMember[],
+): string[] {
   const findMember = (gap: string): string =>
     members.find(({ name }) => name === gap.split(/[: ]/, 1)[0])?.name ?? '';
   const groups = groupBy(new Set(gaps), (gap) => gap.replaceAll(findMember(gap), ''));
@@ -118,7 +124,7 @@ function formatCause(cause: Cause, form: TerminalFormat): string[] {
   ];
 }
 
-/** Lists each member's pod status beside its verdict. */
+/** Formats a table with each member's Kubernetes pod status, health and server status. */
 function formatMemberTable(
   members: readonly DiagnosedMember[],
   form: TerminalFormat,
@@ -130,7 +136,7 @@ function formatMemberTable(
     [member.phase, ...member.troubles].join(', '),
     member.ready === null ? '?' : member.ready ? 'yes' : 'no',
     String(member.restarts),
-    member.container ?? (member.seenBy === 'probe' ? '(its probe)' : '-'),
+    member.container ?? (member.seenBy === 'probe' ? '(quorum-probe report)' : '-'),
     member.report?.verdict ?? member.probe?.verdict ?? '?',
     formatServerStatus(member),
   ]);
@@ -149,7 +155,10 @@ function formatServerStatus({ report }: DiagnosedMember): string {
   return server.mode ?? (server.detail === '' ? server.state : `${server.state}: ${server.detail}`);
 }
 
-/** Removes control characters, because names and evidence come from the cluster. */
+/**
+ * Removes control characters before a text is printed, because names and log lines from the cluster
+ * could contain terminal escape sequences.
+ */
 function sanitize(text: string): string {
   return sanitizeLine(text, MAX_TEXT_LENGTH);
 }

@@ -24,7 +24,10 @@ export interface Inspection {
  */
 const MAX_KUBECTL_PROCESSES = 12;
 
-/** Collects and analyzes a live ensemble. Rejects with a UsageError if its pods or its system cannot be identified. */
+/**
+ * Collects data from an ensemble's pods through kubectl and diagnoses the ensemble. Rejects with a
+ * UsageError if the pods cannot be found, or if it is unknown which system they run.
+ */
 export async function inspectEnsemble(
   request: CollectRequest,
   dependencies: CollectDependencies,
@@ -57,7 +60,10 @@ export function analyzeCollection(
   return analyzeEnsemble(decodeCollection(collection, overrides));
 }
 
-/** Uses the kubectl on the PATH and the real clocks. The caller must call `kubectl.end()`. */
+/**
+ * Creates the production dependencies for collecting data: the kubectl on the PATH and the real
+ * clocks. The caller must call `kubectl.end()` to kill any remaining kubectl processes.
+ */
 export function createCollectDependencies(
   flags: readonly string[],
   onProgress: (text: string) => void,

@@ -34,12 +34,12 @@ export async function readRolloutArguments(args: readonly string[]): Promise<Rol
   const target = reference.split('/').length === 2 ? parseTarget([reference], null) : null;
   if (target?.kind !== 'statefulset') {
     throw new UsageError(
-      'rollout needs exactly one StatefulSet; write rollout statefulset/NAME, and add --restart to replace all its pods',
+      'rollout needs exactly one StatefulSet; run rollout statefulset/NAME, and add --restart to replace all its pods',
     );
   }
   if (dryRun && debugImage !== null) {
     throw new UsageError(
-      '--dry-run and --debug-image exclude each other, because an ephemeral container changes the pod; give one of them',
+      '--dry-run and --debug-image are mutually exclusive, because adding an ephemeral container changes the pod; set only one of them',
     );
   }
   const flags = buildKubectlFlags(options);

@@ -21,9 +21,15 @@ import {
 export interface RolloutClusterClient {
   /** Rejects with a UsageError if the StatefulSet or its pods cannot be read. */
   readState(): Promise<RolloutState>;
-  /** Changes the template's restart annotation, which makes every pod outdated. */
+  /**
+   * Sets the `restartedAt` annotation on the pod template, as `kubectl rollout restart` does, so
+   * that every pod needs to be replaced.
+   */
   markRestart(): Promise<void>;
-  /** Resolves to `null` if the pod was evicted, or to a reason to try again later. */
+  /**
+   * Evicts the pod. Resolves to `null` on success, or to an error message if the caller should
+   * retry later.
+   */
   evict(pod: RolloutPod, state: RolloutState): Promise<string | null>;
   /** Returns true once a new pod with the same name is running. This is much cheaper than `readState`. */
   isReplaced(pod: RolloutPod): Promise<boolean>;
@@ -71,11 +77,12 @@ export function connectToCluster(
     },
 
     async evict(pod, { namespace, fingerprint }) {
-      // Reading the members takes several seconds, in which a drain or a crash may have removed one.
+      // Check that the pods are unchanged just before the eviction. The quorum check takes several
+      // seconds, during which a node drain or a crash may have stopped another member.
       const latest = await locateEnsemble(kubectl, target).catch(returnUsageErrorOrRethrow);
       if (latest instanceof UsageError) return latest.message;
       if (fingerprintStatefulSetAndPods(latest) !== fingerprint)
-        return 'the pods changed while they were being checked';
+        return 'the StatefulSet or its pods changed during the quorum check';
       const input = JSON.stringify({
         apiVersion: 'policy/v1',
         kind: 'Eviction',

@@ -29,17 +29,18 @@ export class RolloutStoppedError extends Error {}
 
 const POLL_INTERVAL_MS = 2_000;
 /**
- * How long the rollout polls only the evicted pod's replacement. If the new pod is not running by
- * then, the rollout inspects all members so that it can report the reason.
+ * How long the rollout waits for an evicted pod to be recreated and running. After this time, the
+ * rollout inspects all members so that it can report the reason for the delay.
  */
 const MAX_REPLACEMENT_WAIT_MS = 60_000;
 /**
- * How long a possibly transient condition, such as a member being out of the quorum, must last
- * before it justifies an eviction. The duration is longer than a leader election takes.
+ * How long a possibly transient condition, such as a member being outside the quorum, must last
+ * before the rollout evicts a pod because of it. The duration exceeds a leader election, so that an
+ * election does not trigger an eviction.
  */
 const PRECONDITION_DURATION_MS = 30_000;
 
-const NO_STATUS_WARNING = `Warning: no server reports its status, so a member that is still syncing would count as working. The members must stay connected for ${formatDuration(PRECONDITION_DURATION_MS)} before each eviction. Set minReadySeconds if they need longer to sync.`;
+const NO_STATUS_WARNING = `Warning: no server responded to a status request, so the rollout cannot detect members that are still syncing data. The members must stay connected for ${formatDuration(PRECONDITION_DURATION_MS)} before each eviction. Set minReadySeconds if they need longer to sync.`;
 
 const ON_DELETE_PATCH = '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}';
 
@@ -64,7 +65,8 @@ export async function executeRollout(
   if (!options.yes && !(await confirm()))
     throw new RolloutStoppedError('the rollout was cancelled; nothing was changed');
   if (selection.restartUids.size > 0 && options.only === null) await cluster.markRestart();
-  // The state is stale after a prompt or a change of the template.
+  // Reuse the cluster state from above only if there was no confirmation prompt and no `--restart`,
+  // because either can make that state stale.
   const freshState = options.yes && !options.restart ? state : null;
   await replacePods(freshState, selection, options, dependencies);
 }
@@ -84,7 +86,7 @@ async function readObservedState(
     if (state.isObserved) return state;
     await delay(POLL_INTERVAL_MS);
   } while (clock() < deadlineMs);
-  throw createTimeout(timeoutMs, 'the controller has not seen the latest template');
+  throw createTimeout(timeoutMs, 'the StatefulSet controller has not observed the latest spec');
 }
 
 function requireOnDelete({ isOnDelete, namespace }: RolloutState, { name }: RolloutOptions): void {
@@ -134,7 +136,8 @@ async function replacePods(
 
   async function readNextState(): Promise<RolloutState | UsageError> {
     await delay(POLL_INTERVAL_MS);
-    // The first read has succeeded, so a failure here is probably a temporary problem of the API server.
+    // Return an error as a value so that the rollout retries. The cluster was readable when the
+    // rollout started, so a failure now is probably a temporary API server problem.
     return await cluster.readState().catch(returnUsageErrorOrRethrow);
   }
 
@@ -187,7 +190,7 @@ function createDebouncer(clock: () => number): (step: RolloutStep) => RolloutSte
     }
     if (candidate?.uid !== step.pod.uid) candidate = { uid: step.pod.uid, sinceMs: clock() };
     if (clock() - candidate.sinceMs >= PRECONDITION_DURATION_MS) return step;
-    const reason = `${step.precondition}; ${step.pod.name} is replaced if that lasts for ${formatDuration(PRECONDITION_DURATION_MS)}`;
+    const reason = `${step.precondition}; ${step.pod.name} will be evicted if this condition lasts for ${formatDuration(PRECONDITION_DURATION_MS)}`;
     return { kind: 'wait', reason };
   };
 }

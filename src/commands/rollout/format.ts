@@ -18,7 +18,7 @@ export function formatPlan(pending: readonly RolloutPod[], firstStep: RolloutSte
   return [
     heading,
     ...pending.map((pod, index) => `  ${index + 1}. ${pod.name} (${describeMember(pod)})`),
-    ...(firstStep.kind === 'wait' ? [`The rollout has to wait first: ${firstStep.reason}`] : []),
+    ...(firstStep.kind === 'wait' ? [`The rollout cannot proceed yet: ${firstStep.reason}`] : []),
   ];
 }
 

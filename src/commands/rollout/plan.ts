@@ -8,7 +8,10 @@ export interface RolloutPodSelection {
    * replaced.
    */
   readonly only: readonly string[] | null;
-  /** The pod that is leaving the ensemble. It keeps running with the old voter list. */
+  /**
+   * The pod from `--departing`, which is about to be removed by a scale-down. The rollout does not
+   * replace this pod, so it keeps running with the old member configuration.
+   */
   readonly departing: string | null;
   /** The UIDs of the pods that are replaced even if they are up to date. */
   readonly restartUids: ReadonlySet<string>;
@@ -51,20 +54,21 @@ export function listPodsToReplace(
 }
 
 function rankPod(pod: RolloutPod): number {
-  if (isOut(pod)) return pod.isRunning ? 1 : 0;
+  if (isOutsideQuorum(pod)) return pod.isRunning ? 1 : 0;
   if (pod.isLeader) return 5;
   if (pod.state === 'unknown') return 2;
   return pod.isReady ? 4 : 3;
 }
 
-function isOut({ state }: RolloutPod): boolean {
+function isOutsideQuorum({ state }: RolloutPod): boolean {
   return state === 'out' || state === 'syncing';
 }
 
 export function chooseNextStep(state: RolloutState, selection: RolloutPodSelection): RolloutStep {
-  if (!state.isObserved) return wait('the controller has not seen the latest template yet');
+  if (!state.isObserved)
+    return wait('the StatefulSet controller has not observed the latest spec yet');
   const pending = listPodsToReplace(state, selection);
-  const refusal = state.splitBrain ?? findResizeMistake(state, pending, selection);
+  const refusal = state.splitBrain ?? validateVoterRemoval(state, pending, selection);
   if (refusal !== null) return { kind: 'refuse', reason: refusal };
   const terminating = state.pods.find(({ lifecycle }) => lifecycle === 'terminating');
   if (terminating !== undefined) return wait(`${terminating.name} is terminating`);
@@ -72,11 +76,11 @@ export function chooseNextStep(state: RolloutState, selection: RolloutPodSelecti
   // If the next pod is outside the quorum, the rollout does not wait for the other pods to be
   // healthy, because replacing this pod may be what repairs the ensemble.
   const [next] = pending;
-  if (next !== undefined && isOut(next)) return replaceFailedMember(state, next);
+  if (next !== undefined && isOutsideQuorum(next)) return replaceFailedMember(state, next);
 
   const unfinished = state.pods
     .filter((pod) => !pending.includes(pod) && pod.name !== selection.departing)
-    .flatMap((pod) => describeUnfinishedPod(pod) ?? []);
+    .flatMap((pod) => describeBlockingPod(pod) ?? []);
   if (unfinished.length > 0) return wait(unfinished.join('; '));
   if (next === undefined) return { kind: 'done' };
   if (!state.areReadyPodsAvailable) return wait('a pod has not been ready for minReadySeconds yet');
@@ -92,7 +96,7 @@ function wait(reason: string): RolloutStep {
  * unable to rejoin. That happens if the removed member is the leader, or if it would be restarted
  * with a voter list that excludes it. Returns `null` otherwise.
  */
-function findResizeMistake(
+function validateVoterRemoval(
   { pods }: RolloutState,
   pending: readonly RolloutPod[],
   { departing, only }: RolloutPodSelection,
@@ -109,8 +113,11 @@ function findResizeMistake(
     : `${removed.name} is not a voter in the new configuration. Add --departing ${removed.name} to keep it running until the other members have the new voter list`;
 }
 
-/** Explains why the rollout must wait for a pod that it will not replace, or returns `null`. */
-function describeUnfinishedPod(pod: RolloutPod): string | null {
+/**
+ * Explains why a pod that needs no replacement still blocks the rollout, for example because it is
+ * not ready or is still syncing. Returns `null` if the pod is healthy.
+ */
+function describeBlockingPod(pod: RolloutPod): string | null {
   const { name, state, problem } = pod;
   if (pod.isSurplus) return `${name} is being removed by a scale-down`;
   if (pod.lifecycle === 'missing') return `${name} has not been created yet`;
@@ -128,16 +135,17 @@ function describeUnfinishedPod(pod: RolloutPod): string | null {
 
 function replaceFailedMember({ pods }: RolloutState, pod: RolloutPod): RolloutStep {
   if (pod.quorumWithout === 'kept') return { kind: 'evict', pod, precondition: null };
-  // If the quorum is lost, even healthy members are reported as outside the quorum. They may only
-  // be waiting for a replaced pod to start. If the new template is broken, replacing them too would
-  // prolong the outage.
+  // Look for an already replaced pod whose server has not started, so that the rollout can wait for
+  // it. Without a quorum, even healthy members appear to have failed, and replacing them with a
+  // broken template would prolong the outage.
   const starting = pods.find(
-    // The controller may not create a missing pod until `pod` is ready. The rollout therefore waits
-    // for a missing pod only if `pod` is ready.
+    // With OrderedReady, the controller may not create a missing pod until the eviction candidate
+    // (`pod`) is ready. To avoid a deadlock, wait for a missing pod only if the candidate is ready.
     ({ lifecycle, isOutdated, isRunning }) =>
       lifecycle === 'missing' ? pod.isReady : !isOutdated && !isRunning,
   );
-  // If a ready pod seems to have no server, the server may be working on ports that were not detected.
+  // A ready pod is treated as running even if no server was detected in it, because the server may
+  // listen on ports that quorum-probe does not know.
   if ((pod.isRunning || pod.isReady) && starting !== undefined && starting !== pod)
     return wait(`there is no quorum, and the server in ${starting.name} is not running`);
   return { kind: 'evict', pod, precondition: `${pod.name} is not in a quorum` };
@@ -157,12 +165,12 @@ function replaceWorkingMember(
     precondition = `${blocker.name} is not ready, so the controller would not recreate ${next.name}`;
     if (!pending.includes(blocker)) return wait(precondition);
   } else if (pod.state === 'unknown') {
-    precondition = describeUnfinishedPod(pod);
+    precondition = describeBlockingPod(pod);
   } else if (!state.hasServerStatus) {
     precondition = 'the members are connected';
   }
   if (pod.stopRisk !== null) return wait(`${pod.name} cannot stop safely: ${pod.stopRisk}`);
   if (pod.quorumWithout === 'kept') return { kind: 'evict', pod, precondition };
-  const outcome = pod.quorumWithout === 'lost' ? 'would be lost' : 'is not known to hold';
+  const outcome = pod.quorumWithout === 'lost' ? 'would be lost' : 'might be lost';
   return wait(`the quorum ${outcome} without ${pod.name}: ${state.summary}`);
 }

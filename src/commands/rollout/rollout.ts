@@ -9,7 +9,10 @@ import { executeRollout, RolloutStoppedError } from './execute.ts';
 interface RolloutIo extends Pick<TerminalOutput, 'out' | 'error'> {
   /** Resolves when the process receives a stop signal. */
   readonly stopSignal: () => Promise<unknown>;
-  /** Replaces the progress line. It is `null` if standard error is not a terminal. */
+  /**
+   * Shows a progress message in place of the previous one. Null if standard error is not a
+   * terminal.
+   */
   readonly progress?: ((line: string) => void) | null;
 }
 

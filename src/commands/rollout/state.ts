@@ -29,7 +29,9 @@ interface PodStatus {
 
 interface MemberStatus extends Pick<MemberState, 'state' | 'isLeader' | 'isVoter'> {
   readonly isRunning: boolean;
-  /** The member's own voter list, as pod names. */
+  /**
+   * The pod names of the voting members according to this member, or `null` if they are unknown.
+   */
   readonly voters: readonly string[] | null;
   /** What happens to the quorum if this member stops. */
   readonly quorumWithout: QuorumCheck['outcome'];
@@ -76,7 +78,10 @@ export const RESTARTED_AT_ANNOTATION = 'kubectl.kubernetes.io/restartedAt';
 const REVISION_LABEL = 'controller-revision-hash';
 
 const SPLIT_BRAIN_CODES = ['split-brain', 'split-brain-risk'];
-/** `diagnose` finds these faults by comparing socket tables, before the members' own reports show them. */
+/**
+ * The codes of the faults that `diagnose` detects by comparing socket snapshots, while the servers
+ * may still count the affected member in the quorum.
+ */
 const EARLY_FAULT_CODES = ['hung', 'partition', 'partial-partition', 'one-way-loss'];
 
 /**
@@ -100,7 +105,7 @@ export function buildRolloutState(
     .filter(({ server }) => server === null)
     .map(({ facts }) => facts.name);
   const hasServerStatus = requiresStatus || withoutStatus.length < collection.pods.length;
-  const suspects = [...listSuspects(diagnosis), ...(hasServerStatus ? withoutStatus : [])];
+  const suspects = [...listUnreliableMembers(diagnosis), ...(hasServerStatus ? withoutStatus : [])];
   const splitBrain = diagnosis.causes.find(({ code }) => SPLIT_BRAIN_CODES.includes(code));
   const pods = collection.pods.map(({ facts: { name }, server }) => ({
     name,
@@ -176,7 +181,7 @@ function readPodStatus(
  * Lists the members that are hung, affected by a network fault, or could not be inspected. A
  * rollout must not rely on their votes, even if the other members still count them in the quorum.
  */
-function listSuspects({ causes, members }: EnsembleDiagnosis): string[] {
+function listUnreliableMembers({ causes, members }: EnsembleDiagnosis): string[] {
   const faulty = causes
     .filter(({ code }) => EARLY_FAULT_CODES.includes(code))
     .flatMap((cause) => cause.members);
@@ -196,18 +201,20 @@ function readMemberStatus(
   const isRunning = report
     ? report.role !== 'absent'
     : member?.phase === 'Running' && member.troubles.length === 0;
-  // After a scale-up, a new pod is missing from `model` until the leader has the new voter list.
-  // The pod's own report is the fallback.
+  // Fall back to the pod's own quorum state if the pod is missing from the ensemble-wide `model`.
+  // That happens after a scale-up, until the leader has the new voter list.
   const ownState = toMemberState(isRunning ? report?.inQuorum : false);
   const state = modeled?.state ?? ownState;
   const quorumWithout =
     model === null ? 'unknown' : checkQuorumWithout(model, [name, ...suspects]).outcome;
-  // The rollout may evict a non-working member even if no quorum remains. In that case, the
-  // member's own report must confirm that it is outside the quorum, or its state becomes unknown.
-  const isDisputed =
+  // Treat the member's state as unknown if the evidence conflicts. That is the case if a working
+  // member is suspected of a fault. It is also the case if the quorum may depend on a non-working
+  // member whose own data does not confirm the failure, because the rollout may evict a failed
+  // member even if no quorum remains.
+  const hasConflictingEvidence =
     state === 'working' ? suspects.includes(name) : ownState !== 'out' && quorumWithout !== 'kept';
   return {
-    state: isDisputed ? 'unknown' : state,
+    state: hasConflictingEvidence ? 'unknown' : state,
     isLeader: modeled?.isLeader ?? false,
     isVoter: modeled?.isVoter ?? false,
     isRunning,
@@ -227,7 +234,8 @@ function describeProblem(
   { causes, gaps }: EnsembleDiagnosis,
 ): string | null {
   const cause = causes.find(
-    // The voter lists differ throughout a resize, so that does not explain one member's state.
+    // Skip `voter-lists-differ`, because that problem is expected while voters are being added or
+    // removed, and does not explain why this member is unhealthy.
     ({ code, members, severity }) =>
       severity !== 'info' && code !== 'voter-lists-differ' && members.includes(name),
   );

@@ -71,10 +71,10 @@ const FAULTS: readonly (readonly [string, string, string, string, number, RegExp
 
 for (const [title, scenario, first, second, code, line] of FAULTS) {
   test(`the first line is right for ${title}`, async () => {
-    const ran = await runDiagnose(loadCapturedCluster(scenario, first, second), [TARGET]);
-    assert.match(ran.first, line);
-    assert.equal(ran.code, code, ran.out);
-    assert.equal(ran.error, '');
+    const result = await runDiagnose(loadCapturedCluster(scenario, first, second), [TARGET]);
+    assert.match(result.first, line);
+    assert.equal(result.code, code, result.out);
+    assert.equal(result.error, '');
     const { out } = await runDiagnose(loadCapturedCluster(scenario, first, second), [
       TARGET,
       '--json',
@@ -86,20 +86,20 @@ for (const [title, scenario, first, second, code, line] of FAULTS) {
 }
 
 test('behind a mesh the ends of connections are never compared', async () => {
-  const moments: readonly (readonly [string, string, string])[] = [
+  const captures: readonly (readonly [string, string, string])[] = [
     ['passthrough-idle', 'links-cut', 'links-cut'],
     ['passthrough-basic', 'healthy', 'follower-down-3s'],
     ['passthrough-basic', 'follower-down-3s', 'follower-back'],
     ['passthrough-basic', 'leader-down-1', 'leader-down-4'],
     ['loopback-podip', '6s', '16s'],
   ];
-  for (const moment of moments) {
+  for (const moment of captures) {
     const { out } = await runDiagnose(loadCapturedCluster(...moment), [TARGET, '--json']);
     const { mesh, paths, causes } = diagnosisSchema.parse(JSON.parse(out));
     assert.equal(mesh, 'istio-sidecar');
     for (const { kind, reason } of paths) {
       assert.equal(kind, 'unknown', moment.join(' '));
-      assert.match(reason, /is behind a mesh proxy, which changes four-tuples/);
+      assert.match(reason, /is behind a mesh proxy, which changes the addresses and ports/);
     }
     const compared = ['half-open', 'one-way-loss', 'partition'];
     assert.deepEqual(
@@ -139,14 +139,14 @@ test('the cluster flags are passed to every kubectl call', async () => {
 });
 
 test('every form of target selects the whole StatefulSet', async () => {
-  for (const words of [
+  for (const args of [
     ['-l', 'app=zookeeper'],
     ['zookeeper-0', 'pod/zookeeper-1', 'zookeeper-2'],
     ['zookeeper-1'],
     ['statefulset', 'zookeeper'],
     ['pods', '-l', 'app=zookeeper'],
   ]) {
-    const { code, first } = await runDiagnose(healthy(), words);
+    const { code, first } = await runDiagnose(healthy(), args);
     assert.equal(code, 0, first);
   }
 });
@@ -201,8 +201,8 @@ test('the health is unknown without the ensemble size, which --ensemble-size pro
   assert.equal(unknown.code, 2, unknown.out);
   assert.match(unknown.first, /^UNKNOWN .*the number of members is unknown; set --ensemble-size$/);
   assert.match(unknown.out, /- the StatefulSet cannot be read: .*forbidden/);
-  const told = await runDiagnose(cluster, [TARGET, '--ensemble-size=3']);
-  assert.equal(told.code, 0, told.out);
+  const withSize = await runDiagnose(cluster, [TARGET, '--ensemble-size=3']);
+  assert.equal(withSize.code, 0, withSize.out);
   const fewer = await runDiagnose(cluster, [TARGET, '--ensemble-size=5']);
   assert.notEqual(fewer.code, 0);
 });
@@ -241,10 +241,13 @@ test('configured names that match no pod explain a lost quorum', async () => {
     '--ensemble-size=3',
   ]);
   assert.equal(code, 1);
-  assert.match(out, /zookeeper-0\.zk-typo: its service is zookeeper-headless, not zk-typo/);
   assert.match(
     out,
-    /^NOT HEALTHY .*; the configuration names zookeeper-0\.zk-typo, which is not a member here/,
+    /zookeeper-0\.zk-typo: the pod's headless Service is zookeeper-headless, not zk-typo/,
+  );
+  assert.match(
+    out,
+    /^NOT HEALTHY .*; the server configuration lists zookeeper-0\.zk-typo, which matches no pod of this ensemble/,
   );
 });
 
@@ -279,7 +282,7 @@ test('a strict mTLS policy is reported if a member has no mesh sidecar', async (
   };
   const mixed = withObjects(healthy(), { pods, peerauthentications: [strict] });
   const { out } = await runDiagnose(mixed, [TARGET]);
-  assert.match(out, /mesh refuses plain connections, and there is no sidecar in zookeeper-0/);
+  assert.match(out, /mesh requires mutual TLS, but there is no mesh sidecar in zookeeper-0/);
 });
 
 test('a pod without a running container is reported as down', async () => {
@@ -322,10 +325,7 @@ test('a missing headless Service is reported', async () => {
 test('a wrong --profile is reported instead of a verdict', async () => {
   const { code, first } = await runDiagnose(healthy(), [TARGET, '--profile=etcd']);
   assert.equal(code, 2);
-  assert.match(
-    first,
-    /^UNKNOWN {2}nothing listens on the ports of etcd in any pod, .*--profile zookeeper$/,
-  );
+  assert.match(first, /^UNKNOWN {2}no pod listens on the ports of etcd, .*--profile zookeeper$/);
 });
 
 test('a wrong profile is also reported if several systems use the open ports', async (t) => {
@@ -346,7 +346,10 @@ test('a wrong profile is also reported if several systems use the open ports', a
   );
   const { code, first } = await runDiagnose(cluster, [TARGET]);
   assert.equal(code, 2);
-  assert.match(first, /^UNKNOWN .*those of Elasticsearch are open; set --profile elasticsearch$/);
+  assert.match(
+    first,
+    /^UNKNOWN .*the ports of Elasticsearch are open; set --profile elasticsearch$/,
+  );
 });
 
 test('an unknown system is an error that suggests --profile', async () => {
@@ -359,7 +362,10 @@ test('an unknown system is an error that suggests --profile', async () => {
   );
   assert.equal(code, 2);
   assert.equal(out, '');
-  assert.match(error, /^quorum-probe: the system is not known: .*; give --profile\n$/);
+  assert.match(
+    error,
+    /^quorum-probe: cannot detect which system the pods run: .*; set --profile\n$/,
+  );
 });
 
 test('--profile auto identifies the system by its listening ports', async () => {
@@ -383,34 +389,37 @@ test('--profile auto prefers the image name, and fails if no pod can be read', a
   const pods = [
     pod('zookeeper-0', '10.0.0.1', { spec: { containers: [{ name: 'a', image: 'b' }] } }),
   ];
-  const blind = withPod(
+  const withoutSockets = withPod(
     withObjects(healthy(), { statefulset: [createStatefulSet(1)], pods }),
     'zookeeper-0',
     { reads: [] },
   );
-  const { code, error } = await runDiagnose(blind, [TARGET, '--profile=auto']);
+  const { code, error } = await runDiagnose(withoutSockets, [TARGET, '--profile=auto']);
   assert.equal(code, 2);
   assert.match(
     error,
-    /^quorum-probe: the system is not known: no pod's sockets can be read[^\n]*\n$/,
+    /^quorum-probe: cannot detect which system the pods run: no pod's sockets can be read[^\n]*\n$/,
   );
 });
 
-test('bad usage is one line and exit code 2', async () => {
+test('a usage error prints one line and exits with code 2', async () => {
   const cases: readonly (readonly [readonly string[], RegExp])[] = [
     [[], /needs a target: statefulset\/NAME/],
     [['deployment/x'], /"deployment\/x" is neither a StatefulSet nor a pod/],
     [['statefulset/x', '--wacth'], /unknown option "--wacth"; did you mean --watch\?/],
-    [['statefulset/x', 'statefulset/y'], /one StatefulSet is diagnosed at a time/],
+    [
+      ['statefulset/x', 'statefulset/y'],
+      /a StatefulSet cannot be diagnosed together with another target/,
+    ],
     [['x', '-l', 'a=b'], /mutually exclusive/],
     [['x', '-o', 'yaml'], /--output: "yaml" is unknown; write table, json, short/],
     [['--from', 'x', '--save', 'y'], /--save has no effect with --from/],
-    [['--from', '/nowhere'], /has no collection\.json that can be read \(ENOENT\)/],
+    [['--from', '/nowhere'], /cannot read collection\.json in ".*" \(ENOENT\)/],
     [['x', '--profile', 'zk'], /--profile: "zk" is not a built-in profile/],
     [['-n'], /--namespace needs a value; write --namespace=NAME/],
   ];
-  for (const [words, line] of cases) {
-    const { code, out, error } = await runDiagnoseWith(words);
+  for (const [args, line] of cases) {
+    const { code, out, error } = await runDiagnoseWith(args);
     assert.equal(code, 2);
     assert.equal(out, '');
     assert.match(error, line);
@@ -424,12 +433,14 @@ test('--watch continues through a temporary API server outage until it is stoppe
   const stopped = new Promise<void>((resolve) => {
     stop = resolve;
   });
-  const away = withObjects(healthy(), { statefulset: 'Unable to connect to the server: EOF' });
-  const ran = await runDiagnoseWith(
+  const unreachable = withObjects(healthy(), {
+    statefulset: 'Unable to connect to the server: EOF',
+  });
+  const result = await runDiagnoseWith(
     [TARGET, '--watch', '-o', 'short'],
     (flags) => {
       const here = createFakeDependencies(healthy(), flags, []);
-      const gone = createFakeDependencies(away, flags, []);
+      const gone = createFakeDependencies(unreachable, flags, []);
       return {
         ...here,
         kubectl: {
@@ -447,9 +458,9 @@ test('--watch continues through a temporary API server outage until it is stoppe
     },
     () => stopped,
   );
-  assert.equal(ran.out.match(/HEALTHY/g)?.length, 2);
-  assert.match(ran.error, /Unable to connect to the server: EOF/);
-  assert.equal(ran.code, 0);
+  assert.equal(result.out.match(/HEALTHY/g)?.length, 2);
+  assert.match(result.error, /Unable to connect to the server: EOF/);
+  assert.equal(result.code, 0);
 });
 
 test('a missing kubectl is reported', async () => {
@@ -458,7 +469,7 @@ test('a missing kubectl is reported', async () => {
   assert.match(error, /kubectl cannot be started \(ENOENT\); install kubectl/);
 });
 
-test('a saved folder gives the same diagnosis again, and its reads are folders for scan', async (t) => {
+test('a saved folder gives the same diagnosis again, and contains the /proc snapshots for scan', async (t) => {
   const folder = join(createTempFolder(t), 'saved');
   const cluster = loadCapturedCluster('none-cut-follower', 'cut-8', 'cut-late');
   const live = await runDiagnose(cluster, [TARGET, '--save', folder]);
@@ -469,7 +480,7 @@ test('a saved folder gives the same diagnosis again, and its reads are folders f
   assert.ok(existsSync(join(folder, 'pods/zookeeper-0/read-2/net/tcp6')));
   const twice = await runDiagnose(cluster, [TARGET, '--save', folder]);
   assert.equal(twice.code, 2);
-  assert.match(twice.error, /is not empty; name a folder that is new or empty/);
+  assert.match(twice.error, /is not empty; specify a new or empty folder/);
 });
 
 test('the pod status explains the outage if no server is running', async () => {
@@ -531,7 +542,7 @@ test('the first line claims no quorum after the loss of the leader or of a major
   );
 });
 
-test('the same gap in several members is printed once', async () => {
+test('the same collection error for several members is printed once', async () => {
   const forbidden =
     'Error from server (Forbidden): pods "NAME" is forbidden: User "x" cannot create resource "pods/exec"';
   const cluster = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'].reduce(
@@ -550,7 +561,7 @@ test('the same gap in several members is printed once', async () => {
  * Creates a healthy gated StatefulSet with extra `spec` fields on the given minor version of
  * Kubernetes.
  */
-function gated(spec: object, minor: string): FakeCluster {
+function createClusterWithQuorumReadiness(spec: object, minor: string): FakeCluster {
   const whole = healthy();
   const pods = whole.objects['pods'];
   assert.ok(Array.isArray(pods));
@@ -573,19 +584,19 @@ function gated(spec: object, minor: string): FakeCluster {
 const PARALLEL = { podManagementPolicy: 'Parallel' };
 
 test('a gated Parallel StatefulSet is critical from Kubernetes 1.37, and a warning before', async () => {
-  const newer = await runDiagnose(gated(PARALLEL, '37+'), [TARGET]);
+  const newer = await runDiagnose(createClusterWithQuorumReadiness(PARALLEL, '37+'), [TARGET]);
   assert.equal(newer.code, 1);
   assert.match(newer.first, /the next rollout of zookeeper can cause a quorum loss/);
   assert.match(newer.out, /"type":"OnDelete"/);
-  const older = await runDiagnose(gated(PARALLEL, '34'), [TARGET]);
+  const older = await runDiagnose(createClusterWithQuorumReadiness(PARALLEL, '34'), [TARGET]);
   assert.equal(older.code, 0);
   assert.match(older.out, /parallel-gated-set \(warning/);
 });
 
 test('a gated StatefulSet with OnDelete or OrderedReady has no rollout finding', async () => {
-  const held = { ...PARALLEL, updateStrategy: { type: 'OnDelete' } };
-  for (const spec of [held, { podManagementPolicy: 'OrderedReady' }]) {
-    const { code, out } = await runDiagnose(gated(spec, '37'), [TARGET]);
+  const onDelete = { ...PARALLEL, updateStrategy: { type: 'OnDelete' } };
+  for (const spec of [onDelete, { podManagementPolicy: 'OrderedReady' }]) {
+    const { code, out } = await runDiagnose(createClusterWithQuorumReadiness(spec, '37'), [TARGET]);
     assert.equal(code, 0);
     assert.doesNotMatch(out, /rollout/);
   }
@@ -593,7 +604,9 @@ test('a gated StatefulSet with OnDelete or OrderedReady has no rollout finding',
 
 test('a maxUnavailable above 1 is reported', async () => {
   const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 2 } };
-  const { out } = await runDiagnose(gated({ updateStrategy }, '37'), [TARGET]);
+  const { out } = await runDiagnose(createClusterWithQuorumReadiness({ updateStrategy }, '37'), [
+    TARGET,
+  ]);
   assert.match(out, /rollout of zookeeper may stop 2 members at once/);
 });
 

@@ -29,7 +29,7 @@ type PortResponse = string | ((request: string) => string);
 export interface RecordedPod {
   /** One copy of /proc for each read. */
   readonly reads: readonly string[];
-  /** The containers that have `cat`. By default, all containers except the probe's have it. */
+  /** The containers that have `cat`. By default, all containers except quorum-probe have it. */
   readonly containers?: readonly string[];
   /** If set, kubectl exec fails with this error. */
   readonly exec?: string;
@@ -143,25 +143,25 @@ export interface DiagnoseResult {
 /** Runs `diagnose` in this process with a fake kubectl and a fake clock. */
 export async function runDiagnose(
   cluster: FakeCluster,
-  words: readonly string[],
+  args: readonly string[],
 ): Promise<DiagnoseResult> {
   const calls: string[] = [];
-  const ran = await runDiagnoseWith(words, (flags) =>
+  const result = await runDiagnoseWith(args, (flags) =>
     createFakeDependencies(cluster, flags, calls),
   );
-  return { ...ran, calls };
+  return { ...result, calls };
 }
 
 /** Runs `diagnose` with the given dependencies. By default, kubectl is not installed. */
 export async function runDiagnoseWith(
-  words: readonly string[],
+  args: readonly string[],
   createDependencies: (flags: readonly string[]) => CollectDependencies = () =>
     createProcessDependencies('/nowhere/kubectl'),
   stopSignal: () => Promise<unknown> = () => new Promise(() => {}),
 ): Promise<Omit<DiagnoseResult, 'calls'>> {
   let out = '';
   let error = '';
-  const code = await diagnose(words, {
+  const code = await diagnose(args, {
     out: (text) => {
       out += text;
     },
@@ -197,22 +197,22 @@ export function createFakeDependencies(
 ): CollectDependencies {
   let nowMs = 1_000;
   const reads = new Map<string, number>();
-  const answer = (args: readonly string[]): KubectlResult => {
+  const respond = (args: readonly string[]): KubectlResult => {
     calls.push([...args.slice(0, 1), ...flags, ...args.slice(1)].join(' '));
     nowMs += 1;
     const denial = checkPermission(cluster, args);
-    if (denial !== null) return parseKubectlError(denial, 1, NOTHING);
+    if (denial !== null) return parseKubectlError(denial, 1, EMPTY_OUTPUT);
     if (args[0] === 'get') return fakeKubectlGet(cluster, args.slice(1));
     if (args[0] === 'logs') {
       const { log = '', previousLog = '' } = cluster.pods[args[1] ?? ''] ?? {};
       return { kind: 'ok', out: Buffer.from(args.includes('--previous') ? previousLog : log) };
     }
     if (args[0] === 'exec') return exec(cluster, args.slice(1), reads);
-    return parseKubectlError(`error: unknown command "${args[0]}" for "kubectl"`, 1, NOTHING);
+    return parseKubectlError(`error: unknown command "${args[0]}" for "kubectl"`, 1, EMPTY_OUTPUT);
   };
   return {
     kubectl: {
-      run: (args) => Promise.resolve(answer(args)),
+      run: (args) => Promise.resolve(respond(args)),
       forward: (pod, port) => {
         calls.push(['port-forward', ...flags, pod, port].join(' '));
         const denial = checkPermission(cluster, ['port-forward']);
@@ -230,7 +230,7 @@ export function createFakeDependencies(
   };
 }
 
-const NOTHING = Buffer.alloc(0);
+const EMPTY_OUTPUT = Buffer.alloc(0);
 
 const SUBRESOURCES: Readonly<Record<string, string>> = {
   exec: 'pods/exec',
@@ -254,24 +254,28 @@ function checkPermission(
 /** Emulates `kubectl get`. */
 export function fakeKubectlGet(
   { objects, raw }: Pick<FakeCluster, 'objects' | 'raw'>,
-  [kind = '', ...words]: readonly string[],
+  [kind = '', ...args]: readonly string[],
 ): KubectlResult {
   if (kind === '--raw') {
-    const text = raw?.[words[0] ?? ''];
+    const text = raw?.[args[0] ?? ''];
     return text === undefined
-      ? parseKubectlError('Error from server (NotFound): the server could not find it', 1, NOTHING)
+      ? parseKubectlError(
+          'Error from server (NotFound): the server could not find it',
+          1,
+          EMPTY_OUTPUT,
+        )
       : { kind: 'ok', out: Buffer.from(text) };
   }
-  const names = words.filter(
-    (word, at) => !word.startsWith('-') && !/^-[lo]$/.test(words[at - 1] ?? ''),
+  const names = args.filter(
+    (arg, at) => !arg.startsWith('-') && !/^-[lo]$/.test(args[at - 1] ?? ''),
   );
   const found = objects[kind === 'pod' ? 'pods' : kind];
-  if (typeof found === 'string') return parseKubectlError(found, 1, NOTHING);
+  if (typeof found === 'string') return parseKubectlError(found, 1, EMPTY_OUTPUT);
   if (found === undefined) {
     return parseKubectlError(
       `error: the server doesn't have a resource type "${kind}"`,
       1,
-      NOTHING,
+      EMPTY_OUTPUT,
     );
   }
   const items = names.length === 0 ? found : found.filter((one) => names.includes(getName(one)));
@@ -282,7 +286,7 @@ export function fakeKubectlGet(
   const missing = names.find((name) => !items.some((one) => getName(one) === name));
   if (missing === undefined) return { kind: 'ok', out: json };
   const notFound = `Error from server (NotFound): ${kind} "${missing}" not found`;
-  return parseKubectlError(notFound, 1, items.length === 0 ? NOTHING : json);
+  return parseKubectlError(notFound, 1, items.length === 0 ? EMPTY_OUTPUT : json);
 }
 
 function getName(object: unknown): string {
@@ -291,21 +295,25 @@ function getName(object: unknown): string {
 
 function exec(
   { pods }: FakeCluster,
-  [name = '', , container = '', , program = '', ...words]: readonly string[],
+  [name = '', , container = '', , program = '', ...args]: readonly string[],
   reads: Map<string, number>,
 ): KubectlResult {
   const one = pods[name];
   if (one === undefined) {
-    return parseKubectlError(`Error from server (NotFound): pods "${name}" not found`, 1, NOTHING);
+    return parseKubectlError(
+      `Error from server (NotFound): pods "${name}" not found`,
+      1,
+      EMPTY_OUTPUT,
+    );
   }
-  if (one.exec !== undefined) return parseKubectlError(one.exec, 1, NOTHING);
+  if (one.exec !== undefined) return parseKubectlError(one.exec, 1, EMPTY_OUTPUT);
   if (program === 'pilot-agent' && one.admin !== undefined) {
-    return { kind: 'ok', out: Buffer.from(one.admin(words.at(-1) ?? '')) };
+    return { kind: 'ok', out: Buffer.from(one.admin(args.at(-1) ?? '')) };
   }
   const isProbe = container.startsWith('quorum-probe');
   const has = program === 'cat' ? (one.containers?.includes(container) ?? !isProbe) : isProbe;
-  if (!has) return parseKubectlError(formatMissingProgramError(program), 126, NOTHING);
-  const files = words.filter((word) => word.startsWith('/proc/'));
+  if (!has) return parseKubectlError(formatMissingProgramError(program), 126, EMPTY_OUTPUT);
+  const files = args.filter((arg) => arg.startsWith('/proc/'));
   const read = reads.get(name) ?? 0;
   reads.set(name, read + 1);
   const root = one.reads[Math.min(read, one.reads.length - 1)] ?? '';
@@ -338,18 +346,21 @@ async function forward(
   name: string,
   port: number,
 ): Promise<PortForward | string> {
-  const answers = pods[name]?.forward;
-  if (answers === undefined) return `pods "${name}" is forbidden: cannot create pods/portforward`;
-  return await startFakeServer(answers[port]);
+  const responses = pods[name]?.forward;
+  if (responses === undefined) return `pods "${name}" is forbidden: cannot create pods/portforward`;
+  return await startFakeServer(responses[port]);
 }
 
-function startFakeServer(answer: PortResponse | undefined): Promise<PortForward> {
+function startFakeServer(response: PortResponse | undefined): Promise<PortForward> {
   return new Promise((resolve) => {
     const server = createServer((socket) => {
       socket.on('error', () => {});
       socket.once('data', (request) => {
-        if (answer === undefined) socket.destroy();
-        else socket.end(typeof answer === 'string' ? answer : answer(request.toString('latin1')));
+        if (response === undefined) socket.destroy();
+        else
+          socket.end(
+            typeof response === 'string' ? response : response(request.toString('latin1')),
+          );
       });
     });
     server.listen(0, '127.0.0.1', () => {

@@ -27,9 +27,9 @@ export interface EnsembleEvidence
     CollectedEnsembleData,
     'at' | 'target' | 'namespace' | 'size' | 'surroundings' | 'gaps' | 'damage'
   > {
-  /** All members in ordinal order, including those that could not be read. */
+  /** All members in pod ordinal order, including those whose sockets could not be read. */
   readonly members: readonly ObservedMember[];
-  /** The settings that all members share. */
+  /** The settings for evaluating each member, such as the monitored system and its ports. */
   readonly settings: EvaluationSettings;
   /**
    * Describes how the monitored system was identified, for example by a container image or by
@@ -38,7 +38,11 @@ export interface EnsembleEvidence
   readonly profileBy: string;
 }
 
-/** Analyzes all members together. The function is pure, so a saved folder gives the same diagnosis again. */
+/**
+ * Determines the health of an ensemble and the causes of its failures from the data of all members.
+ * The function is pure, so data saved with `diagnose --save` gives the same result when it is
+ * analyzed later.
+ */
 export function analyzeEnsemble(evidence: EnsembleEvidence): EnsembleDiagnosis {
   const { at, target, namespace, size, surroundings, settings } = evidence;
   const { profile } = settings;
@@ -53,7 +57,8 @@ export function analyzeEnsemble(evidence: EnsembleEvidence): EnsembleDiagnosis {
   const ensemble = buildEnsembleDocument(members, evidence);
   const hasQuorum = ensemble?.verdict === 'healthy' || ensemble?.verdict === 'degraded';
   const context = { members, paths, surroundings, profile, hasQuorum };
-  // Logs and events explain a verdict but never decide it.
+  // Causes from logs and Kubernetes events are left out when the health is determined. They only
+  // explain a failure that other data has shown.
   const health = determineHealth(evidence, members, ensemble, findCauses(context, []));
   const causes = findCauses(context, findPodCauses(context));
   const kinds = members.flatMap(({ report }) => report?.mesh.kind ?? []);
@@ -74,7 +79,7 @@ export function analyzeEnsemble(evidence: EnsembleEvidence): EnsembleDiagnosis {
     members: members.map(toDiagnosedMember),
     paths,
     ensemble,
-    gaps: [...evidence.damage, ...listGaps(evidence, members)],
+    gaps: [...evidence.damage, ...listMissingData(evidence, members)],
   };
 }
 
@@ -105,7 +110,8 @@ function buildEnsembleDocument(
   members: readonly EvaluatedMember[],
   { settings: { profile }, at }: EnsembleEvidence,
 ): EnsembleDocument | null {
-  // The voter list of this member defines the majority, so the leader is preferred.
+  // The ensemble's state is built from one member's report, whose voter list determines the size of
+  // a majority. Prefer the leader, then a member in the quorum, then any member with a known state.
   const own =
     members.find(isLeader) ??
     members.find(({ report }) => report?.inQuorum) ??
@@ -126,7 +132,10 @@ function buildEnsembleDocument(
   return { schemaVersion: 1, ...state, ...view };
 }
 
-/** If the member list is unknown, the discovered pods serve as the peers. */
+/**
+ * Fills an empty peer list in a member's report with the other pods that `diagnose` found. The list
+ * is empty if the names of the members are unknown.
+ */
 function addDiscoveredPeers(report: Report, others: readonly EvaluatedMember[]): Report {
   if (report.peers.length > 0) return report;
   const unknown = { status: 'unknown', reach: 'unknown', vitals: null } as const;
@@ -145,7 +154,7 @@ function toPeerResponse(member: EvaluatedMember): PeerResponse {
         : probe
       : toMemberReport(report);
   return memberReport === null
-    ? { kind: 'not-asked', reason: unread ?? 'it was not read' }
+    ? { kind: 'not-asked', reason: unread ?? "the pod's sockets were not read" }
     : { kind: 'answered', rttMs: 0, report: memberReport };
 }
 
@@ -198,7 +207,10 @@ function toDiagnosedMember(member: EvaluatedMember): DiagnosedMember {
   };
 }
 
-function listGaps({ size, gaps }: EnsembleEvidence, members: readonly EvaluatedMember[]): string[] {
+function listMissingData(
+  { size, gaps }: EnsembleEvidence,
+  members: readonly EvaluatedMember[],
+): string[] {
   return [
     ...(size.kind === 'known'
       ? []
@@ -212,7 +224,10 @@ function listGaps({ size, gaps }: EnsembleEvidence, members: readonly EvaluatedM
   ];
 }
 
-/** Any observed fault gives `not-healthy`. `healthy` requires two successful reads of every member. */
+/**
+ * Determines the overall health of the ensemble. Any observed fault gives `not-healthy`. The result
+ * is `healthy` only if both socket snapshots of every member succeeded.
+ */
 function determineHealth(
   { size, damage }: EnsembleEvidence,
   members: readonly EvaluatedMember[],

@@ -16,12 +16,18 @@ import { findNetworkCauses } from './network-causes.ts';
 import { findUnreadyPods } from './pod-causes.ts';
 import type { Cause } from './schema.ts';
 
-/** Mistakes in Kubernetes objects that keep the members from resolving each other's names. */
-const NAMING_CODES: ReadonlySet<string> = new Set(['service-missing', 'names-of-no-pod']);
+/**
+ * The problem codes for Kubernetes misconfigurations that keep the members from resolving each
+ * other's DNS names.
+ */
+const DNS_MISCONFIGURATION_CODES: ReadonlySet<string> = new Set([
+  'service-missing',
+  'names-of-no-pod',
+]);
 
 /**
- * Finds all causes and sorts them so that root causes come before their symptoms. `podCauses` are the explanations
- * from container states, events and logs.
+ * Finds all problems of an ensemble, and sorts them so that root causes come before their symptoms.
+ * `podCauses` are the problems already found in container states, events and logs.
  */
 export function findCauses(context: AnalysisContext, podCauses: readonly Cause[]): Cause[] {
   const down = findDownMembers(context);
@@ -45,15 +51,20 @@ export function findCauses(context: AnalysisContext, podCauses: readonly Cause[]
     (cause) => isWarningOrCritical(cause) && !SYMPTOM_CODES.has(cause.code),
   );
   const observed = [...outages, ...failures].filter((cause) => !down.includes(cause));
-  // While the quorum holds, a questionable Kubernetes object is not the reason for a failure.
+  // A misconfigured Kubernetes object, such as a Service, is considered a possible root cause only
+  // if the ensemble has no known quorum.
   const suspects = !context.hasQuorum ? resources.filter(isWarningOrCritical) : [];
-  const naming = suspects.filter(({ code }) => NAMING_CODES.has(code));
+  const naming = suspects.filter(({ code }) => DNS_MISCONFIGURATION_CODES.has(code));
   const roots = [
     ...splitBrain,
     ...podRoots.filter((cause) => !isDnsError(cause)),
     ...scaledDown,
     ...naming,
-    ...findHiddenMembers(context, resources, podCauses, [...podRoots, ...naming, ...observed]),
+    ...findMembersMissingFromDns(context, resources, podCauses, [
+      ...podRoots,
+      ...naming,
+      ...observed,
+    ]),
     ...podRoots.filter(isDnsError),
     ...[...outages, ...differing, ...failures].filter(isUnexplained),
     ...findUnreadyPods(context),
@@ -88,7 +99,7 @@ export function findCauses(context: AnalysisContext, podCauses: readonly Cause[]
  * critical if a member is unready and outside the quorum, and either the logs show DNS errors or
  * nothing else explains a lost quorum.
  */
-function findHiddenMembers(
+function findMembersMissingFromDns(
   { members, hasQuorum }: AnalysisContext,
   resources: readonly Cause[],
   podCauses: readonly Cause[],

@@ -42,7 +42,7 @@ function describeDownMember(member: EvaluatedMember): string {
   return [
     `the pod is ${details.isTerminating ? 'Terminating' : phase} (restarts: ${restarts})`,
     ...(server && (!server.isRunning || server.lastExit) ? [describeContainer(server)] : []),
-    ...(report === null ? [] : ['the server listens on none of its ports']),
+    ...(report === null ? [] : ['the server is not listening on any of its expected ports']),
   ].join('; ');
 }
 
@@ -59,25 +59,29 @@ export function findHungMembers({ members, profile }: AnalysisContext): Cause[] 
       evidence: formatSockets(sockets).map((row) => `${name}: ${row}`),
       cause:
         'The process is stopped, starved of CPU, in a long garbage collection, or waiting for a disk.',
-      remedy: `Check the CPU throttling, memory and disk of ${name}, and take a thread dump. If it does not recover, delete the pod.`,
+      remedy: `Check the CPU throttling, memory and disk of ${name}, and take a thread dump. If the server does not recover, delete the pod.`,
     });
   });
 }
 
-/** Short headlines for common findings. Other findings use the first sentence of their summary. */
+/**
+ * Short descriptions of common problems, by problem code, for the first line of the `diagnose`
+ * output. Other problems use the first sentence of their summary.
+ */
 const HEADLINES: Readonly<Record<string, (members: string, cause: string) => string>> = {
   'quorum-at-risk': (_, cause) => getFirstSentence(cause),
-  'mesh-refuses-peers': (_, cause) => `the mesh refuses the members: ${getFirstSentence(cause)}`,
+  'mesh-refuses-peers': (_, cause) =>
+    `the service mesh rejects connections between members: ${getFirstSentence(cause)}`,
   'mesh-loopback-delivery': (members) => `the mesh delivers peer traffic to loopback on ${members}`,
   'loopback-only-listener': (members) =>
-    `a port that peers need listens only on loopback on ${members}`,
+    `the server on ${members} listens for peers only on a loopback address`,
   'client-port-closed': (members) => `the client port is closed on ${members}`,
   'peer-port-closed': (members) => `a port that peers need is closed on ${members}`,
   'no-quorum': (members) => `${members} cannot join a quorum`,
   'stalled-link': (members) => `connections of ${members} are stalled`,
   'peer-connecting': (members) => `connection attempts of ${members} get no response`,
   'srvr-disagrees': (members) =>
-    `the server's own status contradicts the connections of ${members}`,
+    `the status that the server on ${members} reports is inconsistent with its TCP connections`,
 };
 
 function getFirstSentence(text: string): string {
@@ -136,17 +140,17 @@ export function findMembersReportedBroken(
   );
   if (broken.length === 0) return [];
   const names = broken.map(({ name }) => name);
-  const report = `probe of ${joinWithAnd(names)} reports its member as broken`;
+  const report = `quorum-probe sidecar of ${joinWithAnd(names)} reports its member as broken`;
   return [
     createCause({
       code: 'reported-broken',
       certainty: 'suspected',
       members: names,
       headline: `the ${report}`,
-      summary: `The ${report}, and no socket table shows why.`,
+      summary: `The ${report}, but diagnose found no cause in the pods' sockets.`,
       evidence: broken.map(
         ({ name, probe }) =>
-          `${name}: its probe reports the role ${probe?.role ?? 'unknown'}, ${probe?.inQuorum === true ? '' : 'not '}in the quorum, at ${probe?.at ?? 'an unknown time'}`,
+          `${name}: the quorum-probe sidecar reports the role ${probe?.role ?? 'unknown'}, ${probe?.inQuorum === true ? '' : 'not '}in the quorum, at ${probe?.at ?? 'an unknown time'}`,
       ),
       cause:
         'The quorum-probe sidecar watches continuously and may have detected a fault that the two socket snapshots of diagnose miss, such as a silent peer. Its report may also be a few seconds old.',

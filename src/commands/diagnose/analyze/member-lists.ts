@@ -11,7 +11,7 @@ export interface MemberList {
    * quorum-probe sidecar. An `assumed` list is inferred from the other pods.
    */
   readonly source: 'server' | 'configuration' | 'probe' | 'assumed';
-  /** The voters in this StatefulSet, including those whose pods do not exist. */
+  /** The pod names of the voting members in this StatefulSet, including pods that do not exist. */
   readonly voters: readonly string[];
   readonly observers: readonly string[];
   /** The number of further voters that match no pod, such as members in another cluster. */
@@ -19,7 +19,10 @@ export interface MemberList {
 }
 
 export interface MemberLists {
-  /** The list that defines the quorum: the leader's, or else the most common one. */
+  /**
+   * The member list from which the quorum size is calculated. This is the leader's list, or the
+   * most common list if there is no single leader.
+   */
   readonly reference: MemberList;
   readonly byPod: ReadonlyMap<string, MemberList>;
 }
@@ -34,16 +37,18 @@ export function resolveMemberLists(
 ): MemberLists | null {
   const fromServers = pods.flatMap((pod) => {
     const entries = pod.server?.status.members;
-    return entries ? [{ pod, list: translateList('server', entries, pod, pods) }] : [];
+    return entries ? [{ pod, list: translateHostsToPodNames('server', entries, pod, pods) }] : [];
   });
   const byPod = new Map(fromServers.map(({ pod, list }) => [pod.facts.name, list]));
-  // The configuration is a fallback only for systems in which each server counts votes against its
-  // own list (the `hub` quorum rule). Other systems replicate their membership, so their
-  // configuration shows only how the cluster started.
+  // If a server did not report its member list, infer the list from another pod or from the
+  // configuration. This applies only to the leader-follower topology (`hub`), in which each server
+  // counts votes against its own list. Other systems replicate their membership, so their
+  // configuration shows only the initial members.
   for (const pod of quorum.kind === 'hub' ? pods : []) {
     const { name } = pod.facts;
     if (byPod.has(name)) continue;
-    // A ConfigMap can change after a pod has read it, so a server of the same revision is the better source.
+    // Prefer the member list that a running server of the same StatefulSet revision reported,
+    // because the ConfigMap may have changed since this pod read it.
     const sibling = fromServers.find(
       ({ pod: other, list }) => other.revision === pod.revision && includesMember(list, name),
     );
@@ -71,13 +76,14 @@ export function formatVoters({ voters, externalVoters }: MemberList): string {
 function readConfiguredList(pod: CollectedPod, pods: readonly CollectedPod[]): MemberList | null {
   const { configuredMembers, report, facts } = pod;
   if (configuredMembers !== null) {
-    const list = translateList('configuration', configuredMembers, pod, pods);
-    // A list without this pod, or with unknown hosts, is probably a template that a script completes.
+    const list = translateHostsToPodNames('configuration', configuredMembers, pod, pods);
+    // Ignore a configured member list that omits this pod or contains unknown hosts, because such a
+    // list is probably a template that a startup script completes.
     if (list.externalVoters === 0 && includesMember(list, facts.name)) return list;
   }
   if (report === null || report.quorum.size !== report.peers.entries.length + 1) return null;
   const hosts = [facts.name, ...report.peers.entries.map(({ name }) => name)];
-  const list = translateList(
+  const list = translateHostsToPodNames(
     'probe',
     hosts.map((host) => ({ hosts: [host], voter: true, self: false })),
     pod,
@@ -89,7 +95,7 @@ function readConfiguredList(pod: CollectedPod, pods: readonly CollectedPod[]): M
   return allExist && list.externalVoters === 0 ? list : null;
 }
 
-function translateList(
+function translateHostsToPodNames(
   source: MemberList['source'],
   entries: readonly ServerMember[],
   owner: CollectedPod,
@@ -130,18 +136,21 @@ function matchEntriesToPods(
       facts.name,
     );
   }
-  // A server may list itself under a wildcard address.
+  // An entry without a host belongs to the pod that reported the member list, because a server may
+  // list itself under a wildcard address such as 0.0.0.0.
   assign(
     entries.find(({ hosts }) => hosts.length === 0),
     owner.facts.name,
   );
-  // If as many entries as pods remain, the entries are other names of those pods, such as per-pod Services.
+  // If the number of unmatched member list entries equals the number of unmatched pods, assume that
+  // the entries are aliases of those pods, such as the names of per-pod Services.
   const unmatched = entries.filter((entry) => !names.has(entry));
   const aliases = [unmatched, unmatched.filter(({ voter }) => voter)].find(
     ({ length }) => length === unlisted.size,
   );
   for (const [index, name] of [...unlisted].entries()) assign(aliases?.[index], name);
-  // A host that differs from a pod's host only in its ordinal is a pod that does not exist.
+  // Treat an unmatched host as a missing pod if it differs from a matched host only in its ordinal.
+  // For example, `db-3.db` is a missing pod if `db-0.db` belongs to an existing one.
   const patterns = new Set([...names.keys()].flatMap(({ hosts }) => hosts.map(removeOrdinal)));
   for (const entry of unmatched.filter((other) => !names.has(other))) {
     const label = getFirstDnsLabel(

@@ -28,7 +28,10 @@ export interface ParsedSocketSnapshot extends TimedSocketTable {
   readonly observation: Observation;
 }
 
-/** All parsed data about one member. */
+/**
+ * The parsed data that `diagnose` collected about one member: its pod status, sockets, server
+ * status and log.
+ */
 export interface ObservedMember extends PodFacts {
   /**
    * The reason why a snapshot of the pod's sockets could not be taken. Null if both snapshots
@@ -40,7 +43,7 @@ export interface ObservedMember extends PodFacts {
    * Null otherwise.
    */
   readonly failure: ReadFailure | null;
-  /** The container in which the socket tables were read. */
+  /** The container in which `kubectl exec` read the pod's /proc/net/tcp, or null if that failed. */
   readonly container: string | null;
   /** The snapshots of the pod's sockets that were read successfully, oldest first. */
   readonly reads: readonly ParsedSocketSnapshot[];
@@ -55,15 +58,18 @@ export interface ObservedMember extends PodFacts {
   readonly isSurplus: boolean;
   /** The member's own view of the membership, if it is known. */
   readonly list: MemberList | null;
-  /** The members against which this member's sockets are evaluated. */
+  /**
+   * The expected members of the ensemble, which determine the peers that this member should be
+   * connected to and the size of a majority.
+   */
   readonly ensemble: Ensemble;
-  /** Null if the server's log was not read. */
+  /** The result of searching the server's log for known errors. Null if the log was not read. */
   readonly log: LogResult | null;
 }
 
-/** A member and the result of its evaluation. */
+/** The collected data of a member, together with the role and quorum state derived from it. */
 export interface EvaluatedMember extends ObservedMember {
-  /** Null if the member's socket tables could not be read. */
+  /** The member's role, quorum state and problems. Null if its sockets could not be read. */
   readonly report: Report | null;
 }
 
@@ -81,7 +87,8 @@ export function evaluateMember(
   let report: Report | null = null;
   for (const read of member.reads) {
     const observation = { ...read.observation, asked: { ...read.observation.asked, ...asked } };
-    // Only the counter samples are kept between reads. All other state starts empty.
+    // Each socket snapshot is evaluated independently. Only the kernel's TCP counters carry over
+    // from the previous snapshot, so that their increase can be calculated.
     const sample = { atMs: observation.nowMs, counters: observation.counters };
     const counterSamples =
       state.counterSamples.length === 0 ? [] : [...state.counterSamples, sample];
@@ -99,12 +106,13 @@ export function isMemberDown(member: EvaluatedMember): boolean {
   const { report, failure, details } = member;
   if (report !== null) return report.role === 'absent';
   const server = findServerContainerState(member);
-  // Older saved folders list only failing containers. If the server is not among them, it was running.
+  // Earlier releases of `diagnose --save` recorded only the failing containers. If the server's
+  // container is not among them, the server was running.
   if (server === undefined && details.containers.length > 0) return false;
   return failure === 'not-running' || server?.isRunning === false;
 }
 
-/** Returns true if the member leads a majority of its own voter list. */
+/** Returns true if the member is a leader and has a quorum among the voters that it knows. */
 export function isLeader({ report }: EvaluatedMember): boolean {
   return report?.role === 'leader' && report.inQuorum === true;
 }
@@ -132,16 +140,19 @@ export function findHungSockets({ reads }: EvaluatedMember, profile: Profile): r
       row.rxQueueBytes,
     ]),
   );
-  // The receive or accept queue was not empty in the first read and has not shrunk since.
+  // Returns true if the socket's receive or accept queue was not empty in the first snapshot and
+  // has not shrunk since.
   const isQueued = (row: Socket): boolean => {
     const level = before.get(formatFourTuple(row)) ?? 0;
     return level > 0 && row.rxQueueBytes >= level;
   };
-  // The queue has grown, or the server has not noticed that the peer closed the connection.
+  // Returns true if the server appears to ignore the socket: the receive queue has grown, or the
+  // peer has closed the connection and the server has not (CLOSE_WAIT).
   const isStale = (row: Socket): boolean =>
     row.state === 'close_wait' || row.rxQueueBytes > (before.get(formatFourTuple(row)) ?? 0);
   const watched = profile.ports.flatMap((spec) => spec.ports);
-  // Connections on these ports always carry traffic while the member is in a quorum.
+  // Only the quorum ports are checked for unread data, because peers send on them continuously
+  // while the member is in a quorum.
   const quorumPorts = getQuorumPort(profile)?.ports ?? [];
   const links = second.connections.filter(
     ({ state, local, remote }) =>

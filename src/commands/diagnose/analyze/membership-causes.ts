@@ -17,7 +17,10 @@ const RESIZE_GUIDE = 'deploy/ROLLOUT.md#resizing';
 
 type MemberWithList = EvaluatedMember & { readonly list: MemberList };
 
-/** Reports a split brain or, if there is none yet, voter lists that allow one. */
+/**
+ * Reports a split brain. If there is none, the function reports the risk of one if the members'
+ * voter lists allow two separate majorities.
+ */
 export function findSplitBrain(context: AnalysisContext): Cause[] {
   const byLeader = groupByLeader(context);
   const sides = byLeader.length > 1 ? byLeader : groupByClusterId(context);
@@ -27,25 +30,29 @@ export function findSplitBrain(context: AnalysisContext): Cause[] {
       code: 'split-brain',
       members: sides.flatMap(({ members }) => members),
       headline: `Split brain: ${sides.map(({ description }) => description).join(', while ')}; stop all clients, keep one side and rebuild the other`,
-      summary: 'Each side accepts writes on its own, so their data is diverging.',
+      summary:
+        'Each side of the split brain accepts writes independently, so their data is diverging.',
       cause:
         byLeader.length > 1
-          ? 'The members have different voter lists, and each side is a majority of its own list.'
-          : 'The sides were bootstrapped separately and have different cluster IDs.',
+          ? 'The members have different voter lists, so each side of the split brain has a majority according to its own list.'
+          : 'The groups of members were bootstrapped as separate clusters and have different cluster IDs.',
       remedy:
         'Stop all clients and back up the data of both sides. Choose the side to keep, and check that it has a quorum. Then stop the members of the other side, move their data to a backup folder, and start them with the member list of the side that you keep. Writes that only the other side accepted must be restored from the backup.',
-      evidence: describeLists(listMembersWithOwnList(context)),
+      evidence: describeVoterLists(listMembersWithOwnList(context)),
     }),
   ];
 }
 
-interface Side {
+interface SplitBrainSide {
   readonly members: readonly string[];
   readonly description: string;
 }
 
-/** Lists the leaders that have a quorum by their own voter list, each with its followers. */
-function groupByLeader({ members, profile }: AnalysisContext): Side[] {
+/**
+ * Returns the sides of a possible split brain. Each side consists of a leader that has a quorum
+ * according to its own voter list, and of that leader's followers.
+ */
+function groupByLeader({ members, profile }: AnalysisContext): SplitBrainSide[] {
   const role = getQuorumPort(profile)?.role;
   const sides = members.filter(isLeader).map(({ name }) => {
     const followers = members
@@ -62,13 +69,14 @@ function groupByLeader({ members, profile }: AnalysisContext): Side[] {
       description: `${name} leads ${joinWithAnd(followers) || 'alone'}`,
     };
   });
-  // With a single voter list, two leaders only mean that an election happened between the reads.
+  // Two leaders with the same voter list are not a split brain. They only show that an election
+  // happened while `diagnose` was reading the pods.
   const lists = new Set(members.filter(isLeader).map(({ list }) => list && formatVoters(list)));
   const names = sides.flatMap((side) => side.members);
   return lists.size > 1 && new Set(names).size === names.length ? sides : [];
 }
 
-function groupByClusterId({ members }: AnalysisContext): Side[] {
+function groupByClusterId({ members }: AnalysisContext): SplitBrainSide[] {
   const serving = members.filter(
     ({ server }) => server?.state === 'serving' && server.clusterId !== null,
   );
@@ -95,12 +103,15 @@ function findUnsafeVoterLists(context: AnalysisContext): Cause[] {
         'The voter lists allow two disjoint majorities. The next election can lose acknowledged writes.',
       cause: 'More than one voter was added or removed in a single step.',
       remedy: `Do not restart the leader. Apply the previous manifest, and delete the pods that still have the new list one at a time. Then add or remove one voter at a time (${RESIZE_GUIDE}).`,
-      evidence: describeLists(members),
+      evidence: describeVoterLists(members),
     }),
   ];
 }
 
-/** Reports voters whose ordinal is not below `replicas`. The controller will not create their pods. */
+/**
+ * Reports members that are still configured as voters although a scale-down of the StatefulSet
+ * removes their pods.
+ */
 export function findScaledDownVoters({ members }: AnalysisContext): Cause[] {
   const lists = members.flatMap(({ list, isSurplus }) =>
     list === null || isSurplus ? [] : [list],
@@ -121,7 +132,7 @@ export function findScaledDownVoters({ members }: AnalysisContext): Cause[] {
       members: removed,
       headline: `replicas is ${replicas}, but the voter list still includes ${joinWithAnd(removed)}`,
       summary:
-        'The StatefulSet was scaled below its voter list, so the removed pods count as failed voters.',
+        'The StatefulSet was scaled to fewer replicas than there are configured voters, so the removed pods count as failed voters.',
       cause:
         "kubectl scale does not change the servers' voter list. Pods whose readiness comes from quorum-probe may also stay ready without a quorum, because the sidecar expects the missing pods to return.",
       remedy: `Run kubectl scale statefulset/${first.replace(/-\d+$/, '')} --replicas=${replicas + removed.length} before any rollout. Then remove one voter at a time (${RESIZE_GUIDE}).`,
@@ -130,7 +141,11 @@ export function findScaledDownVoters({ members }: AnalysisContext): Cause[] {
   ];
 }
 
-/** Reports an unfinished resize, and how to continue if the updated members cannot join the leader. */
+/**
+ * Reports members that have different voter lists, which means that adding or removing a voter is
+ * unfinished. If the updated members cannot join the leader, the remedy explains how to unblock
+ * them.
+ */
 export function findDifferingVoterLists(context: AnalysisContext): Cause[] {
   const members = listMembersWithOwnList(context);
   if (new Set(members.map(({ list }) => formatVoters(list))).size < 2) return [];
@@ -139,10 +154,11 @@ export function findDifferingVoterLists(context: AnalysisContext): Cause[] {
     severity: 'warning',
     members: listNames(members),
     headline: 'the members have different voter lists',
-    summary: 'The members disagree about who votes.',
-    cause: 'A resize is unfinished, because a server reads a static list only when it starts.',
+    summary: 'The members disagree about which servers are voting members.',
+    cause:
+      'A voter was added or removed, but some servers still use the old voter list because they read it only at startup.',
     remedy: `Replace the outdated pods with quorum-probe rollout, which restarts the leader last (${RESIZE_GUIDE}).`,
-    evidence: describeLists(members),
+    evidence: describeVoterLists(members),
   });
   const working = members.filter((member) => isInQuorum(member) === true);
   const follower = working.find((member) => !isLeader(member));
@@ -150,23 +166,25 @@ export function findDifferingVoterLists(context: AnalysisContext): Cause[] {
     (member) => isInQuorum(member) === false && working.length * 2 <= member.list.voters.length,
   );
   if (follower === undefined || blocked.length === 0) return [unfinished];
-  // The remedy stops a working voter, so every other member must be running and able to vote.
+  // The advice below is to delete the pod of a working follower. That is safe only if every other
+  // member is running and able to vote.
   if (context.members.some(isMemberDown)) return [unfinished];
   return [
     {
       ...unfinished,
       headline: `the resize is stuck: ${joinWithAnd(listNames(blocked))} cannot join a leader that has the old voter list`,
       cause:
-        "The leader's supporters are not a majority of the new list, so the updated members do not accept it. If pod readiness depends on the quorum, a rolling update waits for those members indefinitely.",
-      remedy: `If this lasts for more than a minute, run kubectl delete pod ${follower.name}, so that this follower gets the new list. Writes pause until the next election is over. For future resizes, follow ${RESIZE_GUIDE}.`,
+        'The leader and its followers are not a majority of the new voter list, so the updated members do not accept the leader. If pod readiness depends on the quorum, a rolling update waits for those members indefinitely.',
+      remedy: `If the resize stays stuck for more than a minute, run kubectl delete pod ${follower.name}, so that this follower restarts with the new voter list. Writes pause until the next election is over. For future resizes, follow ${RESIZE_GUIDE}.`,
     },
   ];
 }
 
 /**
  * Lists the running members together with the voter list that each one uses. The result is empty
- * unless the system counts votes against each server's own list (the `hub` quorum rule). In other
- * systems, a differing list is merely outdated and cannot cause a split brain.
+ * unless the system has a leader-follower topology (`hub`), in which each server counts votes
+ * against its own list. In other systems, a differing list is merely outdated and cannot cause a
+ * split brain.
  */
 function listMembersWithOwnList({ members, profile }: AnalysisContext): MemberWithList[] {
   if (profile.quorum.kind !== 'hub') return [];
@@ -176,7 +194,8 @@ function listMembersWithOwnList({ members, profile }: AnalysisContext): MemberWi
     const { name, list, report, server } = member;
     if (isMemberDown(member) || server?.role === 'standalone') return [];
     if (list !== null) return [{ ...member, list }];
-    // A running server always lists itself. If no other server knows it, its list was probably generated from `replicas`.
+    // A running member that appears in no other server's member list was probably added by a
+    // scale-up. Assume that its own voter list was generated from `replicas` and contains all pods.
     const isAdded =
       report !== null &&
       serverLists.length > 0 &&
@@ -196,6 +215,6 @@ function listNames(members: readonly EvaluatedMember[]): string[] {
   return members.map(({ name }) => name);
 }
 
-function describeLists(members: readonly MemberWithList[]): string[] {
+function describeVoterLists(members: readonly MemberWithList[]): string[] {
   return members.map(({ name, list }) => `${name}: voters (${list.source}): ${formatVoters(list)}`);
 }

@@ -9,8 +9,8 @@ import { type AnalysisContext, createCause } from './members.ts';
 import type { Cause, NetworkPath } from './schema.ts';
 
 /**
- * Finds network partitions and packet loss. It skips the `explained` members, which are down or
- * hung and therefore only appear to be partitioned.
+ * Finds network partitions and packet loss between members. The members in `explained` are skipped,
+ * because they are known to be down or hung and only appear to be partitioned.
  */
 export function findNetworkCauses(
   context: AnalysisContext,
@@ -37,13 +37,13 @@ const NETWORK_REMEDY =
   'Check the network policies on both sides, the routes and firewalls of the nodes, and the MTU.';
 
 function describePartitionedGroup({ members, others: rest, lost }: PartitionedGroup): Cause {
-  const [who, whom] = [joinWithAnd(members), describeOtherMembers(rest)];
+  const [groupNames, otherNames] = [joinWithAnd(members), describeOtherMembers(rest)];
   return createCause({
     code: 'partition',
     certainty: lost.some(({ kind }) => kind === 'one-way') ? 'suspected' : 'confirmed',
     members: [...members],
-    headline: `${who} ${members.length === 1 ? 'is' : 'are'} partitioned from ${whom}`,
-    summary: `No connection works between ${who} and ${whom}, and sent data is not acknowledged.`,
+    headline: `${groupNames} ${members.length === 1 ? 'is' : 'are'} partitioned from ${otherNames}`,
+    summary: `No connection works between ${groupNames} and ${otherNames}, and sent data is not acknowledged.`,
     evidence: lost.flatMap(({ evidence }) => evidence),
     cause:
       'A network partition silently drops packets between the pods. Typical reasons are a NetworkPolicy, a disconnected node or a missing route.',
@@ -64,7 +64,7 @@ function describeLossyPath(path: NetworkPath): Cause {
         'In two consecutive socket snapshots, one member has an ESTABLISHED connection that does not exist on the other member.',
       evidence,
       cause:
-        'The other member restarted or closed the connection, but its FIN or RST was lost or dropped by a firewall.',
+        'One of the two members restarted or closed the connection, but its FIN or RST was lost or dropped by a firewall.',
       remedy:
         'Enable TCP keepalive, so that idle connections are checked. If the connection remains, restart the member that still has it.',
     });
@@ -75,13 +75,13 @@ function describeLossyPath(path: NetworkPath): Cause {
       members: [a, b],
     };
   }
-  const shown = otherArrives ? '' : 'it is unknown whether ';
+  const qualifier = otherArrives ? '' : 'it is unknown whether ';
   return createCause({
     code: 'one-way-loss',
     certainty: otherArrives ? 'confirmed' : 'suspected',
     members: [a, b],
     headline: `packets from ${lost.from} do not reach ${lost.to}`,
-    summary: `${lost.to} does not receive or acknowledge the data that ${lost.from} sends; ${shown}the other direction works.`,
+    summary: `${lost.to} does not receive or acknowledge the data that ${lost.from} sends; ${qualifier}the other direction works.`,
     evidence,
     cause: 'The network silently drops the packets in one direction.',
     remedy: NETWORK_REMEDY,
@@ -102,9 +102,10 @@ interface PartitionedGroup {
 const LOSSY_PATH_KINDS: ReadonlySet<NetworkPath['kind']> = new Set(['cut', 'one-way', 'half-open']);
 
 /**
- * Returns the groups that are partitioned from the largest group. A group is partitioned if no path
- * to the others is connected or unknown, and at least one path loses packets. Loss that is known to
- * affect only one direction is reported for each path instead.
+ * Returns the groups of members that a network partition separates from the largest group. A group
+ * is partitioned if it has no working or possibly working connection to the other members, and
+ * loses packets to or from at least one of them. Loss that is known to affect only one direction
+ * does not count, because the caller reports it separately.
  */
 export function findPartitionedGroups(
   names: readonly string[],
@@ -149,8 +150,8 @@ const REACHABILITY: Readonly<Record<NetworkPath['kind'], PairReachability>> = {
 };
 
 /**
- * Finds members that cannot reach each other although a third member reaches both. Returns the
- * cause and the affected paths.
+ * Finds a partial network partition, in which two members cannot reach each other although a third
+ * member reaches both. Returns the problem to report and the affected pairs of members.
  */
 export function findPartialPartitionCause(
   paths: readonly NetworkPath[],
@@ -161,8 +162,8 @@ export function findPartialPartitionCause(
     reachability: otherArrives ? 'unknown' : REACHABILITY[kind],
   }));
   const partition = findPartialPartition(pairs);
-  // If only one end shows the loss, it may affect only one direction. The caller reports such paths
-  // individually.
+  // Report a partial network partition only if some pair of members loses packets in both
+  // directions (`cut`). The caller reports one-way packet loss separately.
   if (partition === null || !partition.pairs.some(({ reachability }) => reachability === 'cut')) {
     return { causes: [], paths: [] };
   }

@@ -41,7 +41,10 @@ export const MIN_READ_INTERVAL_MS = 2_000;
 
 const MAX_EVIDENCE_ROWS = 6;
 
-/** Compares both ends of the connections between each pair of members. */
+/**
+ * Determines the state of the network between each pair of members, such as connected or losing
+ * packets, by comparing the sockets at both ends of their TCP connections.
+ */
 export function analyzeNetworkPaths(ends: readonly PathEndpoint[]): NetworkPath[] {
   const members = new Set(ends.flatMap(({ addresses }) => addresses));
   return ends.flatMap((a, at) => ends.slice(at + 1).map((b) => analyzePath(a, b, members)));
@@ -50,7 +53,8 @@ export function analyzeNetworkPaths(ends: readonly PathEndpoint[]): NetworkPath[
 function analyzePath(a: PathEndpoint, b: PathEndpoint, members: ReadonlySet<Address>): NetworkPath {
   const between = [a.name, b.name] as const;
   const defaults = { between, lost: null, otherArrives: false, reason: '', evidence: [] };
-  const hidden = explainIncomparable(a, members) ?? explainIncomparable(b, members);
+  const hidden =
+    explainWhySocketsCannotBeMatched(a, members) ?? explainWhySocketsCannotBeMatched(b, members);
   if (hidden !== null) return { ...defaults, kind: 'unknown', reason: hidden };
   const [ab, ba] = [analyzeDirection(a, b), analyzeDirection(b, a)];
   const evidence = [...new Set([...ab.rows, ...ba.rows])].slice(0, MAX_EVIDENCE_ROWS);
@@ -75,12 +79,17 @@ function analyzePath(a: PathEndpoint, b: PathEndpoint, members: ReadonlySet<Addr
  * Explains why this member's sockets cannot be matched with those of its peers. Returns null if
  * they can.
  */
-function explainIncomparable(end: PathEndpoint, members: ReadonlySet<Address>): string | null {
-  if (end.mesh !== 'none') return `${end.name} is behind a mesh proxy, which changes four-tuples`;
-  if (end.hostNetwork) return `${end.name} is on its host's network and shares the host's table`;
+function explainWhySocketsCannotBeMatched(
+  end: PathEndpoint,
+  members: ReadonlySet<Address>,
+): string | null {
+  if (end.mesh !== 'none')
+    return `${end.name} is behind a mesh proxy, which changes the addresses and ports of its connections`;
+  if (end.hostNetwork)
+    return `${end.name} uses hostNetwork, so its sockets cannot be distinguished from other sockets on the node`;
   const [first, second] = end.reads;
   if (second.startMs - first.endMs < MIN_READ_INTERVAL_MS) {
-    return `the two reads of ${end.name} are less than ${MIN_READ_INTERVAL_MS / 1000} s apart`;
+    return `the two socket snapshots of ${end.name} cannot be compared because they are less than ${MIN_READ_INTERVAL_MS / 1000} s apart`;
   }
   if (second.table.coverage.kind !== 'whole' || first.table.coverage.kind !== 'whole') {
     return `the socket table of ${end.name} was truncated`;
@@ -107,18 +116,20 @@ interface MatchedConnection {
 }
 
 /**
- * Determines whether `here` loses packets to `there`, and whether it receives packets from `there`.
+ * Determines whether packets from the member `here` to its peer `there` are lost, and whether
+ * packets from that peer arrive.
  */
 function analyzeDirection(here: PathEndpoint, there: PathEndpoint) {
   const connections = matchConnections(here, there);
   const losing = connections.filter(isLosingPackets);
   const open = connections.filter(isHalfOpen);
-  const repeats = here.reads[1].duplicates - here.reads[0].duplicates;
-  const sentAgain = connections.some(
+  const duplicateSegments = here.reads[1].duplicates - here.reads[0].duplicates;
+  const isPeerRetransmitting = connections.some(
     ({ other, otherBefore }) => other !== undefined && isUnacknowledged(other, otherBefore),
   );
   return {
-    // Either this end's packets or their acknowledgements are lost.
+    // True if this member's packets to the peer stay unacknowledged. The sockets do not show
+    // whether the packets or their acknowledgements are lost.
     loses: losing.length > 0,
     // The peer's packets arrive if its SYN was received, or if its retransmissions arrive as
     // duplicates.
@@ -126,7 +137,7 @@ function analyzeDirection(here: PathEndpoint, there: PathEndpoint) {
       connections.some(
         ({ row, other }) => row.state === 'syn_recv' && other?.state === 'syn_sent',
       ) ||
-      (sentAgain && repeats > 0),
+      (isPeerRetransmitting && duplicateSegments > 0),
     halfOpen: open.length > 0,
     connected: connections.some(isUpAtBothEnds),
     rows: [...losing, ...open].flatMap(({ row, other }) => [
@@ -185,8 +196,8 @@ function indexSocketsToPeer(
 }
 
 /**
- * Returns true if the socket keeps retransmitting: it is stalled now, or it retransmitted in both
- * reads.
+ * Returns true if the peer does not acknowledge the socket's data, which means that the socket is
+ * stalled on retransmissions or was retransmitting in both snapshots.
  */
 function isUnacknowledged(row: Socket, before: Socket | undefined): boolean {
   if (row.state === 'established') {
@@ -202,7 +213,10 @@ function isUnacknowledged(row: Socket, before: Socket | undefined): boolean {
   return closing && row.retransmits > 0 && before?.state === row.state;
 }
 
-/** Returns true if a SYN was retransmitted, or remained unanswered in both reads. */
+/**
+ * Returns true if a connection attempt gets no response: its SYN was retransmitted, or the socket
+ * was in SYN_SENT in both snapshots.
+ */
 function isUnansweredAttempt(row: Socket, before: Socket | undefined): boolean {
   return row.state === 'syn_sent' && (before?.state === 'syn_sent' || row.retransmits >= 1);
 }

@@ -20,7 +20,10 @@ type PodEvent = PodDetails['events'][number];
 interface EventRule extends Pick<MemberFailureExplanation, 'code' | 'title' | 'cause' | 'remedy'> {
   /** The pattern is tested against a Kubernetes event in the form `REASON: MESSAGE`. */
   readonly pattern: RegExp;
-  /** Events outlive their cause, so a rule applies only while the pod is still in the matching state. */
+  /**
+   * Returns true if the pod is still in the state that the event describes. This check is needed
+   * because Kubernetes keeps an event after the problem is resolved.
+   */
   readonly appliesTo: (member: EvaluatedMember) => boolean;
 }
 
@@ -36,7 +39,7 @@ const EVENT_RULES: readonly EventRule[] = [
     title: 'the pod cannot be created',
     cause: 'A quota, a Pod Security level or an admission webhook rejects the pod.',
     remedy:
-      'Change the pod template or the policy that the message names. The controller retries by itself.',
+      'Change the pod template, or the quota or policy that the FailedCreate event names. The StatefulSet controller retries automatically.',
   },
   {
     code: 'pod-unschedulable',
@@ -53,7 +56,8 @@ const EVENT_RULES: readonly EventRule[] = [
     appliesTo: isMemberDown,
     title: 'the kubelet evicted the pod',
     cause: 'The node ran short of a resource, or the pod exceeded its ephemeral storage limit.',
-    remedy: "Free that resource on the node, or raise the pod's request and limit for it.",
+    remedy:
+      "Free the resource that the eviction message names on the node, or raise the pod's request and limit for that resource.",
   },
   {
     code: 'volume-mount-failed',
@@ -62,7 +66,7 @@ const EVENT_RULES: readonly EventRule[] = [
     title: 'a volume cannot be mounted',
     cause: 'A ConfigMap or Secret is missing, or the storage driver cannot attach the volume.',
     remedy:
-      'Create the missing object. For a persistent volume, check with kubectl get volumeattachments whether another node still holds it.',
+      'Create the missing ConfigMap or Secret. For a persistent volume, check with kubectl get volumeattachments whether it is still attached to another node.',
   },
   {
     code: 'pod-sandbox-failed',
@@ -75,7 +79,8 @@ const EVENT_RULES: readonly EventRule[] = [
   {
     code: 'node-not-ready',
     pattern: /^Node(?:NotReady|Lost):/,
-    // The control plane marks the pod as unready, but only the kubelet updates the container states.
+    // A pod on an unreachable node is unready while all its containers still appear ready, because
+    // the control plane updates the pod's condition but only the kubelet updates container states.
     appliesTo: (member) =>
       member.ready === false && member.details.containers.every(({ isReady }) => isReady),
     title: "the pod's node is not ready",
@@ -111,12 +116,16 @@ export function isRelevantEvent(event: PodEvent): boolean {
   return EVENT_RULES.some(({ pattern }) => pattern.test(formatEvent(event)));
 }
 
-/** Explains each member that is not in the quorum by its container states, its log or its events. */
+/**
+ * Searches the container states, server logs and Kubernetes events for the reasons why members are
+ * not in the quorum.
+ */
 export function findPodCauses({ members }: AnalysisContext): Cause[] {
   const explanations = members.flatMap((member) => {
     if (isInQuorum(member) === true) return [];
-    // A running server has recovered from its last exit if its log shows that it joined the
-    // cluster, or if its pod is ready and its quorum state is unknown.
+    // Ignore an earlier crash if the server is running and has recovered. A server has recovered if
+    // its log shows that it joined the cluster, or if its pod is ready and its quorum state is
+    // unknown.
     const hasRecovered =
       member.log?.state === 'joined' || (member.ready === true && isInQuorum(member) === null);
     const fromContainers = !isMemberDown(member) && hasRecovered ? null : explainContainers(member);
@@ -137,9 +146,9 @@ function explainLog(
   if (!log?.match) return null;
   const explanation = describeLogMatch(name, log.match);
   if (isInQuorum(member) === false) return explanation;
-  // The sockets do not show the quorum state here, so only the log and the pod's readiness can
-  // indicate that the member is outside the quorum. A single server is skipped because it has no
-  // cluster to join.
+  // The member's quorum state is unknown at this point, so report the logged error only if the log
+  // or the pod's readiness suggests that the member is outside the quorum. A single server is
+  // skipped because it has no cluster to join.
   const seemsOut = log.state === 'out' || (member.ready === false && !explanation.follows);
   return seemsOut && ensembleSize > 1 ? { ...explanation, certainty: 'suspected' } : null;
 }
@@ -154,7 +163,10 @@ function explainEvents(member: EvaluatedMember): MemberFailureExplanation | null
   return null;
 }
 
-/** Finds the container that keeps the server from running. A failing init container or native sidecar blocks its start. */
+/**
+ * Explains which container failure keeps the server from running. The failing container is the
+ * server's own, or an init container or native sidecar that must start before it.
+ */
 function explainContainers(member: EvaluatedMember): MemberFailureExplanation | null {
   const server = findServerContainerState(member);
   const blocker =
@@ -178,7 +190,10 @@ export function describeContainer({ name, isRunning, reason, lastExit }: Contain
   return `container ${name} ${state}${exit}`;
 }
 
-/** Explains the failures that the container's status identifies without a log. */
+/**
+ * Explains a failure that is visible in a container's status: a failed image pull, an OOM kill or a
+ * start error. Returns null for other failures.
+ */
 function explainContainer(
   member: string,
   container: ContainerState,
@@ -195,7 +210,7 @@ function explainContainer(
       code: 'image-pull-failed',
       title: `the image of container ${name} cannot be pulled`,
       cause: 'The image does not exist, or the node cannot reach or log in to its registry.',
-      remedy: `Push the image, or correct its name or the imagePullSecrets. ${REPLACE_POD}`,
+      remedy: `Push the image, or correct its name or the imagePullSecrets. ${REPLACE_POD_ADVICE}`,
       evidence: message === '' ? [] : [message],
     };
   }
@@ -208,7 +223,7 @@ function explainContainer(
         memoryLimit === null
           ? 'The container or its node ran out of memory.'
           : `The container needs more than its memory limit of ${memoryLimit}.`,
-      remedy: `Raise resources.limits.memory, or lower the heap or cache size to about three quarters of the limit. ${REPLACE_POD}`,
+      remedy: `Raise resources.limits.memory, or lower the heap or cache size to about three quarters of the limit. ${REPLACE_POD_ADVICE}`,
     };
   }
   if (/^(?:Create|Run)Container/.test(reason) || lastExit?.reason === 'StartError') {
@@ -216,15 +231,18 @@ function explainContainer(
       ...common,
       code: 'container-start-failed',
       title: `container ${name} cannot be started`,
-      cause: message || 'The container runtime rejected its configuration.',
-      remedy: `Correct the command, security context, Secret or ConfigMap that the message names. ${REPLACE_POD}`,
+      cause: message || "The container runtime rejected the container's configuration.",
+      remedy: `Correct the command, security context, Secret or ConfigMap that the container's error message names. ${REPLACE_POD_ADVICE}`,
     };
   }
   return null;
 }
 
-/** The StatefulSet controller does not replace an unready pod when its template changes. */
-const REPLACE_POD =
+/**
+ * Advice that follows every fix to the pod template. The user must delete the pods, because the
+ * StatefulSet controller does not replace an unready pod when its template changes.
+ */
+const REPLACE_POD_ADVICE =
   'After a change to the template, delete the failing pods one at a time, lowest ordinal first, and wait until each has rejoined.';
 
 function describeCrash(member: string, container: ContainerState): MemberFailureExplanation {
@@ -234,12 +252,15 @@ function describeCrash(member: string, container: ContainerState): MemberFailure
     title: `container ${container.name} keeps exiting`,
     summary: `In ${member}, ${describeContainer(container)}.`,
     cause: 'The server starts only after all init containers have succeeded.',
-    remedy: `Fix the error that kubectl logs ${member} -c ${container.name} --previous shows. ${REPLACE_POD}`,
+    remedy: `Fix the error that kubectl logs ${member} -c ${container.name} --previous shows. ${REPLACE_POD_ADVICE}`,
     evidence: [],
   };
 }
 
-/** Readiness probes often have an initial delay, so a pod that has just started is not reported. */
+/**
+ * How long a pod must be unready before `diagnose` reports it. The grace period allows for the
+ * initial delay of a readinessProbe.
+ */
 const UNREADY_GRACE_MS = 90_000;
 
 /** Reports pods that Services do not route to although their server is running. */

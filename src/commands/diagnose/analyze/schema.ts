@@ -10,7 +10,7 @@ const texts = z.array(text);
 
 const cause = z.strictObject({
   code: text.describe(
-    'A finding code, the code of a log signature, or one of the codes that DIAGNOSE.md lists, such as `member-down` or `oom-killed`.',
+    'The stable identifier of the problem, such as `no-quorum`, `member-down` or `oom-killed`. See RUNBOOK.md and DIAGNOSE.md for the codes. A profile can define further codes for errors in server logs.',
   ),
   severity: z
     .enum(SEVERITIES)
@@ -60,7 +60,9 @@ const member = z.strictObject({
   ),
   voters: texts
     .nullable()
-    .describe("The pods that vote according to this member's own list; null if it is unknown."),
+    .describe(
+      'The pod names of the voting members according to this member, or null if its member list is unknown.',
+    ),
   seenBy: z
     .enum(['tables', 'probe', 'nothing'])
     .describe(
@@ -100,10 +102,12 @@ const path = z.strictObject({
       to: text.describe('The member that does not receive the packets.'),
     })
     .nullable()
-    .describe('The direction of a `one-way` path that loses packets; null otherwise.'),
+    .describe('The direction in which packets are lost if `kind` is `one-way`, or null otherwise.'),
   otherArrives: z
     .boolean()
-    .describe('Whether packets arrive in the other direction of a `one-way` path.'),
+    .describe(
+      'True if packets are lost in one direction (`kind` is `one-way`) and are known to arrive in the opposite direction.',
+    ),
   reason: text.describe(
     'The reason why the state of the network path is `unknown`. The text is empty for all other states.',
   ),
@@ -122,7 +126,7 @@ export const diagnosisSchema = z
       ),
     at: z.iso.datetime().describe('The time at which `diagnose` started to collect data.'),
     target: text.describe(
-      'The pods or the log that the command line selected, such as `statefulset/NAME`.',
+      'The StatefulSet, pods or log file that was diagnosed, in command-line syntax, such as `statefulset/NAME`.',
     ),
     namespace: nullableText.describe('The namespace of the pods, or null if it is unknown.'),
     health: z
@@ -172,12 +176,12 @@ export const diagnosisSchema = z
   })
   .meta({ title: 'quorum-probe diagnosis of an ensemble' });
 
-/** The diagnosis of a whole ensemble. The schema describes each field. */
+/** The result of the `diagnose` command. `diagnosisSchema` describes each field. */
 export type EnsembleDiagnosis = Immutable<z.infer<typeof diagnosisSchema>>;
 export type Health = EnsembleDiagnosis['health'];
-/** One member's pod status and report. */
+/** One member's Kubernetes pod status and quorum state in the result of `diagnose`. */
 export type DiagnosedMember = EnsembleDiagnosis['members'][number];
 /** The state of the network between two members. */
 export type NetworkPath = EnsembleDiagnosis['paths'][number];
-/** A problem of one or more members, with its remedy. */
+/** A problem that `diagnose` found, with the affected members, the likely reason and the fix. */
 export type Cause = EnsembleDiagnosis['causes'][number];

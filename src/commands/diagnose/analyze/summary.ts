@@ -7,16 +7,19 @@ import type { Cause, Health } from './schema.ts';
 
 interface SummaryInput extends Pick<CollectedEnsembleData, 'damage' | 'size'> {
   readonly members: readonly EvaluatedMember[];
-  /** Null if no socket table could be evaluated. */
+  /** The combined quorum state of all members. Null if no member's sockets could be evaluated. */
   readonly ensemble: EnsembleDocument | null;
   readonly causes: readonly Cause[];
   readonly health: Health;
 }
 
-/** Causes that make their members unavailable to all other members. */
+/** The codes of the problems that make a member unreachable for all other members. */
 const MEMBER_LOST_CODES: ReadonlySet<string> = new Set(['member-down', 'hung', 'partition']);
 
-/** Causes that stop traffic even if the connections are still established. */
+/**
+ * The codes of the problems that stop traffic between members even if their TCP connections are
+ * still established.
+ */
 const OUTAGE_CODES: ReadonlySet<string> = new Set([
   ...MEMBER_LOST_CODES,
   'partial-partition',
@@ -38,7 +41,8 @@ export function summarizeDiagnosis(input: SummaryInput): string {
   }
   const causes = health === 'healthy' ? [] : input.causes.filter(isWarningOrCritical);
   const headlines = selectHeadlines(causes);
-  // During a split brain, no single count of voters is meaningful.
+  // Omit the usual "N of M voters in quorum" during a split brain, because each side has its own
+  // quorum.
   if (causes[0]?.code === 'split-brain') return causes[0].headline;
   if (ensemble === null) return summarizeWithoutSockets(input.members, headlines);
   return [
@@ -108,11 +112,13 @@ function summarizeWithoutSockets(
   const reason =
     running.failure === 'forbidden'
       ? EXEC_FORBIDDEN
-      : `${running.name}: ${running.unread ?? 'nothing listens'}`;
+      : `${running.name}: ${running.unread ?? 'no listening socket was found'}`;
   const inQuorum = members.filter(({ probe }) => probe?.inQuorum === true).length;
   return [
     ...(members.some(({ probe }) => probe !== null)
-      ? [`${inQuorum} of ${members.length} members are in the quorum according to their probes`]
+      ? [
+          `${inQuorum} of ${members.length} members are in the quorum according to their quorum-probe sidecars`,
+        ]
       : []),
     ...headlines,
     `no socket table could be read: ${reason}`,

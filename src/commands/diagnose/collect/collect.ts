@@ -29,8 +29,9 @@ export interface CollectRequest {
 const TIMER_MARGIN_MS = 50;
 
 /**
- * Reads the sockets of all pods twice and queries their servers. Rejects with a UsageError if the system cannot be
- * identified. All other failures are recorded in the collection.
+ * Collects the data for a diagnosis: two socket snapshots of each pod and the status of each
+ * server. Rejects with a UsageError if it is unknown which system the pods run. All other failures
+ * are recorded in the result.
  */
 export async function collect(
   located: LocatedEnsemble,
@@ -41,7 +42,8 @@ export async function collect(
   const at = wallClock().toISOString();
   const names = selectMembers(located, overrides.members);
   const fromPods = detectProfileFromPods(located);
-  // Fail before reading any pod, unless the listening ports may still identify the system.
+  // `resolveProfile` throws if it is unknown which system the pods run. Check that before any
+  // `kubectl exec`, unless `--profile=auto` may still detect the system from listening ports.
   if (!overrides.auto) resolveProfile(fromPods, overrides);
   onProgress(`reading ${names.length} pods`);
   const members = await Promise.all(
@@ -68,7 +70,8 @@ export async function collect(
           isRunning(pod)
             ? queryPod({ ...dependencies, pod, profile, serverClient: overrides.serverClient })
             : NO_RESPONSES,
-          // A failed read is not repeated, because it would probably wait for the same timeout.
+          // Skip the second socket snapshot if the first one failed, because another attempt would
+          // probably wait for the same timeout.
           interval.then(() => (first.kind === 'failed' ? first : read())),
         ]);
         const described =
@@ -94,7 +97,10 @@ export async function collect(
   };
 }
 
-/** Applies `--members`. Each name must be an existing or expected pod of the target. */
+/**
+ * Returns the pod names from `--members`, or all pod names if the flag is not set. Throws a
+ * UsageError if a name is neither an existing nor an expected pod.
+ */
 function selectMembers(
   { names }: LocatedEnsemble,
   selected: readonly string[] | null,
@@ -108,7 +114,10 @@ function selectMembers(
   );
 }
 
-/** Replaces the detected profile and size with the values from the command line. */
+/**
+ * Replaces the detected system and member count with the values from the command line, such as
+ * `--profile` and `--ensemble-size`.
+ */
 export function applyOverrides(
   collection: CollectedEnsembleData,
   { profile, size }: DetectionOverrides,

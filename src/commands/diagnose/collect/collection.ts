@@ -40,9 +40,9 @@ const successfulRead = z.strictObject({
   kind: z.literal('read'),
   startMs: z.number().nonnegative(),
   endMs: z.number().nonnegative(),
-  /** The wall-clock time at which the read ended. */
+  /** The wall-clock time at which `kubectl exec` finished reading the /proc files. */
   at: z.iso.datetime(),
-  /** The container in which the files were read. */
+  /** The container in which `kubectl exec` read the /proc files. */
   container: printableText,
   files: z.partialRecord(z.enum(PROC_FILES), savedFile),
 });
@@ -125,7 +125,8 @@ const polledStatus = z.strictObject({
 
 /**
  * The result of searching a server's log for known errors. Only the matching lines are kept. The
- * definition of the error (`signature`) is saved too, because a later release may change it.
+ * error's pattern and explanation (`signature`) are saved too, because a later release may change
+ * them.
  */
 const logResult = z.strictObject({
   state: z.enum(LOG_STATES),
@@ -154,8 +155,8 @@ const pod = z.strictObject({
 });
 
 /**
- * Everything that was collected from one pod. A response is null if its source was not queried or
- * did not respond.
+ * All data that `diagnose` collected from one pod. The status of the server, the mesh proxy or the
+ * quorum-probe sidecar is null if that component was not queried or did not respond.
  */
 export type CollectedPod = Omit<Immutable<z.infer<typeof pod>>, 'reads'> & {
   readonly reads: readonly [PodProcSnapshot, PodProcSnapshot];
@@ -176,13 +177,16 @@ export type ResourceFinding = Immutable<z.infer<typeof resourceFinding>>;
 
 const unknown = z.strictObject({ kind: z.literal('unknown'), reason: printableText });
 
-/** The detected system and the evidence that identified it. */
+/**
+ * Which clustered system the pods run (`name`), and how it was detected (`by`), for example from a
+ * container image.
+ */
 const system = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('known'),
     name: printableText,
     by: printableText,
-    /** Ports that differ from the profile's defaults, in the syntax of `--ports`. */
+    /** The ports that differ from the detected system's defaults, in the syntax of `--ports`. */
     ports: printableText.optional(),
   }),
   unknown,
@@ -200,7 +204,10 @@ const size = z.discriminatedUnion('kind', [
 ]);
 export type EnsembleSize = Immutable<z.infer<typeof size>>;
 
-/** The part of `collection.json` that is the same in every release. */
+/**
+ * Parses only the format version of `collection.json`, so that `diagnose --from` can recognize data
+ * that an incompatible release saved.
+ */
 export const savedVersionSchema = z.looseObject({ schemaVersion: z.int() });
 
 /**
@@ -214,7 +221,7 @@ const pods = z
   .min(1)
   .max(64)
   .refine((all) => new Set(all.map((one) => one.facts.name)).size === all.length, {
-    error: 'a pod is named twice',
+    error: 'pod names must be unique',
   })
   .refine(
     (all) => {
@@ -226,10 +233,10 @@ const pods = z
     { error: `the saved /proc files contain more than ${MAX_TOTAL_BYTES} bytes` },
   );
 
-/** The format of `collection.json` in a saved folder. */
+/** The format of `collection.json`, the index file that `diagnose --save` writes. */
 export const savedCollectionSchema = z.strictObject({
   schemaVersion: z.literal(SAVED_FOLDER_FORMAT_VERSION),
-  /** The time at which the collection started. */
+  /** The time at which `diagnose` started to collect data from the cluster. */
   at: z.iso.datetime(),
   /** The target from the command line, such as `statefulset/NAME`. */
   target: printableText,
@@ -251,8 +258,8 @@ export type SavedCollection = z.infer<typeof savedCollectionSchema>;
 export type CollectedEnsembleData = Immutable<Omit<SavedCollection, 'schemaVersion' | 'pods'>> & {
   readonly pods: readonly CollectedPod[];
   /**
-   * One message for each damaged file of a saved folder. A damaged folder is never reported as
-   * healthy.
+   * One error message for each problem that makes the data unreliable, such as a missing or
+   * modified file in the `--from` folder. If there is any, the health is reported as unknown.
    */
   readonly damage: readonly string[];
 };

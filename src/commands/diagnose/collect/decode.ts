@@ -22,7 +22,10 @@ import { type Membership, resolveMembership } from './membership.ts';
 import { restorePodDetails } from './pod-details.ts';
 import { parseSocketTable } from './read-pod.ts';
 
-/** Parses the collected files and responses into the input of the analysis. */
+/**
+ * Parses the raw /proc files and status responses of all pods into the per-member data that
+ * `analyzeEnsemble` takes.
+ */
 export function decodeCollection(
   collection: CollectedEnsembleData,
   overrides: DetectionOverrides,
@@ -52,7 +55,10 @@ export function decodeCollection(
   };
 }
 
-/** Builds the evaluation settings that all members share. */
+/**
+ * Builds the settings with which `diagnose` derives each member's quorum state from its sockets.
+ * The settings are the same for all members.
+ */
 function buildEvaluationSettings(
   profile: Profile,
   ensemble: Ensemble,
@@ -79,7 +85,7 @@ function decodeMember(
 ): ObservedMember {
   const own = membership.byPod.get(pod.facts.name);
   const [first, second] = pod.reads;
-  const readings = pod.reads.map((read) => decodeRead(read, pod, profile, names));
+  const readings = pod.reads.map((read) => parseProcSnapshot(read, pod, profile, names));
   const read = [first, second].find(({ kind }) => kind === 'read');
   return {
     ...pod.facts,
@@ -127,7 +133,7 @@ function ignoreDrainingQueues(
  * Parses one snapshot of a pod's /proc files into the input of the quorum evaluation. Returns an
  * error message if the snapshot is unusable.
  */
-function decodeRead(
+function parseProcSnapshot(
   read: PodProcSnapshot,
   pod: CollectedPod,
   profile: Profile,
@@ -136,14 +142,16 @@ function decodeRead(
   if (read.kind === 'failed') return read.reason;
   const { files, startMs, endMs, at } = read;
   const tcp = files.get('net/tcp');
-  if (tcp === undefined) return 'net/tcp is missing';
+  if (tcp === undefined) return 'the collected data does not contain /proc/net/tcp';
   const table = parseSocketTable(files, getWatchedPorts(profile));
   const lines = Object.values(table.malformed).reduce((sum, rows) => sum + rows, 0);
-  // The kernel prints the header even if the pod has no sockets.
+  // Output without the header line (`sl ...`) means that the read failed, because the kernel prints
+  // the header of /proc/net/tcp even if the pod has no sockets.
   if (table.rowsRead === 0 && !/^ +sl /.test(tcp.toString('latin1', 0, 16))) {
-    return 'its socket table is empty';
+    return "the pod's /proc/net/tcp is empty";
   }
-  if (lines > 0) return `${lines} rows of its socket table could not be read`;
+  if (lines > 0)
+    return `${lines} lines of the pod's /proc/net/tcp and /proc/net/tcp6 could not be parsed`;
   const text = (file: 'net/snmp' | 'net/netstat' | 'version'): string | null =>
     files.get(file)?.toString('latin1') ?? null;
   return {
@@ -167,15 +175,16 @@ function decodeRead(
 }
 
 function buildQueryResults({ srvr, server, envoy }: CollectedPod, atMs: number): QueryResults {
-  // Folders of earlier releases contain only the srvr response.
+  // Earlier releases of `diagnose --save` stored no `server` status, so derive the status from the
+  // saved response to the srvr status command.
   const fromSrvr =
     srvr === null || srvr.kind === 'failed'
       ? null
       : recordServerStatus(null, convertSrvrToStatus(srvr), atMs);
   return {
-    // A failed request says nothing about the server, because the port-forward itself may have
-    // failed.
-    // The member list has already been translated to pod names and applied to the settings.
+    // Failed status requests are ignored, because the fault may be in `kubectl port-forward` rather
+    // than in the server. The server's member list is cleared because `resolveMembership` has
+    // already translated it to pod names and applied it.
     server:
       server === null ? fromSrvr : { ...server, status: { ...server.status, members: null }, atMs },
     srvr: srvr === null || srvr.kind === 'failed' ? null : { answer: srvr, atMs },
@@ -185,8 +194,9 @@ function buildQueryResults({ srvr, server, envoy }: CollectedPod, atMs: number):
 }
 
 /**
- * Returns an error message if all pods listen on another system's ports and none on this profile's.
- * Without this check, a wrong profile would make a healthy ensemble appear to be down.
+ * Returns an error message if the pods appear to run a different system than the selected one
+ * (`--profile`), because they listen only on the other system's ports. Without this check, a
+ * healthy ensemble would appear to be down.
  */
 function detectProfileMismatch(
   members: readonly ObservedMember[],
@@ -204,5 +214,5 @@ function detectProfileMismatch(
   });
   return other === undefined || hosts.length === 0
     ? null
-    : `nothing listens on the ports of ${profile.title} in any pod, and those of ${other.title} are open; set --profile ${other.name}`;
+    : `no pod listens on the ports of ${profile.title}, but the ports of ${other.title} are open; set --profile ${other.name}`;
 }

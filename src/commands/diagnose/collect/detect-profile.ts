@@ -28,7 +28,7 @@ import {
 } from './pods.ts';
 import { parseSocketTable } from './read-pod.ts';
 
-/** Identifies the system from the pods' images, commands and declared ports. */
+/** Detects which clustered system the pods run from their images, commands and container ports. */
 export function detectProfileFromPods({
   pods,
   configMaps,
@@ -46,7 +46,7 @@ export function detectProfileFromPods({
   const reason =
     found.kind === 'several'
       ? `the pods may run ${found.profiles.join(' or ')}`
-      : 'no image, command or port of the pods names a known system';
+      : 'the images, commands and ports of the pods do not match any supported system';
   return { kind: 'unknown', reason };
 }
 
@@ -56,8 +56,8 @@ function createDetectedProfile(name: string, by: string, ports: PortOverride): D
 }
 
 /**
- * Returns the ports that the servers' settings or container ports change from the profile's
- * defaults.
+ * Returns the non-default ports that the servers use, according to their configuration and their
+ * declared container ports.
  */
 function detectPorts(
   pods: LocatedEnsemble['pods'],
@@ -72,7 +72,7 @@ function detectPorts(
   return readDeclaredPorts(profile, [own, files], servers.flatMap(listDeclaredPorts)).ports;
 }
 
-/** Identifies the system from the ports on which the pods listen. */
+/** Detects which clustered system the pods run from the ports on which they listen. */
 export function detectProfileFromListeners(
   reads: readonly PodProcSnapshot[],
   ports: PortOverride | null,
@@ -84,25 +84,31 @@ export function detectProfileFromListeners(
   );
   if (hosts.length === 0) {
     const [why] = reads.flatMap((read) => (read.kind === 'failed' ? [read.reason] : []));
-    return { kind: 'unknown', reason: `no pod's sockets can be read: ${why ?? 'there is none'}` };
+    return {
+      kind: 'unknown',
+      reason: `no pod's sockets can be read: ${why ?? 'no pod was found'}`,
+    };
   }
   const found = detectFromListeners(hosts, ports ?? undefined);
   if (found.kind === 'known')
     return createDetectedProfile(found.name, found.by, found.ports ?? new Map());
   const reason =
     found.kind === 'unclear'
-      ? `in the pods ${found.why}: it may be ${found.profiles.join(' or ')}`
-      : 'nothing listens on a port of a known system in the pods';
+      ? `the pods may run ${found.profiles.join(' or ')} (${found.why})`
+      : 'no pod listens on a port of a supported system';
   return { kind: 'unknown', reason };
 }
 
 /**
- * Returns the profile from `--profile`, or else the detected one, with the detected and overridden
- * ports applied. Throws a UsageError if the system is unknown.
+ * Returns the profile, which describes the ports and quorum rules of the system that the pods run.
+ * `--profile` and `--ports` take precedence over detected values. Throws a UsageError if the system
+ * is unknown.
  */
 export function resolveProfile(detected: DetectedProfile, overrides: DetectionOverrides): Profile {
   if (overrides.profile === null && detected.kind === 'unknown') {
-    throw new UsageError(`the system is not known: ${detected.reason}; give --profile`);
+    throw new UsageError(
+      `cannot detect which system the pods run: ${detected.reason}; set --profile`,
+    );
   }
   const profile =
     overrides.profile ?? getBuiltInProfile(detected.kind === 'known' ? detected.name : '');

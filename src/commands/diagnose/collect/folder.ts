@@ -19,7 +19,7 @@ import {
   savedVersionSchema,
 } from './collection.ts';
 
-const INDEX = 'collection.json';
+const INDEX_FILE_NAME = 'collection.json';
 const MAX_INDEX_BYTES = 8 * 1024 * 1024;
 const MAX_INDEX_VALUES = 400_000;
 
@@ -36,9 +36,7 @@ export async function saveCollection(
   try {
     await mkdir(folder, { recursive: true });
     if ((await readdir(folder)).length > 0) {
-      throw new UsageError(
-        `--save: ${quote(folder)} is not empty; name a folder that is new or empty`,
-      );
+      throw new UsageError(`--save: ${quote(folder)} is not empty; specify a new or empty folder`);
     }
     for (const { facts, reads } of collection.pods) {
       for (const [at, read] of reads.entries()) {
@@ -52,7 +50,7 @@ export async function saveCollection(
     }
     // The index is written last, so that an interrupted save cannot be mistaken for a complete one.
     await writeFile(
-      join(folder, INDEX),
+      join(folder, INDEX_FILE_NAME),
       `${JSON.stringify(serializeCollection(collection), null, 2)}\n`,
     );
   } catch (error) {
@@ -91,8 +89,9 @@ function computeChecksum(bytes: Buffer): SavedFile {
 }
 
 /**
- * Loads a saved folder. Rejects with a UsageError if its index is unusable. If another file is
- * missing, truncated or modified, the file is listed in `damage` and its read counts as failed.
+ * Loads the data that `diagnose --save` wrote to a folder. Rejects with a UsageError if
+ * `collection.json` is unusable. If a saved /proc file is missing, truncated or modified, the
+ * result lists the error in `damage` and marks that socket snapshot as failed.
  */
 export async function readCollection(folder: string): Promise<CollectedEnsembleData> {
   const saved = await readIndex(folder);
@@ -127,17 +126,19 @@ export async function readCollection(folder: string): Promise<CollectedEnsembleD
 }
 
 async function readIndex(folder: string): Promise<SavedCollection> {
-  const text = await readInsideFolder(folder, INDEX, MAX_INDEX_BYTES).catch((error: unknown) => {
-    throw new UsageError(
-      `--from: ${quote(folder)} has no ${INDEX} that can be read (${describeFileError(error)}); give a folder that diagnose --save wrote`,
-    );
-  });
-  const index = `--from: ${INDEX} of ${quote(folder)}`;
+  const text = await readInsideFolder(folder, INDEX_FILE_NAME, MAX_INDEX_BYTES).catch(
+    (error: unknown) => {
+      throw new UsageError(
+        `--from: cannot read ${INDEX_FILE_NAME} in ${quote(folder)} (${describeFileError(error)}); specify a folder created by diagnose --save`,
+      );
+    },
+  );
+  const index = `--from: ${INDEX_FILE_NAME} of ${quote(folder)}`;
   const json = parseBoundedJson(text.toString('utf8'), MAX_INDEX_VALUES);
   if (json.kind === 'refused') {
     const why = json.tooLarge
-      ? 'is larger than any saved folder'
-      : 'is not JSON: it was truncated or modified';
+      ? 'is too large to have been written by diagnose --save'
+      : 'is not valid JSON; the file may have been truncated or modified';
     throw new UsageError(`${index} ${why}`);
   }
   const version = savedVersionSchema.safeParse(json.value).data?.schemaVersion;
@@ -159,7 +160,7 @@ async function readIndex(folder: string): Promise<SavedCollection> {
 async function readInsideFolder(folder: string, path: string, maxBytes: number): Promise<Buffer> {
   const [root, file] = await Promise.all([realpath(folder), realpath(join(folder, path))]);
   if (!file.startsWith(root.endsWith(sep) ? root : `${root}${sep}`)) {
-    throw new Error('a symbolic link leads out of the folder');
+    throw new Error('the path contains a symbolic link that points outside the folder');
   }
   return await readBytes(file, maxBytes);
 }

@@ -39,15 +39,17 @@ export interface LocatedEnsemble {
 const MAX_MEMBERS = 64;
 
 /**
- * Finds all members of the target's ensemble. Rejects with a UsageError if the pods cannot be
- * listed.
+ * Finds the pods, StatefulSet and ConfigMaps of the ensemble that the command line selects. Rejects
+ * with a UsageError if the pods cannot be listed.
  */
 export async function locateEnsemble(kubectl: Kubectl, target: Target): Promise<LocatedEnsemble> {
   const found = await findMembers(kubectl, target);
   const { names, pods, namespace } = found;
   if (names.length === 0) {
     const where = namespace === null ? '' : ` in namespace ${namespace}`;
-    throw new UsageError(`${formatTarget(target)} has no pod${where}; see kubectl get pods`);
+    throw new UsageError(
+      `no pods found for ${formatTarget(target)}${where}; check with kubectl get pods`,
+    );
   }
   if (names.length > MAX_MEMBERS) {
     throw new UsageError(
@@ -64,8 +66,8 @@ export async function locateEnsemble(kubectl: Kubectl, target: Target): Promise<
 type FoundMembers = Omit<LocatedEnsemble, 'configMaps'>;
 
 /**
- * Looks up the owning StatefulSet even if the target names pods, because it shows which pods are
- * missing.
+ * Finds the existing and expected pods of the ensemble. The owning StatefulSet is read even if the
+ * user selected individual pods, because its `replicas` shows which pods are missing.
  */
 async function findMembers(kubectl: Kubectl, target: Target): Promise<FoundMembers> {
   const named =
@@ -111,7 +113,8 @@ function listStatefulSetMembers(set: StatefulSetObject, pods: readonly PodObject
   const names = Array.from({ length: Math.min(members, MAX_MEMBERS + 1) }, (_, at) =>
     [metadata.name, first + at].join('-'),
   );
-  // A pod that waits to be deleted after a scale-down still votes, and can even be the leader.
+  // Pods beyond `replicas` are included as members, because a pod that awaits deletion after a
+  // scale-down still votes and can even be the leader.
   const surplus = listPodNames(pods).filter((name) => !names.includes(name));
   const source = surplus.length === 0 ? 'replicas' : 'pods';
   return {

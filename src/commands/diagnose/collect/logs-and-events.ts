@@ -21,7 +21,8 @@ interface Reader {
 
 /**
  * Adds Kubernetes events and known log errors to the collected data, for the pods named in
- * `suspects`. If a log or the events cannot be read, a message is added to `gaps` instead.
+ * `suspects`. If a log or the events cannot be read, the error is added to the list of missing data
+ * (`gaps`).
  */
 export async function addLogsAndEvents(
   kubectl: Kubectl,
@@ -60,7 +61,7 @@ async function readEvents(
   if (failure !== null) gaps.add(`events cannot be read: ${failure.reason}`);
   return (
     objects
-      // A replaced pod has the same name as its predecessor, but another uid.
+      // Compare the UID too, in order to skip the events of an earlier pod with the same name.
       .filter(({ involvedObject }) => involvedObject.name === name && involvedObject.uid === uid)
       .filter(
         (event) =>
@@ -73,7 +74,10 @@ async function readEvents(
   );
 }
 
-/** Scans the tail of the server's current log, preceded by the previous one if the server exited recently. */
+/**
+ * Searches the end of the server container's log for known errors. If the container exited
+ * recently, the output of `kubectl logs --previous` is searched first.
+ */
 async function scanServerLog(
   { kubectl, gaps }: Reader,
   pod: string,

@@ -13,8 +13,9 @@ export interface Membership extends Pick<CollectedEnsembleData, 'pods' | 'size'>
 }
 
 /**
- * Determines who belongs to the ensemble. `--members` and `--ensemble-size` take precedence over the members' own
- * lists, and `replicas` is the fallback. Voters without a pod are added to the pods.
+ * Determines the members of the ensemble. The sources are, in order of precedence, `--members` or
+ * `--ensemble-size`, the member lists that the pods report, and the StatefulSet's `replicas`. A
+ * voter whose pod does not exist gets a placeholder entry in `pods`.
  */
 export function resolveMembership(
   collection: CollectedEnsembleData,
@@ -30,7 +31,8 @@ export function resolveMembership(
   const names = [
     ...new Set([...existing, ...[...lists.byPod.values()].flatMap(({ voters }) => voters)]),
   ];
-  // If `replicas` is known, the collection already contains every pod that the controller will create.
+  // Add placeholders for voters that have no pod. If `replicas` is known, every pod within it
+  // already has an entry, so these voters must be beyond `replicas` (`isSurplus`).
   const missing = names
     .slice(existing.length)
     .map((name) => ({ ...createMissingPod(name), isSurplus: size.kind === 'known' }));
@@ -52,7 +54,10 @@ export function resolveMembership(
   };
 }
 
-/** A pod that is not in the list is treated as an observer, because it may connect but has no vote. */
+/**
+ * Builds the ensemble's membership from one pod's member list. A pod that is not listed as a voter
+ * is treated as a non-voting observer, because it may still connect to the others.
+ */
 function buildEnsembleFromList(
   { voters, observers, externalVoters }: MemberList,
   names: readonly string[],
@@ -66,8 +71,8 @@ function buildEnsembleFromList(
 }
 
 /**
- * Lists the members by name if all of them are known. Otherwise it returns only their number, if
- * that is known.
+ * Builds the ensemble's membership from the discovered pods. The result names the members if the
+ * number of pods equals the expected member count. Otherwise it has only that count, if known.
  */
 function buildEnsembleFromPods(
   { pods, size }: CollectedEnsembleData,
@@ -81,7 +86,9 @@ function buildEnsembleFromPods(
     );
   }
   if (observers.length >= names.length) {
-    throw new UsageError('--observers leaves no voter; name only the observers');
+    throw new UsageError(
+      '--observers lists every member, but at least one member must vote; list only the non-voting members',
+    );
   }
   if (size.kind === 'unknown') return { kind: 'unset' };
   if (size.members !== names.length) {

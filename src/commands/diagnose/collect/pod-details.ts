@@ -66,7 +66,10 @@ export function createMissingPod(name: string): CollectedPod {
   };
 }
 
-/** Extracts everything that the Kubernetes objects show about a pod at the time `at`. */
+/**
+ * Extracts a pod's status, container states, revision and configured member list from the Pod
+ * object and its ConfigMaps. Durations are measured up to the timestamp `at`.
+ */
 export function describePod(
   pod: PodObject,
   { configMaps, surplus }: LocatedEnsemble,
@@ -130,7 +133,8 @@ function readContainerStates(pod: PodObject, profileName: string, nowMs: number)
     const isRunning = Boolean(state?.running);
     const exit = state?.terminated ?? lastState?.terminated;
     const isRelevant = exit && (!isRunning || getAgeMs(exit.finishedAt, nowMs) < RECENT_EXIT_MS);
-    // Other termination messages can contain the container's log, which must not be saved.
+    // Keep the termination message only for a StartError. Other termination messages can contain
+    // the container's log, which `diagnose --save` must not store.
     const message = exit?.reason === 'StartError' ? exit.message : state?.waiting?.message;
     return {
       name: sanitizeLine(name),
@@ -152,7 +156,10 @@ function getAgeMs(timestamp: string | null | undefined, nowMs: number): number {
   return nowMs - Date.parse(timestamp ?? '') || 0;
 }
 
-/** Recovers the container states from a folder of an earlier release, which saved only `name: reason`. */
+/**
+ * Reconstructs the container states for data from an earlier release of `diagnose --save`, which
+ * stored only strings such as `server: CrashLoopBackOff`.
+ */
 export function restorePodDetails({ troubles }: PodFacts): PodDetails {
   const containers = troubles.map((entry): ContainerState => {
     const [name = '', reason = ''] = entry.split(': ');

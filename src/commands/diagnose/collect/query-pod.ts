@@ -14,7 +14,10 @@ type ServerResponses = Pick<CollectedPod, 'srvr' | 'server'>;
 
 type PodResponses = ServerResponses &
   Pick<CollectedPod, 'envoy' | 'report'> & {
-    /** One message for each request that failed. */
+    /**
+     * One error message for each failed request to the pod's server, mesh proxy or quorum-probe
+     * sidecar.
+     */
     readonly gaps: readonly string[];
   };
 
@@ -51,7 +54,7 @@ const EXEC_TIMEOUT_MS = 15_000;
 
 /**
  * Requests the status of a pod's quorum-probe sidecar, mesh proxy and server. Each failed request
- * adds a message to `gaps` in the result.
+ * adds an error message to the result's list of missing data (`gaps`).
  */
 export async function queryPod(request: Omit<PodQuery, 'reportGap'>): Promise<PodResponses> {
   const gaps: string[] = [];
@@ -64,7 +67,10 @@ export async function queryPod(request: Omit<PodQuery, 'reportGap'>): Promise<Po
   return { srvr, server, envoy, report, gaps };
 }
 
-/** Each query gets its own port-forward, because kubectl exits as soon as the pod refuses one connection. */
+/**
+ * Runs `request` through a new `kubectl port-forward` to the pod. Port-forwards are not shared,
+ * because kubectl exits as soon as the pod refuses one connection.
+ */
 async function withPortForward<Response>(
   { kubectl, pod }: PodQuery,
   port: number,
@@ -112,7 +118,10 @@ async function queryEnvoy(query: PodQuery): Promise<EnvoyResponse | null> {
   return result.response;
 }
 
-/** Queries Istio's proxy with `pilot-agent` in its own container, which only needs `pods/exec`. */
+/**
+ * Queries the admin API of Istio's proxy by running `pilot-agent request` in the proxy's container.
+ * This needs only the RBAC permission for `pods/exec`, and no port-forward.
+ */
 function queryIstioAgent(
   { kubectl, pod, profile }: PodQuery,
   container: string,
@@ -134,7 +143,8 @@ function queryIstioAgent(
 
 async function queryServer(query: PodQuery): Promise<ServerResponses> {
   const { profile, serverClient, reportGap } = query;
-  // Profiles list a TLS port after the plaintext port.
+  // Use the last status port if TLS is configured and the first otherwise, because each system's
+  // profile lists the plaintext port before the TLS port.
   const port = listStatusPorts(profile).at(serverClient?.tls ? -1 : 0);
   if (profile.status === undefined || port === undefined) return NO_RESPONSES;
   const result = await withPortForward(query, port, (localPort) => pollServer(query, localPort));
@@ -145,13 +155,18 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
   const { srvr, server } = result.response;
   const { state, reason } = server.status;
   if (state === 'serving' || state === 'not-serving') return { srvr, server };
-  // Any other result says nothing about the server, because the port-forward itself may have failed.
+  // Report a failed status request as missing data rather than as a server failure, because the
+  // fault may be in `kubectl port-forward`.
   const hint = state === 'unauthorized' ? '; set --server-client-config' : '';
   reportGap(`the server returned no status on port ${port}: ${reason}${hint}`);
   return { srvr, server: null };
 }
 
-/** Reads the server's status and member list. It keeps polling for as long as commits appear to be stalled. */
+/**
+ * Requests the status and member list of the server in a pod. If the server appears to have stopped
+ * committing writes, the function keeps polling, up to `MAX_STATUS_POLLS` times, to confirm the
+ * stall.
+ */
 async function pollServer({ profile, serverClient, clock, delay }: PodQuery, port: number) {
   const target = { host: '127.0.0.1', port, client: serverClient, timeoutMs: SERVER_TIMEOUT_MS };
   const { srvr, status: first } = await queryServerOnce(profile, target);

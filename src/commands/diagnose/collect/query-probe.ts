@@ -6,7 +6,11 @@ import type { MemberReport, PeerResponse } from '../../../model/evidence.ts';
 
 const PROBE_TIMEOUT_MS = 3_000;
 
-/** The certificate is not verified, because the request contains no secret and kubectl has already identified the pod. */
+/**
+ * The TLS settings for requests to a quorum-probe sidecar. The sidecar's certificate is not
+ * verified, because the request contains no secret and `kubectl port-forward` already connects to
+ * the right pod.
+ */
 const UNVERIFIED_TLS: HttpClientConfig = {
   tls: { serverName: null, isUnverified: true },
   authorization: null,
@@ -30,14 +34,14 @@ export async function fetchProbeReport(
   const usesTls = plain?.kind === 'http-error' && plain.reason.endsWith(' 400');
   const response = usesTls ? await query(UNVERIFIED_TLS) : plain;
   if (response?.kind === 'answered') return response.report;
-  const reason = response?.reason ?? 'it was not queried';
-  if (/ 40[13]$/.test(reason)) return `the probe requires a password (${reason})`;
+  const reason = response?.reason ?? 'no request was sent';
+  if (/ 40[13]$/.test(reason)) return `the quorum-probe sidecar requires a password (${reason})`;
   // A sidecar that requires client certificates disconnects a client without one after the TLS
   // handshake (`http/tls.ts`).
   const isRejected = usesTls && (response?.kind === 'reset' || response?.kind === 'invalid');
   return isRejected
-    ? `the probe requires a client certificate (${reason})`
-    : `the probe returned no report: ${reason}`;
+    ? `the quorum-probe sidecar requires a client certificate (${reason})`
+    : `the quorum-probe sidecar returned no report: ${reason}`;
 }
 
 /**
@@ -61,5 +65,5 @@ export async function fetchProbeReportByProxy(
     reason = response.reason;
     if (result.kind === 'failed' && ['forbidden', 'timeout'].includes(result.why)) break;
   }
-  return `the probe is reachable neither by port-forward nor through the API server proxy: ${reason}`;
+  return `cannot reach the quorum-probe sidecar through a port-forward or the API server proxy: ${reason}`;
 }

@@ -77,7 +77,7 @@ export function isRunning(pod: PodObject | undefined): pod is PodObject {
 }
 
 /** Pod phases that mean that the server is down, unless a container reports that it is running. */
-const NOT_RUNNING: ReadonlySet<string> = new Set(['Pending', 'Failed', 'Succeeded']);
+const NOT_RUNNING_PHASES: ReadonlySet<string> = new Set(['Pending', 'Failed', 'Succeeded']);
 
 /** Returns a function that reads the pod's socket tables each time it is called. */
 export async function createPodReader(
@@ -90,8 +90,8 @@ export async function createPodReader(
   if (pod === undefined) return alwaysFail('not-running', 'the pod does not exist');
   const { name, phase, troubles } = readPodFacts(pod);
   if (!isRunning(pod)) {
-    const why = NOT_RUNNING.has(phase) ? 'not-running' : 'unreadable';
-    return alwaysFail(why, `its phase is ${[phase, ...troubles].join(', ')}`);
+    const why = NOT_RUNNING_PHASES.has(phase) ? 'not-running' : 'unreadable';
+    return alwaysFail(why, `the pod's status is ${[phase, ...troubles].join(', ')}`);
   }
   if (debugImage === null) return () => readPod(dependencies, name, listReaders(pod));
   const added = await startDebugContainer(dependencies, pod, debugImage);
@@ -112,8 +112,8 @@ function listReaders(pod: PodObject): ProcReader[] {
 }
 
 /**
- * Reads a pod's socket tables and counters with the first reader that works. All containers of a
- * pod share one network namespace, so they all show the same sockets.
+ * Reads a pod's /proc/net files with `kubectl exec`, and tries each container until one succeeds.
+ * All containers of a pod share one network namespace, so they all show the same sockets.
  */
 async function readPod(
   { kubectl, clock, wallClock }: CollectDependencies,
@@ -155,19 +155,20 @@ function isCompleteRead(result: KubectlResult, files: ReadonlyMap<ProcFile, Buff
 }
 
 function describeReadFailure(result: KubectlResult, program: ProcReader['program']): string {
-  if (result.kind === 'ok') return 'it printed no socket table';
-  return result.why === 'no-such-program' ? `it has no ${program}` : result.reason;
+  if (result.kind === 'ok') return 'kubectl exec did not return the contents of /proc/net/tcp';
+  return result.why === 'no-such-program' ? `executable ${program} not found` : result.reason;
 }
 
 /** An ephemeral container cannot be removed, so it exits by itself after this time. */
-const SLEEP_SECONDS = 600;
-const START_MS = 30_000;
-const POLL_MS = 500;
-const PREFIX = 'quorum-probe-reader-';
+const DEBUG_CONTAINER_LIFETIME_SECONDS = 600;
+const DEBUG_CONTAINER_START_TIMEOUT_MS = 30_000;
+const DEBUG_CONTAINER_POLL_INTERVAL_MS = 500;
+const DEBUG_CONTAINER_PREFIX = 'quorum-probe-reader-';
 
 /**
- * Adds an ephemeral container to a pod and waits until it runs, or reuses an earlier one. Returns
- * an error message on failure. The probe's own image uses Node.js in place of `cat` and `sleep`.
+ * Adds an ephemeral container for reading /proc to a pod and waits until it runs, or reuses an
+ * earlier one. Returns an error message on failure. If `image` is the quorum-probe image, which has
+ * no `cat` or `sleep`, the container runs Node.js instead.
  */
 export async function startDebugContainer(
   dependencies: CollectDependencies,
@@ -175,24 +176,29 @@ export async function startDebugContainer(
   image: string,
 ): Promise<ProcReader | string> {
   const before = (status.ephemeralContainerStatuses ?? []).find(
-    ({ name, state }) => name.startsWith(PREFIX) && state?.running,
+    ({ name, state }) => name.startsWith(DEBUG_CONTAINER_PREFIX) && state?.running,
   );
   if (before !== undefined) {
     return {
       container: before.name,
-      program: before.name.startsWith(`${PREFIX}node`) ? 'node' : 'cat',
+      program: before.name.startsWith(`${DEBUG_CONTAINER_PREFIX}node`) ? 'node' : 'cat',
     };
   }
   const isOwnImage = /(?:^|\/)quorum-probe(?:[:@]|$)/.test(image);
   const program = isOwnImage ? 'node' : 'cat';
   const idle = isOwnImage
-    ? [NODE, ...SMALL_HEAP_FLAGS, '-e', `setTimeout(() => {}, ${SLEEP_SECONDS * 1_000})`]
-    : ['sleep', String(SLEEP_SECONDS)];
+    ? [
+        NODE,
+        ...SMALL_HEAP_FLAGS,
+        '-e',
+        `setTimeout(() => {}, ${DEBUG_CONTAINER_LIFETIME_SECONDS * 1_000})`,
+      ]
+    : ['sleep', String(DEBUG_CONTAINER_LIFETIME_SECONDS)];
   const reasons = new Set<string>();
-  // The restricted Pod Security level admits only the first profile, but an image that runs as root
-  // needs the second.
+  // Try `kubectl debug --profile=restricted` first, because the restricted Pod Security level
+  // admits nothing else. Fall back to `baseline`, which an image that runs as root needs.
   for (const profile of ['restricted', 'baseline']) {
-    const container = `${PREFIX}${program}-${randomBytes(3).toString('hex')}`;
+    const container = `${DEBUG_CONTAINER_PREFIX}${program}-${randomBytes(3).toString('hex')}`;
     const options = [`--image=${image}`, `--container=${container}`, `--profile=${profile}`];
     const added = await dependencies.kubectl.run(
       ['debug', pod, ...options, '--attach=false', '--quiet', '--', ...idle],
@@ -203,7 +209,7 @@ export async function startDebugContainer(
     if (reason === null) return { container, program: program };
     reasons.add(reason);
   }
-  return `no ephemeral container of ${sanitizeLine(image)} could be started: ${[...reasons].join('; ')}`;
+  return `cannot start an ephemeral container with image ${sanitizeLine(image)}: ${[...reasons].join('; ')}`;
 }
 
 /** Resolves to null when the container runs, or to an error message if it cannot start. */
@@ -212,23 +218,26 @@ async function waitForContainer(
   pod: string,
   container: string,
 ): Promise<string | null> {
-  const endMs = clock() + START_MS;
+  const endMs = clock() + DEBUG_CONTAINER_START_TIMEOUT_MS;
   for (;;) {
     const { objects } = await getObjects(kubectl, ['pod', pod], selectPods);
     const all = objects[0]?.status.ephemeralContainerStatuses ?? [];
     const state = all.find(({ name }) => name === container)?.state;
     if (state?.running) return null;
-    if (state?.terminated) return 'it exited immediately; use an image that has sleep and cat';
+    if (state?.terminated)
+      return 'the container exited immediately; set --debug-image to an image that contains sleep and cat';
     const reason = sanitizeLine(state?.waiting?.reason ?? 'no status');
     if (/Config|ErrImage|BackOff|InvalidImage/.test(reason)) return reason;
-    if (clock() > endMs) return `it is not running after ${START_MS / 1000} s (${reason})`;
-    await delay(POLL_MS);
+    if (clock() > endMs)
+      return `the container is not running after ${DEBUG_CONTAINER_START_TIMEOUT_MS / 1000} s (${reason})`;
+    await delay(DEBUG_CONTAINER_POLL_INTERVAL_MS);
   }
 }
 
 /**
- * The unique first characters of each file (`net/ipv4/tcp_ipv4.c`, `net/ipv6/tcp_ipv6.c`,
- * `net/ipv4/proc.c`).
+ * The text with which each /proc file starts, used to split the output of a single `cat` into
+ * files. See `net/ipv4/tcp_ipv4.c`, `net/ipv6/tcp_ipv6.c` and `net/ipv4/proc.c` in the Linux
+ * source.
  */
 const FILE_HEADERS: Readonly<Record<ProcFile, string>> = {
   'net/tcp': '  sl  local_address rem_address',
@@ -249,14 +258,14 @@ function splitFiles(printed: Buffer): ReadonlyMap<ProcFile, Buffer> {
 }
 
 /** The maximum number of peer connections that are kept for one pod. */
-const MAX_ROWS = 4_096;
+const MAX_PEER_SOCKETS = 4_096;
 
-/** Parses the sockets on the watched ports. */
+/** Parses a pod's /proc/net/tcp and /proc/net/tcp6 for the sockets on the ports in `watched`. */
 export function parseSocketTable(
   files: ReadonlyMap<ProcFile, Buffer>,
   watched: WatchedPorts,
 ): SocketTable {
-  const scanner = createTableScanner({ watched, rowCap: MAX_ROWS });
+  const scanner = createTableScanner({ watched, rowCap: MAX_PEER_SOCKETS });
   for (const file of ['net/tcp', 'net/tcp6'] as const) {
     scanner.push(files.get(file) ?? Buffer.alloc(0));
     scanner.end();

@@ -36,9 +36,9 @@ interface ClusterResources extends LocatedEnsemble {
   readonly minor: number | null;
 }
 
-/** The checks, in the order in which their findings are reported. */
+/** The checks for misconfigured Kubernetes objects, in the order in which problems are reported. */
 const CHECKS: readonly ((resources: ClusterResources) => ResourceFinding | null)[] = [
-  checkParallelGatedSet,
+  checkParallelPodManagement,
   checkMaxUnavailable,
   checkServiceExists,
   checkPublishNotReadyAddresses,
@@ -50,8 +50,8 @@ const CHECKS: readonly ((resources: ClusterResources) => ResourceFinding | null)
 
 /**
  * Checks the StatefulSet, Services, ConfigMaps and PodDisruptionBudgets for settings that endanger
- * the quorum. The result has the problems in `surroundings`, and a message in `gaps` for each kind
- * of object that could not be read.
+ * the quorum. Returns the problems found (`surroundings`), and an error message for each kind of
+ * object that could not be read (`gaps`).
  */
 export async function checkResources(
   kubectl: Kubectl,
@@ -72,7 +72,9 @@ export async function checkResources(
     get('services', selectServices),
     get('endpointslices', selectEndpointSlices),
     get('poddisruptionbudgets', selectDisruptionBudgets),
-    located.pods.some(hasSidecar) ? get('peerauthentications', selectPeerAuthentications) : null,
+    located.pods.some(hasMeshSidecar)
+      ? get('peerauthentications', selectPeerAuthentications)
+      : null,
     getKubernetesMinorVersion(kubectl),
   ]);
   const resources = { ...located, profile, services, slices, budgets, policies, minor };
@@ -90,7 +92,8 @@ async function getKubernetesMinorVersion(kubectl: Kubectl): Promise<number | nul
 }
 
 /**
- * Creates a finding. The severity defaults to warning, and the summary defaults to the headline.
+ * Creates the description of a problem in a Kubernetes object. The severity defaults to `warning`,
+ * and `summary` defaults to `headline` written as a sentence.
  */
 function createResourceFinding(
   one: Omit<ResourceFinding, 'severity' | 'summary'> & Partial<ResourceFinding>,
@@ -105,7 +108,11 @@ function createResourceFinding(
  */
 const FIRST_MINOR_THAT_DELETES_ALL = 37;
 
-function checkParallelGatedSet({ set, pods, minor }: ClusterResources): ResourceFinding | null {
+function checkParallelPodManagement({
+  set,
+  pods,
+  minor,
+}: ClusterResources): ResourceFinding | null {
   // Native sidecars are listed among the init containers.
   const isGated = pods.some(({ spec: { containers, initContainers } }) =>
     [...(initContainers ?? []), ...containers].some(
@@ -120,14 +127,14 @@ function checkParallelGatedSet({ set, pods, minor }: ClusterResources): Resource
     code: 'parallel-gated-set',
     severity: deletesAll ? 'critical' : 'warning',
     headline: `the next rollout of ${name} can cause a quorum loss`,
-    summary: `StatefulSet ${name} is gated on its quorum and has podManagementPolicy: Parallel.`,
+    summary: `StatefulSet ${name} has podManagementPolicy: Parallel, and the readiness of its pods depends on the quorum.`,
     evidence: [
       `statefulset/${name}: podManagementPolicy: Parallel`,
       `Kubernetes 1.${minor ?? '?'}`,
     ],
     cause: deletesAll
-      ? 'During a rollout of such a StatefulSet, this Kubernetes version deletes all unavailable old pods at once.'
-      : 'During a rollout of such a StatefulSet, the controller deletes a healthy member while another one is out. From Kubernetes 1.37, it deletes all unavailable members at once.',
+      ? 'During a rolling update of a Parallel StatefulSet, this Kubernetes version deletes all unavailable old pods at once.'
+      : 'During a rolling update of a Parallel StatefulSet, the controller deletes a healthy member while another one is outside the quorum. From Kubernetes 1.37, the controller deletes all unavailable members at once.',
     remedy: `Turn off automatic updates: kubectl patch statefulset ${name} -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'. Then replace the pods with quorum-probe rollout statefulset/${name} (see deploy/ROLLOUT.md).`,
   });
 }
@@ -143,11 +150,14 @@ function checkMaxUnavailable({ set }: ClusterResources): ResourceFinding | null 
       `statefulset/${name}: updateStrategy.rollingUpdate.maxUnavailable: ${maxUnavailable}`,
     ],
     cause: 'The ensemble can lose its quorum if several members are down at the same time.',
-    remedy: 'Set maxUnavailable: 1, or leave it out.',
+    remedy:
+      'Set updateStrategy.rollingUpdate.maxUnavailable to 1 in the StatefulSet, or remove the field.',
   });
 }
 
-/** The pods of a StatefulSet have DNS names only if its headless Service exists. */
+/**
+ * Reports a missing headless Service, without which the pods of a StatefulSet have no DNS names.
+ */
 function checkServiceExists({ set, services }: ClusterResources): ResourceFinding | null {
   const name = set?.spec.serviceName;
   if (!name || !services || services.some(({ metadata }) => metadata.name === name)) return null;
@@ -171,7 +181,7 @@ function checkPublishNotReadyAddresses({
   return createResourceFinding({
     code: 'service-hides-unready',
     severity: 'info',
-    headline: `the service ${name} hides members that are not ready`,
+    headline: `the Service ${name} does not publish DNS records for unready pods`,
     evidence: [`service/${name}: publishNotReadyAddresses is not true`],
     cause:
       'DNS publishes only ready pods, but a member cannot become ready until the members can resolve each other.',
@@ -199,7 +209,7 @@ function checkPublishedMembers({ set, pods, slices }: ClusterResources): Resourc
   if (hidden.length === 0) return null;
   return createResourceFinding({
     code: 'service-without-member',
-    headline: `the service ${name} does not publish ${joinWithAnd(hidden.map((one) => one.name))}`,
+    headline: `the endpoints of the Service ${name} do not include ${joinWithAnd(hidden.map((one) => one.name))}`,
     evidence: hidden.map(
       (one) => `${one.name}: ${one.addresses.join(', ')} is not an endpoint of ${name}`,
     ),
@@ -209,14 +219,14 @@ function checkPublishedMembers({ set, pods, slices }: ClusterResources): Resourc
   });
 }
 
-function hasSidecar(pod: PodObject): boolean {
+function hasMeshSidecar(pod: PodObject): boolean {
   return listLongRunningContainers(pod).some(({ name }) => ADMIN_PORT_BY_MESH_CONTAINER.has(name));
 }
 
 /** Reports pods that have no mesh sidecar although a policy requires mutual TLS. */
 function checkStrictMtls({ pods, policies }: ClusterResources): ResourceFinding | null {
-  const inside = pods.filter(hasSidecar);
-  const outside = pods.filter((pod) => !hasSidecar(pod));
+  const inside = pods.filter(hasMeshSidecar);
+  const outside = pods.filter((pod) => !hasMeshSidecar(pod));
   const strict = policies?.find(
     ({ spec }) =>
       spec?.mtls?.mode === 'STRICT' &&
@@ -229,7 +239,7 @@ function checkStrictMtls({ pods, policies }: ClusterResources): ResourceFinding 
   const names = joinWithAnd(outside.map(({ metadata }) => metadata.name));
   return createResourceFinding({
     code: 'strict-mtls-without-sidecar',
-    headline: `the mesh refuses plain connections, and there is no sidecar in ${names}`,
+    headline: `the mesh requires mutual TLS, but there is no mesh sidecar in ${names}`,
     evidence: [`peerauthentication/${strict.metadata.name}: mtls.mode: STRICT`],
     cause: 'The pod was created before sidecar injection was enabled, or it opts out of injection.',
     remedy: `Recreate ${names}, one pod at a time. A new pod gets a sidecar if its namespace has the label istio-injection=enabled or istio.io/rev.`,
@@ -263,17 +273,23 @@ function checkDisruptionBudget({
     return null;
   return createResourceFinding({
     code: 'disruption-budget-too-wide',
-    headline: `the disruption budget ${metadata.name} allows ${spec.maxUnavailable} members to be evicted, and only ${toleratedFailures} may be lost`,
+    headline: `the PodDisruptionBudget ${metadata.name} allows ${spec.maxUnavailable} members to be evicted, but the quorum tolerates the loss of only ${toleratedFailures}`,
     evidence: [`poddisruptionbudget/${metadata.name}: maxUnavailable: ${spec.maxUnavailable}`],
     cause: 'Draining a node can cause a quorum loss.',
-    remedy: 'Set maxUnavailable: 1.',
+    remedy: 'Set maxUnavailable: 1 in the PodDisruptionBudget.',
   });
 }
 
-/** Matches `host:port`. It skips names that contain a variable, because the value is unknown. */
+/**
+ * Matches `host:port` in a server's configuration. Host names that contain a variable, such as
+ * `$(POD_NAME)`, are skipped because their value is unknown.
+ */
 const HOST_AND_PORT = /(?<![\w.${}()[\]:-])([A-Za-z0-9][A-Za-z0-9_.-]{0,252}):(\d{1,5})(?!\d)/g;
 
-/** Kubernetes limits a ConfigMap to 1 MiB. */
+/**
+ * The maximum number of characters that are searched for peer addresses in each configuration text.
+ * The value matches the 1 MiB size limit of a ConfigMap.
+ */
 const MAX_TEXT_LENGTH = 1_048_576;
 
 const MAX_NAMES_SHOWN = 3;
@@ -312,10 +328,10 @@ function checkConfiguredNames(resources: ClusterResources): ResourceFinding | nu
   const service = set?.spec.serviceName;
   return createResourceFinding({
     code: 'names-of-no-pod',
-    headline: `the configuration names ${shown}, which ${unknownNames.length === 1 ? 'is not a member' : 'are not members'} here`,
+    headline: `the server configuration lists ${shown}, which ${unknownNames.length === 1 ? 'matches' : 'match'} no pod of this ensemble`,
     evidence: [...new Set(found.map(({ row }) => row))].slice(0, MAX_EVIDENCE_ROWS),
     cause:
-      'The names belong to another StatefulSet, Service or namespace, so the servers cannot resolve each other.',
+      'The configured peer host names belong to another StatefulSet, Service or namespace, so the servers cannot resolve each other.',
     remedy: `Correct ${profile.advice.memberList}${service ? `; the first member is ${names[0]}.${service}` : ''}.`,
   });
 }
@@ -334,13 +350,14 @@ function explainUnknownName(
   const [label = '', domain, space] = name.toLowerCase().split('.');
   if (!names.includes(label)) {
     if (domain !== undefined) return domain === service ? `there is no pod ${label}` : null;
-    // Some charts create one Service for each member and use its name.
+    // Accept a host that is the name of a Service, because some Helm charts create one Service for
+    // each member.
     const isKnown = services === null || services.some(({ metadata }) => metadata.name === label);
-    return isKnown ? null : 'no pod and no service has that name';
+    return isKnown ? null : 'the host name matches no pod or Service';
   }
   if (service === null) return null;
-  if (domain === undefined) return 'a pod name resolves only with its Service name';
-  if (domain !== service) return `its service is ${service}, not ${domain}`;
+  if (domain === undefined) return 'a pod name resolves in DNS only in the form POD.SERVICE';
+  if (domain !== service) return `the pod's headless Service is ${service}, not ${domain}`;
   const isElsewhere = ![undefined, 'svc', namespace].includes(space) && namespace !== null;
-  return isElsewhere ? `its namespace is ${namespace}, not ${space}` : null;
+  return isElsewhere ? `the pod's namespace is ${namespace}, not ${space}` : null;
 }

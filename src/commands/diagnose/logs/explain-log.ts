@@ -38,7 +38,7 @@ export async function explainLog(
     health: first === undefined ? 'unknown' : 'not-healthy',
     summary: first?.headline ?? noCause,
     profile: { name: profile.name, by: profileSource },
-    size: { members: null, by: 'only a log was read' },
+    size: { members: null, by: 'the member count cannot be determined from a log' },
     mesh: 'unknown',
     causes: causes.map((cause) => ({ ...cause, follows: cause.follows && cause !== first })),
     members: [],
@@ -58,7 +58,7 @@ async function scanLog(
 ): Promise<(LogResult & { source: string })[]> {
   if (logs === undefined) {
     throw new UsageError(
-      `--log: the profile ${name} has no log signatures; add them with --profile-file`,
+      `--log: the profile ${name} defines no error patterns for logs; define them under logs.signatures in a --profile-file`,
     );
   }
   const scanners = new Map<string, LogScanner>();
@@ -67,7 +67,7 @@ async function scanLog(
       const scanner = scanners.get(source) ?? createLogScanner(logs);
       if (scanners.set(source, scanner).size > MAX_LOG_SOURCES) {
         throw new Error(
-          `the log has lines of more than ${MAX_LOG_SOURCES} pods; select one ensemble`,
+          `the log contains lines from more than ${MAX_LOG_SOURCES} pods; limit the log to the pods of one ensemble`,
         );
       }
       scanner.push(line);

@@ -46,8 +46,9 @@ function unpackLine(raw: string, onLine: LineHandler): void {
 }
 
 /**
- * Joins all strings of a JSON entry, because every logging library names its fields differently. The separator makes
- * an exception's class and message read as they do in a plain log.
+ * Joins all string values of a JSON log entry into one text, because every logging library names
+ * its fields differently. The separator `: ` produces `ExceptionClass: message`, so the patterns
+ * for plain-text logs also match.
  */
 function joinStrings(value: unknown, depth: number): string {
   if (typeof value === 'string') return value.trimEnd();

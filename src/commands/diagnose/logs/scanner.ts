@@ -45,7 +45,10 @@ const MAX_RECENT_SYMPTOMS = 4;
 const MAX_QUOTE_LENGTH = 280;
 const STACK_FRAME = /^\s+at /;
 
-/** Creates a scanner for the log of one server. Its memory use does not depend on the length of the log. */
+/**
+ * Creates a scanner that searches one server's log for known errors, line by line. The scanner's
+ * memory use does not depend on the length of the log.
+ */
 export function createLogScanner(rules: LogRules): LogScanner {
   const [started, joined, left, reachedLeader] = [
     rules.started,
@@ -63,7 +66,8 @@ export function createLogScanner(rules: LogRules): LogScanner {
   let previousLine = '';
   let cause: RankedMatch | null = null;
   let symptoms: RankedMatch[] = [];
-  // In a crash loop, the current run may not have reached the error yet.
+  // The error that was logged before the server last restarted. It is kept as a fallback because a
+  // crash-looping server may not have logged the error again yet.
   let previousRunCause: RankedMatch | null = null;
 
   function findMatch(line: string): RankedMatch | null {
@@ -114,7 +118,7 @@ function compile(source: string | undefined): RegExp | null {
   return source === undefined ? null : new RegExp(source);
 }
 
-/** Shortens a long line so that the match remains visible. */
+/** Shortens a long log line to an excerpt that includes the text that matches `pattern`. */
 function quoteLine(line: string, pattern: RegExp): string {
   const start = Math.min(
     line.search(pattern) - MAX_QUOTE_LENGTH / 4,

@@ -13,9 +13,9 @@ const EMPTY = createTableScanner({
   rowCap: 1,
 }).table();
 
-type Row = Partial<Socket> & { readonly from: string; readonly to: string };
+type SocketFields = Partial<Socket> & { readonly from: string; readonly to: string };
 
-function row({ from, to, ...more }: Row): Socket {
+function createSocket({ from, to, ...more }: SocketFields): Socket {
   const endpoint = (text: string) => {
     const [address = '', port = '0'] = text.split(':');
     return { address, port: Number(port) };
@@ -35,79 +35,82 @@ function row({ from, to, ...more }: Row): Socket {
   };
 }
 
-interface Said {
-  readonly first: readonly Row[];
-  readonly second: readonly Row[];
+interface EndpointOptions {
+  readonly first: readonly SocketFields[];
+  readonly second: readonly SocketFields[];
   readonly duplicates?: readonly [number, number];
   readonly mesh?: PathEndpoint['mesh'];
   readonly apartMs?: number;
 }
 
-function end(name: string, address: string, said: Said): PathEndpoint {
-  const [before, now] = said.duplicates ?? [0, 0];
-  const apartMs = said.apartMs ?? 2_000;
-  const read = (rows: readonly Row[], startMs: number, duplicates: number) => ({
+function createEndpoint(name: string, address: string, options: EndpointOptions): PathEndpoint {
+  const [before, now] = options.duplicates ?? [0, 0];
+  const apartMs = options.apartMs ?? 2_000;
+  const read = (rows: readonly SocketFields[], startMs: number, duplicates: number) => ({
     startMs,
     endMs: startMs,
     duplicates,
-    table: { ...EMPTY, connections: rows.map(row) },
+    table: { ...EMPTY, connections: rows.map(createSocket) },
   });
   return {
     name,
     addresses: [address],
-    mesh: said.mesh ?? 'none',
+    mesh: options.mesh ?? 'none',
     hostNetwork: false,
-    reads: [read(said.first, 0, before), read(said.second, apartMs, now)],
+    reads: [read(options.first, 0, before), read(options.second, apartMs, now)],
   };
 }
 
 const A = '10.0.0.1';
 const B = '10.0.0.2';
-const there: Row = { from: `${A}:40000`, to: `${B}:2888` };
-const back: Row = { from: `${B}:2888`, to: `${A}:40000` };
-const again = (one: Row): Row => ({
+const aToB: SocketFields = { from: `${A}:40000`, to: `${B}:2888` };
+const bToA: SocketFields = { from: `${B}:2888`, to: `${A}:40000` };
+const withRetransmissions = (one: SocketFields): SocketFields => ({
   ...one,
   txQueueBytes: 50,
   timer: 'retransmit',
   retransmits: 5,
 });
-const state = (one: Row, name: TcpState): Row => ({ ...one, state: name });
+const withState = (one: SocketFields, name: TcpState): SocketFields => ({ ...one, state: name });
 
-function between(a: Said, b: Said) {
-  const [path] = analyzeNetworkPaths([end('a', A, a), end('b', B, b)]);
+function analyzePath(a: EndpointOptions, b: EndpointOptions) {
+  const [path] = analyzeNetworkPaths([createEndpoint('a', A, a), createEndpoint('b', B, b)]);
   assert.ok(path);
   return path;
 }
 
 test('a path is connected if both ends have a healthy connection', () => {
-  const path = between({ first: [there], second: [there] }, { first: [back], second: [back] });
+  const path = analyzePath({ first: [aToB], second: [aToB] }, { first: [bToA], second: [bToA] });
   assert.equal(path.kind, 'connected');
-  assert.equal(between({ first: [], second: [] }, { first: [], second: [] }).kind, 'not-connected');
+  assert.equal(
+    analyzePath({ first: [], second: [] }, { first: [], second: [] }).kind,
+    'not-connected',
+  );
 });
 
 test('a connection is half-open only if one end lacks it in two reads that are 2 s apart', () => {
   const none = { first: [], second: [] };
-  const held = { first: [there], second: [there] };
-  const path = between(held, none);
+  const established = { first: [aToB], second: [aToB] };
+  const path = analyzePath(established, none);
   assert.equal(path.kind, 'half-open');
   assert.deepEqual(path.evidence, [
     'a: ESTABLISHED 10.0.0.1:40000 10.0.0.2:2888 uid=1000 recv-q=0 send-q=0',
     'b: has no such connection',
   ]);
-  // Each of these has another explanation.
-  assert.notEqual(between({ first: [], second: [there] }, none).kind, 'half-open');
-  assert.notEqual(between(held, { first: [back], second: [] }).kind, 'half-open');
-  assert.notEqual(between(held, { first: [], second: [back] }).kind, 'half-open');
-  assert.equal(between({ ...held, apartMs: 1_999 }, none).kind, 'unknown');
-  assert.equal(between(held, { ...none, apartMs: 1_000 }).kind, 'unknown');
-  assert.equal(between({ ...held, mesh: 'istio-sidecar' }, none).kind, 'unknown');
-  assert.equal(between(held, { ...none, mesh: 'unknown' }).kind, 'unknown');
+  // None of the following cases is enough evidence for a half-open connection.
+  assert.notEqual(analyzePath({ first: [], second: [aToB] }, none).kind, 'half-open');
+  assert.notEqual(analyzePath(established, { first: [bToA], second: [] }).kind, 'half-open');
+  assert.notEqual(analyzePath(established, { first: [], second: [bToA] }).kind, 'half-open');
+  assert.equal(analyzePath({ ...established, apartMs: 1_999 }, none).kind, 'unknown');
+  assert.equal(analyzePath(established, { ...none, apartMs: 1_000 }).kind, 'unknown');
+  assert.equal(analyzePath({ ...established, mesh: 'istio-sidecar' }, none).kind, 'unknown');
+  assert.equal(analyzePath(established, { ...none, mesh: 'unknown' }).kind, 'unknown');
 });
 
 test('the two ends are not compared if NAT is in use', () => {
-  const throughNode: Row = { from: `${B}:2888`, to: '192.168.0.9:31000' };
-  const path = between(
-    { first: [there], second: [there] },
+  const throughNode: SocketFields = { from: `${B}:2888`, to: '192.168.0.9:31000' };
+  const path = analyzePath(
+    { first: [aToB], second: [aToB] },
     { first: [throughNode], second: [throughNode] },
   );
   assert.equal(path.kind, 'unknown');
@@ -115,9 +118,9 @@ test('the two ends are not compared if NAT is in use', () => {
 });
 
 test('unacknowledged data shows packet loss in its direction', () => {
-  const path = between(
-    { first: [there], second: [again(there)] },
-    { first: [back], second: [back] },
+  const path = analyzePath(
+    { first: [aToB], second: [withRetransmissions(aToB)] },
+    { first: [bToA], second: [bToA] },
   );
   assert.equal(path.kind, 'one-way');
   assert.deepEqual(path.lost, { from: 'a', to: 'b' });
@@ -125,36 +128,39 @@ test('unacknowledged data shows packet loss in its direction', () => {
 });
 
 test('retransmissions at both ends show loss in both directions, unless one end receives duplicates', () => {
-  const lossy = { first: [again(there)], second: [again(there)] };
-  const back2 = { first: [again(back)], second: [again(back)] };
-  assert.equal(between(lossy, back2).kind, 'cut');
-  const path = between({ ...lossy, duplicates: [3, 7] }, back2);
+  const lossy = { first: [withRetransmissions(aToB)], second: [withRetransmissions(aToB)] };
+  const lossyPeer = { first: [withRetransmissions(bToA)], second: [withRetransmissions(bToA)] };
+  assert.equal(analyzePath(lossy, lossyPeer).kind, 'cut');
+  const path = analyzePath({ ...lossy, duplicates: [3, 7] }, lossyPeer);
   assert.equal(path.kind, 'one-way');
   assert.deepEqual(path.lost, { from: 'a', to: 'b' });
   assert.equal(path.otherArrives, true);
 });
 
 test('a received SYN with a lost SYN-ACK proves one-way loss', () => {
-  const asked = state({ from: `${B}:50000`, to: `${A}:3888` }, 'syn_sent');
-  const answered = state({ from: `${A}:3888`, to: `${B}:50000` }, 'syn_recv');
-  const path = between({ first: [], second: [answered] }, { first: [asked], second: [asked] });
+  const synSent = withState({ from: `${B}:50000`, to: `${A}:3888` }, 'syn_sent');
+  const synReceived = withState({ from: `${A}:3888`, to: `${B}:50000` }, 'syn_recv');
+  const path = analyzePath(
+    { first: [], second: [synReceived] },
+    { first: [synSent], second: [synSent] },
+  );
   assert.equal(path.kind, 'one-way');
   assert.deepEqual(path.lost, { from: 'a', to: 'b' });
   assert.equal(path.otherArrives, true);
 });
 
 test('a connection attempt in only one read does not count as unanswered', () => {
-  const asked = state({ from: `${A}:50000`, to: `${B}:3888` }, 'syn_sent');
+  const synSent = withState({ from: `${A}:50000`, to: `${B}:3888` }, 'syn_sent');
   const none = { first: [], second: [] };
-  assert.equal(between({ first: [], second: [asked] }, none).kind, 'not-connected');
-  const path = between({ first: [asked], second: [asked] }, none);
+  assert.equal(analyzePath({ first: [], second: [synSent] }, none).kind, 'not-connected');
+  const path = analyzePath({ first: [synSent], second: [synSent] }, none);
   assert.equal(path.kind, 'one-way');
   assert.deepEqual(path.lost, { from: 'a', to: 'b' });
 });
 
 test('a single successful retransmission is not packet loss', () => {
-  const once: Row = { ...there, txQueueBytes: 50, timer: 'retransmit', retransmits: 1 };
-  const path = between({ first: [there], second: [once] }, { first: [back], second: [back] });
+  const once: SocketFields = { ...aToB, txQueueBytes: 50, timer: 'retransmit', retransmits: 1 };
+  const path = analyzePath({ first: [aToB], second: [once] }, { first: [bToA], second: [bToA] });
   assert.equal(path.kind, 'connected');
 });
 
@@ -167,12 +173,12 @@ test('lossy paths separate groups, and connected or unknown paths join them', ()
     reason: '',
     evidence: [],
   });
-  const cut = findPartitionedGroups(
+  const partitioned = findPartitionedGroups(
     ['a', 'b', 'c'],
     [path('a', 'b', 'connected'), path('a', 'c', 'cut'), path('b', 'c', 'not-connected')],
   );
   assert.deepEqual(
-    cut.map(({ members, others }) => ({ members, others })),
+    partitioned.map(({ members, others }) => ({ members, others })),
     [{ members: ['c'], others: ['a', 'b'] }],
   );
   assert.deepEqual(findPartitionedGroups(['a', 'b'], [path('a', 'b', 'not-connected')]), []);

@@ -8,7 +8,7 @@ import { type Kubectl, parseKubectlError } from '../../../../src/kubernetes/kube
 import { selectPods } from '../../../../src/kubernetes/objects.ts';
 import { pod } from '../fake-cluster.ts';
 
-interface Added {
+interface AddedContainer {
   readonly name: string;
   readonly image: string;
   readonly profile: string;
@@ -16,36 +16,36 @@ interface Added {
 }
 
 /** The resulting state of an ephemeral container, or the error of kubectl debug. */
-type Fate = (added: Added) => object | string;
+type GetContainerState = (added: AddedContainer) => object | string;
 
 const RUNNING = { running: {} };
-const ENDED = { terminated: { reason: 'StartError', exitCode: 128 } };
-const REFUSED = { waiting: { reason: 'CreateContainerConfigError' } };
+const TERMINATED = { terminated: { reason: 'StartError', exitCode: 128 } };
+const CONFIG_ERROR = { waiting: { reason: 'CreateContainerConfigError' } };
 
 /** Creates a fake pod that accepts ephemeral containers. */
-function podWith(fate: Fate) {
-  const added: Added[] = [];
+function createFakePod(getState: GetContainerState) {
+  const added: AddedContainer[] = [];
   let nowMs = 0;
-  const now = (): object => {
+  const getPod = (): object => {
     const ephemeralContainerStatuses = added.flatMap((one) => {
-      const state = fate(one);
+      const state = getState(one);
       return typeof state === 'string' ? [] : [{ name: one.name, state }];
     });
     return pod('zk-0', '10.0.0.1', { status: { ephemeralContainerStatuses } });
   };
   const kubectl: Kubectl = {
-    async run([verb, ...words]) {
-      if (verb === 'get') return { kind: 'ok', out: Buffer.from(JSON.stringify(now())) };
+    async run([verb, ...args]) {
+      if (verb === 'get') return { kind: 'ok', out: Buffer.from(JSON.stringify(getPod())) };
       const option = (name: string): string =>
-        words.find((word) => word.startsWith(`--${name}=`))?.replace(/^.*?=/, '') ?? '';
+        args.find((arg) => arg.startsWith(`--${name}=`))?.replace(/^.*?=/, '') ?? '';
       const one = {
         name: option('container'),
         image: option('image'),
         profile: option('profile'),
-        program: words[words.indexOf('--') + 1] ?? '',
+        program: args[args.indexOf('--') + 1] ?? '',
       };
       added.push(one);
-      const state = fate(one);
+      const state = getState(one);
       return typeof state === 'string'
         ? parseKubectlError(state, 1, Buffer.alloc(0))
         : { kind: 'ok', out: Buffer.alloc(0) };
@@ -53,7 +53,7 @@ function podWith(fate: Fate) {
     forward: () => Promise.resolve('none'),
     end: () => {},
   };
-  const edges = {
+  const dependencies = {
     kubectl,
     clock: () => nowMs,
     wallClock: () => new Date(nowMs),
@@ -63,14 +63,14 @@ function podWith(fate: Fate) {
     },
   };
   const add = async (image: string): Promise<ProcReader | string> => {
-    const [known] = selectPods([now()]);
-    return await startDebugContainer(edges, known ?? assert.fail(), image);
+    const [known] = selectPods([getPod()]);
+    return await startDebugContainer(dependencies, known ?? assert.fail(), image);
   };
   return { added, add };
 }
 
 test('a general-purpose image reads with cat, and its container is reused', async () => {
-  const { added, add } = podWith(() => RUNNING);
+  const { added, add } = createFakePod(() => RUNNING);
   const first = await add('busybox');
   assert.equal(typeof first === 'object' && first.program, 'cat');
   assert.deepEqual(
@@ -87,7 +87,7 @@ test('the quorum-probe image reads with Node.js, regardless of its registry', as
     'ghcr.io/a/quorum-probe',
     'localhost:5000/quorum-probe@sha256:00',
   ]) {
-    const { added, add } = podWith(() => RUNNING);
+    const { added, add } = createFakePod(() => RUNNING);
     const first = await add(image);
     assert.equal(typeof first === 'object' && first.program, 'node');
     assert.deepEqual(
@@ -100,15 +100,17 @@ test('the quorum-probe image reads with Node.js, regardless of its registry', as
 });
 
 test('the error for an image without sleep names the required programs', async () => {
-  const why = await podWith(() => ENDED).add('scratch');
+  const why = await createFakePod(() => TERMINATED).add('scratch');
   assert.equal(
     why,
-    'no ephemeral container of scratch could be started: it exited immediately; use an image that has sleep and cat',
+    'cannot start an ephemeral container with image scratch: the container exited immediately; set --debug-image to an image that contains sleep and cat',
   );
 });
 
 test('an image that runs as root is retried with the baseline profile', async () => {
-  const { added, add } = podWith(({ profile }) => (profile === 'baseline' ? RUNNING : REFUSED));
+  const { added, add } = createFakePod(({ profile }) =>
+    profile === 'baseline' ? RUNNING : CONFIG_ERROR,
+  );
   assert.equal(typeof (await add('busybox')), 'object');
   assert.deepEqual(
     added.map(({ profile }) => profile),
@@ -117,17 +119,17 @@ test('an image that runs as root is retried with the baseline profile', async ()
 });
 
 test('a missing RBAC permission is reported once', async () => {
-  const words =
+  const forbidden =
     'Error from server (Forbidden): pods "zk-0" is forbidden: User "x" cannot patch resource "pods/ephemeralcontainers"';
-  const answer = await podWith(() => words).add('busybox');
-  assert.equal(String(answer).match(/cannot patch .*ephemeralcontainers/g)?.length, 1);
+  const result = await createFakePod(() => forbidden).add('busybox');
+  assert.equal(String(result).match(/cannot patch .*ephemeralcontainers/g)?.length, 1);
 });
 
 test('a failed image pull and a start timeout are reported', async () => {
-  const pull = podWith(() => ({ waiting: { reason: 'ErrImagePull' } }));
+  const pull = createFakePod(() => ({ waiting: { reason: 'ErrImagePull' } }));
   const pulled = await pull.add('nowhere/x');
   assert.match(String(pulled), /ErrImagePull/);
-  const slow = podWith(() => ({ waiting: { reason: 'ContainerCreating' } }));
+  const slow = createFakePod(() => ({ waiting: { reason: 'ContainerCreating' } }));
   const waited = await slow.add('busybox');
   assert.match(String(waited), /is not running after 30 s/);
 });

@@ -15,39 +15,39 @@ import { pod } from '../fake-cluster.ts';
 
 const PROBE_ENV = 'QUORUM_PROBE_PROFILE';
 
-function profileNamed(name: string): Profile {
+function getProfile(name: string): Profile {
   return PROFILES.get(name) ?? assert.fail(name);
 }
 
-function portIn(containers: readonly object[], profile: string): number | null {
+function findPort(containers: readonly object[], profile: string): number | null {
   const server = { name: 'server', image: 'any' };
   const text = JSON.stringify(
     pod('any-0', '10.0.0.1', { spec: { containers: [server, ...containers] } }),
   );
   const [read] = selectPods(parseObjectList(Buffer.from(text)) ?? []);
-  return findProbePort(read ?? assert.fail(text), profileNamed(profile));
+  return findProbePort(read ?? assert.fail(text), getProfile(profile));
 }
 
-const probe = (name: string, port: number, profile: string | null): object => ({
+const createSidecar = (name: string, port: number, profile: string | null): object => ({
   name,
   image: 'quorum-probe:1',
   ports: [{ containerPort: port }],
   env: profile === null ? [] : [{ name: PROBE_ENV, value: profile }],
 });
 
-test('if a pod has two probes, the one that watches the diagnosed system is queried', () => {
+test('if a pod has two quorum-probe sidecars, the one that watches the diagnosed system is queried', () => {
   const both = [
-    probe('quorum-probe', 4888, 'nifi'),
-    probe('quorum-probe-zookeeper', 4889, 'zookeeper'),
+    createSidecar('quorum-probe', 4888, 'nifi'),
+    createSidecar('quorum-probe-zookeeper', 4889, 'zookeeper'),
   ];
-  assert.equal(portIn(both, 'nifi'), 4888);
-  assert.equal(portIn(both, 'zookeeper'), 4889);
-  assert.equal(portIn(both, 'etcd'), null);
+  assert.equal(findPort(both, 'nifi'), 4888);
+  assert.equal(findPort(both, 'zookeeper'), 4889);
+  assert.equal(findPort(both, 'etcd'), null);
 });
 
-test('a probe without a profile matches any system, and a pod without a probe has no probe port', () => {
-  assert.equal(portIn([probe('quorum-probe', 4890, null)], 'etcd'), 4890);
-  assert.equal(portIn([], 'etcd'), null);
+test('a sidecar without a profile matches any system, and a pod without a sidecar has no sidecar port', () => {
+  assert.equal(findPort([createSidecar('quorum-probe', 4890, null)], 'etcd'), 4890);
+  assert.equal(findPort([], 'etcd'), null);
 });
 
 test('configured ports take precedence over declared container ports', () => {

@@ -19,7 +19,7 @@ import {
 } from '../fake-cluster.ts';
 
 /** Saves a healthy ensemble to a new folder. */
-async function saved(t: Parameters<typeof createTempFolder>[0]): Promise<string> {
+async function saveHealthyEnsemble(t: Parameters<typeof createTempFolder>[0]): Promise<string> {
   const folder = join(createTempFolder(t), 'saved');
   const { code } = await runDiagnose(loadCapturedCluster('none-basic', 'healthy', 'healthy'), [
     'statefulset/zookeeper',
@@ -38,55 +38,55 @@ const DAMAGE: readonly (readonly [string, (folder: string) => void, RegExp])[] =
     /^UNKNOWN {2}the folder is damaged: pods\/zookeeper-1\/read-1\/net\/tcp is missing/,
   ],
   [
-    'a table is cut',
+    'a socket table is truncated',
     (folder) => truncateSync(join(folder, 'pods/zookeeper-1/read-2/net/tcp6'), 700),
     /^UNKNOWN {2}the folder is damaged: pods\/zookeeper-1\/read-2\/net\/tcp6 is truncated: it has 700 of \d+ bytes$/,
   ],
   [
-    'a table is cut to nothing',
+    'a socket table is empty',
     (folder) => truncateSync(join(folder, 'pods/zookeeper-1/read-2/net/tcp'), 0),
     /net\/tcp is truncated: it has 0 of \d+ bytes$/,
   ],
   [
-    'a table is another text',
+    'a socket table was modified',
     (folder) =>
       writeFileSync(join(folder, 'pods/zookeeper-2/read-1/net/tcp'), '\u0000x'.repeat(9_999)),
     /read-1\/net\/tcp was changed after it was saved$/,
   ],
   [
-    'a table leads to a device',
+    'a socket table is a symbolic link to a device',
     (folder) => {
       const path = join(folder, 'pods/zookeeper-2/read-1/net/tcp');
       rmSync(path);
       symlinkSync('/dev/zero', path);
     },
-    /read-1\/net\/tcp cannot be read \(a symbolic link leads out of the folder\)$/,
+    /read-1\/net\/tcp cannot be read \(the path contains a symbolic link that points outside the folder\)$/,
   ],
   [
-    'a table leads to the same text outside',
+    'a socket table is a symbolic link to a copy outside the folder',
     (folder) => {
       const path = join(folder, 'pods/zookeeper-2/read-1/net/tcp');
       renameSync(path, `${folder}-elsewhere`);
       symlinkSync(`${folder}-elsewhere`, path);
     },
-    /read-1\/net\/tcp cannot be read \(a symbolic link leads out of the folder\)$/,
+    /read-1\/net\/tcp cannot be read \(the path contains a symbolic link that points outside the folder\)$/,
   ],
   [
-    'the pods are elsewhere',
+    'the pods directory is a symbolic link to another folder',
     (folder) => {
       renameSync(join(folder, 'pods'), `${folder}-pods`);
       symlinkSync(`${folder}-pods`, join(folder, 'pods'));
     },
-    /read-1\/net\/tcp cannot be read \(a symbolic link leads out of the folder\), and \d+ more faults$/,
+    /read-1\/net\/tcp cannot be read \(the path contains a symbolic link that points outside the folder\), and \d+ more faults$/,
   ],
   [
-    'a table is huge',
+    'a socket table is huge',
     // A sparse file takes no disk space.
     (folder) => truncateSync(join(folder, 'pods/zookeeper-0/read-2/net/tcp'), 1_000_000_000_000),
     /read-2\/net\/tcp cannot be read \(.*1000000000000 bytes.*\)$/,
   ],
   [
-    'a table is a folder',
+    'a socket table is a folder',
     (folder) => {
       const path = join(folder, 'pods/zookeeper-0/read-1/net/tcp');
       rmSync(path);
@@ -98,7 +98,7 @@ const DAMAGE: readonly (readonly [string, (folder: string) => void, RegExp])[] =
 
 for (const [title, damage, line] of DAMAGE) {
   test(`a saved folder gets no verdict if ${title}`, async (t) => {
-    const folder = await saved(t);
+    const folder = await saveHealthyEnsemble(t);
     damage(folder);
     const { code, first, error } = await runDiagnoseWith(['--from', folder]);
     assert.match(first, line);
@@ -109,45 +109,53 @@ for (const [title, damage, line] of DAMAGE) {
 
 /** Each case replaces the content of `collection.json` and gives the expected error. */
 const INDEXES: readonly (readonly [string, (text: string) => string, RegExp])[] = [
-  ['cut', (text) => text.slice(0, text.length / 2), /is not JSON: it was truncated or modified$/],
-  ['empty', () => '', /is not JSON/],
-  ['an endless list', () => `[${'0,'.repeat(500_000)}0]`, /is larger than any saved folder$/],
   [
-    'of another release',
+    'is truncated',
+    (text) => text.slice(0, text.length / 2),
+    /is not valid JSON; the file may have been truncated or modified$/,
+  ],
+  ['is empty', () => '', /is not valid JSON/],
+  [
+    'has too many values',
+    () => `[${'0,'.repeat(500_000)}0]`,
+    /is too large to have been written by diagnose --save$/,
+  ],
+  [
+    'has an unsupported schema version',
     (text) => text.replace('"schemaVersion": 1', '"schemaVersion": 9'),
     /was saved by another release: its schemaVersion is 9, and this release reads 1; use the release that saved it$/,
   ],
   [
-    'of no release',
+    'has an invalid schema version',
     (text) => text.replace('"schemaVersion": 1', '"schemaVersion": "\\u001b[2J"'),
     /has an invalid format, at schemaVersion/,
   ],
   [
-    'one whose pod has a control character',
+    'has a control character in a pod name',
     (text) => text.replace('"name": "zookeeper-0"', '"name": "zookeeper-0\\u0007"'),
     /at pods\.0\.facts\.name/,
   ],
-  ['of no ensemble', () => '{}', /has an invalid format/],
+  ['is an empty object', () => '{}', /has an invalid format/],
   [
-    'one whose pod leads elsewhere',
+    'has a path traversal in a pod name',
     (text) => text.replace('"name": "zookeeper-0"', '"name": "../../../etc"'),
     /at pods\.0\.facts\.name/,
   ],
   [
-    'one that names a pod twice',
+    'has duplicate pod names',
     (text) => text.replace('"name": "zookeeper-0"', '"name": "zookeeper-1"'),
-    /at pods: a pod is named twice$/,
+    /at pods: pod names must be unique$/,
   ],
   [
-    'one of a system that is not known',
+    'names an unknown profile',
     (text) => text.replace('"name": "zookeeper",', '"name": "\\u001b[2Jx",'),
     /"\?\[2Jx" is not a built-in profile/,
   ],
 ];
 
 for (const [title, change, line] of INDEXES) {
-  test(`an index that is ${title} is refused in one line`, async (t) => {
-    const folder = await saved(t);
+  test(`collection.json is rejected with a one-line error if it ${title}`, async (t) => {
+    const folder = await saveHealthyEnsemble(t);
     const path = join(folder, 'collection.json');
     const before = readFileSync(path, 'utf8');
     const after = change(before);
@@ -162,17 +170,20 @@ for (const [title, change, line] of INDEXES) {
 }
 
 test('an index that is too large or outside the folder is refused', async (t) => {
-  const folder = await saved(t);
+  const folder = await saveHealthyEnsemble(t);
   const path = join(folder, 'collection.json');
   renameSync(path, `${folder}.json`);
   symlinkSync(`${folder}.json`, path);
   const elsewhere = await runDiagnoseWith(['--from', folder]);
-  assert.match(elsewhere.error, /has no collection\.json that can be read \(a symbolic link leads/);
+  assert.match(
+    elsewhere.error,
+    /cannot read collection\.json in ".*" \(the path contains a symbolic link/,
+  );
   rmSync(path);
   writeFileSync(path, '');
   truncateSync(path, 1_000_000_000_000);
   const huge = await runDiagnoseWith(['--from', folder]);
-  assert.match(huge.error, /has no collection\.json that can be read \(.*1000000000000 bytes/);
+  assert.match(huge.error, /cannot read collection\.json in ".*" \(.*1000000000000 bytes/);
   for (const { code, out, error } of [elsewhere, huge]) {
     assert.equal(code, 2);
     assert.equal(out, '');
@@ -181,23 +192,20 @@ test('an index that is too large or outside the folder is refused', async (t) =>
 });
 
 test('a folder may be given by a symbolic link', async (t) => {
-  const folder = await saved(t);
+  const folder = await saveHealthyEnsemble(t);
   symlinkSync(folder, `${folder}-link`);
   const { code } = await runDiagnoseWith(['--from', `${folder}-link`]);
   assert.equal(code, 0);
 });
 
 test('a folder whose sockets do not match its profile gets no verdict', async (t) => {
-  const folder = await saved(t);
+  const folder = await saveHealthyEnsemble(t);
   const path = join(folder, 'collection.json');
   const text = readFileSync(path, 'utf8');
   writeFileSync(path, text.replace('"name": "zookeeper",', '"name": "etcd",'));
   const { code, first } = await runDiagnoseWith(['--from', folder]);
   assert.equal(code, 2);
-  assert.match(
-    first,
-    /^UNKNOWN {2}nothing listens on the ports of etcd in any pod, .*--profile zookeeper$/,
-  );
+  assert.match(first, /^UNKNOWN {2}no pod listens on the ports of etcd, .*--profile zookeeper$/);
 });
 
 test('control characters in the folder name are escaped', async (t) => {
@@ -206,12 +214,12 @@ test('control characters in the folder name are escaped', async (t) => {
     join(createTempFolder(t), '\u001b[2J\nx'),
   ]);
   assert.equal(code, 2);
-  assert.match(error, /\\u001b\[2J\\nx" has no collection\.json/);
+  assert.match(error, /cannot read collection\.json in ".*\\u001b\[2J\\nx"/);
   assert.doesNotMatch(error.trimEnd(), /\p{C}/u);
 });
 
 test('an index that lacks one of the replicas is not healthy', async (t) => {
-  const folder = await saved(t);
+  const folder = await saveHealthyEnsemble(t);
   const path = join(folder, 'collection.json');
   const index: unknown = JSON.parse(readFileSync(path, 'utf8'));
   assert.ok(
@@ -223,7 +231,7 @@ test('an index that lacks one of the replicas is not healthy', async (t) => {
 });
 
 test('control characters in a saved folder do not reach the terminal', async (t) => {
-  const folder = await saved(t);
+  const folder = await saveHealthyEnsemble(t);
   const path = join(folder, 'collection.json');
   const text = readFileSync(path, 'utf8').replace(
     '"gaps": []',
@@ -236,7 +244,7 @@ test('control characters in a saved folder do not reach the terminal', async (t)
 });
 
 test('any modified index gives either a diagnosis or a one-line error', async (t) => {
-  const folder = await saved(t);
+  const folder = await saveHealthyEnsemble(t);
   const path = join(folder, 'collection.json');
   const before = readFileSync(path, 'utf8');
   await fc.assert(

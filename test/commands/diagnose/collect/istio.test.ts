@@ -25,21 +25,21 @@ const SERVER = { name: 'zookeeper', image: 'zookeeper:3.9' };
 const PROXY = { name: 'istio-proxy', image: 'istio/proxyv2:1.31' };
 
 /** The TCP counters of a healthy pod. */
-const QUIET = join(CAPTURES, 'none-basic/healthy/0/net');
+const HEALTHY_COUNTERS = join(CAPTURES, 'none-basic/healthy/0/net');
 
 /**
  * Loads a captured ensemble whose proxies respond either through a port-forward or through kubectl
  * exec.
  */
-function inIstio(
+function loadIstioCluster(
   t: TestContext,
   situation: string,
   by: 'forward' | 'exec',
   excluded: Parameters<typeof buildAdminResponses>[1] = {},
 ): FakeCluster {
-  const [moment] = readIstioCaptures(situation);
+  const [capture] = readIstioCaptures(situation);
   const folder = createTempFolder(t);
-  const members = moment?.members ?? [];
+  const members = capture?.members ?? [];
   return {
     objects: {
       statefulset: [createStatefulSet(members.length)],
@@ -58,7 +58,8 @@ function inIstio(
         const [tcp = '', tcp6 = ''] = formatProcTables(member);
         writeFileSync(join(net, 'tcp'), tcp);
         writeFileSync(join(net, 'tcp6'), tcp6);
-        for (const file of ['snmp', 'netstat']) cpSync(join(QUIET, file), join(net, file));
+        for (const file of ['snmp', 'netstat'])
+          cpSync(join(HEALTHY_COUNTERS, file), join(net, file));
         const admin = (path: string): string => {
           const url = new URL(path, 'http://127.0.0.1');
           return JSON.stringify(buildResponse(url, buildAdminResponses(member, excluded)) ?? {});
@@ -81,7 +82,7 @@ const TARGET = 'statefulset/zookeeper';
 
 const RISK = 'NOT HEALTHY  3 of 3 voters are in a quorum that would not survive an election; ';
 const LOST = 'NOT HEALTHY  No quorum: it needs 2 of 3 voters; ';
-const REFUSED = `${LOST}the mesh refuses the members: `;
+const REFUSED = `${LOST}the service mesh rejects connections between members: `;
 const BY_NAME = 'the name or the appProtocol of these Service ports';
 const BY_RULE = 'DestinationRule zookeeper in namespace mesh applies to';
 
@@ -106,23 +107,23 @@ for (const [situation, first, excluded = {}] of [
   ['healthy-strict', 'HEALTHY  3 of 3 voters in quorum; it survives one failure'],
 ] as const) {
   test(`the first line names the mesh fault: ${situation}`, async (t) => {
-    const ran = await runDiagnose(inIstio(t, situation, 'forward', excluded), [TARGET]);
-    assert.ok(ran.first.startsWith(first), ran.first);
+    const result = await runDiagnose(loadIstioCluster(t, situation, 'forward', excluded), [TARGET]);
+    assert.ok(result.first.startsWith(first), result.first);
   });
 }
 
 test('a mesh proxy is queried through kubectl exec if port-forwarding is forbidden', async (t) => {
-  const cluster = inIstio(t, 'latent-ports-named-http', 'exec');
+  const cluster = loadIstioCluster(t, 'latent-ports-named-http', 'exec');
   const { first, calls, out } = await runDiagnose(cluster, [TARGET]);
   assert.ok(first.startsWith(`${RISK}${BY_NAME}`), first);
-  const asked = 'exec zookeeper-0 -c istio-proxy -- pilot-agent request GET server_info';
-  assert.ok(calls.includes(asked), calls.join('\n'));
+  const expectedCall = 'exec zookeeper-0 -c istio-proxy -- pilot-agent request GET server_info';
+  assert.ok(calls.includes(expectedCall), calls.join('\n'));
   assert.doesNotMatch(out, /mesh proxy could not be queried/);
 });
 
 test('a saved folder includes the responses of the mesh proxies', async (t) => {
   const folder = join(createTempFolder(t), 'saved');
-  const cluster = inIstio(t, 'latent-ports-named-http', 'exec');
+  const cluster = loadIstioCluster(t, 'latent-ports-named-http', 'exec');
   const live = await runDiagnose(cluster, [TARGET, '--json', '--save', folder]);
   const again = await runDiagnoseWith(['--from', folder, '--json']);
   assert.equal(again.out, live.out);

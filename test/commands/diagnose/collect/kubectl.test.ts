@@ -9,35 +9,41 @@ import { createTempFolder } from '../fake-cluster.ts';
 const LIMITS = { timeoutMs: 20_000, maxBytes: 10_000 };
 
 /** Writes a shell script that acts as kubectl. */
-function script(t: TestContext, text: string): string {
+function writeScript(t: TestContext, text: string): string {
   const path = join(createTempFolder(t), 'kubectl');
   writeFileSync(path, `#!/bin/sh\n${text}\n`);
   chmodSync(path, 0o755);
   return path;
 }
 
-function kubectl(t: TestContext, text: string, flags: readonly string[] = []) {
-  const created = createKubectl({ program: script(t, text), flags, concurrency: 2 });
+function createScriptedKubectl(t: TestContext, text: string, flags: readonly string[] = []) {
+  const created = createKubectl({ program: writeScript(t, text), flags, concurrency: 2 });
   t.after(() => created.end());
   return created;
 }
 
 test('the cluster flags follow the kubectl verb', async (t) => {
-  const result = await kubectl(t, 'echo "$@"', ['--context=a b']).run(['get', 'pods'], LIMITS);
+  const result = await createScriptedKubectl(t, 'echo "$@"', ['--context=a b']).run(
+    ['get', 'pods'],
+    LIMITS,
+  );
   assert.equal(result.kind, 'ok');
   assert.equal(result.out.toString(), 'get --context=a b pods\n');
 });
 
 test('a call is killed if it exceeds the timeout or the output limit', async (t) => {
-  const slow = await kubectl(t, 'exec sleep 600').run(['get'], { ...LIMITS, timeoutMs: 200 });
+  const slow = await createScriptedKubectl(t, 'exec sleep 600').run(['get'], {
+    ...LIMITS,
+    timeoutMs: 200,
+  });
   assert.deepEqual(slow.kind === 'failed' && [slow.why, slow.reason], [
     'timeout',
-    'no response within 0.2 s',
+    'kubectl timed out after 0.2 s',
   ]);
-  const long = await kubectl(t, 'exec yes').run(['get'], LIMITS);
+  const long = await createScriptedKubectl(t, 'exec yes').run(['get'], LIMITS);
   assert.deepEqual(long.kind === 'failed' && [long.why, long.reason], [
     'too-long',
-    'the response is longer than 10000 bytes',
+    'the output of kubectl exceeds the limit of 10000 bytes',
   ]);
 });
 
@@ -86,13 +92,16 @@ for (const [stderr, why, reason] of FAILURES) {
   test(`a failure is classified by its message: ${why}`, async (t) => {
     const quoted = stderr.replaceAll("'", "'\\''");
     const text = `printf '%s\\n' '${quoted}' >&2; exit 1`;
-    const result = await kubectl(t, text).run(['get'], LIMITS);
+    const result = await createScriptedKubectl(t, text).run(['get'], LIMITS);
     assert.deepEqual(result.kind === 'failed' && [result.why, result.reason], [why, reason]);
   });
 }
 
 test('control characters in an error message are replaced', async (t) => {
-  const result = await kubectl(t, "printf 'error: \\033[2Jx\\n' >&2; exit 1").run(['get'], LIMITS);
+  const result = await createScriptedKubectl(t, "printf 'error: \\033[2Jx\\n' >&2; exit 1").run(
+    ['get'],
+    LIMITS,
+  );
   assert.equal(result.kind === 'failed' && result.reason, '?[2Jx');
 });
 
@@ -104,16 +113,16 @@ test('a port-forward reports its local port, and closing it kills kubectl', asyn
     'echo "Forwarding from [::1]:40001 -> 2181"',
     'exec sleep 600',
   ].join('\n');
-  const opened = await kubectl(t, text).forward('zk-0', 2181, 20_000);
+  const opened = await createScriptedKubectl(t, text).forward('zk-0', 2181, 20_000);
   assert.ok(typeof opened !== 'string');
   assert.equal(opened.port, 40_001);
   const pid = Number(readFileSync(pidFile, 'utf8'));
-  assert.equal(runs(pid), true);
+  assert.equal(isProcessRunning(pid), true);
   opened.close();
-  while (runs(pid)) await delay(5);
+  while (isProcessRunning(pid)) await delay(5);
 });
 
-function runs(pid: number): boolean {
+function isProcessRunning(pid: number): boolean {
   try {
     return process.kill(pid, 0);
   } catch {
@@ -122,7 +131,7 @@ function runs(pid: number): boolean {
 }
 
 test('a port-forward that is refused or never opens gives its reason', async (t) => {
-  const refused = kubectl(
+  const refused = createScriptedKubectl(
     t,
     'echo "error: unable to forward port because pod is not running" >&2; exit 1',
   );
@@ -130,12 +139,15 @@ test('a port-forward that is refused or never opens gives its reason', async (t)
     await refused.forward('zk-0', 2181, 20_000),
     'unable to forward port because pod is not running',
   );
-  const silent = kubectl(t, 'exec sleep 600');
-  assert.equal(await silent.forward('zk-0', 2181, 200), 'no port-forward within 0.2 s');
+  const silent = createScriptedKubectl(t, 'exec sleep 600');
+  assert.equal(
+    await silent.forward('zk-0', 2181, 200),
+    'kubectl port-forward did not start within 0.2 s',
+  );
 });
 
 test('calls above the concurrency limit are queued and all complete', async (t) => {
-  const own = kubectl(t, 'echo "$1"');
+  const own = createScriptedKubectl(t, 'echo "$1"');
   const results = await Promise.all(
     Array.from({ length: 7 }, (_, at) => own.run([String(at)], LIMITS)),
   );
@@ -146,12 +158,12 @@ test('calls above the concurrency limit are queued and all complete', async (t) 
 });
 
 test('a timeout shows the login prompt that kubectl printed', async (t) => {
-  const waiting = kubectl(t, 'echo "enter the code ABCD" >&2; exec sleep 600');
+  const waiting = createScriptedKubectl(t, 'echo "enter the code ABCD" >&2; exec sleep 600');
   const result = await waiting.run(['get'], { ...LIMITS, timeoutMs: 2_000 });
   assert.match(result.kind === 'failed' ? result.reason : '', /enter the code ABCD/);
 });
 
 test('the input of a call reaches kubectl', async (t) => {
-  const { out } = await kubectl(t, 'cat').run(['create'], { ...LIMITS, input: '{}' });
+  const { out } = await createScriptedKubectl(t, 'cat').run(['create'], { ...LIMITS, input: '{}' });
   assert.equal(out.toString(), '{}');
 });

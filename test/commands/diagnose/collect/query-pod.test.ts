@@ -39,7 +39,7 @@ function createClusterWithSidecars(
   };
 }
 
-function http(body: string, status = '200 OK'): string {
+function formatHttpResponse(body: string, status = '200 OK'): string {
   const length = `Content-Length: ${Buffer.byteLength(body)}`;
   return `HTTP/1.1 ${status}\r\nContent-Type: application/json\r\n${length}\r\nConnection: close\r\n\r\n${body}`;
 }
@@ -49,9 +49,9 @@ function serializeReport(name: string, changes: Partial<Report> = {}): string {
   return JSON.stringify(createLeaderReport({ member, ...changes }));
 }
 
-test('the report of a probe in the pod comes through the port-forward', async () => {
+test('the report of a quorum-probe sidecar in the pod comes through the port-forward', async () => {
   const cluster = createClusterWithSidecars([PROBE], ({ forward }, name) => ({
-    forward: { ...forward, 4888: http(serializeReport(name)) },
+    forward: { ...forward, 4888: formatHttpResponse(serializeReport(name)) },
   }));
   const { health, members, gaps } = await diagnoseAsJson(cluster);
   assert.equal(health, 'healthy');
@@ -76,49 +76,52 @@ test('without port-forwarding, the sockets decide and the skipped queries are li
   );
 });
 
-test('a probe that requires a password is listed as a gap', async () => {
+test('a quorum-probe sidecar that requires a password is listed as missing data', async () => {
   const cluster = createClusterWithSidecars([PROBE], ({ forward }) => ({
-    forward: { ...forward, 4888: http('', '401 Unauthorized') },
+    forward: { ...forward, 4888: formatHttpResponse('', '401 Unauthorized') },
   }));
   const { health, members, gaps } = await diagnoseAsJson(cluster);
   assert.equal(health, 'healthy');
   assert.ok(members.every(({ probe }) => probe === null));
   assert.equal(gaps.length, 3);
-  assert.equal(gaps[0], 'zookeeper-0: the probe requires a password (HTTP status 401)');
+  assert.equal(
+    gaps[0],
+    'zookeeper-0: the quorum-probe sidecar requires a password (HTTP status 401)',
+  );
 });
 
-test('without pods/exec, the probe reports are shown but the health is unknown', async () => {
+test('without pods/exec, the sidecar reports are shown but the health is unknown', async () => {
   const cluster = createClusterWithSidecars([PROBE], ({ forward }, name) => ({
     exec: FORBIDDEN,
-    forward: { ...forward, 4888: http(serializeReport(name)) },
+    forward: { ...forward, 4888: formatHttpResponse(serializeReport(name)) },
   }));
   const { code, first, out } = await runDiagnose(cluster, [TARGET]);
   assert.equal(code, 2);
   assert.equal(
     first,
-    'UNKNOWN  3 of 3 members are in the quorum according to their probes; no socket table could be read: kubectl exec is forbidden (it needs the RBAC permission to create pods/exec)',
+    'UNKNOWN  3 of 3 members are in the quorum according to their quorum-probe sidecars; no socket table could be read: kubectl exec is forbidden (it needs the RBAC permission to create pods/exec)',
   );
-  assert.match(out, /^zookeeper-1 .*\(its probe\) +healthy/m);
+  assert.match(out, /^zookeeper-1 .*\(quorum-probe report\) +healthy/m);
 });
 
-test('healthy sockets do not overrule a probe that reports a broken member', async () => {
+test('healthy sockets do not overrule a quorum-probe sidecar that reports a broken member', async () => {
   const broken = { verdict: 'broken', inQuorum: false, role: 'looking' } as const;
   const cluster = createClusterWithSidecars([PROBE], ({ forward }, name) => ({
     forward: {
       ...forward,
-      4888: http(serializeReport(name, name === 'zookeeper-1' ? broken : {})),
+      4888: formatHttpResponse(serializeReport(name, name === 'zookeeper-1' ? broken : {})),
     },
   }));
   const { code, first, out } = await runDiagnose(cluster, [TARGET]);
   assert.equal(code, 1);
-  assert.match(first, /; the probe of zookeeper-1 reports its member as broken$/);
-  assert.match(out, /its probe reports the role looking, not in the quorum/);
+  assert.match(first, /; the quorum-probe sidecar of zookeeper-1 reports its member as broken$/);
+  assert.match(out, /the quorum-probe sidecar reports the role looking, not in the quorum/);
 });
 
-test('the probe container reads the sockets if no container has cat', async () => {
+test('the quorum-probe container reads the sockets if no container has cat', async () => {
   const cluster = createClusterWithSidecars([PROBE], ({ forward }, name) => ({
     containers: [],
-    forward: { ...forward, 4888: http(serializeReport(name)) },
+    forward: { ...forward, 4888: formatHttpResponse(serializeReport(name)) },
   }));
   const { health, members } = await diagnoseAsJson(cluster);
   assert.equal(health, 'healthy');
@@ -128,7 +131,10 @@ test('the probe container reads the sockets if no container has cat', async () =
     [TARGET],
   );
   assert.equal(alone.code, 2);
-  assert.match(alone.out, /zookeeper-0 could not be read: container zookeeper: it has no cat/);
+  assert.match(
+    alone.out,
+    /zookeeper-0 could not be read: container zookeeper: executable cat not found/,
+  );
 });
 
 test('the admin interface of the mesh proxy is queried through a port-forward', async () => {
@@ -139,7 +145,7 @@ test('the admin interface of the mesh proxy is queried through a port-forward', 
     [/dynamic_active_clusters/, 'clusters-passthrough'],
   ];
   const admin = (request: string): string =>
-    http(readEnvoyFixture(answers.find(([asked]) => asked.test(request))?.[1] ?? ''));
+    formatHttpResponse(readEnvoyFixture(answers.find(([asked]) => asked.test(request))?.[1] ?? ''));
   const cluster = createClusterWithSidecars([PROXY], ({ forward }) => ({
     forward: { ...forward, 15000: admin },
   }));

@@ -10,14 +10,14 @@ import { skipWithout } from '../../../support/tools.ts';
 
 const skip = skipWithout('openssl');
 
-/** Starts a fake probe that responds with the given status and a report, and returns its port. */
-async function probe(
+/** Starts a fake sidecar that responds with the given status and a report, and returns its port. */
+async function startFakeSidecar(
   t: TestContext,
   { status = 200, clientAuth }: { status?: number; clientAuth?: ClientAuthType },
 ): Promise<number> {
   const signer = authority(t);
   const { cert, key } = signer.issue('elsewhere');
-  const by =
+  const tlsFactory =
     clientAuth === undefined
       ? undefined
       : createTlsServerFactory({
@@ -34,7 +34,7 @@ async function probe(
     {
       host: '127.0.0.1',
       port: 0,
-      ...(by && { factory: by }),
+      ...(tlsFactory && { factory: tlsFactory }),
       onError: (error) => assert.fail(error),
     },
   );
@@ -42,23 +42,25 @@ async function probe(
   return server.port;
 }
 
-test('a probe is queried over HTTP, or over HTTPS if it uses TLS', { skip }, async (t) => {
+test('a quorum-probe sidecar is queried over HTTP, or over HTTPS if it uses TLS', {
+  skip,
+}, async (t) => {
   for (const clientAuth of [undefined, 'NoClientCert', 'RequestClientCert'] as const) {
-    const port = await probe(t, clientAuth === undefined ? {} : { clientAuth });
-    const answer = await fetchProbeReport('zk-0', port);
-    assert.equal(typeof answer === 'object' && answer.verdict, 'healthy', String(answer));
+    const port = await startFakeSidecar(t, clientAuth === undefined ? {} : { clientAuth });
+    const result = await fetchProbeReport('zk-0', port);
+    assert.equal(typeof result === 'object' && result.verdict, 'healthy', String(result));
   }
 });
 
-test('the error says why a probe rejected the request', { skip }, async (t) => {
-  const locked = await probe(t, { clientAuth: 'RequireAndVerifyClientCert' });
-  const answer = await fetchProbeReport('zk-0', locked);
-  assert.match(String(answer), /^the probe requires a client certificate \(/);
+test('the error says why a quorum-probe sidecar rejected the request', { skip }, async (t) => {
+  const locked = await startFakeSidecar(t, { clientAuth: 'RequireAndVerifyClientCert' });
+  const result = await fetchProbeReport('zk-0', locked);
+  assert.match(String(result), /^the quorum-probe sidecar requires a client certificate \(/);
   for (const clientAuth of [undefined, 'NoClientCert'] as const) {
-    const port = await probe(t, { status: 401, ...(clientAuth && { clientAuth }) });
+    const port = await startFakeSidecar(t, { status: 401, ...(clientAuth && { clientAuth }) });
     const guarded = await fetchProbeReport('zk-0', port);
-    assert.equal(guarded, 'the probe requires a password (HTTP status 401)');
+    assert.equal(guarded, 'the quorum-probe sidecar requires a password (HTTP status 401)');
   }
-  const broken = await fetchProbeReport('zk-0', await probe(t, { status: 500 }));
-  assert.equal(broken, 'the probe returned no report: HTTP status 500');
+  const broken = await fetchProbeReport('zk-0', await startFakeSidecar(t, { status: 500 }));
+  assert.equal(broken, 'the quorum-probe sidecar returned no report: HTTP status 500');
 });
