@@ -24,7 +24,7 @@ import {
  * The sockets that may be connections with other members, and a function that tells whether each
  * socket belongs to the local server or to the service mesh proxy.
  */
-interface ClassifiedRows extends MeshTableContext {
+interface ClassifiedSockets extends MeshTableContext {
   readonly rows: readonly Socket[];
   readonly classifyRow: (row: Socket) => SocketHolder;
 }
@@ -66,7 +66,7 @@ function createLink(
  * preserves the source address, each result also includes the proxy's socket with that member.
  */
 export function findInboundLinks(
-  { rows, classifyRow, mesh }: ClassifiedRows,
+  { rows, classifyRow, mesh }: ClassifiedSockets,
   target: Port,
 ): Link[] {
   const onPort = rows.filter(
@@ -82,10 +82,9 @@ export function findInboundLinks(
       .map((row) => [formatReversedTuple(row), classifyRow(row)] as const),
   );
   // If a mesh proxy preserves the peer's source address, two sockets appear on the server's port:
-  // one for the hop from the peer to the proxy (the "outer half"), and one for the hop from the
-  // proxy to the server. Only the second hop has both of its ends in this pod's socket table, which
-  // tells the two apart.
-  const isOuterHalf = (row: Socket): boolean =>
+  // one for the hop from the peer to the proxy, and one for the hop from the proxy to the server.
+  // Only the second hop has both of its ends in this pod's socket table, which tells the two apart.
+  const isPeerToProxySocket = (row: Socket): boolean =>
     mesh.inbound === 'original-source' &&
     (classifyRow(row) === 'proxy' ||
       (classifyRow(row) === 'unsure' && !dialled.has(formatFourTuple(row))));
@@ -98,9 +97,9 @@ export function findInboundLinks(
     const dialler = address === row.local.address ? dialled.get(formatFourTuple(row)) : undefined;
     return dialler === 'proxy' || (dialler === 'unsure' && mesh.kind === 'linkerd');
   };
-  const proxyRows = groupByRemoteAddress(onPort.filter(isOuterHalf));
+  const proxyRows = groupByRemoteAddress(onPort.filter(isPeerToProxySocket));
   return onPort
-    .filter((row) => !isOuterHalf(row) && classifyRow(row) !== 'proxy')
+    .filter((row) => !isPeerToProxySocket(row) && classifyRow(row) !== 'proxy')
     .map((row) => {
       // If one peer has several connections, the socket table does not show which proxy socket
       // belongs to which server socket. Take the healthiest proxy socket that is still unassigned.
@@ -121,7 +120,7 @@ export function findInboundLinks(
  * Finds the connections from other pods that were redirected to the local mesh proxy, such as those
  * on Istio's port 15006, and groups them by source address.
  */
-export function findPeersConnectedToProxy({ rows, own }: ClassifiedRows): MeshInterceptedPeer[] {
+export function findPeersConnectedToProxy({ rows, own }: ClassifiedSockets): MeshInterceptedPeer[] {
   const captured = rows.filter(
     ({ local, remote }) =>
       INBOUND_CAPTURE_PORTS.has(local.port) &&
@@ -135,10 +134,11 @@ export function findPeersConnectedToProxy({ rows, own }: ClassifiedRows): MeshIn
 }
 
 /**
- * Finds the links that this member opened to a port of its peers. Behind a mesh, the server's socket only reaches
- * the local proxy, so the link also takes the state of the proxy's upstream socket.
+ * Finds the connections that the local server opened to one port of the other members. In a service
+ * mesh, the server's socket only reaches the local proxy, so each result also reflects the state of
+ * the proxy's socket to the other pod.
  */
-export function findOutboundLinks(classified: ClassifiedRows, target: Port): Link[] {
+export function findOutboundLinks(classified: ClassifiedSockets, target: Port): Link[] {
   const { rows, classifyRow, mesh, table, watchedPorts, isOwn } = classified;
   const outbound = (row: Socket, proxyRow: Socket | null, path: Link['path']): Link =>
     createLink(target, row, proxyRow, {
@@ -149,7 +149,8 @@ export function findOutboundLinks(classified: ClassifiedRows, target: Port): Lin
   const toPort = rows.filter(
     (row) =>
       row.remote.port === target.port &&
-      // A connection with a watched local port is inbound, even if its source port happens to be a peer port.
+      // Skip a socket whose local port is one of the server's own ports. It is an inbound
+      // connection whose source port only happens to equal the target port.
       !watchedPorts.has(row.local.port) &&
       classifyRow(row) !== 'other-pod' &&
       !isOwn(row.remote.address),
@@ -161,7 +162,7 @@ export function findOutboundLinks(classified: ClassifiedRows, target: Port): Lin
       .filter(({ local }) => OUTBOUND_CAPTURE_PORTS.has(local.port) && isLoopback(local.address))
       .map(({ remote }) => toEndpointKey(remote)),
   );
-  const showsCaptured = table.coverage.kind === 'whole' && !table.captureCrowd;
+  const includesRedirectedSockets = table.coverage.kind === 'whole' && !table.captureCrowd;
   const { application, proxied } = splitByOwner(toPort, classifyRow, captured);
   const proxyRows = groupByRemoteAddress(proxied);
   const tunnels = groupByRemoteAddress(
@@ -176,10 +177,13 @@ export function findOutboundLinks(classified: ClassifiedRows, target: Port): Lin
     .slice(0, MAX_UNCLAIMED_TUNNELS);
   return application.map((row) => {
     const isCaptured = captured.has(toEndpointKey(row.local));
-    // Only a uid proves that the socket belongs to the local server and not to the mesh proxy.
-    const isApplications = row.owner.kind === 'uid' && classifyRow(row) === 'application';
-    // A connection that bypasses the proxy has no upstream socket.
-    if (!isCaptured && showsCaptured && isApplications) return outbound(row, null, 'direct');
+    // Check the socket's uid, because addresses alone do not prove that the local server, and not
+    // the mesh proxy, owns the socket.
+    const isServerSocket = row.owner.kind === 'uid' && classifyRow(row) === 'application';
+    // If the connection was not redirected to the mesh proxy, it leads directly to the peer and
+    // there is no proxy socket to look for.
+    if (!isCaptured && includesRedirectedSockets && isServerSocket)
+      return outbound(row, null, 'direct');
     const peer = row.remote.address;
     const proxyRow =
       proxyRows.get(peer)?.pop() ?? elsewhere.pop() ?? tunnels.get(peer)?.at(-1) ?? null;
@@ -211,7 +215,8 @@ function pickTunnel(
   const isMember = ({ remote }: Socket): boolean => members?.has(remote.address) ?? false;
   const measureGapMs = ({ vitals }: Socket): number =>
     Math.abs((vitals?.lastHeardMs ?? 0) - (row.vitals?.lastHeardMs ?? 0));
-  // A connection to one member never uses the tunnel to another member.
+  // If the server connects to a member's address, exclude the tunnels that lead to other members,
+  // because they cannot carry this connection.
   return tunnels
     .filter((tunnel) => !isMember(row) || !isMember(tunnel))
     .sort((a, b) => measureGapMs(a) - measureGapMs(b) || compareSocketsWorstFirst(b, a))[0];
@@ -221,7 +226,7 @@ function toEndpointKey({ address, port }: Endpoint): string {
   return `${address}|${port}`;
 }
 
-/** Divides the outbound sockets of one port between the server and the proxy. */
+/** Splits outbound sockets into those of the local server and those of the service mesh proxy. */
 function splitByOwner(
   rows: readonly Socket[],
   classifyRow: (row: Socket) => SocketHolder,

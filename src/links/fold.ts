@@ -45,7 +45,7 @@ export interface ServerSocketOptions {
    * address when it forwards traffic to the pod's IP address.
    */
   readonly wasPassthrough: boolean;
-  /** The members' addresses, or null if there is no member list. */
+  /** The IP addresses of all cluster members, or null if no member list is configured. */
   readonly memberAddresses: ReadonlySet<Address> | null;
   readonly owner: ServerUserHints;
 }
@@ -74,14 +74,14 @@ export function extractServerSockets(
   const isForeign = createForeignSocketFilter(context, owner);
   const watched = table.listeners.filter(({ local }) => watchedPorts.has(local.port));
   const foreign = [...watched, ...table.connections].filter(isForeign);
-  const dialledByForeigners = new Set(foreign.map(formatReversedTuple));
+  const openedByOtherProcesses = new Set(foreign.map(formatReversedTuple));
   // Ignore a closing socket that no process holds (inode 0), because the server has already closed
   // it.
   const rows = table.connections.filter(
     (row) =>
       (row.accepted || getLinkState(row) !== 'closing') &&
       !isForeign(row) &&
-      !dialledByForeigners.has(formatFourTuple(row)),
+      !openedByOtherProcesses.has(formatFourTuple(row)),
   );
   const classified = { ...context, rows, classifyRow: createSocketHolderClassifier(context) };
   const links = profile.ports
@@ -96,12 +96,13 @@ export function extractServerSockets(
   return {
     podAddresses,
     mesh,
-    listeners: foldListeners(
+    listeners: mergeListenersByPort(
       watched.filter((row) => !isForeign(row)),
       context,
     ),
     provenRoles: inferListeningRoles(profile, table.coverage, links, clients),
-    // Connections within the pod, such as those of a health check, do not lead to a member.
+    // Drop connections that stay within this pod, such as those of a health check, because they do
+    // not lead to another member.
     links: links.filter(({ peer }) => peer === null || !isOwn(peer)),
     coverage: table.coverage,
     capturedPeers: mesh.kind === 'none' ? [] : findPeersConnectedToProxy(classified),
@@ -150,8 +151,11 @@ function inferListeningRoles(
   return new Set(profile.ports.filter(({ ports }) => ports.some(isProven)).map(({ role }) => role));
 }
 
-/** Merges the server's listening sockets into one listener for each watched port. */
-function foldListeners(
+/**
+ * Merges the local server's listening sockets into one entry per monitored port. For example, a
+ * port can have one IPv4 socket and one IPv6 socket.
+ */
+function mergeListenersByPort(
   rows: readonly Socket[],
   { profile, own, isOwn }: SocketTableContext,
 ): Listener[] {
@@ -166,7 +170,7 @@ function foldListeners(
         {
           port,
           role,
-          reach: getListenerReach(here, own),
+          reach: getBindScope(here, own),
           rows: here,
           addresses: here.map(({ local }) => local.address),
           acceptQueue: addUp(here.map(({ rxQueueBytes }) => rxQueueBytes)),
@@ -185,15 +189,16 @@ function addUp(numbers: readonly number[]): number {
  * Returns whether a port is bound to all addresses, to the pod's address, or only to loopback. If
  * the port has several listening sockets, the most widely reachable one determines the result.
  */
-function getListenerReach(rows: readonly Socket[], own: ReadonlySet<Address>): ListenerBindScope {
+function getBindScope(rows: readonly Socket[], own: ReadonlySet<Address>): ListenerBindScope {
   const addresses = rows.map(({ local }) => local.address);
   if (addresses.some(isWildcard)) return 'wildcard';
   return addresses.some((address) => own.has(address) || !isLoopback(address)) ? 'pod' : 'loopback';
 }
 
 /**
- * Infers the pod's addresses from the bind addresses of the watched ports, or else from the most frequent local
- * address of the connections.
+ * Infers the pod's IP addresses from the addresses that the local server listens on. If the server
+ * listens only on wildcard or loopback addresses, the function returns the most frequent local
+ * address of the pod's connections.
  */
 function guessPodAddresses(
   { listeners, connections }: SocketTable,

@@ -33,10 +33,16 @@ export const CAPTURE_PORTS: readonly number[] = [
 
 /** Listeners that only an Istio sidecar's Envoy or pilot-agent opens in a pod. */
 const ISTIO_SIDECAR_PORTS: readonly number[] = [15020, 15021, 15090, 15000];
-/** The admin ports of Kuma's Envoy and of Linkerd's proxy, and Consul's or ambient's DNS. */
-const OTHER_MARKERS: readonly number[] = [9901, 4190, 4191, 15003];
-/** Listeners on these ports identify the kind of mesh. */
-export const MESH_MARKER_PORTS: readonly number[] = [...ISTIO_SIDECAR_PORTS, ...OTHER_MARKERS];
+/**
+ * The ports that reveal a service mesh other than an Istio sidecar: the admin ports of Kuma's and
+ * Linkerd's proxies, and the DNS port of Consul or Istio ambient mode.
+ */
+const OTHER_MESH_PORTS: readonly number[] = [9901, 4190, 4191, 15003];
+/**
+ * The well-known ports of service mesh proxies. A listener on one of them shows which mesh the pod
+ * uses.
+ */
+export const MESH_MARKER_PORTS: readonly number[] = [...ISTIO_SIDECAR_PORTS, ...OTHER_MESH_PORTS];
 const PROXY_PORTS: ReadonlySet<number> = new Set([...CAPTURE_PORTS, ...MESH_MARKER_PORTS]);
 
 /** A socket table, and the ports and addresses that are needed to classify its sockets. */
@@ -44,7 +50,7 @@ export interface SocketTableContext {
   readonly table: SocketTable;
   readonly profile: Profile;
   readonly watchedPorts: ReadonlySet<number>;
-  /** The watched ports that members use to talk to each other. */
+  /** The ports on which the cluster's members connect to each other, as opposed to client ports. */
   readonly peerPorts: ReadonlySet<number>;
   /** The pod's own addresses. */
   readonly own: ReadonlySet<Address>;
@@ -53,13 +59,14 @@ export interface SocketTableContext {
    * the pod's own address is a loopback address, as when several members run on one host.
    */
   readonly isOwn: (address: Address) => boolean;
-  /** The members' addresses, or null if there is no member list. */
+  /** The IP addresses of all cluster members, or null if no member list is configured. */
   readonly memberAddresses: ReadonlySet<Address> | null;
 }
 
 /**
- * Detects the pod's mesh proxy from its listeners, unless the kind is configured, and infers from the connections
- * how the proxy delivers inbound traffic.
+ * Detects which service mesh the pod uses from the ports that its proxy listens on, unless `--mesh`
+ * names the mesh. Also infers how the proxy forwards inbound traffic to the local server, for
+ * example over loopback.
  */
 export function detectMesh(
   context: SocketTableContext,
@@ -78,11 +85,12 @@ export function detectMesh(
   // evidence of a proxy only if the input is `ss` or `netstat` output that may omit the proxy's own
   // listener.
   const named = table.listeners.some(({ owner }) => owner.kind === 'uid');
-  const isListing = table.coverage.kind === 'listing';
+  const isCommandOutput = table.coverage.kind === 'listing';
   const mayBeHidden =
-    !named || (isListing && !includesAllListenersOnPort(table.coverage, ISTIO_INBOUND));
-  const byRows = recognised === 'none' && isPassthrough && mayBeHidden ? 'unknown' : recognised;
-  const kind = configured === 'auto' ? byRows : configured;
+    !named || (isCommandOutput && !includesAllListenersOnPort(table.coverage, ISTIO_INBOUND));
+  const detectedKind =
+    recognised === 'none' && isPassthrough && mayBeHidden ? 'unknown' : recognised;
+  const kind = configured === 'auto' ? detectedKind : configured;
   if (kind === 'none') return { kind, inbound: 'none', proxyOwner: { kind: 'unknown' } };
   // Remember that the proxy forwards from 127.0.0.6 even while no peer is connected, because a
   // running proxy does not change this behavior.

@@ -26,7 +26,10 @@ export interface MeshTableContext extends SocketTableContext {
  */
 export type SocketHolder = 'application' | 'proxy' | 'unsure' | 'other-pod';
 
-/** Returns a function that identifies a socket's holder by its uid if possible, and otherwise by its addresses. */
+/**
+ * Returns a function that tells whether a socket belongs to the local server or to the service mesh
+ * proxy, based on the socket's addresses and uid.
+ */
 export function createSocketHolderClassifier(
   context: MeshTableContext,
 ): (row: Socket) => SocketHolder {
@@ -41,7 +44,7 @@ export function createSocketHolderClassifier(
   );
   const proxy = isShared ? null : holder;
   return (row) => {
-    if (hasProxyShape(row, own)) return 'proxy';
+    if (hasProxyAddressOrPort(row, own)) return 'proxy';
     const owner = formatOwner(row.owner);
     if (proxy === null || owner === null) {
       // The mesh proxy connects from 127.0.0.6, so a socket with this remote address is the
@@ -52,7 +55,7 @@ export function createSocketHolderClassifier(
   };
 }
 
-function hasProxyShape(row: Socket, own: ReadonlySet<Address>): boolean {
+function hasProxyAddressOrPort(row: Socket, own: ReadonlySet<Address>): boolean {
   return (
     isMeshProxySourceAddress(row.local.address) ||
     INBOUND_CAPTURE_PORTS.has(row.local.port) ||
@@ -84,8 +87,9 @@ export interface ServerUserHints {
 const ROOT = 'uid 0';
 
 /**
- * Identifies the server's user as the owner of the required listeners. Some servers bind as root and then drop
- * privileges, so the result is `unproven` until the same owner also holds a peer connection.
+ * Determines which Unix user the local server runs as, from the owner of its listening sockets.
+ * Some servers bind their ports as root and then drop privileges, so the result is `unproven` until
+ * the same user also owns a connection on a peer port.
  */
 export function findServerOwner(
   context: MeshTableContext,
@@ -115,14 +119,22 @@ export function findServerOwner(
   if (stillThere.length > 0) {
     return { kind: 'unproven', names, others: new Set(stillThere), trusted: true };
   }
-  // An owner that holds only some of the required ports may be a process other than the server.
-  const mayRunAs = boundAsRoot && others.size === 1 && trusted.length === 0;
-  return { kind: 'unproven', names, others, trusted: others.size === 0 ? !seen : mayRunAs };
+  // Assume that the server dropped root privileges only if root listens on all required ports and
+  // exactly one other user is connected to members. A user that listens on only some of the ports
+  // may be an unrelated process.
+  const mayHaveDroppedRoot = boundAsRoot && others.size === 1 && trusted.length === 0;
+  return {
+    kind: 'unproven',
+    names,
+    others,
+    trusted: others.size === 0 ? !seen : mayHaveDroppedRoot,
+  };
 }
 
 /**
- * Finds the single owner of all required listeners, preferring an owner whose listeners other pods can reach. If
- * there is no such owner, the result lists the owners of any required listener.
+ * Finds the Unix user that listens on all ports that the server must open. If no single user can be
+ * identified, the result lists every user that listens on any of these ports, and `holdsAll` is
+ * false.
  */
 function findListenerOwners({ table, mesh, profile: { ports } }: MeshTableContext): {
   readonly names: ReadonlySet<string>;
@@ -154,7 +166,8 @@ function findListenerOwners({ table, mesh, profile: { ports } }: MeshTableContex
       ? findOwnersOfAllPorts(held.filter(({ local }) => !isLoopback(local.address)))
       : whole;
   if (reached.length === 1) return { names: new Set(reached), holdsAll: true };
-  // One of these owners may be another program that took a port before the server opened it.
+  // The server's user is ambiguous, so return all candidates. One of them may be another program
+  // that took a port before the server opened it.
   return { names: new Set(held.flatMap(({ owner }) => formatOwner(owner) ?? [])), holdsAll: false };
 }
 
@@ -166,8 +179,10 @@ function isMemberAddress(
 }
 
 /**
- * Returns a predicate for sockets that belong to neither the server nor its mesh proxy. Ports with short-lived
- * connections are exempt, because helper processes use them for node registration or state transfer.
+ * Returns a predicate for sockets that belong to neither the local server nor its mesh proxy, such
+ * as those of another container. The predicate is false on ports that carry only short-lived
+ * connections, because the server's helper processes use those for node registration or state
+ * transfer.
  */
 export function createForeignSocketFilter(
   context: MeshTableContext,
@@ -185,7 +200,8 @@ export function createForeignSocketFilter(
     if (helperPorts.has(local.port) || helperPorts.has(remote.port)) return false;
     if (owner.names.has(name)) return false;
     if (owner.kind === 'known') return true;
-    // A server that bound its first ports as root opens the later ones as the user it runs as.
+    // Accept another user's listener if root owns the server's ports, because the server may have
+    // opened this port after it dropped root privileges.
     if (state === 'listen') return !owner.names.has(ROOT);
     return !owner.others.has(name) || !isMemberAddress(remote.address, context);
   };

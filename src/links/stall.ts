@@ -12,7 +12,7 @@ const STALLED_RETRANSMITS = 3;
  * A connection counts as stalled after this many unanswered TCP keepalive probes. Two of them mean
  * that the peer has not responded for a whole keepalive interval.
  */
-const SILENT_PROBES = 2;
+const MIN_UNANSWERED_KEEPALIVES = 2;
 
 /**
  * Returns why an established TCP connection makes no progress: the peer acknowledges nothing
@@ -21,13 +21,17 @@ const SILENT_PROBES = 2;
  */
 export function detectStall(row: Socket): StallKind | null {
   if (row.state !== 'established') return null;
-  if (row.timer === 'keepalive' && row.unansweredProbes >= SILENT_PROBES) return 'retransmission';
+  if (row.timer === 'keepalive' && row.unansweredProbes >= MIN_UNANSWERED_KEEPALIVES)
+    return 'retransmission';
   if (row.txQueueBytes === 0) return null;
   if (row.timer === 'window-probe') return 'zero-window';
   return row.retransmits >= STALLED_RETRANSMITS ? 'retransmission' : null;
 }
 
-/** Returns true after one or two retransmissions, which can be ordinary loss or the start of a stall. */
+/**
+ * Returns true if a socket is retransmitting but does not count as stalled yet. One or two
+ * retransmissions can be ordinary packet loss or the start of an outage.
+ */
 export function isStartingToRetransmit(row: Socket): boolean {
   return row.state === 'established' && row.retransmits > 0 && detectStall(row) === null;
 }
@@ -78,7 +82,7 @@ export function countUnreadBytes({ state, rxQueueBytes }: Socket): number {
   return AFTER_FIN.has(state) ? Math.max(0, rxQueueBytes - 1) : rxQueueBytes;
 }
 
-/** A connection counts as receiving if data arrived within this time. */
+/** A connection counts as active if it has received data within this many milliseconds. */
 export const MAX_RECENT_DATA_AGE_MS = 3_000;
 
 /**
@@ -97,6 +101,7 @@ const MIN_SYN_RTO_MS = 1_000;
 /** Returns a lower bound for how long a socket has been waiting for an acknowledgement. */
 export function estimateUnansweredMs({ state, retransmits, unansweredProbes }: Socket): number {
   const rtoMs = state === 'syn_sent' ? MIN_SYN_RTO_MS : MIN_DATA_RTO_MS;
-  // Keepalive probes are at least a second apart.
+  // TCP keepalive probes are sent at least a second apart, so each unanswered one after the first
+  // adds a second.
   return Math.max(rtoMs * (2 ** retransmits - 1), (unansweredProbes - 1) * 1_000);
 }

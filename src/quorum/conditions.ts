@@ -6,9 +6,12 @@ import type { MemberRole } from '../model/vocabulary.ts';
  * duration restarts from zero if one scan does not observe the state.
  */
 export type Condition =
-  /** A socket with this four-tuple exists, or is stalled. */
+  /**
+   * The socket with these local and remote addresses and ports exists (`socket`) or makes no
+   * progress (`stalled`).
+   */
   | `${'socket' | 'stalled'} ${string}`
-  /** The server is connecting to this address and port. */
+  /** The local server is trying to connect to this address and port. */
   | `connecting ${string} ${number}`
   | 'server-running'
   | `role ${MemberRole}`
@@ -57,12 +60,18 @@ export interface ConditionTracker {
 
 export const ONE_SHOT_TRACKER: ConditionTracker = { nowMs: 0, persistMs: 0, conditions: new Map() };
 
-/** Returns true if no scan precedes or follows this one, so that durations cannot be measured. */
+/**
+ * Returns true if the sockets are read only once, as by the `scan` command. Such a run cannot
+ * measure how long a state has lasted.
+ */
 export function isOneShotScan({ persistMs }: Pick<ConditionTracker, 'persistMs'>): boolean {
   return persistMs === 0;
 }
 
-/** Returns the age of a condition that the caller has observed in the current scan. */
+/**
+ * Returns since when, and in how many consecutive scans, a state such as a stalled socket has been
+ * observed. The current scan is included, so call this only for a state that is present now.
+ */
 export function getConditionAge(
   { conditions, nowMs }: ConditionTracker,
   condition: Condition,
@@ -71,7 +80,11 @@ export function getConditionAge(
   return { sinceMs: previous?.sinceMs ?? nowMs, scans: (previous?.scans ?? 0) + 1 };
 }
 
-/** Returns true if a condition that is active now has lasted `durationMs`. Always true in a one-shot scan. */
+/**
+ * Returns true if a state that is present now, such as a stalled socket, has lasted at least
+ * `durationMs`. If the sockets are scanned only once, durations are unknown and the result is
+ * always true.
+ */
 export function hasConditionLasted(
   tracker: ConditionTracker,
   condition: Condition,

@@ -49,7 +49,10 @@ const CLOSED_WINDOW_MS = 60_000;
  * a JVM cache DNS results, so they can keep connecting to its old address for this long.
  */
 const REJOIN_MS = 30_000;
-/** A TLS or SASL handshake can take this long on a busy node. */
+/**
+ * The longest time that a TLS or SASL handshake is expected to take on a busy node. A connection
+ * that stays open longer shows that handshakes work again.
+ */
 const MAX_HANDSHAKE_MS = 5_000;
 
 /**
@@ -97,7 +100,7 @@ function findHandshakeFailures(
           const target = { address, port };
           const isFailing = known.has(address)
             ? countClosedConnections(input, target) > 0
-            : keepsClosing(input, peer, target);
+            : hasRepeatedDisconnects(input, peer, target);
           return isFailing && !hasOpenLink(input, target, 0)
             ? [{ kind: 'handshake', address, port, lastSeenMs: history.nowMs }]
             : [];
@@ -106,8 +109,15 @@ function findHandshakeFailures(
     );
 }
 
-/** Returns true if more connections have closed than an election or a restart of the peer explains. */
-function keepsClosing(input: FailureInput, { name }: ConfiguredPeer, target: Endpoint): boolean {
+/**
+ * Returns true if so many connections with a peer have closed recently that their handshakes must
+ * be failing. An election or a restart of the peer closes fewer connections.
+ */
+function hasRepeatedDisconnects(
+  input: FailureInput,
+  { name }: ConfiguredPeer,
+  target: Endpoint,
+): boolean {
   const { history, quorumStatus, lastStableLinks, observation } = input;
   const isStuck =
     quorumStatus.inQuorum.kind === 'out' &&

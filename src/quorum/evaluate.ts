@@ -27,7 +27,10 @@ import type { EvaluatorState } from './state.ts';
 import { findSyncingLinks } from './syncing.ts';
 import { updateLastStableLinkTimes, updateTraffic } from './traffic.ts';
 
-/** Decides from one scan whether this member is in a quorum and whether it is ready. This function is pure. */
+/**
+ * Decides whether the local member is in a quorum and whether its pod is ready, from the pod's
+ * socket table and the state of the previous scan. This function has no side effects.
+ */
 export function evaluate(
   table: SocketTable,
   observation: Observation,

@@ -41,7 +41,10 @@ export interface PeerRecords {
  * these conclusions.
  */
 export interface Evaluation extends QuorumRuleInput, PeerRecords, EnsembleEvaluation {
-  /** The members according to the probe's own configuration, even if the server reports other voters. */
+  /**
+   * The members in the sidecar's own configuration. They can differ from the members that the local
+   * server reports.
+   */
   readonly configuredEnsemble: Ensemble;
   readonly voterListDifference: VoterListDifference | null;
   readonly table: SocketTable;
@@ -57,8 +60,8 @@ export interface Evaluation extends QuorumRuleInput, PeerRecords, EnsembleEvalua
 
 /**
  * The state of the bootstrap rule, which reports a new member as ready without a quorum so that DNS
- * publishes its name and its peers can find it. `given` means that the rule is in effect. After
- * `ended`, this process never applies the rule again.
+ * publishes its name and its peers can find it. The rule has not been needed yet (`waiting`), is in
+ * effect (`given`), or is disabled until the sidecar restarts (`ended`).
  */
 export type Bootstrap =
   | { readonly kind: 'waiting' }

@@ -7,11 +7,16 @@ import { findMemberByAddress, needsConfirmingDnsLookup } from './members.ts';
 import { hasPossiblyStuckQueue } from './queues.ts';
 import { getFreshServerStatus } from './server-status.ts';
 
-/** The work that the polling loop should do after an evaluation. */
+/**
+ * The work that the sidecar should do after it has evaluated the pod's sockets, such as scanning
+ * again or repeating a DNS lookup.
+ */
 export interface PostScanActions {
   /**
-   * Whether another scan is useful even if no kernel counter changes. `soon`: a new socket, a late heartbeat or a
-   * retransmission needs confirmation. `later`: a queue may be stuck, or the member is about to become ready.
+   * Whether the sidecar should read the socket table again even if the kernel's TCP counters show
+   * no change. The value is `soon` if a second scan must confirm a new socket, a late heartbeat or
+   * a retransmission. It is `later` if a socket queue may be stuck or the member is about to become
+   * ready.
    */
   readonly rescan: 'soon' | 'later' | 'none';
   /** Peer addresses that belong to no known member. They trigger a new DNS lookup of the members. */

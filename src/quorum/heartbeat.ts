@@ -39,16 +39,19 @@ interface ReceiveAge {
  * φ-accrual detector (Hayashibara et al., 2004) is not used because it reports a false failure when
  * a cluster becomes idle after ten minutes of load. See `test/quorum/accrual.test.ts`.
  */
-const BEATS_TO_ESTABLISH = 5;
+const MIN_REGULAR_HEARTBEATS = 5;
 export const HEARTBEAT_INTERVALS_UNTIL_LATE = 1.5;
-const BEATS_UNTIL_SILENT = 2.5;
+const HEARTBEAT_INTERVALS_UNTIL_SILENT = 2.5;
 const MIN_SILENCE_MS = 1_000;
 /**
  * A silent connection counts as broken after this fraction of the monitored server's own heartbeat
  * timeout, even if nothing else indicates a failure.
  */
 const SERVER_TIMEOUT_FRACTION = 0.8;
-/** A scan takes time, so the computed arrival time of data is only this precise. */
+/**
+ * The tolerance for comparing the arrival times of data between two scans. These times are
+ * imprecise because reading the sockets takes time.
+ */
 const CLOCK_TOLERANCE_MS = 200;
 
 /**
@@ -56,9 +59,12 @@ const CLOCK_TOLERANCE_MS = 200;
  * derived from the monitored system's heartbeat interval and timeout.
  */
 interface SilenceThresholds {
-  /** A peer that has sent nothing for this long is reported as `silent-peer`. */
+  /** If a peer sends nothing for this long, the sidecar reports the problem `silent-peer`. */
   readonly warnAfterMs: number;
-  /** After a silence of this length, the link counts as broken without other evidence. */
+  /**
+   * If a peer sends nothing for this long, its connection counts as broken even if TCP shows no
+   * error.
+   */
   readonly timeoutMs: number;
   /** The heartbeat interval. */
   readonly everyMs: number;
@@ -68,16 +74,25 @@ export function getSilenceThresholds({ everyMs, bearsMs }: Heartbeat): SilenceTh
   const limitMs = SERVER_TIMEOUT_FRACTION * bearsMs;
   // Cap the warning threshold so that the warning precedes the server's own timeout, which in some
   // systems is only slightly longer than two heartbeat intervals.
-  const warnAfterMs = Math.max(MIN_SILENCE_MS, Math.min(BEATS_UNTIL_SILENT * everyMs, limitMs));
+  const warnAfterMs = Math.max(
+    MIN_SILENCE_MS,
+    Math.min(HEARTBEAT_INTERVALS_UNTIL_SILENT * everyMs, limitMs),
+  );
   return { warnAfterMs, timeoutMs: Math.max(warnAfterMs, limitMs), everyMs };
 }
 
-/** Returns how long a peer has been silent, excluding the time before the probe last resumed. */
+/**
+ * Returns how long a peer has sent no data. If the sidecar process was paused, only the time since
+ * it resumed counts, because the whole local pod may have been frozen.
+ */
 export function measureSilenceMs({ ageMs, nowMs, awakeSinceMs }: ReceiveAge): number {
   return Math.max(0, Math.min(ageMs, nowMs - awakeSinceMs));
 }
 
-/** Returns true if two scans confirm that an established heartbeat has stopped. */
+/**
+ * Returns true if a peer that used to send regular heartbeats has stopped, and at least two
+ * consecutive scans have observed that.
+ */
 export function hasHeartbeatStopped(
   { steadySinceMs, lateReadings }: HeartbeatState,
   silentMs: number,
@@ -86,12 +101,18 @@ export function hasHeartbeatStopped(
   return steadySinceMs === null && lateReadings >= 2 && silentMs >= warnAfterMs;
 }
 
-/** Returns true if one scan found the heartbeat late, so that a second scan should confirm it. */
+/**
+ * Returns true if the latest scan is the first to find a peer's heartbeat overdue. The sidecar then
+ * scans again soon to confirm the delay.
+ */
 export function isHeartbeatNewlyLate({ steadySinceMs, lateReadings }: HeartbeatState): boolean {
   return steadySinceMs === null && lateReadings === 1;
 }
 
-/** Adds one measurement to a peer's heartbeat state. `before` is null for a new peer. */
+/**
+ * Updates a peer's heartbeat state with the time since data last arrived from that peer. `before`
+ * is null for a new peer.
+ */
 export function updateHeartbeat(
   before: HeartbeatState | null,
   age: ReceiveAge,
@@ -101,18 +122,20 @@ export function updateHeartbeat(
   const receivedAtMs = nowMs - age.ageMs;
   if (before === null)
     return { lastReceivedAtMs: receivedAtMs, steadySinceMs: nowMs, lateReadings: 0 };
-  // The last arrival time stays valid after the connection that received the data has closed.
+  // Never move the last arrival time backward. The measured time can be earlier than before if the
+  // connection that last received data has closed.
   const lastReceivedAtMs = Math.max(receivedAtMs, before.lastReceivedAtMs);
   const ageMs = nowMs - lastReceivedAtMs;
-  // If the connection that carried the heartbeat has closed, the remaining connections may be idle by design, so
-  // the heartbeat must be established again.
-  const hasLeft =
+  // Detect that the connection that carried the heartbeats has closed. The remaining connections
+  // may be idle by design, so silence is not a failure until regular heartbeats are seen again.
+  const hasHeartbeatConnectionClosed =
     receivedAtMs < before.lastReceivedAtMs - CLOCK_TOLERANCE_MS && before.lateReadings === 0;
   const { steadySinceMs } = before;
   const isBroken =
-    hasLeft || (steadySinceMs !== null && ageMs > HEARTBEAT_INTERVALS_UNTIL_LATE * everyMs);
+    hasHeartbeatConnectionClosed ||
+    (steadySinceMs !== null && ageMs > HEARTBEAT_INTERVALS_UNTIL_LATE * everyMs);
   const sinceMs = isBroken ? nowMs : steadySinceMs;
-  const isProven = sinceMs === null || nowMs - sinceMs >= BEATS_TO_ESTABLISH * everyMs;
+  const isProven = sinceMs === null || nowMs - sinceMs >= MIN_REGULAR_HEARTBEATS * everyMs;
   const isLate = measureSilenceMs({ ...age, ageMs }) >= HEARTBEAT_INTERVALS_UNTIL_LATE * everyMs;
   return {
     lastReceivedAtMs,
@@ -121,7 +144,10 @@ export function updateHeartbeat(
   };
 }
 
-/** Heartbeat states by peer address, or a single state under the key `ANY_PEER`. */
+/**
+ * The heartbeat state of each peer, keyed by IP address. If only some pairs of members exchange
+ * heartbeats, all peers share one entry with the key `ANY_PEER`.
+ */
 export type HeartbeatsByPeer = ReadonlyMap<Address, HeartbeatState>;
 
 /**
@@ -149,12 +175,16 @@ export interface PeerSilence {
   readonly hasTimedOut: boolean;
 }
 
-/** Returns the quorum port's role and heartbeat settings, or null if the system has no heartbeat. */
+/**
+ * Returns the heartbeat interval and timeout, and the name of the port that carries the heartbeats.
+ * Returns null if the monitored system sends no heartbeats.
+ */
 export function getQuorumHeartbeat({ profile, ensemble }: EvaluationSettings) {
   const port = getQuorumPort(profile);
   if (port === null || port.heartbeat === null) return null;
   // The server configuration file given with `--members-file` can override the default heartbeat
-  // settings. Only systems with the quorum rule `hub` have such settings in that file.
+  // settings. This applies only to systems in which the leader alone listens on the quorum port
+  // (`hub`).
   const given =
     ensemble.kind === 'members' && profile.quorum.kind === 'hub' ? ensemble.heartbeat : undefined;
   return { role: port.role, heartbeat: { ...port.heartbeat, ...given } };
@@ -175,7 +205,8 @@ export function updateHeartbeats(
   const { role, heartbeat } = beat;
   const ages = [...groupPortSocketsByPeer(sockets, role)].flatMap(
     ([peer, rows]): [Address, number][] => {
-      // Connections in the accept queue do not count, because peers keep reconnecting to a hung server.
+      // Ignore connections that the local server has not accepted yet. Peers keep reconnecting to a
+      // hung server, and their data would be mistaken for heartbeats.
       const held = rows.filter(({ accepted }) => accepted);
       const known = held.flatMap(({ vitals }) => vitals?.lastHeardMs ?? []);
       return known.length === 0 ? [] : [[peer, Math.min(...known)]];
@@ -210,7 +241,8 @@ export function findSilentPeers(
     const peers = coversAllPeers
       ? [...groupPortSocketsByPeer(input.sockets, beat.role).keys()]
       : [peer];
-    // Evidence against a single peer does not corroborate the silence of all peers.
+    // Look for further evidence of a failure, such as unacknowledged data. Skip this if all peers
+    // are tracked together, because one unreachable peer says nothing about the others.
     const corroboration = coversAllPeers ? null : findCorroboration(peer, input);
     const hasTimedOut = corroboration !== null || silentMs >= thresholds.timeoutMs;
     return [{ peers, silentMs, thresholds, corroboration, hasTimedOut }];

@@ -6,14 +6,17 @@ import type { ConditionTracker } from './conditions.ts';
 import type { Member } from './members.ts';
 import type { QueueStates } from './queues.ts';
 
-/** Facts about the connections that only a series of scans can establish. */
+/**
+ * Facts about the connections with other members that are tracked across scans of the socket table,
+ * such as queues that do not drain and missed heartbeats.
+ */
 export interface LinkHistory extends ConditionTracker {
   readonly queues: QueueStates;
   /** True if the local server has stopped reading data or accepting connections. */
   readonly isServerHung: boolean;
   /** Peers that have missed so many heartbeats that their quorum connections count as broken. */
   readonly timedOutPeers: ReadonlySet<Address>;
-  /** The links over which a follower is still receiving the leader's state. */
+  /** The connections over which a follower is still downloading a snapshot from the leader. */
   readonly syncingLinks: ReadonlySet<Link>;
   /**
    * The peers whose votes are not counted, because their own sidecars report that their servers are
@@ -53,8 +56,14 @@ export interface EvaluationInput {
   readonly history: LinkHistory;
   /** True if the members are listed by the addresses of their Services instead of their pods. */
   readonly hasServiceAddresses: boolean;
-  /** True if earlier scans counted votes from addresses that no member's name resolves to. */
+  /**
+   * True if earlier scans counted peers as voters although their IP addresses matched no member, as
+   * happens behind NAT.
+   */
   readonly hadUnmatchedVotes: boolean;
-  /** Member addresses from which connections arrived in earlier scans. */
+  /**
+   * The member IP addresses that earlier scans saw as the source of an inbound connection. These
+   * members are known not to be behind NAT.
+   */
   readonly confirmedAddresses: ReadonlySet<Address>;
 }

@@ -33,22 +33,28 @@ export function listPeerSockets({ links, capturedPeers }: ServerSockets): readon
   return [...links, ...capturedPeers].flatMap(({ rows }) => rows);
 }
 
-type RowsByPeer = ReadonlyMap<Address, readonly Socket[]>;
+type SocketsByPeer = ReadonlyMap<Address, readonly Socket[]>;
 
-/** Groups the peer-facing sockets of all peer ports by the peer's address. */
+/**
+ * Groups the sockets that connect this pod to other members by the remote IP address, across all
+ * ports.
+ */
 export const groupSocketsByPeer = memoizeByObject(
-  (sockets: ServerSockets): RowsByPeer => groupRows(sockets, sockets.links),
+  (sockets: ServerSockets): SocketsByPeer => groupSocketsByPeerAddress(sockets, sockets.links),
 );
 
 /**
  * Groups the sockets that lead to other pods by remote address, for the ports with the given role,
  * such as `election`.
  */
-export function groupPortSocketsByPeer(sockets: ServerSockets, role: string): RowsByPeer {
-  return groupRows(sockets, getLinksByRole(sockets, role));
+export function groupPortSocketsByPeer(sockets: ServerSockets, role: string): SocketsByPeer {
+  return groupSocketsByPeerAddress(sockets, getLinksByRole(sockets, role));
 }
 
-/** Returns the socket that is connected to the peer. Behind a mesh, this is the proxy's socket. */
+/**
+ * Returns the socket of a connection that leads to the other pod. This is the mesh proxy's socket
+ * if the connection passes through a proxy, and otherwise the local server's.
+ */
 export function getPeerFacingSocket({ path, rows }: Link): Socket | undefined {
   return path === 'direct' ? rows[0] : rows[1];
 }
@@ -58,8 +64,12 @@ export function getPeerFacingSocket({ path, rows }: Link): Socket | undefined {
  * any connection, all inbound sockets of the proxy are added, because only they show the real peer
  * addresses.
  */
-function groupRows({ capturedPeers }: ServerSockets, links: readonly Link[]): RowsByPeer {
-  // Several links may share the proxy's one tunnel to their peer.
+function groupSocketsByPeerAddress(
+  { capturedPeers }: ServerSockets,
+  links: readonly Link[],
+): SocketsByPeer {
+  // Use a set to avoid duplicates, because a mesh proxy can carry several connections to a peer
+  // over one tunnel socket.
   const byPeer = new Map<Address, Set<Socket>>();
   const add = (peer: Address, row: Socket): void => {
     const known = byPeer.get(peer);
@@ -96,8 +106,8 @@ export function listSocketConditions(sockets: ServerSockets): Condition[] {
 }
 
 /**
- * Returns true if a key such as `stalled <four-tuple>` or `unread <four-tuple>` refers to a socket
- * that exists according to `conditions`.
+ * Returns true if the socket that a tracking key refers to still exists according to `conditions`.
+ * A key consists of a prefix, such as `stalled` or `unread`, and the socket's addresses and ports.
  */
 export function isKeyOfPresentSocket(conditions: ConditionAges, key: string): boolean {
   return conditions.has(`socket ${key.slice(key.indexOf(' ') + 1)}`);
@@ -163,7 +173,10 @@ export function hasStuckReceiveQueue(link: Link, history: LinkHistory): boolean 
   return history.isServerHung || !isOneShotScan(history);
 }
 
-/** Returns true if this is a quorum link whose peer has missed too many heartbeats. */
+/**
+ * Returns true if the connection is on the port that determines the quorum and its peer has missed
+ * so many heartbeats that the connection counts as broken.
+ */
 export function hasHeartbeatTimedOut(
   { role, peer }: Link,
   { timedOutPeers, quorumRole }: LinkHistory,

@@ -9,7 +9,7 @@ import type {
 } from '../model/settings.ts';
 import type { Address } from '../model/socket.ts';
 
-/** A configured member with the addresses it is known by. */
+/** A configured cluster member and its current IP addresses. */
 export interface Member {
   readonly name: string;
   readonly addresses: readonly Address[];
@@ -23,7 +23,10 @@ export interface Member {
   readonly literal: boolean;
 }
 
-/** Returns the members with their current addresses. The list is empty if only the ensemble size is known. */
+/**
+ * Combines the configured members with their IP addresses from DNS, and marks the member that runs
+ * in this pod. The list is empty if no member list is configured.
+ */
 export function resolveMembers(
   ensemble: Ensemble,
   names: DnsAnswers,
@@ -59,7 +62,7 @@ function resolve(member: ConfiguredEnsembleMember, names: DnsAnswers): Member {
 
 const byAddress = memoizeByObject(
   (members: readonly Member[]): ReadonlyMap<Address, Member> =>
-    // The reversal makes the first member win if several share an address.
+    // Reverse the entries so that the map keeps the first member if several share an address.
     new Map(
       members
         .flatMap((member) => member.addresses.map((address) => [address, member] as const))
@@ -74,7 +77,10 @@ export function findMemberByAddress(
   return byAddress(members).get(address);
 }
 
-/** Lists the members without a vote. The local member appears under its pod name, as in its report. */
+/**
+ * Returns the names of the non-voting members. The local member is listed by its pod name, because
+ * the sidecar's report uses that name.
+ */
 export function listObserverNames(
   members: readonly Member[],
   podName: string,
@@ -92,12 +98,18 @@ export function listMemberAddresses(
   return new Set(ensemble.members.flatMap((member) => resolve(member, names).addresses));
 }
 
-/** A pod's name is the first label of its DNS name. DNS names are case-insensitive. */
+/**
+ * Extracts the pod name, which is the first label of a DNS name. The result is lowercase because
+ * DNS names are case-insensitive.
+ */
 function toPodName(name: string): string {
   return (name.split('.')[0] ?? name).toLowerCase();
 }
 
-/** The names that must be looked up to know the members' addresses. */
+/**
+ * Returns the members' host names that need a DNS lookup. Members that are configured by IP address
+ * are skipped.
+ */
 export function listNamesToResolve(ensemble: Ensemble): string[] {
   if (ensemble.kind !== 'members') return [];
   return ensemble.members
@@ -160,7 +172,10 @@ export function isLocalMemberObserver(members: readonly Member[]): boolean {
   return members.some((member) => member.self && member.observer);
 }
 
-/** Returns true if the local member must listen on the port, given whether it votes. */
+/**
+ * Returns true if the local server must listen on the port. Some ports are required on every
+ * member, and others only on voting members.
+ */
 export function mustListenOnPort(spec: PortSpec, members: readonly Member[]): boolean {
   return (
     spec.listens === 'every-member' ||
@@ -172,7 +187,10 @@ export function listRequiredPorts({ ports }: Profile, members: readonly Member[]
   return ports.filter((spec) => mustListenOnPort(spec, members));
 }
 
-/** Lists the ports that the member needs in order to serve. The election port is only needed for elections. */
+/**
+ * Lists the ports that must be open for the local server to count as working. The leader election
+ * port is excluded, because the server can work without it between elections.
+ */
 export function listServingPorts(profile: Profile, members: readonly Member[]): PortSpec[] {
   const election = profile.quorum.kind === 'hub' ? profile.quorum.election : null;
   return listRequiredPorts(profile, members).filter(({ role }) => role !== election);
@@ -241,7 +259,10 @@ export function findFormerAddressOwner(
  */
 export const DNS_CONFIRMATION_MS = 5_000;
 
-/** Returns true if the lookup that confirms a changed address is due. */
+/**
+ * Returns true if it is time to repeat a DNS lookup to confirm that a member no longer has this IP
+ * address. The first result may have come from a stale cache.
+ */
 export function needsConfirmingDnsLookup(
   address: Address,
   named: AddressHistory,

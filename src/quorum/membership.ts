@@ -7,16 +7,16 @@ import { listRequiredPorts } from './members.ts';
 /** The reasons why quorum membership can be unknown, with the message for each. */
 const UNKNOWN_REASONS = {
   owner:
-    'the listeners and the connections with other members belong to different users: set --server-uid',
+    'the listening sockets and the connections with other members belong to different users: set --server-uid to the uid of the server',
   'ensemble-size': 'the ensemble size is unknown: set --members or --ensemble-size',
   'not-listed': 'the ss or netstat output omits sockets that this check needs',
   waiting:
-    'data is queued on the links to other members, and the listing does not show for how long: run `ss -tano`',
+    'data is queued on the connections to other members, but the input has no TCP timers to show whether they are stalled: provide the output of `ss -tano`',
   truncated: 'the socket table exceeds --scan-row-cap, so relevant sockets may be missing',
   oracle:
-    'one of two voters may be a quorum if the oracle says so (oraclePath), which the probe does not read',
+    'the quorum of this two-voter ensemble depends on the tiebreaker file (oraclePath), which quorum-probe does not read',
   'who-connects':
-    'clients use this port too, and it is not known which of the connections are with members: set --members',
+    'connections from members cannot be distinguished from client connections on the same port: set --members',
   'too-many':
     'more peers are connected than the ensemble has voters: check --members, --replicas, --ensemble-size or --observers',
   'whose-votes':
@@ -24,7 +24,9 @@ const UNKNOWN_REASONS = {
 } as const;
 type UnknownReason = keyof typeof UNKNOWN_REASONS;
 
-/** Whether this member is in a quorum, or the reason why the probe cannot tell. */
+/**
+ * Whether the local member is in a quorum, or the reason why quorum-probe cannot determine that.
+ */
 export type Membership =
   | { readonly kind: 'in' }
   | { readonly kind: 'out' }
@@ -42,7 +44,10 @@ export function compareWithMajority(votes: number, majority: number | null): Mem
   return votes >= majority ? IN_QUORUM : OUT_OF_QUORUM;
 }
 
-/** Converts the membership to the report's `inQuorum` field, in which null means unknown. */
+/**
+ * Returns true if the member is in a quorum, false if it is not, and null if that is unknown. The
+ * JSON report uses this form for `inQuorum`.
+ */
 export function toInQuorumFlag({ kind }: Membership): boolean | null {
   return kind === 'unknown' ? null : kind === 'in';
 }
@@ -52,8 +57,10 @@ export function describeUnknownReason(reason: UnknownReason): string {
 }
 
 /**
- * `votes` counts this member and the voters connected to it. It is null if the voters are unknown or the system
- * needs no majority. `unmatched` counts the votes that come from addresses of no known member.
+ * The local member's role, with the details that apply to that role. `votes` counts this member and
+ * the voters connected to it, and is null if the voters are unknown or the system needs no
+ * majority. `unmatched` is how many of those voters connect from an IP address that matches no
+ * known member.
  */
 type RoleDetails =
   | { readonly role: 'leader'; readonly votes: number | null; readonly unmatched: number }
@@ -66,7 +73,10 @@ type RoleDetails =
   | { readonly role: 'member'; readonly votes: number | null; readonly unmatched: number }
   | { readonly role: 'looking' | 'standalone' | 'absent' | 'unknown' };
 
-/** The role and quorum membership that a quorum rule derives from the connections. */
+/**
+ * The local member's role, such as leader, and whether it is in a quorum, as inferred from its TCP
+ * connections.
+ */
 export type QuorumRuleResult = RoleDetails & {
   readonly inQuorum: Membership;
   /**
@@ -131,7 +141,8 @@ export function markUnknownIfScanIncomplete(
   }
   const [quorumSpec, electionSpec] = [getQuorumPort(profile), getElectionPort(profile)];
   if (quorumSpec === null || electionSpec === null) return result;
-  // These three roles are inferred from missing sockets. The other roles are proven by existing sockets.
+  // The roles below are inferred from the absence of sockets, so they are reliable only if the
+  // socket data is complete for the quorum and election ports.
   if (result.role === 'looking' || result.role === 'standalone' || result.role === 'unknown') {
     const areSeen = [quorumSpec, electionSpec].every(
       (spec) =>
@@ -148,14 +159,20 @@ export function markUnknownIfScanIncomplete(
     : result;
 }
 
-/** Returns the number of connected voters including this member, or null if its role cannot count them. */
+/**
+ * Returns the number of connected voters, including the local member. Returns null if the number is
+ * unknown, for example on a follower, which connects only to its leader.
+ */
 export function getVotes(quorumStatus: QuorumRuleResult): number | null {
   return quorumStatus.role === 'leader' || quorumStatus.role === 'member'
     ? quorumStatus.votes
     : null;
 }
 
-/** Counts the votes that come from addresses of no known member. */
+/**
+ * Returns how many peers were counted as voters although their IP addresses match no known member,
+ * as happens behind NAT.
+ */
 export function countUnmatchedVotes(quorumStatus: QuorumRuleResult): number {
   return quorumStatus.role === 'leader' || quorumStatus.role === 'member'
     ? quorumStatus.unmatched

@@ -1,10 +1,12 @@
 /**
- * The missing-pod rule. An OrderedReady StatefulSet creates a missing pod only while all pods with
- * lower ordinals are ready, so a member without a quorum must sometimes be ready to get its peers
- * back. That is safe while the controller waits for the pod, because it updates no pod meanwhile.
+ * Prevents a deadlock between quorum-based readiness and the StatefulSet controller (the
+ * missing-pod rule). An OrderedReady StatefulSet creates a missing pod only while all pods with
+ * lower ordinals are ready, so a member without a quorum must sometimes report ready to get its
+ * peers back. That is safe while the controller waits for the pod, because it updates no pod
+ * meanwhile.
  *
- * The controller does not wait for a pod that a scale-down removed, and DNS responds with NXDOMAIN
- * in both cases. The rule therefore ignores a pod that stayed missing while this member was ready.
+ * The controller does not wait for a pod that a scale-down removed, but DNS returns NXDOMAIN for
+ * that pod too. The rule therefore ignores a pod that stayed missing while this member was ready.
  */
 import type { DnsAnswer } from '../model/names.ts';
 
@@ -12,7 +14,10 @@ export interface SiblingPod {
   readonly name: string;
   readonly isVoter: boolean;
   readonly dns: DnsAnswer | null;
-  /** A pod that responds on any port exists, regardless of DNS. */
+  /**
+   * True if the pod responds on any port, which proves that it exists even if its DNS name does not
+   * resolve.
+   */
   readonly isReachable: boolean;
   /** Whether the pod is in a quorum according to its own sidecar, or `null` if that is unknown. */
   readonly inQuorum: boolean | null;
@@ -27,7 +32,10 @@ export interface MissingPodInput {
 }
 
 export interface MissingPodState {
-  /** The time since which the member has been ready because of its quorum, without interruption. */
+  /**
+   * The time since which the local member has continuously been both ready and in a quorum. Null if
+   * it is not now.
+   */
   readonly readySinceMs: number | null;
   /**
    * The pods that stayed missing while this member was ready, for example after a scale-down.
@@ -61,7 +69,11 @@ const SPARE_MEMBER_TIMEOUT_MS = 120_000;
  */
 const NEEDED_MEMBER_TIMEOUT_MS = 300_000;
 
-/** Records which pods are missing although this member does not block their creation. */
+/**
+ * Records the pods that stay missing even though the local pod is ready, for example after a
+ * scale-down. Such pods are later ignored, because the StatefulSet controller is evidently not
+ * waiting for the local pod in order to create them.
+ */
 export function updateMissingPodState(
   previous: MissingPodState,
   { siblings, nowMs }: MissingPodInput,
@@ -107,8 +119,9 @@ function chooseTimeoutMs({ siblings, everInQuorum }: MissingPodInput, isNeeded: 
   if (isNeeded) return Number.POSITIVE_INFINITY;
   const responses = siblings.flatMap(({ inQuorum }) => inQuorum ?? []);
   if (responses.length === 0) return SPARE_MEMBER_TIMEOUT_MS;
-  // A new pod must join a quorum that exists. If there is none, this is a first start, which has no
-  // timeout because some systems form their first quorum only after all members have started.
+  // If a peer reports a quorum, this new pod must join it before it becomes ready. Otherwise, the
+  // cluster is starting for the first time and the pod may be ready without a time limit, because
+  // some systems form their first quorum only after all members have started.
   return responses.includes(true) ? 0 : Number.POSITIVE_INFINITY;
 }
 

@@ -28,9 +28,9 @@ export function listPeerFaultConditions(observation: Observation): Condition[] {
 }
 
 /**
- * Finds the peers whose votes do not count because their probes report a fault of their own servers. A peer's
- * `inQuorum` field is deliberately ignored. It depends on this member in turn, so two probes could keep each other
- * unready forever.
+ * Finds the peers that must not count toward the quorum because their sidecars report a server
+ * fault, such as a hang. A peer's `inQuorum` field is deliberately ignored. It depends on the local
+ * member in turn, so two sidecars could keep each other's pods unready forever.
  */
 export function findFaultyPeers(
   {

@@ -24,8 +24,9 @@ import {
 export type PeerStatus = PeerReport['status'];
 
 /**
- * Combines one peer's links on a port into a status. An idle link cannot reveal a failure, so a single failing link
- * decides the status unless another link proves that the peer is reachable.
+ * Derives a peer's status, such as `linked` or `stalled`, from all connections with it on one port.
+ * An idle connection looks healthy even during an outage, so one failing connection decides the
+ * status unless another one proves that the peer is reachable.
  */
 export function combineLinkStatus(
   input: EvaluationInput,
@@ -50,7 +51,10 @@ export function combineLinkStatus(
   const usable = links.filter((link) => isLinkUsable(link, history) && !stalled.has(link));
   if (stalled.size > 0 && !hasRecovered(usable, [...stalled], spec, history)) return 'stalled';
   const unanswered = links.filter((link) => isConnectUnanswered(link, history));
-  if (unanswered.length > 0 && !receivesSinceFailure(listRows(usable), listRows(unanswered)))
+  if (
+    unanswered.length > 0 &&
+    !hasReceivedDataSinceFailure(listSockets(usable), listSockets(unanswered))
+  )
     return 'connecting';
   if (hasEnoughLinks(input, usable, spec)) {
     const fault =
@@ -63,7 +67,9 @@ export function combineLinkStatus(
     hasStuckReceiveQueue(link, history) ||
     hasHeartbeatTimedOut(link, history);
   if (links.some(isBlocked)) return 'stalled';
-  // An established link in only one direction does not mean "connecting", because it may be half-open.
+  // Report the peer as `connecting` only if a connection is being opened or has just appeared. An
+  // older connection in only one direction does not qualify, because the peer may already have
+  // dropped its end.
   const isOpening = (link: Link): boolean =>
     link.state === 'connecting' || (link.state === 'up' && !isLinkSeenInTwoScans(link, history));
   return links.some(isOpening) ? 'connecting' : 'missing';
@@ -81,11 +87,11 @@ export function getPeerStatusAtProxy(peer: MeshInterceptedPeer, history: LinkHis
   if (history.timedOutPeers.has(peer.address)) return 'stalled';
   const stalled = established.filter((row) => detectStall(row) === 'retransmission');
   const working = established.filter((row) => !stalled.includes(row));
-  if (stalled.length > 0 && !supersedes(working, stalled, history)) return 'stalled';
+  if (stalled.length > 0 && !hasActivityAfterStall(working, stalled, history)) return 'stalled';
   return history.faultyPeers.get(peer.address) ?? 'linked';
 }
 
-function listRows(links: readonly Link[]): Socket[] {
+function listSockets(links: readonly Link[]): Socket[] {
   return links.flatMap(({ rows }) => rows);
 }
 
@@ -120,7 +126,10 @@ function isAboutToStall(
   );
 }
 
-/** Returns true if the stalled links are only left over from an outage that has ended. */
+/**
+ * Returns true if a working connection shows that the peer is reachable again, so that its stalled
+ * connections are only left over from an earlier outage.
+ */
 function hasRecovered(
   usable: readonly Link[],
   stalled: readonly Link[],
@@ -133,25 +142,33 @@ function hasRecovered(
     isOneShotScan(history) &&
     getLinksPerPair(spec)?.usual === 1 &&
     usable.some(({ direction }) => stalled.every((link) => link.direction === direction));
-  return hasReconnected || supersedes(listRows(usable), listRows(stalled), history);
+  return (
+    hasReconnected || hasActivityAfterStall(listSockets(usable), listSockets(stalled), history)
+  );
 }
 
 /** Returns true if a working socket was opened, or has received data, after the other sockets stalled. */
-function supersedes(
+function hasActivityAfterStall(
   working: readonly Socket[],
   stalled: readonly Socket[],
   history: LinkHistory,
 ): boolean {
   return (
     working.some((row) => wasSocketOpenedAfterStall(row, stalled, history)) ||
-    receivesSinceFailure(working, stalled)
+    hasReceivedDataSinceFailure(working, stalled)
   );
 }
 
-/** Data that was already in flight when a failure began can arrive this much later. */
+/**
+ * How long after the start of a network failure data that was already in flight can still arrive.
+ * Such data does not prove that the peer is reachable.
+ */
 const IN_FLIGHT_MS = 400;
 
-function receivesSinceFailure(working: readonly Socket[], failing: readonly Socket[]): boolean {
+function hasReceivedDataSinceFailure(
+  working: readonly Socket[],
+  failing: readonly Socket[],
+): boolean {
   const durationsMs = failing.map(estimateUnansweredMs).filter((ms) => ms > 0);
   if (durationsMs.length === 0) return false;
   const withinMs = Math.min(MAX_RECENT_DATA_AGE_MS, Math.min(...durationsMs) - IN_FLIGHT_MS);

@@ -7,7 +7,10 @@ import { getFirstSeenMs, getLinksByRole, isLinkUsable } from './links.ts';
 import { findMemberByAddress, type Member } from './members.ts';
 import { combineLinkStatus, getPeerStatusAtProxy, type PeerStatus } from './peer-status.ts';
 
-/** One peer's links on the quorum port, and their combined status. */
+/**
+ * The connections with one peer on the port that determines the quorum, and the peer's resulting
+ * status.
+ */
 export interface Peer {
   /**
    * The peer's IP address. All connections whose source address is hidden by a mesh proxy are
@@ -20,11 +23,17 @@ export interface Peer {
   readonly status: PeerStatus;
 }
 
-/** The links on the quorum port, divided into members and clients. */
+/**
+ * The connections on the port that determines the quorum, split into those with other members and
+ * those with clients.
+ */
 export interface QuorumPeers {
   readonly members: readonly Peer[];
   readonly clientLinks: readonly Link[];
-  /** The number of presumed clients that could be members, because the member list is missing or incomplete. */
+  /**
+   * The number of remote hosts that are treated as clients but could be members. They cannot be
+   * classified if the member list is missing or incomplete.
+   */
   readonly ambiguousCount: number;
   /**
    * The remote pods that are connected to the local mesh proxy. All of their connections are
@@ -34,14 +43,17 @@ export interface QuorumPeers {
 }
 
 /**
- * The data from which a quorum rule determines the local member's role and whether it is in a
- * quorum.
+ * The data from which the local member's role and quorum membership are inferred, including its
+ * connections grouped by peer.
  */
 export interface QuorumRuleInput extends EvaluationInput {
   readonly quorumPeers: QuorumPeers;
 }
 
-/** Groups the links on the quorum port by peer, and computes each peer's status. */
+/**
+ * Finds the peers that are connected on the port that determines the quorum, and computes whether
+ * each peer's connections work.
+ */
 export function findQuorumPeers(input: EvaluationInput): QuorumPeers {
   const { sockets, history, settings } = input;
   const captured = sockets.capturedPeers.map((peer) => {
@@ -61,7 +73,9 @@ export function listPeerLinks(peers: readonly Peer[]): readonly Link[] {
   return peers.flatMap(({ links }) => links);
 }
 
-/** Counts the usable links whose source address a mesh hides. */
+/**
+ * Counts the working inbound connections whose source address is hidden by a service mesh proxy.
+ */
 export function countUsableLinksWithHiddenSource(peers: readonly Peer[]): number {
   return peers.find(({ address }) => address === null)?.usable ?? 0;
 }
@@ -77,8 +91,8 @@ export function countConnectedPeers(peers: readonly Peer[]): number {
 
 /**
  * Separates the connections of members from those of clients on the quorum port. This is needed if
- * clients share the port, or if the system uses the leader-and-followers rule `star` and all
- * members are known.
+ * clients share the port, or if the system has a leader-follower topology on one port (`star`) and
+ * all members are known.
  *
  * A connection then belongs to a member if its remote address is a member's address. While the
  * members are unknown or a DNS result may be outdated, an address that the local server connects to
@@ -139,8 +153,9 @@ export function includesProxyInboundSockets({ capturedPeers, mesh }: ServerSocke
 }
 
 /**
- * Returns the time of the oldest lookup among the names that resolve. An unknown address that appeared later may
- * be a member's new address. Names that do not resolve are ignored, so they never give an unknown address a vote.
+ * Returns the time of the oldest DNS result among the other members. An unknown IP address that
+ * connected after this time may belong to a member whose pod was replaced. Names that do not
+ * resolve are ignored, so that they never cause an unknown address to be counted as a voter.
  */
 export function getOldestDnsLookupTimeMs(members: readonly Member[]): number {
   return Math.min(

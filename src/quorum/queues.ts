@@ -36,7 +36,10 @@ const MAX_READING_GAP_MS = 4_000;
  */
 export const MIN_BACKLOG_BYTES = 64;
 
-/** Returns the length of every non-empty queue, by queue key. */
+/**
+ * Returns the number of unread bytes on each peer connection and the number of connections that
+ * wait to be accepted on each port. Empty queues are omitted.
+ */
 export function readSocketQueueLengths(
   { links, listeners }: ServerSockets,
   persistMs: number,
@@ -53,8 +56,9 @@ export function readSocketQueueLengths(
 }
 
 /**
- * Updates the queue states. A queue shrinks only when the server reads or accepts, so a shorter queue restarts the
- * timer. A long gap between scans also restarts it, unless the queue was already stuck.
+ * Tracks how long each socket queue has gone without shrinking. A shorter queue proves that the
+ * local server reads data or accepts connections, so the duration restarts. A long gap between
+ * scans also restarts the duration, unless the queue was already stuck.
  */
 export function updateQueues(
   before: QueueStates,
@@ -84,7 +88,10 @@ interface QueueHistory {
   readonly persistMs: number;
 }
 
-/** Returns true if the queue has not shrunk for `persistMs`. In a one-shot scan, any backlog counts. */
+/**
+ * Returns true if a socket's receive or accept queue has not shrunk for `persistMs`. If the sockets
+ * are scanned only once, any recorded backlog counts as stuck.
+ */
 export function isQueueStuck({ queues, persistMs }: QueueHistory, name: string): boolean {
   const queue = queues.get(name);
   return queue !== undefined && (persistMs === 0 || isStuck(queue, persistMs));
@@ -94,7 +101,10 @@ function isStuck({ sinceMs, seenMs, readings }: QueueState, persistMs: number): 
   return readings >= MIN_STUCK_READINGS && seenMs - sinceMs >= persistMs;
 }
 
-/** Returns true if further scans are needed to decide whether a queue is stuck. */
+/**
+ * Returns true if a socket queue is not empty but has not been observed for long enough to count as
+ * stuck, so that further scans are needed.
+ */
 export function hasPossiblyStuckQueue(queues: QueueStates, persistMs: number): boolean {
   return persistMs > 0 && [...queues.values()].some((queue) => !isStuck(queue, persistMs));
 }
@@ -112,7 +122,8 @@ export function detectHungServer(
   profile: Profile,
   history: QueueHistory,
 ): boolean {
-  // An optional port may belong to another program.
+  // Ignore the ports that the server does not have to open, because another program may be
+  // listening on them.
   const own = profile.ports.filter(({ listens }) => listens !== 'optional').map(({ role }) => role);
   const backlogged = sockets.listeners.some(
     ({ role, port }) => own.includes(role) && isQueueStuck(history, getAcceptQueueKey(port)),

@@ -42,7 +42,10 @@ export type QuorumStatus = QuorumRuleResult & {
    * server's own status.
    */
   readonly inQuorumByLinks: Membership;
-  /** The combined state of the ports that the member needs in order to serve. */
+  /**
+   * Whether the local server listens on all ports that it needs in order to work. One closed port
+   * makes the value `closed`.
+   */
   readonly serving: ListenerState;
   /**
    * Whether a network partition isolates this pod, judged by timeouts of requests to the other
@@ -66,7 +69,8 @@ export function evaluateQuorumStatus(input: QuorumRuleInput): QuorumStatus {
     input,
     markUnknownIfScanIncomplete(input, markUnknownIfPeersAmbiguous(input, applyQuorumRule(input))),
   );
-  // The connections prove nothing if they may belong to another process in the pod.
+  // Trust the connections as evidence of a quorum only if they belong to the local server, and not
+  // possibly to another process in the pod.
   const isOwned = sockets.owner.kind !== 'unproven' || sockets.owner.trusted;
   const serving = checkServingPorts(input);
   const isKnown = serving === 'closed' || isOwned || result.inQuorum.kind === 'out';
@@ -144,11 +148,15 @@ function markUnknownIfPeersAmbiguous(
     : { role: 'unknown', inQuorum, basis: 'none' };
 }
 
-/** Checks that the ports needed for serving are open, and that peers can reach the peer ports. */
+/**
+ * Checks that the local server listens on all ports that it needs in order to work. A port for
+ * other members counts as closed if they cannot reach it because it is bound to loopback.
+ */
 function checkServingPorts({ sockets, settings, members, size }: EvaluationInput): ListenerState {
   const isAlone = size === 1 || size === null;
   const { listeners, provenRoles, mesh } = sockets;
-  // A listener on loopback is reachable only through a mesh that delivers to loopback.
+  // Other pods can reach a port that is bound to loopback only if a service mesh proxy forwards
+  // their traffic to loopback.
   const isReachable = ({ role }: PortSpec): boolean =>
     mesh.inbound === 'loopback' ||
     provenRoles.has(role) ||
@@ -165,7 +173,9 @@ function checkServingPorts({ sockets, settings, members, size }: EvaluationInput
   return listening.includes('not-seen') ? 'not-seen' : 'open';
 }
 
-/** A configured peer and the status of its links. */
+/**
+ * Another member from the member list, and the status of the local server's connections with it.
+ */
 export type ConfiguredPeer = Omit<PeerReport, 'vitals'>;
 
 /**
@@ -189,7 +199,11 @@ export function evaluateConfiguredPeers(
     }));
 }
 
-/** Returns the quorum port, or the election port while this member is looking for a leader. */
+/**
+ * Returns the port on which the local server should currently be connected to other members: the
+ * election port during a leader election, and otherwise the quorum port. Returns null if no
+ * connections are expected or the role is unknown.
+ */
 export function getPeerPortForCurrentRole(
   profile: Profile,
   { role }: QuorumStatus,
@@ -200,7 +214,10 @@ export function getPeerPortForCurrentRole(
     : null;
 }
 
-/** Returns a function that computes a configured member's status on one port. */
+/**
+ * Returns a function that tells whether a given member is connected to the local server on one
+ * port, as a status such as `linked`, `stalled` or `missing`.
+ */
 function createStatusReader(
   input: QuorumRuleInput,
   spec: PortSpec,
@@ -225,7 +242,8 @@ function createStatusReader(
       const status = combineLinkStatus(input, own, spec);
       return status === 'missing' ? missing : status;
     }
-    // A follower needs a link to its leader only.
+    // A follower or observer (a `learner`) connects only to its leader, so the lack of a connection
+    // says nothing about this peer.
     if (quorumStatus.role === 'learner') return 'unknown';
     if (observer && quorumStatus.role === 'leader' && mayUseRelay(input, name)) return 'unknown';
     if (input.hasServiceAddresses && hasUnknownSource)
@@ -247,7 +265,10 @@ function createStatusReader(
   };
 }
 
-/** Returns true if an observer may receive its commits from a follower, so that it needs no link to the leader. */
+/**
+ * Returns true if a non-voting observer may replicate from a follower, in which case it needs no
+ * connection to the leader.
+ */
 function mayUseRelay({ settings, observation }: QuorumRuleInput, name: string): boolean {
   const { quorum } = settings.profile;
   const response = observation.asked.peers?.answer.answers.get(name);
@@ -256,8 +277,9 @@ function mayUseRelay({ settings, observation }: QuorumRuleInput, name: string): 
 }
 
 /**
- * Counts the voters without any link if only the ensemble size is known. Stalled and connecting peers are
- * excluded, because they have their own findings.
+ * Counts the voters that have no connection with the local server, for use if only the cluster size
+ * is configured and the members' names are unknown. Peers whose connections are stalled or still
+ * opening are excluded, because they are reported separately.
  */
 export function countMissingVoters(input: QuorumRuleInput, quorumStatus: QuorumStatus): number {
   const { sockets, history, settings, size, quorumPeers } = input;
@@ -275,8 +297,8 @@ export function countMissingVoters(input: QuorumRuleInput, quorumStatus: QuorumS
   const votes = getVotes(quorumStatus);
   if (votes === null) return 0;
   const named = quorumPeers.members.filter(({ address }) => address !== null);
-  // In leader-and-followers systems (quorum rule `star`), a follower to which the leader is still
-  // trying to connect has no vote. Count it as failing instead of missing.
+  // In a leader-follower topology (`star`), a follower to which the leader is still trying to
+  // connect does not count toward the quorum. Count it as failing instead of missing.
   const isDialled = (link: Link): boolean =>
     profile.quorum.kind === 'star' && isPendingConnect(link) && isLinkSeenInTwoScans(link, history);
   const failing = named.filter(

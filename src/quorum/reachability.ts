@@ -44,7 +44,10 @@ export function recordPeerResponse(
   return { ...memory, lastAnswerMs, timeouts: 0, silentSinceMs: null };
 }
 
-/** Clears a peer's timeouts after other evidence, such as a response on another port, proved it reachable. */
+/**
+ * Resets the count of timed-out requests to a peer's sidecar. Call this if other evidence, such as
+ * a response on another port, proves that the peer is reachable.
+ */
 export function recordPeerReachable(memory: PeerQueryHistory): PeerQueryHistory {
   return { ...memory, timeouts: 0, silentSinceMs: null };
 }
@@ -57,7 +60,7 @@ export type Isolation =
  * Timeouts of a peer's sidecar indicate a network partition only if its last response is at most
  * this old. A sidecar that has not responded recently may be absent or blocked by a NetworkPolicy.
  */
-const ANSWERED_WITHIN_MS = 30_000;
+const MAX_LAST_RESPONSE_AGE_MS = 30_000;
 
 /**
  * The number of consecutive requests to a peer's sidecar that must time out before the peer counts
@@ -73,10 +76,14 @@ const MIN_TIMEOUTS = 2;
 const SIMULTANEOUS_WITHIN_MS = 5_000;
 
 /**
- * A member is isolated if requests to a majority of its voting peers repeatedly time out, although these peers
- * responded recently. Refusals, resets and HTTP errors do not count, because they prove that the network works. In
- * a system that needs no majority, all peers must time out. With weighted votes, the remaining voters must fall
- * short of a quorum. An ensemble with an oracle is never considered isolated.
+ * Detects that a network partition isolates the local pod. This is the case if requests to the
+ * sidecars of a majority of the voting peers repeatedly time out, although those sidecars responded
+ * recently. Refused connections, resets and HTTP errors do not count, because they prove that the
+ * network works.
+ *
+ * In a system that needs no majority, all peers must time out. With weighted votes, the remaining
+ * voters must fall short of a quorum. A member of a cluster with an external tiebreaker (an oracle)
+ * is never considered isolated.
  */
 export function detectIsolation(
   history: PeerHistory,
@@ -126,8 +133,9 @@ export function evaluateIsolation(input: EvaluationInput, result: QuorumRuleResu
 }
 
 /**
- * Returns true if a peer still sends data on the quorum port although requests to its probe time out. The timeouts
- * then have another cause than a partition, such as a NetworkPolicy or the failure of one of several networks.
+ * Returns true if a peer's server still sends data although requests to that peer's sidecar time
+ * out. The cause of the timeouts is then not a network partition but, for example, a NetworkPolicy
+ * or the failure of one of several networks.
  */
 function receivesDespiteTimeouts(
   { sockets, settings, members, observation }: EvaluationInput,
@@ -172,7 +180,7 @@ function hasQuorumWithout(verifier: QuorumVerifier, silent: readonly string[]): 
 
 function isSilent({ lastAnswerMs, timeouts }: PeerQueryHistory, nowMs: number): boolean {
   if (lastAnswerMs === null || timeouts < MIN_TIMEOUTS) return false;
-  return nowMs - lastAnswerMs <= ANSWERED_WITHIN_MS;
+  return nowMs - lastAnswerMs <= MAX_LAST_RESPONSE_AGE_MS;
 }
 
 /**
@@ -188,9 +196,10 @@ const UNANSWERED_SYNS = 2;
 const RESPONSE_VALID_MS = 3_000;
 
 /**
- * Decides whether a peer is reachable. Only positive evidence makes it unreachable: repeated retransmissions, or
- * two timeouts of a probe that responded before. A missing connection is not evidence, and neither is one stalled
- * connection while another connection receives data from the peer.
+ * Decides whether a peer is reachable over the network. A peer is unreachable only after repeated
+ * TCP retransmissions, or if its sidecar used to respond and has now timed out twice. The lack of a
+ * connection is not enough, and neither is one stalled connection while another receives data from
+ * the peer.
  */
 export function evaluateReachability(
   { sockets, observation }: Pick<EvaluationInput, 'sockets' | 'observation'>,
@@ -207,7 +216,8 @@ export function evaluateReachability(
   if (answer === 'answered' || answer === 'not-understood') return 'answered';
   if (rows.some((row) => detectStall(row) === 'retransmission')) return 'data-unanswered';
   if (asked === null || memory === undefined || memory.lastAnswerMs === null) return 'unknown';
-  // A request that the local probe failed to send is not evidence against the peer.
+  // Only timeouts indicate that the peer is unreachable. Other errors, such as a request that the
+  // local sidecar failed to send, leave the result unknown.
   if (answer !== 'timeout' && answer !== 'not-asked') return 'unknown';
   if (memory.timeouts >= MIN_TIMEOUTS) return 'probe-unanswered';
   return asked.atMs - memory.lastAnswerMs <= RESPONSE_VALID_MS ? 'answered' : 'unknown';

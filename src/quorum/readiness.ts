@@ -27,7 +27,7 @@ export interface ReadinessState {
   readonly everInQuorum: boolean;
 }
 
-/** A readiness value without its start time. */
+/** A readiness decision before its start time (`sinceMs`) is added. */
 type ReadinessResult = Readiness extends infer Kind
   ? Kind extends Readiness
     ? Omit<Kind, 'sinceMs'>
@@ -66,9 +66,9 @@ export function evaluateReadiness(
 }
 
 /**
- * A member becomes ready when its server reports that it is serving, or when it has been in a
- * quorum for the settling time. It becomes unready as soon as it loses the quorum or its server
- * stops serving.
+ * Computes readiness from the quorum alone. A member in a quorum becomes ready as soon as its
+ * server reports that it is serving, or otherwise after `settings.settleMs`. It becomes unready as
+ * soon as it loses the quorum or its server stops serving.
  */
 function evaluateQuorumReadiness(input: ReadinessInput, before: Readiness): ReadinessResult {
   const { quorumStatus, history, observation, settings } = input;
@@ -102,7 +102,7 @@ function evaluateQuorumReadiness(input: ReadinessInput, before: Readiness): Read
  * How long this pod's own DNS name must fail to resolve before the sidecar assumes a deadlock, in
  * which DNS publishes only ready pods and the pods need DNS to become ready.
  */
-const UNPUBLISHED_MS = 30_000;
+const DNS_DEADLOCK_AFTER_MS = 30_000;
 /**
  * The maximum time for which a new member without a quorum is reported as ready so that DNS
  * publishes its name.
@@ -110,10 +110,10 @@ const UNPUBLISHED_MS = 30_000;
 const MAX_BOOTSTRAP_MS = 600_000;
 
 /**
- * Advances the bootstrap rule. If DNS publishes only ready pods, a member that has never had a
- * quorum must become ready so that its peers can find it. Readiness publishes the name, which
- * removes the condition that started the rule. The rule therefore stays active until the member is
- * ready because of its quorum, or until it times out.
+ * Decides whether a new member is reported as ready without a quorum (the bootstrap rule). If DNS
+ * publishes only ready pods, the member must become ready before its peers can find it. The rule
+ * starts if the pod's name does not resolve. It stays active after the name is published, until the
+ * member is ready because of its quorum or `MAX_BOOTSTRAP_MS` has passed.
  */
 function updateBootstrap(
   { settings, members, quorumStatus, observation: { nowMs } }: ReadinessInput,
@@ -130,7 +130,8 @@ function updateBootstrap(
     return nowMs - before.sinceMs >= MAX_BOOTSTRAP_MS ? { kind: 'ended' } : before;
   }
   const answer = findLocalMemberMissingFromDns(members, settings.identity)?.answer;
-  const isDeadlock = answer?.kind === 'unpublished' && nowMs - answer.sinceMs >= UNPUBLISHED_MS;
+  const isDeadlock =
+    answer?.kind === 'unpublished' && nowMs - answer.sinceMs >= DNS_DEADLOCK_AFTER_MS;
   return !isIn && portsListen && isDeadlock ? { kind: 'given', sinceMs: nowMs } : before;
 }
 
@@ -161,7 +162,8 @@ function canAwaitPod(
   // resolve may then belong to a pod that exists but is not ready, so DNS cannot prove that a pod
   // is missing.
   if (settings.bootstrap || kind === 'ready' || kind === 'unknown') return false;
-  // Some servers open their peer port only after an operator has initialized the cluster, which needs its pods first.
+  // Do not require ports that a running server may keep closed. Some servers open their peer port
+  // only after an operator has initialized the cluster, and the pods must exist before that.
   const peerPorts = listRequiredPorts(settings.profile, members).filter(
     (spec) => isPeerPort(spec) && spec.closedWhile === undefined,
   );

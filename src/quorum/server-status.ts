@@ -26,7 +26,9 @@ export function getFreshServerStatus({
   return server !== null && nowMs - server.atMs <= STATUS_VALID_MS ? server : null;
 }
 
-/** Returns the addresses of the leader that the local server names. */
+/**
+ * Returns the IP addresses of the current leader according to the local server's status response.
+ */
 export function listReportedLeaderAddresses(observation: Observation): readonly Address[] {
   const leader = getFreshServerStatus(observation)?.status.leader ?? null;
   return leader === null ? [] : (observation.names.get(leader)?.addresses ?? [leader]);
@@ -49,8 +51,9 @@ export function isLeaderByServerStatus({
 }
 
 /**
- * Finds evidence that the local server does not work, even if its connections form a quorum. A status that is
- * unavailable or not understood is never a fault.
+ * Detects a fault of the local server, such as a hang, a closed port or stalled commits, which can
+ * exist even if its connections form a quorum. A status response that is unavailable or cannot be
+ * parsed is not a fault by itself.
  */
 export function detectServerFault(
   { observation, settings, history }: EvaluationInput,
@@ -75,7 +78,8 @@ export function detectServerFault(
       ? 'syncing'
       : null;
   }
-  // A leader that is configured not to serve clients always reports that it is not serving.
+  // Do not treat "not serving" as a fault on a leader that is configured not to serve clients,
+  // because it always reports that status.
   const refusesByDesign = result.role === 'leader' && !doesLeaderServeClients(settings);
   return state === 'not-serving' && !refusesByDesign ? 'not-serving' : null;
 }

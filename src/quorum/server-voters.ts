@@ -11,8 +11,9 @@ import type {
 import { findMemberByAddress, getQuorumVerifier, type Member, resolveMembers } from './members.ts';
 
 /**
- * The voters on which the server and the probe's configuration disagree. Both lists are empty if only a size is
- * configured.
+ * The difference between the voters that the local server reports and those in the sidecar's
+ * configuration. If only a cluster size is configured, there are no names to compare and both lists
+ * are empty.
  */
 export interface VoterListDifference {
   readonly onlyOnServer: readonly string[];
@@ -20,8 +21,9 @@ export interface VoterListDifference {
 }
 
 /**
- * Replaces the configured members with the server's own list. A member that is in both lists keeps its configured
- * name. Returns `configured` itself if the server has no list, or if the two lists cannot be related to each other.
+ * Replaces the sidecar's configured members with the member list that the local server reports. A
+ * member that is in both lists keeps its configured name. Returns `configured` unchanged if the
+ * server reports no list, or if its entries cannot be matched reliably to the configured members.
  */
 export function applyServerVoters(
   configured: Ensemble,
@@ -41,7 +43,8 @@ export function applyServerVoters(
   const matches = entries.map(({ hosts }) => findMember(hosts));
   const listed = entries.map((entry, index): ConfiguredEnsembleMember => {
     const observer = !entry.voter;
-    // A server may list itself under a wildcard address.
+    // An entry without a host may be the local server, because a server can list itself under a
+    // wildcard address such as 0.0.0.0.
     const isSelf =
       entry.self ||
       (entry.hosts.length === 0 &&
@@ -57,7 +60,8 @@ export function applyServerVoters(
   const listedNames = new Set(listed.map(({ name }) => name));
   const knownNames = new Set(known.map(({ name }) => name));
   const added = listed.filter(({ name }) => !knownNames.has(name));
-  // An added entry may be a configured member under another name, such as that of its Service.
+  // A member that only the server lists may be a configured member under another name, such as that
+  // of its Service. Keep the configured list if that is possible.
   const mayBeAliases =
     added.length > 0 &&
     known.some(({ name }) => !listedNames.has(name)) &&

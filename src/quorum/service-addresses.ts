@@ -6,8 +6,9 @@ import type { Address } from '../model/socket.ts';
 import { getLinksByRole } from './links.ts';
 import { findMemberByAddress, type Member } from './members.ts';
 
-// Some charts give each pod its own Service. A member then dials the ClusterIPs of its peers, but their connections
-// arrive from pod addresses. The member list contains only one of these two addresses for each member.
+// This module handles Helm charts that give each pod its own Service. A server then connects to the
+// ClusterIPs of its peers, but their connections arrive from pod IPs. The member list contains only
+// one of these two addresses for each member.
 
 /**
  * Returns true if the member list appears to contain Service addresses: the members have distinct addresses, none of

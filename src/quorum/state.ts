@@ -22,16 +22,22 @@ import type { QueueStates } from './queues.ts';
 import { isServerFaultTheOnlyProblem } from './quorum-status.ts';
 import type { ReadinessState } from './readiness.ts';
 
-/** The state that the caller passes from one scan to the next. */
+/** Everything that the sidecar remembers from one scan of the pod's sockets to the next. */
 export interface EvaluatorState extends ReadinessState, PeerRecords {
   readonly conditions: ConditionAges;
   readonly queues: QueueStates;
   readonly connectFailures: readonly ConnectFailure[];
-  /** True if a link to another member has worked since the probe started. */
+  /** True if a connection to another member has worked at any time since the sidecar started. */
   readonly everLinked: boolean;
-  /** True if votes were counted from addresses that no member's name resolves to. */
+  /**
+   * True if peers were counted as voters although their IP addresses matched no member, as happens
+   * behind NAT.
+   */
   readonly hadUnmatchedVotes: boolean;
-  /** Member addresses from which connections have arrived. */
+  /**
+   * The member IP addresses that have been the source of an inbound connection. These members are
+   * known not to be behind NAT.
+   */
   readonly confirmedAddresses: ReadonlySet<Address>;
   /**
    * The users that the local server runs as, such as `uid 1000`. The list is empty until one user
@@ -43,7 +49,10 @@ export interface EvaluatorState extends ReadinessState, PeerRecords {
    * server that opens its ports as root and then switches to another user.
    */
   readonly trustedOwners: readonly string[];
-  /** The mesh proxy's socket owner. Null if there is no proxy or its owner is unknown. */
+  /**
+   * The user or process that owns the service mesh proxy's sockets, such as `uid 1337`. Null if
+   * there is no proxy or its owner is unknown.
+   */
   readonly proxyOwner: string | null;
   /**
    * True if the mesh proxy has forwarded connections from 127.0.0.6, the source address that Istio
@@ -109,7 +118,8 @@ export function buildNextState(
       owner.kind === 'known' && owner.by === 'link' ? [...owner.names] : before.serverOwners,
     trustedOwners: updateTrustedOwners(owner, before.trustedOwners, readiness),
     everInQuorum: before.everInQuorum || isIn,
-    // A client's link also counts, because a member accepts clients only after it has joined.
+    // A client's connection on a peer port also shows that the local server has joined the cluster,
+    // because the server accepts clients only after joining.
     everLinked: before.everLinked || sockets.links.some((link) => isLinkUsable(link, history)),
   };
 }
@@ -157,7 +167,10 @@ function listActiveConditions(evaluation: Evaluation): Condition[] {
   return active;
 }
 
-/** Records who owns the connections when a server that binds as root first becomes ready. */
+/**
+ * Remembers which Unix users own the peer connections when the member first becomes ready. This
+ * identifies a server that binds its ports as root and then switches to another user.
+ */
 function updateTrustedOwners(
   owner: ServerOwner,
   before: readonly string[],
@@ -207,7 +220,8 @@ export function buildSocketPriorityFilter(
 ): SocketRetentionFilter {
   const server = serverUids.length > 0 ? serverUids : serverOwners.flatMap(parseUid);
   const uids = new Set(server.length === 0 ? [] : [...server, ...parseUid(proxyOwner ?? '')]);
-  // If a member has no address yet, the filter cannot distinguish its sockets from unrelated ones.
+  // Prioritize sockets by address only after every member's name has resolved. Otherwise, the
+  // sockets of an unresolved member could be dropped as unrelated.
   const isLocated = resolveMembers(ensemble, names, '', []).every(
     ({ addresses }) => addresses.length > 0,
   );

@@ -7,7 +7,10 @@ export interface StopDecisionInput {
   readonly model: QuorumModel;
   /** The name of the member whose pod is terminating, as it appears in `model.members`. */
   readonly name: string;
-  /** The number of voters in the probe's configuration, which can exceed the server's current number. */
+  /**
+   * The number of voters in the sidecar's configuration. It can exceed the number that the server
+   * reports, because some servers remove failed voters from their list.
+   */
   readonly configuredSize: number | null;
   /**
    * A reason, taken from the local server's status, why stopping it is unsafe even if a majority
@@ -42,7 +45,10 @@ export interface StopDecisionInput {
   readonly rounds: number | null;
 }
 
-/** Whether the server may stop now. `reason` is a clause that can follow "because". */
+/**
+ * Whether the server of a terminating pod may stop now (`allowed`) or must wait to preserve the
+ * quorum (`held`). `reason` is phrased so that it can follow "because" in a message.
+ */
 export type StopDecision = { readonly kind: 'allowed' | 'held'; readonly reason: string };
 
 /**
@@ -69,21 +75,25 @@ export function decideIfServerMayStop(evidence: StopDecisionInput): StopDecision
     return stopRisk === null ? allow('this member has no vote') : hold(stopRisk);
   if (size === null || majority === null)
     return allow('it is unknown how many members the quorum needs');
-  // Some servers remove a failed voter from their list. The stop must then wait until that voter is back.
+  // Use the configured size if it is larger, because some servers remove a failed voter from their
+  // list. The local server must still wait for that voter to return before it stops.
   const fullSize = Math.max(size, configuredSize ?? 0);
   if (fullSize <= countMajority(fullSize))
-    return allow(`an ensemble of ${size} can never spare a member`);
+    return allow(
+      `an ensemble of ${size} loses its quorum if any member stops, so waiting would not help`,
+    );
   if (self === undefined || self.state === 'unknown')
     return allow('it is unknown whether this member is in a quorum');
   if (model.workingVoters === 0 && outForMs !== null && outForMs >= MAX_ELECTION_MS) {
     return allow(`this member has been out of the quorum for ${Math.round(outForMs / 1000)} s`);
   }
   if (rounds !== null && rounds < MIN_ROUNDS)
-    return hold('the probe is still checking whether other members are stopping too');
-  // If more than a majority wants to stop, the StatefulSet is being deleted or scaled down.
+    return hold('quorum-probe is still checking whether other members are also stopping');
+  // If more voters than a majority are terminating, the StatefulSet is being deleted or scaled
+  // down, so waiting cannot preserve the quorum.
   if (stopping.length + 1 > majority)
     return allow(
-      `${stopping.length + 1} of the ${size} voters stop, so that no majority can remain`,
+      `${stopping.length + 1} of the ${size} voters are stopping, so waiting cannot preserve the quorum`,
     );
   if (stopRisk !== null && self.state === 'working') return hold(stopRisk);
   return decideByRemainingVoters(evidence, majority);
@@ -118,7 +128,8 @@ function decideByRemainingVoters(
       `${remaining} working ${voters} would remain, and a majority needs ${majority}${partition}${queue}`,
     );
   }
-  // While no voter works, every voter that may be running can still help to form a quorum.
+  // There is currently no quorum, so count the other voters that may be running. The local server
+  // must wait only if they need its vote to form a new quorum.
   const candidates = model.members.filter(
     (member) => member.isVoter && member.reason !== 'absent' && !leaving.includes(member.name),
   ).length;

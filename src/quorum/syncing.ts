@@ -3,9 +3,15 @@ import { getQuorumHeartbeat } from './heartbeat.ts';
 import type { EvaluationInput } from './input.ts';
 import { getLinksByRole } from './links.ts';
 
-/** A follower sends less than this before it is in sync, even with a TLS or SASL handshake. */
+/**
+ * The maximum number of bytes that a follower sends before it has synced with the leader, including
+ * a TLS or SASL handshake.
+ */
 const MAX_HANDSHAKE_BYTES = 16_384;
-/** During a sync, the leader sends at least this many times as much as the follower. */
+/**
+ * A connection counts as a snapshot transfer only if the leader has sent more than this many times
+ * as many bytes as the follower.
+ */
 const MIN_TRANSFER_RATIO = 8;
 const MIN_MISSED_HEARTBEATS = 2;
 
@@ -13,7 +19,8 @@ const MIN_MISSED_HEARTBEATS = 2;
  * Finds the connections over which a follower is still receiving a snapshot from the leader. A
  * synced follower answers every heartbeat and proposal, whereas a syncing follower sends only its
  * handshake while the leader keeps sending. Both ends can see this pattern in the kernel's
- * `tcp_info` statistics. The check applies only to systems with the quorum rule `hub`.
+ * `tcp_info` statistics. The check applies only to systems in which the leader alone listens on the
+ * quorum port.
  */
 export function findSyncingLinks({
   settings,
@@ -32,7 +39,8 @@ function isSyncing({ direction, stall, rows: [row] }: Link, minSilenceMs: number
   const { sentBytes, receivedBytes, lastSentMs, lastHeardMs } = row.vitals;
   if (sentBytes === null || receivedBytes === null || lastSentMs === null || lastHeardMs === null)
     return false;
-  // A side that has data queued is still sending, even if the receiver's window is closed.
+  // Treat the local server as still sending while its send queue is not empty, because it may only
+  // be waiting for the peer's TCP receive window to open.
   const local = { bytes: sentBytes, idleMs: row.txQueueBytes > 0 ? 0 : lastSentMs };
   const remote = { bytes: receivedBytes, idleMs: lastHeardMs };
   const [leader, follower] = direction === 'inbound' ? [local, remote] : [remote, local];

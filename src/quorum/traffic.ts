@@ -31,10 +31,13 @@ function subtractCounters(now: TrafficCounters, then: TrafficCounters): TrafficC
   return buildCounters((counter) => now[counter] - then[counter]);
 }
 
-/** The traffic exchanged with one peer over all of its links. */
+/** The TCP traffic exchanged with one peer, summed over all connections with it. */
 interface PeerTraffic {
   readonly total: TrafficCounters;
-  /** The kernel's counters for the current connections, by four-tuple. */
+  /**
+   * The kernel's latest counters for each open connection, keyed by its local and remote addresses
+   * and ports.
+   */
   readonly connections: ReadonlyMap<string, TrafficCounters>;
   /**
    * Snapshots of the cumulative counters from the last minute, oldest first. The first snapshot may
@@ -63,8 +66,9 @@ export function getTrafficKey(members: readonly Member[], peer: Address): string
 }
 
 /**
- * Updates each peer's traffic totals. A configured member keeps its totals after its links close. A connection is
- * counted from the scan that first saw it, because it may be older than the probe.
+ * Adds the TCP traffic since the previous scan to each peer's totals. A configured member keeps its
+ * totals after its connections close. Traffic from before a connection was first seen is excluded,
+ * because the connection may be older than the sidecar.
  */
 export function updateTraffic(
   before: TrafficByPeer,
@@ -80,7 +84,8 @@ export function updateTraffic(
     for (const [connection, now] of connections) {
       const then = known?.connections.get(connection) ?? now;
       const before = total;
-      // The counters restart from zero if a new connection reuses the four-tuple.
+      // Ignore negative differences. They occur if a new connection reuses the same addresses and
+      // ports, because its counters start from zero.
       total = buildCounters(
         (counter) => before[counter] + Math.max(0, now[counter] - then[counter]),
       );
@@ -142,7 +147,10 @@ export interface RecentTraffic extends TrafficCounters {
   readonly lossyIntervals: number;
 }
 
-/** Measures the traffic since the oldest sample that is at most `withinMs` old. */
+/**
+ * Returns the bytes, segments and retransmissions exchanged with a peer during approximately the
+ * last `withinMs` milliseconds.
+ */
 export function measureRecentTraffic(
   { total, samples }: PeerTraffic,
   withinMs: number,
@@ -166,7 +174,10 @@ export function measureRecentTraffic(
   };
 }
 
-/** A link that stays open for this long has completed the application's handshake. */
+/**
+ * A connection that stays open for this long is assumed to have completed the application's
+ * handshake.
+ */
 const MIN_STABLE_LINK_MS = 1_000;
 
 /**

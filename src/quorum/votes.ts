@@ -22,7 +22,10 @@ import { isLeaderByServerStatus } from './server-status.ts';
 interface LinkedVoters {
   /** The number of connected voters, including those behind a mesh proxy. */
   readonly voters: number;
-  /** Addresses of no known member. An address is repeated if several members may share it through NAT. */
+  /**
+   * The IP addresses of connected peers that match no known member. An address is repeated if
+   * several members may share it through NAT.
+   */
   readonly unknownAddresses: readonly Address[];
   /** The other voters that have no working connection with the local member. */
   readonly missing: readonly Member[];
@@ -30,7 +33,10 @@ interface LinkedVoters {
   readonly tooMany: boolean;
 }
 
-/** Counts the other voters that have a working link on the quorum port. */
+/**
+ * Counts the other voting members that have a working connection with the local server on the given
+ * port.
+ */
 function countLinkedVoters(
   input: QuorumRuleInput,
   peers: readonly Peer[],
@@ -84,7 +90,7 @@ function countHiddenVoters(
   );
   const observers =
     settings.ensemble.kind === 'members'
-      ? located.length + countUnlocated(members)
+      ? located.length + countUnresolvedObservers(members)
       : countObservers(settings.ensemble);
   const voterLinks = Math.max(0, links - observers);
   // If the socket data omits some of the mesh proxy's inbound sockets, the distinct pods cannot be
@@ -93,8 +99,11 @@ function countHiddenVoters(
   return { voters: isShown ? Math.min(voterLinks, voters) : voterLinks, linked };
 }
 
-/** Counts the observers whose names do not resolve. Any unknown address may belong to one of them. */
-function countUnlocated(members: readonly Member[]): number {
+/**
+ * Counts the non-voting members whose DNS names do not resolve. Callers subtract this number from
+ * the unidentified peers, so that an observer is not counted as a voter.
+ */
+function countUnresolvedObservers(members: readonly Member[]): number {
   return members.filter(({ observer, addresses }) => observer && addresses.length === 0).length;
 }
 
@@ -135,11 +144,14 @@ interface SeenPeer {
 }
 
 interface LinkedPeer extends SeenPeer {
-  /** The number of members that these links can represent. It exceeds 1 if members share an address through NAT. */
+  /**
+   * The number of members that may be behind this address, estimated from its number of
+   * connections. It exceeds 1 if members share an address through NAT.
+   */
   readonly pairs: number;
 }
 
-/** Lists the peers that have a visible address and enough working links. */
+/** Lists the connected peers, except those whose address is hidden by a service mesh proxy. */
 function listLinkedPeers(peers: readonly Peer[], spec: PortSpec): LinkedPeer[] {
   return peers.flatMap(({ address, links, usable, status }) => {
     if (address === null || status !== 'linked') return [];
@@ -205,7 +217,8 @@ function matchVoters(
   const others = members.filter(({ observer, self }) => !observer && !self);
   const missing = others.filter((member) => !linked.has(member));
   if (hasServiceAddresses) {
-    // Pod addresses cannot be matched with a list of Service addresses, so only their number counts.
+    // The member list contains Service IPs, but connections arrive from pod IPs. The peers cannot
+    // be identified, so count the distinct source addresses instead.
     const unlinkedObservers = members.filter(
       (member) => member.observer && !member.self && !linked.has(member),
     ).length;
@@ -215,7 +228,7 @@ function matchVoters(
     return { voters, linked, missing, unknownAddresses: new Set(), tooMany: false };
   }
   const missingByName = missing.filter(({ literal }) => !literal).length;
-  const observers = countUnlocated(members);
+  const observers = countUnresolvedObservers(members);
   const mayVote = Math.max(0, fresh - observers);
   const tooMany = missingByName > 0 && mayVote > missingByName;
   const voters = others.length - missing.length + (tooMany ? 0 : Math.min(mayVote, missingByName));
@@ -243,9 +256,12 @@ export function replaceVoteCount(
 }
 
 /**
- * Counts the votes of the connected peers, plus `ownVote`. An unknown address counts as a voter if only the
- * ensemble size is configured, if it appeared after the last DNS lookup and may belong to a replaced pod, if the
- * server confirms that it leads, or if the members' addresses appear to be translated.
+ * Counts the connected voters plus the local member's vote (`ownVote`), and decides whether they
+ * form a quorum. A peer whose IP address matches no member counts as a voter only in these cases:
+ * - Only the cluster size is configured.
+ * - The peer appeared after the last DNS lookup and may be a replaced pod.
+ * - The local server confirms that it is the leader.
+ * - The members appear to be behind NAT.
  */
 export function countVotes(
   input: QuorumRuleInput,
@@ -264,12 +280,14 @@ export function countVotes(
       inQuorum: leads ? IN_QUORUM : createUnknownMembership('too-many'),
     };
   }
-  // An unknown address cannot stand for a member that has connected from its own address before, or that does not
-  // answer connection attempts.
+  // A missing member may be connected from an unknown address through NAT. Rule that out for
+  // members that have connected from their own address before or that do not answer connection
+  // attempts.
   const dialled = new Set(sockets.links.filter(isPendingConnect).map(({ peer }) => peer));
   const isAccountedFor = (address: Address): boolean =>
     confirmedAddresses.has(address) || dialled.has(address);
-  // A serving leader has a majority, so some unknown addresses must be voters if the known ones are too few.
+  // If the local server reports that it is a serving leader, it must have a majority. If too few
+  // known voters are connected for that, some of the unknown addresses must be voters.
   const hasUnknownVoters = leads && (majority === null || matched < majority);
   const missing = hasUnknownVoters
     ? linked.missing

@@ -25,7 +25,7 @@ import {
 
 const [PEER, OTHER] = PEERS;
 
-function folded(
+function extractSockets(
   table: SocketTable | readonly Socket[],
   options: Partial<ServerSocketOptions> = {},
 ): ServerSockets {
@@ -42,7 +42,7 @@ function folded(
 }
 
 /** Formats each link as a line with its direction, port, peer, state and path. */
-function lines({ links }: { readonly links: readonly Link[] }): string[] {
+function formatLinks({ links }: { readonly links: readonly Link[] }): string[] {
   return links.map(
     ({ direction, port, peer, state, path }) => `${direction} ${port} ${peer} ${state} ${path}`,
   );
@@ -52,7 +52,7 @@ function captured({ capturedPeers }: ServerSockets): string[] {
   return capturedPeers.map(({ address }) => address);
 }
 
-/** A table of the rows captured in the namespaces of two pods, 10.96.8.10 (A) and 10.96.8.11 (B). */
+/** Loads a socket table that was recorded in pod A (10.96.8.10) or pod B (10.96.8.11). */
 function capture(name: string): SocketTable {
   const scanner = createTableScanner({
     watched: groupWatchedPorts(zookeeper, CAPTURE_PORTS, MESH_MARKER_PORTS),
@@ -67,22 +67,22 @@ function capture(name: string): SocketTable {
 const POD_A = { podAddresses: ['10.96.8.10'] };
 const POD_B = { podAddresses: ['10.96.8.11'] };
 
-test('captured, redirected: the dialler has one link, whose state is the upstream row', () => {
-  const result = folded(capture('passthrough_ok.podA'), POD_A);
-  assert.deepEqual(lines(result), ['outbound 3888 10.96.8.11 up through-proxy']);
+test('recorded with REDIRECT: the connecting pod has one link with the state of the upstream socket', () => {
+  const result = extractSockets(capture('passthrough_ok.podA'), POD_A);
+  assert.deepEqual(formatLinks(result), ['outbound 3888 10.96.8.11 up through-proxy']);
   assert.equal(result.mesh.proxyOwner.kind === 'uid' && result.mesh.proxyOwner.uid, 1337);
 });
 
-test('captured, redirected: the acceptor has one link of a hidden peer, who shows on the capture port', () => {
-  const result = folded(capture('passthrough_ok.podB'), POD_B);
-  assert.deepEqual(lines(result), ['inbound 3888 null up through-proxy']);
+test('recorded with REDIRECT: the accepting pod has one link, and only the proxy port shows its source', () => {
+  const result = extractSockets(capture('passthrough_ok.podB'), POD_B);
+  assert.deepEqual(formatLinks(result), ['inbound 3888 null up through-proxy']);
   assert.equal(result.mesh.inbound, 'passthrough');
   assert.deepEqual(captured(result), ['10.96.8.10']);
   assert.equal(result.links[0]?.unreadBytes, 5);
 });
 
-test('captured, peer black-holed: the link is connecting although the server socket is established', () => {
-  const [link] = folded(capture('passthrough_peer_blackholed.podA'), POD_A).links;
+test('recorded with dropped packets: the link is connecting although the server socket is established', () => {
+  const [link] = extractSockets(capture('passthrough_peer_blackholed.podA'), POD_A).links;
   assert.equal(link?.state, 'connecting');
   assert.equal(link?.peer, '10.96.8.11');
   assert.deepEqual(
@@ -91,37 +91,40 @@ test('captured, peer black-holed: the link is connecting although the server soc
   );
 });
 
-test('captured, delivery to loopback: the dialler is left with a closing link, the acceptor with none', () => {
-  const [link] = folded(capture('legacy_localhost.podA'), POD_A).links;
+test('recorded with forwarding to loopback: the connecting pod has a closing link and the accepting pod has none', () => {
+  const [link] = extractSockets(capture('legacy_localhost.podA'), POD_A).links;
   assert.deepEqual([link?.peer, link?.state], ['10.96.8.11', 'closing']);
-  assert.deepEqual(lines(folded(capture('legacy_localhost.podB'), POD_B)), []);
+  assert.deepEqual(formatLinks(extractSockets(capture('legacy_localhost.podB'), POD_B)), []);
 });
 
-test('captured, TPROXY: two rows on the election port are one link of a known peer', () => {
-  const result = folded(capture('tproxy.podB'), POD_B);
-  assert.deepEqual(lines(result), ['inbound 3888 10.96.8.10 up through-proxy']);
+test('recorded with TPROXY: two sockets on the election port form one link with a known peer', () => {
+  const result = extractSockets(capture('tproxy.podB'), POD_B);
+  assert.deepEqual(formatLinks(result), ['inbound 3888 10.96.8.10 up through-proxy']);
   assert.equal(result.mesh.inbound, 'original-source');
-  assert.deepEqual(lines(folded(capture('tproxy.podA'), POD_A)), [
+  assert.deepEqual(formatLinks(extractSockets(capture('tproxy.podA'), POD_A)), [
     'outbound 3888 10.96.8.11 up direct',
   ]);
 });
 
 for (const name of ['passthrough_ok.podA', 'passthrough_ok.podB', 'tproxy.podB']) {
-  test(`captured, ${name}: the same links without uids`, () => {
+  test(`the recording ${name} gives the same links without uids`, () => {
     const pod = name.endsWith('A') ? POD_A : POD_B;
     const table = capture(name);
-    assert.deepEqual(lines(folded(withoutUids(table), pod)), lines(folded(table, pod)));
+    assert.deepEqual(
+      formatLinks(extractSockets(withoutUids(table), pod)),
+      formatLinks(extractSockets(table, pod)),
+    );
   });
 }
 
-test('without a mesh each row is a link, and both directions count', () => {
-  const result = folded([
+test('without a mesh, each inbound or outbound socket is a link', () => {
+  const result = extractSockets([
     ...member(POD, 'leader'),
     row(`${POD}:2888`, `${PEER}:40000`),
     row(`${POD}:40001`, `${OTHER}:3888`),
     row(`${POD}:3888`, `${PEER}:40002`),
   ]);
-  assert.deepEqual(lines(result), [
+  assert.deepEqual(formatLinks(result), [
     `inbound 2888 ${PEER} up direct`,
     `inbound 3888 ${PEER} up direct`,
     `outbound 3888 ${OTHER} up direct`,
@@ -132,7 +135,7 @@ test('without a mesh each row is a link, and both directions count', () => {
 test('without a mesh, the socket state determines the link state', () => {
   const to = (port: number, changes: Partial<Socket>): Socket =>
     row(`${POD}:${port}`, `${PEER}:3888`, APP, changes);
-  const result = folded([
+  const result = extractSockets([
     to(1, { state: 'syn_sent', txQueueBytes: 1, timer: 'retransmit', retransmits: 4 }),
     unanswered(to(2, {}), 2),
     unanswered(to(3, {}), 3),
@@ -157,11 +160,11 @@ test('orphaned sockets are not links', () => {
   const gone = (['fin_wait1', 'fin_wait2', 'last_ack', 'closing', 'close_wait'] as const).map(
     (state, at) => orphan(row(`${POD}:${at + 1}`, `${PEER}:2888`), state),
   );
-  assert.deepEqual(folded(gone).links, []);
+  assert.deepEqual(extractSockets(gone).links, []);
 });
 
 test('sockets of another pod in the same network namespace are ignored', () => {
-  const result = folded(
+  const result = extractSockets(
     [
       listens('127.0.0.11:3888'),
       listens('127.0.0.12:3888'),
@@ -171,7 +174,7 @@ test('sockets of another pod in the same network namespace are ignored', () => {
     ],
     { podAddresses: ['127.0.0.11'] },
   );
-  assert.deepEqual(lines(result), ['outbound 3888 127.0.0.12 up direct']);
+  assert.deepEqual(formatLinks(result), ['outbound 3888 127.0.0.12 up direct']);
   assert.deepEqual(result.listeners[0]?.addresses, ['127.0.0.11']);
 });
 
@@ -180,7 +183,12 @@ const SIDECAR = [...istioSidecar(), ...member(POD, 'leader')];
 /**
  * Creates the three sockets of an outbound link behind Istio: server, capture port and upstream.
  */
-function dialled(peer: string, port: number, at: number, beyond: Partial<Socket> = {}): Socket[] {
+function createOutboundSockets(
+  peer: string,
+  port: number,
+  at: number,
+  beyond: Partial<Socket> = {},
+): Socket[] {
   return [
     row(`${POD}:${at}`, `${peer}:${port}`, APP),
     row('127.0.0.1:15001', `${POD}:${at}`, PROXY),
@@ -206,88 +214,91 @@ test('an outbound link behind a sidecar has the state of the upstream socket', (
     [{ state: 'close_wait' }, 'closing'],
   ];
   for (const [beyond, state] of states) {
-    const result = folded([...SIDECAR, ...dialled(PEER, 2888, 40_000, beyond)]);
-    assert.deepEqual(lines(result), [`outbound 2888 ${PEER} ${state} through-proxy`]);
+    const result = extractSockets([
+      ...SIDECAR,
+      ...createOutboundSockets(PEER, 2888, 40_000, beyond),
+    ]);
+    assert.deepEqual(formatLinks(result), [`outbound 2888 ${PEER} ${state} through-proxy`]);
     assert.equal(result.links[0]?.unackedBytes, beyond.txQueueBytes ?? 0);
   }
 });
 
 test('unacknowledged bytes are read from the upstream socket', () => {
-  const rows = [...SIDECAR, ...dialled(PEER, 2888, 40_000)];
+  const rows = [...SIDECAR, ...createOutboundSockets(PEER, 2888, 40_000)];
   const sending = rows.map((one) =>
     one.local.port === 40_000 ? { ...one, state: 'close_wait' as const, rxQueueBytes: 3 } : one,
   );
-  const [link] = folded(sending).links;
+  const [link] = extractSockets(sending).links;
   assert.equal(link?.state, 'closing');
   assert.equal(link?.unreadBytes, 2);
 });
 
 test('several links to one peer each get an upstream socket, the healthiest first', () => {
-  const result = folded([
+  const result = extractSockets([
     ...SIDECAR,
-    ...dialled(PEER, 3888, 40_000, { state: 'syn_sent' }),
-    ...dialled(PEER, 3888, 40_010),
-    ...dialled(OTHER, 3888, 40_020),
+    ...createOutboundSockets(PEER, 3888, 40_000, { state: 'syn_sent' }),
+    ...createOutboundSockets(PEER, 3888, 40_010),
+    ...createOutboundSockets(OTHER, 3888, 40_020),
   ]);
-  assert.deepEqual(lines(result), [
+  assert.deepEqual(formatLinks(result), [
     `outbound 3888 ${PEER} up through-proxy`,
     `outbound 3888 ${PEER} connecting through-proxy`,
     `outbound 3888 ${OTHER} up through-proxy`,
   ]);
 });
 
-test('a dialled ClusterIP is folded with the row to the pod behind it', () => {
-  const [own, capture, beyond] = dialled('10.255.0.1', 2888, 40_000);
+test('a socket to a ClusterIP is merged with the proxy socket to the backing pod', () => {
+  const [own, capture, beyond] = createOutboundSockets('10.255.0.1', 2888, 40_000);
   assert.ok(own && capture && beyond);
   const behind = { ...beyond, remote: { address: PEER, port: 2888 } };
-  assert.deepEqual(lines(folded([...SIDECAR, own, capture, behind])), [
+  assert.deepEqual(formatLinks(extractSockets([...SIDECAR, own, capture, behind])), [
     `outbound 2888 ${PEER} up through-proxy`,
   ]);
 });
 
 test('a link that leaves through a tunnel to the same peer has the state of the tunnel', () => {
-  const [own, capture] = dialled(PEER, 2888, 40_000);
+  const [own, capture] = createOutboundSockets(PEER, 2888, 40_000);
   assert.ok(own && capture);
   for (const [state, expected] of [
     ['established', 'up'],
     ['syn_sent', 'connecting'],
   ] as const) {
     const tunnel = row(`${POD}:50000`, `${PEER}:15008`, PROXY, { state });
-    assert.deepEqual(lines(folded([...SIDECAR, own, capture, tunnel])), [
+    assert.deepEqual(formatLinks(extractSockets([...SIDECAR, own, capture, tunnel])), [
       `outbound 2888 ${PEER} ${expected} through-proxy`,
     ]);
   }
 });
 
 test('a redirected link without an upstream socket is up but unattributed', () => {
-  const [own, capture] = dialled(PEER, 2888, 40_000);
+  const [own, capture] = createOutboundSockets(PEER, 2888, 40_000);
   assert.ok(own && capture);
-  assert.deepEqual(lines(folded([...SIDECAR, own, capture])), [
+  assert.deepEqual(formatLinks(extractSockets([...SIDECAR, own, capture])), [
     `outbound 2888 ${PEER} up unattributed`,
   ]);
 });
 
 test('a port that is not intercepted has direct links beside the proxy', () => {
-  const result = folded([
+  const result = extractSockets([
     ...SIDECAR,
     row(`${POD}:40000`, `${PEER}:2888`),
     row(`${POD}:3888`, `${PEER}:40001`),
   ]);
-  assert.deepEqual(lines(result), [
+  assert.deepEqual(formatLinks(result), [
     `outbound 2888 ${PEER} up direct`,
     `inbound 3888 ${PEER} up direct`,
   ]);
 });
 
-test('accepted links behind a sidecar are counted by port, their peers known as a set', () => {
-  const result = folded([
+test('inbound links behind a mesh proxy are counted by port, and their peers are listed separately', () => {
+  const result = extractSockets([
     ...SIDECAR,
     ...accepted(PEER, 2888, 40_000),
     ...accepted(OTHER, 2888, 40_001),
     ...accepted(PEER, 3888, 40_002),
     ...accepted('10.96.9.9', 2181, 40_003),
   ]);
-  assert.deepEqual(lines(result), [
+  assert.deepEqual(formatLinks(result), [
     'inbound 2888 null up through-proxy',
     'inbound 2888 null up through-proxy',
     'inbound 3888 null up through-proxy',
@@ -296,31 +307,40 @@ test('accepted links behind a sidecar are counted by port, their peers known as 
   assert.equal(result.clientLinks.get(2181), 1);
 });
 
-test('the same rows without uids fold to the same links', () => {
+test('the same sockets give the same links without uids', () => {
   const rows = [
     ...SIDECAR,
-    ...dialled(PEER, 3888, 41_000, { state: 'syn_sent' }),
-    ...dialled(OTHER, 3888, 41_010),
+    ...createOutboundSockets(PEER, 3888, 41_000, { state: 'syn_sent' }),
+    ...createOutboundSockets(OTHER, 3888, 41_010),
     ...accepted(PEER, 2888, 40_000),
   ];
   const table = buildTable(rows);
-  assert.deepEqual(lines(folded(withoutUids(table))), lines(folded(table)));
+  assert.deepEqual(
+    formatLinks(extractSockets(withoutUids(table))),
+    formatLinks(extractSockets(table)),
+  );
 });
 
 test('OpenShift: the owner of the capture port is the proxy', () => {
   const [app, proxy] = [1_000_650_000, 1_000_659_999];
-  const result = folded([
+  const result = extractSockets([
     ...istioSidecar(proxy),
     ...member(POD, 'other', app),
     row(`${POD}:40000`, `${PEER}:2888`, app),
     row('127.0.0.1:15001', `${POD}:40000`, proxy),
     row(`${POD}:40001`, `${PEER}:2888`, proxy, { state: 'syn_sent' }),
   ]);
-  assert.deepEqual(lines(result), [`outbound 2888 ${PEER} connecting through-proxy`]);
+  assert.deepEqual(formatLinks(result), [`outbound 2888 ${PEER} connecting through-proxy`]);
 });
 
 /** TPROXY: the proxy accepts on the application's port and dials it with the peer's own address. */
-function tproxied(peer: string, port: number, at: number, proxy: number, app: number): Socket[] {
+function createTproxySockets(
+  peer: string,
+  port: number,
+  at: number,
+  proxy: number,
+  app: number,
+): Socket[] {
   return [
     row(`${POD}:${port}`, `${peer}:${at}`, proxy),
     row(`${peer}:${at + 1}`, `${POD}:${port}`, proxy),
@@ -329,22 +349,22 @@ function tproxied(peer: string, port: number, at: number, proxy: number, app: nu
 }
 
 for (const [who, app] of [
-  ['another user', APP],
+  ['different users', APP],
   ['the same user, root', 0],
 ] as const) {
-  test(`TPROXY with proxy and application of ${who}: one link for each peer, stalls seen outside`, () => {
-    const [outer, ...inner] = tproxied(OTHER, 2888, 40_010, 0, app);
+  test(`TPROXY gives one link per peer and reveals stalls if the proxy and the server run as ${who}`, () => {
+    const [outer, ...inner] = createTproxySockets(OTHER, 2888, 40_010, 0, app);
     assert.ok(outer);
-    const result = folded([
+    const result = extractSockets([
       ...istioSidecar(0),
       ...member(POD, 'leader', app),
-      ...tproxied(PEER, 2888, 40_000, 0, app),
+      ...createTproxySockets(PEER, 2888, 40_000, 0, app),
       unanswered(outer, 4),
       ...inner,
     ]);
     assert.equal(result.mesh.kind, 'istio-sidecar');
     assert.equal(result.mesh.inbound, 'original-source');
-    assert.deepEqual(lines(result), [
+    assert.deepEqual(formatLinks(result), [
       `inbound 2888 ${PEER} up through-proxy`,
       `inbound 2888 ${OTHER} stalled through-proxy`,
     ]);
@@ -353,8 +373,8 @@ for (const [who, app] of [
 
 const ZTUNNEL = ['*:15001', '*:15006', '*:15008', '127.0.0.1:15053'].map((at) => listens(at, 0));
 
-test('ambient: peers keep their addresses, and dialled links leave through the shared tunnel', () => {
-  const result = folded([
+test('Istio ambient: peers keep their addresses, and outbound links use the shared tunnel', () => {
+  const result = extractSockets([
     ...ZTUNNEL,
     ...member(POD, 'leader'),
     row(`${PEER}:45000`, `${POD}:2888`, 0),
@@ -366,7 +386,7 @@ test('ambient: peers keep their addresses, and dialled links leave through the s
   ]);
   assert.equal(result.mesh.kind, 'istio-ambient');
   assert.equal(result.mesh.inbound, 'original-source');
-  assert.deepEqual(lines(result), [
+  assert.deepEqual(formatLinks(result), [
     `inbound 2888 ${PEER} up through-proxy`,
     `outbound 3888 ${OTHER} up through-proxy`,
   ]);
@@ -386,18 +406,18 @@ test('Linkerd: the proxy dials from the pod address, so the peer behind each lin
   ];
   const table = buildTable(rows);
   for (const shown of [table, withoutUids(table)]) {
-    const result = folded(shown);
+    const result = extractSockets(shown);
     assert.equal(result.mesh.kind, 'linkerd');
     assert.deepEqual(captured(result), [PEER]);
-    assert.deepEqual(lines(result), [
+    assert.deepEqual(formatLinks(result), [
       'inbound 2888 null up through-proxy',
       `outbound 3888 ${OTHER} up through-proxy`,
     ]);
   }
 });
 
-test('Kuma: deliveries come from 127.0.0.6, and its admin port tells it from Istio', () => {
-  const result = folded([
+test('Kuma: the proxy forwards from 127.0.0.6, and its admin port distinguishes it from Istio', () => {
+  const result = extractSockets([
     ...['*:15001', '*:15006', '127.0.0.1:9901'].map((at) => listens(at, 5678)),
     ...member(POD, 'leader'),
     row(`${POD}:15006`, `${PEER}:40000`, 5678),
@@ -405,11 +425,11 @@ test('Kuma: deliveries come from 127.0.0.6, and its admin port tells it from Ist
     row(`${POD}:2888`, '127.0.0.6:40000'),
   ]);
   assert.deepEqual([result.mesh.kind, result.mesh.inbound], ['kuma', 'passthrough']);
-  assert.deepEqual(lines(result), ['inbound 2888 null up through-proxy']);
+  assert.deepEqual(formatLinks(result), ['inbound 2888 null up through-proxy']);
 });
 
-test('Consul: its proxy takes peers in on 20000 and delivers from loopback', () => {
-  const result = folded([
+test('Consul: the proxy accepts peers on port 20000 and forwards from loopback', () => {
+  const result = extractSockets([
     ...['*:20000', '127.0.0.1:15001'].map((at) => listens(at, 5995)),
     listens('*:2181'),
     listens('*:3888'),
@@ -419,11 +439,11 @@ test('Consul: its proxy takes peers in on 20000 and delivers from loopback', () 
     row('127.0.0.1:2888', '127.0.0.1:45000'),
   ]);
   assert.deepEqual([result.mesh.kind, result.mesh.inbound], ['consul', 'loopback']);
-  assert.deepEqual(lines(result), ['inbound 2888 null up through-proxy']);
+  assert.deepEqual(formatLinks(result), ['inbound 2888 null up through-proxy']);
   assert.deepEqual(captured(result), [PEER]);
 });
 
-test('Istio of before 1.10 delivers to a wildcard listener from loopback', () => {
+test('Istio before 1.10 forwards from loopback to a wildcard listener', () => {
   const rows = [
     ...istioSidecar(),
     listens('*:3888'),
@@ -433,15 +453,15 @@ test('Istio of before 1.10 delivers to a wildcard listener from loopback', () =>
   ];
   const table = buildTable(rows);
   for (const shown of [table, withoutUids(table)]) {
-    const result = folded(shown);
+    const result = extractSockets(shown);
     assert.equal(result.mesh.inbound, 'loopback');
-    assert.deepEqual(lines(result), ['inbound 3888 null up through-proxy']);
+    assert.deepEqual(formatLinks(result), ['inbound 3888 null up through-proxy']);
   }
 });
 
-test('an IPv6 pod behind a sidecar is delivered to from ::6', () => {
+test('the mesh proxy of an IPv6 pod forwards from ::6', () => {
   const pod = 'fd00:10::a';
-  const result = folded(
+  const result = extractSockets(
     [
       ...istioSidecar(),
       ...member(pod, 'leader'),
@@ -456,17 +476,17 @@ test('an IPv6 pod behind a sidecar is delivered to from ::6', () => {
   );
   assert.equal(result.mesh.inbound, 'passthrough');
   assert.deepEqual(captured(result), ['fd00:10::b']);
-  assert.deepEqual(lines(result), [
+  assert.deepEqual(formatLinks(result), [
     'inbound 2888 null up through-proxy',
     'outbound 3888 fd00:10::c connecting through-proxy',
   ]);
 });
 
 test('a configured mesh overrides detection, and "none" merges no sockets', () => {
-  const rows = [...SIDECAR, ...dialled(PEER, 2888, 40_000)];
-  assert.equal(folded(rows, { mesh: 'kuma' }).mesh.kind, 'kuma');
-  const plain = folded(rows, { mesh: 'none' });
-  // Without a mesh the proxy is one more process of the pod.
+  const rows = [...SIDECAR, ...createOutboundSockets(PEER, 2888, 40_000)];
+  assert.equal(extractSockets(rows, { mesh: 'kuma' }).mesh.kind, 'kuma');
+  const plain = extractSockets(rows, { mesh: 'none' });
+  // If mesh handling is disabled, the proxy is treated like any other process in the pod.
   assert.equal(plain.links.length, 1);
   assert.ok(plain.foreign.length > 0);
   assert.deepEqual(plain.capturedPeers, []);
@@ -486,16 +506,16 @@ const FINGERPRINTS: readonly (readonly [kind: string, ports: readonly number[]])
 ];
 
 for (const [kind, ports] of FINGERPRINTS) {
-  test(`listeners on ${ports.join(', ')} are ${kind}`, () => {
+  test(`listeners on ${ports.join(', ')} identify the mesh as ${kind}`, () => {
     const rows = ports.map((port) => listens(`*:${port}`, PROXY));
-    assert.equal(folded(rows).mesh.kind, kind);
+    assert.equal(extractSockets(rows).mesh.kind, kind);
   });
 }
 
 test('pod addresses are inferred from the listeners, or else from the most frequent local address', () => {
   const untold = { podAddresses: null };
-  assert.deepEqual(folded(member(POD, 'other'), untold).podAddresses, [POD]);
-  const guessed = folded(
+  assert.deepEqual(extractSockets(member(POD, 'other'), untold).podAddresses, [POD]);
+  const guessed = extractSockets(
     [
       listens('*:3888'),
       row(`${POD}:1`, `${PEER}:3888`),
@@ -506,23 +526,26 @@ test('pod addresses are inferred from the listeners, or else from the most frequ
     untold,
   );
   assert.deepEqual(guessed.podAddresses, [POD]);
-  assert.deepEqual(folded([listens('*:3888')], untold).podAddresses, []);
+  assert.deepEqual(extractSockets([listens('*:3888')], untold).podAddresses, []);
 });
 
 test('several listeners on a port have the widest bind scope and the sum of their queues', () => {
   const reach = (...at: readonly string[]): string | undefined =>
-    folded(at.map((local) => listens(local, APP, 2))).listeners[0]?.reach;
+    extractSockets(at.map((local) => listens(local, APP, 2))).listeners[0]?.reach;
   assert.equal(reach('127.0.0.1:3888'), 'loopback');
   assert.equal(reach('127.0.0.1:3888', `${POD}:3888`), 'pod');
   assert.equal(reach('127.0.0.1:3888', '*:3888'), 'wildcard');
-  const [both] = folded([listens('127.0.0.1:3888', APP, 2), listens('*:3888', APP, 3)]).listeners;
+  const [both] = extractSockets([
+    listens('127.0.0.1:3888', APP, 2),
+    listens('*:3888', APP, 3),
+  ]).listeners;
   assert.equal(both?.acceptQueue, 5);
 });
 
 test('an inbound connection is never outbound, whatever its source port', () => {
   for (const dialled of [2888, 3888]) {
     const rows = [...member(POD, 'other'), row(`${POD}:3888`, `192.0.2.1:${dialled}`)];
-    const { links } = folded(rows);
+    const { links } = extractSockets(rows);
     assert.deepEqual(
       links.map(({ direction, port }) => [direction, port]),
       [['inbound', 3888]],

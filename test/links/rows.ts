@@ -6,7 +6,7 @@ import { createTableScanner } from '../../src/sockets/proc.ts';
 import { groupWatchedPorts } from '../../src/sockets/table.ts';
 import { familyOf, fileText } from '../sockets/kernel-text.ts';
 
-/** The pod of most examples, and its two peers. */
+/** The IP addresses of the local pod and its two peers in most tests. */
 export const POD = '10.96.8.10';
 export const PEERS = ['10.96.6.11', '10.96.7.10'] as const;
 
@@ -47,12 +47,17 @@ export function orphan(one: Socket, state: Socket['state']): Socket {
   return { ...one, state, ...CLOSED_BY_KERNEL };
 }
 
-/** Unacknowledged data after `retransmits` time-outs in a row. */
+/**
+ * Returns the fields of a socket whose data is unacknowledged after `retransmits` retransmissions.
+ */
 export function unanswered(one: Socket, retransmits: number, bytes = 44): Socket {
   return { ...one, txQueueBytes: bytes, timer: 'retransmit', retransmits };
 }
 
-/** A member's listeners on the pod address: client and election port, and a leader's quorum port. */
+/**
+ * Creates a member's listening sockets: the client port, the election port and, on a leader, the
+ * quorum port.
+ */
 export function member(address: string, role: 'leader' | 'other', uid: number = APP): Socket[] {
   const host = address.includes(':') ? `[${address}]` : address;
   return [
@@ -69,7 +74,7 @@ export function istioSidecar(uid: number = PROXY): Socket[] {
   );
 }
 
-/** The table that the scanner reads from these rows, printed as the kernel prints them. */
+/** Formats the sockets as /proc/net/tcp does and parses the text into a socket table. */
 export function buildTable(
   rows: readonly Socket[],
   rowCap = 4096,
@@ -84,7 +89,7 @@ export function buildTable(
   return scanner.table();
 }
 
-/** The same table as a listing without owners shows it. */
+/** Removes the socket owners from a table, as in `netstat` output that shows no uids. */
 export function withoutUids(table: SocketTable): SocketTable {
   const bare = (rows: readonly Socket[]): Socket[] =>
     rows.map((one) => ({ ...one, owner: { kind: 'unknown' }, accepted: true }));

@@ -16,7 +16,10 @@ interface Phase {
   readonly readings: readonly (readonly [number, number])[];
 }
 
-/** A real follower of ZooKeeper 3.8 with a tick of 2 s, by `test/lab/record-heartbeats.ts`. */
+/**
+ * Heartbeats that `test/lab/record-heartbeats.ts` recorded on a ZooKeeper 3.8 follower with a
+ * tickTime of 2 s.
+ */
 const RECORDED: readonly Phase[] = JSON.parse(
   readFileSync(new URL('../fixtures/heartbeats/zookeeper.json', import.meta.url), 'utf8'),
 );
@@ -25,7 +28,7 @@ const TICK_MS = 250;
 
 type Detector = (nowMs: number, heardAtMs: number) => boolean;
 
-function ours(): Detector {
+function createFixedThresholdDetector(): Detector {
   const heartbeat = { from: 'every-peer', everyMs: 1_000, bearsMs: 10_000 } as const;
   let heard: HeartbeatState | null = null;
   let awakeSinceMs: number | null = null;
@@ -43,7 +46,7 @@ function accrual(): Detector {
 }
 
 /** Counts the scans that wrongly suspect a running leader, by phase. */
-function falseAlarms(detect: Detector, phases: readonly Phase[]): ReadonlyMap<string, number> {
+function countFalseAlarms(detect: Detector, phases: readonly Phase[]): ReadonlyMap<string, number> {
   const alarms = new Map<string, number>();
   let pausedSinceMs = Number.NaN;
   for (const { phase, readings } of phases) {
@@ -59,7 +62,7 @@ function falseAlarms(detect: Detector, phases: readonly Phase[]): ReadonlyMap<st
 }
 
 /** Extends the recording's load phase to ten minutes, sampled every 250 ms. */
-function longLoad(): readonly Phase[] {
+function extendLoadPhase(): readonly Phase[] {
   const LONGER_MS = 600_000;
   const [rest, load, after] = RECORDED;
   assert.ok(rest !== undefined && load !== undefined && after !== undefined);
@@ -77,7 +80,7 @@ function longLoad(): readonly Phase[] {
 }
 
 /** Measures how long it takes to detect a partition that starts at the end of a phase. */
-function foundAfterMs(detect: Detector, last: string): number {
+function measureDetectionMs(detect: Detector, last: string): number {
   let end: readonly [number, number] = [0, 0];
   for (const { phase, readings } of RECORDED) {
     for (const reading of readings) {
@@ -109,24 +112,27 @@ test('data arrives continuously under load', () => {
 });
 
 test('neither detector suspects a healthy leader in the recording', () => {
-  for (const detect of [ours(), accrual()]) {
-    const alarms = [...falseAlarms(detect, RECORDED).values()];
+  for (const detect of [createFixedThresholdDetector(), accrual()]) {
+    const alarms = [...countFalseAlarms(detect, RECORDED).values()];
     assert.deepEqual(alarms, [0, 0, 0, 0]);
   }
 });
 
 test('φ-accrual reports a false failure after a long load, and the fixed threshold does not', () => {
-  const byPhi = falseAlarms(accrual(), longLoad()).get('rest after load') ?? 0;
+  const byPhi = countFalseAlarms(accrual(), extendLoadPhase()).get('rest after load') ?? 0;
   assert.ok(byPhi > 0);
-  assert.equal(falseAlarms(ours(), longLoad()).get('rest after load'), 0);
+  assert.equal(
+    countFalseAlarms(createFixedThresholdDetector(), extendLoadPhase()).get('rest after load'),
+    0,
+  );
 });
 
 test('the fixed threshold detects a partition after 2.5 heartbeats, and φ-accrual after 1.6 to 2.8 s', () => {
   const phases = ['rest', 'load', 'rest after load', 'rest after the pause'];
   for (const phase of phases) {
-    const ms = foundAfterMs(ours(), phase);
+    const ms = measureDetectionMs(createFixedThresholdDetector(), phase);
     assert.ok(ms >= 2_500 && ms <= 3_000, `${phase}: ${ms} ms`);
   }
-  const byPhi = phases.map((phase) => foundAfterMs(accrual(), phase));
+  const byPhi = phases.map((phase) => measureDetectionMs(accrual(), phase));
   assert.ok(Math.min(...byPhi) < 1_750 && Math.max(...byPhi) > 2_750, byPhi.join());
 });

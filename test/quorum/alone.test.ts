@@ -121,10 +121,15 @@ test('the finding distinguishes unreachable peers from peers that are not connec
   const dialled = [FIRST, SECOND].flatMap((peer) => bothWays(peer, 2380));
   const listening = [listens('*:2379'), listens('*:2380')];
   for (const known of [{}, { ensemble: createSizedEnsemble(3) }]) {
-    const cut = watch(etcd, [...listening, ...dialled.map((one) => unanswered(one, 4))], 0, known);
-    assert.match(getFinding(cut, 'no-quorum').cause, /network partition/);
-    assert.match(getFinding(cut, 'no-quorum').remedy, /node/);
-    assert.match(getFinding(cut, 'stalled-link').summary, new RegExp(FIRST));
+    const partitioned = watch(
+      etcd,
+      [...listening, ...dialled.map((one) => unanswered(one, 4))],
+      0,
+      known,
+    );
+    assert.match(getFinding(partitioned, 'no-quorum').cause, /network partition/);
+    assert.match(getFinding(partitioned, 'no-quorum').remedy, /node/);
+    assert.match(getFinding(partitioned, 'stalled-link').summary, new RegExp(FIRST));
     const last = getFinding(watch(etcd, listening, 0, known), 'no-quorum');
     assert.doesNotMatch(last.cause, /network partition/);
   }

@@ -36,7 +36,7 @@ for (const [role, rows] of [
     assert.equal(report.verdict, 'broken');
     assert.equal(report.role, role);
     assert.equal(report.findings[0]?.code, 'isolated');
-    assert.ok(!listCodes(report).includes('no-quorum'), 'the links are whole');
+    assert.ok(!listCodes(report).includes('no-quorum'), 'the connections are healthy');
     assert.deepEqual(failing(report), ['majority']);
   });
 
@@ -75,10 +75,10 @@ test('a follower that reaches its leader stays in the quorum even if other peers
 });
 
 test('a member settles again after an isolation ends', () => {
-  const cut = { rows: LEARNER, asked: peers([silent(9_000, 2), silent(9_000, 2)]) };
+  const partitioned = { rows: LEARNER, asked: peers([silent(9_000, 2), silent(9_000, 2)]) };
   const all = runScans([
     ...repeatScan(LEARNER, 10),
-    { ...cut, atMs: 11_000 },
+    { ...partitioned, atMs: 11_000 },
     { rows: LEARNER, atMs: 12_000 },
     { rows: LEARNER, atMs: 16_999 },
     { rows: LEARNER, atMs: 17_000 },
@@ -103,8 +103,8 @@ test('a serving status ends the settling time early', () => {
     { rows: LEARNER, atMs: 1_200 },
   ];
   assert.equal(getLastReport(joined).ready, false);
-  const said = { rows: LEARNER, atMs: 1_400, asked: srvr(SERVING, 1_300) };
-  assert.equal(getLastReport([...joined, said]).ready, true);
+  const servingStep = { rows: LEARNER, atMs: 1_400, asked: srvr(SERVING, 1_300) };
+  assert.equal(getLastReport([...joined, servingStep]).ready, true);
 });
 
 test('a status from before the member joined does not grant readiness', () => {
@@ -162,10 +162,10 @@ for (const [title, rows, answer, since] of [
     { ...SERVING, mode: 'leader' },
     0,
   ],
-  ['looking by its sockets and a follower by its word', LOOKING, SERVING, 0],
+  ['the sockets show an election but the server reports a follower', LOOKING, SERVING, 0],
   // The link with the leader counts from the second scan on.
   [
-    'in quorum by its sockets and dumb',
+    'the sockets show a quorum but the server does not respond',
     LEARNER,
     { kind: 'failed', reason: 'timeout', detail: '' },
     1,
@@ -181,13 +181,13 @@ for (const [title, rows, answer, since] of [
 }
 
 for (const [title, rows, answer] of [
-  ['an observer is a learner', LEARNER, { ...SERVING, mode: 'observer' }],
-  ['a leader is one', LEADER, { ...SERVING, mode: 'leader' }],
-  ['a server without a quorum serves nobody', LOOKING, { kind: 'not-serving' }],
+  ['the server of a learner reports an observer', LEARNER, { ...SERVING, mode: 'observer' }],
+  ['both the sockets and the server show a leader', LEADER, { ...SERVING, mode: 'leader' }],
+  ['a server without a quorum reports that it is not serving', LOOKING, { kind: 'not-serving' }],
   ['a server without a quorum may serve readers', LOOKING, { ...SERVING, mode: 'read-only' }],
   ['srvr may not be whitelisted', LEARNER, { kind: 'not-whitelisted' }],
   [
-    'the client port may be another',
+    'the server may use a different client port',
     LEARNER,
     { kind: 'failed', reason: 'refused', detail: 'ECONNREFUSED' },
   ],

@@ -22,21 +22,21 @@ const IDENTITY: PodIdentity = {
   domain: 'cluster.local',
 };
 
-function probe(changes: Partial<EvaluationSettings> = {}): ScanSequence {
+function startSidecar(changes: Partial<EvaluationSettings> = {}): ScanSequence {
   const ensemble = listByName('zk-0.zk', 'zk-1.zk', 'zk-2.zk');
   return startScans({ ensemble, podName: 'zk-0', identity: IDENTITY, bootstrap: true, ...changes });
 }
 
-function own(answer: DnsAnswer): {
+function withOwnDnsAnswer(answer: DnsAnswer): {
   names: ReadonlyMap<string, DnsAnswer>;
   podAddresses: string[];
 } {
   return { names: new Map([['zk-0.zk', answer]]), podAddresses: [A] };
 }
 
-test('what the kubelet calls this pod is what the rule rests on: another service opens nothing', () => {
+test('the bootstrap rule does not apply if the configured Service is not the Service of the pod', () => {
   const ensemble = listByName('zk-0.zok', 'zk-1.zok', 'zk-2.zok');
-  const zk = probe({ ensemble, service: { from: 'option', name: 'zok' } });
+  const zk = startSidecar({ ensemble, service: { from: 'option', name: 'zok' } });
   for (let nowMs = 0; nowMs <= 20 * MINUTE; nowMs += 5_000) {
     const names = new Map([['zk-0.zok', unpublished(nowMs, 0)]]);
     const report = zk.scan(nowMs, ALONE, { names, podAddresses: [A] });
@@ -45,58 +45,69 @@ test('what the kubelet calls this pod is what the rule rests on: another service
   }
 });
 
-test('where the pod cannot know its own name, as on the host network, the configured one is all there is', () => {
-  const zk = probe({ identity: { kind: 'unknown' } });
-  assert.equal(zk.scan(31_000, ALONE, own(unpublished(31_000, 0))).bootstrap, true);
+test('the configured name is used if the pod cannot determine its DNS name, as on the host network', () => {
+  const zk = startSidecar({ identity: { kind: 'unknown' } });
+  assert.equal(zk.scan(31_000, ALONE, withOwnDnsAnswer(unpublished(31_000, 0))).bootstrap, true);
 });
 
-test('the name that readiness publishes ends nothing', () => {
-  const zk = probe();
-  assert.equal(zk.scan(30_000, ALONE, own(unpublished(30_000, 0))).ready, true);
+test('the bootstrap rule stays active after DNS publishes the name', () => {
+  const zk = startSidecar();
+  assert.equal(zk.scan(30_000, ALONE, withOwnDnsAnswer(unpublished(30_000, 0))).ready, true);
   for (let nowMs = 31_000; nowMs < 10 * MINUTE; nowMs += 5_000) {
-    const report = zk.scan(nowMs, ALONE, own(published(nowMs, A)));
+    const report = zk.scan(nowMs, ALONE, withOwnDnsAnswer(published(nowMs, A)));
     assert.deepEqual([report.ready, report.bootstrap, report.verdict], [true, true, 'degraded']);
     assert.equal(getFinding(report, 'bootstrap-unpublished').certainty, 'confirmed');
   }
 });
 
-test('readiness that the rule gave ends after ten minutes, for good', () => {
-  const zk = probe();
-  assert.equal(zk.scan(30_000, ALONE, own(unpublished(30_000, 0))).ready, true);
-  assert.equal(zk.scan(30_000 + 10 * MINUTE - 1, ALONE, own(published(30_000, A))).ready, true);
+test('the bootstrap rule ends permanently after ten minutes', () => {
+  const zk = startSidecar();
+  assert.equal(zk.scan(30_000, ALONE, withOwnDnsAnswer(unpublished(30_000, 0))).ready, true);
+  assert.equal(
+    zk.scan(30_000 + 10 * MINUTE - 1, ALONE, withOwnDnsAnswer(published(30_000, A))).ready,
+    true,
+  );
   for (let nowMs = 30_000 + 10 * MINUTE; nowMs < 60 * MINUTE; nowMs += 10_000) {
-    assert.equal(zk.scan(nowMs, ALONE, own(unpublished(nowMs, 30_000))).ready, false);
+    assert.equal(zk.scan(nowMs, ALONE, withOwnDnsAnswer(unpublished(nowMs, 30_000))).ready, false);
   }
 });
 
-test('a server that restarts meanwhile is not ready while its ports are closed', () => {
-  const zk = probe();
-  assert.equal(zk.scan(30_000, ALONE, own(unpublished(30_000, 0))).ready, true);
-  assert.equal(zk.scan(31_000, [], own(published(31_000, A))).ready, false);
-  assert.equal(zk.scan(32_000, ALONE, own(published(31_000, A))).ready, true);
+test('a server that restarts during bootstrap is not ready while its ports are closed', () => {
+  const zk = startSidecar();
+  assert.equal(zk.scan(30_000, ALONE, withOwnDnsAnswer(unpublished(30_000, 0))).ready, true);
+  assert.equal(zk.scan(31_000, [], withOwnDnsAnswer(published(31_000, A))).ready, false);
+  assert.equal(zk.scan(32_000, ALONE, withOwnDnsAnswer(published(31_000, A))).ready, true);
 });
 
-test('a server that says it does not serve yet keeps the readiness that its peers need to find it', () => {
-  const zk = probe();
-  zk.scan(30_000, ALONE, own(unpublished(30_000, 0)));
+test('a server that is not serving yet stays ready during bootstrap so that its peers can find it', () => {
+  const zk = startSidecar();
+  zk.scan(30_000, ALONE, withOwnDnsAnswer(unpublished(30_000, 0)));
   for (let nowMs = 31_000; nowMs < 45_000; nowMs += 1_000) {
     const asked = srvr({ kind: 'not-serving' }, nowMs);
-    assert.equal(zk.scan(nowMs, LEARNER, { ...own(published(31_000, A)), asked }).ready, true);
+    assert.equal(
+      zk.scan(nowMs, LEARNER, { ...withOwnDnsAnswer(published(31_000, A)), asked }).ready,
+      true,
+    );
   }
 });
 
 for (const isOn of [false, true]) {
-  test(`a probe killed while its member is cut off ${isOn ? 'calls it ready for ten minutes at most' : 'never calls it ready under the shipped gate'}`, () => {
-    const before = probe({ bootstrap: isOn });
+  test(`a sidecar that restarts during a network partition ${isOn ? 'reports ready for at most ten minutes with the bootstrap rule' : 'never reports ready without the bootstrap rule'}`, () => {
+    const before = startSidecar({ bootstrap: isOn });
     for (let nowMs = 0; nowMs <= 20_000; nowMs += 1_000) {
-      before.scan(nowMs, LEARNER, own(published(nowMs, A)));
+      before.scan(nowMs, LEARNER, withOwnDnsAnswer(published(nowMs, A)));
     }
     assert.equal(before.last().report.ready, true);
-    // The cut: links die, the member is unready, its service takes its name away; then the probe dies too.
-    const after = probe({ bootstrap: isOn });
+    // A network partition makes the member unready, so DNS removes its name. The sidecar then
+    // restarts.
+    const after = startSidecar({ bootstrap: isOn });
     let readyMs = 0;
     for (let nowMs = 21_000; nowMs < 15 * MINUTE; nowMs += 1_000) {
-      const { ready, verdict } = after.scan(nowMs, ALONE, own(unpublished(nowMs, 21_000)));
+      const { ready, verdict } = after.scan(
+        nowMs,
+        ALONE,
+        withOwnDnsAnswer(unpublished(nowMs, 21_000)),
+      );
       assert.notEqual(verdict, 'healthy');
       if (ready) readyMs += 1_000;
     }
@@ -105,10 +116,10 @@ for (const isOn of [false, true]) {
   });
 }
 
-test("short names in the server's own configuration: the rule does not apply, and the finding says why", () => {
+test('the finding explains that the bootstrap rule does not apply if short host names keep the election port closed', () => {
   const clientOnly = ALONE.slice(0, 1);
-  const zk = probe();
-  const report = zk.scan(60_000, clientOnly, own(unpublished(60_000, 0)));
+  const zk = startSidecar();
+  const report = zk.scan(60_000, clientOnly, withOwnDnsAnswer(unpublished(60_000, 0)));
   assert.equal(report.ready, false);
   const { certainty, remedy } = getFinding(report, 'bootstrap-unpublished');
   assert.equal(certainty, 'suspected');
@@ -117,20 +128,20 @@ test("short names in the server's own configuration: the rule does not apply, an
   assert.match(remedy, /quorumListenOnAllIPs=true/);
 });
 
-test('a StatefulSet whose serviceName names no Service: degraded, and the finding names the service', () => {
-  const zk = probe();
-  const report = zk.scan(30_000, ALONE, own(unpublished(30_000, 0)));
+test('the member is degraded and the finding names the Service if serviceName refers to a missing Service', () => {
+  const zk = startSidecar();
+  const report = zk.scan(30_000, ALONE, withOwnDnsAnswer(unpublished(30_000, 0)));
   assert.equal(report.verdict, 'degraded');
   const { cause, remedy } = getFinding(report, 'bootstrap-unpublished');
   assert.match(cause, /serviceName is zk\b/);
   assert.match(remedy, /kubectl get service/);
 });
 
-/** One pod of an OrderedReady StatefulSet under the gate. */
+/** One pod of an OrderedReady StatefulSet whose readiness depends on the quorum. */
 interface Pod {
   readonly zk: ScanSequence;
   readonly ordinal: number;
-  /** As the kubelet last knew it. */
+  /** The result of the kubelet's latest readinessProbe. */
   ready: boolean;
   readySinceMs: number;
   reports: boolean[];
@@ -138,8 +149,10 @@ interface Pod {
 
 const KUBELET_MS = 3_000;
 
-/** The pods one after the other, their names published while they are ready. */
-function orderedReady(minReadyMs: number, untilMs: number): readonly Pod[] {
+/**
+ * Simulates a StatefulSet that creates its pods in order, with DNS publishing only the ready pods.
+ */
+function simulateOrderedReady(minReadyMs: number, untilMs: number): readonly Pod[] {
   const pods: Pod[] = [];
   const answers = new Map<string, DnsAnswer>();
   let leader: number | null = null;
@@ -149,10 +162,10 @@ function orderedReady(minReadyMs: number, untilMs: number): readonly Pod[] {
     if (pods.length < 3 && (last === undefined || isAvailable)) {
       const ordinal = pods.length;
       const identity = { ...IDENTITY, pod: `zk-${ordinal}` };
-      const zk = probe({ podName: `zk-${ordinal}`, identity });
+      const zk = startSidecar({ podName: `zk-${ordinal}`, identity });
       pods.push({ zk, ordinal, ready: false, readySinceMs: 0, reports: [] });
     }
-    // Two that can find each other elect the newer one; whoever comes later finds it and follows.
+    // The first two ready pods elect the newer one as the leader. Later pods become followers.
     const findable = pods.filter(({ ready }) => ready);
     if (findable.length >= 2) leader ??= findable.at(-1)?.ordinal ?? null;
     for (const pod of pods) {
@@ -166,7 +179,11 @@ function orderedReady(minReadyMs: number, untilMs: number): readonly Pod[] {
       }
       const podAddresses = [ADDRESSES[pod.ordinal] ?? ''];
       const seen = { names: new Map(answers), podAddresses };
-      const report = pod.zk.scan(nowMs, rowsOf(pod.ordinal, leader, pods.length), seen);
+      const report = pod.zk.scan(
+        nowMs,
+        createMemberSockets(pod.ordinal, leader, pods.length),
+        seen,
+      );
       pod.reports.push(report.ready);
       if (nowMs % KUBELET_MS === 0 && pod.ready !== report.ready) {
         pod.ready = report.ready;
@@ -177,7 +194,11 @@ function orderedReady(minReadyMs: number, untilMs: number): readonly Pod[] {
   return pods;
 }
 
-function rowsOf(ordinal: number, leader: number | null, count: number): readonly Socket[] {
+function createMemberSockets(
+  ordinal: number,
+  leader: number | null,
+  count: number,
+): readonly Socket[] {
   const address = ADDRESSES[ordinal] ?? '';
   if (leader === null) return member(address, 'other');
   if (ordinal !== leader) {
@@ -191,8 +212,8 @@ function rowsOf(ordinal: number, leader: number | null, count: number): readonly
 }
 
 for (const minReadySeconds of [0, 20, 60]) {
-  test(`OrderedReady with unpublished names forms without a flap, minReadySeconds ${minReadySeconds}`, () => {
-    const pods = orderedReady(minReadySeconds * 1_000, 5 * MINUTE);
+  test(`an OrderedReady StatefulSet bootstraps without readiness flapping if minReadySeconds is ${minReadySeconds}`, () => {
+    const pods = simulateOrderedReady(minReadySeconds * 1_000, 5 * MINUTE);
     assert.equal(pods.length, 3);
     for (const { zk, reports, ordinal } of pods) {
       const flaps = reports.filter((ready, at) => !ready && reports[at - 1] === true).length;

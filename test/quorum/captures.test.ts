@@ -16,7 +16,7 @@ const expectations = readFileSync(
 for (const line of expectations) {
   const [scenario = '', moment = '', pod = '', , role = '', ready = '', finding = ''] =
     line.split('\t');
-  test(titleOf(scenario, moment, pod, { role, ready, finding }), async () => {
+  test(formatTitle(scenario, moment, pod, { role, ready, finding }), async () => {
     const root = `${CAPTURES}/zookeeper/${scenario}/${moment}/${pod}`;
     const report = await scanCapture(root, MEMBERS[Number(pod)] ?? '');
     if (role !== '*') assert.equal(report.role, role);
@@ -37,7 +37,7 @@ for (const line of expectations) {
 }
 
 /** Formats a capture's expectations as a test title. `*` means no expectation. */
-function titleOf(
+function formatTitle(
   scenario: string,
   moment: string,
   pod: string,
@@ -45,6 +45,6 @@ function titleOf(
 ): string {
   const gates: Record<string, string> = { true: 'is ready', false: 'is not ready' };
   const who = role === '*' ? 'pod' : `${role}, pod`;
-  const says = finding === '-' ? '' : `, with ${finding.replaceAll('|', ' or ')}`;
-  return `in ${scenario} at ${moment}, the ${who} ${pod}, ${gates[ready] ?? 'is read'}${says}`;
+  const findingSuffix = finding === '-' ? '' : `, with ${finding.replaceAll('|', ' or ')}`;
+  return `in ${scenario} at ${moment}, the ${who} ${pod}, ${gates[ready] ?? 'is read'}${findingSuffix}`;
 }

@@ -46,7 +46,7 @@ const both = (port: number, count: number, ...peers: readonly string[]): Socket[
   ...from(port, count, ...peers),
   ...to(port, count, ...peers),
 ];
-const tries = (port: number, ...peers: readonly string[]): Socket[] =>
+const createConnectAttempts = (port: number, ...peers: readonly string[]): Socket[] =>
   to(port, 1, ...peers).map((one) => ({
     ...one,
     local: { ...one.local, port: one.local.port + 5_000 },
@@ -55,7 +55,9 @@ const tries = (port: number, ...peers: readonly string[]): Socket[] =>
     retransmits: 3,
     txQueueBytes: 1,
   }));
-/** Links that a mesh's proxy hides, from these addresses. */
+/**
+ * Creates inbound connections from these addresses through a mesh proxy that hides their source.
+ */
 const hidden = (port: number, ...peers: readonly string[]): Socket[] => [
   ...istioSidecar(),
   ...peers.flatMap((peer, index) => [
@@ -94,7 +96,7 @@ const CASES: readonly Case[] = [
     expected: 'not ready',
   },
   {
-    title: 'a Consul server with client agents of the other family',
+    title: 'a Consul server with client agents of the other IP family',
     profile: consul,
     rows: from(8300, 1, 'fd00::7', 'fd00::8'),
     expected: 'not ready',
@@ -172,20 +174,20 @@ const CASES: readonly Case[] = [
   {
     title: 'a Hazelcast member that cannot connect to the others, with clients',
     profile: hazelcast,
-    rows: [...from(5701, 1, ...CLIENTS), ...tries(5701, FIRST, SECOND)],
+    rows: [...from(5701, 1, ...CLIENTS), ...createConnectAttempts(5701, FIRST, SECOND)],
     expected: 'not ready',
   },
   {
     title: 'the same server if only the size is known',
     profile: hazelcast,
-    rows: [...from(5701, 1, ...CLIENTS), ...tries(5701, FIRST, SECOND)],
+    rows: [...from(5701, 1, ...CLIENTS), ...createConnectAttempts(5701, FIRST, SECOND)],
     ensemble: createSizedEnsemble(3),
     expected: 'unknown',
   },
   {
     title: 'a Hazelcast member with clients and one of the others',
     profile: hazelcast,
-    rows: [...from(5701, 1, FIRST, ...CLIENTS), ...tries(5701, SECOND)],
+    rows: [...from(5701, 1, FIRST, ...CLIENTS), ...createConnectAttempts(5701, SECOND)],
     expected: 'ready',
   },
   {
@@ -265,7 +267,10 @@ const CASES: readonly Case[] = [
     title:
       'an Elasticsearch master that reaches data nodes and cannot connect to the other masters',
     profile: elasticsearch,
-    rows: [...both(9300, 13, '10.0.9.7', '10.0.9.8'), ...tries(9300, FIRST, SECOND)],
+    rows: [
+      ...both(9300, 13, '10.0.9.7', '10.0.9.8'),
+      ...createConnectAttempts(9300, FIRST, SECOND),
+    ],
     ensemble: createSizedEnsemble(3),
     expected: 'unknown',
     votes: null,
@@ -274,7 +279,7 @@ const CASES: readonly Case[] = [
     title:
       'an Elasticsearch master that is linked with both others and still tries the former address of one',
     profile: elasticsearch,
-    rows: [...both(9300, 13, FIRST, SECOND), ...tries(9300, '10.0.9.7')],
+    rows: [...both(9300, 13, FIRST, SECOND), ...createConnectAttempts(9300, '10.0.9.7')],
     ensemble: createSizedEnsemble(3),
     expected: 'ready',
   },
@@ -285,13 +290,13 @@ const CASES: readonly Case[] = [
     expected: 'not ready',
   },
   {
-    title: 'the same while the other datacenter forwards as well',
+    title: 'the same server if the other datacenter also forwards requests',
     profile: consul,
     rows: both(8300, 2, '10.0.9.7'),
     expected: 'not ready',
   },
   {
-    title: 'a Vault server whose cluster follows another one, without the others of its own',
+    title: 'a Vault server that replicates from another cluster and has lost its own peers',
     profile: vault,
     rows: to(8201, 2, '10.0.9.7', '10.0.9.8'),
     expected: 'not ready',
@@ -299,11 +304,11 @@ const CASES: readonly Case[] = [
   {
     title: 'a Hazelcast member that replicates to another cluster and cannot connect to its own',
     profile: hazelcast,
-    rows: [...to(5701, 1, '10.0.9.7'), ...tries(5701, FIRST, SECOND)],
+    rows: [...to(5701, 1, '10.0.9.7'), ...createConnectAttempts(5701, FIRST, SECOND)],
     expected: 'not ready',
   },
   {
-    title: 'a ClickHouse Keeper that an unknown host is connected with, and no member',
+    title: 'a ClickHouse Keeper that is connected only to an unknown host',
     profile: clickhouseKeeper,
     rows: from(9234, 1, '10.0.9.7'),
     expected: 'unknown',
@@ -311,7 +316,7 @@ const CASES: readonly Case[] = [
   {
     title: 'a Galera node that cannot connect to the others, with as many unknown hosts',
     profile: galera,
-    rows: [...from(4567, 1, '10.0.9.7', '10.0.9.8'), ...tries(4567, FIRST, SECOND)],
+    rows: [...from(4567, 1, '10.0.9.7', '10.0.9.8'), ...createConnectAttempts(4567, FIRST, SECOND)],
     expected: 'not ready',
   },
   {
@@ -322,14 +327,14 @@ const CASES: readonly Case[] = [
     expected: 'not ready',
   },
   {
-    title: 'a NATS server among more than there are in the ensemble',
+    title: 'a NATS server with more peers than the configured size allows',
     profile: nats,
     rows: from(6222, 4, ...CLIENTS),
     ensemble: createSizedEnsemble(3),
     expected: 'unknown',
   },
   {
-    title: 'a NATS server whose mesh hides the four routes of each other one',
+    title: 'a NATS server whose mesh hides the source of four routes per peer',
     profile: nats,
     rows: hidden(6222, FIRST, FIRST, FIRST, FIRST, SECOND, SECOND, SECOND, SECOND),
     ensemble: createSizedEnsemble(3),
@@ -337,7 +342,7 @@ const CASES: readonly Case[] = [
     votes: 3,
   },
   {
-    title: 'a RabbitMQ node among more than there are in the cluster',
+    title: 'a RabbitMQ node with more peers than the configured size allows',
     profile: rabbitmq,
     rows: from(25_672, 1, ...CLIENTS),
     ensemble: createSizedEnsemble(3),
@@ -352,7 +357,7 @@ const CASES: readonly Case[] = [
     role: 'leader',
   },
   {
-    title: 'the same with its observers configured',
+    title: 'the same leader if its observers are configured',
     profile: zookeeper,
     rows: [listens(`${POD}:2888`), ...from(2888, 1, ...CLIENTS)],
     ensemble: createSizedEnsemble(3, 10),

@@ -31,7 +31,7 @@ async function everyView(moment: string): Promise<readonly EnsembleEvidence[]> {
   return reports.map((own) => buildEvidence([own, ...reports.filter((one) => one !== own)]));
 }
 
-function lineOf(evidence: EnsembleEvidence): string {
+function formatSummary(evidence: EnsembleEvidence): string {
   const document = buildDocument(evidence);
   return `${document.verdict}: ${formatEnsembleLine(document, 0)}`;
 }
@@ -40,8 +40,8 @@ test('every member that queries its peers reports a healthy ensemble as healthy'
   for (const moment of ['none-basic/healthy', 'passthrough-basic/healthy', 'none-ipv4/healthy']) {
     for (const evidence of await everyView(moment)) {
       assert.equal(
-        lineOf(evidence),
-        'healthy: 3 of 3 voters in quorum; it survives one failure',
+        formatSummary(evidence),
+        'healthy: 3 of 3 voters in quorum; can tolerate one failure',
         moment,
       );
     }
@@ -54,15 +54,15 @@ test('every member reports a dead follower and the remaining margin', async () =
     for (const evidence of [follower, leader]) {
       assert.ok(evidence);
       assert.equal(
-        lineOf(evidence),
-        'degraded: 2 of 3 voters in quorum; one more failure loses it; 10.96.8.10 absent',
+        formatSummary(evidence),
+        'degraded: 2 of 3 voters in quorum; cannot tolerate another failure; 10.96.8.10 absent',
         moment,
       );
     }
   }
 });
 
-test('a dead follower is reported even if its probe is gone too', async () => {
+test('a dead follower is reported even if its sidecar is gone too', async () => {
   const [dead, follower, leader] = await capturedReports('none-basic/follower-down-3s');
   assert.ok(dead && follower && leader);
   const gone: readonly PeerResponse[] = [
@@ -76,7 +76,7 @@ test('a dead follower is reported even if its probe is gone too', async () => {
       [PODS[2], answered(leader)],
     ]);
     const view = buildEnsembleView({ ...buildEvidence([follower]), answers });
-    const line = lineOf({ ...buildEvidence([follower]), answers });
+    const line = formatSummary({ ...buildEvidence([follower]), answers });
     assert.match(line, /^degraded: 2 of 3 voters in quorum; .+; 10\.96\.8\.10 absent$/);
     const link = view.links.find(
       ({ role, between }) =>
@@ -93,20 +93,23 @@ test('without peer queries, a follower reports unknown members and a leader uses
   const [follower, , leader] = await everyView('none-basic/healthy');
   assert.ok(follower && leader);
   assert.equal(
-    lineOf({ ...follower, answers: null }),
-    'unknown: This member is in the quorum; 10.96.6.11 not seen without --ask peers',
+    formatSummary({ ...follower, answers: null }),
+    'unknown: This member is in the quorum; the state of 10.96.6.11 is unknown without --ask peers',
   );
-  assert.match(lineOf({ ...leader, answers: null }), /^healthy: 3 of 3 voters in quorum/);
+  assert.match(formatSummary({ ...leader, answers: null }), /^healthy: 3 of 3 voters in quorum/);
   const [, , without] = await everyView('none-basic/follower-down-3s');
   assert.ok(without);
-  assert.match(lineOf({ ...without, answers: null }), /^degraded: 2 of 3 .+ 10\.96\.8\.10 absent$/);
+  assert.match(
+    formatSummary({ ...without, answers: null }),
+    /^degraded: 2 of 3 .+ 10\.96\.8\.10 absent$/,
+  );
 });
 
 test('every member reports a lost quorum and the state of each member', async () => {
   for (const evidence of await everyView('none-basic/two-down-12')) {
     assert.match(
-      lineOf(evidence),
-      /^broken: No quorum: it needs 2 of 3 voters; .+ absent; .+ absent; .+ looking for a leader$/,
+      formatSummary(evidence),
+      /^broken: No quorum: 2 of 3 voters are required; .+ absent; .+ absent; .+ looking for a leader$/,
     );
   }
 });
@@ -115,28 +118,31 @@ test('a partitioned follower is identified by its failing link', async () => {
   const [, follower] = await everyView('none-cut-follower/cut-4');
   assert.ok(follower);
   assert.equal(
-    lineOf(follower),
-    'degraded: 2 of 3 voters in quorum; one more failure loses it; quorum link between 10.96.7.10 and 10.96.8.10 troubled',
+    formatSummary(follower),
+    'degraded: 2 of 3 voters in quorum; cannot tolerate another failure; quorum link between 10.96.7.10 and 10.96.8.10 troubled',
   );
 });
 
 /** The sample leader of five, `zk-2`, with the answers of its peers. */
-function five(own: Report, answers: ReadonlyMap<string, PeerResponse>): EnsembleEvidence {
+function buildFiveMemberEvidence(
+  own: Report,
+  answers: ReadonlyMap<string, PeerResponse>,
+): EnsembleEvidence {
   return { own, answers, profile: zookeeper, observers: new Set() };
 }
 
 const OTHERS = ['zk-0.zk', 'zk-1.zk', 'zk-3.zk', 'zk-4.zk'];
 
-test('a peer whose probe times out is working if the leader is connected to it, and otherwise unknown', () => {
+test('a peer whose sidecar times out is working if the leader is connected to it, and otherwise unknown', () => {
   const silent: PeerResponse = { kind: 'timeout', reason: 'no answer' };
   const answers = new Map(OTHERS.map((name) => [name, silent]));
   assert.equal(
-    lineOf(five(createLeaderReport(), answers)),
-    'healthy: 5 of 5 voters in quorum; it survives 2 failures',
+    formatSummary(buildFiveMemberEvidence(createLeaderReport(), answers)),
+    'healthy: 5 of 5 voters in quorum; can tolerate 2 failures',
   );
   assert.equal(
-    lineOf(five(createLookingReport(), answers)),
-    'unknown: No quorum is seen; zk-2 looking for a leader; zk-0, zk-1, zk-3, zk-4 not seen (its probe: timeout)',
+    formatSummary(buildFiveMemberEvidence(createLookingReport(), answers)),
+    'unknown: No member reports a quorum; zk-2 looking for a leader; the state of zk-0, zk-1, zk-3, zk-4 is unknown (request to the sidecar: timeout)',
   );
 });
 
@@ -149,7 +155,10 @@ test('the quorum is lost if most members have left, even if one follower has not
     name,
     answered(createLookingReport({ member: { name, addresses: [] } })),
   ]);
-  assert.match(lineOf(five(follower, new Map(answers))), /^broken: No quorum: it needs 3 of 5/);
+  assert.match(
+    formatSummary(buildFiveMemberEvidence(follower, new Map(answers))),
+    /^broken: No quorum: 3 of 5 voters are required/,
+  );
 });
 
 test('an observer that is missing does not lower the count of voters', () => {
@@ -157,10 +166,10 @@ test('an observer that is missing does not lower the count of voters', () => {
     quorum: { size: 4, majority: 3, votes: 4, margin: 1 },
     links: createLeaderReport().links.filter(({ peer }) => peer !== 'zk-4.zk'),
   });
-  const evidence = { ...five(own, new Map()), observers: new Set(['zk-4.zk']) };
+  const evidence = { ...buildFiveMemberEvidence(own, new Map()), observers: new Set(['zk-4.zk']) };
   assert.equal(
-    lineOf(evidence),
-    'degraded: 4 of 4 voters in quorum; it survives one failure; zk-4 (observer) absent',
+    formatSummary(evidence),
+    'degraded: 4 of 4 voters in quorum; can tolerate one failure; zk-4 (observer) absent',
   );
 });
 
@@ -176,7 +185,7 @@ test('two leaders and different member lists degrade the ensemble', () => {
     peers: [{ name: 'zk-9.zk', addresses: [], status: 'unknown', reach: 'unknown', vitals: null }],
   });
   const document = buildDocument(
-    five(
+    buildFiveMemberEvidence(
       createLeaderReport(),
       new Map([
         ['zk-0.zk', answered(rival)],
@@ -186,8 +195,8 @@ test('two leaders and different member lists degrade the ensemble', () => {
   );
   assert.equal(document.verdict, 'degraded');
   const texts = document.troubles.map(({ text }) => text);
-  assert.ok(texts.includes('zk-0, zk-2 lead at the same time'), texts.join());
-  assert.ok(texts.includes('zk-1 has another list of members'), texts.join());
+  assert.ok(texts.includes('zk-0, zk-2 are leaders at the same time'), texts.join());
+  assert.ok(texts.includes('zk-1 has a different member list'), texts.join());
 });
 
 test('gossip systems count members, and pairwise systems count their own links', () => {
@@ -213,10 +222,10 @@ test('gossip systems count members, and pairwise systems count their own links',
       .links.slice(1)
       .map((link) => ({ ...link, role: 'peer' })),
   });
-  assert.equal(rows(peers, etcd), '4 of 5 voters in quorum; it survives one failure; zk-0 absent');
+  assert.equal(rows(peers, etcd), '4 of 5 voters in quorum; can tolerate one failure; zk-0 absent');
 });
 
-test('a probe that cannot read its sockets reports an unknown ensemble', async () => {
+test('a sidecar that cannot read its sockets reports an unknown ensemble', async () => {
   const [own] = await capturedReports('none-basic/healthy');
   assert.ok(own);
   const blind: Report = {
@@ -227,8 +236,8 @@ test('a probe that cannot read its sockets reports an unknown ensemble', async (
     links: [],
   };
   assert.match(
-    lineOf({ ...buildEvidence([own]), own: blind, answers: null }),
-    /^unknown: The state of the ensemble is not known; /,
+    formatSummary({ ...buildEvidence([own]), own: blind, answers: null }),
+    /^unknown: The state of the ensemble is unknown; /,
   );
 });
 

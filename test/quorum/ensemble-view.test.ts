@@ -43,7 +43,7 @@ test('no capture of a real ensemble shows two leaders, a one-sided link or a lis
       [],
       moment,
     );
-    assert.deepEqual(detectEnsembleFindings(view, YOUNG, zookeeper.advice), [], moment);
+    assert.deepEqual(detectEnsembleFindings(view, RECENT_TIMELINE, zookeeper.advice), [], moment);
   }
 });
 
@@ -86,7 +86,7 @@ test('a link that only one end reports is one-sided', async () => {
   );
 });
 
-test('a link is unknown if the probe did not respond or could not scan', async () => {
+test('a link is unknown if the sidecar did not respond or could not scan', async () => {
   const [own, first, second] = await capturedReports('none-basic/healthy');
   assert.ok(own && first && second);
   const evidence = buildEvidence([own, { ...first, links: [], verdict: 'unknown' }]);
@@ -103,7 +103,7 @@ test('a link is unknown if the probe did not respond or could not scan', async (
 });
 
 /** The sample leader's ensemble as its member `zk-N` reports it. */
-function reportOf(ordinal: number, changes: Partial<Report> = {}): Report {
+function buildMemberReport(ordinal: number, changes: Partial<Report> = {}): Report {
   const all = [0, 1, 2, 3, 4];
   return createLeaderReport({
     member: { name: `zk-${ordinal}`, addresses: [`10.96.9.${ordinal}`] },
@@ -123,7 +123,7 @@ function reportOf(ordinal: number, changes: Partial<Report> = {}): Report {
 }
 
 /** Every peer's report is recent enough to be compared. */
-const YOUNG: ReportTimeline = {
+const RECENT_TIMELINE: ReportTimeline = {
   roleSinceMs: 0,
   listSinceMs: 0,
   sights: new Map(
@@ -143,17 +143,20 @@ function viewFrom(own: Report, ...others: readonly (readonly [string, Report])[]
   });
 }
 
-const signs = (view: EnsembleView, role: string): string[] => {
+const listStatuses = (view: EnsembleView, role: string): string[] => {
   const names = view.members.map(({ name }) => name);
   return names.flatMap((from, at) =>
     names.slice(at + 1).map((to) => getLinkStatus(view, role, from, to)),
   );
 };
 
-/** Three members of a profile without any link, in these roles. */
-function apart(profile: Profile, ...roles: readonly Report['role'][]): EnsembleView {
+/** Builds a view of three members that have the given roles and no connections. */
+function buildDisconnectedView(
+  profile: Profile,
+  ...roles: readonly Report['role'][]
+): EnsembleView {
   const [own, ...peers] = roles.map((role, at) =>
-    reportOf(at, {
+    buildMemberReport(at, {
       role,
       links: [],
       profile: profile.name,
@@ -177,30 +180,32 @@ function apart(profile: Profile, ...roles: readonly Report['role'][]): EnsembleV
   });
 }
 
-test('a hub link is needed only with the leader', () => {
-  const led = apart(zookeeper, 'learner', 'leader', 'learner');
-  assert.deepEqual(signs(led, 'quorum'), ['missing', 'not-needed', 'missing']);
-  assert.deepEqual(signs(led, 'election'), ['not-needed', 'not-needed', 'not-needed']);
-  const electing = apart(zookeeper, 'looking', 'looking', 'looking');
-  assert.deepEqual(signs(electing, 'quorum'), ['not-needed', 'not-needed', 'not-needed']);
-  assert.deepEqual(signs(electing, 'election'), ['missing', 'missing', 'missing']);
+test('a leader-follower connection is required only if one member is the leader', () => {
+  const led = buildDisconnectedView(zookeeper, 'learner', 'leader', 'learner');
+  assert.deepEqual(listStatuses(led, 'quorum'), ['missing', 'not-needed', 'missing']);
+  assert.deepEqual(listStatuses(led, 'election'), ['not-needed', 'not-needed', 'not-needed']);
+  const electing = buildDisconnectedView(zookeeper, 'looking', 'looking', 'looking');
+  assert.deepEqual(listStatuses(electing, 'quorum'), ['not-needed', 'not-needed', 'not-needed']);
+  assert.deepEqual(listStatuses(electing, 'election'), ['missing', 'missing', 'missing']);
 });
 
-test('the need for a hub link is unknown while the leader is unknown', () => {
-  const view = apart(zookeeper, 'learner', 'unknown', 'unknown');
-  assert.deepEqual(signs(view, 'quorum'), ['unknown', 'unknown', 'unknown']);
+test('the need for a leader-follower connection is unknown while the leader is unknown', () => {
+  const view = buildDisconnectedView(zookeeper, 'learner', 'unknown', 'unknown');
+  assert.deepEqual(listStatuses(view, 'quorum'), ['unknown', 'unknown', 'unknown']);
 });
 
 test('every pairwise link is needed, and no short-lived link is', () => {
-  const view = apart(rabbitmq, 'member', 'member', 'member');
+  const view = buildDisconnectedView(rabbitmq, 'member', 'member', 'member');
   assert.deepEqual(view.roles, ['distribution', 'epmd']);
-  assert.deepEqual(signs(view, 'distribution'), ['missing', 'missing', 'missing']);
-  assert.deepEqual(signs(view, 'epmd'), ['not-needed', 'not-needed', 'not-needed']);
-  assert.deepEqual(apart(redisCluster, 'member', 'member', 'member').roles, ['bus']);
+  assert.deepEqual(listStatuses(view, 'distribution'), ['missing', 'missing', 'missing']);
+  assert.deepEqual(listStatuses(view, 'epmd'), ['not-needed', 'not-needed', 'not-needed']);
+  assert.deepEqual(buildDisconnectedView(redisCluster, 'member', 'member', 'member').roles, [
+    'bus',
+  ]);
 });
 
 test('the short name, full name and address of a member resolve to one member', () => {
-  const byAddress = reportOf(1, {
+  const byAddress = buildMemberReport(1, {
     peers: [0, 2, 3, 4].map((one) => ({
       name: `10.96.9.${one}`,
       addresses: [`10.96.9.${one}`],
@@ -209,7 +214,7 @@ test('the short name, full name and address of a member resolve to one member', 
       vitals: null,
     })),
   });
-  const own = reportOf(0, {
+  const own = buildMemberReport(0, {
     peers: [1, 2, 3, 4].map((one) => ({
       name: `zk-${one}.zk`,
       addresses: [`10.96.9.${one}`],
@@ -218,13 +223,13 @@ test('the short name, full name and address of a member resolve to one member', 
       vitals: null,
     })),
   });
-  const view = viewFrom(own, ['zk-1.zk', byAddress], ['zk-2.zk', reportOf(2)]);
+  const view = viewFrom(own, ['zk-1.zk', byAddress], ['zk-2.zk', buildMemberReport(2)]);
   assert.deepEqual(view.mismatches, []);
 });
 
 test('a different member list is reported with the difference', () => {
-  const grown = reportOf(1);
-  const view = viewFrom(reportOf(0), [
+  const grown = buildMemberReport(1);
+  const view = viewFrom(buildMemberReport(0), [
     'zk-1.zk',
     {
       ...grown,
@@ -235,26 +240,26 @@ test('a different member list is reported with the difference', () => {
     },
   ]);
   assert.deepEqual(view.mismatches, [{ name: 'zk-1.zk', more: ['zk-9.zk'], fewer: ['zk-4.zk'] }]);
-  const [finding] = detectEnsembleFindings(view, YOUNG, zookeeper.advice);
+  const [finding] = detectEnsembleFindings(view, RECENT_TIMELINE, zookeeper.advice);
   assert.equal(finding?.code, 'member-list-mismatch');
   assert.match(finding.evidence[0] ?? '', /zk-1\.zk.*zk-9\.zk.*zk-4\.zk/);
 });
 
-test('probes that know only the ensemble size report no list mismatch', () => {
-  const view = viewFrom(reportOf(0), ['zk-1.zk', reportOf(1, { peers: [] })]);
+test('sidecars that know only the ensemble size report no list mismatch', () => {
+  const view = viewFrom(buildMemberReport(0), ['zk-1.zk', buildMemberReport(1, { peers: [] })]);
   assert.deepEqual(view.mismatches, []);
 });
 
 test('two leaders are a finding, confirmed when both claim a majority', () => {
   const leading = { role: 'leader', inQuorum: true } as const;
-  const both = viewFrom(reportOf(0, leading), ['zk-1.zk', reportOf(1, leading)]);
-  const [confirmed] = detectEnsembleFindings(both, YOUNG, zookeeper.advice);
+  const both = viewFrom(buildMemberReport(0, leading), ['zk-1.zk', buildMemberReport(1, leading)]);
+  const [confirmed] = detectEnsembleFindings(both, RECENT_TIMELINE, zookeeper.advice);
   assert.equal(confirmed?.code, 'duplicate-leader');
   assert.equal(confirmed.certainty, 'confirmed');
-  const cutOff = reportOf(1, { role: 'leader', inQuorum: false });
+  const cutOff = buildMemberReport(1, { role: 'leader', inQuorum: false });
   const [suspected] = detectEnsembleFindings(
-    viewFrom(reportOf(0, leading), ['zk-1.zk', cutOff]),
-    YOUNG,
+    viewFrom(buildMemberReport(0, leading), ['zk-1.zk', cutOff]),
+    RECENT_TIMELINE,
     zookeeper.advice,
   );
   assert.equal(suspected?.certainty, 'suspected');
@@ -283,9 +288,9 @@ test('ensemble findings name the settings of the configured system', () => {
   const isolated = { kind: 'isolated', silent: ['a'], sinceMs: 0 } as const;
   const remedies = [...PROFILES.values()].map(({ name, advice }) => {
     const leading = { role: 'leader', inQuorum: true } as const;
-    const view = viewFrom(reportOf(0, leading), [
+    const view = viewFrom(buildMemberReport(0, leading), [
       'zk-1.zk',
-      reportOf(1, {
+      buildMemberReport(1, {
         ...leading,
         peers: [
           { name: 'other', addresses: [], status: 'missing', reach: 'unknown', vitals: null },
@@ -294,7 +299,7 @@ test('ensemble findings name the settings of the configured system', () => {
     ]);
     const alone = buildIsolationFinding(isolated, 1_000, advice);
     assert.ok(alone);
-    const findings = [...detectEnsembleFindings(view, YOUNG, advice), alone];
+    const findings = [...detectEnsembleFindings(view, RECENT_TIMELINE, advice), alone];
     assert.deepEqual(
       findings.map(({ code }) => code),
       ['duplicate-leader', 'member-list-mismatch', 'isolated'],

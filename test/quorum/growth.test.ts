@@ -4,7 +4,7 @@ import { PROFILES } from '../../src/profiles/index.ts';
 import { CROWDS, type Crowd } from '../hostile/crowds.ts';
 import { createEvaluator, findExcessGrowth } from '../hostile/judging.ts';
 
-function crowd(name: string): Crowd {
+function createManySockets(name: string): Crowd {
   const found = CROWDS.find((one) => one.name === name);
   assert.ok(found, name);
   return found;
@@ -17,19 +17,22 @@ function profile(name: string) {
 }
 
 test('the cost grows linearly with 2,000 connections to one address', () => {
-  assert.equal(findExcessGrowth(profile('kafka-kraft'), crowd('out to one peer'), 2_048), null);
+  assert.equal(
+    findExcessGrowth(profile('kafka-kraft'), createManySockets('out to one peer'), 2_048),
+    null,
+  );
 });
 
 test('the cost grows linearly with links to thousands of members', () => {
   const given = { membership: 'thousands' } as const;
   assert.equal(
-    findExcessGrowth(profile('etcd'), crowd('in from all addresses'), 2_048, given),
+    findExcessGrowth(profile('etcd'), createManySockets('in from all addresses'), 2_048, given),
     null,
   );
 });
 
 test('the cost grows linearly with stalled links', () => {
-  const waiting = crowd('doubtful out to all addresses');
+  const waiting = createManySockets('doubtful out to all addresses');
   assert.equal(findExcessGrowth(profile('cassandra'), waiting, 2_048), null);
 });
 

@@ -59,7 +59,7 @@ test('hidden links are not attributed to peers that do not answer connection att
     row('127.0.0.1:15001', `${POD}:${43_000 + index}`, PROXY),
     row(`${POD}:${44_000 + index}`, `${peer}:9093`, PROXY, { state: 'syn_sent', retransmits: 2 }),
   ]);
-  const report = looked(
+  const report = scanSockets(
     kafkaKraft,
     [
       ...[listens('*:9092'), listens('*:9093'), ...istioSidecar()],
@@ -78,10 +78,14 @@ test('a controller that reaches one of four peers is looking, whichever side dia
     }),
   );
   const company = [1, 2].map((index) => row(`${POD}:${45_000 + index}`, `${FIRST}:9093`));
-  const report = looked(kafkaKraft, [listens('*:9092'), listens('*:9093'), ...company, ...silent], {
-    ...ONE_SHOT,
-    ensemble,
-  });
+  const report = scanSockets(
+    kafkaKraft,
+    [listens('*:9092'), listens('*:9093'), ...company, ...silent],
+    {
+      ...ONE_SHOT,
+      ensemble,
+    },
+  );
   assert.deepEqual([report.role, report.ready], ['looking', false]);
 });
 
@@ -99,7 +103,11 @@ test('an unread stray connection does not invalidate the link to the leader', ()
   assert.ok(listCodes(last).includes('unread-bytes'));
 });
 
-function looked(profile: Profile, rows: readonly Socket[], settings: EvaluationSettings): Report {
+function scanSockets(
+  profile: Profile,
+  rows: readonly Socket[],
+  settings: EvaluationSettings,
+): Report {
   const observation = observe(buildTable(rows, 4096, profile));
   return assess(observation, INITIAL_STATE, { ...settings, profile }).report;
 }

@@ -35,11 +35,11 @@ function peer(...answers: readonly PeerResponse[]): PeerQueryHistory {
 const peers = (...memories: readonly PeerQueryHistory[]): PeerHistory =>
   new Map(memories.map((memory, index) => [`zk-${index}`, memory]));
 
-const CUT = peer(ANSWERED, TIMEOUT, TIMEOUT);
-const WELL = peer(ANSWERED, ANSWERED, ANSWERED);
+const PARTITIONED = peer(ANSWERED, TIMEOUT, TIMEOUT);
+const HEALTHY = peer(ANSWERED, ANSWERED, ANSWERED);
 
 test('a member of three is isolated from the first timeout if both peers stop responding', () => {
-  assert.deepEqual(detectIsolation(peers(CUT, CUT), 3000, 'hub', null), {
+  assert.deepEqual(detectIsolation(peers(PARTITIONED, PARTITIONED), 3000, 'hub', null), {
     kind: 'isolated',
     silent: ['zk-0', 'zk-1'],
     sinceMs: 1000,
@@ -47,12 +47,18 @@ test('a member of three is isolated from the first timeout if both peers stop re
 });
 
 test('one silent peer of two is not an isolation', () => {
-  assert.equal(detectIsolation(peers(CUT, WELL), 3000, 'hub', null).kind, 'connected');
+  assert.equal(detectIsolation(peers(PARTITIONED, HEALTHY), 3000, 'hub', null).kind, 'connected');
 });
 
 test('an isolation requires three silent peers of four', () => {
-  assert.equal(detectIsolation(peers(CUT, CUT, WELL, WELL), 3000, 'hub', null).kind, 'connected');
-  assert.equal(detectIsolation(peers(CUT, CUT, CUT, WELL), 3000, 'hub', null).kind, 'isolated');
+  assert.equal(
+    detectIsolation(peers(PARTITIONED, PARTITIONED, HEALTHY, HEALTHY), 3000, 'hub', null).kind,
+    'connected',
+  );
+  assert.equal(
+    detectIsolation(peers(PARTITIONED, PARTITIONED, PARTITIONED, HEALTHY), 3000, 'hub', null).kind,
+    'isolated',
+  );
 });
 
 test('two pods that are replaced in sequence do not cause an isolation', () => {
@@ -88,17 +94,23 @@ test('timeouts of peers that never responded are ignored', () => {
 });
 
 test('timeouts are ignored 30 s after the last response', () => {
-  assert.equal(detectIsolation(peers(CUT, CUT), 30_002, 'hub', null).kind, 'isolated');
-  assert.equal(detectIsolation(peers(CUT, CUT), 30_003, 'hub', null).kind, 'connected');
+  assert.equal(
+    detectIsolation(peers(PARTITIONED, PARTITIONED), 30_002, 'hub', null).kind,
+    'isolated',
+  );
+  assert.equal(
+    detectIsolation(peers(PARTITIONED, PARTITIONED), 30_003, 'hub', null).kind,
+    'connected',
+  );
 });
 
 test('a response on another port clears the timeouts', () => {
-  const heard = recordPeerReachable(CUT);
+  const heard = recordPeerReachable(PARTITIONED);
   assert.equal(detectIsolation(peers(heard, heard), 3000, 'hub', null).kind, 'connected');
 });
 
 test('a response ends the isolation immediately', () => {
-  const back = recordPeerResponse(CUT, ANSWERED, 3000);
+  const back = recordPeerResponse(PARTITIONED, ANSWERED, 3000);
   assert.equal(detectIsolation(peers(back, back), 3100, 'hub', null).kind, 'connected');
 });
 

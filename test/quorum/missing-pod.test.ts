@@ -100,7 +100,7 @@ function scan(
 
 const NXDOMAIN = { deniedSinceMs: 0 };
 
-test('the first pod of a set is ready until the second exists, and says what it waits for', () => {
+test('the first pod of a StatefulSet is ready until the second exists, and reports the missing pod', () => {
   const zk = startProbe();
   assert.equal(scan(zk, 0, LOOKING, 'published', NXDOMAIN, NXDOMAIN).ready, false);
   const { ready, bootstrap, verdict, readiness } = scan(

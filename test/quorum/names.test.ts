@@ -30,7 +30,7 @@ function answers(...given: readonly DnsAnswer[]): ReadonlyMap<string, DnsAnswer>
   return new Map(given.map((answer, at) => [NAMES[at] ?? '', answer]));
 }
 
-function probe(changes: Partial<EvaluationSettings> = {}): ScanSequence {
+function startSidecar(changes: Partial<EvaluationSettings> = {}): ScanSequence {
   return startScans({
     ensemble: listByName(...NAMES),
     podName: 'zk-0',
@@ -47,7 +47,7 @@ const FAILED: DnsAnswer = {
 };
 
 test('names that never resolved are reported after two minutes, and not as missing peers', () => {
-  const zk = probe();
+  const zk = startSidecar();
   const names = answers(published(0, POD), published(0, PEER), unpublished(0, 0));
   const rows = LEADER.filter(({ remote }) => remote.address !== OTHER);
   for (let nowMs = 0; nowMs < 120_000; nowMs += 5_000) {
@@ -65,7 +65,7 @@ test('names that never resolved are reported after two minutes, and not as missi
 });
 
 test('a name that resolved once is a missing peer, however long it has been unpublished', () => {
-  const zk = probe();
+  const zk = startSidecar();
   const gone: DnsAnswer = {
     kind: 'unpublished',
     addresses: [OTHER],
@@ -82,7 +82,7 @@ test('a name that resolved once is a missing peer, however long it has been unpu
 });
 
 test('DNS failures that last two minutes give a suspected finding with the error', () => {
-  const zk = probe();
+  const zk = startSidecar();
   const names = answers(published(0, POD), published(0, PEER), FAILED);
   for (let nowMs = 0; nowMs <= 125_000; nowMs += 5_000) zk.scan(nowMs, LEADER, { names });
   const finding = getFinding(zk.last().report, 'members-unresolved');
@@ -110,7 +110,7 @@ test('a pod that is missing from its own member list gets a finding', () => {
 });
 
 test('an unresolved name that may belong to this pod delays the finding by two minutes', () => {
-  const zk = probe({ podName: 'db-7' });
+  const zk = startSidecar({ podName: 'db-7' });
   const names = answers(published(0, OTHER), published(0, PEER), unpublished(0, 0));
   for (let nowMs = 0; nowMs < 120_000; nowMs += 10_000) {
     assert.ok(!listCodes(zk.scan(nowMs, LEADER, { names })).includes('not-a-member'));
@@ -122,8 +122,8 @@ test('an unresolved name that may belong to this pod delays the finding by two m
 });
 
 test('a pod that is in its list by name or by address is a member', () => {
-  const byName = probe();
-  const byAddress = probe({ podName: 'db-7' });
+  const byName = startSidecar();
+  const byAddress = startSidecar({ podName: 'db-7' });
   const names = answers(published(0, POD), published(0, PEER), published(0, OTHER));
   for (let nowMs = 0; nowMs <= 300_000; nowMs += 10_000) {
     for (const zk of [byName, byAddress]) {

@@ -18,21 +18,23 @@ const attempt = (peer: string, port: number): Socket =>
   row(`${POD}:${port}`, `${peer}:7000`, undefined, { state: 'syn_sent', retransmits: 1 });
 
 /** Runs one scan for each point in time. */
-const over = (moments: readonly (readonly [atMs: number, rows: readonly Socket[]])[]): Report[] =>
+const scanAtTimes = (
+  moments: readonly (readonly [atMs: number, rows: readonly Socket[]])[],
+): Report[] =>
   reportsOf(
     moments.map(([atMs, rows]) => ({ atMs, rows })),
     { profile: cassandra, settleMs: 0 },
   );
-const statusOf = ({ peers }: Report, peer: string): string | undefined =>
+const getPeerStatus = ({ peers }: Report, peer: string): string | undefined =>
   peers.find(({ name }) => name === peer)?.status;
 
-test('a peer dialled again and again stays missing between two attempts', () => {
+test('a peer stays missing between repeated connection attempts', () => {
   // After a partition, the peer's inbound connection stays open because its FIN was lost.
   const rest = [...OPEN, ...to(SECOND, 3), ...from(SECOND, 3), ...from(FIRST, 3)];
   const [silent] = to(FIRST);
   assert.ok(silent);
   const stalled = [...rest, unanswered(silent, 4)];
-  const between = over([
+  const between = scanAtTimes([
     [0, [...rest, silent]],
     [1000, [...rest, silent]],
     [3000, stalled],
@@ -56,7 +58,7 @@ test('a peer that is redialed every second is reported continuously', () => {
     ...rest,
     row(`${POD}:${port}`, `${FIRST}:7000`, undefined, { state: 'syn_sent' }),
   ];
-  const [, ...reports] = over([
+  const [, ...reports] = scanAtTimes([
     [0, dialled(42_001)],
     [1000, dialled(42_001)],
     [2000, dialled(42_002)],
@@ -70,9 +72,9 @@ test('a peer that is redialed every second is reported continuously', () => {
 
 test('a one-shot scan reports a peer that is connected in only one direction', () => {
   const rest = [...OPEN, ...to(SECOND), ...from(SECOND), ...from(FIRST)];
-  const look = (rows: readonly Socket[]): Report => scanOnce(rows, { profile: cassandra });
-  assert.deepEqual(listCodes(look(rest)), ['peer-missing']);
-  assert.deepEqual(listCodes(look([...rest, attempt(FIRST, 42_001)])), ['peer-connecting']);
+  const scanMember = (rows: readonly Socket[]): Report => scanOnce(rows, { profile: cassandra });
+  assert.deepEqual(listCodes(scanMember(rest)), ['peer-missing']);
+  assert.deepEqual(listCodes(scanMember([...rest, attempt(FIRST, 42_001)])), ['peer-connecting']);
 });
 
 test('an unread link makes a peer stalled despite its idle links', () => {
@@ -81,7 +83,7 @@ test('an unread link makes a peer stalled despite its idle links', () => {
     assert.ok(first);
     return [...to(peer, 3), ...idle, { ...first, rxQueueBytes: 900 }];
   });
-  const reports = over(
+  const reports = scanAtTimes(
     Array.from({ length: 11 }, (_, second) => [second * 1000, [...OPEN, ...hung]] as const),
   );
   assert.deepEqual(
@@ -90,13 +92,13 @@ test('an unread link makes a peer stalled despite its idle links', () => {
   );
   const [last] = reports.slice(-1);
   assert.ok(last);
-  assert.equal(statusOf(last, FIRST), 'stalled');
+  assert.equal(getPeerStatus(last, FIRST), 'stalled');
   assert.ok(listCodes(last).includes('unread-bytes'));
 });
 
 test('a gossip member is out while a short connection attempt is unanswered', () => {
   const linked = [...OPEN, ...to(SECOND), ...from(SECOND)];
-  const reports = over([
+  const reports = scanAtTimes([
     [0, linked],
     [1000, linked],
     [2000, OPEN],
@@ -111,7 +113,7 @@ test('a gossip member is out while a short connection attempt is unanswered', ()
 
 test('a gossip member that was never connected counts as the first to start', () => {
   const trying = [...OPEN, attempt(FIRST, 42_001), attempt(SECOND, 42_002)];
-  const reports = over([
+  const reports = scanAtTimes([
     [0, OPEN],
     [1000, trying],
     [2000, trying],

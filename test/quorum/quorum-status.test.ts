@@ -108,7 +108,7 @@ const CASES: readonly Case[] = [
     inQuorum: false,
   },
   {
-    title: 'an unanswered dial to a leader',
+    title: 'an unanswered connection attempt to a leader',
     rows: [CLIENT, ELECTION, { ...TO(PEER), state: 'syn_sent' }],
     role: 'learner',
     inQuorum: false,
@@ -138,7 +138,7 @@ const CASES: readonly Case[] = [
     inQuorum: false,
   },
   {
-    title: 'the quorum port with nobody',
+    title: 'the quorum port without connections',
     rows: member(POD, 'leader'),
     role: 'leader',
     inQuorum: false,
@@ -214,7 +214,7 @@ const CASES: readonly Case[] = [
     votes: 2,
   },
   {
-    title: 'an observer is not a voter, by number',
+    title: 'an observer that is configured by count is not a voter',
     rows: [...member(POD, 'leader'), FROM(PEER)],
     ensemble: createSizedEnsemble(3, 1),
     role: 'leader',
@@ -222,7 +222,7 @@ const CASES: readonly Case[] = [
     votes: 1,
   },
   {
-    title: 'an observer is not a voter, by address',
+    title: 'an observer that is configured by address is not a voter',
     rows: [...member(POD, 'leader'), FROM(OTHER)],
     ensemble: listByAddress(POD, PEER, '10.96.8.12', `*${OTHER}`),
     role: 'leader',
@@ -238,7 +238,7 @@ const CASES: readonly Case[] = [
     votes: 1,
   },
   {
-    title: "a script of the pod's own on loopback is not a voter",
+    title: 'a local script that connects over loopback is not a voter',
     rows: [
       CLIENT,
       ELECTION,
@@ -374,10 +374,10 @@ test('a peer that bypasses the mesh is not counted twice', () => {
 });
 
 test('many clients on the capture port do not reduce the votes', () => {
-  const crowd = Array.from({ length: 2_100 }, (_, index) =>
+  const clientSockets = Array.from({ length: 2_100 }, (_, index) =>
     OUTER(`10.97.${index >> 8}.${index & 255}`),
   );
-  const report = scanOnce(hidden(2, [...crowd, OUTER(PEER), OUTER(OTHER)]), {
+  const report = scanOnce(hidden(2, [...clientSockets, OUTER(PEER), OUTER(OTHER)]), {
     ensemble: listByAddress(POD, ...PEERS),
   });
   assert.equal(report.scan.truncated, true);

@@ -39,7 +39,7 @@ test('repeated retransmissions of a SYN or of data make a peer unreachable', () 
   assert.equal(reach([unanswered(link, 2)]), 'unknown');
 });
 
-test('a probe is unreachable after two timeouts only if it responded before', () => {
+test('a sidecar is unreachable after two timeouts only if it responded before', () => {
   assert.equal(reach([], asked(TIMEOUT, silent(0, 2))), 'probe-unanswered');
   assert.equal(reach([link], asked(TIMEOUT, silent(0, 2))), 'probe-unanswered');
   const still: PeerResponse = { kind: 'not-asked', reason: 'this process stood still' };
@@ -62,11 +62,11 @@ test('a refusal, a reset or an HTTP error leaves reachability unknown', () => {
   }
 });
 
-test('a response from a probe of any release proves reachability', () => {
+test('a response from a sidecar of any release proves reachability', () => {
   assert.equal(reach([], asked(NO_REPORT, silent(0, 0))), 'answered');
   // A firewall has dropped the state of one connection, but the network works.
   assert.equal(reach([unanswered(link, 5)], asked(NO_REPORT, silent(0, 0))), 'answered');
-  // The peer ports are blocked, but the probe's port is not.
+  // The peer ports are blocked, but the sidecar's port is not.
   assert.equal(reach([attempt(3)], asked(NO_REPORT, silent(0, 0))), 'connection-unanswered');
 });
 

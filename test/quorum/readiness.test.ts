@@ -24,8 +24,8 @@ const LEADER = [
   row(`${POD}:2888`, `${OTHER}:2`),
 ];
 
-/** Looks each second from `fromMs` to `toMs`, both included; the last report. */
-function each(
+/** Scans once a second from `fromMs` to `toMs` inclusive, and returns the last report. */
+function scanEverySecond(
   zk: ScanSequence,
   fromMs: number,
   toMs: number,
@@ -37,37 +37,37 @@ function each(
   return ready;
 }
 
-test('readiness comes when the quorum has held for the settling time', () => {
+test('a member becomes ready after it has been in a quorum for the settling time', () => {
   const zk = startScans();
   zk.scan(0, LEARNER);
-  // Membership begins with the second look, the first that believes the link.
-  assert.equal(each(zk, 1_000, 5_000, LEARNER), false);
+  // The member joins the quorum in the second scan, because a connection must be seen twice.
+  assert.equal(scanEverySecond(zk, 1_000, 5_000, LEARNER), false);
   assert.equal(zk.scan(6_000, LEARNER).ready, true);
 });
 
-test('readiness is lost at once, and begins anew', () => {
+test('a member becomes unready immediately, and the settling time restarts', () => {
   const zk = startScans();
-  assert.equal(each(zk, 0, 10_000, LEADER), true);
-  const cut = LEADER.map((one) => (one.remote.port > 0 ? unanswered(one, 3) : one));
-  assert.equal(zk.scan(10_500, cut).ready, false);
+  assert.equal(scanEverySecond(zk, 0, 10_000, LEADER), true);
+  const partitioned = LEADER.map((one) => (one.remote.port > 0 ? unanswered(one, 3) : one));
+  assert.equal(zk.scan(10_500, partitioned).ready, false);
   assert.equal(zk.scan(11_000, LEADER).inQuorum, true);
-  assert.equal(each(zk, 12_000, 15_000, LEADER), false);
+  assert.equal(scanEverySecond(zk, 12_000, 15_000, LEADER), false);
   assert.equal(zk.scan(16_000, LEADER).ready, true);
 });
 
-test('another link to another leader begins anew', () => {
+test('a connection to a new leader restarts the settling time', () => {
   const zk = startScans();
-  assert.equal(each(zk, 0, 10_000, LEARNER), true);
+  assert.equal(scanEverySecond(zk, 0, 10_000, LEARNER), true);
   const moved = [...ALONE, row(`${POD}:40001`, `${OTHER}:2888`)];
   zk.scan(11_000, moved);
   assert.equal(zk.scan(12_000, moved).inQuorum, true);
-  assert.equal(each(zk, 13_000, 16_000, moved), false);
+  assert.equal(scanEverySecond(zk, 13_000, 16_000, moved), false);
   assert.equal(zk.scan(17_000, moved).ready, true);
 });
 
 test('a leader that loses one of two learners stays ready', () => {
   const zk = startScans();
-  assert.equal(each(zk, 0, 10_000, LEADER), true);
+  assert.equal(scanEverySecond(zk, 0, 10_000, LEADER), true);
   assert.equal(zk.scan(11_000, LEADER.slice(0, -1)).ready, true);
 });
 
@@ -79,7 +79,7 @@ test('a serving status grants readiness immediately, and readiness outlasts the 
   assert.equal(zk.scan(3_000, LEARNER).ready, true);
 });
 
-test("the server's word from before the member joined says nothing", () => {
+test('a server status from before the member joined is ignored', () => {
   const zk = startScans();
   zk.scan(2_500, LEARNER, { asked: srvr(SERVING, 2_000) });
   assert.equal(zk.scan(3_500, LEARNER, { asked: srvr(SERVING, 2_000) }).ready, false);
@@ -91,21 +91,21 @@ function self(answer: DnsAnswer): ObservationOverrides {
   return { names: new Map([['zk-0', answer]]) };
 }
 
-function bootstrapping(changes: Partial<EvaluationSettings> = {}): ScanSequence {
+function startBootstrapScans(changes: Partial<EvaluationSettings> = {}): ScanSequence {
   return startScans({ ensemble: NAMES, podName: 'zk-0', bootstrap: true, ...changes });
 }
 
-test('a member whose name stays unpublished for 30 s is called ready, for its peers to find it', () => {
-  const zk = bootstrapping();
+test('a member whose name does not resolve for 30 s is reported as ready so that its peers can find it', () => {
+  const zk = startBootstrapScans();
   const early = zk.scan(29_999, ALONE, self(unpublished(29_000, 0)));
   assert.deepEqual([early.ready, early.bootstrap, early.verdict], [false, false, 'broken']);
   assert.equal(getFinding(early, 'bootstrap-unpublished').certainty, 'suspected');
   const late = zk.scan(30_000, ALONE, self(unpublished(29_000, 0)));
   assert.deepEqual([late.ready, late.bootstrap, late.verdict], [true, true, 'degraded']);
-  const said = getFinding(late, 'bootstrap-unpublished');
-  assert.equal(said.certainty, 'confirmed');
-  assert.match(said.summary, /zk-0/);
-  assert.match(said.remedy, /publishNotReadyAddresses: true/);
+  const bootstrapFinding = getFinding(late, 'bootstrap-unpublished');
+  assert.equal(bootstrapFinding.certainty, 'confirmed');
+  assert.match(bootstrapFinding.summary, /zk-0/);
+  assert.match(bootstrapFinding.remedy, /publishNotReadyAddresses: true/);
 });
 
 const STRICT: readonly (readonly [
@@ -132,7 +132,7 @@ const STRICT: readonly (readonly [
   ['the client port is closed', {}, ALONE.slice(1), self(unpublished(60_000, 0))],
   ['the election port is closed', {}, ALONE.slice(0, 1), self(unpublished(60_000, 0))],
   [
-    'members are given by number',
+    'only the ensemble size is configured',
     { ensemble: { kind: 'size', voters: 3, observers: 0 } },
     ALONE,
     self(unpublished(60_000, 0)),
@@ -140,14 +140,14 @@ const STRICT: readonly (readonly [
 ];
 
 for (const [why, changes, rows, seen] of STRICT) {
-  test(`no bootstrap where ${why}`, () => {
-    const report = bootstrapping(changes).scan(60_000, rows, seen);
+  test(`the bootstrap rule does not apply if ${why}`, () => {
+    const report = startBootstrapScans(changes).scan(60_000, rows, seen);
     assert.deepEqual([report.ready, report.bootstrap], [false, false]);
   });
 }
 
-test('bootstrap ends for good when a quorum is seen, without a gap in readiness', () => {
-  const zk = bootstrapping();
+test('the first quorum ends the bootstrap rule permanently, without a gap in readiness', () => {
+  const zk = startBootstrapScans();
   assert.equal(zk.scan(60_000, ALONE, self(unpublished(59_000, 0))).bootstrap, true);
   for (let nowMs = 61_000; nowMs < 67_000; nowMs += 1_000) {
     const { ready, bootstrap } = zk.scan(nowMs, LEARNER, self(published(nowMs, POD)));
@@ -160,17 +160,17 @@ test('bootstrap ends for good when a quorum is seen, without a gap in readiness'
   assert.ok(listCodes(lost).includes('bootstrap-unpublished'));
 });
 
-/** Three members whose file says that their leader takes no clients. */
-function muteLeader(): Ensemble {
+/** Creates three members whose configuration file disables `leaderServes`. */
+function createNonServingLeaderEnsemble(): Ensemble {
   const ensemble = listByAddress(POD, ...PEERS);
   return ensemble.kind === 'members' ? { ...ensemble, leaderServes: false } : ensemble;
 }
 
 for (const [how, changes] of [
-  ['an option says so', { leaderServes: false }],
-  ['its members file says so', { ensemble: muteLeader() }],
+  ['an option disables leaderServes', { leaderServes: false }],
+  ['the members file disables leaderServes', { ensemble: createNonServingLeaderEnsemble() }],
 ] as const) {
-  test(`a leader that serves no clients is ready although it says that it does not serve, where ${how}`, () => {
+  test(`a leader that is not serving is ready if ${how}`, () => {
     const zk = startScans(changes);
     let report = zk.scan(0, LEADER);
     for (let nowMs = 1_000; nowMs <= 60_000; nowMs += 1_000) {
@@ -181,7 +181,7 @@ for (const [how, changes] of [
     assert.ok(!listCodes(report).includes('srvr-disagrees'));
   });
 
-  test(`a follower that says it does not serve is not ready, where ${how} of leaders`, () => {
+  test(`a follower that is not serving is unready even if ${how}`, () => {
     const zk = startScans(changes);
     for (let nowMs = 0; nowMs <= 60_000; nowMs += 1_000) {
       const asked = srvr({ kind: 'not-serving' }, nowMs);
@@ -190,8 +190,8 @@ for (const [how, changes] of [
   });
 }
 
-test('the option outranks the members file', () => {
-  const zk = startScans({ leaderServes: true, ensemble: muteLeader() });
+test('the leaderServes option takes precedence over the members file', () => {
+  const zk = startScans({ leaderServes: true, ensemble: createNonServingLeaderEnsemble() });
   for (let nowMs = 0; nowMs <= 60_000; nowMs += 1_000) {
     const asked = srvr({ kind: 'not-serving' }, nowMs);
     assert.equal(zk.scan(nowMs, LEADER, { asked }).ready, false);

@@ -12,7 +12,7 @@ for (const [role, rows] of [
   ['leader', LEADER],
   ['follower', LEARNER],
 ] as const) {
-  test(`a ${role} whose probe requests time out stays ready while its quorum link receives data`, () => {
+  test(`a ${role} whose sidecar requests time out stays ready while its quorum link receives data`, () => {
     const scan = (lastHeardMs: number): Report =>
       scanOnce(
         withVitals(buildTable(rows), () => ({ lastHeardMs })),

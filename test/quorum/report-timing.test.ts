@@ -11,11 +11,11 @@ import { LEADER, LEARNER } from './zookeeper-rows.ts';
 const [PEER, OTHER] = PEERS;
 const REFUSED: PeerResponse = { kind: 'refused', reason: 'ECONNREFUSED' };
 
-/** A peer's probe: it scans every five seconds and when its role changes, and serves its last report. */
+/** A peer's sidecar: it scans every five seconds and when its role changes, and serves its last report. */
 interface PeerProbe {
   readonly name: string;
   readonly roleAt: (nowMs: number) => MemberRole;
-  /** After this time, the probe only serves its last report. */
+  /** After this time, the sidecar only serves its last report. */
   readonly stopsMs?: number;
   readonly endsMs?: number;
 }
@@ -31,7 +31,7 @@ function watch(
   let asked: PeerQueryResults = { answers: new Map(), history: new Map(), sights: new Map() };
   for (let nowMs = 0; nowMs <= 60_000; nowMs += 250) {
     if (nowMs % 1_000 === 0) {
-      const answers = new Map(peers.map((peer) => [peer.name, answerOf(peer, own, nowMs)]));
+      const answers = new Map(peers.map((peer) => [peer.name, buildResponse(peer, own, nowMs)]));
       const sights = updateReportTimings(asked.sights, answers, nowMs, nowMs + 100);
       asked = { answers, history: new Map(), sights };
     }
@@ -43,7 +43,7 @@ function watch(
   return (code: string) => seen.filter((one) => one.codes.includes(code)).map(({ atMs }) => atMs);
 }
 
-function answerOf(peer: PeerProbe, own: Report, nowMs: number): PeerResponse {
+function buildResponse(peer: PeerProbe, own: Report, nowMs: number): PeerResponse {
   if (nowMs >= (peer.endsMs ?? Number.POSITIVE_INFINITY)) return REFUSED;
   let madeMs = 0;
   for (let scanMs = 0; scanMs <= Math.min(nowMs, peer.stopsMs ?? nowMs); scanMs += 250) {
@@ -140,7 +140,9 @@ test('a member list is compared only with newer reports', () => {
 
 test('a one-shot scan does not know the age of any report', () => {
   const zk = startScans({ ensemble: listByAddress(POD, ...PEERS), persistMs: 0, settleMs: 0 });
-  const answers = new Map([[PEER, answerOf({ name: PEER, roleAt: LEADS }, zk.scan(0, LEADER), 0)]]);
+  const answers = new Map([
+    [PEER, buildResponse({ name: PEER, roleAt: LEADS }, zk.scan(0, LEADER), 0)],
+  ]);
   const sights = updateReportTimings(undefined, answers, 0, 100);
   const asked = { peers: { answer: { answers, history: new Map(), sights }, atMs: 100 } };
   const report = startScans({ persistMs: 0, settleMs: 0 }).scan(0, LEADER, { asked });

@@ -4,7 +4,7 @@ import { buildSocketPriorityFilter, INITIAL_STATE } from '../../src/quorum/state
 import { published } from './observation.ts';
 import { listByName } from './scans.ts';
 
-test('rows with members come first only once every member has an address', () => {
+test('connections with members are prioritized only after every member has an address', () => {
   const settings = { ensemble: listByName('zk-0', 'zk-1'), serverUids: [] };
   const first = published(0, '10.0.0.1');
   const some = buildSocketPriorityFilter(settings, new Map([['zk-0', first]]), INITIAL_STATE);

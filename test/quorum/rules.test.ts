@@ -29,7 +29,7 @@ import { listByAddress, listCodes, repeatScan, runScans, scanOnce } from './scan
 const [FIRST, SECOND] = PEERS;
 const THREE = [POD, FIRST, SECOND];
 
-/** `count` links of one direction with a peer, on a port. */
+/** Creates `count` connections with a peer in one direction on one port. */
 function links(to: 'from' | 'to', peer: string, port: number, count = 1): Socket[] {
   return Array.from({ length: count }, (_, index) =>
     to === 'to'
@@ -49,7 +49,7 @@ const listening = (profile: Profile): Socket[] =>
     .map(({ ports: [port] }) => listens(`*:${port}`));
 
 /** Runs a one-shot scan with members given by address. */
-function look(
+function scanMember(
   profile: Profile,
   rows: readonly Socket[],
   members: readonly string[] = THREE,
@@ -62,7 +62,7 @@ function look(
 }
 
 test('a pair that dials both ways is linked only with links of both directions', () => {
-  const whole = look(redisCluster, [
+  const whole = scanMember(redisCluster, [
     ...listening(redisCluster),
     ...bothWays(FIRST, 16_379),
     ...bothWays(SECOND, 16_379),
@@ -70,7 +70,7 @@ test('a pair that dials both ways is linked only with links of both directions',
   assert.equal(whole.ready, true);
   assert.equal(whole.quorum.votes, 3);
   assert.equal(whole.ports[1]?.links.expected, 4);
-  const halves = look(redisCluster, [
+  const halves = scanMember(redisCluster, [
     ...listening(redisCluster),
     ...links('to', FIRST, 16_379),
     ...links('from', SECOND, 16_379),
@@ -82,7 +82,7 @@ test('a pair that dials both ways is linked only with links of both directions',
 
 test('a peer with fewer than the minimum number of connections is not linked', () => {
   const votes = (count: number): number | null =>
-    look(elasticsearch, [
+    scanMember(elasticsearch, [
       ...listening(elasticsearch),
       ...PEERS.flatMap((peer) => bothWays(peer, 9300, count)),
     ]).quorum.votes;
@@ -91,7 +91,7 @@ test('a peer with fewer than the minimum number of connections is not linked', (
 });
 
 test('a peer that is no longer dialed is missing even if its inbound links stay open', () => {
-  const report = look(elasticsearch, [
+  const report = scanMember(elasticsearch, [
     ...listening(elasticsearch),
     ...bothWays(SECOND, 9300, 13),
     ...links('from', FIRST, 9300, 13),
@@ -104,7 +104,7 @@ test('a peer that is no longer dialed is missing even if its inbound links stay 
 
 test('a stalled link makes a peer stalled despite its idle links', () => {
   const [silent, ...idle] = links('from', FIRST, 2380, 4);
-  const report = look(etcd, [
+  const report = scanMember(etcd, [
     ...listening(etcd),
     ...links('to', FIRST, 2380, 2),
     ...idle,
@@ -119,7 +119,7 @@ test('two retransmissions count as a stall only if another peer is already stall
   const votes = (first: number, second: number): number | null => {
     const [toFirst, toSecond] = [FIRST, SECOND].flatMap((peer) => links('to', peer, 16_379));
     assert.ok(toFirst && toSecond);
-    return look(redisCluster, [
+    return scanMember(redisCluster, [
       ...listening(redisCluster),
       ...[FIRST, SECOND].flatMap((peer) => links('from', peer, 16_379)),
       unanswered(toFirst, first),
@@ -136,7 +136,7 @@ test('a peer that reconnects after a stall is linked again', () => {
   assert.ok(old);
   const base = [...listening(rabbitmq), ...links('from', SECOND, 25_672)];
   const fresh = row(`${POD}:25672`, `${FIRST}:51234`);
-  const [, , cut, , last] = runScans(
+  const [, , partitioned, , last] = runScans(
     [
       [...base, old],
       [...base, old],
@@ -146,7 +146,7 @@ test('a peer that reconnects after a stall is linked again', () => {
     ].map((rows, second) => ({ rows, atMs: second * 1000 })),
     { profile: rabbitmq },
   );
-  assert.equal(cut?.quorum.votes, 2);
+  assert.equal(partitioned?.quorum.votes, 2);
   assert.equal(last?.quorum.votes, 3);
   assert.equal(last?.peers.find(({ name }) => name === FIRST)?.status, 'linked');
 });
@@ -171,7 +171,7 @@ test('outbound links identify the peers if a proxy hides inbound sources', () =>
     row(`127.0.0.6:${44_000 + index}`, `${POD}:16379`, PROXY),
     row(`${POD}:16379`, `127.0.0.6:${44_000 + index}`),
   ];
-  const report = look(redisCluster, [
+  const report = scanMember(redisCluster, [
     ...istioSidecar(),
     ...listening(redisCluster),
     ...outer(FIRST, 0),
@@ -182,7 +182,7 @@ test('outbound links identify the peers if a proxy hides inbound sources', () =>
 });
 
 test('a peer is not counted again for a link that a proxy hides', () => {
-  const report = look(rabbitmq, [
+  const report = scanMember(rabbitmq, [
     ...istioSidecar(),
     ...listening(rabbitmq),
     row(`${POD}:41000`, `${FIRST}:25672`),
@@ -196,9 +196,9 @@ test('a peer is not counted again for a link that a proxy hides', () => {
   assert.equal(report.quorum.votes, 3);
 });
 
-test('in a star the active controller is the one that most links come in to', () => {
+test('the active controller is the member with the most inbound connections', () => {
   // Kafka 4.4 controllers have two links to the active controller and one link back.
-  const active = look(kafkaKraft, [
+  const active = scanMember(kafkaKraft, [
     ...listening(kafkaKraft),
     ...links('from', FIRST, 9093, 2),
     ...links('from', SECOND, 9093, 2),
@@ -207,7 +207,7 @@ test('in a star the active controller is the one that most links come in to', ()
   ]);
   assert.equal(active.role, 'leader');
   assert.deepEqual(active.quorum, { size: 3, majority: 2, votes: 3, margin: 1 });
-  const follower = look(kafkaKraft, [
+  const follower = scanMember(kafkaKraft, [
     ...listening(kafkaKraft),
     ...links('to', FIRST, 9093, 2),
     ...links('to', SECOND, 9093),
@@ -222,8 +222,8 @@ test('in a star the active controller is the one that most links come in to', ()
   );
 });
 
-test('in a star whose leader dials, the leader is the one from which most links go out', () => {
-  const leader = look(consul, [
+test('if the leader opens the connections, the member with the most outbound connections is the leader', () => {
+  const leader = scanMember(consul, [
     ...listening(consul),
     ...links('to', FIRST, 8300, 3),
     ...links('to', SECOND, 8300, 3),
@@ -232,7 +232,7 @@ test('in a star whose leader dials, the leader is the one from which most links 
   assert.equal(leader.role, 'leader');
   assert.deepEqual(leader.quorum, { size: 3, majority: 2, votes: 3, margin: 1 });
   assert.equal(leader.ready, true);
-  const follower = look(consul, [
+  const follower = scanMember(consul, [
     ...listening(consul),
     ...links('from', FIRST, 8300, 3),
     ...links('to', FIRST, 8300),
@@ -240,20 +240,28 @@ test('in a star whose leader dials, the leader is the one from which most links 
   assert.deepEqual([follower.role, follower.ready], ['learner', true]);
 });
 
-test('a star member whose connection attempts fail is neither leader nor follower', () => {
+test('in a leader-follower topology, a member whose connection attempts fail has neither role', () => {
   const dialling = (peer: string, port: number): Socket =>
     row(`${POD}:${port}`, `${peer}:8300`, undefined, { state: 'syn_sent', retransmits: 2 });
   const both = [dialling(FIRST, 45_000), dialling(SECOND, 45_001)];
-  const leader = look(consul, [...listening(consul), ...links('to', FIRST, 8300, 3), ...both]);
+  const leader = scanMember(consul, [
+    ...listening(consul),
+    ...links('to', FIRST, 8300, 3),
+    ...both,
+  ]);
   assert.deepEqual([leader.role, leader.ready], ['looking', false]);
-  const follower = look(consul, [...listening(consul), ...links('from', FIRST, 8300, 3), ...both]);
+  const follower = scanMember(consul, [
+    ...listening(consul),
+    ...links('from', FIRST, 8300, 3),
+    ...both,
+  ]);
   assert.deepEqual([follower.role, follower.ready], ['looking', false]);
   const [sent] = links('to', FIRST, 8300);
-  const cut = look(consul, [
+  const partitioned = scanMember(consul, [
     ...listening(consul),
     ...(sent === undefined ? [] : [unanswered(sent, 3)]),
   ]);
-  assert.deepEqual([cut.ready, cut.inQuorum], [false, false]);
+  assert.deepEqual([partitioned.ready, partitioned.inQuorum], [false, false]);
 });
 
 test('idle connections from a lost election do not turn a follower into a leader', () => {
@@ -277,31 +285,34 @@ test('idle connections from a lost election do not turn a follower into a leader
   );
 });
 
-test('a star member without links is looking, and a leader with too few followers has no quorum', () => {
-  const alone = look(kafkaKraft, listening(kafkaKraft));
+test('a member without connections is looking for a leader, and a leader with too few followers has no quorum', () => {
+  const alone = scanMember(kafkaKraft, listening(kafkaKraft));
   assert.equal(alone.role, 'looking');
   assert.equal(alone.ready, false);
   const [silent] = links('from', FIRST, 9093);
-  const cut = look(kafkaKraft, [
+  const partitioned = scanMember(kafkaKraft, [
     ...listening(kafkaKraft),
     ...(silent === undefined ? [] : [unanswered(silent, 3)]),
   ]);
-  assert.equal(cut.role, 'leader');
-  assert.equal(cut.inQuorum, false);
-  assert.ok(listCodes(cut).includes('leader-without-quorum'));
+  assert.equal(partitioned.role, 'leader');
+  assert.equal(partitioned.inQuorum, false);
+  assert.ok(listCodes(partitioned).includes('leader-without-quorum'));
 });
 
 test('a leftover election link does not count while other peers are being dialed', () => {
   const left = [...listening(kafkaKraft), ...bothWays(SECOND, 9093)];
-  assert.equal(look(kafkaKraft, left).role, 'learner');
+  assert.equal(scanMember(kafkaKraft, left).role, 'learner');
   const trying = row(`${POD}:45000`, `${FIRST}:9093`, undefined, { state: 'syn_sent' });
-  const cut = look(kafkaKraft, [...left, trying]);
-  assert.equal(cut.role, 'looking');
-  assert.ok(listCodes(cut).includes('no-quorum'));
+  const partitioned = scanMember(kafkaKraft, [...left, trying]);
+  assert.equal(partitioned.role, 'looking');
+  assert.ok(listCodes(partitioned).includes('no-quorum'));
 });
 
-/** Links of a Kafka server between 3.9 and 4.1 with a peer: the followers fetch, and the leader says each second that it leads. */
-const heardBothWays = (...peers: readonly string[]): SocketTable =>
+/**
+ * Creates active connections in both directions, as in Kafka 3.9 to 4.1. Followers fetch from the
+ * leader, and the leader announces its leadership every second.
+ */
+const createActiveLinksBothWays = (...peers: readonly string[]): SocketTable =>
   withVitals(
     buildTable(
       [...listening(kafkaKraft), ...peers.flatMap((peer) => bothWays(peer, 9093))],
@@ -313,11 +324,11 @@ const heardBothWays = (...peers: readonly string[]): SocketTable =>
 
 test('a leader that also dials its followers is recognized, even if one follower is gone', () => {
   const settings = { profile: kafkaKraft, ensemble: listByAddress(...THREE) };
-  const leader = scanOnce(heardBothWays(FIRST, SECOND), settings);
+  const leader = scanOnce(createActiveLinksBothWays(FIRST, SECOND), settings);
   assert.deepEqual([leader.role, leader.ready, leader.quorum.votes], ['leader', true, 3]);
-  const follower = scanOnce(heardBothWays(FIRST), settings);
+  const follower = scanOnce(createActiveLinksBothWays(FIRST), settings);
   assert.deepEqual([follower.role, follower.ready], ['learner', true]);
-  const left = heardBothWays(SECOND);
+  const left = createActiveLinksBothWays(SECOND);
   const gone = row(`${POD}:45000`, `${FIRST}:9093`, undefined, {
     state: 'syn_sent',
     retransmits: 2,
@@ -359,14 +370,19 @@ test('a controller that cannot reach its leader does not count as following anot
 });
 
 test('an inbound link does not count if the same peer does not answer connection attempts', () => {
-  // A Kafka controller cut off for 7 s: the links that came in before are all that is left.
+  // After 7 s of a network partition, a Kafka controller has only its earlier inbound connections
+  // left.
   const dialling = (peer: string, port: number, retransmits: number): Socket =>
     row(`${POD}:${port}`, `${peer}:9093`, undefined, { state: 'syn_sent', retransmits });
   const left = [...listening(kafkaKraft), ...links('from', FIRST, 9093), ...bothWays(SECOND, 9093)];
-  const cut = look(kafkaKraft, [...left, dialling(FIRST, 45_000, 0), dialling(SECOND, 45_001, 4)]);
-  assert.equal(cut.role, 'looking');
-  assert.equal(cut.ready, false);
-  const leads = look(kafkaKraft, [
+  const partitioned = scanMember(kafkaKraft, [
+    ...left,
+    dialling(FIRST, 45_000, 0),
+    dialling(SECOND, 45_001, 4),
+  ]);
+  assert.equal(partitioned.role, 'looking');
+  assert.equal(partitioned.ready, false);
+  const leads = scanMember(kafkaKraft, [
     ...listening(kafkaKraft),
     ...links('from', FIRST, 9093, 2),
     ...links('from', SECOND, 9093, 2),
@@ -376,14 +392,14 @@ test('an inbound link does not count if the same peer does not answer connection
 });
 
 test('a peer that answers no SYN is not linked despite its idle links', () => {
-  // A Kafka controller 4 s after its packets began to vanish.
+  // These are the sockets of a Kafka controller 4 s after the network began to drop its packets.
   const unansweredTo = (peer: string, port: number): Socket =>
     row(`${POD}:${port}`, `${peer}:9093`, undefined, {
       state: 'syn_sent',
       timer: 'retransmit',
       retransmits: 2,
     });
-  const cut = look(kafkaKraft, [
+  const partitioned = scanMember(kafkaKraft, [
     ...listening(kafkaKraft),
     ...links('from', FIRST, 9093),
     ...links('from', SECOND, 9093),
@@ -391,39 +407,47 @@ test('a peer that answers no SYN is not linked despite its idle links', () => {
     unansweredTo(FIRST, 45_000),
     unansweredTo(SECOND, 45_001),
   ]);
-  assert.equal(cut.role, 'looking');
-  assert.equal(cut.ready, false);
-  assert.ok(listCodes(cut).includes('peer-connecting'));
+  assert.equal(partitioned.role, 'looking');
+  assert.equal(partitioned.ready, false);
+  assert.ok(listCodes(partitioned).includes('peer-connecting'));
 });
 
 test('a broker without a vote needs no controller port, only its link to the active controller', () => {
   const members = [...THREE, '10.96.9.12'];
   const rows = [listens('*:9092'), ...links('to', FIRST, 9093, 4)];
-  const broker = look(kafkaKraft, rows, members, [POD]);
+  const broker = scanMember(kafkaKraft, rows, members, [POD]);
   assert.equal(broker.role, 'learner');
   assert.equal(broker.ready, true);
-  const controller = look(kafkaKraft, rows, members, ['10.96.9.12']);
+  const controller = scanMember(kafkaKraft, rows, members, ['10.96.9.12']);
   assert.equal(controller.ready, false);
   assert.ok(listCodes(controller).includes('peer-port-closed'));
 });
 
 test('a running Vault without its cluster port may be sealed, which is named first', () => {
-  const { findings } = look(vault, [listens('*:8200')]);
+  const { findings } = scanMember(vault, [listens('*:8200')]);
   const closed = findings.find(({ code }) => code === 'peer-port-closed');
   assert.match(closed?.cause ?? '', /vault status/);
 });
 
 test('a gossip member may start alone, but is out if all of its links fail', () => {
-  const alone = look(cassandra, listening(cassandra));
+  const alone = scanMember(cassandra, listening(cassandra));
   assert.equal(alone.ready, true);
   const [silent] = links('to', FIRST, 7000);
   assert.ok(silent);
   const trying = row(`${POD}:45000`, `${SECOND}:7000`, undefined, { state: 'syn_sent' });
-  const cut = look(cassandra, [...listening(cassandra), unanswered(silent, 3), trying]);
-  assert.equal(cut.ready, false);
-  assert.ok(listCodes(cut).includes('no-quorum'));
-  assert.equal(cut.quorum.majority, null);
-  const some = look(cassandra, [...listening(cassandra), ...bothWays(FIRST, 7000), { ...trying }]);
+  const partitioned = scanMember(cassandra, [
+    ...listening(cassandra),
+    unanswered(silent, 3),
+    trying,
+  ]);
+  assert.equal(partitioned.ready, false);
+  assert.ok(listCodes(partitioned).includes('no-quorum'));
+  assert.equal(partitioned.quorum.majority, null);
+  const some = scanMember(cassandra, [
+    ...listening(cassandra),
+    ...bothWays(FIRST, 7000),
+    { ...trying },
+  ]);
   assert.equal(some.ready, true);
   assert.equal(some.verdict, 'degraded');
 });
@@ -432,7 +456,7 @@ test('short-lived links are not required and do not count as churn', () => {
   const ended = Array.from({ length: 24 }, (_, index) =>
     row(`${POD}:11443`, `${FIRST}:${50_000 + index}`, undefined, { state: 'time_wait' }),
   );
-  const report = look(nifi, [...listening(nifi), ...ended]);
+  const report = scanMember(nifi, [...listening(nifi), ...ended]);
   assert.deepEqual(listCodes(report), []);
   assert.equal(report.ready, true);
   assert.equal(report.verdict, 'healthy');
@@ -443,9 +467,9 @@ test('short-lived links are not required and do not count as churn', () => {
 });
 
 test('failing short-lived links raise a finding but keep the member ready', () => {
-  // Nothing tells whether this member is cut off or the coordinator is.
+  // The sockets do not show whether the partition isolates this member or the coordinator.
   const trying = row(`${POD}:45000`, `${FIRST}:11443`, undefined, { state: 'syn_sent' });
-  const report = look(nifi, [...listening(nifi), trying]);
+  const report = scanMember(nifi, [...listening(nifi), trying]);
   assert.equal(report.ready, true);
   assert.equal(report.verdict, 'degraded');
   assert.deepEqual(listCodes(report), ['peer-connecting']);
@@ -455,21 +479,22 @@ test('the vote count stays within the possible range if failovers move votes', (
   const pods = [...THREE, '10.96.9.12', '10.96.5.13', '10.96.4.14'];
   const replicas = pods.slice(3);
   const linkedWith = (peers: readonly string[]): Report =>
-    look(
+    scanMember(
       redisCluster,
       [...listening(redisCluster), ...peers.flatMap((peer) => bothWays(peer, 16_379))],
       pods,
       replicas,
     );
   assert.equal(linkedWith(pods.slice(1)).quorum.votes, 3);
-  // Both other masters by configuration are gone, but two of the five that are left must be masters.
+  // The two other configured masters are gone, but two of the five remaining members must be
+  // masters.
   assert.equal(linkedWith(replicas).quorum.votes, 1);
   assert.equal(linkedWith([SECOND, ...replicas]).quorum.votes, 2);
   assert.equal(linkedWith([]).ready, false);
 });
 
 test('an absent server is reported even if it has only peer ports', () => {
-  const report = look(kafkaKraft, []);
+  const report = scanMember(kafkaKraft, []);
   assert.equal(report.role, 'absent');
   assert.match(
     report.findings[0]?.summary ?? '',

@@ -67,7 +67,7 @@ function watch(scans: ScanSequence, fromMs: number, toMs: number, seen: Watch = 
 }
 
 /** Returns the first time in the range at which the report matches, or null. */
-function firstWhere(
+function findFirstMatchMs(
   scans: ScanSequence,
   [fromMs, toMs]: readonly [number, number],
   isWanted: (report: Report) => boolean,
@@ -91,9 +91,9 @@ function ready(changes: Partial<EvaluationSettings> = {}, seen: Watch = {}): Sca
 test('a silent leader raises a finding within 3 s and ends readiness at 80% of the server timeout', () => {
   const scans = ready();
   const heard = until(20_000);
-  const foundMs = firstWhere(scans, [20_250, 40_000], isFound, { heard });
+  const foundMs = findFirstMatchMs(scans, [20_250, 40_000], isFound, { heard });
   assert.equal(foundMs, 22_500);
-  const outMs = firstWhere(scans, [23_000, 40_000], isOut, { heard });
+  const outMs = findFirstMatchMs(scans, [23_000, 40_000], isOut, { heard });
   assert.equal(outMs, 28_000);
   const report = watch(scans, 28_250, 28_250, { heard });
   assert.equal(report.inQuorum, false);
@@ -115,21 +115,21 @@ test('a five-second pause raises only a finding, which clears when the leader re
 
 test('idle heartbeats after a period of load are not a silence', () => {
   const scans = ready({}, { heard: (nowMs) => nowMs - 3 });
-  const idle = firstWhere(scans, [20_250, 60_000], isFound, {});
+  const idle = findFirstMatchMs(scans, [20_250, 60_000], isFound, {});
   assert.equal(idle, null);
 });
 
 test('a silence with unacknowledged data ends readiness immediately', () => {
   const scans = ready();
   const rows = LEARNER.map((one) => (one.remote.port === 2888 ? unanswered(one, 1) : one));
-  const outMs = firstWhere(scans, [20_250, 40_000], isOut, { rows, heard: until(20_000) });
+  const outMs = findFirstMatchMs(scans, [20_250, 40_000], isOut, { rows, heard: until(20_000) });
   assert.equal(outMs, 22_500);
 });
 
-test('a silence with a probe timeout ends readiness', () => {
+test('a silence with a sidecar timeout ends readiness', () => {
   const scans = ready();
   const asked = peers([silent(21_000, 1), silent(0, 0)]);
-  const outMs = firstWhere(scans, [20_250, 40_000], isOut, { heard: until(20_000), asked });
+  const outMs = findFirstMatchMs(scans, [20_250, 40_000], isOut, { heard: until(20_000), asked });
   assert.equal(outMs, 22_500);
 });
 
@@ -139,7 +139,7 @@ test('a leader discounts a silent follower at 80% of the server timeout', () => 
   const report = watch(scans, 20_250, 27_750, { rows: LEADER, heard });
   assert.equal(report.ready, true);
   assert.match(getFinding(report, 'silent-peer').summary, new RegExp(OTHER));
-  assert.equal(firstWhere(scans, [28_000, 40_000], isOut, { rows: LEADER, heard }), 28_000);
+  assert.equal(findFirstMatchMs(scans, [28_000, 40_000], isOut, { rows: LEADER, heard }), 28_000);
 });
 
 test('a leader of three keeps its majority with one silent follower', () => {
@@ -160,12 +160,12 @@ test('a leader that sends nothing is named as the cause', () => {
   assert.match(getFinding(report, 'silent-peer').cause, /own process is hung/);
 });
 
-test('a pause of the probe does not count as silence', () => {
+test('a pause of the sidecar does not count as silence', () => {
   const scans = ready();
   const stopped = watch(scans, 60_000, 60_500, { heard: until(20_000), awakeSinceMs: 60_000 });
   assert.equal(isFound(stopped), false);
   assert.equal(stopped.ready, true);
-  const later = firstWhere(scans, [60_750, 80_000], isFound, {
+  const later = findFirstMatchMs(scans, [60_750, 80_000], isFound, {
     heard: until(20_000),
     awakeSinceMs: 60_000,
   });
@@ -174,11 +174,11 @@ test('a pause of the probe does not count as silence', () => {
 
 test('silence is ignored on election links and before a heartbeat is established', () => {
   const mute = startScans();
-  assert.equal(firstWhere(mute, [0, 60_000], isFound, { heard: () => 0 }), null);
+  assert.equal(findFirstMatchMs(mute, [0, 60_000], isFound, { heard: () => 0 }), null);
   const quiet = ready({}, { rows: LEADER });
   const onElection: LastHeard = (nowMs) => everySecond(nowMs, PEER);
   assert.equal(
-    firstWhere(quiet, [20_250, 60_000], isFound, { rows: LEADER, heard: onElection }),
+    findFirstMatchMs(quiet, [20_250, 60_000], isFound, { rows: LEADER, heard: onElection }),
     null,
   );
 });
@@ -206,17 +206,17 @@ test('a longer tick in the members file extends the thresholds', () => {
   const slow = { ...ensemble, heartbeat: { everyMs: 3_000, bearsMs: 30_000 } };
   const heard: LastHeard = (nowMs) => Math.min(nowMs - (nowMs % 3_000), 18_000);
   const scans = ready({ ensemble: slow }, { heard });
-  assert.equal(firstWhere(scans, [20_250, 80_000], isFound, { heard }), 25_500);
-  assert.equal(firstWhere(scans, [26_000, 80_000], isOut, { heard }), 42_000);
+  assert.equal(findFirstMatchMs(scans, [20_250, 80_000], isFound, { heard }), 25_500);
+  assert.equal(findFirstMatchMs(scans, [26_000, 80_000], isOut, { heard }), 42_000);
 });
 
 test('silence is ignored if heartbeats are less frequent than the profile states', () => {
   const every4 = (nowMs: number): number => nowMs - (nowMs % 4_000);
   const scans = startScans();
   assert.equal(watch(scans, 0, 60_000, { heard: every4 }).ready, true);
-  assert.equal(firstWhere(scans, [60_250, 100_000], isFound, { heard: every4 }), null);
+  assert.equal(findFirstMatchMs(scans, [60_250, 100_000], isFound, { heard: every4 }), null);
   const heard: LastHeard = (nowMs) => Math.min(every4(nowMs), 100_000);
-  assert.equal(firstWhere(scans, [100_250, 140_000], isFound, { heard }), null);
+  assert.equal(findFirstMatchMs(scans, [100_250, 140_000], isFound, { heard }), null);
 });
 
 test('a long pause does not delay the detection of the next silence', () => {
@@ -226,7 +226,7 @@ test('a long pause does not delay the detection of the next silence', () => {
     return Math.min(everySecond(nowMs, address), 60_000);
   };
   watch(scans, 20_250, 60_000, { heard });
-  assert.equal(firstWhere(scans, [60_250, 90_000], isFound, { heard }), 62_500);
+  assert.equal(findFirstMatchMs(scans, [60_250, 90_000], isFound, { heard }), 62_500);
 });
 
 const OUTER = `${POD}:41000`;
@@ -242,10 +242,13 @@ test('behind a mesh, a follower measures heartbeats on the upstream socket', () 
   const scans = ready({}, { rows: MESHED_LEARNER });
   const heard = until(20_000);
   assert.equal(
-    firstWhere(scans, [20_250, 40_000], isFound, { rows: MESHED_LEARNER, heard }),
+    findFirstMatchMs(scans, [20_250, 40_000], isFound, { rows: MESHED_LEARNER, heard }),
     22_500,
   );
-  assert.equal(firstWhere(scans, [23_000, 40_000], isOut, { rows: MESHED_LEARNER, heard }), 28_000);
+  assert.equal(
+    findFirstMatchMs(scans, [23_000, 40_000], isOut, { rows: MESHED_LEARNER, heard }),
+    28_000,
+  );
 });
 
 const MESHED_LEADER = [
@@ -262,9 +265,15 @@ const MESHED_LEADER = [
 test('behind a mesh, a leader measures heartbeats on the capture port', () => {
   const scans = ready({}, { rows: MESHED_LEADER });
   const heard = until(20_000);
-  const foundMs = firstWhere(scans, [20_250, 40_000], isFound, { rows: MESHED_LEADER, heard });
+  const foundMs = findFirstMatchMs(scans, [20_250, 40_000], isFound, {
+    rows: MESHED_LEADER,
+    heard,
+  });
   assert.equal(foundMs, 22_500);
-  assert.equal(firstWhere(scans, [23_000, 40_000], isOut, { rows: MESHED_LEADER, heard }), 28_000);
+  assert.equal(
+    findFirstMatchMs(scans, [23_000, 40_000], isOut, { rows: MESHED_LEADER, heard }),
+    28_000,
+  );
 });
 
 const SEARCH_LINKS = [PEER, OTHER].flatMap((peer) => [
@@ -278,10 +287,16 @@ test('if only the leader sends heartbeats, a silence requires that all peers are
   const master: LastHeard = (nowMs, address) =>
     address === PEER ? everySecond(nowMs, address) : 0;
   const scans = ready(settings, { rows: SEARCH, heard: master });
-  assert.equal(firstWhere(scans, [20_250, 60_000], isFound, { rows: SEARCH, heard: master }), null);
+  assert.equal(
+    findFirstMatchMs(scans, [20_250, 60_000], isFound, { rows: SEARCH, heard: master }),
+    null,
+  );
   const heard: LastHeard = (nowMs, address) => Math.min(master(nowMs, address), 60_000);
-  assert.equal(firstWhere(scans, [60_250, 120_000], isFound, { rows: SEARCH, heard }), 62_500);
-  assert.equal(firstWhere(scans, [63_000, 120_000], isOut, { rows: SEARCH, heard }), 84_000);
+  assert.equal(
+    findFirstMatchMs(scans, [60_250, 120_000], isFound, { rows: SEARCH, heard }),
+    62_500,
+  );
+  assert.equal(findFirstMatchMs(scans, [63_000, 120_000], isOut, { rows: SEARCH, heard }), 84_000);
 });
 
 test('connections in the accept queue of a hung server do not count as heartbeats', () => {
@@ -292,7 +307,7 @@ test('connections in the accept queue of a hung server do not count as heartbeat
   const waiting = row(`${POD}:9093`, `${OTHER}:42000`, undefined, { accepted: false });
   const heard: LastHeard = (nowMs, address) => (address === PEER ? 20_000 : nowMs);
   const hung = { rows: [...rows, waiting], heard };
-  assert.equal(firstWhere(scans, [20_250, 60_000], isOut, hung), 21_750);
+  assert.equal(findFirstMatchMs(scans, [20_250, 60_000], isOut, hung), 21_750);
 });
 
 const MASTER: LastHeard = (nowMs, address) => (address === PEER ? everySecond(nowMs, address) : 0);
@@ -303,11 +318,11 @@ test('idle peers do not count as silent after the connections of the leader clos
   const scans = ready({ profile: elasticsearch }, { rows: SEARCH, heard: MASTER });
   watch(scans, 20_250, 80_000, { rows: SEARCH, heard: MASTER });
   const left = { rows: WITHOUT_MASTER, heard: () => 0 };
-  assert.equal(firstWhere(scans, [80_250, 120_000], isTroubled, left), null);
+  assert.equal(findFirstMatchMs(scans, [80_250, 120_000], isTroubled, left), null);
   const elected: LastHeard = (nowMs, address) => everySecond(nowMs, address);
   watch(scans, 120_250, 140_000, { rows: WITHOUT_MASTER, heard: elected });
   const silent = { rows: WITHOUT_MASTER, heard: until(140_000) };
-  assert.equal(firstWhere(scans, [140_250, 180_000], isFound, silent), 142_500);
+  assert.equal(findFirstMatchMs(scans, [140_250, 180_000], isFound, silent), 142_500);
 });
 
 test('a silence persists after the connections of the silent leader close', () => {
@@ -315,9 +330,9 @@ test('a silence persists after the connections of the silent leader close', () =
   const heard: LastHeard = (nowMs, address) => Math.min(MASTER(nowMs, address), 20_000);
   watch(scans, 20_250, 30_000, { rows: SEARCH, heard });
   const given = { rows: WITHOUT_MASTER, heard: () => 0 };
-  assert.equal(firstWhere(scans, [30_250, 80_000], isOut, given), 44_000);
+  assert.equal(findFirstMatchMs(scans, [30_250, 80_000], isOut, given), 44_000);
   assert.equal(
-    firstWhere(scans, [44_250, 80_000], (report) => report.ready, given),
+    findFirstMatchMs(scans, [44_250, 80_000], (report) => report.ready, given),
     null,
   );
 });

@@ -26,7 +26,7 @@ export interface Scenario {
   readonly conditions: readonly (typeof MEMBER_CONDITIONS)[number][];
   /** Each pair `[a, b]` means that member a's sockets to member b are stalled. */
   readonly stalls?: readonly (readonly [number, number])[];
-  /** The members whose probes refuse requests. */
+  /** The members whose sidecars refuse requests. */
   readonly withoutProbe?: readonly number[];
   /** The length of each member's own voter list, if it differs from the number of members. */
   readonly listSizes?: readonly number[];

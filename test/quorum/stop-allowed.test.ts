@@ -62,7 +62,7 @@ test('the only member that reaches both sides of a partial partition is held', (
   );
 });
 
-test("the leader's vote count covers members whose probes are unavailable", () => {
+test("the leader's vote count covers members whose sidecars are unavailable", () => {
   for (const [self, withoutProbe] of [
     [0, [1, 2]],
     [1, [2]],
@@ -72,7 +72,7 @@ test("the leader's vote count covers members whose probes are unavailable", () =
   }
 });
 
-test('a member whose probe has started to time out does not count, even if the leader still counts it', () => {
+test('a member whose sidecar has started to time out does not count, even if the leader still counts it', () => {
   assert.equal(
     decide({ ...THREE, withoutProbe: [2] }, 1, { unresponsive: [toAddress(2)] }),
     'held',

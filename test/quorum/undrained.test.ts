@@ -17,7 +17,7 @@ const PERSIST_MS = 10_000;
 const NAME = 'unread one link';
 
 /** Records a queue's length at several points in time. */
-function follow(readings: readonly (readonly [atMs: number, level: number])[]): QueueStates {
+function trackQueue(readings: readonly (readonly [atMs: number, level: number])[]): QueueStates {
   let queues: QueueStates = new Map();
   for (const [atMs, level] of readings) {
     queues = updateQueues(
@@ -29,7 +29,7 @@ function follow(readings: readonly (readonly [atMs: number, level: number])[]): 
   }
   return queues;
 }
-const stands = (queues: QueueStates): boolean =>
+const isStuck = (queues: QueueStates): boolean =>
   isQueueStuck({ queues, persistMs: PERSIST_MS }, NAME);
 const each = (stepMs: number, untilMs: number, level: (at: number) => number) =>
   Array.from(
@@ -39,8 +39,8 @@ const each = (stepMs: number, untilMs: number, level: (at: number) => number) =>
 
 test('unread bytes in two scans 10 s apart do not make a queue stuck', () => {
   assert.equal(
-    stands(
-      follow([
+    isStuck(
+      trackQueue([
         [0, 100],
         [10_000, 100],
       ]),
@@ -48,8 +48,8 @@ test('unread bytes in two scans 10 s apart do not make a queue stuck', () => {
     false,
   );
   assert.equal(
-    stands(
-      follow([
+    isStuck(
+      trackQueue([
         [0, 100],
         [5_000, 100],
         [10_000, 200],
@@ -61,22 +61,22 @@ test('unread bytes in two scans 10 s apart do not make a queue stuck', () => {
 });
 
 test('a queue that never shrinks is stuck after the persistence time', () => {
-  assert.equal(stands(follow(each(1_000, 9_000, () => 57))), false);
-  assert.equal(stands(follow(each(1_000, 10_000, () => 57))), true);
-  assert.equal(stands(follow(each(200, 10_000, (at) => at + 1))), true);
-  assert.equal(stands(follow(each(200, 9_800, (at) => at + 1))), false);
+  assert.equal(isStuck(trackQueue(each(1_000, 9_000, () => 57))), false);
+  assert.equal(isStuck(trackQueue(each(1_000, 10_000, () => 57))), true);
+  assert.equal(isStuck(trackQueue(each(200, 10_000, (at) => at + 1))), true);
+  assert.equal(isStuck(trackQueue(each(200, 9_800, (at) => at + 1))), false);
 });
 
 test('a queue that shrinks once restarts its timer', () => {
-  assert.equal(stands(follow(each(1_000, 12_000, (at) => (at === 5 ? 1 : 57)))), false);
-  assert.equal(stands(follow(each(1_000, 12_000, (at) => (at === 5 ? 0 : 57)))), false);
-  assert.equal(stands(follow(each(1_000, 16_000, (at) => (at === 5 ? 1 : 57)))), true);
+  assert.equal(isStuck(trackQueue(each(1_000, 12_000, (at) => (at === 5 ? 1 : 57)))), false);
+  assert.equal(isStuck(trackQueue(each(1_000, 12_000, (at) => (at === 5 ? 0 : 57)))), false);
+  assert.equal(isStuck(trackQueue(each(1_000, 16_000, (at) => (at === 5 ? 1 : 57)))), true);
 });
 
 test('a stuck queue stays stuck until it shrinks', () => {
   const hung = each(1_000, 10_000, () => 57);
-  assert.equal(stands(follow([...hung, [25_000, 57]])), true);
-  assert.equal(stands(follow([...hung, [25_000, 57], [40_000, 56]])), false);
+  assert.equal(isStuck(trackQueue([...hung, [25_000, 57]])), true);
+  assert.equal(isStuck(trackQueue([...hung, [25_000, 57], [40_000, 56]])), false);
 });
 
 test('any backlog counts in a one-shot scan', () => {
@@ -87,7 +87,7 @@ test('any backlog counts in a one-shot scan', () => {
 
 test('rescans continue until a queue shrinks or is stuck', () => {
   const wants = (levels: readonly (readonly [number, number])[]) =>
-    hasPossiblyStuckQueue(follow(levels), PERSIST_MS);
+    hasPossiblyStuckQueue(trackQueue(levels), PERSIST_MS);
   assert.equal(wants([]), false);
   assert.equal(wants([[0, 57]]), true);
   assert.equal(
@@ -116,7 +116,7 @@ test('a busy link is not mistaken for a hang in a simulated week', () => {
             atMs,
             PERSIST_MS,
           );
-          if (stands(queues)) hangs += 1;
+          if (isStuck(queues)) hangs += 1;
         };
         for (let atMs = 0; atMs < WEEK_MS; atMs += scanMs) {
           read(atMs);

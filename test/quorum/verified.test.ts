@@ -6,12 +6,12 @@ import { peers, silent } from './asked-evidence.ts';
 import { getCheckStatus, getFinding, listByAddress, listCodes, scanOnce } from './scans.ts';
 import { LEADER, LOOKING, OTHER, PEER } from './zookeeper-rows.ts';
 
-/** A leader that nobody follows. */
+/** The sockets of a leader without followers. */
 const ALONE = [...LOOKING, listens(`${POD}:2888`)];
 const WITH_OTHER = [...ALONE, row(`${POD}:2888`, `${OTHER}:2`)];
 
-/** Three members of one group with these weights, this one first. */
-function weighed(...weights: readonly [number, number, number]): Ensemble {
+/** Creates one group of three members with these vote weights. The local member comes first. */
+function createWeightedEnsemble(...weights: readonly [number, number, number]): Ensemble {
   const groups: VoteWeights['groups'] = [
     {
       totalWeight: weights.reduce((sum, weight) => sum + weight, 0),
@@ -24,7 +24,7 @@ function weighed(...weights: readonly [number, number, number]): Ensemble {
 }
 
 test('a leader that holds the majority of the weight needs no follower', () => {
-  const report = scanOnce(ALONE, { ensemble: weighed(3, 1, 1) });
+  const report = scanOnce(ALONE, { ensemble: createWeightedEnsemble(3, 1, 1) });
   assert.deepEqual([report.role, report.inQuorum, report.ready], ['leader', true, true]);
   assert.deepEqual(report.quorum, { size: 3, majority: null, votes: 1, margin: null });
   assert.equal(getCheckStatus(report, 'quorum-link'), 'pass');
@@ -33,7 +33,7 @@ test('a leader that holds the majority of the weight needs no follower', () => {
 });
 
 test('a majority of members without the majority of the weight is not a quorum', () => {
-  const report = scanOnce(WITH_OTHER, { ensemble: weighed(1, 3, 1) });
+  const report = scanOnce(WITH_OTHER, { ensemble: createWeightedEnsemble(1, 3, 1) });
   assert.deepEqual([report.role, report.inQuorum, report.ready], ['leader', false, false]);
   assert.equal(getCheckStatus(report, 'quorum-link'), 'fail');
   assert.equal(getCheckStatus(report, 'majority'), 'fail');
@@ -42,8 +42,8 @@ test('a majority of members without the majority of the weight is not a quorum',
 
 test('the weight of the connected follower decides the quorum', () => {
   const withPeer = [...ALONE, row(`${POD}:2888`, `${PEER}:1`)];
-  assert.equal(scanOnce(withPeer, { ensemble: weighed(1, 3, 1) }).inQuorum, true);
-  assert.equal(scanOnce(LEADER, { ensemble: weighed(1, 1, 1) }).inQuorum, true);
+  assert.equal(scanOnce(withPeer, { ensemble: createWeightedEnsemble(1, 3, 1) }).inQuorum, true);
+  assert.equal(scanOnce(LEADER, { ensemble: createWeightedEnsemble(1, 1, 1) }).inQuorum, true);
 });
 
 test('a weighted quorum is unknown if a mesh hides the followers', () => {
@@ -55,28 +55,31 @@ test('a weighted quorum is unknown if a mesh hides the followers', () => {
     row('127.0.0.6:1000', `${POD}:2888`, PROXY),
     row(`${POD}:15006`, `${OTHER}:40000`, PROXY),
   ];
-  const report = scanOnce(meshed, { ensemble: weighed(1, 3, 1) });
+  const report = scanOnce(meshed, { ensemble: createWeightedEnsemble(1, 3, 1) });
   assert.deepEqual([report.role, report.inQuorum, report.ready], ['leader', null, false]);
   assert.equal(report.verdict, 'unknown');
   const majority = report.checks.find(({ name }) => name === 'majority');
   assert.equal(majority?.status, 'unknown');
   assert.match(majority?.reason ?? '', /weights/);
   // The leader's own weight is known even behind a mesh.
-  assert.equal(scanOnce(meshed, { ensemble: weighed(3, 1, 1) }).inQuorum, true);
+  assert.equal(scanOnce(meshed, { ensemble: createWeightedEnsemble(3, 1, 1) }).inQuorum, true);
 });
 
 test('a weighted quorum is unknown if it depends on an unknown address', () => {
-  const stranger = [...ALONE, row(`${POD}:2888`, '10.99.0.1:4')];
-  assert.equal(scanOnce(stranger, { ensemble: weighed(1, 3, 1) }).inQuorum, null);
+  const withUnknownPeer = [...ALONE, row(`${POD}:2888`, '10.99.0.1:4')];
+  assert.equal(
+    scanOnce(withUnknownPeer, { ensemble: createWeightedEnsemble(1, 3, 1) }).inQuorum,
+    null,
+  );
 });
 
 test('isolation takes the weights into account', () => {
   const asked = peers([silent(0, 2), silent(0, 0)]);
-  const cut = scanOnce(LEADER, { ensemble: weighed(1, 3, 1) }, { asked });
-  assert.ok(listCodes(cut).includes('isolated'));
-  assert.equal(cut.inQuorum, false);
+  const partitioned = scanOnce(LEADER, { ensemble: createWeightedEnsemble(1, 3, 1) }, { asked });
+  assert.ok(listCodes(partitioned).includes('isolated'));
+  assert.equal(partitioned.inQuorum, false);
   const both = peers([silent(0, 2), silent(0, 2)]);
-  const heavy = scanOnce(LEADER, { ensemble: weighed(3, 1, 1) }, { asked: both });
+  const heavy = scanOnce(LEADER, { ensemble: createWeightedEnsemble(3, 1, 1) }, { asked: both });
   assert.ok(!listCodes(heavy).includes('isolated'));
 });
 

@@ -10,7 +10,10 @@ import type { ReportTimeline } from './report-timing.ts';
 import { type EnsembleSummary, reportEnsemble, toProblemCondition } from './summary.ts';
 import { mergeReports } from './view.ts';
 
-/** The whole ensemble as the local member sees it. */
+/**
+ * The health of the whole cluster, computed from the local member's connections and the reports of
+ * the other members' sidecars.
+ */
 export interface EnsembleEvaluation extends EnsembleSummary {
   readonly view: EnsembleView;
   readonly timeline: ReportTimeline;

@@ -6,9 +6,12 @@ import { getFirstDnsLabel } from '../../model/member-names.ts';
 export type NameResolver = (nameOrAddress: string) => string;
 
 /**
- * Members can know each other under different names, for example by address in one probe and by host name in
- * another. The sources are tried in this order: the local member list, each member's own name and addresses, the
- * addresses in the other members' lists, and a unique first DNS label.
+ * Returns a function that maps any name or address of a member to the name that the local sidecar
+ * uses. This is needed because one sidecar may list a member by IP address and another by host
+ * name.
+ *
+ * The function tries these sources in order: the local member list, each member's own name and
+ * addresses, the addresses in the other members' lists, and a unique first DNS label.
  */
 export function createNameResolver(
   selfName: string,

@@ -21,7 +21,10 @@ export interface MemberPair {
   readonly reachability: PairReachability;
 }
 
-/** Members that cannot reach each other while others reach both of them. */
+/**
+ * A partial network partition, in which two members cannot reach each other although a third member
+ * reaches both.
+ */
 export interface PartialPartition {
   /**
    * The members that bridge the partition, because they still reach both members of a disconnected
@@ -29,7 +32,10 @@ export interface PartialPartition {
    */
   readonly hubs: readonly string[];
   readonly pairs: readonly MemberPair[];
-  /** `confirmed` if both ends of every pair report the partition. */
+  /**
+   * The partition is `confirmed` if the two members of every disconnected pair both report each
+   * other as unreachable.
+   */
   readonly certainty: 'suspected' | 'confirmed';
 }
 
@@ -48,8 +54,8 @@ export function isPartitioned({ reachability }: MemberPair): boolean {
 }
 
 /**
- * Returns the reachability of each pair. The list is empty if no member is unreachable or there are too many
- * members.
+ * Lists every pair of members and whether the two can reach each other. The list is empty if no
+ * member is unreachable, or if the cluster is larger than `MAX_MEMBERS_FOR_PAIR_CHECKS`.
  */
 export function listMemberPairs({
   members,
@@ -73,8 +79,8 @@ function toPairKey({ from, to }: Pick<MemberReachability, 'from' | 'to'>): strin
 }
 
 /**
- * Merges both members' results into one status for the pair. `unasked` means that a member's report is
- * unavailable.
+ * Decides whether two members can reach each other, given what each of them reports about the
+ * other. The argument `unasked` means that the member's report is unavailable.
  */
 export function combineReachability(a: Reach | 'unasked', b: Reach | 'unasked'): PairReachability {
   const ends = [a, b];
@@ -100,12 +106,15 @@ export function findPartialPartition(pairs: readonly MemberPair[]): PartialParti
       toPairKey({ from: b, to: a }),
     ]),
   );
-  const findHubs = ({ between }: MemberPair): string[] =>
+  const findBridgingMembers = ({ between }: MemberPair): string[] =>
     names.filter((from) => between.every((to) => met.has(toPairKey({ from, to }))));
-  const bridged = pairs.filter((pair) => isPartitioned(pair) && findHubs(pair).length > 0);
+  const bridged = pairs.filter(
+    (pair) => isPartitioned(pair) && findBridgingMembers(pair).length > 0,
+  );
   if (bridged.length === 0) return null;
   const counts = new Map<string, number>();
-  for (const hub of bridged.flatMap(findHubs)) counts.set(hub, (counts.get(hub) ?? 0) + 1);
+  for (const hub of bridged.flatMap(findBridgingMembers))
+    counts.set(hub, (counts.get(hub) ?? 0) + 1);
   const most = Math.max(...counts.values());
   return {
     hubs: [...counts].flatMap(([name, count]) => (count === most ? name : [])),
@@ -120,12 +129,12 @@ export function findPartialPartition(pairs: readonly MemberPair[]): PartialParti
  * How long two members must report each other as unreachable before a partition is reported. The
  * sidecars poll each other twice in this time.
  */
-const BOTH_ENDS_MS = 2_000;
+const CONFIRMED_PARTITION_DELAY_MS = 2_000;
 /**
  * How long to wait before a partition is reported if only one of the two members observes it. If
  * the other pod is merely dead or replaced, the remaining members notice that within this time.
  */
-const ONE_END_MS = 10_000;
+const SUSPECTED_PARTITION_DELAY_MS = 10_000;
 
 /**
  * Returns a partial network partition if it has lasted too long to be a transient failure. A single
@@ -144,7 +153,7 @@ export function findLastingPartition(
       : hasConditionLasted(
           tracker,
           `partitioned ${a} ${b}`,
-          reachability === 'cut' ? BOTH_ENDS_MS : ONE_END_MS,
+          reachability === 'cut' ? CONFIRMED_PARTITION_DELAY_MS : SUSPECTED_PARTITION_DELAY_MS,
         );
   return findPartialPartition(
     pairs.filter((pair) => !isPartitioned(pair) || (bridged.has(pair) && isLasting(pair))),

@@ -13,7 +13,10 @@ import { needsMajority, type QuorumRule } from '../../model/profile.ts';
 import { describePartition, type PartialPartition } from './partition.ts';
 import { isFailedLink, type MemberState, type QuorumModel } from './quorum-model.ts';
 
-/** A problem of the ensemble, without its start time. */
+/**
+ * A cluster-wide problem, such as two leaders. The start time (`since`) is added when the report is
+ * built.
+ */
 export type Problem = Omit<EnsembleProblem, 'since'>;
 
 /**
@@ -35,7 +38,11 @@ export function listProblems(
     problems.push({ kind, members, text });
   };
   if (view.leaders.length > 1)
-    add('leaders', view.leaders, `${formatNames(view.leaders.map(shorten))} lead at the same time`);
+    add(
+      'leaders',
+      view.leaders,
+      `${formatNames(view.leaders.map(shorten))} are leaders at the same time`,
+    );
   if (partition !== null) {
     const affected = new Set(partition.pairs.flatMap(({ between }) => between));
     add('cut', [...affected].sort(compareNames), describePartition(partition, shorten));
@@ -54,10 +61,14 @@ export function listProblems(
   const failedLinks = listFailedLinks(view, model);
   const unidentified = countUnidentifiedFailures(model);
   if (unidentified > 0 && failedLinks.length === 0)
-    add('uncounted', [], `${unidentified} of the voters not linked`);
+    add(
+      'uncounted',
+      [],
+      `${unidentified} of the voters ${unidentified === 1 ? 'is' : 'are'} not connected`,
+    );
   for (const link of failedLinks) {
     const status = getCombinedLinkStatus(link);
-    const text = status === 'one-sided' ? 'seen by one end only' : status;
+    const text = status === 'one-sided' ? 'is reported by only one of the two members' : status;
     add(
       'link',
       link.between,
@@ -65,13 +76,13 @@ export function listProblems(
     );
   }
   for (const { name } of view.mismatches)
-    add('members', [name], `${shorten(name)} has another list of members`);
+    add('members', [name], `${shorten(name)} has a different member list`);
   const unknown = model.members.filter(({ state }) => state === 'unknown');
   for (const [probe, members] of groupBy(unknown, ({ name }) => details.get(name)?.probe)) {
     add(
       'unseen',
       members.map(({ name }) => name),
-      `${formatNames(members.map(label))} not seen${explainUnknown(probe, view)}`,
+      `the state of ${formatNames(members.map(label))} is unknown${explainUnknown(probe, view)}`,
     );
   }
   return problems;
@@ -82,13 +93,13 @@ function describeNonWorkingMember(member: EnsembleMember | undefined, rule: Quor
   if (member?.report?.role === 'looking') return 'looking for a leader';
   if (member?.report?.fault === 'commits-stalled') return 'not committing writes';
   if (member?.report?.fault === 'not-serving') return 'not serving';
-  return needsMajority(rule) ? 'out of the quorum' : 'cut off from the others';
+  return needsMajority(rule) ? 'out of the quorum' : 'disconnected from the other members';
 }
 
 function explainUnknown(probe: ProbeRequestResult | undefined, { asked }: EnsembleView): string {
   if (probe === 'self') return '';
-  if (probe === 'answered') return ' (its probe does not know)';
-  return asked ? ` (its probe: ${probe})` : ' without --ask peers';
+  if (probe === 'answered') return ' (the sidecar responded but could not determine the state)';
+  return asked ? ` (request to the sidecar: ${probe})` : ' without --ask peers';
 }
 
 /**
@@ -106,7 +117,11 @@ function listFailedLinks({ links }: EnsembleView, { members }: QuorumModel): Ens
   );
 }
 
-/** Counts the voters that are missing from the vote count but cannot be named, for example behind a mesh. */
+/**
+ * Counts the voters that are known to be disconnected but cannot be identified. For example, if a
+ * mesh proxy hides source addresses, the leader sees that one follower is missing but not which
+ * one.
+ */
 function countUnidentifiedFailures({
   size,
   members,

@@ -25,13 +25,19 @@ export interface MemberState {
   readonly reason: 'absent' | 'not-joined' | 'disconnected' | null;
 }
 
-/** The state of the whole ensemble. Every count of voters and every decision to stop a member derives from it. */
+/**
+ * Describes which members of the cluster work and how many more may fail. Reports and the decision
+ * whether a server may stop both use this model, so that they agree.
+ */
 export interface QuorumModel {
   readonly size: number | null;
   readonly majority: number | null;
   /** The members that are known by name, including observers. */
   readonly members: readonly MemberState[];
-  /** The number of working voters. It includes voters that the leader counts but cannot identify, as behind a mesh. */
+  /**
+   * The number of voting members that work. It includes followers that are connected to the leader
+   * but cannot be identified, for example because a mesh proxy hides their addresses.
+   */
   readonly workingVoters: number;
   /** The number of voters whose state is unknown. They are not included in `workingVoters`. */
   readonly unknownVoters: number;
@@ -39,7 +45,10 @@ export interface QuorumModel {
   readonly margin: number | null;
   /** Pairs of working voters that cannot reach each other. */
   readonly unreachablePairs: readonly (readonly [string, string])[];
-  /** The members' own voter lists. Empty for systems that agree on membership through consensus. */
+  /**
+   * The list of voters that each member is configured with, used to detect a split-brain risk.
+   * Empty for systems that replicate their membership through consensus.
+   */
   readonly voterLists: readonly VoterList[];
   readonly splitBrainRisk: SplitBrainRisk | null;
 }
@@ -83,7 +92,10 @@ export function buildQuorumModel(view: EnsembleView, rule: QuorumRule): QuorumMo
 }
 
 export interface QuorumCheck {
-  /** `unknown` means that the result depends on voters whose state is unknown. */
+  /**
+   * Whether the quorum survives if the given members stop. The outcome is `unknown` if it depends
+   * on voters whose state is unknown.
+   */
   readonly outcome: 'kept' | 'unknown' | 'lost';
   /** The number of remaining working voters that can reach each other. */
   readonly remaining: number;
@@ -102,7 +114,10 @@ export function checkQuorumWithout(model: QuorumModel, names: readonly string[])
   return { outcome: remaining + unknown >= model.majority ? 'unknown' : 'lost', remaining };
 }
 
-/** Returns true if the member's own report says that it works in a quorum. */
+/**
+ * Returns true if the member's sidecar reports that the member is in a quorum and that its server
+ * has no fault.
+ */
 export function reportsQuorum({ report }: EnsembleMember): boolean {
   return report?.inQuorum === true && report.verdict !== 'unknown' && report.fault === null;
 }
@@ -175,12 +190,16 @@ function readReportedState(member: EnsembleMember): StateAndReason {
   return reportsQuorum(member) ? WORKING : { state: 'out', reason: 'not-joined' };
 }
 
-/** Infers a member's state from the links that members of the quorum have with it. */
+/**
+ * Infers whether a member works from the state of the connections that healthy members have with
+ * it.
+ */
 function inferStateFromLinks(
   observed: readonly { readonly state: ObservedLinkState }[],
 ): StateAndReason {
   const states = observed.map(({ state }) => state);
-  // An idle link can appear to be up long after a partition, so a failing link is the stronger evidence.
+  // Check for failing connections first, because an idle connection can still look healthy long
+  // after a network partition began.
   if (states.includes('troubled')) return { state: 'out', reason: 'not-joined' };
   if (states.includes('up')) return WORKING;
   return states.length === 0 || states.includes('unknown')
@@ -188,7 +207,10 @@ function inferStateFromLinks(
     : { state: 'out', reason: 'absent' };
 }
 
-/** Returns true if a link is needed and at least one end reports that it does not work. */
+/**
+ * Returns true if two members must be connected and at least one of them reports the connection as
+ * missing or failing.
+ */
 export function isFailedLink(link: EnsembleLink): boolean {
   if (link.need !== 'needed') return false;
   const status = getCombinedLinkStatus(link);

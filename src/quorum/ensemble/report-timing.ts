@@ -3,13 +3,19 @@ import type { PeerReportTiming, PeerResponse } from '../../model/evidence.ts';
 
 const NEVER = Number.NEGATIVE_INFINITY;
 
-/** The maximum time between a scan and the publication of its report. */
-const SCAN_MS = 1_000;
+/**
+ * The longest time that a sidecar is assumed to need between reading its sockets and serving the
+ * resulting report.
+ */
+const MAX_REPORT_DELAY_MS = 1_000;
 
 /**
- * Records how recent each peer's report is, without comparing the clocks of different pods. A probe keeps serving
- * its last report until the next scan, so only a changed report is known to be newer than the previous request.
- * The requests were sent at `askedMs` and had completed by `nowMs`.
+ * Records how recent each peer's report is, without comparing the clocks of different pods. A
+ * peer's sidecar keeps serving its last report until its next scan, so a report is known to be
+ * newer than the previous request only if it has changed.
+ *
+ * `askedMs` is when the peers' reports were requested, and `nowMs` is when all of those requests
+ * had completed.
  */
 export function updateReportTimings(
   before: ReadonlyMap<string, PeerReportTiming> = new Map(),
@@ -24,7 +30,9 @@ export function updateReportTimings(
       const { at, role } = answer.report;
       const isNew =
         earlier !== undefined && earlier.at !== null && at !== null && earlier.at !== at;
-      const madeAfterMs = isNew ? earlier.askedMs - SCAN_MS : (earlier?.madeAfterMs ?? NEVER);
+      const madeAfterMs = isNew
+        ? earlier.askedMs - MAX_REPORT_DELAY_MS
+        : (earlier?.madeAfterMs ?? NEVER);
       const leadsSinceMs = role === 'leader' ? (earlier?.leadsSinceMs ?? nowMs) : null;
       sights.set(name, { at, askedMs, madeAfterMs, leadsSinceMs });
     } else if (earlier !== undefined) {
@@ -51,15 +59,17 @@ export function isReportNewerThan({ sights }: ReportTimeline, name: string, atMs
 }
 
 /**
- * Returns the leaders whose terms are known to overlap. This excludes stale reports of a former leader, and a hung
- * leader, which only holds its port open.
+ * Returns the members that were provably leaders at the same time, which indicates a split brain. A
+ * former leader whose report is merely stale is excluded, and so is a hung leader that only keeps
+ * its port open.
  */
 export function findConcurrentLeaders(
   leaders: readonly EnsembleMember[],
   timeline: ReportTimeline,
 ): readonly EnsembleMember[] {
-  // A peer was certainly leading from the receipt of its first report as leader until its latest report was
-  // created.
+  // Compute the period in which each peer was certainly the leader. It starts when the peer's first
+  // report as leader arrived, and ends at the earliest time at which its latest report can have
+  // been created.
   const leads = leaders
     .filter(({ report }) => report?.fault !== 'hung')
     .map((leader) => {
@@ -68,7 +78,8 @@ export function findConcurrentLeaders(
       return { leader, fromMs, toMs: timing?.madeAfterMs ?? NEVER };
     });
   const overlaps = (one: (typeof leads)[number], other: (typeof leads)[number]): boolean => {
-    // The local member is leading now, so any peer that has led since it took the role overlaps with it.
+    // The local member is the leader now, so there were two leaders if the peer was still a leader
+    // after the local member was elected.
     if (one.leader.self) return other.toMs >= timeline.roleSinceMs;
     if (other.leader.self) return one.toMs >= timeline.roleSinceMs;
     return Math.max(one.fromMs, other.fromMs) <= Math.min(one.toMs, other.toMs);

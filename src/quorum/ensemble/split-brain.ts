@@ -7,7 +7,10 @@ export interface VoterList {
   readonly voters: readonly string[];
 }
 
-/** Two voter lists, and a majority of each list such that the two majorities share no voter. */
+/**
+ * Evidence that a split brain is possible: two members' differing voter lists, and a majority of
+ * each list such that the two majorities share no voter.
+ */
 export interface SplitBrainRisk {
   readonly lists: readonly [VoterList, VoterList];
   readonly majorities: readonly [readonly string[], readonly string[]];
@@ -53,7 +56,8 @@ function findDisjointMajorities(
   second: readonly string[],
 ): SplitBrainRisk['majorities'] | null {
   const inSecond = new Set(second);
-  // The first majority uses as few shared voters as possible, which leaves the most for the second.
+  // Build a majority of the first list from as few shared voters as possible. This leaves the most
+  // voters for a separate majority of the second list.
   const taken = new Set(
     first
       .toSorted((a, b) => Number(inSecond.has(a)) - Number(inSecond.has(b)))

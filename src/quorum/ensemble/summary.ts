@@ -20,7 +20,10 @@ const PROBLEMS_WITHOUT_QUORUM: ReadonlySet<Problem['kind']> = new Set([
 
 export interface EnsembleSummary {
   readonly model: QuorumModel;
-  /** The `ensemble` field of the report. */
+  /**
+   * The cluster-wide health summary, as published in the `ensemble` field of the sidecar's JSON
+   * report.
+   */
   readonly ensemble: EnsembleReport;
   readonly partition: PartialPartition | null;
 }
@@ -71,7 +74,8 @@ export function toProblemCondition({ text }: Problem): Condition {
  * pod's socket table.
  */
 export function createUnknownEnsemble(size: number | null): EnsembleReport {
-  const summary = 'The state of the ensemble is not known: this probe cannot see its own member';
+  const summary =
+    'The state of the ensemble is unknown because quorum-probe cannot read the sockets of this pod';
   return {
     verdict: 'unknown',
     summary,
@@ -104,17 +108,19 @@ function describeQuorum(
     if (!needsMajority(rule)) return 'No member is in the cluster';
     return size === null || majority === null
       ? 'No quorum'
-      : `No quorum: it needs ${majority} of ${size} voters`;
+      : `No quorum: ${majority} of ${size} voters are required`;
   }
   if (!members.some(reportsQuorum)) {
     if (members.some(({ self, report }) => self && report?.verdict === 'unknown'))
-      return 'The state of the ensemble is not known';
-    return needsMajority(rule) ? 'No quorum is seen' : 'No member is seen in the cluster';
+      return 'The state of the ensemble is unknown';
+    return needsMajority(rule)
+      ? 'No member reports a quorum'
+      : 'No member reports that it has joined the cluster';
   }
   if (verdict === 'unknown' && !asked) return 'This member is in the quorum';
   const unit = needsMajority(rule) ? 'voters in quorum' : 'members in the cluster';
   const count = `${unknownVoters > 0 ? 'at least ' : ''}${workingVoters}${size === null ? '' : ` of ${size}`} ${unit}`;
   if (verdict === 'unknown' || margin === null || size === 1) return count;
-  if (margin === 0) return `${count}; one more failure loses it`;
-  return `${count}; it survives ${margin === 1 ? 'one failure' : `${margin} failures`}`;
+  if (margin === 0) return `${count}; cannot tolerate another failure`;
+  return `${count}; can tolerate ${margin === 1 ? 'one failure' : `${margin} failures`}`;
 }

@@ -30,7 +30,7 @@ export interface EnsembleEvidence {
    */
   readonly answers: ReadonlyMap<string, PeerResponse> | null;
   readonly profile: Pick<Profile, 'ports' | 'quorum'>;
-  /** The members without a vote, by the names in the local report. */
+  /** The names of the non-voting members, spelled as in the local sidecar's report. */
   readonly observers: ReadonlySet<string>;
 }
 
@@ -47,7 +47,7 @@ interface LocalMember {
 
 type Reports = ReadonlyMap<string, MemberReport>;
 
-/** Extracts the part of a report that other members read. */
+/** Reduces a sidecar's full report to the fields that the other members' sidecars read. */
 export function toMemberReport(report: LocalReport): MemberReport {
   const { at, member, role, inQuorum, ready, verdict, links, peers, ensemble } = report;
   const { size, votes, fault } = report.quorum;
@@ -85,7 +85,10 @@ export function buildEnsembleView({ own, ...evidence }: EnsembleEvidence): Ensem
   );
 }
 
-/** Merges the members' reports under the names that the local member uses. */
+/**
+ * Merges the reports of all members' sidecars into one view of the cluster's members and
+ * connections. Members are identified by the names that the local sidecar uses.
+ */
 export function mergeReports(
   local: LocalMember,
   { answers, profile, observers }: Omit<EnsembleEvidence, 'own'>,
@@ -114,7 +117,8 @@ export function mergeReports(
         pod: report?.member.name ?? null,
         probe: self ? 'self' : (answer?.kind ?? 'not-asked'),
         rttMs: answer !== undefined && 'rttMs' in answer ? answer.rttMs : null,
-        // The local member's own evidence is more recent than any peer's report about it.
+        // A member is syncing if any sidecar reports that. For the local member, the peers' reports
+        // are ignored because the local report is more recent.
         syncing: report?.fault === 'syncing' || (!self && syncing.has(name)),
         report: report === undefined ? null : summarizeReport(name, report, resolveName),
       };
@@ -124,7 +128,8 @@ export function mergeReports(
   const specs = profile.ports.filter(isPeerPort);
   const observeLink = createLinkObserver(reports, resolveName, profile.quorum);
   const pairs = listComparedPairs(members, local.name, answers !== null);
-  // An observer can receive its commits from a follower instead of the leader.
+  // A non-voting observer needs no connection to the leader if it can replicate from a follower
+  // instead.
   const isRelayed = (name: string, role: string): boolean =>
     observers.has(name) &&
     profile.quorum.kind === 'hub' &&
@@ -182,7 +187,8 @@ function summarizeReport(
   resolveName: NameResolver,
 ): EnsembleMember['report'] {
   const { schema, role, inQuorum, ready, verdict, quorum, peers } = report;
-  // Earlier releases report no voter list. Their member list is equivalent if its length equals the number of voters.
+  // Older quorum-probe releases do not report a voter list, so fall back to their member list. It
+  // is used only if its length equals the number of voters.
   const listed = report.voters ?? [name, ...peers.entries.map((peer) => peer.name)];
   const voters = new Set(
     listed.map((voter) => (voter === report.member.name ? name : resolveName(voter))),
@@ -211,7 +217,10 @@ const LINK_STATE_BY_PEER_STATUS: Partial<Record<PeerReport['status'], ObservedLi
   'not-serving': 'troubled',
 };
 
-/** Returns a function that looks up the state of a link as one member reports it. */
+/**
+ * Returns a function that looks up what member `from` reports about its connection to member `to`
+ * on a given port.
+ */
 function createLinkObserver(
   reports: Reports,
   resolveName: NameResolver,
@@ -235,7 +244,8 @@ function createLinkObserver(
     if (own.some(({ state }) => state !== 'unknown')) return 'troubled';
     if (!report.links.isWhole || own.length > 0 || links.has(toLinkKey(role, null)))
       return 'unknown';
-    // A link with an unknown address may lead to this member through a Service or NAT.
+    // Do not report the connection as missing if there is one with an unrecognized address, because
+    // it may lead to the same member through a Service or NAT.
     const mayBeTranslated =
       (status !== 'missing' || index.hasUnnamedVotes) && index.rolesWithUnknownPeers.has(role);
     return mayBeTranslated ? 'unknown' : 'none';
@@ -288,7 +298,10 @@ function getLinkNeed(
   }
 }
 
-/** Lists all pairs of members, or only the local member's pairs if the peers are not queried or are too many. */
+/**
+ * Lists the pairs of members whose connections are checked. If the other sidecars are not queried
+ * or the cluster is too large, only pairs that include the local member are listed.
+ */
 function listComparedPairs(
   members: readonly EnsembleMember[],
   self: string,
@@ -315,7 +328,8 @@ function findListMismatches(
   const localPeers = local.report.peers.entries;
   const ours = listMembers(local.name, localPeers);
   return [...reports].flatMap(([name, { peers }]) => {
-    // An incomplete list cannot be compared, and a probe that knows only the ensemble size has no list.
+    // Skip the comparison if the peer's member list is truncated or either list is empty. A sidecar
+    // that is configured with only the cluster size has an empty list.
     if (!peers.isWhole || peers.entries.length === 0 || localPeers.length === 0) return [];
     const theirs = listMembers(name, peers.entries);
     const more = [...theirs].filter((member) => !ours.has(member));

@@ -17,12 +17,14 @@ export function applyGossipRule({
 }: QuorumRuleInput): QuorumRuleResult {
   // The output of `ss` or `netstat` may lack retransmission counts. For such input, any outbound
   // connection that is not established counts as a failing attempt.
-  const isListing = sockets.coverage.kind === 'listing';
-  // A connection attempt may end before the second scan, so one retransmitted SYN is enough to count it.
+  const isCommandOutput = sockets.coverage.kind === 'listing';
+  // Check whether the local server has, or tries to open, any connection to a member. An attempt
+  // with a retransmitted SYN counts immediately, because it may be gone before a second scan can
+  // confirm it.
   const hasLinks = listPeerLinks(quorumPeers.members).some(
     (link) =>
       (isPendingConnect(link) && link.rows.some(({ retransmits }) => retransmits > 0)) ||
-      (isListing && link.direction === 'outbound' && link.state !== 'up') ||
+      (isCommandOutput && link.direction === 'outbound' && link.state !== 'up') ||
       (link.state !== 'closing' && isLinkSeenInTwoScans(link, history)),
   );
   const isInCluster =

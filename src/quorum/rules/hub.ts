@@ -39,7 +39,7 @@ export function applyHubRule(
     const count = countVotes(input, peers, getPortSpec(settings.profile, rule.port), 1);
     const verifier = getQuorumVerifier(settings.ensemble);
     const inQuorum =
-      verifier === null ? count.inQuorum : applyVerifier(input, verifier, count.votes ?? 1);
+      verifier === null ? count.inQuorum : evaluateCustomQuorum(input, verifier, count.votes ?? 1);
     return { role: 'leader', basis: 'leader', ...count, inQuorum };
   }
   const outbound = listPeerLinks(peers).filter((link) => link.direction === 'outbound');
@@ -70,12 +70,12 @@ export function applyHubRule(
  * Decides whether the local leader has a quorum if the cluster uses weighted votes or an external
  * tiebreaker (an oracle) instead of a simple majority.
  */
-function applyVerifier(
+function evaluateCustomQuorum(
   input: QuorumRuleInput,
   verifier: QuorumVerifier,
   votes: number,
 ): Membership {
-  if (verifier.kind === 'weights') return applyWeights(input, verifier);
+  if (verifier.kind === 'weights') return evaluateWeightedQuorum(input, verifier);
   return votes >= 2 ? IN_QUORUM : createUnknownMembership('oracle');
 }
 
@@ -83,7 +83,10 @@ function applyVerifier(
  * Decides whether the weighted votes of the leader and its connected followers form a quorum. The
  * result can be unknown if a connection matches no member, because its weight is then unknown.
  */
-function applyWeights({ members, quorumPeers }: QuorumRuleInput, weights: VoteWeights): Membership {
+function evaluateWeightedQuorum(
+  { members, quorumPeers }: QuorumRuleInput,
+  weights: VoteWeights,
+): Membership {
   const self = members.find((member) => member.self);
   const linked = quorumPeers.members
     .filter(({ status }) => status === 'linked')

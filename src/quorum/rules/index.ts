@@ -11,7 +11,10 @@ import { applyHubRule } from './hub.ts';
 import { applyPairwiseRule } from './pairwise.ts';
 import { applyStarRule } from './star.ts';
 
-/** Derives this member's role and quorum membership from its connections, using the profile's quorum rule. */
+/**
+ * Infers the local member's role and whether it is in a quorum from its connections. The method
+ * depends on the monitored system's topology, such as leader-follower, all-to-all or gossip.
+ */
 export function applyQuorumRule(input: QuorumRuleInput): QuorumRuleResult {
   const rule = input.settings.profile.quorum;
   if (rule.kind !== 'hub' && !isServerRunning(input)) return SERVER_NOT_RUNNING_RESULT;
@@ -31,7 +34,8 @@ export function applyQuorumRule(input: QuorumRuleInput): QuorumRuleResult {
 
 function isServerRunning({ sockets, settings, members }: QuorumRuleInput): boolean {
   const required = listRequiredPorts(settings.profile, members);
-  // If no port is required, any listener on a watched port shows that the server is running.
+  // If the monitored system has no mandatory port, a listener on any of its ports shows that the
+  // server is running.
   return required.length === 0
     ? sockets.listeners.length > 0
     : required.some(({ role }) => isListening(sockets, role));

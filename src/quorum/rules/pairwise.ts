@@ -4,7 +4,10 @@ import type { QuorumRuleResult } from '../membership.ts';
 import { countConnectedPeers, type QuorumRuleInput } from '../peers.ts';
 import { countVotes, replaceVoteCount } from '../votes.ts';
 
-/** Under the `pairwise` rule, every voter connects to every other voter, and a member must reach a majority. */
+/**
+ * Decides whether the local member is in a quorum in a system where every voter connects to every
+ * other voter. The member must reach a majority of the voters.
+ */
 export function applyPairwiseRule(
   input: QuorumRuleInput,
   rule: Extract<QuorumRule, { kind: 'pairwise' }>,
@@ -25,8 +28,9 @@ export function applyPairwiseRule(
 }
 
 /**
- * A failover can give a vote to any member, so the configured voters may be outdated. This function clamps their
- * count to the range that is possible for the number of connected members.
+ * Estimates the number of connected voters in a system where a failover can promote a non-voting
+ * replica, so that the configured list of voters may be outdated. The count based on that list is
+ * clamped to the range that is possible for the number of connected members.
  */
 function estimateVotesAfterFailovers(
   { settings: { ensemble }, quorumPeers }: QuorumRuleInput,

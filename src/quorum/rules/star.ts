@@ -37,14 +37,20 @@ const BASIS = 'star';
  */
 const IDLE_AFTER_MS = 10_000;
 
-interface StarLinks {
+interface LeaderFollowerLinks {
   /** The connections with other members that have existed for at least two consecutive scans. */
   readonly links: readonly Link[];
   /** Peers that have not answered a connection attempt. */
   readonly unansweredPeers: ReadonlySet<Link['peer']>;
-  /** Open links whose direction suggests that the peer is the leader. */
+  /**
+   * The established connections on which the peer appears to be the leader, based on which side
+   * opened them.
+   */
   readonly withLeader: readonly Link[];
-  /** Open links whose direction suggests that the peer is a follower. */
+  /**
+   * The established connections on which the peer appears to be a follower, based on which side
+   * opened them.
+   */
   readonly withFollowers: readonly Link[];
 }
 
@@ -59,7 +65,7 @@ export function applyStarRule(input: QuorumRuleInput, rule: StarRule): QuorumRul
   );
   const open = dropIdleLinks(links.filter(isLinkEstablished));
   const leaderDirection: Direction = rule.dials === 'followers' ? 'inbound' : 'outbound';
-  const star: StarLinks = {
+  const star: LeaderFollowerLinks = {
     links,
     unansweredPeers: new Set(links.filter(isPendingConnect).map(({ peer }) => peer)),
     withLeader: open.filter((link) => link.direction !== leaderDirection),
@@ -71,7 +77,9 @@ export function applyStarRule(input: QuorumRuleInput, rule: StarRule): QuorumRul
   }
   const result = evaluateLeader(input, rule, star);
   if (isReportedLeader || rule.dials === 'followers' || result.role !== 'leader') return result;
-  // A candidate also dials the voters that it can reach, so outbound links to only some voters prove no leadership.
+  // Report the generic role `member` unless all voters are connected. An election candidate also
+  // connects to the voters that it can reach, so connections to only some of them do not prove that
+  // this member is the leader.
   return input.size !== null && (result.votes ?? 0) < input.size
     ? { ...result, role: 'member' }
     : result;
@@ -102,16 +110,18 @@ function followReportedLeader({
 function appearsToLead(
   { size, history, quorumPeers, members }: QuorumRuleInput,
   rule: StarRule,
-  { withLeader, withFollowers, unansweredPeers }: StarLinks,
+  { withLeader, withFollowers, unansweredPeers }: LeaderFollowerLinks,
 ): boolean {
   if (isLocalMemberObserver(members)) return false;
-  // Non-voters also fetch from the leader, so their links reveal a leader that has lost all of its followers.
+  // Non-voting nodes also replicate from the leader. Their connections therefore identify the local
+  // server as the leader even if it has lost all voting followers.
   const servesNonVoters =
     rule.dials === 'followers' &&
     withLeader.length + withFollowers.length === 0 &&
     quorumPeers.clientLinks.some((link) => isLinkUsable(link, history));
-  // In some server versions, the leader and each follower dial each other, so the directions are balanced. The
-  // leader is then the member that talks to several peers.
+  // In some server versions, the leader and each follower both open a connection, so the direction
+  // does not reveal the leader. The leader is then the member that exchanges data with several
+  // peers.
   const followers = new Set(withFollowers.filter(isActive).map(({ peer }) => peer));
   const hasSeveralPeers = followers.size > 0 && followers.size + unansweredPeers.size > 1;
   const surplus = withFollowers.length - withLeader.length;
@@ -121,10 +131,11 @@ function appearsToLead(
 function evaluateLeader(
   input: QuorumRuleInput,
   rule: StarRule,
-  { unansweredPeers, withFollowers }: StarLinks,
+  { unansweredPeers, withFollowers }: LeaderFollowerLinks,
 ): QuorumRuleResult {
   const { size, majority, settings } = input;
-  // A peer that does not answer a connection attempt is not a follower. Its remaining links may be half-open.
+  // Do not count a peer as a follower if it does not answer a connection attempt. Its other
+  // connections may look established although the peer is gone.
   const following = new Set(withFollowers.map(({ peer }) => peer));
   const followers = input.quorumPeers.members.filter(
     ({ address }) => following.has(address) && !unansweredPeers.has(address),
@@ -135,8 +146,8 @@ function evaluateLeader(
   const maxVotes = size === null ? Number.POSITIVE_INFINITY : size - unansweredPeers.size;
   const votes = count.votes === null ? null : Math.min(count.votes, maxVotes);
   const result = replaceVoteCount(count, votes, majority);
-  // A leader soon stops dialing unreachable peers, but a candidate keeps retrying. Pending connections without a
-  // majority therefore mean an election.
+  // Pending connection attempts without a majority indicate an election, because a candidate keeps
+  // retrying unreachable peers whereas a leader soon gives up.
   if (result.inQuorum.kind === 'out' && unansweredPeers.size > 0) return LOOKING_FOR_LEADER_RESULT;
   return { role: 'leader', basis: BASIS, ...result };
 }
@@ -144,10 +155,11 @@ function evaluateLeader(
 function evaluateFollower(
   input: QuorumRuleInput,
   rule: StarRule,
-  { links, unansweredPeers, withLeader, withFollowers }: StarLinks,
+  { links, unansweredPeers, withLeader, withFollowers }: LeaderFollowerLinks,
 ): QuorumRuleResult {
   const { size, majority, history, quorumPeers } = input;
-  // A server without links may be the only member of its cluster.
+  // If the cluster size is unknown, a server without peer connections may be either disconnected or
+  // a healthy single-member cluster.
   if (size === null && links.length === 0 && isOneShotScan(history)) {
     return { role: 'unknown', inQuorum: createUnknownMembership('ensemble-size'), basis: 'none' };
   }
@@ -167,8 +179,10 @@ function evaluateFollower(
     (a, b) => countSurplus(b) - countSurplus(a),
   );
   if (leader === undefined) return LOOKING_FOR_LEADER_RESULT;
-  // A member that has a leader does not keep dialing other peers, so these links are left over from an election.
-  if (rule.dials === 'followers' && keepsDialing(links, history)) return LOOKING_FOR_LEADER_RESULT;
+  // A member that keeps trying to connect to other peers has no leader. Its established connections
+  // are only left over from an election.
+  if (rule.dials === 'followers' && hasLongPendingConnect(links, history))
+    return LOOKING_FOR_LEADER_RESULT;
   if (unansweredPeers.size > 0 && countSurplus(leader) <= 0) return LOOKING_FOR_LEADER_RESULT;
   const unreachable = new Set(
     links.filter((link) => isConnectUnanswered(link, history)).map(({ peer }) => peer),
@@ -184,7 +198,7 @@ function evaluateFollower(
  * indicates an election. Shorter attempts are ignored because a follower may briefly retry its
  * previous leader.
  */
-function keepsDialing(links: readonly Link[], history: LinkHistory): boolean {
+function hasLongPendingConnect(links: readonly Link[], history: LinkHistory): boolean {
   return links
     .filter(isPendingConnect)
     .flatMap(({ rows }) => rows)
@@ -192,8 +206,8 @@ function keepsDialing(links: readonly Link[], history: LinkHistory): boolean {
 }
 
 /**
- * A candidate that lost an election keeps idle connections to the other voters, often more than it has to its leader.
- * These connections are ignored if any other link is active.
+ * Removes the idle connections if at least one connection is active. A candidate that lost an
+ * election keeps idle connections to the other voters, which could make it look like the leader.
  */
 function dropIdleLinks(links: readonly Link[]): readonly Link[] {
   return links.some(isActive) ? links.filter((link) => !isIdle(link)) : links;
