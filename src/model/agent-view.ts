@@ -27,7 +27,7 @@ export const SCAN_ERRORS = [
 ] as const;
 export type ScanError = (typeof SCAN_ERRORS)[number];
 
-/** Cumulative counters since the agent started. */
+/** Cumulative counters since the sidecar started. They are exported as Prometheus metrics. */
 export interface AgentTotals {
   readonly scans: Readonly<Record<FullScanReason, number>>;
   readonly scanErrors: Readonly<Record<ScanError, number>>;
@@ -48,7 +48,10 @@ export function toVerdictChangeKey(from: Verdict, to: Verdict): string {
   return `${from} ${to}`;
 }
 
-/** The agent's interface for the health endpoints, the metrics and the status page. No method triggers a scan. */
+/**
+ * The interface through which the health endpoints, the metrics and the status page read the
+ * sidecar's latest results. No method triggers a new scan of the pod's sockets.
+ */
 export interface AgentView {
   /**
    * Returns the latest report. If it is older than twice the maximum scan interval
@@ -56,7 +59,7 @@ export interface AgentView {
    */
   report(): Report;
   totals(): AgentTotals;
-  /** Whether the scan loop began an attempt in the last 60 s. */
+  /** Returns true if the sidecar has attempted a socket scan in the last 60 s. */
   alive(): boolean;
   /**
    * Returns true once the sidecar has received a termination signal. Readiness checks then fail

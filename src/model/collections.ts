@@ -12,7 +12,7 @@ export function memoizeByObject<Key extends object, Value extends NonNullable<un
   };
 }
 
-/** Groups items by a key, in their order. */
+/** Groups items by a key. The items in each group keep their original order. */
 export function groupBy<Item, Key>(
   items: Iterable<Item>,
   getKey: (item: Item) => Key,

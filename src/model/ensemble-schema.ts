@@ -18,7 +18,7 @@ const nullableFlag = flag.nullable();
 const time = z.iso.datetime();
 const nullableCount = z.int().nonnegative().nullable();
 
-const trouble = z.strictObject({
+const problem = z.strictObject({
   kind: oneOf([
     'leaders',
     'absent',
@@ -35,7 +35,9 @@ const trouble = z.strictObject({
     'The affected members, named as in the configuration of the reporting sidecar.',
   ),
   text: text.describe('A short description, such as `zk-2 absent`.'),
-  since: time.describe('When this probe first saw the current occurrence of the problem.'),
+  since: time.describe(
+    'When the reporting sidecar first saw the current occurrence of the problem.',
+  ),
 });
 
 /** The `ensemble` field of a report, which summarizes the health of the whole cluster. */
@@ -44,7 +46,9 @@ export const ensembleReportSchema = z
     verdict: oneOf(VERDICTS).describe(
       'The health of the whole cluster. `healthy`: every voter is in the quorum and every required connection is up. `degraded`: the cluster has a quorum but also a problem. `broken`: the cluster has no quorum. `unknown`: there is too little evidence.',
     ),
-    summary: text.describe('How many voters are in the quorum, and how many failures it survives.'),
+    summary: text.describe(
+      'A line of text that states how many voters are in the quorum and how many more can fail.',
+    ),
     size: nullableCount.describe('The number of voting members; null if unknown.'),
     inQuorum: nullableCount.describe(
       'The number of voting members that are known to be in the quorum; null if unknown.',
@@ -55,10 +59,12 @@ export const ensembleReportSchema = z
     voters: list(
       z.strictObject({
         name: text.describe("The voter's name."),
-        state: oneOf(VOTER_STATES).describe('Only `working` voters count toward the quorum.'),
+        state: oneOf(VOTER_STATES).describe(
+          "The voter's state. Only `working` voters count toward the quorum.",
+        ),
       }),
     ).describe('The state of each voter that is known by name.'),
-    troubles: list(trouble).describe(
+    troubles: list(problem).describe(
       "The cluster's problems, including members whose state is unknown, with the most severe first. A long list is truncated.",
     ),
   })
@@ -72,7 +78,9 @@ const pair = z.tuple([text, text]);
 const member = z.strictObject({
   name: text.describe("The member's configured name."),
   self: flag.describe('True for the member whose sidecar produced this document.'),
-  voter: flag.describe('False for a member without a vote.'),
+  voter: flag.describe(
+    'Whether the member counts toward the majority; false for observers and replicas.',
+  ),
   pod: nullableText.describe(
     "The pod name that the member's sidecar reports; null if no report was received.",
   ),
@@ -91,7 +99,9 @@ const member = z.strictObject({
       role: oneOf(MEMBER_ROLES).describe('The role that the member reports.'),
       inQuorum: nullableFlag.describe('Whether the member is in a quorum; null if unknown.'),
       ready: nullableFlag.describe('Whether the member is ready; null if unknown.'),
-      verdict: oneOf(VERDICTS).describe("The verdict of the member's own report."),
+      verdict: oneOf(VERDICTS).describe(
+        "The overall health that the member's own sidecar reports.",
+      ),
       votes: nullableCount.describe(
         'The number of voters connected to the member, including the member itself; null if unknown.',
       ),
@@ -114,14 +124,17 @@ const link = z.strictObject({
       'The state of the connection as each of the two members reports it, in the order of `between`.',
     ),
   oneSided: flag.describe(
-    'True if one member reports the link as up and the other has no such link.',
+    'True if one member reports the connection as up and the other has no such connection.',
   ),
   need: oneOf(['needed', 'not-needed', 'unknown']).describe(
     'Whether a healthy cluster requires a connection between these two members.',
   ),
 });
 
-/** What `scan --ensemble --json` prints and `/api/v1/ensemble` serves. */
+/**
+ * The schema of the cluster-wide status document that `scan --ensemble --json` prints and
+ * `/api/v1/ensemble` serves.
+ */
 export const ensembleDocumentSchema = z
   .strictObject({
     schemaVersion: z
@@ -134,14 +147,14 @@ export const ensembleDocumentSchema = z
     asked: flag.describe("Whether reports were requested from the other members' sidecars."),
     quorum: z.strictObject({
       size: nullableCount.describe('The number of voting members; null if unknown.'),
-      majority: nullableCount.describe('Voters needed for a quorum.'),
+      majority: nullableCount.describe('The number of voting members that a quorum requires.'),
     }),
     roles: list(text).describe(
       'The names of the ports on which members connect to each other, such as `election`.',
     ),
     members: list(member),
     links: list(link).describe(
-      "One entry for each pair of members and port role. Above 64 members, only the local member's links are listed.",
+      "The connections between members, with one entry for each pair of members and each kind of port. Above 64 members, only the local member's connections are listed.",
     ),
     leaders: list(text).describe('The members that report themselves as the leader.'),
     reaches: list(

@@ -4,7 +4,10 @@ import type { ensembleDocumentSchema } from './ensemble-schema.ts';
 import type { Report } from './report.ts';
 import type { Immutable } from './vocabulary.ts';
 
-/** What `scan --ensemble --json` prints and `/api/v1/ensemble` serves; the schema describes each field. */
+/**
+ * The cluster-wide status document that `scan --ensemble --json` prints and `/api/v1/ensemble`
+ * serves. ensemble-schema.ts describes each field.
+ */
 export type EnsembleDocument = Immutable<z.infer<typeof ensembleDocumentSchema>>;
 
 /**
@@ -24,8 +27,9 @@ export type ProbeRequestResult = EnsembleMember['probe'];
  */
 export type EnsembleLink = EnsembleView['links'][number];
 /**
- * The state of a link as one member reports it. `troubled` means stalled, opening or closing. `unknown` means that
- * the member's report is missing or that the link's peer cannot be identified.
+ * The state of a connection between two members, as one of them reports it. `troubled` means
+ * stalled, opening or closing. `unknown` means that the member's report is missing or that the
+ * remote end cannot be identified.
  */
 export type ObservedLinkState = EnsembleLink['sight'][number];
 /**
@@ -37,7 +41,10 @@ export type LinkRequirement = EnsembleLink['need'];
 export type MemberReachability = EnsembleView['reaches'][number];
 export type MemberListMismatch = EnsembleView['mismatches'][number];
 
-/** The statuses of a link, worst first. `missing` applies only to a link that is needed. */
+/**
+ * The statuses of a connection between two members, worst first. An absent connection is `missing`
+ * only if a healthy cluster requires it.
+ */
 const LINK_STATUSES = [
   'missing',
   'one-sided',
@@ -48,7 +55,7 @@ const LINK_STATUSES = [
 ] as const;
 export type LinkStatus = (typeof LINK_STATUSES)[number];
 
-/** Returns the status of a link from the perspective of the member `from`. */
+/** Returns the status of the connection between the members `from` and `to`, as `from` sees it. */
 export function getLinkStatus(
   view: EnsembleView,
   role: string,
@@ -63,14 +70,20 @@ export function getLinkStatus(
   return deriveLinkStatus(link, own, other);
 }
 
-/** Returns the worse of the statuses that the two members report. */
+/**
+ * Returns the status of a connection. If the members at its two ends disagree, the worse status is
+ * returned.
+ */
 export function getCombinedLinkStatus(link: EnsembleLink): LinkStatus {
   const [a, b] = link.sight;
   const statuses = [deriveLinkStatus(link, a, b), deriveLinkStatus(link, b, a)];
   return LINK_STATUSES.find((status) => statuses.includes(status)) ?? 'unknown';
 }
 
-/** If one member's view of a needed link is unknown, a failure that the other member reports applies to both. */
+/**
+ * Derives a connection's status from the states that its two ends report. If `own` is unknown and
+ * the cluster requires the connection, a failure that the other end reports is used instead.
+ */
 function deriveLinkStatus(
   { oneSided, need }: EnsembleLink,
   own: ObservedLinkState,
@@ -122,7 +135,10 @@ function formatProblem({ kind, text, since }: EnsembleProblem, nowMs: number): s
     : `${text} for ${formatDuration(durationMs)}`;
 }
 
-/** Combines the report's ensemble summary with the detailed view. */
+/**
+ * Builds the `/api/v1/ensemble` response from the cluster's health summary and the list of its
+ * members and connections.
+ */
 export function buildEnsembleDocument({ ensemble }: Report, view: EnsembleView): EnsembleDocument {
   return { schemaVersion: 1, ...ensemble, ...view };
 }

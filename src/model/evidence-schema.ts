@@ -22,11 +22,14 @@ export const addressSchema = z.string().regex(/^[0-9a-fA-F:.]{2,45}$/);
 export const countSchema = z.int().nonnegative();
 const port = z.int().min(0).max(65_535);
 
-/** The statistics in a serving server's response to `srvr`. */
+/** The statistics that a working server returns for the `srvr` status command. */
 const servingResponseSchema = z.strictObject({
   kind: z.literal('serving'),
   mode: z.enum(SERVER_MODES),
-  /** The version without the commit hash, such as `3.8.4`. It is safe to use as a label. */
+  /**
+   * The server's version without the commit hash, such as `3.8.4`. It is safe to use as a metric
+   * label.
+   */
   version: printableText,
   /** Last transaction processed, `0x` and up to 16 hexadecimal digits. */
   zxid: printableText,
@@ -59,13 +62,16 @@ export const srvrResponseSchema = z.discriminatedUnion('kind', [
 
 /** Where the mesh proxy forwards a port's inbound connections. */
 const delivery = z.union([
-  /** The proxy connects to 127.0.0.1 or ::1, so it misses a listener on the pod's address. */
+  /**
+   * The proxy forwards to 127.0.0.1 or ::1, so it cannot reach a server that listens only on the
+   * pod's IP address.
+   */
   z.strictObject({ kind: z.literal('loopback'), address: addressSchema, port }),
   /** The proxy connects to a fixed address of the pod. */
   z.strictObject({ kind: z.literal('fixed-address'), address: addressSchema, port }),
   /**
-   * The proxy connects to the original destination. `source` is 127.0.0.6 or ::6 if the proxy sets
-   * it.
+   * The proxy forwards to the address that the client connected to. `source` is the address from
+   * which the proxy connects (127.0.0.6 or ::6), if one is configured.
    */
   z.strictObject({ kind: z.literal('original-destination'), source: addressSchema.nullable() }),
   z.strictObject({
@@ -73,8 +79,8 @@ const delivery = z.union([
       /** The proxy connects to a Unix socket. */
       'unix',
       /**
-       * No Service declares the port, so the catch-all cluster forwards to the original
-       * destination. Before Istio 1.31 this also happens after istiod restarts
+       * No Service declares the port, so Envoy's default route forwards to the address that the
+       * client connected to. Before Istio 1.31 this also happens after istiod restarts
        * (https://github.com/istio/istio/issues/58125).
        */
       'catch-all',
@@ -85,7 +91,7 @@ const delivery = z.union([
   }),
 ]);
 
-/** A resource of the mesh, such as a Sidecar. */
+/** The namespace and name of an Istio resource, such as a Sidecar or a DestinationRule. */
 const resource = z.strictObject({ namespace: printableText, name: printableText });
 
 const envoyPort = z.strictObject({
@@ -131,19 +137,19 @@ export const envoyResponseSchema = z.discriminatedUnion('kind', [
     version: printableText.nullable(),
     istioVersion: printableText.nullable(),
     /**
-     * Whether the proxy reports the pod's annotations, which can exclude ports from redirection.
-     * Istiod ignores these annotations, so without them the probe cannot be sure that a port's
-     * configuration applies.
+     * `told` if Envoy's metadata includes the pod's annotations, which can exclude ports from the
+     * mesh. Istiod configures excluded ports too, so without the annotations quorum-probe cannot
+     * tell whether a port's traffic really passes through Envoy.
      */
     redirection: z.enum(['told', 'not-told']),
-    /** The configuration of each watched port. */
+    /** Envoy's configuration for each port of the monitored server, by port number. */
     ports: z
       .array(z.tuple([port, envoyPort]))
       .max(64)
       .transform((ports) => new Map(ports)),
     /**
-     * The number of the proxy's failed connection attempts to each peer. The sidecar keeps the
-     * recent peak.
+     * The number of Envoy's failed connection attempts to each peer. quorum-probe keeps the highest
+     * recent value, because Envoy soon discards these counters.
      */
     connectFailures: z
       .array(z.strictObject({ address: addressSchema, port, failures: countSchema }))
@@ -168,13 +174,14 @@ const definePartialList = <Entry extends z.ZodType>(entry: Entry) =>
   z.strictObject({ entries: z.array(entry).max(512), isWhole: z.boolean() });
 
 /**
- * The fields that a probe uses from another member's report. The other probe may be a different
- * release, so an unrecognized value becomes null or `unknown`, or is dropped from its list.
+ * The fields that quorum-probe reads from the report of a peer's sidecar. That sidecar may run a
+ * different release, so an unrecognized value becomes null or `unknown`, or is dropped from its
+ * list.
  */
 export const memberReportSchema = z.strictObject({
   /**
-   * `other` means a different `schemaVersion`. Such a report is displayed but never causes a
-   * finding.
+   * Whether the peer's report has the same `schemaVersion` as this release. A report with another
+   * version is displayed, but is not used to diagnose problems.
    */
   schema: z.enum(['same', 'other']),
   /** The report's timestamp, which distinguishes consecutive reports of one peer. */
@@ -193,9 +200,12 @@ export const memberReportSchema = z.strictObject({
    */
   stopping: z.enum(STOP_STATES).nullable(),
   quorum: z.strictObject({ size: countSchema.nullable(), votes: countSchema.nullable() }),
-  /** Absent if the peer reports no fault of its server. */
+  /** Why the peer's server does not work, such as `hung`. Absent if the peer reports no fault. */
   fault: z.enum(SERVER_FAULTS).optional(),
-  /** The names of the peer's voters. Earlier releases do not report them. */
+  /**
+   * The voting members according to the peer's configuration. Earlier quorum-probe releases do not
+   * report them.
+   */
   voters: z.array(printableText).optional(),
   mesh: z.enum(MESH_KINDS).nullable().default(null),
   links: definePartialList(
@@ -210,7 +220,10 @@ export const memberReportSchema = z.strictObject({
     z.strictObject({
       name: printableText,
       addresses: z.array(printableText).max(64),
-      /** Null in reports of earlier releases. */
+      /**
+       * Whether the reporting member can reach this peer. Null in reports of earlier quorum-probe
+       * releases.
+       */
       reach: z.enum(PEER_REACHABILITY_STATES).nullable().default(null),
       status: z.enum(PEER_STATUSES).optional(),
     }),

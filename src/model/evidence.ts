@@ -8,11 +8,11 @@ import type { ServerEvidence } from './server-status.ts';
 import type { Address } from './socket.ts';
 import type { Immutable } from './vocabulary.ts';
 
-// The fields are documented in evidence-schema.ts, which also validates saved responses.
+// The fields of the following types are documented with their schemas in evidence-schema.ts.
 
-/** The result of a `srvr` request. */
+/** The result of sending the `srvr` status command to the local server. */
 export type SrvrResponse = Immutable<z.infer<typeof srvrResponseSchema>>;
-/** A `srvr` response that was received completely and recognized. */
+/** A response to the `srvr` status command that was received completely and could be parsed. */
 export type ParsedSrvrResponse = Exclude<SrvrResponse, { kind: 'failed' }>;
 export type ServingSrvrResponse = Extract<SrvrResponse, { kind: 'serving' }>;
 export type ServerMode = ServingSrvrResponse['mode'];
@@ -40,7 +40,10 @@ export type PeerResponse =
   /** Nothing arrived before the timeout. Only this result can indicate a network partition. */
   | { readonly kind: 'timeout'; readonly reason: string }
   | { readonly kind: 'refused' | 'reset' | 'http-error' | 'invalid'; readonly reason: string }
-  /** The request was never sent, or this process was suspended while it waited. */
+  /**
+   * The result says nothing about the peer, because the request was never sent or the local sidecar
+   * was suspended while it waited.
+   */
   | { readonly kind: 'not-asked'; readonly reason: string };
 
 export const PEER_RESPONSE_KINDS = [
@@ -70,7 +73,7 @@ export type InboundProtocol = EnvoyPort['protocol'];
 export type OutboundTransport = EnvoyPort['sending'];
 export type MtlsMode = EnvoyPort['mtls'];
 export type LoopbackForwardingCause = EnvoyPort['causes'][number];
-/** A resource of the mesh, such as a Sidecar. */
+/** The namespace and name of an Istio resource, such as a Sidecar or a DestinationRule. */
 export type ResourceName = NonNullable<EnvoyPort['sidecar']>;
 
 /**
@@ -105,7 +108,10 @@ export interface PeerReportTiming {
   readonly at: string | null;
   /** The start of the latest poll that returned this report. */
   readonly askedMs: number;
-  /** The peer created the report after this time. Negative infinity for a peer's first report. */
+  /**
+   * The earliest time at which the peer can have created the report. It is negative infinity for
+   * the first report from a peer, whose age is unknown.
+   */
   readonly madeAfterMs: number;
   /**
    * Since when all reports of the peer have shown it as the leader. Null if it is not the leader.
@@ -114,7 +120,8 @@ export interface PeerReportTiming {
 }
 
 /**
- * The latest responses of the peers' probes and the history of each voting peer, by member name.
+ * The results of polling the other members' sidecars, by member name: the latest response, the
+ * recent timeouts and the age of the latest report.
  */
 export interface PeerQueryResults {
   readonly answers: ReadonlyMap<string, PeerResponse>;
@@ -122,7 +129,10 @@ export interface PeerQueryResults {
   readonly sights: ReadonlyMap<string, PeerReportTiming>;
 }
 
-/** The results of the queries that `--ask` enables. A source is null until its first query ends. */
+/**
+ * The latest responses of the local server, Envoy and the peers' sidecars, which are queried if the
+ * `--ask` flag enables them. Each field is null until its first query ends.
+ */
 export interface QueryResults {
   /** The local server's status, from `--ask server` or `--ask srvr`. */
   readonly server: ServerEvidence | null;

@@ -1,8 +1,8 @@
 import type { Severity } from './vocabulary.ts';
 
 /**
- * The catalog of all findings and their severities. Reports list findings in this order, which puts
- * causes before their symptoms.
+ * The code and severity of every problem (finding) that quorum-probe can diagnose. Reports list
+ * findings in this order, which puts causes before their symptoms.
  */
 export const FINDING_CODES = [
   { code: 'stale-scan', severity: 'critical' },
@@ -82,7 +82,10 @@ export const FINDING_SEVERITIES = FINDING_CODES.flatMap(
   },
 );
 
-/** Findings that are usually symptoms of another finding. */
+/**
+ * The codes of problems that usually result from another problem. They are displayed below the
+ * likely root cause.
+ */
 export const SYMPTOM_CODES: ReadonlySet<string> = new Set<FindingCode>([
   'no-quorum',
   'leader-without-quorum',
@@ -98,7 +101,7 @@ export const SYMPTOM_CODES: ReadonlySet<string> = new Set<FindingCode>([
   'members-unresolved',
 ]);
 
-/** The heading above the symptoms of the primary finding. */
+/** The heading of the problems that are probably symptoms of the root cause shown above them. */
 export const SYMPTOMS_HEADING = 'Also seen, most likely for the same reason';
 
 interface ClassifiedFinding {
@@ -115,13 +118,15 @@ export function groupFindingsByCause<Finding extends ClassifiedFinding>(
 ) {
   const problems = findings.filter(({ severity }) => severity !== 'info');
   const critical = problems.find(({ severity }) => severity === 'critical');
-  // A report lists a warning before a critical symptom only if the warning is its cause.
+  // If the first critical problem is only a symptom, use the first problem of any severity. A
+  // warning precedes a critical symptom in the report only if it is the cause.
   const first = critical === undefined || SYMPTOM_CODES.has(critical.code) ? problems[0] : critical;
   const isLost = critical?.code === 'no-quorum';
   const isSymptom = (finding: Finding): boolean =>
     finding !== first &&
     critical !== undefined &&
-    // Some servers open their client port only in a quorum.
+    // A closed client port is also a symptom of a lost quorum, because some servers open that port
+    // only while they are in a quorum.
     (SYMPTOM_CODES.has(finding.code) || (isLost && finding.code === 'client-port-closed'));
   return {
     first: first ?? null,

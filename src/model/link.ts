@@ -29,18 +29,21 @@ export interface Link {
   readonly role: string;
   readonly port: number;
   readonly direction: Direction;
-  /** The peer's address, or `null` where a mesh proxy hides it. */
+  /** The peer's address, or `null` if a mesh proxy hides it. */
   readonly peer: Address | null;
   readonly state: LinkState;
   readonly stall: StallKind | null;
   readonly unackedBytes: number;
   readonly unreadBytes: number;
   /**
-   * `unattributed` means that the server's socket reaches the local proxy, but the proxy has no matching upstream
-   * socket.
+   * Whether the connection passes through a mesh proxy. `unattributed` means that it reaches the
+   * proxy in this pod, but no matching connection from the proxy to the peer was found.
    */
   readonly path: 'direct' | 'through-proxy' | 'unattributed';
-  /** The sockets that form this link. The server's socket comes first. */
+  /**
+   * The sockets that form this connection: the local server's socket, followed by any sockets of
+   * the mesh proxy.
+   */
   readonly rows: readonly Socket[];
 }
 
@@ -103,9 +106,12 @@ export interface MeshInterceptedPeer {
   readonly rows: readonly Socket[];
 }
 
-/** Identifies the server's sockets by their owner. Names have the format of `formatOwner`, such as `uid 1000`. */
+/**
+ * The user or process that runs the monitored server. It distinguishes the server's sockets from
+ * those of other processes in the pod. Names have the form `uid 1000`.
+ */
 export type ServerOwner =
-  /** Sockets of these owners belong to the server. All other sockets are ignored. */
+  /** The server's user or process is known. Sockets whose owner is not in `names` are ignored. */
   | {
       readonly kind: 'known';
       readonly names: ReadonlySet<string>;
@@ -132,7 +138,10 @@ export type ServerOwner =
   /** No socket has a known owner, for example in the output of `netstat` without `-p`. */
   | { readonly kind: 'unnamed' };
 
-/** The server's listeners and links in one scan, with the mesh proxy's sockets merged into the links. */
+/**
+ * The monitored server's listening sockets and its connections with other members, as found by one
+ * scan. Each connection includes the mesh proxy's sockets that carry it.
+ */
 export interface ServerSockets {
   readonly podAddresses: readonly Address[];
   readonly mesh: Mesh;
@@ -147,7 +156,10 @@ export interface ServerSockets {
   /** The peers that are connected to the mesh proxy's inbound port, such as 15006 in Istio. */
   readonly capturedPeers: readonly MeshInterceptedPeer[];
   readonly owner: ServerOwner;
-  /** Sockets of other processes on the watched ports. The evaluation ignores them. */
+  /**
+   * Sockets on the monitored ports that belong to other processes. They do not affect the member's
+   * health.
+   */
   readonly foreign: readonly Socket[];
   /** The number of established client connections, by port. */
   readonly clientLinks: ReadonlyMap<number, number>;

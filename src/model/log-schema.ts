@@ -1,12 +1,12 @@
 import * as z from 'zod';
 import type { Immutable } from './vocabulary.ts';
 
-const text = z.string('write a text').trim().min(1, 'is empty; write a text').max(2_000);
-const flag = z.boolean('write true or false').optional();
+const text = z.string('must be a string').trim().min(1, 'must not be empty').max(2_000);
+const flag = z.boolean('must be true or false').optional();
 
 const pattern = z
-  .string('write a regular expression')
-  .min(1, 'is empty; write a regular expression')
+  .string('must be a regular expression')
+  .min(1, 'must be a non-empty regular expression')
   .max(2_000)
   .refine(isValidPattern, 'is not a valid JavaScript regular expression');
 
@@ -23,7 +23,10 @@ export const logSignatureSchema = z.strictObject(
   {
     code: z
       .string()
-      .regex(/^[a-z][a-z0-9-]{0,62}$/, 'write lowercase letters, digits and dashes')
+      .regex(
+        /^[a-z][a-z0-9-]{0,62}$/,
+        'must start with a letter and consist of at most 63 lowercase letters, digits and dashes',
+      )
       .describe(
         'The identifier that `quorum-probe diagnose` prints for this problem, such as disk-full.',
       ),
@@ -43,7 +46,7 @@ export const logSignatureSchema = z.strictObject(
       'Set this to true if the log line can result from a fault elsewhere. Every other cause is then reported first.',
     ),
   },
-  'write a mapping with code, pattern, title, cause and remedy',
+  'must be a mapping with the keys code, pattern, title, cause and remedy',
 );
 
 export const logRulesSchema = z
@@ -68,9 +71,11 @@ export const logRulesSchema = z
         .max(200)
         .describe('Known errors. If several match, the first one in this list is reported.'),
     },
-    'write a mapping with signatures',
+    'must be a mapping with the key "signatures"',
   )
-  .describe("How diagnose recognizes causes in the server's log.");
+  .describe(
+    "The patterns with which `quorum-probe diagnose` recognizes known problems in the server's log.",
+  );
 
 /** A log pattern with the cause and the remedy that it indicates. */
 export type LogSignature = Immutable<z.infer<typeof logSignatureSchema>>;

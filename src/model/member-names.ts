@@ -4,8 +4,8 @@ import { groupBy } from './collections.ts';
 export type NameShortener = (name: string) => string;
 
 /**
- * Shortens `zk-0.zk.prod.svc` to `zk-0` if the short name is unique. A member that is configured by address gets
- * the pod name that its probe reports.
+ * Creates a function that shortens `zk-0.zk.prod.svc` to `zk-0` if the short name is unique. A
+ * member that is configured by IP address gets the pod name that its sidecar reports.
  */
 export function createNameShortener(
   members: readonly { readonly name: string; readonly pod?: string | null }[],

@@ -1,6 +1,6 @@
 import type { Address } from './socket.ts';
 
-/** The latest DNS result for a member's name. Times are from the agent's monotonic clock. */
+/** The latest DNS result for a member's name. Times are from the sidecar's monotonic clock. */
 export type DnsAnswer =
   | { readonly kind: 'published'; readonly addresses: readonly Address[]; readonly atMs: number }
   /** The name has no address (ENOTFOUND). `addresses` holds the last known addresses. */
@@ -10,9 +10,9 @@ export type DnsAnswer =
       readonly atMs: number;
       readonly sinceMs: number;
       /**
-       * The start of the current series of NXDOMAIN responses, or `null` if there is none. The
-       * probe checks for NXDOMAIN only for pods of its own StatefulSet, and only while it waits for
-       * a quorum or a voter.
+       * The time since which DNS has returned NXDOMAIN for the name, or `null`. The sidecar checks
+       * for NXDOMAIN only for pods of its own StatefulSet, and only while the quorum or a voting
+       * member is missing.
        */
       readonly deniedSinceMs: number | null;
     }
@@ -24,7 +24,7 @@ export type DnsAnswer =
       readonly reason: string;
     };
 
-/** Answers by member name; a name without an entry has not been looked up yet. */
+/** The latest DNS results, by member name. A name without an entry has not been looked up yet. */
 export type DnsAnswers = ReadonlyMap<string, DnsAnswer>;
 
 /**
@@ -41,7 +41,10 @@ export type PodIdentity =
       /** The cluster's domain, such as `cluster.local`. */
       readonly domain: string;
     }
-  /** The line is absent outside Kubernetes, with `hostNetwork`, and in pods without a subdomain. */
+  /**
+   * /etc/hosts has no FQDN for the pod. This happens outside Kubernetes, with `hostNetwork`, and in
+   * pods without a subdomain.
+   */
   | { readonly kind: 'unknown' };
 
 export const UNKNOWN_POD: PodIdentity = { kind: 'unknown' };
@@ -101,7 +104,10 @@ export function isOwnName(name: string, identity: PodIdentity): boolean {
   return bare.includes('.') && startsWithLabels(full, bare);
 }
 
-/** Returns true if `part` is a prefix of `whole` that ends at a label boundary. */
+/**
+ * Returns true if the DNS name `whole` starts with the labels in `part`. For example, `zk.prod.svc`
+ * starts with `zk.prod` but not with `zk.pro`.
+ */
 function startsWithLabels(whole: string, part: string): boolean {
   const bare = part.replace(/\.$/, '').toLowerCase();
   return bare.length > 0 && (whole === bare || whole.startsWith(`${bare}.`));

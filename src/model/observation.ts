@@ -3,7 +3,10 @@ import type { DnsAnswers } from './names.ts';
 import type { Certificate, Counters, InterfaceReport, NodeLoad, ScanReport } from './report.ts';
 import type { Address, Kernel, SocketTable } from './socket.ts';
 
-/** All data that one scan collected. */
+/**
+ * The input for one health evaluation: the pod's sockets, kernel counters, DNS results and
+ * responses to status queries.
+ */
 export interface Observation {
   /** The time of the scan on the monotonic clock. */
   readonly nowMs: number;
@@ -32,6 +35,9 @@ export interface Observation {
    * so zero values from it prove nothing.
    */
   readonly kernel: Kernel;
-  /** When the probe started or last resumed after a pause, on the monotonic clock. Null in a one-shot scan. */
+  /**
+   * When the sidecar started or last resumed after being suspended, on the monotonic clock. Null
+   * for commands that scan only once.
+   */
   readonly awakeSinceMs: number | null;
 }

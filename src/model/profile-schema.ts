@@ -2,25 +2,25 @@ import * as z from 'zod';
 import { logRulesSchema } from './log-schema.ts';
 import { statusQuerySchema } from './status-query-schema.ts';
 
-const sentence = z.string('write a text').trim().min(1, 'is empty; write a text');
+const sentence = z.string('must be a string').trim().min(1, 'must not be empty');
 const identifier = z
-  .string('write a name')
+  .string('must be a string')
   .regex(
     /^[a-z][a-z0-9-]{0,30}$/,
-    'write lowercase letters, digits and dashes, starting with a letter',
+    'must start with a letter and consist of at most 31 lowercase letters, digits and dashes',
   );
-const flag = z.boolean('write true or false');
+const flag = z.boolean('must be true or false');
 const linkCount = z
-  .int('write a whole number of links')
-  .min(1, 'write at least 1')
-  .max(1000, 'write at most 1000');
+  .int('must be a whole number of connections')
+  .min(1, 'must be at least 1')
+  .max(1000, 'must be at most 1000');
 const milliseconds = z
-  .int('write a whole number of milliseconds')
-  .min(1, 'write at least 1')
-  .max(3_600_000, 'write at most 3600000');
+  .int('must be a whole number of milliseconds')
+  .min(1, 'must be at least 1')
+  .max(3_600_000, 'must be at most 3600000 (one hour)');
 const optional = sentence.nullable().default(null);
 const defineEnum = <const T extends readonly string[]>(values: T) =>
-  z.enum(values, `write one of ${values.join(', ')}`);
+  z.enum(values, `must be one of: ${values.join(', ')}`);
 
 const perPair = z
   .strictObject(
@@ -30,9 +30,12 @@ const perPair = z
       ),
       usual: linkCount.describe("The number of connections with the system's default settings."),
     },
-    'write least: 1 and usual: 1 under it',
+    'must be a mapping of connection counts, such as {least: 1, usual: 1}',
   )
-  .refine(({ least, usual }) => usual >= least, 'usual is below least; raise usual or lower least')
+  .refine(
+    ({ least, usual }) => usual >= least,
+    'the value of "usual" must be greater than or equal to the value of "least"',
+  )
   .describe(
     'The ESTABLISHED connections between two healthy members, per direction if bothWays is true.',
   );
@@ -46,16 +49,16 @@ const links = z
       z.strictObject({ kind: z.literal('pairwise'), bothWays: flag, perPair }),
       z.strictObject({ kind: z.literal('short-lived') }),
     ],
-    'write a kind: one of clients, hub, pairwise, short-lived',
+    'the connection topology must be one of: clients, hub, pairwise, short-lived',
   )
   .describe(
     'The connections of a healthy cluster. clients: any number from any address. hub: each member is connected to the leader. pairwise: every two members are connected, and with bothWays each dials the other. short-lived: a connection lasts for one exchange and is never required. hub and pairwise also need perPair.',
   );
 
 const portNumber = z
-  .int('write a port number')
-  .min(1, 'write a port from 1 to 65535')
-  .max(65_535, 'write a port from 1 to 65535');
+  .int('must be a port number')
+  .min(1, 'must be a port number from 1 to 65535')
+  .max(65_535, 'must be a port number from 1 to 65535');
 
 const heartbeat = z.strictObject(
   {
@@ -69,7 +72,7 @@ const heartbeat = z.strictObject(
       'The timeout after which the system considers a silent peer dead, in milliseconds.',
     ),
   },
-  'write from: every-peer, everyMs: 1000 and bearsMs: 10000 under it, or null',
+  'must be null or a mapping such as {from: every-peer, everyMs: 1000, bearsMs: 10000}',
 );
 
 const port = z.strictObject(
@@ -78,11 +81,12 @@ const port = z.strictObject(
       "The system's name for the port, used as a metric label and a check name.",
     ),
     ports: z
-      .array(portNumber, 'write a list of port numbers, such as [2181]')
-      .min(1, 'is empty; write the port numbers')
+      .array(portNumber, 'must be a list of port numbers, such as [2181]')
+      .min(1, 'must contain at least one port number')
       .describe('The port numbers. A listener on any one of them is enough.'),
-    // `leader` means that only the elected leader opens the port, so a follower can dial it too
-    // early. Behind a mesh proxy, such an early attempt causes another election.
+    // `leader` means that only the elected leader opens the port. A follower may then try to
+    // connect before the port is open, which causes another election if a mesh proxy is in the
+    // path.
     listens: defineEnum(['every-member', 'voters', 'leader', 'optional']).describe(
       'Which members listen on the port.',
     ),
@@ -95,29 +99,33 @@ const port = z.strictObject(
     heartbeat: heartbeat
       .nullable()
       .default(null)
-      .describe('The heartbeats on the quorum port, or null if silence on this port is normal.'),
+      .describe(
+        'How often idle members send heartbeats on this port, and when they time out. Set it only for the quorum port, and leave it null if idle members send nothing.',
+      ),
     alsoUsedBy: sentence
       .optional()
       .describe(
-        "Who else connects to this peer port, such as client agents. If it is set, an inbound connection counts only if it comes from a member's address, or from an address that this server also dials.",
+        "A description of the non-members that also connect to this port, such as client agents. If it is set, an inbound connection counts only if it comes from a member's address, or from an address that the local server also connects to.",
       ),
     clientLimit: z
       .strictObject({
-        setting: sentence.describe('The name of the server setting.'),
+        setting: sentence.describe(
+          'The name of the server setting that limits the connections per client.',
+        ),
         default: z
-          .int('write a whole number')
-          .min(1, 'write a number above 0')
-          .describe('The limit if the setting is absent.'),
+          .int('must be a whole number')
+          .min(1, 'must be greater than 0')
+          .describe('The connection limit that applies if the server does not configure one.'),
       })
       .optional()
       .describe(
-        "The server's limit of connections from one client address. The probe warns if a client reaches it.",
+        "The server's limit of connections from one client address. quorum-probe warns if a client reaches it.",
       ),
     closedWhile: sentence
       .optional()
       .describe('A sentence that says when a running server keeps the port closed.'),
   },
-  'write a mapping with role, ports, listens and so on',
+  'must be a mapping with the keys role, ports, listens, links, defaultBind, title and mayBeIdleCut',
 );
 
 const rule = z
@@ -134,15 +142,16 @@ const rule = z
             'The port number on which followers relay commits to observers. It must be one of the numbers of the role that `port` names. A member that listens on it is not necessarily the leader.',
           ),
       }),
-      // With the `star` rule, every voter listens, so the direction of the connections identifies
-      // the leader. The leader has mostly inbound connections if the followers dial, and mostly
-      // outbound ones otherwise.
+      // `star` is a leader-follower topology in which every voting member listens on the port, so
+      // only the direction of the connections identifies the leader. `dials` says which side opens
+      // them.
       z.strictObject({
         kind: z.literal('star'),
         port: identifier,
         dials: defineEnum(['followers', 'leader']).default('followers'),
       }),
-      // With `moving`, the number of voters is constant, but a failover changes which members vote.
+      // `pairwise` requires connections to a majority of the voting members. `voters: moving` means
+      // that a failover changes which members vote, but not how many.
       z.strictObject({
         kind: z.literal('pairwise'),
         port: identifier,
@@ -151,7 +160,7 @@ const rule = z
       z.strictObject({ kind: z.literal('gossip'), port: identifier }),
       z.strictObject({ kind: z.literal('none') }),
     ],
-    'write a kind: one of hub, star, pairwise, gossip, none',
+    'the kind of quorum rule must be one of: hub, star, pairwise, gossip, none',
   )
   .describe(
     'The quorum rule. hub: members connect to the leader, and only the leader listens on port. star: members are connected to the leader, every voter listens, and dials says who opens the connections. pairwise: a member needs connections to a majority of the voters. gossip: there is no majority, and one responding peer is enough. none: only the listeners are checked.',
@@ -166,7 +175,7 @@ const advice = z
       memberList: sentence.describe("Where the server's member list is configured."),
       keepalive: sentence.nullable().describe('How to enable TCP keepalive on idle connections.'),
       memberListChanges: optional.describe(
-        'How to make the probes follow a member list that changes at run time.',
+        "How to keep quorum-probe's member list up to date if the cluster's members change at run time.",
       ),
       resolvesNames: optional.describe("When the server resolves a member's DNS name again."),
       staleAddress: optional.describe(
@@ -179,17 +188,22 @@ const advice = z
         .default('Writes and consistent reads fail.')
         .describe('What the loss of the quorum means for clients, in a sentence.'),
     },
-    'write listenEverywhere, memberList and keepalive under it',
+    'must be a mapping with the keys listenEverywhere, memberList and keepalive',
   )
-  .describe('System-specific phrases that findings insert into their causes and remedies.');
+  .describe(
+    'System-specific phrases that quorum-probe inserts into the causes and remedies that it reports.',
+  );
 
-/** The schema of built-in profiles and of profile files. */
+/**
+ * The schema of a profile, which describes the ports and the quorum rule of one clustered system.
+ * It applies to both built-in profiles and users' YAML files.
+ */
 export const profileSchema = z
   .strictObject(
     {
       name: identifier.describe('The name of the profile in reports and labels.'),
       title: sentence.describe('The display name of the system.'),
-      ports: z.array(port, 'write a list of ports').min(1, 'is empty; write at least one port'),
+      ports: z.array(port, 'must be a list of ports').min(1, 'must contain at least one port'),
       quorum: rule,
       advice,
       ownWord: defineEnum(['srvr'])
@@ -201,7 +215,7 @@ export const profileSchema = z
       status: statusQuerySchema
         .optional()
         .describe(
-          'How --ask server queries the status of the local server. Without it, the probe checks connectivity only.',
+          'How --ask server queries the status of the local server. Without it, quorum-probe checks connectivity only.',
         ),
       logs: logRulesSchema.optional(),
       ready: sentence.describe(
@@ -209,7 +223,7 @@ export const profileSchema = z
       ),
       checkedAgainst: optional.describe('The real servers with which the profile was tested.'),
     },
-    'write a mapping with name, title, ports, quorum, advice and ready',
+    'must be a mapping with the keys name, title, ports, quorum, advice and ready',
   )
   .meta({ title: 'quorum-probe profile' });
 

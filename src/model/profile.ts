@@ -11,7 +11,10 @@ type PairLinks = Extract<PortSpec['links'], { kind: 'hub' }>['perPair'];
 export type StatusQuery = NonNullable<Profile['status']>;
 export type HttpStatusQuery = Extract<StatusQuery, { protocol: 'http' }>;
 export type QuorumRule = Profile['quorum'];
-/** System-specific phrases that findings insert into their causes and remedies. */
+/**
+ * System-specific phrases, such as the name of a setting, that are inserted into the explanations
+ * of diagnosed problems.
+ */
 export type Advice = Profile['advice'];
 /** The system's default heartbeat interval and timeout between idle members. */
 export type Heartbeat = NonNullable<PortSpec['heartbeat']>;
@@ -22,8 +25,8 @@ export function isPeerPort({ links }: PortSpec): boolean {
 }
 
 /**
- * Whether both members of a pair dial each other, so that an outbound connection identifies every
- * peer.
+ * Returns true if each member opens its own connection to every other member on this port. The
+ * outbound connections alone then identify all peers.
  */
 export function dialsBothWays({ links }: PortSpec): boolean {
   return links.kind === 'pairwise' && links.bothWays;
@@ -77,7 +80,8 @@ export function isTestedProfile({ checkedAgainst }: Profile): boolean {
 /** Returns the port with the given role. Throws if the profile has no such role. */
 export function getPortSpec(profile: Profile, role: string): PortSpec {
   const spec = profile.ports.find((candidate) => candidate.role === role);
-  if (spec === undefined) throw new Error(`the profile ${profile.name} has no port ${role}`);
+  if (spec === undefined)
+    throw new Error(`the profile ${profile.name} has no port with the role ${role}`);
   return spec;
 }
 

@@ -1,11 +1,11 @@
 import type { Report } from './report.ts';
 
 /**
- * Whether clients may be sent to this member. Times are from the agent's monotonic clock.
+ * Whether clients may be sent to this member. Times are from the sidecar's monotonic clock.
  *
  * - `out`: the member is not in a quorum.
  * - `unknown`: the evidence is insufficient, which counts as not ready.
- * - `settling`: the member has been in a quorum for less than the settling time.
+ * - `settling`: the member is in a quorum, but not yet for as long as `--settle` requires.
  * - `awaiting-server`: the sockets show a quorum, but the server reports that it is not serving.
  * - `ready`: the member is ready, and `by` gives the reason.
  */
@@ -20,7 +20,10 @@ export type Readiness =
 /** A rule that makes a member ready without a quorum, so that its StatefulSet can start. */
 export type ReadinessOverride =
   | { readonly by: 'bootstrap' }
-  /** `pod` does not exist, and the controller creates it only while this pod is ready. */
+  /**
+   * The StatefulSet controller creates the missing pod named in `pod` only while the local pod is
+   * ready.
+   */
   | { readonly by: 'missing-pod'; readonly pod: string };
 
 /** Returns the rule that makes the member ready without a quorum, or `null` if none applies. */
@@ -34,8 +37,8 @@ export type ReadinessReport = Report['readiness'];
 type ReadyBy = NonNullable<ReadinessReport['by']>;
 
 const READY_REASONS: Readonly<Record<Exclude<ReadyBy, 'missing-pod'>, string>> = {
-  settled: 'in a quorum that has held for the settling time',
-  server: 'in a quorum, and the server says that it serves',
+  settled: 'the member has been in a quorum for the time that --settle requires',
+  server: 'the member is in a quorum, and its server reports that it is serving',
   bootstrap:
     'ready without a quorum (bootstrap): DNS publishes only ready pods, so the peers could not find this member otherwise',
 };
@@ -58,7 +61,7 @@ export function describeReadiness(
         ? reason
         : `settling, ready in ${Math.max(0, Math.ceil((Date.parse(until) - nowMs) / 1000))} s`;
     case 'awaiting-server': {
-      const message = 'the server says that it does not serve yet';
+      const message = 'the server reports that it is not serving yet';
       return since === null
         ? message
         : `${message}, for ${Math.max(0, Math.round((nowMs - Date.parse(since)) / 1000))} s`;

@@ -43,10 +43,10 @@ const finding = z.strictObject({
     'The stable identifier of the problem. The runbook has a section for each code.',
   ),
   severity: oneOf(SEVERITIES).describe(
-    'Each code has a fixed severity. It is lowered for `partial-partition` while a quorum exists, and for findings that a start or an election explains. `info` does not affect the verdict.',
+    'The severity of the problem, which depends on its code. It is lowered for `partial-partition` while a quorum exists, and for problems that are normal during a startup or an election. `info` does not affect the verdict.',
   ),
   certainty: oneOf(['suspected', 'confirmed']).describe(
-    '`suspected` if the evidence also has other explanations.',
+    'How certain the diagnosis is; `suspected` if the evidence also has other explanations.',
   ),
   summary: text.describe(
     'One sentence that describes the problem and names the affected addresses.',
@@ -152,36 +152,38 @@ const link = z.strictObject({
   vitals: vitals
     .nullable()
     .describe(
-      "The connection's TCP info. A field is null if the kernel does not provide it. The object is null if the scan did not use netlink, the link is not established, or a mesh proxy hides the connection.",
+      "The kernel's TCP statistics for the connection. A field is null if the kernel does not provide it. The object is null if the scan did not use netlink, the connection is not established, or a mesh proxy hides it.",
     ),
 });
 
-const peerVitals = z.strictObject({
+const peerTcpStatistics = z.strictObject({
   lastHeardMs: nullableMs.describe(
-    'Time since data was last received from the peer; null without a link.',
+    'Time since data was last received from the peer; null if the peer is not connected.',
   ),
   rttMs: nullableMs.describe(
-    'Smoothed round-trip time of the link that received data most recently.',
+    'Smoothed round-trip time of the connection that received data most recently.',
   ),
   sentBytes: count.describe(
-    'Bytes sent to the peer since the probe started, including retransmissions.',
+    'Bytes sent to the peer since quorum-probe started, including retransmissions.',
   ),
-  receivedBytes: count.describe('Bytes received from the peer since the probe started.'),
-  retransmittedBytes: count.describe('Bytes retransmitted to the peer since the probe started.'),
+  receivedBytes: count.describe('Bytes received from the peer since quorum-probe started.'),
+  retransmittedBytes: count.describe('Bytes retransmitted to the peer since quorum-probe started.'),
 });
 
 const peer = z.strictObject({
   name: text.describe("The member's configured name."),
   addresses: addresses.describe('The addresses from the latest DNS lookup.'),
   status: oneOf(PEER_STATUSES).describe(
-    "The combined status of the peer's links. `syncing` and `not-serving` peers are connected but do not count as votes. `unknown`: the links cannot be identified.",
+    "The combined status of the connections with the peer. `syncing` and `not-serving` peers are connected but do not count as votes. `unknown`: the peer's connections cannot be identified.",
   ),
   reach: oneOf(PEER_REACHABILITY_STATES).describe(
-    'Whether the peer is reachable. `answered`: its probe responded, or data arrived within 3 s. `connection-unanswered`: three SYNs got no response. `data-unanswered`: data or keepalive probes are repeatedly retransmitted. `probe-unanswered`: two consecutive requests timed out at a probe that responded before. `unknown`: there is no evidence either way.',
+    'Whether the peer is reachable. `answered`: its sidecar responded, or data arrived within 3 s. `connection-unanswered`: three SYNs got no response. `data-unanswered`: data or TCP keepalive probes are repeatedly retransmitted. `probe-unanswered`: two consecutive requests to its sidecar timed out, although the sidecar responded before. `unknown`: there is no evidence either way.',
   ),
-  vitals: peerVitals
+  vitals: peerTcpStatistics
     .nullable()
-    .describe('TCP statistics of all links with the peer; null without netlink.'),
+    .describe(
+      'TCP statistics of all connections with the peer; null if the sockets were not read through netlink.',
+    ),
 });
 
 const traffic = z.strictObject({
@@ -259,7 +261,7 @@ const proxy = z
           'not-captured',
           'unknown',
         ]).describe(
-          'Where inbound connections of this port are delivered; `catch-all` if no Service has the port, `not-captured` if they do not reach the proxy.',
+          'Where the mesh proxy forwards inbound connections to this port; `catch-all` if no Service lists the port, `not-captured` if the connections bypass the proxy.',
         ),
         mtls: oneOf(MTLS_MODES).describe(
           "Whether peers must use the mesh's mutual TLS; `not-captured` if they do not reach the proxy.",
@@ -284,10 +286,10 @@ const proxy = z
   })
   .describe('The configuration and statistics from the admin API of the mesh proxy in this pod.');
 
-const askedPeer = z.strictObject({
+const peerQueryResult = z.strictObject({
   name: text.describe("The member's configured name."),
   state: oneOf(PEER_RESPONSE_KINDS).describe(
-    "The result of the request to the peer's probe. `not-understood`: the report comes from an incompatible release.",
+    "The result of the request to the peer's quorum-probe sidecar. `not-understood`: the report comes from an incompatible release.",
   ),
   roundTripMs: nullableMs.describe('The duration of the request, if it got a response.'),
   role: oneOf(MEMBER_ROLES)
@@ -323,7 +325,7 @@ const asked = z
       ),
     srvr: server.nullable(),
     envoy: proxy.nullable(),
-    peers: list(askedPeer)
+    peers: list(peerQueryResult)
       .nullable()
       .describe("The results of the requests to the other members' quorum-probe sidecars."),
   })
@@ -331,7 +333,7 @@ const asked = z
     "The responses of the local server, the mesh proxy and the other members' sidecars. A source is null or absent unless `--ask` enables it.",
   );
 
-const extent = z.union([z.literal('every-port'), list(z.int().min(0).max(65_535))]);
+const portSet = z.union([z.literal('every-port'), list(z.int().min(0).max(65_535))]);
 
 const listing = z.strictObject({
   rows: count.describe(
@@ -343,10 +345,10 @@ const listing = z.strictObject({
   formats: list(text).describe(
     'The tools whose output format was recognized in the input, such as netstat or ss.',
   ),
-  listeners: extent.describe(
+  listeners: portSet.describe(
     'The ports for which the input would show a listening socket if one existed.',
   ),
-  connections: extent.describe('The ports for which the input includes every connection.'),
+  connections: portSet.describe('The ports for which the input includes every connection.'),
   basis: oneOf(['stated', 'assumed']).describe(
     'How `listeners` and `connections` were determined: `stated` if the input includes a command line or header that shows them, and `assumed` if they were inferred from the sockets.',
   ),
@@ -361,7 +363,7 @@ const listing = z.strictObject({
 const scan = z.strictObject({
   at: nullableTime.describe('When the last successful scan began.'),
   reason: oneOf(['start', 'change', 'max-age', 'confirm', 'tick']).describe(
-    'What triggered the scan: start-up, changed kernel counters, the age of the last scan, or a worse result that needs confirmation. `tick` refreshes only listeners and known links, which netlink does once a second.',
+    'What triggered the scan: startup, changed kernel counters, the age of the last scan, or a worse result that needs confirmation. `tick` is a partial scan that refreshes only listening sockets and known connections, once a second if netlink is used.',
   ),
   source: oneOf(['proc', 'netlink', 'listing']).describe(
     'Where the sockets were read from: `/proc/net/tcp` and `tcp6`, netlink `sock_diag`, or the saved output of a tool such as netstat (`listing`).',
@@ -443,12 +445,14 @@ export const reportSchema = z
         reason: text.describe('A one-line explanation of why the shutdown is delayed or allowed.'),
       })
       .nullable()
-      .describe("The stop that the server's preStop hook has requested; null if there is none."),
+      .describe(
+        "The state of the shutdown that the server's preStop hook has requested; null if there is none.",
+      ),
     quorum: z.strictObject({
       size: nullableCount.describe('The number of voting members; null if unknown.'),
-      majority: nullableCount.describe('Voters needed for a quorum.'),
+      majority: nullableCount.describe('The number of voting members that a quorum requires.'),
       votes: nullableCount.describe(
-        'Working voters that are connected with this member, including itself.',
+        'The number of working voters that are connected to this member, including the member itself.',
       ),
       margin: z
         .int()
@@ -462,16 +466,20 @@ export const reportSchema = z
       source: oneOf(['server'])
         .optional()
         .describe(
-          "Present if the voters come from the server instead of the probe's configuration.",
+          "Present if the list of voting members comes from the monitored server instead of quorum-probe's configuration.",
         ),
       configuredSize: nullableCount
         .optional()
-        .describe("The number of voters in the probe's configuration. Present only with `source`."),
+        .describe(
+          "The number of voters in quorum-probe's configuration. Present only with `source`.",
+        ),
     }),
     checks: list(check),
     findings: list(finding),
     ports: list(port),
-    links: list(link).describe('The connections on peer ports, up to 200.'),
+    links: list(link).describe(
+      'The TCP connections between this member and other members, up to 200.',
+    ),
     peers: list(peer),
     ensemble: ensembleReportSchema,
     mesh: z.strictObject({

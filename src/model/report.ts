@@ -26,7 +26,10 @@ export type HostReport = Immutable<z.infer<typeof hostsReportSchema>>['hosts'][n
 export type QueryResultsReport = Report['asked'];
 export type Counters = Report['counters'];
 
-/** The prefix of the reason of a check that does not apply in the member's current state. */
+/**
+ * A health check that does not apply in the member's current state passes with a reason that starts
+ * with this text.
+ */
 export const NOT_APPLICABLE = 'not applicable';
 
 /** Whether a check passes only because it does not apply. */

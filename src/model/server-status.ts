@@ -5,9 +5,9 @@ export const SERVER_STATES = [
   'not-serving',
   /** The server listens but did not respond before the timeout. */
   'unresponsive',
-  /** The server rejected the credentials, or requires credentials that the probe does not have. */
+  /** The server rejected the credentials, or requires credentials that quorum-probe does not have. */
   'unauthorized',
-  /** The request failed in another way, or the probe did not understand the response. */
+  /** The request failed in another way, or quorum-probe did not understand the response. */
   'unknown',
 ] as const;
 export type ServerState = (typeof SERVER_STATES)[number];
@@ -53,12 +53,17 @@ export interface ServerStatus {
   readonly state: ServerState;
   /** Explains any state other than `serving`, as a clause such as "the server is sealed". */
   readonly reason: string | null;
-  /** Explains why a server that keeps its quorum rejects work on purpose, such as a full database. */
+  /**
+   * Why the server deliberately rejects requests although it is in a quorum, for example because
+   * its database is full.
+   */
   readonly warning: string | null;
   /** Explains why stopping this server would cause an outage even if a majority of the voters remained. */
   readonly stopRisk: string | null;
   readonly role: ServerRole | null;
-  /** The leader's DNS name or normalized IP address. It can be this server's own. */
+  /**
+   * The leader's DNS name or normalized IP address. The leader can be the queried server itself.
+   */
   readonly leader: string | null;
   /** Servers with different IDs belong to different clusters. */
   readonly clusterId: string | null;
@@ -67,7 +72,10 @@ export interface ServerStatus {
   readonly members: readonly ServerMember[] | null;
 }
 
-/** The latest status and its recent history. Times come from the monotonic clock. */
+/**
+ * The local server's latest status, and how long it has had that status. Times come from the
+ * monotonic clock.
+ */
 export interface ServerEvidence {
   readonly status: ServerStatus;
   readonly atMs: number;
@@ -96,7 +104,10 @@ export function createServerStatus(
   };
 }
 
-/** Lists the DNS names that the server has reported, which the probe must resolve to match them with sockets. */
+/**
+ * Lists the DNS names of the members and the leader in the server's status. The sidecar resolves
+ * them to find out which connection belongs to which member.
+ */
 export function listServerHostNames(evidence: ServerEvidence | null): string[] {
   if (evidence === null) return [];
   const { members, leader } = evidence.status;
@@ -107,7 +118,10 @@ export function listServerHostNames(evidence: ServerEvidence | null): string[] {
   return hosts.filter((host) => !/^[\d.]+$|:/.test(host));
 }
 
-/** Adds the result of one poll to the history. `previous` is null for the first poll. */
+/**
+ * Combines the server's latest status with the previous result, to count repeated states and
+ * measure how long commits have stalled. `previous` is null for the first poll.
+ */
 export function recordServerStatus(
   previous: ServerEvidence | null,
   status: ServerStatus,

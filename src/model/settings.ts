@@ -15,7 +15,10 @@ export interface ConfiguredEnsembleMember extends HostName {
   readonly also?: readonly HostName[];
 }
 
-/** A group of weighted voters. The group agrees if more than half of its total weight agrees. */
+/**
+ * A group of members in a cluster with weighted votes. The group counts toward the quorum if
+ * members with more than half of its total weight are present.
+ */
 export interface VoteGroup {
   /** The weight of all servers in the group, including those that do not vote. */
   readonly totalWeight: number;
@@ -23,7 +26,7 @@ export interface VoteGroup {
   readonly weights: ReadonlyMap<string, number>;
 }
 
-/** The groups of an ensemble whose votes are not equal; each voter is in one of them. */
+/** The configuration of a cluster with weighted votes. Each voting member belongs to one group. */
 export interface VoteWeights {
   readonly groups: readonly VoteGroup[];
 }
@@ -31,7 +34,10 @@ export interface VoteWeights {
 /** Defines a quorum other than a simple majority. */
 export type QuorumVerifier =
   | { readonly kind: 'weights'; readonly groups: readonly VoteGroup[] }
-  /** An oracle file can authorize one of two voters to form a quorum alone (`QuorumOracleMaj`). */
+  /**
+   * In a cluster of two voters, an external tie-breaker file can allow one of them to form a quorum
+   * alone (the server's `QuorumOracleMaj` class).
+   */
   | { readonly kind: 'oracle' };
 
 /**
@@ -52,7 +58,10 @@ export function listWeightedVoters({ groups }: VoteWeights): string[] {
   return groups.flatMap(({ weights }) => [...weights.keys()]);
 }
 
-/** The ensemble's configuration: a member list, only a size, or nothing. */
+/**
+ * What the configuration says about the cluster's members: their names, only their number, or
+ * nothing.
+ */
 export type Ensemble =
   | {
       readonly kind: 'members';
@@ -86,9 +95,15 @@ export interface ScanSettings {
    * triggers a socket scan.
    */
   readonly hintIntervalMs: number;
-  /** The minimum interval between scans that a change triggers. */
+  /**
+   * The minimum interval between socket scans that are triggered by a change in the kernel's TCP
+   * counters.
+   */
   readonly minIntervalMs: number;
-  /** The maximum interval between scans that stay within the CPU budget. */
+  /**
+   * The maximum interval between socket scans. It is extended if scanning that often would exceed
+   * the CPU budget.
+   */
   readonly maxIntervalMs: number;
   /** The maximum interval between scans, regardless of their cost. */
   readonly intervalCapMs: number;
@@ -126,7 +141,10 @@ export type QuerySource = 'server' | 'srvr' | 'envoy' | 'peers';
  */
 export interface EvaluationSettings {
   readonly profile: Profile;
-  /** The evidence from which the profile was detected. Absent if the user chose the profile. */
+  /**
+   * The evidence from which quorum-probe detected which system it monitors. Absent if the user
+   * named the system.
+   */
   readonly profileBy?: string;
   readonly ensemble: Ensemble;
   readonly podName: string;
@@ -142,7 +160,10 @@ export interface EvaluationSettings {
    * The pod's service mesh. With `auto`, it is detected from the ports on which its proxy listens.
    */
   readonly mesh: 'auto' | MeshKind;
-  /** How long a member must be in the quorum before it becomes ready. Zero in a one-shot scan. */
+  /**
+   * How long a member must be in the quorum before it becomes ready. Zero for a command that scans
+   * only once.
+   */
   readonly settleMs: number;
   /**
    * How long a queue backlog or a missing peer must last before it is reported as a problem. Zero
@@ -150,7 +171,10 @@ export interface EvaluationSettings {
    */
   readonly persistMs: number;
   readonly bootstrap: boolean;
-  /** The server's uids. If the list is empty, they are inferred from the listeners. */
+  /**
+   * The UIDs that the monitored server runs as. If the list is empty, they are inferred from the
+   * owners of the listening sockets.
+   */
   readonly serverUids: readonly number[];
 }
 

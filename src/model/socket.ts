@@ -1,8 +1,8 @@
 import { createZeroCounts } from './collections.ts';
 
 /**
- * TCP states by the kernel's lower-case names, in the order of their numbers from 1 on
- * (`include/net/tcp_states.h`); the table prints NEW_SYN_RECV as SYN_RECV.
+ * The kernel's TCP states, in the order of their numbers in `include/net/tcp_states.h`, starting at
+ * 1. NEW_SYN_RECV is omitted because /proc/net/tcp shows it as SYN_RECV.
  */
 export const TCP_STATES = [
   'established',
@@ -45,7 +45,10 @@ export type SocketTimer = 'none' | 'retransmit' | 'keepalive' | 'time-wait' | 'w
 /** The user or process that owns a socket. */
 export type Owner =
   | { readonly kind: 'uid'; readonly uid: number }
-  /** Only pasted output of `netstat -p`, `ss -p` or `lsof` names a process. The name may be truncated. */
+  /**
+   * The owning process. It is known only if the input is the output of `netstat -p`, `ss -p` or
+   * `lsof`. The program name may be truncated.
+   */
   | { readonly kind: 'process'; readonly pid: number; readonly program: string }
   /** The input does not show socket owners, or no process holds the socket (inode 0). */
   | { readonly kind: 'unknown' };
@@ -97,7 +100,7 @@ export interface TcpInfo {
 
 /** A connection that opened, transferred data and closed between two scans. */
 export interface ShortLivedConnection extends Pick<Socket, 'local' | 'remote'> {
-  /** When the probe noticed that the connection had closed, on the monotonic clock. */
+  /** When quorum-probe noticed that the connection had closed, on the monotonic clock. */
   readonly goneMs: number;
 }
 
@@ -118,7 +121,10 @@ export interface Socket {
   readonly owner: Owner;
   /** False while the connection waits in its listener's accept queue: ESTABLISHED with inode 0. */
   readonly accepted: boolean;
-  /** Only netlink provides TCP info, and only for established or just destroyed connections. */
+  /**
+   * The kernel's TCP statistics. Only netlink provides them, and only for connections that are
+   * established or have just closed.
+   */
   readonly vitals?: TcpInfo;
   /** A listener's backlog limit. `/proc` does not provide it. */
   readonly acceptQueueLimit?: number;
@@ -140,7 +146,10 @@ export interface PortSocketCounts {
   readonly inboundByUid: ReadonlyMap<number, number>;
   /** ESTABLISHED connections by client address, for clients that have many. Absent if there is no such client. */
   readonly busyClients?: ReadonlyMap<Address, number>;
-  /** The mesh proxy's sockets from 127.0.0.6 to this port. Each socket occupies one source port. */
+  /**
+   * The number of the mesh proxy's connections to this port from its source address 127.0.0.6. The
+   * counts reveal whether the proxy is running out of source ports.
+   */
   readonly passthrough: { readonly open: number; readonly timeWait: number };
   /** Sum of unread bytes over the connections with this local port. */
   readonly unreadBytes: number;
@@ -171,13 +180,18 @@ export interface SocketTable {
    * connections that some are omitted from `connections`.
    */
   readonly captureCrowd: boolean;
-  /** A sample of the last minute's short connections on peer ports. Only netlink provides them. */
+  /**
+   * A sample of the last minute's connections between members that opened and closed between two
+   * scans. Only netlink provides them.
+   */
   readonly brief?: readonly ShortLivedConnection[];
 }
 
-/** Tells the socket readers which sockets to prefer if there are more than they can keep. */
+/**
+ * Selects the sockets that a scan keeps first if the pod has more sockets than the scan may store.
+ */
 export interface SocketRetentionFilter {
-  /** Uids of the server and of its mesh proxy; empty where they are not known yet. */
+  /** The UIDs of the monitored server and its mesh proxy. Empty if they are not known yet. */
   readonly uids: ReadonlySet<number>;
   /** Matches the addresses of members and of the mesh proxy. Null if the members' addresses are unknown. */
   readonly isMember: ((address: Address) => boolean) | null;
@@ -274,8 +288,9 @@ export function isMeshProxySourceAddress(address: Address): boolean {
 }
 
 /**
- * The kernel that produced the socket table. gVisor reports queues, timers and retransmissions as zero
- * (`pkg/sentry/fsimpl/proc/task_net.go`). The kernel of a pasted listing is unknown.
+ * The kind of kernel on which the sockets were read. It matters because gVisor reports queues,
+ * timers and retransmissions as zero (`pkg/sentry/fsimpl/proc/task_net.go`). It is `unknown` for
+ * saved `ss` or `netstat` output.
  */
 export type Kernel = 'linux' | 'gvisor' | 'unknown';
 

@@ -2,18 +2,18 @@ import * as z from 'zod';
 import { SERVER_ROLES } from './server-status.ts';
 
 /**
- * The status protocol for a profile file that sets the older field `ownWord: srvr` instead of a
- * `status` section.
+ * The protocol for querying the server's status if a custom profile has no `status` section but
+ * enables the `srvr` command through the older `ownWord` key.
  */
 export const SRVR_PROTOCOL = 'zookeeper';
 
-const text = z.string('write a text').trim().min(1, 'is empty; write a text');
+const text = z.string('must be a string').trim().min(1, 'must not be empty');
 
 const field = z
-  .string('write a field, such as health.json.state')
+  .string('must name a response field, such as health.json.state')
   .regex(
     /^[a-z][a-zA-Z0-9-]*\.(?:code|text|json(?:\.[^.]+)*)$/,
-    'write REQUEST.code, REQUEST.text or REQUEST.json.KEY',
+    'must have the form REQUEST.code, REQUEST.text or REQUEST.json.KEY, where REQUEST is the name of a request',
   );
 
 function isRegExp(source: string): boolean {
@@ -26,12 +26,17 @@ function isRegExp(source: string): boolean {
 }
 
 const pattern = z
-  .string('write a regular expression in quotes')
+  .string('must be a regular expression in quotes')
   .refine(isRegExp, 'is not a valid regular expression');
 
 const port = z
-  .union([text, z.int().min(1).max(65_535)], 'write the role of a port, or a port number')
-  .describe('The port to query: the role of one of the ports, or a port number.');
+  .union(
+    [text, z.int().min(1).max(65_535)],
+    'must be a port number or the role of a port in this profile, such as client',
+  )
+  .describe(
+    "The port to query, either as a number or as the role of an entry in the profile's ports list, such as client.",
+  );
 
 const request = z.strictObject(
   {
@@ -39,31 +44,35 @@ const request = z.strictObject(
       'The name of the request. Rules use it to refer to the response, as in health.json.state for a request named health.',
     ),
     path: z
-      .string('write a path, such as /health')
-      .regex(/^\/[!-~]*$/, 'write a path that starts with / and has no spaces'),
+      .string('must be a URL path, such as /health')
+      .regex(/^\/[!-~]*$/, 'must be a URL path that starts with / and has no spaces'),
     body: text.optional().describe('A JSON body. If it is set, the method is POST instead of GET.'),
     intervalMs: z
-      .int('write a whole number of milliseconds')
-      .min(0, 'write at least 0')
+      .int('must be a whole number of milliseconds')
+      .min(0, 'must be at least 0')
       .optional()
       .describe(
         'How long the response is cached, in milliseconds. The first request in the list is never cached.',
       ),
   },
-  'write a mapping with name and path',
+  'must be a mapping with the keys name and path',
 );
 
 const rule = z.strictObject(
   {
     when: z
-      .record(field, pattern, 'write REQUEST.code, REQUEST.text or REQUEST.json.KEY as each key')
+      .record(
+        field,
+        pattern,
+        'must be a mapping whose keys have the form REQUEST.code, REQUEST.text or REQUEST.json.KEY',
+      )
       .describe(
         'Maps response fields, such as health.code, to regular expressions. The rule applies if each expression matches the whole value of its field.',
       ),
     state: z
       .enum(
         ['serving', 'not-serving', 'unauthorized', 'unknown'],
-        'write one of serving, not-serving, unauthorized, unknown',
+        'must be one of: serving, not-serving, unauthorized, unknown',
       )
       .optional(),
     reason: text
@@ -71,11 +80,15 @@ const rule = z.strictObject(
       .describe(
         'A clause that explains why the server is in this state, such as "the server has no leader".',
       ),
-    role: z.enum(SERVER_ROLES, `write one of ${SERVER_ROLES.join(', ')}`).optional(),
-    warning: text.optional().describe('Explains why the server rejects work although it serves.'),
+    role: z.enum(SERVER_ROLES, `must be one of: ${SERVER_ROLES.join(', ')}`).optional(),
+    warning: text
+      .optional()
+      .describe(
+        'A message that explains why the server rejects some requests although it is serving, such as a full database.',
+      ),
     stopRisk: text.optional().describe('Explains why the server must not be stopped now.'),
   },
-  'write a mapping with when and state',
+  'must be a mapping with keys such as "when" and "state"',
 );
 
 const members = z.strictObject(
@@ -96,22 +109,22 @@ const members = z.strictObject(
         'Maps JSON keys of a member list entry to regular expressions. If all of them match, the member does not vote.',
       ),
   },
-  'write a mapping with list and address',
+  'must be a mapping with the keys "list" and "address"',
 );
 
 const httpQuery = z.strictObject({
   protocol: z.literal('http'),
   port,
   requests: z
-    .array(request, 'write a list of requests')
-    .min(1, 'is empty; write at least one request')
-    .max(8, 'write at most 8 requests')
+    .array(request, 'must be a list of requests')
+    .min(1, 'must contain at least one request')
+    .max(8, 'must contain at most 8 requests')
     .describe(
       'The HTTP requests to send to the local server. The first one must get a response. The others add details and may fail.',
     ),
   rules: z
-    .array(rule, 'write a list of rules')
-    .min(1, 'is empty; write at least one rule')
+    .array(rule, 'must be a list of rules')
+    .min(1, 'must contain at least one rule')
     .describe(
       'The rules that derive the server status from the responses. Each of state, role, warning and stopRisk comes from the first matching rule that sets it.',
     ),
@@ -132,5 +145,5 @@ export const statusQuerySchema = z.discriminatedUnion(
       port,
     }),
   ],
-  'write a protocol: one of http, zookeeper, clickhouse-keeper, redis-cluster, redis-sentinel',
+  'the status protocol must be one of: http, zookeeper, clickhouse-keeper, redis-cluster, redis-sentinel',
 );

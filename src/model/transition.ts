@@ -1,18 +1,24 @@
 import { formatRole } from './vocabulary.ts';
 
-/** A change in the report, as shown in the log, the events API and the status page. */
+/**
+ * A change in the member's state, such as its role or readiness. Changes appear in the log, the
+ * events API and the status page.
+ */
 export interface Transition {
   /** When the change was seen, ISO 8601. */
   readonly at: string;
   readonly kind: 'role' | 'ready' | 'verdict' | 'finding' | 'mesh' | 'stopping';
   readonly from: string;
   readonly to: string;
-  /** How long the previous value lasted, or null if the probe did not see it begin. */
+  /** How long the previous value lasted, or null if quorum-probe did not see it begin. */
   readonly lastedMs: number | null;
   readonly detail: string;
 }
 
-/** Returns false for the first scan's discovery that the pod has no mesh, which is not worth showing. */
+/**
+ * Returns true if a state change is worth showing to the user. The only exception is the initial
+ * discovery that the pod has no service mesh.
+ */
 export function isNotableTransition({ kind, from, to }: Transition): boolean {
   return !(kind === 'mesh' && from.startsWith('unknown/') && to.startsWith('none/'));
 }

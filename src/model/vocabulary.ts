@@ -32,8 +32,9 @@ export type Severity = (typeof SEVERITIES)[number];
 export const STOP_STATES = ['held', 'going'] as const;
 export type StopState = (typeof STOP_STATES)[number];
 /**
- * Whether a peer is reachable. `answered` means that its probe responded or that its data arrived recently. The
- * `unanswered` values name the strongest evidence that it is unreachable.
+ * Whether a peer is reachable over the network. `answered` means that its sidecar responded or that
+ * its data arrived recently. The `unanswered` values say what got no response: a connection
+ * attempt, sent data, or a request to its sidecar.
  */
 export const PEER_REACHABILITY_STATES = [
   'answered',
@@ -54,7 +55,7 @@ export const PEER_STATUSES = [
   'unknown',
 ] as const;
 
-/** Only a `working` voter counts toward the quorum. */
+/** The states of a voting member. Only a `working` member counts toward the quorum. */
 export const VOTER_STATES = ['working', 'syncing', 'out', 'unknown'] as const;
 export type VoterState = (typeof VOTER_STATES)[number];
 

@@ -18,8 +18,9 @@ export interface Assessment extends PostScanActions {
 }
 
 /**
- * Evaluates one scan and builds its report and the state for the next scan. This function is pure, so the agent,
- * `scan`, `diagnose` and the tests all share it.
+ * Evaluates the member's health from one scan of its sockets. Returns the report and the state to
+ * pass to the next call. The function is pure, so the sidecar, the CLI commands and the tests all
+ * share it.
  */
 export function assess(
   observation: Observation,
@@ -28,7 +29,7 @@ export function assess(
 ): Assessment {
   const { table } = observation;
   if (table === null) {
-    // A failed scan leaves the state unchanged.
+    // The sockets could not be read, so report the failure and keep the state from earlier scans.
     return { ...NO_POST_SCAN_ACTIONS, report: buildFailedScanReport(observation, settings), state };
   }
   const evaluation = evaluate(table, observation, state, settings);

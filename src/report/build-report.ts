@@ -150,7 +150,8 @@ function reportPorts(evaluation: Evaluation): PortReport[] {
       const counts = table.ports.get(port);
       const links = getLinksByRole(sockets, spec.role).filter((link) => link.port === port);
       const open = links.filter(isLinkEstablished);
-      // The scan keeps only totals for client connections.
+      // Use the port's totals for client ports, because the scan does not store individual client
+      // connections.
       const counted = isPeerPort(spec) ? links : [counts ?? { unreadBytes: 0, unackedBytes: 0 }];
       return {
         port,
@@ -222,7 +223,10 @@ function reportPeers(evaluation: Evaluation): PeerReport[] {
   });
 }
 
-/** Returns how many links a healthy member in this role has on the port, or null if that is unknown. */
+/**
+ * Returns how many connections the local member should have on the port in its current role, such
+ * as leader or follower. Returns null if that is unknown.
+ */
 function countExpectedLinks(
   { settings, quorumStatus, size }: Evaluation,
   spec: PortSpec,

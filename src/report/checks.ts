@@ -45,7 +45,10 @@ function defineChecks({ ports, quorum }: Profile): readonly CheckDefinition[] {
   ];
 }
 
-/** Lists the names of a profile's checks in report order. */
+/**
+ * Lists the names of the health checks for the monitored system, in the order in which the report
+ * shows them.
+ */
 export function listCheckNames(profile: Profile): string[] {
   return defineChecks(profile).map(({ name }) => name);
 }
@@ -76,7 +79,7 @@ function checkPeers(evaluation: Evaluation, findings: readonly Finding[]): Resul
   }
   const { role, inQuorum } = quorumStatus;
   if (role === 'absent' || role === 'standalone' || settings.profile.quorum.kind === 'none') {
-    return ['pass', `${NOT_APPLICABLE}: no link with a peer is required in this state`];
+    return ['pass', `${NOT_APPLICABLE}: the member needs no peer connections in its current state`];
   }
   if (role === 'learner' && inQuorum.kind === 'in') return ['pass', 'the leader is connected'];
   const expected = peers.length || (size === null ? null : size - 1);
@@ -106,7 +109,7 @@ function checkQueues({ observation }: Evaluation, findings: readonly Finding[]):
   if (observation.kernel !== 'gvisor') return ['pass', 'no backlog'];
   return [
     'unknown',
-    'gVisor reports no queues and no timers: stalled links, unread bytes and waiting connections are not visible',
+    'gVisor does not report socket queues or TCP timers, so stalled connections, unread data and accept backlogs cannot be detected',
   ];
 }
 
@@ -114,7 +117,7 @@ const FAULT_REASONS: Readonly<Partial<Record<ServerFault, string>>> = {
   hung: 'the server is hung',
   syncing: 'the server is still syncing with its leader',
   'not-serving': 'the server reports that it is not serving',
-  'commits-stalled': 'requests are waiting, but nothing commits',
+  'commits-stalled': 'the server has pending requests but is not committing any transactions',
 };
 
 /**
@@ -128,7 +131,7 @@ function checkServer({ quorumStatus: { fault }, observation }: Evaluation): Resu
   if (observation.asked.server === null)
     return ['pass', `${NOT_APPLICABLE}: the server is not queried (--ask server)`];
   if (status?.state !== 'serving')
-    return ['unknown', status?.reason ?? 'the status is unavailable'];
+    return ['unknown', status?.reason ?? 'the server status is unavailable'];
   return status.warning === null
     ? ['pass', 'the server reports that it is serving']
     : ['warn', status.warning];
@@ -139,20 +142,26 @@ function checkScan({ table, observation, settings }: Evaluation): Result {
   const malformed = Object.values(table.malformed).reduce((sum, rows) => sum + rows, 0);
   const ports = settings.profile.ports.flatMap((spec) => spec.ports);
   if (coverage.kind === 'truncated') {
-    return ['warn', 'the socket table has more rows than --scan-row-cap, so peers may be missing'];
+    return [
+      'warn',
+      'the pod has more sockets than --scan-row-cap allows, so some peer connections may have been skipped',
+    ];
   }
   if (observation.scan.truncated) {
     return ['warn', 'netstat may have truncated long addresses; use netstat -W'];
   }
   if (malformed > 0) {
-    return ['warn', `${malformed} of ${rowsRead + malformed} rows could not be read`];
+    return ['warn', `${malformed} of ${rowsRead + malformed} socket entries could not be parsed`];
   }
   return ports.every(
     (port) =>
       includesAllListenersOnPort(coverage, port) && includesAllConnectionsOnPort(coverage, port),
   )
-    ? ['pass', `${rowsRead} rows read`]
-    : ['warn', 'the listing shows only some of the sockets, so rows may be missing'];
+    ? ['pass', `${rowsRead} sockets read`]
+    : [
+        'warn',
+        'the input shows only some of the sockets, so listeners or connections may be missing',
+      ];
 }
 
 /** Checks that the server listens on the port if its role requires that. */
@@ -167,7 +176,10 @@ function checkPort(evaluation: Evaluation, spec: PortSpec): Result {
       : ['pass', `port ${listener.port} listens (${listener.reach})`];
   }
   if (evaluation.sockets.provenRoles.has(spec.role)) {
-    return ['pass', `connections came in on port ${ports}; its listener was not listed`];
+    return [
+      'pass',
+      `port ${ports} has inbound connections, so it is open although the input does not show its listening socket`,
+    ];
   }
   if (spec.listens === 'optional') return ['pass', `port ${ports} is optional`];
   if (getListenerState(evaluation.sockets, spec) === 'not-seen') {
@@ -183,18 +195,24 @@ function checkPort(evaluation: Evaluation, spec: PortSpec): Result {
     return ['pass', `port ${ports} is closed; only voters listen`];
   }
   return isPeerPort(spec) && evaluation.size === 1
-    ? ['pass', 'an ensemble of one needs no peer port']
+    ? ['pass', 'a single-member cluster needs no peer port']
     : ['fail', `nothing listens on port ${ports}`];
 }
 
-/** Passes if the connections alone, regardless of the server's status, show a quorum. */
+/**
+ * Returns a check result that passes if the member's TCP connections show that it is in a quorum.
+ * The status that the server itself reports is ignored.
+ */
 function checkMembership({ inQuorumByLinks }: QuorumStatus, reason: string): Result {
   const { kind } = inQuorumByLinks;
   if (kind === 'unknown') return ['unknown', describeUnknownReason(inQuorumByLinks.reason)];
   return [kind === 'in' ? 'pass' : 'fail', reason];
 }
 
-/** Checks the connections on the quorum port. */
+/**
+ * Checks that the local member has the connections that a quorum requires, such as a follower's
+ * connection to its leader.
+ */
 function checkQuorumLink(evaluation: Evaluation): Result {
   const { quorumStatus, peers } = evaluation;
   switch (quorumStatus.role) {
@@ -202,23 +220,26 @@ function checkQuorumLink(evaluation: Evaluation): Result {
     case 'member': {
       const linked = peers.filter(({ status }) => status === 'linked').length;
       const others = quorumStatus.votes === null ? linked : Math.max(0, quorumStatus.votes - 1);
-      return checkMembership(quorumStatus, `other members linked: ${others}`);
+      return checkMembership(quorumStatus, `other members connected: ${others}`);
     }
     case 'learner':
       return quorumStatus.leader === null
         ? ['pass', 'the server reports that it is a serving observer']
         : checkLeaderLink(evaluation, quorumStatus.leader);
     case 'standalone':
-      return ['pass', 'an ensemble of one needs no link'];
+      return ['pass', 'a single-member cluster needs no peer connections'];
     default:
-      return checkMembership(quorumStatus, `no link to a leader (${quorumStatus.role})`);
+      return checkMembership(
+        quorumStatus,
+        `no connection to a leader (role: ${quorumStatus.role})`,
+      );
   }
 }
 
 function checkLeaderLink({ history, quorumStatus }: Evaluation, link: Link): Result {
-  const to = `link to ${link.peer ?? 'the leader'}:${link.port}`;
+  const to = `connection to ${link.peer ?? 'the leader'}:${link.port}`;
   if (hasHeartbeatTimedOut(link, history)) {
-    return ['fail', `${to} is ${link.state}, and nothing arrives on it any more`];
+    return ['fail', `${to} is ${link.state}, but the leader's heartbeats have stopped`];
   }
   if (link.state !== 'up' && link.stall !== 'zero-window') {
     return ['fail', `${to} is ${link.state}`];
@@ -244,7 +265,7 @@ function checkMajority(
   return checkMembership(
     quorumStatus,
     votes === null || majority === null
-      ? `${inQuorumByLinks.kind === 'in' ? '' : 'not '}linked with a majority (${formatRole(role)})`
+      ? `${inQuorumByLinks.kind === 'in' ? '' : 'not '}connected to a majority of the voters (role: ${formatRole(role)})`
       : `${votes} of ${size ?? votes} voters, ${majority} needed`,
   );
 }

@@ -11,18 +11,19 @@ export function formatEndpoint({ address, port }: Endpoint): string {
 }
 
 /** Formats a socket like `netstat -ane`: state, endpoints, owner, queues and retransmissions. */
-export function formatSocket(row: Socket): string {
-  const parts = [row.state.toUpperCase(), formatEndpoint(row.local)];
-  if (row.state !== 'listen') parts.push(formatEndpoint(row.remote));
-  if (row.owner.kind === 'uid') parts.push(`uid=${row.owner.uid}`);
-  else if (row.owner.kind === 'process') parts.push(`${row.owner.program}[${row.owner.pid}]`);
-  else if (!row.accepted) parts.push('no owner yet');
-  if (row.state === 'listen') parts.push(`waiting=${row.rxQueueBytes}`);
-  else parts.push(`recv-q=${row.rxQueueBytes}`, `send-q=${row.txQueueBytes}`);
-  if (row.retransmits > 0) parts.push(`retransmits=${row.retransmits}`);
-  if (row.timer === 'keepalive' && row.unansweredProbes > 0)
-    parts.push(`unanswered-keepalive-probes=${row.unansweredProbes}`);
-  if (row.timer === 'window-probe') parts.push('probing a closed window');
+export function formatSocket(socket: Socket): string {
+  const parts = [socket.state.toUpperCase(), formatEndpoint(socket.local)];
+  if (socket.state !== 'listen') parts.push(formatEndpoint(socket.remote));
+  if (socket.owner.kind === 'uid') parts.push(`uid=${socket.owner.uid}`);
+  else if (socket.owner.kind === 'process')
+    parts.push(`${socket.owner.program}[${socket.owner.pid}]`);
+  else if (!socket.accepted) parts.push('not accepted yet');
+  if (socket.state === 'listen') parts.push(`waiting=${socket.rxQueueBytes}`);
+  else parts.push(`recv-q=${socket.rxQueueBytes}`, `send-q=${socket.txQueueBytes}`);
+  if (socket.retransmits > 0) parts.push(`retransmits=${socket.retransmits}`);
+  if (socket.timer === 'keepalive' && socket.unansweredProbes > 0)
+    parts.push(`unanswered-keepalive-probes=${socket.unansweredProbes}`);
+  if (socket.timer === 'window-probe') parts.push('sending zero-window probes');
   return parts.join(' ');
 }
 
@@ -31,14 +32,14 @@ export function formatSentence(clause: string): string {
   return `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.`;
 }
 
-const MAX_EVIDENCE_ROWS = 8;
+const MAX_EVIDENCE_SOCKETS = 8;
 
 /**
  * Formats the first few sockets as one line of text each, and adds the number of sockets that were
  * omitted.
  */
 export function formatSockets(rows: readonly Socket[]): string[] {
-  return formatFirstItems(rows, MAX_EVIDENCE_ROWS, formatSocket);
+  return formatFirstItems(rows, MAX_EVIDENCE_SOCKETS, formatSocket);
 }
 
 /**
@@ -63,13 +64,19 @@ export function formatPeer(evaluation: Evaluation, address: string | null): stri
   return member === undefined || member.literal ? address : `${member.name} (${address})`;
 }
 
-/** Formats the port numbers of a role, such as `2181` or `2181 or 2281`. */
+/**
+ * Formats the numbers of the ports with the given purpose, such as `2181 or 2281` for the role
+ * `client`.
+ */
 export function formatRolePorts(evaluation: Evaluation, role: string): string {
   const spec = evaluation.settings.profile.ports.find((candidate) => candidate.role === role);
   return spec === undefined ? role : spec.ports.join(' or ');
 }
 
-/** Formats the sockets of all peer connections as lines of evidence. */
+/**
+ * Formats the sockets of all connections with other members, one per line, as evidence for a
+ * diagnosed problem.
+ */
 export function formatLinkEvidence(evaluation: Evaluation): string[] {
   return formatEvidence(
     evaluation.sockets.links,

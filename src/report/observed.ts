@@ -5,8 +5,8 @@ import type { ServerStatus } from '../model/server-status.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import { SCHEMA_VERSION } from '../model/vocabulary.ts';
 
-/** The report fields that do not depend on the socket table. */
-type Observed = Pick<
+/** The report fields that can be filled in even if the pod's sockets could not be read. */
+type BaseReportFields = Pick<
   Report,
   | ('schemaVersion' | 'at' | 'profile' | 'profileBy' | 'stopping' | 'asked' | 'scan')
   | ('counters' | 'interfaces' | 'node' | 'certificate')
@@ -15,7 +15,7 @@ type Observed = Pick<
 export function reportObservation(
   observation: Observation,
   { profile, profileBy }: EvaluationSettings,
-): Observed {
+): BaseReportFields {
   const { at, counters, interfaces, node, certificate, asked, scan } = observation;
   const { server, srvr, envoy, peers } = asked;
   return {

@@ -66,15 +66,15 @@ function buildUnknownFields(
   error: string | null,
   since: string | null,
 ) {
-  const reason = error ?? 'the first scan is under way';
+  const reason = error ?? 'the first socket scan has not finished yet';
   const fault: FindingDraft = {
     code: 'stale-scan',
     certainty: 'confirmed',
-    summary: `The probe cannot see this pod's sockets: ${reason}.`,
+    summary: `quorum-probe cannot see this pod's sockets: ${reason}.`,
     evidence: [reason],
-    cause: 'The socket table cannot be read, or the probe gets no CPU time.',
+    cause: 'The socket table cannot be read, or quorum-probe gets no CPU time.',
     remedy:
-      "Check that /proc is mounted and readable in the probe's container, and check whether that container is throttled by its CPU limit.",
+      'Check that /proc is mounted and readable in the quorum-probe container, and check whether that container is throttled by its CPU limit.',
   };
   return {
     role: 'unknown',

@@ -14,7 +14,7 @@ import { CAPTURES } from '../support/captures.ts';
 /** Addresses of the captured pods, by their number. */
 export const PODS = ['10.96.8.10', '10.96.6.11', '10.96.7.10'] as const;
 
-/** The reports of the three pods at a captured moment, as `scenario/moment`. */
+/** Builds the three pods' reports from a recording, which is named as `scenario/moment`. */
 export function capturedReports(moment: string): Promise<Report[]> {
   return Promise.all(
     PODS.map((address, pod) => scanCapture(`${CAPTURES}/zookeeper/${moment}/${pod}`, address)),
@@ -25,7 +25,7 @@ export function answered(report: Report): PeerResponse {
   return { kind: 'answered', rttMs: 1.5, report: toMemberReport(report) };
 }
 
-/** The evidence as the member whose report comes first would have it. */
+/** Builds the input for a cluster-wide evaluation. The first report is the local member's. */
 export function buildEvidence([own, ...peers]: readonly Report[]): EnsembleEvidence {
   if (own === undefined) throw new Error('a report of its own is needed');
   return {
@@ -36,7 +36,7 @@ export function buildEvidence([own, ...peers]: readonly Report[]): EnsembleEvide
   };
 }
 
-/** The whole state of the ensemble as the first of these members sees it, seen for the first time. */
+/** Builds the cluster-wide status document, without any history from earlier scans. */
 export function buildDocument(evidence: EnsembleEvidence): EnsembleDocument {
   const view = buildEnsembleView(evidence);
   const { ensemble } = reportEnsemble(view, zookeeper.quorum, evidence.own);

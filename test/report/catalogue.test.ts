@@ -58,10 +58,10 @@ import { CAPTURES } from '../support/captures.ts';
 import { answered, capturedReports, PODS } from './captured-ensemble.ts';
 import { parseCapturedTable, readIstioCaptures } from './istio-captures.ts';
 
-const once = (rows: readonly Socket[], step: Partial<Step> = {}): Report =>
+const scanSockets = (rows: readonly Socket[], step: Partial<Step> = {}): Report =>
   getLastReport([{ rows, ...step }], ONE_SHOT);
 
-async function captured(moment: string, pod: 0 | 1 | 2): Promise<Report> {
+async function readCapturedReport(moment: string, pod: 0 | 1 | 2): Promise<Report> {
   const report = (await capturedReports(moment))[pod];
   assert.ok(report);
   return report;
@@ -75,8 +75,8 @@ const MESHED = [
   row('127.0.0.6:1000', `${POD}:3888`, PROXY),
 ];
 
-function secondLeader(): Step {
-  const own = once(LEADER);
+function createSecondLeaderStep(): Step {
+  const own = scanSockets(LEADER);
   const other = { ...own, member: { name: 'zk-1', addresses: [PEER] }, peers: [] };
   return { rows: LEADER, asked: peers([silent(0, 0)], new Map([[PEER, answered(other)]])) };
 }
@@ -88,7 +88,7 @@ function partitionPeers(): Step {
       const reach = (other: string): Reach =>
         PEERS[1 - at] === other ? 'probe-unanswered' : 'answered';
       const other = {
-        ...once(LOOKING),
+        ...scanSockets(LOOKING),
         member: { name, addresses: [name] },
         peers: [POD, ...PEERS]
           .filter((one) => one !== name)
@@ -106,18 +106,18 @@ function partitionPeers(): Step {
   return { rows: LOOKING, asked: peers([silent(0, 0), silent(0, 0)], answers) };
 }
 
-/** Each connection with a peer ended at once, for twelve seconds. */
-function failingHandshakes(): Report {
+/** Simulates 12 s in which every connection to a peer closes immediately. */
+function scanFailingHandshakes(): Report {
   const brief = Array.from({ length: 6 }, (_, at) => ({
     local: { address: POD, port: 40_000 + at },
     remote: { address: PEER, port: 3888 },
     goneMs: at * 2_000,
   }));
-  return once(LOOKING, { atMs: 12_000, table: { ...buildTable(LOOKING), brief } });
+  return scanSockets(LOOKING, { atMs: 12_000, table: { ...buildTable(LOOKING), brief } });
 }
 
-function otherList(): Step {
-  const own = once(LEADER);
+function createListMismatchStep(): Step {
+  const own = scanSockets(LEADER);
   const far = {
     name: '10.96.9.9',
     addresses: ['10.96.9.9'],
@@ -153,9 +153,9 @@ function unpublished(): Report {
 }
 
 function unreadable(): Report {
-  const { scan } = once(LOOKING);
+  const { scan } = scanSockets(LOOKING);
   const error = 'EACCES: permission denied';
-  return once(LOOKING, { table: null, scan: { ...scan, error } });
+  return scanSockets(LOOKING, { table: null, scan: { ...scan, error } });
 }
 
 /** A leader whose heartbeats stop after ten seconds. */
@@ -171,11 +171,13 @@ function silentLeader(): Report {
 }
 
 /** A leader that sends 20 segments per second, with the given TCP statistics. */
-function exchanging(figures: (at: { readonly second: number }) => Partial<TcpInfo>): Report {
+function scanWithTraffic(
+  getTcpInfo: (at: { readonly second: number }) => Partial<TcpInfo>,
+): Report {
   const scans = startScans();
   const scanWith = (second: number): Report => {
     const sent = { sentSegments: second * 20, sentBytes: second * 20 * 1_448 };
-    const table = withVitals(buildTable(LEADER), () => ({ ...sent, ...figures({ second }) }));
+    const table = withVitals(buildTable(LEADER), () => ({ ...sent, ...getTcpInfo({ second }) }));
     return scans.scan(second * 1_000, LEADER, { table });
   };
   for (let second = 0; second < 40; second += 1) scanWith(second);
@@ -183,7 +185,7 @@ function exchanging(figures: (at: { readonly second: number }) => Partial<TcpInf
 }
 
 /** A 90-day certificate that expires one day after these scans. */
-const SOON = {
+const EXPIRING_CERTIFICATE = {
   subject: 'CN=zk-0',
   notBefore: '2025-10-04T00:00:00.000Z',
   notAfter: '2026-01-02T00:00:00.000Z',
@@ -195,11 +197,11 @@ function istio(situation: string, pod: number): Report {
   const one = moment?.members[pod];
   assert.ok(one);
   const table = parseCapturedTable(one);
-  return once([], { table, podAddresses: [one.address] });
+  return scanSockets([], { table, podAddresses: [one.address] });
 }
 
 /** A proxy that sends plain text, accepts only mutual TLS and does not retry connections. */
-function plainUnderStrict() {
+function createMtlsMismatch() {
   const port: EnvoyPort = {
     delivery: { kind: 'original-destination', source: '127.0.0.6' },
     mtls: 'strict',
@@ -213,27 +215,28 @@ function plainUnderStrict() {
 }
 
 function scanWithStatus(status: ServerStatus, rows = LEADER, stalledMs = 0): Report {
-  return once(rows, { asked: { server: { status, atMs: 0, consecutive: 3, stalledMs } } });
+  return scanSockets(rows, { asked: { server: { status, atMs: 0, consecutive: 3, stalledMs } } });
 }
 
 /** A scenario that triggers each finding. Real captures are used if they exist. */
 const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'stale-scan': unreadable,
-  'client-port-closed': () => captured('none-basic/follower-down-3s', 0),
-  'peer-port-closed': () => once([listens('*:2181')]),
-  'mesh-loopback-delivery': () => captured('loopback-podip/16s', 1),
+  'client-port-closed': () => readCapturedReport('none-basic/follower-down-3s', 0),
+  'peer-port-closed': () => scanSockets([listens('*:2181')]),
+  'mesh-loopback-delivery': () => readCapturedReport('loopback-podip/16s', 1),
   'mesh-refuses-peers': () => istio('excluded-inbound-only', 0),
-  'client-port-loopback': () => once([listens('127.0.0.1:2181'), listens('*:3888')]),
-  'loopback-only-listener': () => once([listens('*:2181'), listens('127.0.0.1:3888')]),
-  'exhausted-passthrough-ports': () => once([...MESHED, ...passthroughClients(25_500)]),
-  isolated: () => once(LEARNER, { asked: peers([silent(0, 2), silent(0, 2)]) }),
+  'client-port-loopback': () => scanSockets([listens('127.0.0.1:2181'), listens('*:3888')]),
+  'loopback-only-listener': () => scanSockets([listens('*:2181'), listens('127.0.0.1:3888')]),
+  'exhausted-passthrough-ports': () => scanSockets([...MESHED, ...passthroughClients(25_500)]),
+  isolated: () => scanSockets(LEARNER, { asked: peers([silent(0, 2), silent(0, 2)]) }),
   'partial-partition': () => getLastReport([partitionPeers()], ONE_SHOT),
-  'handshake-fails': () => failingHandshakes(),
-  'duplicate-leader': () => getLastReport([secondLeader()], ONE_SHOT),
+  'handshake-fails': () => scanFailingHandshakes(),
+  'duplicate-leader': () => getLastReport([createSecondLeaderStep()], ONE_SHOT),
   'leader-without-quorum': () =>
-    once(LEADER.filter(({ local, state }) => local.port !== 2888 || state === 'listen')),
-  'no-quorum': () => captured('none-basic/two-down-12', 0),
-  'quorum-at-risk': () => once([...istioSidecar(), ...LEARNER], { asked: plainUnderStrict() }),
+    scanSockets(LEADER.filter(({ local, state }) => local.port !== 2888 || state === 'listen')),
+  'no-quorum': () => readCapturedReport('none-basic/two-down-12', 0),
+  'quorum-at-risk': () =>
+    scanSockets([...istioSidecar(), ...LEARNER], { asked: createMtlsMismatch() }),
   'service-mismatch': () =>
     getLastReport([{ rows: LEARNER }], {
       ...ONE_SHOT,
@@ -244,7 +247,7 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
     getLastReport([{ rows: LEARNER }], { ...ONE_SHOT, ensemble: listByAddress(PEER) }),
   'members-unresolved': unpublished,
   'bootstrap-unpublished': unpublished,
-  'stalled-link': () => captured('none-cut-follower/cut-4', 2),
+  'stalled-link': () => readCapturedReport('none-cut-follower/cut-4', 2),
   'silent-peer': silentLeader,
   'server-unresponsive': () => scanWithStatus(createServerStatus('unresponsive')),
   'server-not-serving': () =>
@@ -271,54 +274,59 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
       { ensemble, podName: PEER },
       { podAddresses: [PEER] },
     );
-    return once(LEADER, { asked: peers([silent(0, 0)], new Map([[PEER, answered(resized)]])) });
+    return scanSockets(LEADER, {
+      asked: peers([silent(0, 0)], new Map([[PEER, answered(resized)]])),
+    });
   },
-  'client-connection-limit': () => once([...MESHED, ...passthroughClients(60)]),
-  'cannot-join-leader': () => once(LOOKING, { asked: secondLeader().asked ?? {} }),
+  'client-connection-limit': () => scanSockets([...MESHED, ...passthroughClients(60)]),
+  'cannot-join-leader': () => scanSockets(LOOKING, { asked: createSecondLeaderStep().asked ?? {} }),
   'file-descriptors-exhausted': () => {
     const rows = [listens('*:2181', 1001, 51), ...LEARNER.slice(1)];
     return getLastReport(repeatScan(rows, 11, { table: withVitals(buildTable(rows), () => ({})) }));
   },
   'mtu-black-hole': () => {
     const rows = [...LOOKING, unanswered(row(`${POD}:40000`, `${PEER}:2888`), 4, 5_000)];
-    return once(rows, { table: withVitals(buildTable(rows), () => ({ sackedSegments: 1 })) });
+    return scanSockets(rows, {
+      table: withVitals(buildTable(rows), () => ({ sackedSegments: 1 })),
+    });
   },
   'lossy-link': () =>
-    exchanging(({ second }) => ({
+    scanWithTraffic(({ second }) => ({
       retransmittedSegments: second,
       retransmittedBytes: second * 1_448,
     })),
-  'slow-peer': () => exchanging(({ second }) => ({ windowLimitedMs: second * 800 })),
+  'slow-peer': () => scanWithTraffic(({ second }) => ({ windowLimitedMs: second * 800 })),
   'peer-connecting': () =>
-    once([...LOOKING, row(`${POD}:40000`, `${PEER}:3888`, 1001, { state: 'syn_sent' })]),
-  'peer-missing': () => captured('none-basic/follower-down-3s', 2),
-  'port-in-no-service': () => once(LOOPED, { asked: admin({ kind: 'catch-all' }) }),
-  'proxy-missing-upstream': () => once(endsAtProxy()),
-  'accept-queue-backlog': () => once([listens('*:2181', 1001, 3), ...LEARNER.slice(1)]),
-  'unread-bytes': () => captured('none-hung/stopped-6', 0),
-  'srvr-disagrees': () => once(LEARNER, { asked: srvr({ ...SERVING, mode: 'leader' }, 0) }),
-  'member-list-mismatch': () => getLastReport([otherList()], ONE_SHOT),
+    scanSockets([...LOOKING, row(`${POD}:40000`, `${PEER}:3888`, 1001, { state: 'syn_sent' })]),
+  'peer-missing': () => readCapturedReport('none-basic/follower-down-3s', 2),
+  'port-in-no-service': () => scanSockets(LOOPED, { asked: admin({ kind: 'catch-all' }) }),
+  'proxy-missing-upstream': () => scanSockets(endsAtProxy()),
+  'accept-queue-backlog': () => scanSockets([listens('*:2181', 1001, 3), ...LEARNER.slice(1)]),
+  'unread-bytes': () => readCapturedReport('none-hung/stopped-6', 0),
+  'srvr-disagrees': () => scanSockets(LEARNER, { asked: srvr({ ...SERVING, mode: 'leader' }, 0) }),
+  'member-list-mismatch': () => getLastReport([createListMismatchStep()], ONE_SHOT),
   'stale-peer-address': () =>
-    once([...LEARNER, row(`${POD}:40001`, '10.96.9.9:3888', 1001, { state: 'syn_sent' })]),
-  'certificate-expiring': () => once(LEARNER, { certificate: SOON }),
+    scanSockets([...LEARNER, row(`${POD}:40001`, '10.96.9.9:3888', 1001, { state: 'syn_sent' })]),
+  'certificate-expiring': () => scanSockets(LEARNER, { certificate: EXPIRING_CERTIFICATE }),
   'members-unmatched': () =>
-    once([
+    scanSockets([
       ...member(POD, 'leader'),
       ...['10.9.9.1', '10.9.9.2'].map((peer) => row(`${POD}:2888`, `${peer}:1`)),
     ]),
   'mixed-owners': () =>
-    once([...member(POD, 'other', 0), row(`${POD}:40000`, `${PEER}:2888`, 1001)]),
-  'foreign-sockets': () => once([...LEARNER, row(`${POD}:40001`, `${OTHER}:2888`, 2000)]),
-  'slow-elections': () => once([...istioSidecar(), ...LEARNER], { asked: plainUnderStrict() }),
+    scanSockets([...member(POD, 'other', 0), row(`${POD}:40000`, `${PEER}:2888`, 1001)]),
+  'foreign-sockets': () => scanSockets([...LEARNER, row(`${POD}:40001`, `${OTHER}:2888`, 2000)]),
+  'slow-elections': () =>
+    scanSockets([...istioSidecar(), ...LEARNER], { asked: createMtlsMismatch() }),
   'connection-churn': () =>
-    once([
+    scanSockets([
       ...LEARNER,
       ...Array.from({ length: 10 }, (_, at) =>
         row(`${POD}:3888`, `${PEER}:${5000 + at}`, 0, { state: 'time_wait', accepted: false }),
       ),
     ]),
-  'idle-election-links': () => captured('passthrough-idle/links-cut', 0),
-  'keepalive-off': () => once(LEARNER),
+  'idle-election-links': () => readCapturedReport('passthrough-idle/links-cut', 0),
+  'keepalive-off': () => scanSockets(LEARNER),
 };
 
 for (const { code, severity } of FINDING_CODES) {
@@ -345,7 +353,7 @@ const moments = readdirSync(ZOOKEEPER)
 test('healthy ZooKeeper captures have only informational findings', async () => {
   assert.ok(moments.length >= 9, moments.join());
   for (const moment of moments) {
-    for (const report of await capturedReports(moment)) assertQuiet(report, moment);
+    for (const report of await capturedReports(moment)) assertHealthy(report, moment);
   }
 });
 
@@ -353,28 +361,28 @@ for (const profile of [elasticsearch, etcd, redisCluster, redisSentinel]) {
   test(`healthy ${profile.title} captures have only informational findings`, async () => {
     for (const [pod, address] of PODS.entries()) {
       const root = `${CAPTURES}/others/${profile.name}/healthy/${pod}`;
-      assertQuiet(await scanCapture(root, address, { profile }), address);
+      assertHealthy(await scanCapture(root, address, { profile }), address);
     }
   });
 }
 
-function assertQuiet({ findings, verdict }: Report, where: string): void {
-  const loud = findings.filter(({ severity }) => severity !== 'info');
-  assert.deepEqual(loud, [], where);
+function assertHealthy({ findings, verdict }: Report, where: string): void {
+  const problems = findings.filter(({ severity }) => severity !== 'info');
+  assert.deepEqual(problems, [], where);
   assert.equal(verdict, 'healthy', where);
 }
 
 const LOOPED = [...istioSidecar(), ...LOOKING];
 const FAILING = { attemptFails: 9, outRsts: 12 };
 
-function looped(step: Partial<Step> = {}): Report {
-  return once(LOOPED, { counters: counters(FAILING), ...step });
+function scanWithResets(step: Partial<Step> = {}): Report {
+  return scanSockets(LOOPED, { counters: counters(FAILING), ...step });
 }
 
 const toLoopback = { kind: 'loopback', address: '127.0.0.1', port: 3888 } as const;
 
 test("delivery to loopback is suspected by the kernel's counters alone", () => {
-  const finding = looped().findings.find(({ code }) => code === 'mesh-loopback-delivery');
+  const finding = scanWithResets().findings.find(({ code }) => code === 'mesh-loopback-delivery');
   assert.equal(finding?.certainty, 'suspected');
   assert.match(finding.remedy, /Istio 1\.10 .*quorumListenOnAllIPs=true.*excludeInboundPorts/);
 });
@@ -395,7 +403,7 @@ for (const [cause, way, remedy] of [
 ] as const satisfies readonly (readonly [LoopbackForwardingCause, RegExp, RegExp])[]) {
   test(`Envoy's admin interface confirms loopback delivery caused by ${cause}`, () => {
     const asked = admin(toLoopback, [cause]);
-    for (const report of [looped({ asked }), once(LOOPED, { asked })]) {
+    for (const report of [scanWithResets({ asked }), scanSockets(LOOPED, { asked })]) {
       const finding = report.findings.find(({ code }) => code === 'mesh-loopback-delivery');
       assert.equal(finding?.certainty, 'confirmed');
       assert.match(finding.cause, way);
@@ -409,14 +417,16 @@ test('loopback delivery is not reported if Envoy forwards to the original destin
     { kind: 'original-destination', source: '127.0.0.6' },
     { kind: 'catch-all' },
   ] as const) {
-    assert.ok(!listCodes(looped({ asked: admin(delivery) })).includes('mesh-loopback-delivery'));
+    assert.ok(
+      !listCodes(scanWithResets({ asked: admin(delivery) })).includes('mesh-loopback-delivery'),
+    );
   }
 });
 
 test('the counters decide if Envoy gives no usable response', () => {
   const failed = { envoy: { answer: { kind: 'failed', reason: 'refused' }, atMs: 0 } } as const;
   for (const asked of [admin({ kind: 'unknown' }), failed]) {
-    const finding = looped({ asked }).findings.find(
+    const finding = scanWithResets({ asked }).findings.find(
       ({ code }) => code === 'mesh-loopback-delivery',
     );
     assert.equal(finding?.certainty, 'suspected');
@@ -463,14 +473,14 @@ test('a missing upstream is suspected after 10 s and confirmed by connect failur
   const all = runScans(repeatScan(endsAtProxy(), 12), AGENT);
   const first = all.findIndex((report) => listCodes(report).includes('proxy-missing-upstream'));
   assert.equal(first, 10);
-  const { findings } = once(endsAtProxy(), { asked: admin({ kind: 'catch-all' }) });
+  const { findings } = scanSockets(endsAtProxy(), { asked: admin({ kind: 'catch-all' }) });
   const confirmed = findings.find(({ code }) => code === 'proxy-missing-upstream');
   assert.equal(confirmed?.certainty, 'confirmed');
   assert.ok(confirmed.evidence.includes(`proxy: 7 failed connects to ${PEER}:2888`));
 });
 
 test('moderate use of passthrough source ports is not reported', () => {
-  const some = once([...MESHED, ...passthroughClients(2_000)]);
+  const some = scanSockets([...MESHED, ...passthroughClients(2_000)]);
   assert.equal(some.mesh.inbound, 'passthrough');
   assert.ok(!listCodes(some).includes('exhausted-passthrough-ports'));
 });

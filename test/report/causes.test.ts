@@ -46,7 +46,7 @@ function getFirstCode({ findings }: Report): string | undefined {
   return groupFindingsByCause(findings).first?.code;
 }
 
-/** Returns the responses of two peer probes that see the given sockets. */
+/** Returns the responses of two peers' sidecars that see the given sockets. */
 function queryPeers(...tables: (readonly Socket[])[]) {
   const responses = PEERS.map((name, index) => {
     const report = scanOnce(tables[index] ?? []);
@@ -76,7 +76,7 @@ function runPhases(
   return runScans(tables.map((rows, second) => ({ rows, atMs: second * 1_000, ...overrides })));
 }
 
-test('no-quorum is critical at once if the probe starts next to a server without peers', () => {
+test('no-quorum is critical at once if the sidecar starts next to a server without peers', () => {
   for (const ensemble of [AGENT.ensemble, { kind: 'unset' } as const]) {
     assert.equal(
       getFinding(startScans({ ensemble }).scan(0, LOOKING), 'no-quorum').severity,
@@ -202,7 +202,7 @@ test('a rejoin loop is recognized without querying the peers', () => {
   assert.deepEqual([2, 200].map(scanAfter).map(getFirstCode), ['no-quorum', 'cannot-join-leader']);
 });
 
-test('peers whose probes report running servers are not called down', () => {
+test('peers whose sidecars report running servers are not described as down', () => {
   for (const evidence of [queryPeers(LEADER, LEARNER), queryPeers(LOOKING, LOOKING)]) {
     const { cause } = getFinding(scanOnce(LOOKING, {}, evidence), 'no-quorum');
     assert.match(cause, /TLS.*SASL.*myid/);
@@ -210,7 +210,7 @@ test('peers whose probes report running servers are not called down', () => {
   }
 });
 
-test('peers whose probes report stopped servers are named', () => {
+test('peers whose sidecars report stopped servers are named', () => {
   const { cause } = getFinding(scanOnce(LOOKING, {}, queryPeers([], [])), 'no-quorum');
   assert.match(cause, new RegExp(`not running on ${PEER}, ${OTHER}`));
 });
@@ -308,7 +308,7 @@ for (const [counts, limit, isReported] of [
   });
 }
 
-test('a firewall is suspected if probes that used to respond refuse connections', () => {
+test('a firewall is suspected if sidecars that used to respond refuse connections', () => {
   const refused = new Map(
     PEERS.map((name) => [name, { kind: 'refused', reason: 'refused' } as const]),
   );

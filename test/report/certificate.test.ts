@@ -4,7 +4,7 @@ import { getFinding, listCodes, scanOnce } from '../quorum/scans.ts';
 import { LEARNER } from '../quorum/zookeeper-rows.ts';
 
 const DAY_MS = 86_400_000;
-/** When these scans are made. */
+/** The wall-clock time of the scans in these tests. */
 const NOW_MS = Date.UTC(2026, 0, 1);
 
 /** Creates a certificate that is valid for `days` and expires in `left` days. */
@@ -25,7 +25,7 @@ for (const [days, left, isFound] of [
   [1, 0.19, true],
   [90, -1, true],
 ] as const) {
-  test(`a certificate of ${days} days of which ${left} are left is ${isFound ? 'reported' : 'good'}`, () => {
+  test(`a ${days}-day certificate with ${left} days left is ${isFound ? 'reported' : 'not reported'}`, () => {
     const report = scanOnce(LEARNER, {}, { certificate: certificate(days, left) });
     assert.equal(listCodes(report).includes('certificate-expiring'), isFound);
     assert.equal(report.certificate?.subject, 'CN=zk-0');

@@ -96,7 +96,7 @@ test('a member with only the secure client port is ready', () => {
   assert.equal(scanOnce(secure).ready, true);
 });
 
-test('peer-port-closed: the server is not configured as a member', () => {
+test('peer-port-closed is reported if the server is not configured as a member', () => {
   const report = scanOnce([listens('*:2181')]);
   assert.match(getFinding(report, 'peer-port-closed').summary, /election port 3888/);
   assert.deepEqual([report.role, report.verdict], ['unknown', 'broken']);
@@ -189,7 +189,7 @@ test('peer-missing counts voters if only the size is known, and skips stalled pe
   assert.deepEqual(listCodes(scanOnce(LEARNER, { ensemble: createSizedEnsemble(3) })), []);
 });
 
-test('stalled-link: retransmission, with the bytes and the row', () => {
+test('stalled-link reports the retransmitted bytes and the socket', () => {
   const report = scanOnce([...ALONE, unanswered(TO_LEADER, 3, 44), ...ELECTION]);
   const one = getFinding(report, 'stalled-link');
   assert.match(one.summary, new RegExp(`${PEER}\\. 44 bytes`));
@@ -212,7 +212,7 @@ test('a zero receive window breaks the link after 10 s', () => {
   assert.match(getFinding(late, 'stalled-link').summary, /5000 bytes/);
 });
 
-test('stalled-link: behind a mesh it shows on the capture port', () => {
+test('stalled-link is detected on the inbound port of a mesh proxy', () => {
   const report = scanOnce([
     ...istioSidecar(),
     ...member(POD, 'leader'),
@@ -234,7 +234,10 @@ test('peer-connecting uses the pending socket of the mesh proxy', () => {
     row(`${POD}:40001`, `${PEER}:3888`, PROXY, { state: 'syn_sent', retransmits: 1 }),
   ]);
   const one = getFinding(report, 'peer-connecting');
-  assert.match(one.summary, new RegExp(`${PEER} on port 3888.*server sees them as open`));
+  assert.match(
+    one.summary,
+    new RegExp(`${PEER} on port 3888.*server sees these connections as open`),
+  );
   assert.match(one.evidence[0] ?? '', /^SYN_SENT 10\.96\.8\.10:40001 .* uid=1337/);
 });
 
@@ -289,13 +292,13 @@ test('mesh-loopback-delivery is not reported with passthrough or a wildcard list
   }
 });
 
-test('loopback-only-listener: no peer can reach it', () => {
+test('loopback-only-listener is reported for a peer port that is bound to loopback', () => {
   const report = scanOnce([listens('*:2181'), listens('127.0.0.1:3888')]);
   assert.match(getFinding(report, 'loopback-only-listener').summary, /election port 3888/);
   assert.equal(getCheckStatus(report, 'election-port'), 'fail');
 });
 
-test('accept-queue-backlog: connections that nobody accepts for 10 s', () => {
+test('accept-queue-backlog is reported if connections are not accepted for 10 s', () => {
   const rows = [listens('*:2181', APP, 5), listens(`${POD}:3888`), TO_LEADER, ...ELECTION];
   assert.match(
     getFinding(scanOnce(rows), 'accept-queue-backlog').summary,
@@ -336,7 +339,7 @@ test('only findings about slowness mention node pressure', () => {
   assert.doesNotMatch(closed.findings.map(({ summary }) => summary).join(), /short of/);
 });
 
-test('unread-bytes: a server that does not read for 10 s', () => {
+test('unread-bytes is reported if the server does not read for 10 s', () => {
   const rows = [...ALONE, { ...TO_LEADER, rxQueueBytes: 300 }, ...ELECTION];
   assert.match(
     getFinding(scanOnce(rows), 'unread-bytes').summary,
@@ -350,7 +353,7 @@ test('unread-bytes: a server that does not read for 10 s', () => {
   assert.deepEqual(listCodes(scanOnce(ping)), []);
 });
 
-test('connection-churn is information', () => {
+test('connection-churn is informational', () => {
   const past = Array.from({ length: 12 }, (_, index) =>
     orphan({ ...row(`${POD}:${50_000 + index}`, `${PEER}:3888`), timer: 'time-wait' }, 'time_wait'),
   );
@@ -359,7 +362,7 @@ test('connection-churn is information', () => {
   assert.match(getFinding(report, 'connection-churn').summary, /12 closed/);
 });
 
-test('idle-election-links are information: the member is healthy without them', () => {
+test('idle-election-links is informational and leaves the member healthy', () => {
   const report = scanOnce([...ALONE, TO_LEADER]);
   assert.deepEqual(
     [listCodes(report), report.verdict, report.ready],
@@ -367,7 +370,7 @@ test('idle-election-links are information: the member is healthy without them', 
   );
   assert.match(
     getFinding(report, 'idle-election-links').summary,
-    /^0 of 2 links on the election port 3888/,
+    /^0 of 2 connections on the election port 3888/,
   );
 });
 
@@ -382,7 +385,7 @@ test('keepalive-off is informational and is not reported in a mesh', () => {
   );
 });
 
-test('long evidence is truncated with a count of the omitted rows', () => {
+test('long evidence is truncated with a count of the omitted sockets', () => {
   const many = Array.from({ length: 20 }, (_, index) =>
     unanswered(row(`${POD}:${40_000 + index}`, `${PEER}:3888`), 3),
   );

@@ -11,19 +11,23 @@ const [PEER, OTHER] = PEERS;
 const LOOKING = member(POD, 'other');
 
 /** Creates short-lived outbound connections that closed at the given times. */
-const to = (goneMs: readonly number[], peer: string = PEER, port = 3888): ShortLivedConnection[] =>
+const createOutbound = (
+  goneMs: readonly number[],
+  peer: string = PEER,
+  port = 3888,
+): ShortLivedConnection[] =>
   goneMs.map((ms, at) => ({
     local: { address: POD, port: 40_000 + at },
     remote: { address: peer, port },
     goneMs: ms,
   }));
-const from = (goneMs: readonly number[], peer: string = PEER): ShortLivedConnection[] =>
-  to(goneMs, peer).map(({ local, remote, ...rest }, at) => ({
+const createInbound = (goneMs: readonly number[], peer: string = PEER): ShortLivedConnection[] =>
+  createOutbound(goneMs, peer).map(({ local, remote, ...rest }, at) => ({
     local: { address: local.address, port: 3888 },
     remote: { address: remote.address, port: 50_000 + at },
     ...rest,
   }));
-const every = (count: number, stepMs = 1_000): number[] =>
+const createTimestamps = (count: number, stepMs = 1_000): number[] =>
   Array.from({ length: count }, (_, at) => 1_000 + at * stepMs);
 
 function scanAfterClosing(
@@ -43,19 +47,29 @@ const hasHandshakeFinding = (report: Report): boolean =>
   listCodes(report).includes('handshake-fails');
 
 test('five short-lived connections with one peer are a failing handshake', () => {
-  const report = scanAfterClosing(to(every(5)));
+  const report = scanAfterClosing(createOutbound(createTimestamps(5)));
   const finding = report.findings.find(({ code }) => code === 'handshake-fails');
   assert.equal(finding?.certainty, 'suspected');
   assert.match(finding.summary, new RegExp(`${PEER} on port 3888`));
   assert.match(finding.evidence.join(), /: 5$/);
-  assert.ok(hasHandshakeFinding(scanAfterClosing(from(every(5)))), 'those that come in too');
+  assert.ok(
+    hasHandshakeFinding(scanAfterClosing(createInbound(createTimestamps(5)))),
+    'inbound connections also count',
+  );
 });
 
 test('fewer than five short-lived connections per peer and minute are ignored', () => {
-  assert.ok(!hasHandshakeFinding(scanAfterClosing(to(every(4)))));
-  assert.ok(!hasHandshakeFinding(scanAfterClosing([...to(every(3)), ...to(every(2), OTHER)])));
+  assert.ok(!hasHandshakeFinding(scanAfterClosing(createOutbound(createTimestamps(4)))));
   assert.ok(
-    !hasHandshakeFinding(scanAfterClosing(to(every(5)), LOOKING, 62_000)),
+    !hasHandshakeFinding(
+      scanAfterClosing([
+        ...createOutbound(createTimestamps(3)),
+        ...createOutbound(createTimestamps(2), OTHER),
+      ]),
+    ),
+  );
+  assert.ok(
+    !hasHandshakeFinding(scanAfterClosing(createOutbound(createTimestamps(5)), LOOKING, 62_000)),
     'the first two are older',
   );
 });
@@ -66,7 +80,7 @@ test('a source without short-lived connections gives no finding', () => {
 
 test('the duplicate connections that an election closes are ignored', () => {
   const rows = [...LOOKING, row(`${POD}:3888`, `${PEER}:50000`)];
-  const brief = to(every(20, 100));
+  const brief = createOutbound(createTimestamps(20, 100));
   assert.ok(!hasHandshakeFinding(scanAfterClosing(brief, rows)));
   const first = startScans().scan(10_000, rows, { table: { ...buildTable(rows), brief } });
   assert.ok(!hasHandshakeFinding(first), 'it was opened just now, and may live');
@@ -82,35 +96,47 @@ test('a peer that had a stable connection in the last minute may be restarting',
   ) => scans.scan(nowMs, rows, { table: { ...buildTable(rows), brief } });
   scanWith(0, linked, []);
   scanWith(2_000, linked, []);
-  const brief = (untilMs: number) => to(Array.from({ length: 8 }, (_, at) => untilMs - at * 1_000));
+  const brief = (untilMs: number) =>
+    createOutbound(Array.from({ length: 8 }, (_, at) => untilMs - at * 1_000));
   assert.ok(!hasHandshakeFinding(scanWith(12_000, LOOKING, brief(12_000))));
   assert.ok(!hasHandshakeFinding(scanWith(61_000, LOOKING, brief(61_000))));
   assert.ok(hasHandshakeFinding(scanWith(63_000, LOOKING, brief(63_000))));
 });
 
 test('connections from a port scanner or from this pod are ignored', () => {
-  assert.ok(!hasHandshakeFinding(scanAfterClosing(from(every(50, 100), '10.9.9.9'))));
-  assert.ok(!hasHandshakeFinding(scanAfterClosing(from(every(50, 100), POD))));
+  assert.ok(
+    !hasHandshakeFinding(scanAfterClosing(createInbound(createTimestamps(50, 100), '10.9.9.9'))),
+  );
+  assert.ok(!hasHandshakeFinding(scanAfterClosing(createInbound(createTimestamps(50, 100), POD))));
 });
 
 test('a follower ignores short-lived connections on its election port', () => {
   const learner = [...LOOKING, row(`${POD}:40000`, `${OTHER}:2888`)];
-  assert.ok(!hasHandshakeFinding(scanAfterClosing(from(every(50, 100)), learner)));
+  assert.ok(
+    !hasHandshakeFinding(scanAfterClosing(createInbound(createTimestamps(50, 100)), learner)),
+  );
 });
 
 test('an unreachable peer is not a failing handshake', () => {
   const attempt = row(`${POD}:1`, `${PEER}:3888`, undefined, { state: 'syn_sent', retransmits: 3 });
-  assert.ok(!hasHandshakeFinding(scanAfterClosing(to(every(9)), [...LOOKING, attempt])));
+  assert.ok(
+    !hasHandshakeFinding(
+      scanAfterClosing(createOutbound(createTimestamps(9)), [...LOOKING, attempt]),
+    ),
+  );
 });
 
 test('handshake-fails is not reported behind a mesh', () => {
   const meshed = [...istioSidecar(), listens('*:2181'), listens(`${POD}:3888`)];
-  assert.ok(!hasHandshakeFinding(scanAfterClosing(to(every(9)), meshed)));
+  assert.ok(!hasHandshakeFinding(scanAfterClosing(createOutbound(createTimestamps(9)), meshed)));
 });
 
 test('handshake-fails is reported on the peer port of etcd', () => {
   const rows = [listens('*:2379'), listens(`${POD}:2380`)];
-  const table = { ...buildTable(rows, 4096, etcd), brief: to(every(6), PEER, 2380) };
+  const table = {
+    ...buildTable(rows, 4096, etcd),
+    brief: createOutbound(createTimestamps(6), PEER, 2380),
+  };
   const report = startScans({ profile: etcd }).scan(10_000, rows, { table });
   assert.ok(hasHandshakeFinding(report), listCodes(report).join());
 });
@@ -126,7 +152,7 @@ test('handshake-fails is never reported for a healthy follower or without a memb
   fc.assert(
     fc.property(fc.array(one, { maxLength: 80 }), (all) => {
       const brief = all.flatMap(({ goneMs, peer, port, isInbound }) =>
-        isInbound ? from([goneMs], peer) : to([goneMs], peer, port),
+        isInbound ? createInbound([goneMs], peer) : createOutbound([goneMs], peer, port),
       );
       assert.ok(!hasHandshakeFinding(scanAfterClosing(brief, learner)));
       const table = { ...buildTable(LOOKING), brief };

@@ -105,7 +105,7 @@ const HEADINGS = [
   `  sl  local_address                         remote_address                       ${UID}`,
 ];
 
-/** Both tables as the kernel prints them. */
+/** Formats the member's sockets as the contents of /proc/net/tcp and /proc/net/tcp6. */
 export function formatProcTables({ tcp, tcp6 }: CapturedMember): readonly string[] {
   return [tcp, tcp6].map((rows, at) => `${[HEADINGS[at], ...rows].join('\n')}\n`);
 }

@@ -13,7 +13,7 @@ import {
   type TestCleanup,
 } from './istio-captures.ts';
 
-/** Pasted listings have no kernel counters. */
+/** Saved `ss` or `netstat` output has no kernel counters. */
 const NO_COUNTERS = { counters: counters({ attemptFails: null, outRsts: null }) };
 
 /** Evaluates each member of a capture. The proxies' responses are included if `t` is given. */
@@ -52,7 +52,7 @@ for (const [situation, cause, remedy] of [
   ],
   [
     'strict-one-member-without-sidecar',
-    /member has no sidecar/,
+    /member has no Istio sidecar/,
     /^Delete the pod without a sidecar/,
   ],
 ] as const) {
@@ -76,10 +76,10 @@ for (const [situation, code, cause, excluded] of [
   [
     'excluded-inbound-only',
     'mesh-refuses-peers',
-    /inbound, but not outbound/,
+    /inbound traffic, but not for outbound traffic/,
     { inbound: '2888,3888,4888' },
   ],
-  ['strict-one-member-without-sidecar-no-quorum', 'mesh-refuses-peers', /no sidecar/, {}],
+  ['strict-one-member-without-sidecar-no-quorum', 'mesh-refuses-peers', /no Istio sidecar/, {}],
 ] as const) {
   test(`a mesh misconfiguration is the first finding after the quorum is lost: ${situation}`, async (t) => {
     for (const [member, report] of await evaluateCapture(situation, t, excluded)) {
@@ -110,7 +110,10 @@ test('without responses from the proxies, the mesh is suspected before the peers
   for (const situation of ['ports-named-http', 'destinationrule-disable']) {
     for (const [, report] of await evaluateCapture(situation)) {
       assert.deepEqual(listProblems(report), ['no-quorum']);
-      assert.match(getFinding(report, 'no-quorum').cause, /^The mesh may be the reason/);
+      assert.match(
+        getFinding(report, 'no-quorum').cause,
+        /^The service mesh may be blocking peer traffic/,
+      );
     }
   }
   for (const [situation, code] of [
@@ -156,22 +159,30 @@ test('the member without a sidecar is named with --ask peers', async (t) => {
   const seen = { asked, podAddresses: [member.address], ...NO_COUNTERS };
   const ensemble = listByAddress(member.address, follower[0].address, address);
   const result = scanOnce(parseCapturedTable(member), { ensemble }, seen);
-  assert.match(getFinding(result, 'quorum-at-risk').cause, new RegExp(`no sidecar in ${address}`));
+  assert.match(
+    getFinding(result, 'quorum-at-risk').cause,
+    new RegExp(`no Istio sidecar in ${address}`),
+  );
 });
 
 /** Findings that are accurate during a startup, an election or a recovery. */
 const STATES = ['client-port-closed', 'no-quorum', 'leader-without-quorum', 'stalled-link'];
 
 /** The counter values come from a real startup. */
-const SEEN_BY = {
+const SCAN_VARIANTS = {
   'a probe': { mesh: 'auto', attemptFails: 8, outRsts: 90 },
-  'a probe that asks a healthy proxy': { mesh: 'auto', attemptFails: 8, outRsts: 90, asks: true },
+  'a sidecar that queries a healthy proxy': {
+    mesh: 'auto',
+    attemptFails: 8,
+    outRsts: 90,
+    asks: true,
+  },
   'a probe without counters': { mesh: 'istio-sidecar', attemptFails: null, outRsts: null },
 } as const;
 
 for (const situation of ['starting', 'electing', 'after-cut-healed']) {
-  for (const [who, { mesh, attemptFails, outRsts, ...more }] of Object.entries(SEEN_BY)) {
-    test(`no scan blames the mesh or the network: ${situation}, by ${who}`, async (t) => {
+  for (const [variant, { mesh, attemptFails, outRsts, ...more }] of Object.entries(SCAN_VARIANTS)) {
+    test(`no scan blames the mesh or the network: ${situation}, by ${variant}`, async (t) => {
       const [proxy] = readIstioCaptures('healthy-strict')[0]?.members ?? [];
       const asked = 'asks' in more && proxy !== undefined ? await queryCapturedEnvoy(t, proxy) : {};
       const moments = readIstioCaptures(situation);
@@ -184,7 +195,7 @@ for (const situation of ['starting', 'electing', 'after-cut-healed']) {
         const known = counters({ activeOpens: 20, attemptFails: failed, outRsts });
         for (const member of members) {
           const scans = runs.get(member.name) ?? startScans({ ensemble, mesh });
-          // The startup grace period applies only if the probe has seen the server start.
+          // The startup grace period applies only if the sidecar has seen the server start.
           if (!runs.has(member.name) && situation === 'starting') scans.scan(atMs - 1, []);
           runs.set(member.name, scans);
           const seen = { asked, podAddresses: [member.address], counters: known };

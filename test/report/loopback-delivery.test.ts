@@ -9,35 +9,35 @@ import { counters } from '../quorum/observation.ts';
 import { getLastReport, ONE_SHOT, type Step } from '../quorum/scans.ts';
 import { LOOKING, PEER } from '../quorum/zookeeper-rows.ts';
 
-const once = (rows: readonly Socket[], step: Partial<Step> = {}): Report =>
+const scanSockets = (rows: readonly Socket[], step: Partial<Step> = {}): Report =>
   getLastReport([{ rows, ...step }], ONE_SHOT);
 
 const LOOPED = [...istioSidecar(), ...LOOKING];
 const FAILING = { attemptFails: 9, outRsts: 12 };
 const toLoopback = { kind: 'loopback', address: '127.0.0.1', port: 3888 } as const;
 
-function looped(step: Partial<Step> = {}): Report {
-  return once(LOOPED, { counters: counters(FAILING), ...step });
+function scanWithResets(step: Partial<Step> = {}): Report {
+  return scanSockets(LOOPED, { counters: counters(FAILING), ...step });
 }
 
 test('the remedy names the Sidecar resource that Envoy reports', () => {
   const sidecar = { namespace: 'lab', name: 'zk' };
   const asked = admin(toLoopback, ['sidecar-default-endpoint'], { sidecar });
-  const finding = loopbackFinding(looped({ asked }));
+  const finding = findLoopbackFinding(scanWithResets({ asked }));
   assert.match(finding?.cause ?? '', /ingress of Sidecar zk in namespace lab/);
   assert.match(finding?.remedy ?? '', /defaultEndpoint from Sidecar lab\/zk/);
 });
 
 test('confirmation needs the counters if Envoy does not report excluded ports', () => {
   const asked = admin(toLoopback, [], { redirection: 'not-told' });
-  assert.equal(loopbackFinding(looped({ asked }))?.certainty, 'confirmed');
-  assert.equal(loopbackFinding(once(LOOPED, { asked }))?.certainty, 'suspected');
+  assert.equal(findLoopbackFinding(scanWithResets({ asked }))?.certainty, 'confirmed');
+  assert.equal(findLoopbackFinding(scanSockets(LOOPED, { asked }))?.certainty, 'suspected');
 });
 
 test('a connection that bypasses the proxy lowers the certainty', () => {
   const asked = admin(toLoopback);
   const rows = [...LOOPED, row(`${POD}:3888`, `${PEER}:41000`)];
-  const finding = loopbackFinding(once(rows, { asked, counters: counters(FAILING) }));
+  const finding = findLoopbackFinding(scanSockets(rows, { asked, counters: counters(FAILING) }));
   assert.equal(finding?.certainty, 'suspected');
   assert.ok(finding.evidence.some((text) => text.includes(`${PEER}:41000`)));
 });
@@ -55,8 +55,8 @@ test('excluded ports are never reported as delivered to loopback', () => {
     ]),
   ]) {
     const asked = createEnvoyEvidence(ports);
-    for (const report of [looped({ asked }), once(LOOPED, { asked })]) {
-      assert.equal(loopbackFinding(report), undefined);
+    for (const report of [scanWithResets({ asked }), scanSockets(LOOPED, { asked })]) {
+      assert.equal(findLoopbackFinding(report), undefined);
     }
   }
 });
@@ -64,10 +64,10 @@ test('excluded ports are never reported as delivered to loopback', () => {
 test('loopback delivery is not a fault if the server listens on loopback', () => {
   const asked = admin({ kind: 'loopback', address: '127.0.0.1', port: 13_888 });
   const rows = [...LOOPED, listens('127.0.0.1:13888')];
-  assert.equal(loopbackFinding(once(rows, { asked })), undefined);
-  assert.equal(loopbackFinding(once(LOOPED, { asked }))?.certainty, 'confirmed');
+  assert.equal(findLoopbackFinding(scanSockets(rows, { asked })), undefined);
+  assert.equal(findLoopbackFinding(scanSockets(LOOPED, { asked }))?.certainty, 'confirmed');
 });
 
-function loopbackFinding(report: Report) {
+function findLoopbackFinding(report: Report) {
   return report.findings.find(({ code }) => code === 'mesh-loopback-delivery');
 }

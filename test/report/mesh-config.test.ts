@@ -8,14 +8,14 @@ import { admin, createEnvoyEvidence, DEFAULT_ENVOY_PORT } from '../quorum/asked-
 import { getFinding, getLastReport, listCodes, ONE_SHOT, type Step } from '../quorum/scans.ts';
 import { LEARNER, LOOKING } from '../quorum/zookeeper-rows.ts';
 
-const once = (rows: readonly Socket[], step: Partial<Step> = {}): Report =>
+const scanSockets = (rows: readonly Socket[], step: Partial<Step> = {}): Report =>
   getLastReport([{ rows, ...step }], ONE_SHOT);
 
 const LOOPED = [...istioSidecar(), ...LOOKING];
 
 test('a peer port that falls to a STRICT catch-all is in no Service, unless a Sidecar has an ingress', () => {
   const asked = admin({ kind: 'catch-all' });
-  const finding = once(LOOPED, { asked }).findings.find(
+  const finding = scanSockets(LOOPED, { asked }).findings.find(
     ({ code }) => code === 'port-in-no-service',
   );
   assert.equal(finding?.certainty, 'suspected');
@@ -27,7 +27,7 @@ test('a peer port that falls to a STRICT catch-all is in no Service, unless a Si
     [LOOPED, admin({ kind: 'original-destination', source: '127.0.0.6' })],
     [[...istioSidecar(), ...LEARNER], asked],
   ] as const) {
-    assert.ok(!listCodes(once(rows, { asked: other })).includes('port-in-no-service'));
+    assert.ok(!listCodes(scanSockets(rows, { asked: other })).includes('port-in-no-service'));
   }
 });
 
@@ -38,7 +38,9 @@ test('a port with a working peer connection is not reported as missing from the 
     row(`${POD}:3888`, '127.0.0.6:40000'),
     row('127.0.0.6:40000', `${POD}:3888`, PROXY),
   ];
-  const finding = once(rows, { asked }).findings.find(({ code }) => code === 'port-in-no-service');
+  const finding = scanSockets(rows, { asked }).findings.find(
+    ({ code }) => code === 'port-in-no-service',
+  );
   assert.match(finding?.summary ?? '', /peer port 2888,/);
 });
 
@@ -52,6 +54,9 @@ test('the remedy for an older Istio is to exclude the port', () => {
     triesAgain: false,
   };
   const asked = createEnvoyEvidence(new Map([[2888, late]]));
-  const { remedy } = getFinding(once([...istioSidecar(), ...LEARNER], { asked }), 'slow-elections');
+  const { remedy } = getFinding(
+    scanSockets([...istioSidecar(), ...LEARNER], { asked }),
+    'slow-elections',
+  );
   assert.match(remedy, /add 2888 to .*excludeInboundPorts.*STRICT/);
 });

@@ -25,18 +25,18 @@ import { LEADER, LEARNER, OTHER, PEER } from '../quorum/zookeeper-rows.ts';
 
 const SEGMENT = 1_448;
 
-type Figures = (second: number, row: Socket) => Partial<TcpInfo>;
+type TcpInfoProvider = (second: number, row: Socket) => Partial<TcpInfo>;
 
-/** Scans once a second, from one second up to another, and gives the last report. */
-function watch(
+/** Scans once per second in the given time range, and returns the last report. */
+function scanEverySecond(
   scans: ScanSequence,
   [from, to]: readonly [number, number],
-  figures: Figures,
+  getTcpInfo: TcpInfoProvider,
   rows: readonly Socket[] = LEADER,
 ): Report {
   let report: Report | null = null;
   for (let second = from; second <= to; second += 1) {
-    const table = withVitals(buildTable(rows), (one) => figures(second, one));
+    const table = withVitals(buildTable(rows), (one) => getTcpInfo(second, one));
     report = scans.scan(second * 1_000, rows, { table });
   }
   assert.ok(report !== null);
@@ -55,7 +55,7 @@ function sent(segments: number, again: number): Partial<TcpInfo> {
 const toPeer = ({ remote }: Socket): boolean => remote.address === PEER;
 
 test('lossy-link names the peer with sustained retransmissions', () => {
-  const report = watch(startScans(), [0, 30], (second, one) =>
+  const report = scanEverySecond(startScans(), [0, 30], (second, one) =>
     sent(second * 20, toPeer(one) ? second : 0),
   );
   const one = getFinding(report, 'lossy-link');
@@ -68,17 +68,23 @@ test('lossy-link names the peer with sustained retransmissions', () => {
 });
 
 test('lossy-link is not reported below its thresholds', () => {
-  const quiet = watch(startScans(), [0, 60], (second) => sent(second / 4, second / 8));
-  const few = watch(startScans(), [0, 60], (second) => sent(second * 20, Math.floor(second / 20)));
-  const small = watch(startScans(), [0, 60], (second) => sent(second * 100, second));
+  const quiet = scanEverySecond(startScans(), [0, 60], (second) => sent(second / 4, second / 8));
+  const few = scanEverySecond(startScans(), [0, 60], (second) =>
+    sent(second * 20, Math.floor(second / 20)),
+  );
+  const small = scanEverySecond(startScans(), [0, 60], (second) => sent(second * 100, second));
   for (const report of [quiet, few, small])
     assert.deepEqual(listCodes(report).includes('lossy-link'), false);
 });
 
-test('lossy-link ignores one burst and retransmissions from before the probe started', () => {
-  const broken = watch(startScans(), [0, 60], (second) => sent(second * 20, second < 20 ? 0 : 100));
+test('lossy-link ignores one burst and retransmissions from before the sidecar started', () => {
+  const broken = scanEverySecond(startScans(), [0, 60], (second) =>
+    sent(second * 20, second < 20 ? 0 : 100),
+  );
   assert.equal(listCodes(broken).includes('lossy-link'), false);
-  const old = watch(startScans(), [0, 60], (second) => sent(1_000_000 + second * 20, 500_000));
+  const old = scanEverySecond(startScans(), [0, 60], (second) =>
+    sent(1_000_000 + second * 20, 500_000),
+  );
   assert.equal(listCodes(old).includes('lossy-link'), false);
 });
 
@@ -86,7 +92,7 @@ test('lossy-link ignores two 12 s outages within a minute', () => {
   /** Counts the retransmissions during an outage, with exponential backoff from 0.2 s. */
   const againAfter = (brokenForS: number): number =>
     brokenForS < 0 ? 0 : Math.floor(Math.log2(Math.min(brokenForS, 12) / 0.2 + 1));
-  const report = watch(startScans(), [0, 60], (second) => {
+  const report = scanEverySecond(startScans(), [0, 60], (second) => {
     const breaks = [6, 31].map((from) => second - from);
     const brokenForS = breaks.reduce((sum, since) => sum + Math.min(12, Math.max(0, since)), 0);
     const again = breaks.reduce((sum, since) => sum + againAfter(since), 0);
@@ -97,34 +103,41 @@ test('lossy-link ignores two 12 s outages within a minute', () => {
 
 test('lossy-link clears a minute after the packet loss ends', () => {
   const scans = startScans();
-  watch(scans, [0, 60], (second) => sent(second * 20, second));
-  const later = watch(scans, [61, 125], (second) => sent(second * 20, 60));
+  scanEverySecond(scans, [0, 60], (second) => sent(second * 20, second));
+  const later = scanEverySecond(scans, [61, 125], (second) => sent(second * 20, 60));
   assert.equal(listCodes(later).includes('lossy-link'), false);
 });
 
 test('slow-peer names the peer whose receive window is usually full', () => {
-  const report = watch(startScans(), [0, 20], (second, one) => ({
+  const report = scanEverySecond(startScans(), [0, 20], (second, one) => ({
     windowLimitedMs: toPeer(one) && one.local.port === 2888 ? second * 600 : 0,
   }));
   const one = getFinding(report, 'slow-peer');
   assert.match(one.summary, new RegExp(`: ${PEER}\\.$`));
   assert.match(one.evidence.at(-1) ?? '', /12\.0 s of the last 20 s/);
-  const less = watch(startScans(), [0, 20], (second) => ({ windowLimitedMs: second * 200 }));
+  const less = scanEverySecond(startScans(), [0, 20], (second) => ({
+    windowLimitedMs: second * 200,
+  }));
   assert.equal(listCodes(less).includes('slow-peer'), false);
-  const soon = watch(startScans(), [0, 8], (second) => ({ windowLimitedMs: second * 1_000 }));
+  const soon = scanEverySecond(startScans(), [0, 8], (second) => ({
+    windowLimitedMs: second * 1_000,
+  }));
   assert.equal(listCodes(soon).includes('slow-peer'), false);
 });
 
 const LINK = row(`${POD}:40000`, `${PEER}:2888`);
 const STUCK = [...member(POD, 'other'), unanswered(LINK, 4, 20_000)];
 
-test('mtu-black-hole: a full-size segment goes unanswered while a later, smaller one was acknowledged', () => {
+test('mtu-black-hole is reported if a full-size segment is lost but a later, smaller one is acknowledged', () => {
   const table = withVitals(buildTable(STUCK), () => ({ sackedSegments: 1 }));
   const report = scanOnce(table);
   const one = getFinding(report, 'mtu-black-hole');
   assert.equal(one.certainty, 'confirmed');
   assert.match(one.summary, /Full-size packets to .* are lost/);
-  assert.match(one.evidence.join('\n'), /segments of 1448 bytes, packets of 1500: 1 later/);
+  assert.match(
+    one.evidence.join('\n'),
+    /TCP segment size 1448 bytes, path MTU 1500 bytes: 1 later/,
+  );
   assert.match(one.remedy, /ping -M do -s 1472/);
   assert.deepEqual(listCodes(report).includes('stalled-link'), false);
   assert.equal(report.inQuorum, false);
@@ -132,18 +145,23 @@ test('mtu-black-hole: a full-size segment goes unanswered while a later, smaller
 
 test('mtu-black-hole is suspected if a segment is lost again while data arrives', () => {
   const scans = startScans();
-  const heard: Figures = (second) => ({ lastHeardMs: second < 2 ? 0 : 500 });
+  const heard: TcpInfoProvider = (second) => ({ lastHeardMs: second < 2 ? 0 : 500 });
   // This also happens after a partition heals, until the next retransmission.
-  assert.ok(!listCodes(watch(scans, [0, 6], heard, STUCK)).includes('mtu-black-hole'));
+  assert.ok(!listCodes(scanEverySecond(scans, [0, 6], heard, STUCK)).includes('mtu-black-hole'));
   const again = [...member(POD, 'other'), unanswered(LINK, 5, 5_000)];
   assert.equal(
-    getFinding(watch(scans, [7, 8], heard, again), 'mtu-black-hole').certainty,
+    getFinding(scanEverySecond(scans, [7, 8], heard, again), 'mtu-black-hole').certainty,
     'suspected',
   );
 });
 
 test('a stall is not an MTU black hole unless small packets get through', () => {
-  const silent = watch(startScans(), [0, 6], (second) => ({ lastHeardMs: second * 1_000 }), STUCK);
+  const silent = scanEverySecond(
+    startScans(),
+    [0, 6],
+    (second) => ({ lastHeardMs: second * 1_000 }),
+    STUCK,
+  );
   assert.deepEqual(
     listCodes(silent).filter((code) => code !== 'no-quorum'),
     ['stalled-link'],
@@ -161,13 +179,15 @@ test('behind a mesh, the statistics come from the connection between proxy and p
     row('127.0.0.1:15001', `${POD}:40000`, PROXY),
     row(`${POD}:41000`, `${PEER}:2888`, PROXY),
   ];
-  const lossyOutside: Figures = (second, { owner }) =>
+  const lossyOutside: TcpInfoProvider = (second, { owner }) =>
     sent(second * 20, owner.kind === 'uid' && owner.uid === PROXY ? second : 0);
-  assert.ok(listCodes(watch(startScans(), [0, 30], lossyOutside, rows)).includes('lossy-link'));
-  const lossyInside: Figures = (second, { owner }) =>
+  assert.ok(
+    listCodes(scanEverySecond(startScans(), [0, 30], lossyOutside, rows)).includes('lossy-link'),
+  );
+  const lossyInside: TcpInfoProvider = (second, { owner }) =>
     sent(second * 20, owner.kind === 'uid' && owner.uid === PROXY ? 0 : second);
   assert.equal(
-    listCodes(watch(startScans(), [0, 30], lossyInside, rows)).includes('lossy-link'),
+    listCodes(scanEverySecond(startScans(), [0, 30], lossyInside, rows)).includes('lossy-link'),
     false,
   );
 });
@@ -177,10 +197,10 @@ test('the traffic totals of a peer accumulate across its connections', () => {
   const getTotals = (report: Report) =>
     report.peers.find(({ name }) => name === PEER)?.vitals ?? null;
   const received =
-    (bytes: number): Figures =>
+    (bytes: number): TcpInfoProvider =>
     () => ({ receivedBytes: bytes });
-  assert.equal(getTotals(watch(scans, [0, 0], received(5_000)))?.receivedBytes, 0);
-  const two = watch(scans, [1, 1], received(6_000));
+  assert.equal(getTotals(scanEverySecond(scans, [0, 0], received(5_000)))?.receivedBytes, 0);
+  const two = scanEverySecond(scans, [1, 1], received(6_000));
   assert.deepEqual(getTotals(two), {
     lastHeardMs: 620,
     rttMs: 0.5,
@@ -193,16 +213,19 @@ test('the traffic totals of a peer accumulate across its connections', () => {
   });
   assert.deepEqual([getTotals(none)?.receivedBytes, getTotals(none)?.lastHeardMs], [2_000, null]);
   const again = [...member(POD, 'leader'), row(`${POD}:2888`, `${PEER}:9`)];
-  watch(scans, [3, 3], received(100), again);
-  assert.equal(getTotals(watch(scans, [4, 4], received(150), again))?.receivedBytes, 2_050);
+  scanEverySecond(scans, [3, 3], received(100), again);
+  assert.equal(
+    getTotals(scanEverySecond(scans, [4, 4], received(150), again))?.receivedBytes,
+    2_050,
+  );
 });
 
 test('the traffic history stays bounded with many unknown addresses', () => {
-  const crowd = Array.from({ length: 500 }, (_, at) =>
+  const unknownConnections = Array.from({ length: 500 }, (_, at) =>
     row(`${POD}:2888`, `10.9.${at >> 8}.${at & 255}:1`),
   );
   const kept = (scans: ScanSequence): number => {
-    watch(scans, [0, 1], () => ({}), [...LEADER, ...crowd]);
+    scanEverySecond(scans, [0, 1], () => ({}), [...LEADER, ...unknownConnections]);
     return scans.last().state.traffic.size;
   };
   assert.equal(kept(startScans()), 2);
@@ -229,7 +252,7 @@ test('accept-queue-backlog gives the length and the limit of the queue', () => {
 test('lossy-link ignores a few retransmissions that the peer reports as duplicates', () => {
   const isLossy = (segmentsPerSecond: number, duplicatesPerSecond: number): boolean =>
     listCodes(
-      watch(startScans(), [0, 30], (second) => ({
+      scanEverySecond(startScans(), [0, 30], (second) => ({
         ...sent(second * segmentsPerSecond, second),
         duplicateSegments: second * duplicatesPerSecond,
       })),
@@ -240,7 +263,7 @@ test('lossy-link ignores a few retransmissions that the peer reports as duplicat
 test('mtu-black-hole is reported as soon as the link stalls if small packets got through before', () => {
   const scans = startScans();
   const scanAt = (retransmits: number): Report =>
-    watch(scans, [retransmits, retransmits], () => ({ sackedSegments: 1 }), [
+    scanEverySecond(scans, [retransmits, retransmits], () => ({ sackedSegments: 1 }), [
       ...member(POD, 'other'),
       unanswered(LINK, retransmits, 5_000),
     ]);

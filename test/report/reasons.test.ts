@@ -41,7 +41,7 @@ test('the peers check warns if no peer is connected', () => {
   assert.equal(getCheck(scanWith(redisCluster, []), 'peers').status, 'pass');
   assert.equal(
     getCheck(scanWith(redisCluster, []), 'peers').reason,
-    'not applicable: no link with a peer is required in this state',
+    'not applicable: the member needs no peer connections in its current state',
   );
 });
 

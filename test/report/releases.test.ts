@@ -23,7 +23,7 @@ import { buildDocument, capturedReports, PODS } from './captured-ensemble.ts';
  */
 const ASKED_MS = 60_000;
 
-/** Parses a peer's response as the querying probe does. */
+/** Parses a peer's response as the querying sidecar does. */
 function answerWith(value: unknown): PeerResponse {
   const read = readMemberReport(value);
   if (read.kind === 'report') return { kind: 'answered', rttMs: 1, report: read.report };
@@ -56,7 +56,7 @@ function evaluateWithPeers(own: Report, peers: ReadonlyMap<string, unknown>) {
   return { view, codes };
 }
 
-function older(): Report[] {
+function readPreviousReleaseReports(): Report[] {
   const file = new URL('../fixtures/reports/older-release.json', import.meta.url);
   return JSON.parse(readFileSync(file, 'utf8'));
 }
@@ -78,7 +78,7 @@ function sortVoters(view: EnsembleView) {
 test('reports of the previous release give the same view', async () => {
   const [own, ...now] = await capturedReports('none-basic/healthy');
   assert.ok(own);
-  const before = evaluateWithPeers(own, keyByPeer(older().slice(1)));
+  const before = evaluateWithPeers(own, keyByPeer(readPreviousReleaseReports().slice(1)));
   const same = evaluateWithPeers(own, keyByPeer(now));
   assert.deepEqual(before.codes, []);
   assert.deepEqual(sortVoters(before.view), sortVoters(same.view));

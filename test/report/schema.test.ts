@@ -22,13 +22,13 @@ function isInstant(text: string): boolean {
   return !Number.isNaN(Date.parse(text)) && new Date(text).toISOString() === text;
 }
 
-/** The report as a program receives it. */
+/** Asserts that the report matches the schema after it is serialized as JSON. */
 function assertValid(report: Report, which: string): void {
   const received: unknown = JSON.parse(JSON.stringify(report));
   assert.ok(validate(received), `${which}: ${JSON.stringify(validate.errors)}`);
 }
 
-test('the report of every capture is valid by the JSON Schema', async () => {
+test('the report of every capture matches the JSON Schema', async () => {
   const lines = readFileSync(new URL('../fixtures/zookeeper/expect.tsv', import.meta.url), 'utf8')
     .trim()
     .split('\n');
@@ -56,7 +56,7 @@ test('the published schema accepts additions of later releases', () => {
   assert.equal(published(less), false);
 });
 
-test('the schema refuses what is not a report', () => {
+test('the schema rejects invalid reports', () => {
   const report = buildFailedScanReport(observe([]), AGENT);
   for (const wrong of [
     {},

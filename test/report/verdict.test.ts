@@ -50,7 +50,7 @@ test('a check that warns makes a member degraded', () => {
   assert.deepEqual([report.verdict, getCheckStatus(report, 'quorum-link')], ['degraded', 'warn']);
 });
 
-test('the scan check warns about malformed rows', () => {
+test('the scan check warns about malformed socket entries', () => {
   const table = { ...buildTable(LEARNER), malformed: { short: 2 } };
   const report = scanOnce(table);
   assert.deepEqual([report.verdict, getCheckStatus(report, 'scan')], ['degraded', 'warn']);
@@ -109,7 +109,7 @@ test('every report has the same list of checks', () => {
   }
 });
 
-test('expected links follow the role', () => {
+test('the expected number of connections depends on the role', () => {
   const expected = (rows: Parameters<typeof scanOnce>[0], port: number) =>
     scanOnce(rows, { ensemble: createSizedEnsemble(3, 1) }).ports.find((one) => one.port === port)
       ?.links.expected;

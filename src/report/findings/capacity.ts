@@ -38,7 +38,10 @@ function detectAcceptQueueBacklog(evaluation: Evaluation): FindingDraft | null {
   };
 }
 
-/** A server that has sent data to a peer within this time is still running. */
+/**
+ * The local server is considered active, and not hung, if it has sent data to a peer within this
+ * time.
+ */
 const RECENT_SEND_MS = 3_000;
 
 /**
@@ -57,7 +60,8 @@ function detectExhaustedDescriptors(evaluation: Evaluation): FindingDraft | null
   )
     return null;
   const active = sockets.links.filter(
-    ({ state, rows }) => state === 'up' && rows.every((row) => isSendingOnOldSocket(history, row)),
+    ({ state, rows }) =>
+      state === 'up' && rows.every((socket) => isSendingOnOldSocket(history, socket)),
   );
   if (active.length === 0) return null;
   return {
@@ -76,10 +80,11 @@ function detectExhaustedDescriptors(evaluation: Evaluation): FindingDraft | null
  * normal. Some servers listen early but accept clients only after they have joined their cluster.
  */
 function hasStartedAccepting({ settings, table }: Evaluation, port: number): boolean {
-  // The caller also requires a working quorum connection. In systems where only the leader listens
-  // on the quorum port (`hub`), that connection proves that the server has joined.
+  // In systems where only the leader listens for followers (`hub`), the server is known to have
+  // joined, because the caller also requires a working leader-follower connection.
   if (settings.profile.quorum.kind === 'hub') return true;
-  // A connection has no owner until the server accepts it.
+  // Look for a connection with a known UID, because the kernel shows an owner only after the server
+  // has accepted the connection.
   return [...(table.ports.get(port)?.inboundByUid.keys() ?? [])].some((uid) => uid >= 0);
 }
 
@@ -87,11 +92,11 @@ function hasStartedAccepting({ settings, table }: Evaluation, port: number): boo
  * Returns true if the local server recently sent data on the socket. New sockets are excluded,
  * because the kernel reports their creation time as the time of the last send.
  */
-function isSendingOnOldSocket(history: ConditionTracker, row: Socket): boolean {
-  const lastSentMs = row.vitals?.lastSentMs ?? Number.POSITIVE_INFINITY;
+function isSendingOnOldSocket(history: ConditionTracker, socket: Socket): boolean {
+  const lastSentMs = socket.vitals?.lastSentMs ?? Number.POSITIVE_INFINITY;
   return (
     lastSentMs < RECENT_SEND_MS &&
-    history.nowMs - getSocketAge(history, row).sinceMs > RECENT_SEND_MS
+    history.nowMs - getSocketAge(history, socket).sinceMs > RECENT_SEND_MS
   );
 }
 
@@ -128,7 +133,8 @@ function detectClientLimit({
   if (spec?.clientLimit === undefined) return null;
   const configured = ensemble.kind === 'members' ? ensemble.maxClientConnections : undefined;
   const limit = configured ?? spec.clientLimit.default;
-  // A client with many more connections proves that the server has a higher limit, or none.
+  // Find the clients at or above the limit. If one is far above it, the assumed limit must be
+  // wrong, and nothing is reported.
   const clients = spec.ports
     .flatMap((port) => [...(table.ports.get(port)?.busyClients ?? [])])
     .filter(([, count]) => count >= limit);

@@ -24,7 +24,10 @@ export const ENSEMBLE_DETECTORS: readonly Detector[] = [
   ({ view, timeline, settings }) => detectEnsembleFindings(view, timeline, settings.profile.advice),
 ];
 
-/** Detects faults that show only when concurrent reports of several members are compared. */
+/**
+ * Compares the reports of the members' sidecars to detect multiple leaders and differing member
+ * lists.
+ */
 export function detectEnsembleFindings(
   view: EnsembleView,
   timeline: ReportTimeline,
@@ -38,8 +41,9 @@ export function detectEnsembleFindings(
 }
 
 /**
- * Normally at most one of two leaders has a majority, and the other has not stepped down yet. If both
- * have a majority, their voter lists differ and the ensemble has a split brain.
+ * Detects several members that act as the leader at the same time. Usually one is a former leader
+ * that has not stepped down yet. If two leaders both have a majority, their voter lists differ and
+ * the cluster has a split brain.
  */
 function detectDuplicateLeader(
   { members }: EnsembleView,
@@ -89,8 +93,8 @@ function detectMemberListMismatch(
       ),
     ),
     cause:
-      'A resize or reconfiguration has not reached all pods, so the probes and probably the servers have different member lists.',
-    remedy: `If a resize is stuck, follow "If a resize went wrong" in deploy/ROLLOUT.md. Give all servers the same members (${memberList}), and all probes the same --members${memberListChanges === null ? '' : `; ${memberListChanges}`}.`,
+      'A resize or reconfiguration has not reached all pods, so the quorum-probe sidecars and probably the servers have different member lists.',
+    remedy: `If a resize is stuck, follow "If a resize went wrong" in deploy/ROLLOUT.md. Give all servers the same members (${memberList}), and all quorum-probe sidecars the same --members${memberListChanges === null ? '' : `; ${memberListChanges}`}.`,
   };
 }
 
@@ -116,11 +120,11 @@ export function buildIsolationFinding(
     evidence: truncateList(
       isolation.silent.map(
         (name) =>
-          `${name}: its probe answered within the last 30 s, and now every request times out`,
+          `${name}: its quorum-probe sidecar responded within the last 30 s, and now every request times out`,
       ),
     ),
     cause: `The network between this pod and a majority of its peers has dropped packets for ${((nowMs - isolation.sinceMs) / 1000).toFixed(1)} s. A reachable peer would have refused the connection or returned an error.`,
-    remedy: `Check this pod's node and its network links, its routes, and the network policies on both sides${givesUp === null ? '' : `; the server itself gives up only ${givesUp}`}.`,
+    remedy: `Check this pod's node and its network links, its routes, and the network policies on both sides${givesUp === null ? '' : `. The server itself detects the partition only ${givesUp}`}.`,
   };
 }
 
@@ -169,7 +173,10 @@ export function explainPartition(
 export const PARTITION_REMEDY =
   'Repair the network between the members of each pair: compare the nodes that they run on (their switch, rack or zone, routes and firewalls), and the network policies of both. Until then, do not restart a member that is in the quorum.';
 
-/** Detects voter lists that allow two majorities without a common member. */
+/**
+ * Detects a risk of split brain: the members' voter lists differ so much that two separate groups
+ * could each form a majority.
+ */
 function detectSplitBrainRisk({
   model: { splitBrainRisk },
   view,

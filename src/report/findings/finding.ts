@@ -69,7 +69,9 @@ export function finalizeFindings(drafts: readonly FindingDraft[]): Finding[] {
 export const HUNG_SERVER_REMEDY =
   'Check this process for CPU throttling, garbage collection pauses and disk latency, and take a thread dump (kill -QUIT for a JVM). Restart it if it does not recover.';
 
-/** The remedy if the probe cannot tell whether a silent peer or the network is at fault. */
+/**
+ * The advice for a peer that does not respond, if either the peer or the network could be at fault.
+ */
 export const SILENT_PEER_REMEDY =
   "Check the peer's pod first: whether it is running, CPU throttling, garbage collection and disk latency. Then check both nodes and any packet filter between them (NetworkPolicy, security group, CNI).";
 

@@ -74,7 +74,10 @@ export function detectFindings(evaluation: Evaluation): Finding[] {
   return findings;
 }
 
-/** Moves the first of `causes` that is present in front of `symptom`. */
+/**
+ * Reorders the diagnosed problems so that a root cause is listed before its symptom. Only the first
+ * of `causes` that was detected is moved.
+ */
 function moveCauseForward(
   findings: Finding[],
   symptom: FindingCode,

@@ -38,7 +38,10 @@ export function listConnectFailures(
   return connectFailures.filter((failure) => failure.kind === kind);
 }
 
-/** Returns the address and port of each link whose peer is known. */
+/**
+ * Returns the peer's address and the server port of each connection. Connections whose peer is
+ * hidden by a mesh proxy are skipped.
+ */
 export function listPeerEndpoints(links: readonly Link[]): Endpoint[] {
   return links.flatMap(({ peer, port }) => (peer === null ? [] : { address: peer, port }));
 }
@@ -62,7 +65,7 @@ function detectConnectTimeouts(evaluation: Evaluation): FindingDraft | null {
   const rows = links.flatMap((link) => link.rows);
   const waiting = rows.filter(({ state }) => state === 'syn_sent');
   const proxyNote = links.some(({ path }) => path === 'through-proxy')
-    ? ' The server sees them as open because the local proxy accepted them.'
+    ? ' The server sees these connections as open because the local mesh proxy accepted them.'
     : '';
   return {
     code: 'peer-connecting',
@@ -90,15 +93,15 @@ export function explainDroppedPackets(
   targets: readonly Endpoint[],
 ): Explanation {
   const { members, observation } = evaluation;
-  const areProbesReachable = targets.every(
+  const areSidecarsReachable = targets.every(
     ({ address }) =>
       getPeerReport(observation, findMemberByAddress(members, address)?.name ?? '') !== null,
   );
   const remedy = `Check the network policies for the ${formatPeerPorts(evaluation)} (kubectl get networkpolicy).`;
-  return areProbesReachable
+  return areSidecarsReachable
     ? {
         cause:
-          "The peers' probes respond, so a network policy or firewall drops packets to these ports only, or the peer's accept queue is full.",
+          "The peers' quorum-probe sidecars respond, so a network policy or firewall drops packets to these ports only, or the peer's accept queue is full.",
         remedy,
       }
     : {
@@ -170,13 +173,15 @@ export function describeJoinFailure(evaluation: Evaluation): FindingDraft | null
     certainty: leader === undefined ? 'suspected' : 'confirmed',
     summary: `This member cannot join the leader, ${name}${loop === undefined ? '' : ', and keeps reconnecting to it'}.`,
     evidence: [
-      ...(leader === undefined ? [] : [`the probe of ${name} reports a leader with a quorum`]),
+      ...(leader === undefined
+        ? []
+        : [`quorum-probe on ${name} reports that its member is the leader and has a quorum`]),
       ...(loop === undefined ? [] : [formatClosedCount(evaluation, loop)]),
       ...formatLinkEvidence(evaluation),
     ],
     cause: isConnected
       ? `This member reaches the leader but does not finish syncing with it. Common reasons are a full or stalled disk, a data directory that is damaged or has a newer epoch than the leader, a snapshot transfer that times out, and a transaction that exceeds this server's size limit.${loop === undefined ? ' A firewall may also reject connections to the quorum port.' : ''}${meshNote}`
-      : `The leader's probe responds, but the servers have no connection. Suspect the TLS or SASL settings, the server ID (such as myid), an outdated address or member list, or a firewall that rejects the peer ports. After a network fault, the server may also just be waiting for its next attempt.${meshNote}`,
+      : `The leader's quorum-probe sidecar responds, but the servers have no connection. Suspect the TLS or SASL settings, the server ID (such as myid), an outdated address or member list, or a firewall that rejects the peer ports. After a network fault, the server may also just be waiting for its next attempt.${meshNote}`,
     remedy: `Read this server's log (kubectl logs, or quorum-probe diagnose)${isConnected ? ' and check the free space and latency of its disk' : " and compare its settings with the leader's"}. Do not restart the other members, because the quorum depends on them.`,
   };
 }

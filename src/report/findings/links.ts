@@ -63,21 +63,21 @@ function detectStalledLink(evaluation: Evaluation): FindingDraft | null {
     (link) => link.state === 'stalled' && !isLinkUsable(link, history),
   );
   const captured = sockets.capturedPeers.flatMap(({ rows }) =>
-    rows.filter((row) => detectStall(row) === 'retransmission'),
+    rows.filter((socket) => detectStall(socket) === 'retransmission'),
   );
   const rows = [
-    ...links.flatMap((link) => link.rows.filter((row) => detectStall(row) !== null)),
+    ...links.flatMap((link) => link.rows.filter((socket) => detectStall(socket) !== null)),
     ...captured,
-  ].filter((row) => confirmMtuEvidence(evaluation, row) === null);
+  ].filter((socket) => confirmMtuEvidence(evaluation, socket) === null);
   if (rows.length === 0) return null;
   const names = formatNames(rows.map(({ remote }) => formatPeer(evaluation, remote.address)));
-  const bytes = rows.reduce((sum, row) => sum + row.txQueueBytes, 0);
+  const bytes = rows.reduce((sum, socket) => sum + socket.txQueueBytes, 0);
   const found = {
     code: 'stalled-link',
     certainty: 'confirmed',
     evidence: formatSockets(rows),
   } as const;
-  if (rows.every((row) => detectStall(row) === 'zero-window')) {
+  if (rows.every((socket) => detectStall(socket) === 'zero-window')) {
     return {
       ...found,
       summary: `The server at ${names} has stopped reading. ${bytes} bytes are waiting because its TCP receive window is zero.`,
@@ -89,7 +89,8 @@ function detectStalledLink(evaluation: Evaluation): FindingDraft | null {
     ({ remote }) =>
       findFormerAddressOwner(addressHistory, members, remote.address)?.member.name ?? [],
   );
-  // After a network partition, a server can keep writing to the address of a replaced pod.
+  // The local server needs a restart if it is out of the quorum and all stalled connections go to
+  // the old addresses of replaced pods. This can happen after a network partition.
   const mustRestart = moved.length === rows.length && quorumStatus.inQuorum.kind !== 'in';
   const remedy = areAllPeersUnreachable(evaluation) ? ISOLATED_POD_REMEDY : SILENT_PEER_REMEDY;
   return {
@@ -108,21 +109,23 @@ function detectSilentPeer(evaluation: Evaluation): FindingDraft | null {
   const { history, sockets, silences: all, settings, quorumStatus } = evaluation;
   const role = history.quorumRole ?? '';
   const rows = groupPortSocketsByPeer(sockets, role);
-  const getRows = (peer: Address): readonly Socket[] => rows.get(peer) ?? [];
-  // Connections that the kernel sees as stalled are already reported as `stalled-link`.
+  const getPeerSockets = (peer: Address): readonly Socket[] => rows.get(peer) ?? [];
+  // Skip peers whose TCP connections are stalled, because `detectStalledLink` already reports them.
   const silences = all.filter(
-    ({ peers }) => !peers.some((peer) => getRows(peer).some((row) => detectStall(row) !== null)),
+    ({ peers }) =>
+      !peers.some((peer) => getPeerSockets(peer).some((socket) => detectStall(socket) !== null)),
   );
   const [first] = silences;
   if (first === undefined) return null;
   const peers = silences.flatMap((silence) => silence.peers);
   const minSilenceMs = Math.min(...silences.map(({ silentMs }) => silentMs));
   const { title, advice } = settings.profile;
-  // Followers only reply to pings. If the leader has sent none, the leader is at fault.
+  // Followers only reply to the leader's heartbeats. If the local server is the leader and has sent
+  // nothing recently, it is the cause of their silence.
   const isLocalFault =
     quorumStatus.role === 'leader' &&
     peers.every((peer) =>
-      getRows(peer).every(
+      getPeerSockets(peer).every(
         ({ vitals }) => (vitals?.lastSentMs ?? 0) >= first.thresholds.warnAfterMs,
       ),
     );
@@ -133,12 +136,12 @@ function detectSilentPeer(evaluation: Evaluation): FindingDraft | null {
       : 'suspected',
     summary: `No heartbeat has arrived from ${formatNames(peers.map((peer) => formatPeer(evaluation, peer)))} on port ${formatRolePorts(evaluation, role)} for ${formatSeconds(minSilenceMs)}. A healthy peer sends one every ${formatSeconds(first.thresholds.everyMs)}.`,
     evidence: truncateList([
-      ...formatSockets(peers.flatMap(getRows)),
+      ...formatSockets(peers.flatMap(getPeerSockets)),
       ...silences.map(describeSilence),
     ]),
     cause: isLocalFault
       ? `This member's own process is hung. The peers only reply to heartbeats, and ${title} in this pod has not sent any.`
-      : `Either a network partition separates the pods, or the peer's process is hung. The connection alone does not show which.${advice.givesUp === null ? '' : ` ${title} itself gives up ${advice.givesUp}.`}`,
+      : `Either a network partition separates the pods, or the peer's process is hung. The connection alone does not show which.${advice.givesUp === null ? '' : ` ${title} itself detects the failure ${advice.givesUp}.`}`,
     remedy: isLocalFault ? HUNG_SERVER_REMEDY : SILENT_PEER_REMEDY,
   };
 }
@@ -151,10 +154,10 @@ function describeSilence({
 }: PeerSilence): string {
   const details = {
     unacknowledged: ', and data to the peer is being retransmitted',
-    'probe-silent': ", and the peer's probe does not respond",
+    'probe-silent': ", and the peer's quorum-probe sidecar does not respond",
   };
   const deadline = hasTimedOut ? '' : ` after at most ${formatSeconds(thresholds.timeoutMs)}`;
-  return `data last arrived ${formatSeconds(silentMs)} ago${corroboration === null ? '' : details[corroboration]}; the link counts as broken${deadline}`;
+  return `data last arrived ${formatSeconds(silentMs)} ago${corroboration === null ? '' : details[corroboration]}; the connection is considered broken${deadline}`;
 }
 
 function formatSeconds(ms: number): string {
@@ -177,15 +180,15 @@ function detectMissingPeers(evaluation: Evaluation): FindingDraft | null {
   if (!missing || inQuorum.kind === 'out') return null;
   if (role !== 'leader' && role !== 'member') return null;
   const leftover = settings.profile.ports.some(dialsBothWays)
-    ? ' A remaining inbound connection can be a leftover that the peer closed long ago.'
+    ? ' An inbound connection from such a peer may still appear open although the peer closed it long ago.'
     : '';
   return {
     code: 'peer-missing',
     certainty: getMissingSocketCertainty(evaluation),
     summary: `These peers are missing from the quorum: ${missing}.`,
     evidence: formatLinkEvidence(evaluation),
-    cause: `${describeMissingPeers(evaluation, peers)}${isMeshConfigUnknown(evaluation) ? ' The mesh may also reject a peer, for example if its pod has no sidecar.' : ''}${leftover}`,
-    remedy: `Check the pods first (kubectl get pod, kubectl logs). If they are running, read their own probes' findings and check the network policies between the pods.${members.length > 0 ? '' : ' Set --members, or --service and --replicas, to see the names of the missing peers.'}`,
+    cause: `${describeMissingPeers(evaluation, peers)}${isMeshConfigUnknown(evaluation) ? ' The mesh may also reject a peer, for example if its pod has no mesh proxy.' : ''}${leftover}`,
+    remedy: `Check the pods first (kubectl get pod, kubectl logs). If they are running, read their quorum-probe reports and check the network policies between the pods.${members.length > 0 ? '' : ' Set --members, or --service and --replicas, to see the names of the missing peers.'}`,
   };
 }
 
@@ -196,7 +199,8 @@ function detectMissingPeers(evaluation: Evaluation): FindingDraft | null {
 function listMissingPeers(evaluation: Evaluation): ConfiguredPeer[] {
   const { history, sockets, peers } = evaluation;
   const attempts = new Set(sockets.links.filter(isPendingConnect).map(({ peer }) => peer));
-  // Names that never resolved are reported as `members-unresolved`.
+  // Skip peers whose DNS names have never resolved, because they are reported separately as
+  // `members-unresolved`.
   const unresolved = new Set(listUnresolvedMembers(evaluation).map(({ name }) => name));
   return peers.filter(lacksWorkingLink).filter(({ name, addresses, status }) => {
     if (status === 'stalled' || status === 'syncing' || unresolved.has(name)) return false;
@@ -216,7 +220,10 @@ function formatConfiguredPeer({ name, addresses }: ConfiguredPeer): string {
     : `${name} (${addresses.join(', ')})`;
 }
 
-/** Counts the missing peers if only the size of the ensemble is configured. */
+/**
+ * Describes how many peers are missing, such as "1 of the 2 other voters". It is used if the
+ * configuration has the number of members but not their names.
+ */
 function describeMissingCount(evaluation: Evaluation): string | null {
   const { settings, history, size } = evaluation;
   const { profile, ensemble } = settings;
@@ -226,7 +233,8 @@ function describeMissingCount(evaluation: Evaluation): string | null {
     !hasConditionLasted(history, 'finding peer-missing by-count', history.persistMs)
   )
     return null;
-  // A count cannot distinguish a missing observer from a missing voter.
+  // Say "members" if the cluster has non-voting members, because the count does not show whether
+  // the missing ones vote.
   return countObservers(ensemble) > 0 || profile.quorum.kind === 'gossip'
     ? `${missing} of the other members`
     : `${missing} of the ${(size ?? 1) - 1} other voters`;
@@ -246,7 +254,7 @@ function detectConnectionChurn({
   const countFailures = ({ attemptFails, estabResets }: Counters): number =>
     (attemptFails ?? 0) + (estabResets ?? 0);
   const failed = countFailures(counters) - countFailures(before);
-  // Short-lived connections are normal on some ports.
+  // Ignore the ports on which the monitored system normally uses short-lived connections.
   const shortLivedPorts = settings.profile.ports.flatMap(({ links, ports }) =>
     links.kind === 'short-lived' ? ports : [],
   );
@@ -260,13 +268,13 @@ function detectConnectionChurn({
     certainty: 'confirmed',
     summary: `Connections on the peer ports keep opening and closing: ${closed} closed in the last minute, and ${failed} recently failed or ended with a reset.`,
     evidence: [
-      `${closed} TIME_WAIT rows on peer ports`,
+      `${closed} TIME_WAIT sockets on peer ports`,
       `AttemptFails ${counters.attemptFails ?? 'unknown'}, EstabResets ${counters.estabResets ?? 'unknown'} since the pod started`,
     ],
     cause:
       'Members are retrying an election, a health check connects to the peer ports, or a proxy accepts connections that it cannot forward.',
     remedy:
-      'No action is needed while there is a quorum. Otherwise, follow the other findings. Do not point tcpSocket probes at peer ports.',
+      'No action is needed while there is a quorum. Otherwise, fix the other reported problems first. Do not point tcpSocket probes at peer ports.',
   };
 }
 
@@ -292,10 +300,10 @@ function detectIdleElectionLinks(evaluation: Evaluation): FindingDraft | null {
   return {
     code: 'idle-election-links',
     certainty: 'confirmed',
-    summary: `${open.length} of ${wanted} links on the ${spec.title} ${port} are open. The other peers have stopped, or their idle connections were closed.`,
+    summary: `${open.length} of ${wanted} connections on the ${spec.title} ${port} are open. The other peers have stopped, or their idle connections were closed.`,
     evidence: formatEvidence(open, `no connection on port ${port}`),
     cause:
-      'A member has left since the last election, or a proxy closed idle links (Envoy does after one hour).',
+      'A member has left since the last election, or a proxy closed idle connections (Envoy does after one hour).',
     remedy:
       'No action is needed if all members are running. The servers reopen these connections for each election.',
   };
@@ -311,7 +319,7 @@ function detectKeepaliveOff(evaluation: Evaluation): FindingDraft | null {
     .filter(({ role, state }) => roles.includes(role) && state === 'up')
     .flatMap((link) => link.rows)
     .filter(({ timer, owner }) => timer === 'none' && owner.kind === 'uid')
-    .filter((row) => isSocketSeenInTwoScans(row, evaluation.history));
+    .filter((socket) => isSocketSeenInTwoScans(socket, evaluation.history));
   if (rows.length === 0) return null;
   return {
     code: 'keepalive-off',

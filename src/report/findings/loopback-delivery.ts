@@ -103,7 +103,7 @@ function buildFinding(listeners: readonly Listener[], details: FindingDetails): 
     ...details,
     evidence: [
       ...formatEvidence(listeners),
-      'no connection from 127.0.0.6, the source address of a proxy that delivers to the pod address',
+      'no connection comes from 127.0.0.6, which the mesh proxy would use as its source address if it forwarded traffic to the pod IP',
       ...details.evidence,
     ],
   };
@@ -128,9 +128,10 @@ function explainFromEnvoy(
     certainty: isSure ? 'confirmed' : 'suspected',
     evidence: [
       ...(resets ?? []),
-      "the proxy's admin interface: inbound clusters of these ports are STATIC, 127.0.0.1",
+      "the proxy's admin interface: the inbound Envoy clusters of these ports have the static endpoint 127.0.0.1",
       ...bypassing.map(
-        (row) => `this connection bypassed the proxy, so the port may be excluded: ${row}`,
+        (row) =>
+          `this connection bypassed the proxy, so the port may be excluded from the mesh: ${row}`,
       ),
     ],
     ...explainLoopbackDelivery(evaluation),
@@ -187,10 +188,10 @@ const EXPLANATIONS: Readonly<
 };
 
 const GENERIC_CAUSE =
-  'Istiod is older than 1.10, or is configured for the old inbound delivery: PILOT_ENABLE_INBOUND_PASSTHROUGH=false (1.10 to 1.20), meshConfig.inboundTrafficPolicy.mode: LOCALHOST (1.22 and later), or a Sidecar ingress with defaultEndpoint 127.0.0.1.';
+  'Istiod is older than 1.10, or is configured to forward inbound traffic to localhost: PILOT_ENABLE_INBOUND_PASSTHROUGH=false (1.10 to 1.20), meshConfig.inboundTrafficPolicy.mode: LOCALHOST (1.22 and later), or a Sidecar ingress with defaultEndpoint 127.0.0.1.';
 
 function listAllRemedies({ settings: { profile } }: Evaluation): string {
-  return `Upgrade Istiod to Istio 1.10 or later and remove the setting that restores the old delivery. Or let the server listen on all addresses (${profile.advice.listenEverywhere}). Or ${adviseExcludingPorts(listPeerPorts(profile))}.`;
+  return `Upgrade Istiod to Istio 1.10 or later and remove any setting that forwards inbound traffic to localhost. Or let the server listen on all addresses (${profile.advice.listenEverywhere}). Or ${adviseExcludingPorts(listPeerPorts(profile))}.`;
 }
 
 /** Returns evidence that the proxy's connection attempts are being reset, or `null` if there is none. */
@@ -199,7 +200,8 @@ function findResetEvidence(evaluation: Evaluation): string[] | null {
   const { counters } = evaluation.observation;
   const { attemptFails, outRsts } = counters;
   const role: Condition = `role ${quorumStatus.role}`;
-  // Some attempts fail during every startup and election, so weak evidence must persist.
+  // Require the member to stay out of the quorum for a while before weak evidence counts, because
+  // some connection attempts fail during every startup and election.
   const hasPersisted = hasConditionLasted(history, role, history.persistMs);
   if (attemptFails === null || outRsts === null) {
     // The output of `ss` or `netstat` has no kernel counters. For such input, the fault is
@@ -239,13 +241,14 @@ function findClosedAttempts(evaluation: Evaluation): string[] {
     ...links.flatMap((link) => (link.direction === 'outbound' ? link.rows : [])),
     ...evaluation.table.timeWaits.filter(({ remote }) => ports.includes(remote.port)),
   ].filter(({ state }) => state === 'close_wait' || state === 'time_wait');
-  // If the proxy closed a connection first, only its own socket remains, in TIME_WAIT.
+  // Also count the TIME_WAIT sockets on the mesh proxy's outbound port. They are the only trace of
+  // connections that the proxy closed first.
   const byProxy = evaluation.table.ports.get(OUTBOUND_CAPTURE_PORT)?.states.time_wait ?? 0;
   const open = rows.some(({ state }) => state === 'close_wait');
   if (!open && rows.length + byProxy < MIN_CLOSED_ATTEMPTS) return [];
   return byProxy === 0
     ? formatSockets(rows)
-    : [...formatSockets(rows), `${byProxy} connections of this pod that its own proxy has closed`];
+    : [...formatSockets(rows), `the mesh proxy in this pod closed ${byProxy} outbound connections`];
 }
 
 /** The port to which Istio redirects the pod's outbound connections. */
@@ -262,5 +265,7 @@ function findRisingCounters(
   const resets = (now.outRsts ?? 0) - (oldest.counters.outRsts ?? 0);
   if (fails < 2 || resets < 2) return null;
   const seconds = Math.round((observation.nowMs - oldest.atMs) / 1000);
-  return [`AttemptFails rose by ${fails} and OutRsts by ${resets} in the last ${seconds} s`];
+  return [
+    `the kernel's TCP counter AttemptFails rose by ${fails} and OutRsts by ${resets} in the last ${seconds} s`,
+  ];
 }

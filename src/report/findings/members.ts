@@ -34,7 +34,10 @@ export const MEMBER_DETECTORS: readonly Detector[] = [
   detectVoterDifference,
 ];
 
-/** A name may stay unresolved for this long, because its pod may not have been created yet. */
+/**
+ * How long a member's DNS name may fail to resolve before this is reported. The member's pod may
+ * not have been created yet.
+ */
 const UNRESOLVED_GRACE_MS = 120_000;
 /**
  * How long a connected member's DNS name may fail to resolve before this is reported. The name of a
@@ -81,11 +84,11 @@ function detectServiceMismatch({
   return {
     code: 'service-mismatch',
     certainty: 'confirmed',
-    summary: `The probe is configured with the service ${service.name}, but this pod belongs to ${identity.service} in the namespace ${identity.namespace}.`,
+    summary: `quorum-probe is configured with the service ${service.name}, but this pod belongs to ${identity.service} in the namespace ${identity.namespace}.`,
     evidence: [`/etc/hosts: ${formatPodFqdn(identity)}`, `--service: ${service.name}`],
     cause:
-      "--service is not the StatefulSet's serviceName, so DNS does not publish the members under the names that the probe looks up.",
-    remedy: `Set --service=${identity.service}, or omit it: with only --replicas, the probe reads the Service name from /etc/hosts. If ${identity.service} is not the intended headless Service, correct the StatefulSet's serviceName.`,
+      "--service is not the StatefulSet's serviceName, so DNS does not publish the members under the names that quorum-probe looks up.",
+    remedy: `Set --service=${identity.service}, or omit it: with only --replicas, quorum-probe reads the Service name from /etc/hosts. If ${identity.service} is not the intended headless Service, correct the StatefulSet's serviceName.`,
   };
 }
 
@@ -104,7 +107,8 @@ function isPodUnlisted({ members, sockets }: Evaluation): boolean {
 
 function detectUnlistedPod(evaluation: Evaluation): FindingDraft | null {
   const { members, sockets, settings, history } = evaluation;
-  // A name that does not resolve yet could be this pod's.
+  // Wait longer if any member's DNS name does not resolve yet, because that name could turn out to
+  // be the local pod's.
   const isUnsure = members.some(isUnresolved);
   const neededMs = isUnsure ? UNRESOLVED_GRACE_MS : history.persistMs;
   if (
@@ -141,12 +145,12 @@ function detectUnresolvedMembers(evaluation: Evaluation): FindingDraft | null {
   return {
     code: 'members-unresolved',
     certainty: isOneShotScan(evaluation.history) || isDnsFailing ? 'suspected' : 'confirmed',
-    summary: `These member names have not resolved since the probe started: ${formatNames(unresolved.map(({ name }) => name))}.`,
+    summary: `These member names have not resolved since quorum-probe started: ${formatNames(unresolved.map(({ name }) => name))}.`,
     evidence: formatDnsResults(unresolved),
     cause: isDnsFailing
-      ? 'DNS lookups of these names fail, so the probe cannot tell whether the members exist.'
+      ? 'DNS lookups of these names fail, so quorum-probe cannot tell whether the members exist.'
       : '--members, --members-file, --service or --replicas is wrong, the pods were never created, or the headless service does not publish them.',
-    remedy: `Compare with kubectl get pod -o wide and kubectl get service: a pod's DNS name is POD.SERVICE, where SERVICE is the StatefulSet's serviceName${full === null ? '' : `; this pod's own full name is ${full}`}. Correct the list, or create the pods and the Service that it names.`,
+    remedy: `Compare the member names with the output of kubectl get pod -o wide and kubectl get service: a pod's DNS name is POD.SERVICE, where SERVICE is the StatefulSet's serviceName${full === null ? '' : `; this pod's own full name is ${full}`}. Correct the list, or create the pods and the Service that it names.`,
   };
 }
 
@@ -168,12 +172,12 @@ function detectUnpublishedPod(evaluation: Evaluation): FindingDraft | null {
   const cannotBind =
     closed === undefined || bootstrap
       ? ''
-      : ` Nothing listens on port ${formatRolePorts(evaluation, closed.role)}, so the bootstrap rule does not apply. A server cannot bind to its own name until that name resolves. If you cannot change the Service, use the members' full names (${formatPodFqdn(identity) ?? "see the pod's /etc/hosts"}), or set ${profile.advice.listenEverywhere}.`;
+      : ` Nothing listens on port ${formatRolePorts(evaluation, closed.role)}, so quorum-probe cannot break the deadlock by reporting the pod as ready (--bootstrap). A server cannot bind to its own name until that name resolves. If you cannot change the Service, use the members' full names (${formatPodFqdn(identity) ?? "see the pod's /etc/hosts"}), or set ${profile.advice.listenEverywhere}.`;
   return {
     code: 'bootstrap-unpublished',
     certainty: bootstrap ? 'confirmed' : 'suspected',
     summary: bootstrap
-      ? `The bootstrap rule reports this member as ready without a stable quorum, because DNS did not publish its name ${self.name} and its peers could not find it otherwise.`
+      ? `quorum-probe reports this member as ready without a stable quorum (--bootstrap), because DNS did not publish its name ${self.name} and its peers could not find it otherwise.`
       : `This pod's DNS name ${self.name} does not resolve, so its peers cannot find it while it is not ready.`,
     evidence: formatDnsResults(hidden.length === 0 ? [self] : hidden),
     cause: `The headless Service publishes only ready pods, but no pod can become ready before it finds the others. DNS also returns NXDOMAIN if the Service does not exist${identity.kind === 'unknown' ? '' : ` (the StatefulSet's serviceName is ${identity.service})`}.`,
@@ -234,7 +238,8 @@ function detectStaleAddresses(evaluation: Evaluation): FindingDraft | null {
   const { resolvesNames, staleAddress } = settings.profile.advice;
   const stale = listLinksToNonMembers(evaluation).flatMap(({ link, address }) => {
     const former = findFormerAddressOwner(addressHistory, members, address);
-    if (!isStale(link, former, history) || !isLinkSeenInTwoScans(link, history)) return [];
+    if (!isPeerAddressStale(link, former, history) || !isLinkSeenInTwoScans(link, history))
+      return [];
     const now =
       former === null
         ? null
@@ -247,16 +252,23 @@ function detectStaleAddresses(evaluation: Evaluation): FindingDraft | null {
     certainty: 'confirmed',
     summary: `This member is connected, or connecting, to addresses that no member has: ${formatNames(stale.map(({ text }) => text))}.`,
     evidence: [...formatEvidence(stale), ...formatDnsResults(members)],
-    cause: `The peer's pod was replaced and got another address, and this server still uses the one it resolved before${stale.every(({ former }) => former !== null) ? '' : "; or the probe's list of members is out of date"}.`,
-    remedy: `Compare with kubectl get pod -o wide; restart this member's server if it keeps using an old address${resolvesNames === null ? '' : ` (${resolvesNames})`}, or correct --members.${staleAddress === null ? '' : ` ${staleAddress}`}`,
+    cause: `The peer's pod was replaced and got another address, and this server still uses the one it resolved before${stale.every(({ former }) => former !== null) ? '' : "; or quorum-probe's list of members is out of date"}.`,
+    remedy: `Compare these addresses with the output of kubectl get pod -o wide. Restart this member's server if it keeps using an old address${resolvesNames === null ? '' : ` (${resolvesNames})`}, or correct --members.${staleAddress === null ? '' : ` ${staleAddress}`}`,
   };
 }
 
 /**
- * An address is stale once two lookups confirm that its member has moved, or after a grace period.
+ * Returns true if a connection goes to an outdated peer address. Either two DNS lookups have
+ * confirmed that the peer has a new address, or the address has matched no member for the whole
+ * grace period.
  */
-function isStale(link: Link, former: FormerAddressOwner | null, history: LinkHistory): boolean {
-  // A working connection to an address that no member ever had goes through a ClusterIP, NAT or a mesh.
+function isPeerAddressStale(
+  link: Link,
+  former: FormerAddressOwner | null,
+  history: LinkHistory,
+): boolean {
+  // Accept a working connection to an address that no member ever had, because it probably reaches
+  // a member through a ClusterIP, NAT or a mesh.
   if (former === null && link.state === 'up') return false;
   if (hasConditionLasted(history, `finding stale-peer-address ${link.key}`, STALE_ADDRESS_GRACE_MS))
     return true;
@@ -264,7 +276,10 @@ function isStale(link: Link, former: FormerAddressOwner | null, history: LinkHis
   return answer?.kind === 'published' && answer.atMs >= (former?.leftMs ?? 0) + DNS_CONFIRMATION_MS;
 }
 
-/** Detects votes that are counted for connections whose source address matches no member. */
+/**
+ * Detects connections that are counted toward the quorum although their source address matches no
+ * configured member, for example because of NAT.
+ */
 function detectUnmatchedMembers(evaluation: Evaluation): FindingDraft | null {
   const { history, sockets, members, peers } = evaluation;
   const port = getQuorumPort(evaluation.settings.profile);
@@ -279,7 +294,7 @@ function detectUnmatchedMembers(evaluation: Evaluation): FindingDraft | null {
   return {
     code: 'members-unmatched',
     certainty: 'suspected',
-    summary: `Peers connect from addresses that match no configured member: ${formatNames(links.flatMap(({ peer }) => peer ?? []))}. The probe assumes that they are these members and counts their votes: ${formatNames(unlinked)}.`,
+    summary: `Peers connect from addresses that match no configured member: ${formatNames(links.flatMap(({ peer }) => peer ?? []))}. quorum-probe assumes that they are these members and counts their votes: ${formatNames(unlinked)}.`,
     evidence: [...formatEvidence(links), ...formatDnsResults(missing)],
     cause:
       "The members' names do not resolve to the source addresses of their packets. Common reasons are one ClusterIP Service per pod, NAT between the pods, dual-stack addresses and a wrong name.",
@@ -304,15 +319,15 @@ function detectVoterDifference({
     code: 'configured-voters-differ',
     certainty: 'confirmed',
     summary:
-      "The server's voter list differs from the probe's configuration. The probe uses the server's list.",
+      "The server's voter list differs from quorum-probe's configuration. quorum-probe uses the server's list.",
     evidence: truncateList([
       `voters according to the server: ${size}; configured: ${countVoters(configuredEnsemble)}`,
       ...onlyOnServer.map((name) => `${name} is a voter only in the server's list`),
-      ...onlyConfigured.map((name) => `${name} is a voter only in the probe's configuration`),
+      ...onlyConfigured.map((name) => `${name} is a voter only in quorum-probe's configuration`),
     ]),
     cause:
-      'The ensemble was reconfigured without updating the probe, or the StatefulSet was scaled without reconfiguring the servers.',
+      'The ensemble was reconfigured without updating quorum-probe, or the StatefulSet was scaled without reconfiguring the servers.',
     remedy:
-      "If the server's list is correct, update --replicas, --members or --observers. Otherwise, correct the servers by one voter at a time (deploy/ROLLOUT.md).",
+      "If the server's list is correct, update --replicas, --members or --observers. Otherwise, change the servers' member list by one voter at a time (deploy/ROLLOUT.md).",
   };
 }

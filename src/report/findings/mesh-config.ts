@@ -30,7 +30,10 @@ interface Misconfiguration {
   readonly codes: readonly [FindingCode, FindingCode | null];
   /** Describes the fault as a clause. `ports` is a phrase such as `ports 2888 and 3888`. */
   readonly describe: (ports: string) => string;
-  /** What will happen to an ensemble that still has a quorum. */
+  /**
+   * A sentence that tells the user how the misconfiguration will affect a cluster that still has a
+   * quorum.
+   */
   readonly impact: string;
   /** How the fault appears in Envoy's admin interface. */
   readonly evidence: string;
@@ -42,12 +45,12 @@ interface Misconfiguration {
 }
 
 /**
- * The impact text for a misconfiguration that changes an Envoy listener. Envoy closes that
- * listener's connections after the drain time, which is 45 s in Istio. A change to only an Envoy
- * cluster closes no connections. `test/fixtures/istio` has recordings of both cases.
+ * The warning for a mesh change that modifies an Envoy listener. Envoy closes that listener's
+ * connections after the drain time, which is 45 s in Istio. In contrast, a change to an Envoy
+ * upstream cluster closes no connections. `test/fixtures/istio` has recordings of both cases.
  */
 const LOST_AFTER_DRAIN =
-  'The proxies close the existing connections within a minute of that change, and the quorum is then lost';
+  'The proxies close the existing connections within a minute of the mesh configuration change, and the quorum is then lost';
 const LOST_AT_RECONNECT = 'The quorum will be lost at the next election or restart';
 
 const MISCONFIGURATIONS: readonly Misconfiguration[] = [
@@ -57,7 +60,7 @@ const MISCONFIGURATIONS: readonly Misconfiguration[] = [
     describe: (ports) =>
       `the mesh proxy delivers new connections to ${ports} to 127.0.0.1, where nothing listens`,
     impact: LOST_AFTER_DRAIN,
-    evidence: 'inbound clusters are STATIC, 127.0.0.1',
+    evidence: 'the inbound Envoy clusters have the static endpoint 127.0.0.1',
     explain: (_, __, evaluation) => explainLoopbackDelivery(evaluation),
   },
   {
@@ -101,7 +104,8 @@ const MISCONFIGURATIONS: readonly Misconfiguration[] = [
               'Give the DestinationRule and the PeerAuthentication of these pods the same mode.',
           }
         : {
-            cause: 'The pods exclude these ports from redirection inbound, but not outbound.',
+            cause:
+              'The pods exclude these ports from the mesh for inbound traffic, but not for outbound traffic.',
             remedy: formatSentence(adviseExcludingPorts(ports)),
           },
   },
@@ -113,7 +117,8 @@ const MISCONFIGURATIONS: readonly Misconfiguration[] = [
     describe: (ports) =>
       `no Service lists the peer ${ports}, so the other members send plain text, but this pod's proxy accepts only mutual TLS`,
     impact: LOST_AT_RECONNECT,
-    evidence: 'there is no inbound cluster, and the catch-all is STRICT',
+    evidence:
+      'Envoy has no inbound cluster for this traffic, and its default filter chain requires mutual TLS (STRICT)',
     explain: (_, ports) => ({
       cause:
         "The headless Service does not list these ports, or lists them under other numbers than the server's, so that the other members' proxies have no listener for them.",
@@ -129,7 +134,8 @@ const MISCONFIGURATIONS: readonly Misconfiguration[] = [
     describe: (ports) =>
       `the mesh proxy accepts connections to ${ports} before the new leader listens, and then closes them`,
     impact: 'A leader election can take 20 to 60 s instead of 1 s',
-    evidence: 'no backoff_options in the inbound tcp_proxy',
+    evidence:
+      'the inbound tcp_proxy filter has no backoff_options, so Envoy does not wait and retry refused connections',
     explain: (_, ports, evaluation) => ({
       cause:
         'When the proxy closes the connection, the follower assumes that the leader has failed and starts another election, while the leader keeps waiting for it.',
@@ -139,7 +145,8 @@ const MISCONFIGURATIONS: readonly Misconfiguration[] = [
 ];
 
 /**
- * Reports each mesh misconfiguration as a risk while there is a quorum, and as a fault otherwise.
+ * Detects Envoy settings that break connections between members. Each is reported as a risk while
+ * the member still has a quorum, and as the cause of the outage otherwise.
  */
 export function detectMeshMisconfigurations(evaluation: Evaluation): FindingDraft[] {
   const admin = getEnvoyStatus(evaluation);
@@ -214,7 +221,8 @@ function isInNoService(
 }
 
 /**
- * Returns true if the proxy intercepts a leader-only port and does not retry refused connections.
+ * Returns true if the mesh proxy intercepts a port that only the leader opens, and does not retry
+ * if the new leader is not listening yet. This slows down elections.
  */
 function lacksConnectRetry(
   { triesAgain, mtls, sending }: EnvoyPort,
@@ -244,19 +252,20 @@ function explainPlainText(
   );
   if (kind === 'past') {
     return {
-      cause: 'The pods exclude these ports from redirection outbound, but not inbound.',
+      cause:
+        'The pods exclude these ports from the mesh for outbound traffic, but not for inbound traffic.',
       remedy: formatSentence(adviseExcludingPorts(ports)),
     };
   }
   if (withoutSidecar.length > 0) {
     return {
-      cause: `There is no sidecar in ${formatNames(withoutSidecar)}. ${MISSING_SIDECAR_EFFECT}`,
+      cause: `There is no Istio sidecar in ${formatNames(withoutSidecar)}. ${MISSING_SIDECAR_EFFECT}`,
       remedy: adviseAddingSidecar(`the pod without a sidecar (${formatNames(withoutSidecar)})`),
     };
   }
   if (rule === null) {
     return {
-      cause: `A member has no sidecar because its pod was created before injection was enabled or has opted out. ${MISSING_SIDECAR_EFFECT}`,
+      cause: `A member has no Istio sidecar because its pod was created before injection was enabled or has opted out. ${MISSING_SIDECAR_EFFECT}`,
       remedy: adviseAddingSidecar(
         'the pod without a sidecar (kubectl get pods shows it with one container less)',
       ),

@@ -1,8 +1,8 @@
 import { formatSentence } from '../format.ts';
 
 /**
- * Returns a clause that explains how to exclude ports from the mesh. The annotations may already
- * list other ports, such as the probe's own.
+ * Returns advice on excluding ports from Istio with pod annotations. It tells the user to keep the
+ * existing entries, because they may include quorum-probe's own port.
  */
 export function adviseExcludingPorts(ports: readonly number[]): string {
   return `exclude the peer ports from the mesh on all members and in both directions: add ${ports.join(',')} to the pods' annotations traffic.sidecar.istio.io/excludeInboundPorts and traffic.sidecar.istio.io/excludeOutboundPorts, and keep the ports that they already list`;
@@ -10,10 +10,13 @@ export function adviseExcludingPorts(ports: readonly number[]): string {
 
 /** Explains how to give one pod a mesh sidecar without restarting the other members. */
 export function adviseAddingSidecar(pod: string): string {
-  return `Delete ${pod}. Its replacement gets a sidecar if the namespace has the label istio-injection=enabled or istio.io/rev. Do not restart any other member until then.`;
+  return `Delete ${pod}. Its replacement gets an Istio sidecar if the namespace has the label istio-injection=enabled or istio.io/rev. Do not restart any other member until then.`;
 }
 
-/** Istio 1.26 (Envoy 1.34) is the first release that supports `backoff_options`. */
+/**
+ * Istio 1.26 (Envoy 1.34) is the first release that can wait between TCP connection retries
+ * (`backoff_options`).
+ */
 const MIN_ISTIO_MINOR_WITH_BACKOFF = 26;
 
 /**

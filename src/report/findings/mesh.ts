@@ -43,7 +43,7 @@ const WITHOUT_PROXY: ReadonlySet<MeshKind> = new Set(['none', 'unknown', 'istio-
  * Returns true if the local member is out of the quorum and has no working connection to any other
  * member.
  */
-function isAlone(evaluation: Evaluation): boolean {
+function isDisconnectedFromAllPeers(evaluation: Evaluation): boolean {
   const isLinked = evaluation.sockets.links.some(({ state }) => state === 'up');
   return evaluation.quorumStatus.inQuorum.kind === 'out' && !isLinked;
 }
@@ -57,7 +57,11 @@ function detectMissingSidecar(evaluation: Evaluation): FindingDraft | null {
   const inMesh = answers.flatMap(([name, answer]) =>
     answer.kind === 'answered' && !WITHOUT_PROXY.has(answer.report.mesh ?? 'none') ? [name] : [],
   );
-  if (evaluation.sockets.mesh.kind !== 'none' || inMesh.length === 0 || !isAlone(evaluation))
+  if (
+    evaluation.sockets.mesh.kind !== 'none' ||
+    inMesh.length === 0 ||
+    !isDisconnectedFromAllPeers(evaluation)
+  )
     return null;
   return {
     code: 'mesh-refuses-peers',
@@ -82,7 +86,7 @@ const MIN_CLOSED_CONNECTIONS = 3;
  */
 function findInboundOnlyExclusion(evaluation: Evaluation): FindingDraft | null {
   const { table, sockets, settings } = evaluation;
-  if (sockets.mesh.inbound !== 'unknown' || !isAlone(evaluation)) return null;
+  if (sockets.mesh.inbound !== 'unknown' || !isDisconnectedFromAllPeers(evaluation)) return null;
   const ports = listPeerPorts(settings.profile);
   const closed = table.timeWaits.filter(
     ({ local, remote }) =>
@@ -105,8 +109,8 @@ function findInboundOnlyExclusion(evaluation: Evaluation): FindingDraft | null {
     summary: `Peer connections to port ${found.join(', ')} bypass this pod's mesh proxy and are closed immediately.`,
     evidence: formatSockets(closed),
     cause:
-      "The port is excluded from redirection inbound, but perhaps not outbound: then the other members' proxies send the mesh's TLS to a server that expects plain text.",
-    remedy: `${formatSentence(adviseExcludingPorts(ports))} To prove it first, compare the two annotations.`,
+      "The port is excluded from the mesh for inbound traffic, but perhaps not for outbound traffic. In that case, the other members' proxies send mutual TLS to a server that expects plain text.",
+    remedy: `${formatSentence(adviseExcludingPorts(ports))} To confirm the cause first, check whether excludeInboundPorts and excludeOutboundPorts list the same peer ports.`,
   };
 }
 
@@ -152,7 +156,7 @@ function detectMissingUpstream(evaluation: Evaluation): FindingDraft | null {
     cause:
       'The proxy accepted the connection but has not been able to connect to the peer: the peer is down, refuses plaintext or mutual TLS, or is not known to the mesh.',
     remedy:
-      "Check the proxy's connect failures for the peer (istioctl proxy-config endpoint, --ask envoy), the mutual TLS mode on both sides, and the peer's own probe.",
+      "Check the proxy's connect failures for the peer (istioctl proxy-config endpoint, --ask envoy), the mutual TLS mode on both sides, and the peer's quorum-probe report.",
   };
 }
 

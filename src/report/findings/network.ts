@@ -16,7 +16,8 @@ export const NETWORK_DETECTORS: readonly Detector[] = [
 ];
 
 /**
- * Data must arrive at least this long after a stall began to count as arriving during the stall.
+ * Data from a peer shows that small packets still get through only if it arrives at least this long
+ * after the connection stalled.
  */
 const STALL_MARGIN_MS = 1_000;
 
@@ -101,7 +102,7 @@ function formatSegmentSizes({ vitals }: Socket, evidence: MtuEvidence): string {
     evidence === 'sacked'
       ? `${vitals?.sackedSegments ?? 0} later and smaller segments were acknowledged`
       : 'data from the peer arrived during the stall';
-  return `segments of ${vitals?.segmentBytes ?? '?'} bytes, packets of ${vitals?.pathMtuBytes ?? '?'}: ${detail}`;
+  return `TCP segment size ${vitals?.segmentBytes ?? '?'} bytes, path MTU ${vitals?.pathMtuBytes ?? '?'} bytes: ${detail}`;
 }
 
 /** A peer's sockets and its recent traffic counters. */
@@ -196,7 +197,7 @@ function detectSlowPeer(evaluation: Evaluation): FindingDraft | null {
     evidence: truncateList(
       found.flatMap(({ name, rows, recent: { windowLimitedMs, elapsedMs } }) => [
         ...formatSockets(rows.filter(({ txQueueBytes }) => txQueueBytes > 0)),
-        `${name}: data waited for window space for ${(windowLimitedMs / 1000).toFixed(1)} s of the last ${Math.round(elapsedMs / 1000)} s`,
+        `${name}: the TCP receive window was full for ${(windowLimitedMs / 1000).toFixed(1)} s of the last ${Math.round(elapsedMs / 1000)} s`,
       ]),
     ),
     cause:

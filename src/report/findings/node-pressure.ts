@@ -22,7 +22,10 @@ const MEBIBYTE = 1024 * 1024;
 /** The kubelet's default eviction threshold. */
 const MIN_AVAILABLE_BYTES = 100 * MEBIBYTE;
 
-/** Mentions the node's CPU or memory pressure in the summary of a finding that it could explain. */
+/**
+ * Appends a note about the node's CPU or memory pressure to a diagnosed problem that the pressure
+ * could cause, such as missed heartbeats.
+ */
 export function addNodePressure(draft: FindingDraft, node: NodeLoad | null): FindingDraft {
   if (node === null || !SLOWNESS_CODES.has(draft.code)) return draft;
   const { load, cpus, availableBytes, memoryBytes } = node;

@@ -61,8 +61,9 @@ export function findWorkingLeader({ peers, observation }: Evaluation): Configure
 }
 
 /**
- * Returns true if the pod is in a mesh whose configuration the probe has not read. A proxy accepts every
- * connection, so a peer that is down looks the same as one that the mesh rejects.
+ * Returns true if the pod is in a service mesh whose configuration quorum-probe has not read. A
+ * peer that is down then looks the same as one that the mesh rejects, because the proxy accepts
+ * every connection.
  */
 export function isMeshConfigUnknown({ sockets, observation }: Evaluation): boolean {
   return sockets.mesh.kind !== 'none' && observation.asked.envoy?.answer.kind !== 'answered';
@@ -73,7 +74,7 @@ export function areAllPeersUnreachable({ sockets: { links }, peers, size }: Eval
   const silent = new Set(
     links.filter(({ rows }) => rows.some((row) => row.retransmits > 0)).map(({ peer }) => peer),
   );
-  // Without a member list, the links are the only source of peer addresses.
+  // If no member list is configured, take the peers' addresses from the existing connections.
   const others =
     peers.length > 0
       ? peers.map(({ addresses }) => addresses)
@@ -118,7 +119,7 @@ export function describeMissingPeers(
     );
   if (running) {
     sentences.push(
-      `The server is running on ${running} and the probe there responds. Suspect the TLS or SASL settings, the server ID (such as myid), the member list (${memberList}), a disk fault, or a firewall on the peer ports.`,
+      `The server is running on ${running} and the quorum-probe sidecar there responds. Suspect the TLS or SASL settings, the server ID (such as myid), the member list (${memberList}), a disk fault, or a firewall on the peer ports.`,
     );
   }
   if (unknown || peers.length === 0) {

@@ -38,7 +38,10 @@ import {
   listUnlinkedPeers,
 } from './peer-facts.ts';
 
-/** Findings that explain a broken connection, the most specific first. */
+/**
+ * The codes of the network problems that can explain a broken connection between members, with the
+ * most specific first.
+ */
 export const NETWORK_CAUSES: readonly FindingCode[] = [
   'mtu-black-hole',
   'stalled-link',
@@ -46,7 +49,7 @@ export const NETWORK_CAUSES: readonly FindingCode[] = [
   'peer-connecting',
 ];
 
-/** Findings that explain why there is no connection at all. */
+/** The codes of the DNS and Service problems that can explain why members do not connect at all. */
 const CONFIGURATION_CAUSES: readonly FindingCode[] = [
   'bootstrap-unpublished',
   'port-in-no-service',
@@ -74,8 +77,8 @@ const EXPLAINERS: readonly ((evaluation: Evaluation) => Explanation | null)[] = 
   explainElection,
   explainDiscoveryTimeouts,
   explainOneWayLinks,
-  explainFromPeerProbes,
-  explainRejectedProbes,
+  explainStoppedPeers,
+  explainRefusedSidecarRequests,
   explainMesh,
   explainClosedConnections,
 ];
@@ -126,7 +129,10 @@ function explainProxyAsPeer(evaluation: Evaluation): Explanation | null {
   };
 }
 
-/** Lists the server's connections to a peer port on the proxy's source address, 127.0.0.6. */
+/**
+ * Lists the connections that the local server opened to its own mesh proxy (127.0.0.6) because it
+ * mistook that address for a peer's.
+ */
 export function listConnectionsToProxy({ table, sockets, settings }: Evaluation): Socket[] {
   if (sockets.mesh.kind === 'none') return [];
   const peerPorts = listPeerPorts(settings.profile);
@@ -144,7 +150,10 @@ export function listConnectionsToProxy({ table, sockets, settings }: Evaluation)
  * leader exists, only that leader matters. If a majority is connected for the election, failures on
  * the election port do not matter.
  */
-function selectBlocking(evaluation: Evaluation, targets: readonly Endpoint[]): readonly Endpoint[] {
+function selectTargetsBlockingQuorum(
+  evaluation: Evaluation,
+  targets: readonly Endpoint[],
+): readonly Endpoint[] {
   const leader = findWorkingLeader(evaluation);
   if (leader !== undefined)
     return targets.filter(({ address }) => leader.addresses.includes(address));
@@ -158,7 +167,7 @@ function explainTimeouts(evaluation: Evaluation): Explanation | null {
   const pending = sockets.links.filter(
     (link) => isPendingConnect(link) && isLinkSeenInTwoScans(link, history),
   );
-  const targets = selectBlocking(evaluation, [
+  const targets = selectTargetsBlockingQuorum(evaluation, [
     ...listPeerEndpoints(pending),
     ...listConnectFailures(evaluation, 'timeout'),
   ]);
@@ -172,7 +181,10 @@ function explainTimeouts(evaluation: Evaluation): Explanation | null {
 }
 
 function explainHandshakes(evaluation: Evaluation): Explanation | null {
-  const failures = selectBlocking(evaluation, listConnectFailures(evaluation, 'handshake'));
+  const failures = selectTargetsBlockingQuorum(
+    evaluation,
+    listConnectFailures(evaluation, 'handshake'),
+  );
   return failures.length === 0 ? null : { ...HANDSHAKE_FAILURE, explainedBy: ['handshake-fails'] };
 }
 
@@ -182,7 +194,7 @@ function explainJoinFailure(evaluation: Evaluation): Explanation | null {
   const stalled = listPeerEndpoints(
     evaluation.sockets.links.filter(({ state }) => state === 'stalled'),
   );
-  if (selectBlocking(evaluation, stalled).length > 0) {
+  if (selectTargetsBlockingQuorum(evaluation, stalled).length > 0) {
     return {
       cause: 'A leader exists, but the connection to it has stalled.',
       remedy: SILENT_PEER_REMEDY,
@@ -229,7 +241,10 @@ function explainDiscoveryTimeouts(evaluation: Evaluation): Explanation | null {
   };
 }
 
-/** Lists the pending connections to client ports, if this member has no peer connection at all. */
+/**
+ * Lists the unanswered connection attempts to client ports, through which some servers discover
+ * their peers. The list is empty if the member has any connection with a peer.
+ */
 export function listDiscoveryAttempts({ sockets, table }: Evaluation): readonly Socket[] {
   return sockets.links.length === 0 ? table.attempts : [];
 }
@@ -260,7 +275,7 @@ function explainOneWayLinks(evaluation: Evaluation): Explanation | null {
  * Explains a missing quorum if the sidecars of all disconnected peers report that their servers are
  * not running.
  */
-function explainFromPeerProbes(evaluation: Evaluation): Explanation | null {
+function explainStoppedPeers(evaluation: Evaluation): Explanation | null {
   const peers = listUnlinkedPeers(evaluation);
   const areStopped =
     peers.length > 0 &&
@@ -277,7 +292,7 @@ function explainFromPeerProbes(evaluation: Evaluation): Explanation | null {
  * Explains a missing quorum if connections to all other members' sidecars are refused. A sidecar
  * keeps running when its server stops, so these refusals suggest a firewall.
  */
-function explainRejectedProbes(evaluation: Evaluation): Explanation | null {
+function explainRefusedSidecarRequests(evaluation: Evaluation): Explanation | null {
   const { peers, observation } = evaluation;
   const results = observation.asked.peers?.answer;
   const areAllRejected =
@@ -290,7 +305,7 @@ function explainRejectedProbes(evaluation: Evaluation): Explanation | null {
   if (!areAllRejected) return null;
   return {
     cause:
-      "Connections to every peer are refused, even those to the peers' probes, which responded earlier. Either a firewall or network policy rejects this pod's traffic, or all other pods are restarting.",
+      "Connections to every peer are refused, even those to the peers' quorum-probe sidecars, which responded earlier. Either a firewall or network policy rejects this pod's traffic, or all other pods are restarting.",
     remedy: ISOLATED_POD_REMEDY,
   };
 }
@@ -300,7 +315,7 @@ function explainMesh(evaluation: Evaluation): Explanation | null {
   const missing = explainMissingPeers(evaluation);
   return {
     ...missing,
-    cause: `The mesh may be the reason. It can forward to loopback, treat a peer port as HTTP, or use mutual TLS on one side only (a DestinationRule, a member without a sidecar, or a port that is excluded in one direction). If the mesh is configured correctly, look at the peers. ${missing.cause}`,
+    cause: `The service mesh may be blocking peer traffic. It can forward to loopback, treat a peer port as HTTP, or use mutual TLS on one side only (a DestinationRule, a member without a sidecar, or a port that is excluded in one direction). If the mesh is configured correctly, look at the peers. ${missing.cause}`,
     remedy: `Check the mesh configuration first, with quorum-probe diagnose or --ask envoy. ${missing.remedy}`,
   };
 }
@@ -345,10 +360,10 @@ function describeHiddenMesh({ sockets, settings }: Evaluation): string {
   const ports = listPeerPorts(settings.profile);
   const listeners = sockets.listeners.filter(({ port }) => ports.includes(port));
   return listeners.length > 0 && listeners.every(({ reach }) => reach === 'pod')
-    ? ' This listing does not show whether the pod has a mesh proxy. A proxy that delivers peer traffic to loopback cannot reach this server, which listens only on the pod address. Scan with --mesh to check that.'
+    ? ' The input does not show whether the pod has a mesh proxy. A proxy that delivers peer traffic to loopback cannot reach this server, which listens only on the pod address. Scan with --mesh to check that.'
     : '';
 }
 
 export function adviseCheckingPeers(evaluation: Evaluation): string {
-  return `Check that the other members are running (kubectl get pod -o wide, kubectl logs) and read their probes' findings. Then check DNS and the network policies for the ${formatPeerPorts(evaluation)}.`;
+  return `Check that the other members are running (kubectl get pod -o wide, kubectl logs) and read their quorum-probe reports. Then check DNS and the network policies for the ${formatPeerPorts(evaluation)}.`;
 }

@@ -51,7 +51,7 @@ function detectNoQuorum(evaluation: Evaluation): FindingDraft[] {
   const finding: FindingDraft = {
     code: 'no-quorum',
     certainty: getMissingSocketCertainty(evaluation),
-    summary: summarize(evaluation, rule),
+    summary: summarizeMissingQuorum(evaluation, rule),
     evidence: [...listeners, ...formatLinkEvidence(evaluation), ...formatSockets(otherSockets)],
     ...explainMissingQuorum(evaluation),
   };
@@ -61,7 +61,10 @@ function detectNoQuorum(evaluation: Evaluation): FindingDraft[] {
   return joinFailure === null ? [finding] : [finding, joinFailure];
 }
 
-function summarize(evaluation: Evaluation, rule: Exclude<QuorumRule, { kind: 'none' }>): string {
+function summarizeMissingQuorum(
+  evaluation: Evaluation,
+  rule: Exclude<QuorumRule, { kind: 'none' }>,
+): string {
   const { quorumStatus, peers, size, majority } = evaluation;
   const port = formatRolePorts(evaluation, rule.port);
   if (quorumStatus.role === 'looking') {
@@ -84,7 +87,7 @@ function describeLostLeader(evaluation: Evaluation, link: Link): FindingDraft {
   const leader = link.peer === null ? 'its leader' : formatPeer(evaluation, link.peer);
   const problem = hasHeartbeatTimedOut(link, history)
     ? `receives no heartbeats from it on port ${link.port}`
-    : `the link on port ${link.port} is ${link.state === 'up' ? 'not working' : link.state}`;
+    : `the connection on port ${link.port} is ${link.state === 'up' ? 'not working' : link.state}`;
   const isClosed = link.state === 'closing';
   const isHung =
     history.isServerHung ||

@@ -45,7 +45,8 @@ const STALL_EXPLANATION: Explanation = {
 function detectStalledCommits(evaluation: Evaluation): FindingDraft | null {
   const { quorumStatus, observation, history } = evaluation;
   const server = getFreshServerStatus(observation);
-  // Commits also stall after the connections have failed, and the disk is then not the cause.
+  // Do not report a stall that began after the member lost its connections to the quorum, because
+  // the lost connections already explain it.
   if (quorumStatus.inQuorumByLinks.kind === 'out' && !history.conditions.has(STALLED)) return null;
   if (quorumStatus.fault === 'commits-stalled' && server?.status.commits) {
     const { position, pending } = server.status.commits;
@@ -71,7 +72,8 @@ function detectStalledCommits(evaluation: Evaluation): FindingDraft | null {
 function detectSyncingMembers(evaluation: Evaluation): FindingDraft | null {
   const { quorumStatus, peers, history } = evaluation;
   const isLocal = quorumStatus.fault === 'syncing';
-  // A short sync is routine, unless the quorum is waiting for it.
+  // A follower normally needs a moment to catch up with the leader. Report it only if that takes
+  // long, or if the local member has no quorum meanwhile.
   const syncing = peers.filter(
     ({ name, status }) =>
       status === 'syncing' &&

@@ -110,7 +110,7 @@ function detectRejectedWork({ observation }: Evaluation): FindingDraft | null {
     summary: formatSentence(status.warning),
     evidence: [formatStatus(status)],
     cause:
-      'The server protects itself on purpose, typically after it reaches a storage or memory limit. This does not affect its vote or its readiness.',
+      'The server deliberately rejects requests to protect itself, typically after it reaches a storage or memory limit. This does not affect its vote or its readiness.',
     remedy:
       "Resolve the reported condition, and then clear any alarm with the system's own tools. A restart usually does not help.",
   };
@@ -123,7 +123,7 @@ function detectRejectedLogin({ observation }: Evaluation): FindingDraft | null {
     code: 'server-login-rejected',
     certainty: 'confirmed',
     summary:
-      "The server denies the probe's status request, so the probe checks only the server's connections.",
+      "The server rejects status requests as unauthorized, so quorum-probe checks only the server's connections.",
     evidence: [formatStatus(status)],
     cause:
       'The credentials are missing, wrong or expired, or they lack the permission to read the status.',
@@ -150,16 +150,19 @@ function detectUnknownStatus({
     code: 'server-status-unknown',
     certainty: 'confirmed',
     summary:
-      "The probe cannot read the server's status, so it checks only the server's connections.",
+      "quorum-probe cannot read the server's status, so it checks only the server's connections.",
     evidence: [formatStatus(server.status)],
     cause:
-      'The status endpoint is disabled, uses another port, requires TLS, or returns a response that the probe does not understand.',
+      'The status endpoint is disabled, uses another port, requires TLS, or returns a response that quorum-probe does not understand.',
     remedy:
       'Enable the status endpoint, set its port with --server-status-port, or configure TLS with --server-client-config.',
   };
 }
 
-/** The server's status and its sockets can disagree for this long during an election or a sync. */
+/**
+ * How long the role that the server reports may contradict its TCP connections before this is
+ * reported. Brief contradictions are normal during an election or a sync.
+ */
 const DISAGREEMENT_MS = 15_000;
 
 function detectSrvrDisagreement(evaluation: Evaluation): FindingDraft | null {
@@ -176,13 +179,16 @@ function detectSrvrDisagreement(evaluation: Evaluation): FindingDraft | null {
     summary: `The sockets show a ${role} that is ${inQuorum.kind === 'in' ? '' : 'not '}in a quorum, but the server ${claim}.`,
     evidence: [`srvr: the server ${claim}`, ...formatEvidence(evaluation.sockets.links)],
     cause:
-      'The server is still syncing with its leader, is hung, or serves on ports that the probe does not watch.',
+      'The server is still syncing with its leader, is hung, or serves on ports that quorum-probe does not watch.',
     remedy:
-      "Check the server's log, latency and outstanding requests: a long sync shows there. If its ports differ, set --ports.",
+      "Check the server's log, latency and outstanding requests for signs of a long sync. If the server uses non-default ports, set --ports.",
   };
 }
 
-/** Returns a clause that describes how the `srvr` response contradicts the sockets, or `null`. */
+/**
+ * Describes how the server's response to the `srvr` status command contradicts its TCP connections,
+ * such as "reports itself as leader". Returns `null` if they agree.
+ */
 function findContradiction({ observation, quorumStatus, settings }: Evaluation): string | null {
   const answer = observation.asked.srvr?.answer;
   const { role } = quorumStatus;
@@ -197,7 +203,9 @@ function findContradiction({ observation, quorumStatus, settings }: Evaluation):
     return answer.reason === 'timeout' ? 'accepts connections without answering' : null;
   }
   const mayRefuse = role === 'leader' && !doesLeaderServeClients(settings);
-  return answer.kind === 'not-serving' && !mayRefuse ? 'says that it serves no requests' : null;
+  return answer.kind === 'not-serving' && !mayRefuse
+    ? 'reports that it is not serving requests'
+    : null;
 }
 
 function matchesRole(mode: ServerMode, role: MemberRole, inQuorum: boolean): boolean {

@@ -23,7 +23,7 @@ export const SERVER_DETECTORS: readonly Detector[] = [
 function formatListeners({ sockets }: Evaluation): string[] {
   return formatEvidence(
     sockets.listeners,
-    'the server has no listening socket on any watched port',
+    'the server has no listening socket on any monitored port',
   );
 }
 
@@ -36,7 +36,8 @@ function detectAbsentServer(evaluation: Evaluation): FindingDraft | null {
   const { profile } = evaluation.settings;
   const required = listRequiredPorts(profile, evaluation.members);
   const forClients = required.find((spec) => !isPeerPort(spec));
-  // A non-voting member may have no required ports.
+  // Name all ports in the message if none is required, which can be the case for a non-voting
+  // member.
   const closed = required.length > 0 ? required : profile.ports;
   const spec = forClients ?? closed[0];
   if (evaluation.quorumStatus.role !== 'absent' || spec === undefined) return null;
@@ -135,7 +136,8 @@ function detectLoopbackListeners({
  * but clients in other pods cannot connect to it.
  */
 function detectLoopbackClientPort({ sockets, settings, members }: Evaluation): FindingDraft | null {
-  // A mesh proxy may forward clients to loopback, unless it is known to use the pod's address.
+  // Skip the check if a mesh proxy may forward clients to loopback, because the port would then be
+  // reachable.
   if (sockets.mesh.inbound === 'loopback' || sockets.mesh.inbound === 'unknown') return null;
   const spec = listRequiredPorts(settings.profile, members).find((port) => !isPeerPort(port));
   const listeners = sockets.listeners.filter(({ role }) => role === spec?.role);
@@ -147,7 +149,8 @@ function detectLoopbackClientPort({ sockets, settings, members }: Evaluation): F
     return null;
   return {
     code: 'client-port-loopback',
-    // A proxy container in the pod could accept the clients on another port.
+    // The problem is only suspected, because a proxy container in the pod could accept clients on
+    // another port and forward them.
     certainty: 'suspected',
     summary: `The ${spec.title} ${formatNames(listeners.map(({ port }) => String(port)))} is bound only to loopback, so clients in other pods cannot connect to it.`,
     evidence: formatEvidence(listeners),
@@ -175,7 +178,7 @@ function detectMixedOwners({
   return {
     code: 'mixed-owners',
     certainty: 'suspected',
-    summary: `The server's ports and its connections have several owners, perhaps different servers. Listening: ${formatNames(names)}.${others.size === 0 ? '' : ` Connected with other members: ${formatNames(others)}.`}`,
+    summary: `The server's ports and its connections belong to several users or processes, which may be different servers. Listening: ${formatNames(names)}.${others.size === 0 ? '' : ` Connected with other members: ${formatNames(others)}.`}`,
     evidence: formatSockets([...listeners.flatMap(({ rows }) => rows), ...connected]),
     cause:
       "The server binds its ports as root and then switches users, another container in this pod connects to the members, or another program listens on one of the server's ports.",
@@ -194,7 +197,7 @@ function detectForeignSockets({ sockets: { owner, foreign } }: Evaluation): Find
   return {
     code: 'foreign-sockets',
     certainty: 'confirmed',
-    summary: `The probe ignores sockets of ${formatNames(names)} on the watched ports because they do not belong to the server (${formatNames(owner.names)}).`,
+    summary: `quorum-probe ignores sockets of ${formatNames(names)} on the monitored ports because they do not belong to the server (${formatNames(owner.names)}).`,
     evidence: formatSockets(foreign),
     cause:
       'Another process in this pod uses the same ports, such as a client, a script or a debug container.',
@@ -204,7 +207,10 @@ function detectForeignSockets({ sockets: { owner, foreign } }: Evaluation): Find
 }
 
 const DAY_MS = 86_400_000;
-/** The warning starts 14 days before expiry, or in the last fifth of a shorter lifetime. */
+/**
+ * A certificate is reported 14 days before it expires, or when a fifth of its lifetime remains,
+ * whichever is later.
+ */
 const MAX_EXPIRY_WARNING_MS = 14 * DAY_MS;
 const EXPIRY_WARNING_FRACTION = 0.2;
 
