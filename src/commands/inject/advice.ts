@@ -25,7 +25,9 @@ import {
   hasParallelPodManagement,
 } from './update-strategy.ts';
 
-/** A line of advice, or `false` or `null` if the advice does not apply. */
+/**
+ * A warning that `inject` prints for the user, or `false` or `null` if the warning does not apply.
+ */
 type Advice = string | false | null;
 
 /**
@@ -69,7 +71,7 @@ function adviseOnService(
   const service = services.find(
     (candidate) => candidate.metadata.name === serviceName && isSameNamespace(candidate, set),
   );
-  const consequence = `Otherwise the members cannot resolve a pod that is not ready${gate ? ', and with --gate no pod becomes ready' : ''}`;
+  const consequence = `Otherwise DNS does not resolve the name of an unready pod, so the other members cannot connect to that pod${gate ? '. With --gate, no pod would ever become ready' : ''}`;
   if (!service) {
     return [
       `Service ${serviceName} is not in the input. Make sure that it is headless and has publishNotReadyAddresses: true. ${consequence}`,
@@ -93,7 +95,7 @@ function adviseOnRollout(
     return [
       gate &&
         hasParallelPodManagement(set) &&
-        '--gate needs updateStrategy: OnDelete here, because with podManagementPolicy: Parallel a rolling update can replace all members at once',
+        'inject set updateStrategy: OnDelete, because with --gate and podManagementPolicy: Parallel a rolling update can replace all pods at once',
     ];
   }
   const { maxUnavailable, partition } = set.spec.updateStrategy?.rollingUpdate ?? {};
@@ -101,12 +103,16 @@ function adviseOnRollout(
     (maxUnavailable ?? 1) !== 1 &&
       `rollingUpdate.maxUnavailable: ${maxUnavailable} lets a rollout stop several members at once. Set it to 1`,
     Boolean(partition) &&
-      `rollingUpdate.partition: ${partition} keeps that many pods on the old template, so they do not get the probe until you lower it`,
+      `rollingUpdate.partition: ${partition} keeps that many pods on the old template, so they do not get the quorum-probe sidecar until you lower the partition`,
     !gate && hasMajority(profile) && adviseOnUngatedRollout(set),
   ];
 }
 
-/** Warns that the controller will replace the pods without regard to the quorum. */
+/**
+ * Returns a warning that applying the manifest starts a rolling update, which can stop the next pod
+ * before the previous one has rejoined the quorum. Returns `null` if pods are replaced manually or
+ * there is at most one replica.
+ */
 export function adviseOnUngatedRollout(set: StatefulSet): string | null {
   if (hasManualUpdates(set) || (set.spec.replicas ?? 1) <= 1) return null;
   return `if the StatefulSet is already running, applying this replaces its pods without waiting for the quorum. To replace them safely, add --on-delete, apply the result, and run: ${formatRolloutCommand(set)}`;
@@ -121,7 +127,7 @@ function adviseOnConfigMaps(set: StatefulSet, plan: SidecarPlan, manifests: Mani
   return (
     missing.length > 0 &&
     plan.overrides.QUORUM_PROBE_MEMBERS === undefined &&
-    `ConfigMap ${missing.join(', ')} is not in the input. If it sets other members or ports, add it to the input, or set --members and --ports`
+    `ConfigMap ${missing.join(', ')} is not in the input manifests. If the ConfigMap configures the server's member list or ports, add it to the input, or set --members and --ports`
   );
 }
 
@@ -136,7 +142,7 @@ function adviseOnKustomizeNames(objects: readonly unknown[]): Advice {
   );
   return (
     rename !== undefined &&
-    `a kustomization has ${rename.join(': ')}, which does not change the Service's name in the probe's environment. Run inject on the output of kustomize instead`
+    `the kustomization sets ${rename.join(': ')}, which renames the Service but does not update the Service name in the sidecar's environment variables. Run inject on the output of kustomize build instead`
   );
 }
 
@@ -154,7 +160,7 @@ function adviseOnAutoscaler(set: StatefulSet, objects: readonly unknown[]): Advi
     .find((candidate) => candidate?.spec.scaleTargetRef.name === set.metadata.name);
   return (
     autoscaler !== undefined &&
-    `${autoscaler.kind} ${autoscaler.metadata.name} changes its replicas but not the member list, so the probes of added pods report not-a-member. Do not scale an ensemble automatically`
+    `${autoscaler.kind} ${autoscaler.metadata.name} scales this StatefulSet without updating the configured member list, so quorum-probe will report added pods as not-a-member. Disable autoscaling for this StatefulSet`
   );
 }
 
@@ -167,20 +173,20 @@ function adviseOnNonVotingReplicas({ profile, ask, overrides }: SidecarPlan): Ad
   const hasMovingVotes = quorum.kind === 'pairwise' && quorum.voters === 'moving';
   if (!hasMovingVotes || overrides.QUORUM_PROBE_OBSERVERS !== undefined) return null;
   return ask.includes('server')
-    ? `replicas have no vote in ${title}, so the probe reads the current masters from the server. If the server requires a password or TLS, add --server-client-secret. Without access, the probe counts every pod that --observers does not name as a voter`
-    : `replicas have no vote in ${title}, but the probe will count every pod as a voter. Add --ask=server so that it reads the current masters, or name the replicas with --observers`;
+    ? `only masters vote in ${title}, and replicas have no vote, so the sidecar queries the server for the current masters. If the server requires a password or TLS, add --server-client-secret. If the query fails, the sidecar counts every pod that is not listed in --observers as a voting member`
+    : `only masters vote in ${title}, but the sidecar will count every pod toward the quorum. Add --ask=server so that the sidecar queries the server for the current masters, or list the non-voting replicas in --observers`;
 }
 
 function adviseOnPorts(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
   const probePorts = [PROBE_PORT, getHealthCheckPort(plan)];
   return [
     set.spec.template.spec.hostNetwork === true &&
-      `the pod template has hostNetwork: true, so the probe sees the sockets of the whole node and uses the node's port ${PROBE_PORT}. Turn hostNetwork off`,
+      `the pod template has hostNetwork: true, so the quorum-probe sidecar sees the sockets of the whole node and occupies the node's port ${PROBE_PORT}. Set hostNetwork: false`,
     ...listAppContainers(set).flatMap(({ name, ports }) =>
       (ports ?? []).map(
         ({ containerPort: port }) =>
           probePorts.includes(port) &&
-          `container ${name} also declares port ${port}, on which the probe listens. Change that port, or the probe's with ${port === PROBE_PORT ? 'QUORUM_PROBE_LISTEN' : '--listen-health'}`,
+          `container ${name} also declares port ${port}, on which the quorum-probe sidecar listens. Change the container's port, or change the sidecar's port with ${port === PROBE_PORT ? 'QUORUM_PROBE_LISTEN' : '--listen-health'}`,
       ),
     ),
   ];
@@ -197,11 +203,11 @@ function adviseOnUids(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
   );
   return [
     sameAsProbe !== undefined &&
-      `container ${sameAsProbe.name} runs as uid ${plan.uid}, like the probe, so their sockets cannot be told apart. Give the probe another uid with --run-as-user`,
+      `container ${sameAsProbe.name} and the quorum-probe sidecar both run as uid ${plan.uid}, so quorum-probe cannot tell which of them owns a socket. Set a different uid for the sidecar with --run-as-user`,
     containers.length > 1 &&
       uids.size === 1 &&
       uid !== null &&
-      `containers ${containers.map(({ name }) => name).join(', ')} all run as uid ${uid}, so their sockets cannot be told apart. Give the server its own uid (runAsUser)`,
+      `containers ${containers.map(({ name }) => name).join(', ')} all run as uid ${uid}, so quorum-probe cannot tell which container owns a socket. Set a different runAsUser for the server container`,
   ];
 }
 
@@ -220,16 +226,16 @@ function adviseOnServerContainer(set: StatefulSet, plan: SidecarPlan): readonly 
     gate &&
       Boolean(server?.readinessProbe) &&
       !usesProbe &&
-      `container ${server?.name} has a readinessProbe of its own, which inject keeps. If only that container restarts, the pod can be ready without a quorum for up to 6 s. To prevent that, change it to GET /readyz on port ${port}`,
+      `container ${server?.name} already has a readinessProbe, which inject did not change. If only that container restarts, the pod can be ready without a quorum for up to 6 s. To prevent that, change the readinessProbe to GET /readyz on port ${port}`,
     hold &&
       server?.lifecycle?.preStop !== undefined &&
-      `container ${server.name} has a preStop hook of its own, which inject keeps. --hold only delays the stop if that hook first requests http://127.0.0.1:${port}/stop-allowed?wait=60s`,
+      `container ${server.name} already has a preStop hook, which inject did not change. For --hold to delay the shutdown until the quorum is safe, make that hook first request http://127.0.0.1:${port}/stop-allowed?wait=60s`,
     hold &&
       !ask.includes('peers') &&
-      'without --ask peers, --hold can only delay the stop of a leader or of a member that connects to all others',
+      '--hold can delay the shutdown only of a leader or of a member that connects to all other members, because the sidecars do not query each other. Add peers to --ask so that every member is protected',
     hold &&
       !hasMajority(profile) &&
-      `--hold never delays a stop, because ${profile} does not depend on a majority`,
+      `--hold will never delay a pod's shutdown, because ${profile} does not need a majority of its members to stay available`,
   ];
 }
 
@@ -248,10 +254,10 @@ export function adviseOnSidecar({
     : WEB_CONFIG_SECRET_KEYS.web;
   return [
     webConfigSecret !== null &&
-      `Secret ${webConfigSecret} must contain ${webFiles} and the files named there, or the probe does not start. Prometheus needs matching TLS settings and credentials to scrape port ${PROBE_PORT}`,
+      `Secret ${webConfigSecret} must contain ${webFiles} and the files referenced there, such as certificates. Otherwise the sidecar does not start. Prometheus needs matching TLS settings and credentials to scrape port ${PROBE_PORT}`,
     serverClientSecret !== null &&
-      `Secret ${serverClientSecret} must contain ${SERVER_CLIENT_FILE} and the files named there, or the probe does not start`,
+      `Secret ${serverClientSecret} must contain ${SERVER_CLIENT_FILE} and the files referenced there, such as certificates. Otherwise the sidecar does not start`,
     !image.includes('/') &&
-      `image ${image} has no registry. Set --image to the image that you pushed`,
+      `the sidecar image ${image} has no registry in its name, so the nodes may fail to pull it. Push the image to your registry and set --image to its full name`,
   ];
 }

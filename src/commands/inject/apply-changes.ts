@@ -26,7 +26,7 @@ import {
   type TextEdit,
 } from './yaml/text-edits.ts';
 
-/** The changes to one StatefulSet of a document. */
+/** The fields that `inject` will set in one StatefulSet of a YAML document. */
 export interface StatefulSetChanges extends StatefulSetInDocument {
   readonly changes: readonly FieldChange[];
   /**
@@ -46,8 +46,8 @@ interface Target extends StatefulSetChanges {
 
 const LIST_FIELDS = ['containers', 'initContainers', 'volumes'];
 /**
- * `inject --remove` recognizes these fields by their quorum-probe names and always deletes them, so
- * the undo annotation does not need to list them.
+ * The sidecar's own container, volumes, label and annotation. `inject --remove` finds these fields
+ * by name and always deletes them, so `inject` does not need to record that it created them.
  */
 const UNRECORDED_FIELDS = [...SIDECAR_FIELD_PATHS, INJECTED_ANNOTATION_PATH].map(formatFieldName);
 
@@ -102,16 +102,20 @@ function listEditSteps(target: Target): readonly EditStep[] {
         setField(source, target, change),
   );
   const annotate: EditStep = (source) => {
-    // The undo annotation must also list the keys that are created to hold it, such as
-    // `metadata.annotations`. The first call only records those keys, and the second call produces
-    // the edits.
+    // The `quorum-probe/injected` annotation lists every key that `inject` created, so that
+    // `--remove` can delete it. Writing the annotation may itself create a key, such as
+    // `metadata.annotations`. The first call only records such keys, and the second call writes the
+    // complete annotation.
     setField(source, target, buildAnnotation(target));
     return setField(source, { ...target, record: {} }, buildAnnotation(target));
   };
   return target.annotation === null ? steps : [...steps, annotate];
 }
 
-/** Returns the edits for one change, creating missing parents, and records how to undo them. */
+/**
+ * Returns the text edits that set one StatefulSet field, including any missing parent fields. It
+ * saves the previous state in `target.record`, so that `inject --remove` can restore it.
+ */
 function setField(source: YamlSource, target: Target, change: FieldChange): readonly TextEdit[] {
   const { text } = source;
   const { record } = target;
@@ -124,11 +128,14 @@ function setField(source: YamlSource, target: Target, change: FieldChange): read
     if (entry === undefined) {
       if (!isMap(parent)) return [addEntry(text, parent, formatListEntry(value))];
       if (!UNRECORDED_FIELDS.includes(name)) record.made = [...(record.made ?? []), name];
-      // New fields of the StatefulSet's spec are easier to find there than below the pod template.
+      // Insert a new `spec` field, such as `minReadySeconds`, directly after `replicas`, because a
+      // reader would overlook it below the long pod template.
       return [addEntry(text, parent, formatMapEntry(key, value), 'replicas')];
     }
     if (parent.items.filter((item) => getYamlEntryKey(item) === key).length > 1) {
-      throw new UsageError(`${formatObjectName(target.set)}: ${name} is written twice; remove one`);
+      throw new UsageError(
+        `${formatObjectName(target.set)}: duplicate key ${name} in the manifest; remove one of the entries`,
+      );
     }
     const child = getYamlEntryValue(entry);
     const hasEntries = isCollection(child) && child.items.length > 0;

@@ -14,7 +14,10 @@ import { type EnvOverrides, HEALTH_PORT, PROBE_PORT, type SidecarOptions } from 
 export interface InjectSettings {
   /** A path, or `-` for standard input. */
   readonly file: string;
-  /** The StatefulSets to change. An empty list selects all that run a known system. */
+  /**
+   * The names of the StatefulSets to change. An empty list selects every StatefulSet that runs a
+   * clustered service that quorum-probe supports.
+   */
   readonly statefulSets: readonly string[];
   /** Whether Helm runs the command as a post-renderer. */
   readonly isHelm: boolean;
@@ -27,7 +30,10 @@ export type InjectAction =
 
 export interface AddProbeOptions extends SidecarOptions {
   readonly kind: 'add';
-  /** The profile's name, or `null` to detect it from the manifest. */
+  /**
+   * The name of the clustered service that the sidecar monitors (`--profile`), or `null` to detect
+   * the service from the manifest.
+   */
   readonly profile: string | null;
   /**
    * True for `--profile auto`. A StatefulSet that matches several supported systems then causes an
@@ -50,13 +56,13 @@ export interface AddProbeOptions extends SidecarOptions {
 
 const REMOVE_OPTIONS = ['remove', 'statefulset', 'on-delete', 'helm'];
 
-/** Parses the arguments of `inject`. Throws a UsageError that says what to write instead. */
+/** Parses the command-line arguments of `inject`. Throws a UsageError if an argument is invalid. */
 export function readInjectArguments(args: readonly string[], version: string): InjectSettings {
   const { given, positionals } = parseCommandLine(args, 'inject');
   const [file = '-', second] = positionals;
   if (second !== undefined) {
     throw new UsageError(
-      `unexpected argument ${quote(second)}; give one file, or - for standard input`,
+      `unexpected argument ${quote(second)}; specify exactly one manifest file, or - for standard input`,
     );
   }
   const statefulSets = parseOption(given, OPTIONS.statefulset) ?? [];
@@ -64,7 +70,7 @@ export function readInjectArguments(args: readonly string[], version: string): I
   if (parseOption(given, OPTIONS.remove)) {
     const other = [...given.keys()].find((name) => !REMOVE_OPTIONS.includes(name));
     if (other !== undefined)
-      throw new UsageError(`--${other} has no effect with --remove; leave it out`);
+      throw new UsageError(`--${other} has no effect with --remove; omit --${other}`);
     return {
       file,
       statefulSets,
@@ -79,19 +85,19 @@ function parseAddOptions(given: RawSettings, version: string): AddProbeOptions {
   const conflict = ['hold', 'on-delete'].find((name) => given.has('policy') && given.has(name));
   if (conflict !== undefined) {
     throw new UsageError(
-      `--${conflict} has no effect with --policy, because the policy only adds a container to pods; leave it out`,
+      `--${conflict} has no effect with --policy, because the admission policy only adds a container to pods; omit --${conflict}`,
     );
   }
   const options = parseOptions(given, OPTIONS);
   const { profile, gate, hold, ask, policy, webConfigSecret, listenHealth } = options;
   if (listenHealth === PROBE_PORT) {
     throw new UsageError(
-      `--listen-health: ${PROBE_PORT} is the probe's main port; choose another, such as ${HEALTH_PORT}`,
+      `--listen-health: ${PROBE_PORT} is already the sidecar's main HTTP port; choose a different port, such as ${HEALTH_PORT}`,
     );
   }
   if (options.serverClientSecret !== null && ask?.includes('server') === false) {
     throw new UsageError(
-      '--server-client-secret has no effect unless --ask includes server; add it',
+      '--server-client-secret has no effect unless --ask includes server; add server to --ask, or omit --server-client-secret',
     );
   }
   return {
@@ -109,7 +115,8 @@ function parseAddOptions(given: RawSettings, version: string): AddProbeOptions {
     image: options.image ?? `quorum-probe:${version}`,
     placement: options.nativeSidecar ? 'native-sidecar' : 'container',
     healthPort: listenHealth ?? (webConfigSecret === null ? null : HEALTH_PORT),
-    // The values are passed on as text, because the probe parses them again.
+    // These flags become environment variables of the sidecar container, so their original text is
+    // kept instead of the parsed values.
     overrides: Object.fromEntries(
       [OPTIONS.ports, OPTIONS.members, OPTIONS.observers].flatMap((option) => {
         const text = given.get(option.name)?.text;

@@ -29,11 +29,17 @@ import {
 import { type NetworkPolicy, selectNetworkPolicies } from './network-policy.ts';
 import type { EnvOverrides } from './sidecar.ts';
 
-/** The ports and voters that a manifest declares for a StatefulSet. */
+/**
+ * The ports and voting members of the monitored server, as configured in its StatefulSet and
+ * ConfigMaps.
+ */
 export interface DeclaredConfig {
   readonly ports: DerivedOverrides;
   readonly members: DerivedOverrides;
-  /** Whether the manifest mentions any of the server's ports. */
+  /**
+   * Whether the manifest specifies any port of the monitored server. If it does not, `inject` tells
+   * the user that the default ports are assumed.
+   */
   readonly namesPorts: boolean;
 }
 
@@ -49,7 +55,7 @@ export interface DerivedOverrides {
 
 export const NO_OVERRIDES: DerivedOverrides = { overrides: {}, unclear: [] };
 
-/** All objects of the input, indexed by kind. */
+/** The Kubernetes objects in the manifests that were passed to `inject`, grouped by kind. */
 export interface Manifests {
   readonly sets: readonly StatefulSet[];
   readonly objects: readonly unknown[];
@@ -97,11 +103,11 @@ export function readDeclaredConfig(
         ...(unclear.length === 0
           ? []
           : [
-              `${container} declares ${unclear.join(', ')}, but the role of each port is unknown; set --ports=${roles}`,
+              `${container} declares ports ${unclear.join(', ')}, but inject cannot determine what each port is used for; set --ports=${roles}`,
             ]),
         ...unresolved.map(
           ([role, name]) =>
-            `${name} of ${container} has a value that is not in the input; set --ports=${role}=PORT`,
+            `cannot determine the ${role} port, because the value of ${name} in ${container} is not in the input manifests; set --ports=${role}=PORT`,
         ),
       ],
     },
@@ -111,7 +117,8 @@ export function readDeclaredConfig(
 }
 
 /**
- * Reads a server's settings: those from variables and arguments, and those from ConfigMap files.
+ * Reads the configuration of the monitored server's container. Returns the settings from its
+ * environment variables and arguments, and separately the settings from its ConfigMap files.
  */
 function readSettings(
   set: StatefulSet,
@@ -123,8 +130,8 @@ function readSettings(
   const elsewhere = sets
     .filter((one) => one !== set)
     .flatMap((one) => listConfigMapNames(one.spec.template));
-  // Mounts may be added later by a tool, so a ConfigMap that no other StatefulSet uses is assumed
-  // to belong to this one.
+  // If the pod template references no ConfigMap, a tool such as kustomize may add the mount later.
+  // In that case, read every ConfigMap that no other StatefulSet references.
   const files = maps.filter(({ metadata: { name } }) =>
     named.length > 0 ? named.includes(name) : !elsewhere.includes(name),
   );
@@ -159,11 +166,12 @@ function getShortName(host: string): string {
 }
 
 /**
- * Resolves a host name from a server's settings to pods of the input. It may name a pod or a
- * Service.
+ * Finds the pods that a host name in the server's configured member list refers to. The host name
+ * may be that of a pod or of a Service in the input manifests.
  */
 function resolvePods(host: string, set: StatefulSet, { sets, services }: Manifests): Pod[] {
-  // If each member has its own StatefulSet, it often lists itself as 0.0.0.0.
+  // A server often writes its own address as 0.0.0.0 in the member list if each member has a
+  // separate StatefulSet. That entry therefore refers to this StatefulSet's pods.
   if (host === '0.0.0.0') return listPods(set);
   const pods = sets.filter((one) => isSameNamespace(one, set)).flatMap(listPods);
   const label = getShortName(host);
@@ -179,7 +187,10 @@ function resolvePods(host: string, set: StatefulSet, { sets, services }: Manifes
   });
 }
 
-/** An entry of the server's member list, with the pods that it resolves to. */
+/**
+ * One host in the member list of the server's configuration, and the pods that the host name refers
+ * to.
+ */
 interface ListedMember extends Member {
   readonly pods: readonly Pod[];
 }
@@ -197,7 +208,10 @@ function deriveMembers(
 ): DerivedOverrides {
   const own = listPods(set);
   const isVoting = explainNonVoting(set, profile, manifests) === null;
-  const unclear = (why: string) => ({ overrides: {}, unclear: [`${why}; set --members`] });
+  const unclear = (why: string) => ({
+    overrides: {},
+    unclear: [`${why}; set --members to the host names of all members`],
+  });
   const { expected, isComplete, ...declared } = readDeclaredVoters(profile, settings);
   const listed = declared.listed.map(({ host, isObserver }): ListedMember => {
     const pods = resolvePods(host, set, manifests);
@@ -207,42 +221,46 @@ function deriveMembers(
     return { name: isPod ? pod.name : host, isObserver, pods };
   });
   const named = isComplete ? listed : expandSeedList(listed, profile, manifests);
-  // A single name may be a Service in front of all members.
+  // Ignore a configured member list with only one entry, because that entry may be a Service in
+  // front of all members.
   const isListed = listed.length > 1 && named.length > 0;
   const votingPods = listVotingPods(set, profile, manifests);
   // StatefulSets that run the same system and share a headless Service form one ensemble.
-  const together = votingPods.filter(
+  const podsSharingService = votingPods.filter(
     (pod) => pod.set.spec.serviceName === (set.spec.serviceName || ''),
   );
-  const isShared = together.length > own.length;
-  const voters = isListed ? named : isShared ? together : votingPods;
+  const isShared = podsSharingService.length > own.length;
+  const voters = isListed ? named : isShared ? podsSharingService : votingPods;
   const isAmong = (name: string, all: readonly { readonly name: string }[]) =>
     all.some((one) => getShortName(one.name) === getShortName(name));
   if (isVoting && isListed && !voters.some(({ name }) => isAmong(name, own))) {
-    // A list of the same size probably refers to these pods under other names.
+    // The configured member list names none of this StatefulSet's pods. If it has one entry per
+    // pod, assume that the entries are aliases for those pods and keep the defaults.
     if (voters.length === own.length) return NO_OVERRIDES;
     const some = voters.slice(0, 3).map(({ name }) => name);
     return unclear(
-      `the servers' member list has ${voters.length} members, ${some.join(', ')}${voters.length > 3 ? ' …' : ''}, and none is a pod of this set`,
+      `the server configuration lists ${voters.length} members (${some.join(', ')}${voters.length > 3 ? ' …' : ''}), but none of them is a pod of this StatefulSet`,
     );
   }
   if (isVoting && !isListed) {
     if (expected === own.length || (expected === null && !isShared)) return NO_OVERRIDES;
     if (expected !== null && expected !== voters.length) {
       return unclear(
-        `the servers expect ${expected} voters, but the StatefulSet has ${own.length} pods and the input does not list the voters`,
+        `the server configuration expects ${expected} voting members, but the StatefulSet has ${own.length} pods and the input manifests do not list the members`,
       );
     }
   }
   if (voters.length === 0) {
-    return unclear('its servers have no vote, and the input does not list the voters');
+    return unclear(
+      'this StatefulSet runs only non-voting members, and the input manifests do not list the voting members',
+    );
   }
   const rest = own.filter(({ name }) => !isAmong(name, voters));
   const members = [...voters, ...rest.map(({ name }) => ({ name, isObserver: true }))];
   const observers = members.filter(({ isObserver }) => isObserver);
-  const isJustOwn =
+  const hasOnlyOwnPods =
     members.length === own.length && members.every(({ name }) => isAmong(name, own));
-  if (isJustOwn && observers.length === 0) return NO_OVERRIDES;
+  if (hasOnlyOwnPods && observers.length === 0) return NO_OVERRIDES;
   const absent = isListed ? describeMissingPod(listed, set, manifests) : null;
   return {
     ...(absent === null ? NO_OVERRIDES : unclear(absent)),
@@ -255,15 +273,18 @@ function deriveMembers(
   };
 }
 
-/** Expands a partial list of voters to all pods of the StatefulSets that it mentions. */
+/**
+ * Derives all voting members from a seed list, which names only some of them. For example, the seed
+ * `db-0` expands to every pod of the StatefulSet `db`.
+ */
 function expandSeedList(
   listed: readonly ListedMember[],
   profile: string,
   manifests: Manifests,
 ): Member[] {
   const found = listed.flatMap((one): readonly Member[] => {
-    // An unresolved entry only counts if it looks like a pod. It could also be a Service or a
-    // placeholder.
+    // Keep a host name that matches no pod in the manifests only if it ends in an ordinal, such as
+    // `db-2`. Any other name could be a Service or a placeholder.
     if (one.pods.length === 0) return /-\d+$/.test(getShortName(one.name)) ? [one] : [];
     const sets = one.pods.map(({ set }) => set);
     return sets
@@ -300,7 +321,7 @@ function describeMissingPod(
     const title = /^(.+)-\d+$/.exec(getShortName(name))?.[1];
     const other = sets.find((one) => one.metadata.name === title && isSameNamespace(one, set));
     if (other !== undefined && (pods.length === 0 || other.spec.replicas === 0)) {
-      return `the servers' member list names ${getShortName(name)}, but StatefulSet ${title} has ${other.spec.replicas ?? 1} replicas`;
+      return `the server configuration lists ${getShortName(name)} as a member, but that pod will not exist, because StatefulSet ${title} has ${other.spec.replicas ?? 1} replicas`;
     }
   }
   return null;
@@ -323,7 +344,10 @@ export function describeContainersWithFiles(
   });
 }
 
-/** Explains why a StatefulSet's servers do not vote, or returns `null` if they may. */
+/**
+ * Returns the setting that makes a StatefulSet's servers non-voting members, such as a data-only
+ * role, for use in a message. Returns `null` if there is no such setting.
+ */
 export function explainNonVoting(
   set: StatefulSet,
   profile: string | null,

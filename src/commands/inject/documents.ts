@@ -68,7 +68,7 @@ function parseValue(documentText: string, line: number, stream: string, source: 
     if (pasted !== null) throw new UsageError(`${source}: ${pasted}`);
     const at = line + countLineBreaks(documentText, error.pos[0]);
     throw new UsageError(
-      `${source} is not YAML or JSON: ${error.message} at line ${at}; inject needs rendered manifests`,
+      `${source} is not YAML or JSON: ${error.message} at line ${at}; inject needs rendered manifests, such as the output of helm template`,
     );
   }
   try {
@@ -76,13 +76,18 @@ function parseValue(documentText: string, line: number, stream: string, source: 
   } catch (fault) {
     // The parser throws if an alias is undefined or if aliases expand exponentially.
     const reason = getErrorMessage(fault);
-    throw new UsageError(`${source} cannot be read: ${reason}; inject needs rendered manifests`);
+    throw new UsageError(
+      `${source} cannot be read as YAML: ${reason}; inject needs rendered manifests, such as the output of helm template`,
+    );
   }
 }
 
 const list = z.object({ kind: z.string().endsWith('List'), items: z.array(z.unknown()) });
 
-/** Returns the objects of a document with their paths, descending into Lists. */
+/**
+ * Returns the Kubernetes objects in a YAML document, each with its path in the document. A `kind:
+ * List` object is replaced by its items.
+ */
 function flattenLists(
   value: unknown,
   path: YamlPath,
@@ -92,7 +97,10 @@ function flattenLists(
   return data.items.flatMap((item, index) => flattenLists(item, [...path, 'items', index]));
 }
 
-/** Parses a document that was edited for `sets`. Throws a UsageError if the edit made it invalid. */
+/**
+ * Parses a YAML document after `inject` has edited its text. If the edit made the YAML invalid,
+ * this function throws a UsageError that names the StatefulSets in `sets`.
+ */
 export function parseEditedDocument(text: string, sets: readonly StatefulSetInDocument[]): unknown {
   const { document } = parseYamlSource(text);
   if (document.errors.length > 0) throw createEditError(sets);
@@ -137,25 +145,28 @@ const BYTES_PER_CHARACTER = 16;
 const BYTES_PER_TOKEN = 1024;
 
 /**
- * Throws a UsageError if the input, or one of its documents, would exhaust a heap of `heapBytes`.
- * Counting the tokens needs no memory.
+ * Throws a UsageError if parsing the manifests would need more than `heapBytes` of memory, so that
+ * the user gets an explanation instead of an out-of-memory crash. The check counts YAML tokens
+ * without storing them.
  */
 export function checkInputSize(text: string, source: string, heapBytes: number): void {
   const maxCharacters = Math.floor(heapBytes / BYTES_PER_CHARACTER);
   const maxTokens = Math.floor(heapBytes / BYTES_PER_TOKEN);
-  const refuse = (what: string): UsageError =>
+  const createSizeError = (problem: string): UsageError =>
     new UsageError(
-      `${source}${what} fit into the heap that Node.js may use here; split the input, or run inject with more memory: node --max-old-space-size=1024 PATH/main.js inject`,
+      `${problem}; split the input into smaller files, or run inject with more memory: node --max-old-space-size=1024 PATH/main.js inject`,
     );
   if (text.length > maxCharacters) {
-    throw refuse(` has ${text.length} characters, but only ${maxCharacters}`);
+    throw createSizeError(
+      `${source} has ${text.length} characters, but only ${maxCharacters} fit within the Node.js heap limit`,
+    );
   }
   for (const { text: documentText, line } of splitDocuments(text)) {
     const tokens = new Lexer().lex(documentText);
     for (let count = 0; !tokens.next().done; count += 1) {
       if (count < maxTokens) continue;
-      throw refuse(
-        `: the document at line ${line} has more than ${maxTokens} tokens of YAML or JSON, which do not`,
+      throw createSizeError(
+        `${source}: the document at line ${line} has more than ${maxTokens} tokens of YAML or JSON and is too large to parse within the Node.js heap limit`,
       );
     }
   }

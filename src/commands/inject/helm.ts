@@ -12,7 +12,8 @@ export function writeToHelmConsole(text: string): void {
       closeSync(descriptor);
       return;
     } catch {
-      // The system has no /proc, Helm's standard error is a socket, or there is no terminal.
+      // Ignore the error and try the next destination. Writing fails if the system has no /proc, if
+      // Helm's standard error is a socket, or if there is no terminal.
     }
   }
 }

@@ -35,7 +35,8 @@ export async function inject(args: readonly string[], io: InjectIo): Promise<num
   const printMessage = (message: string): void => {
     const line = `quorum-probe: ${sanitizeLine(message, message.length)}\n`;
     io.error(line);
-    // The raw arguments are checked so that usage errors also reach the user of Helm.
+    // Helm hides a post-renderer's standard error, so the message is also written to Helm's
+    // console. `args` is searched directly because parsing the arguments may have failed.
     if (args.includes('--helm')) writeToHelmConsole(line);
   };
   try {
@@ -67,17 +68,20 @@ function decode(bytes: Uint8Array, source: string): string {
       ? new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
       : decodeText(bytes, { fatal: true });
   } catch {
-    throw new UsageError(`${source} is neither UTF-8 nor UTF-16; convert it first`);
+    throw new UsageError(`${source} is neither UTF-8 nor UTF-16; convert it to UTF-8`);
   }
 }
 
-/** Reads the kustomization in the file's folder, because it may rename the Service. */
+/**
+ * Reads the kustomization file next to the manifest, so that `inject` can warn if a `namePrefix` or
+ * `nameSuffix` will rename the headless Service that the sidecar looks up.
+ */
 async function readKustomization(file: string, { readText }: InjectIo): Promise<unknown[]> {
   for (const name of KUSTOMIZATIONS) {
     try {
       return [parse(await readText(join(dirname(file), name)))];
     } catch {
-      // The kustomization is optional and only used for advice.
+      // Ignore a missing or invalid kustomization file, because it is only used to print a warning.
     }
   }
   return [];
@@ -106,7 +110,7 @@ export function injectInto(
   const isNamed = names.length > 0;
   if (action.kind === 'add' && action.profile !== null && sets.length > 1 && !isNamed) {
     throw new UsageError(
-      `${source} has ${sets.length} StatefulSets; name the one that runs ${action.profile} with --statefulset`,
+      `${source} has ${sets.length} StatefulSets; use --statefulset=NAME to select the one that runs ${action.profile}`,
     );
   }
   if (action.kind === 'add' && action.policy) return generatePolicies(objects, source, action);
@@ -144,7 +148,7 @@ function checkNamedSetsExist(
   const invalid = findSetsWithInvalidReplicas(objects).find(({ name }) => name === absent);
   throw new UsageError(
     invalid === undefined
-      ? `--statefulset: ${source} has no StatefulSet ${absent} with containers; it has ${found.join(', ') || 'none'}`
+      ? `--statefulset: ${source} has no StatefulSet ${absent} that defines containers; available StatefulSets: ${found.join(', ') || 'none'}`
       : `StatefulSet ${absent}: ${invalid.why}`,
   );
 }

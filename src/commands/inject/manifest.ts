@@ -23,7 +23,8 @@ const invalidReplicasSchema = z.object({
   apiVersion: z.string().startsWith('apps/'),
   kind: z.literal('StatefulSet'),
   metadata: z.object({ name: z.string() }),
-  // YAML parses `{{ .Values.replicas }}` as a mapping.
+  // An object is accepted because YAML parses an unrendered Helm expression, such as `{{
+  // .Values.replicas }}`, as a mapping.
   spec: z.looseObject({ replicas: z.union([z.string(), z.looseObject({})]) }),
 });
 
@@ -65,12 +66,15 @@ export function listProbeContainers({ spec: { template } }: StatefulSet): Contai
   return [...(initContainers ?? []), ...containers].filter(isProbeContainer);
 }
 
-/** Finds the container that runs the profile's system, falling back to the first container. */
+/**
+ * Finds the container that runs the clustered service named by `profile`. Returns the first
+ * application container if none matches.
+ */
 export function findServerContainer(set: StatefulSet, profile: string): ContainerObject | null {
   const containers = listAppContainers(set);
-  const shows = (one: ContainerObject) =>
+  const runsSystem = (one: ContainerObject) =>
     isContainerRunningSystem(profile, summarizeContainer(one));
-  return containers.find(shows) ?? containers[0] ?? null;
+  return containers.find(runsSystem) ?? containers[0] ?? null;
 }
 
 /** Formats an object as `Kind namespace/name` for messages. */

@@ -53,13 +53,14 @@ export function assertMeshProxyOutlivesPreStop(
   const isNative = !isRegular && (hasProxy(spec.initContainers) || native !== undefined);
   if (isNative || !isInMesh(set, objects)) return;
   throw new UsageError(
-    `${formatObjectName(set)}: --hold: the mesh proxy ${isRegular ? 'is' : 'may be'} a regular sidecar, which exits 5 s after termination begins and aborts the preStop hook; give the pod template the annotation sidecar.istio.io/nativeSidecar: "true" (Istio 1.24 and Kubernetes 1.29 or later), or leave out --hold`,
+    `${formatObjectName(set)}: --hold: the mesh proxy ${isRegular ? 'is' : 'may be'} a regular sidecar container, which exits 5 s after termination begins and aborts the preStop hook that --hold adds; annotate the pod template with sidecar.istio.io/nativeSidecar: "true" (Istio 1.24 and Kubernetes 1.29 or later), or omit --hold`,
   );
 }
 
 /**
- * Suggests an EnvoyFilter if the leader opens a port only after its election, because the mesh then
- * slows every election.
+ * Returns a warning with an EnvoyFilter that makes Istio's proxy retry failed connections. In some
+ * systems, a new leader opens its port only after the election. Without retries, followers that
+ * connect too early through the proxy delay every election by many seconds.
  */
 export function adviseOnMesh(
   set: StatefulSet,
@@ -84,5 +85,5 @@ export function adviseOnMesh(
     namespace: set.metadata.namespace || null,
     labels: set.spec.selector?.matchLabels ?? null,
   });
-  return `the pods are in a service mesh, where an election takes 20 to 60 s instead of 1 s. With Istio 1.26 or later, this EnvoyFilter fixes that. Applying it causes one short election: echo '${JSON.stringify(filter)}' | kubectl apply -f -`;
+  return `the pods are in a service mesh, where a leader election takes 20 to 60 s instead of 1 s. With Istio 1.26 or later, an EnvoyFilter removes the delay. Applying the filter causes one short election. To apply it, run: echo '${JSON.stringify(filter)}' | kubectl apply -f -`;
 }

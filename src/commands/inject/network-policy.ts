@@ -89,9 +89,9 @@ export function adviseOnNetworkPolicies(
   return [
     plan.ask.includes('peers') &&
       directions.length > 0 &&
-      `NetworkPolicy ${formatNames(directions.flatMap(findBlockingPeers))} blocks port ${PROBE_PORT} between the members, so the probes cannot query each other. To allow that, run: echo '${JSON.stringify(buildPeerPolicy(set, directions))}' | kubectl apply -f -`,
+      `NetworkPolicy ${formatNames(directions.flatMap(findBlockingPeers))} blocks port ${PROBE_PORT} between the members, so their quorum-probe sidecars cannot query each other. To allow that, run: echo '${JSON.stringify(buildPeerPolicy(set, directions))}' | kubectl apply -f -`,
     blockingScrapes.length > 0 &&
-      `NetworkPolicy ${formatNames(blockingScrapes)} does not open port ${PROBE_PORT}, so Prometheus cannot scrape the probe. Add the port there, or set networkPolicy.enabled in the quorum-probe chart`,
+      `NetworkPolicy ${formatNames(blockingScrapes)} does not open port ${PROBE_PORT}, so Prometheus cannot scrape the quorum-probe sidecar. Add the port to the ingress rules, or set networkPolicy.enabled in the quorum-probe chart`,
   ].filter((line) => line !== false);
 }
 

@@ -50,7 +50,10 @@ export interface InjectedSidecarSettings {
    * the sidecar does not use a built-in profile.
    */
   readonly profile: string | null;
-  /** The ports and members that the user set, with an option or by editing the manifest. */
+  /**
+   * The sidecar's environment variables for ports and members that the user set with a flag or by
+   * editing the manifest. Running `inject` again keeps them.
+   */
   readonly overrides: EnvOverrides;
 }
 
@@ -86,8 +89,9 @@ export type ProfileChoice =
   | { readonly kind: 'leave'; readonly reason: string };
 
 /**
- * Chooses the profile for one StatefulSet, or decides to leave it unchanged. If the user named the
- * set (`isNamed`), a failed detection is a UsageError.
+ * Determines which supported system a StatefulSet runs, or decides to skip the StatefulSet. If the
+ * user selected it with `--statefulset` (`isNamed`) and detection fails, this function throws a
+ * UsageError.
  */
 export function chooseProfile(
   set: StatefulSet,
@@ -97,35 +101,40 @@ export function chooseProfile(
 ): ProfileChoice {
   const existing = findInjectedSidecar(set);
   if (existing === null && listProbeContainers(set).length > 0) {
-    return { kind: 'leave', reason: 'it has a probe that inject did not add' };
+    return {
+      kind: 'leave',
+      reason: 'the pod template already has a quorum-probe container that inject did not add',
+    };
   }
   if (profile !== null) return { kind: 'add', profile, by: '--profile' };
-  if (existing?.profile) return { kind: 'add', profile: existing.profile, by: 'as before' };
+  if (existing?.profile)
+    return { kind: 'add', profile: existing.profile, by: 'kept from the existing sidecar' };
   const direct = detectFromContainers(listAppContainers(set).map(summarizeContainer));
   const byFiles =
     direct.kind === 'unknown'
       ? detectFromContainers(describeContainersWithFiles(set, manifests))
       : direct;
-  // Configuration files also mention other systems, so they only count together with the image.
+  // Accept a system that was detected from ConfigMap files only if the container image also
+  // matches, because a configuration file often mentions other systems that the server connects to.
   const found = byFiles.kind === 'known' && byFiles.by.startsWith('image ') ? byFiles : direct;
   const name = `--statefulset=${set.metadata.name}`;
   const why = explainNonVoting(set, found.kind === 'known' ? found.profile : null, manifests);
   if (why !== null && !isNamed) {
     return {
       kind: 'leave',
-      reason: `its servers have no vote (${why}); ${name} adds the probe anyway`,
+      reason: `its servers have no vote in the quorum (${why}); to add the sidecar anyway, specify ${name}`,
     };
   }
   if (found.kind === 'known') return { kind: 'add', profile: found.profile, by: found.by };
   const reason =
     found.kind === 'unknown'
-      ? 'its images, commands and ports do not match a known system'
-      : `it could be ${found.profiles.join(' or ')}`;
-  const remedy = `choose with ${name} --profile=NAME`;
+      ? 'the container images, commands and ports do not match any supported system'
+      : `the containers match more than one supported system (${found.profiles.join(' or ')})`;
+  const remedy = `specify ${name} --profile=NAME`;
   if (isNamed || (auto && found.kind === 'several')) {
     throw new UsageError(`${formatObjectName(set)}: ${reason}; ${remedy}`);
   }
-  return { kind: 'leave', reason: `${reason}; ${remedy} to add the probe` };
+  return { kind: 'leave', reason: `${reason}; ${remedy} to add the sidecar` };
 }
 
 export interface InjectionPlan {
@@ -170,7 +179,7 @@ export function planInjection(
   const plan = planSidecar(title, profile, options, membership, chooseDefaultUid(set));
   if (plan.uid === null && set.spec.template.spec.securityContext?.runAsUser === 0) {
     throw new UsageError(
-      `${title}: --run-as-user=none: the probe would inherit runAsUser: 0 from the pod and could not start; give a uid instead`,
+      `${title}: --run-as-user=none: the sidecar would inherit runAsUser: 0 from the pod and fail to start, because it sets runAsNonRoot; set --run-as-user to a non-root uid`,
     );
   }
   const unclear = [...ports.unclear, ...members.unclear];
@@ -188,12 +197,13 @@ export function planInjection(
   };
 }
 
-/** OpenShift assigns each namespace a range of user IDs, starting here by default. */
+/** The lowest user ID that OpenShift assigns to a namespace by default. */
 const MIN_OPENSHIFT_UID = 1_000_000_000;
 
 /**
- * Sets a fixed user ID only if the pod already has one, because OpenShift rejects IDs outside the
- * namespace's range. Without the field, the image's own non-root user applies on other platforms.
+ * Chooses the sidecar's default `runAsUser`. Returns `null` (unset) unless the pod already uses a
+ * fixed ID below OpenShift's range, because OpenShift rejects IDs outside the namespace's range. If
+ * the field is unset on other platforms, the image's non-root user applies.
  */
 function chooseDefaultUid(set: StatefulSet): number | null {
   const hasFixedUid = [set.spec.template.spec, ...listAppContainers(set)].some(
@@ -202,7 +212,10 @@ function chooseDefaultUid(set: StatefulSet): number | null {
   return hasFixedUid ? PROBE_UID : null;
 }
 
-/** Plans the sidecar container. Throws a UsageError, prefixed with `title`, if the options do not suit the profile. */
+/**
+ * Combines the `inject` options and the member list into the sidecar container's settings. Throws a
+ * UsageError, prefixed with `title`, if an option is invalid for the monitored system.
+ */
 export function planSidecar(
   title: string,
   profileName: string,
@@ -212,15 +225,17 @@ export function planSidecar(
 ): SidecarPlan {
   const profile = getBuiltInProfile(profileName);
   const { ask, gate, hold, webConfigSecret, serverClientSecret, runAsUser } = options;
-  // A profile that was never tested with real servers must not decide where traffic goes.
+  // `--gate` makes pod readiness depend on quorum-probe. Reject it for a system that was never
+  // tested with real servers, because a wrong result would remove healthy pods from their Services.
   if (gate && !isTestedProfile(profile)) {
     throw new UsageError(
-      `${title}: --gate: the profile ${profileName} is unproven: it has never been tested with real servers; leave out --gate`,
+      `${title}: --gate: the profile ${profileName} has never been tested with real servers, so it must not control pod readiness; omit --gate`,
     );
   }
   const ports = members.overrides.QUORUM_PROBE_PORTS;
   if (ports !== undefined) {
-    // The probe would not start with invalid ports, and its pod would never be ready.
+    // Validate the ports now, because the sidecar would fail to start with invalid ports and keep
+    // its pod unready.
     withErrorContext(`${title}: --ports`, () =>
       validatePortOverrides(profile, portOverrideType.parse(ports)),
     );

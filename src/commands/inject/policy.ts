@@ -26,7 +26,8 @@ import {
 } from './sidecar.ts';
 
 const resourceSchema = z.looseObject({
-  // Custom resources have a domain in their API group. StatefulSets and pods do not.
+  // Requiring a dot selects custom resources, because their API group is a domain name. It excludes
+  // `apps/v1` and `v1`.
   apiVersion: z.string().includes('.'),
   kind: z.string(),
   metadata: z.looseObject({ name: z.string(), namespace: z.string().nullish() }),
@@ -49,7 +50,10 @@ function findOperator(resource: CustomResource): OperatorKind | undefined {
   );
 }
 
-/** Kinds that stand for manifests that are rendered later, with the command that renders them. */
+/**
+ * Maps each resource kind that only refers to templates, such as a Flux HelmRelease, to the command
+ * that renders the actual manifests.
+ */
 const RENDER_COMMANDS: ReadonlyMap<string, string> = new Map([
   ['Template', 'oc process'],
   ['HelmRelease', 'helm template'],
@@ -57,25 +61,28 @@ const RENDER_COMMANDS: ReadonlyMap<string, string> = new Map([
   ['Application', 'argocd app manifests'],
 ]);
 
-/** Returns one line of advice for each resource whose pods are not described in the input. */
+/**
+ * Returns a warning for each custom resource that `inject` cannot edit, because an operator or a
+ * templating tool creates its pods later.
+ */
 export function adviseOnOperators(objects: readonly unknown[]): readonly string[] {
   return listCustomResources(objects).flatMap((resource) => {
     const title = `${resource.kind} ${resource.name}`;
     const renderCommand = RENDER_COMMANDS.get(resource.kind);
     if (renderCommand !== undefined) {
       return [
-        `${title}: its objects are not rendered yet; run inject on the output of ${renderCommand}`,
+        `${title}: inject cannot edit templates that are not rendered yet; run inject on the output of ${renderCommand}`,
       ];
     }
     const operator = findOperator(resource);
     if (operator !== undefined) {
       return [
-        `${title}: the ${operator.operator} operator creates its ${operator.profile} pods, so the input has no StatefulSet to change. inject --policy prints a MutatingAdmissionPolicy that adds the probe to these pods (Kubernetes 1.36 and newer)`,
+        `${title}: the ${operator.operator} operator creates its ${operator.profile} pods, so the input has no StatefulSet to change. inject --policy prints a MutatingAdmissionPolicy that adds the sidecar to these pods (Kubernetes 1.36 and newer)`,
       ];
     }
     return UNSUPPORTED_OPERATOR_KINDS.test(resource.kind)
       ? [
-          `${title}: an operator creates its pods, and inject --policy does not support that operator. quorum-probe diagnose works without a sidecar`,
+          `${title}: an operator creates its pods, and inject --policy does not support that operator. To check these pods without a sidecar, run quorum-probe diagnose`,
         ]
       : [];
   });
@@ -97,7 +104,7 @@ export function generatePolicies(
     const obstacle = options.gate ? operator.findGateObstacle(resource) : null;
     if (obstacle !== null) {
       throw new UsageError(
-        `${title}: --gate: these pods cannot be gated, because ${obstacle}. Without --gate, the policy adds a probe that only watches`,
+        `${title}: --gate: the readiness of these pods cannot depend on the quorum, because ${obstacle}. Omit --gate to add a sidecar that only monitors the quorum`,
       );
     }
     const overrides = { ...deriveOverrides(resource, operator, resources), ...options.overrides };
@@ -106,7 +113,7 @@ export function generatePolicies(
         ? `, or use the output of ${operator.getCommand}`
         : '';
       throw new UsageError(
-        `${title}: the input does not show which pods vote; set --members${alternative}`,
+        `${title}: cannot determine the voting members from the input manifests; set --members${alternative}`,
       );
     }
     const members = { service: null, replicas: 1, firstOrdinal: 0, overrides };
@@ -125,14 +132,14 @@ export function generatePolicies(
 
 function adviseOnPolicy(operator: OperatorKind, plan: SidecarPlan): readonly string[] {
   return [
-    `the policy adds the probe with profile ${operator.profile} to each voting pod that the ${operator.operator} operator creates from now on (Kubernetes 1.36 and newer)`,
-    'a pod is not ready if its probe cannot run, and a ResourceQuota may reject it. Check that the image can be pulled, apply the policy, delete one pod, and wait until that member is back in the quorum before you delete the next',
+    `after you apply this admission policy, it adds the quorum-probe sidecar (profile ${operator.profile}) to each new pod that the ${operator.operator} operator creates for a voting member. The policy requires Kubernetes 1.36 or newer`,
+    'a sidecar that cannot start keeps its pod unready, and a ResourceQuota may reject the larger pod. Check that the sidecar image can be pulled, apply the policy, and then delete one pod at a time. Wait until each member has rejoined the quorum before you delete the next pod',
     plan.gate &&
       'with --gate, a pod is not ready while its member has no quorum. The policy only changes pods, so it cannot set minReadySeconds or control the order of restarts',
     plan.uid === PROBE_UID &&
-      `the probe runs as uid ${PROBE_UID}. On OpenShift, which rejects a fixed uid, add --run-as-user=none`,
+      `the sidecar runs as uid ${PROBE_UID}. On OpenShift, which rejects a fixed uid, add --run-as-user=none`,
     operator.createsNetworkPolicy === true &&
-      `by default the ${operator.operator} operator creates a NetworkPolicy that blocks port ${PROBE_PORT}, so neither Prometheus nor the other probes can reach this probe. Open the port with networkPolicy.enabled in the quorum-probe chart`,
+      `by default the ${operator.operator} operator creates a NetworkPolicy that blocks port ${PROBE_PORT}, so neither Prometheus nor the other pods can reach the quorum-probe sidecar. To open the port, set networkPolicy.enabled in the quorum-probe Helm chart`,
     ...adviseOnSidecar(plan),
   ].filter((line) => typeof line === 'string');
 }
@@ -172,8 +179,8 @@ function formatPolicy(
     kind: 'MutatingAdmissionPolicy',
     metadata: { name: title },
     spec: {
-      // This ignores errors in the policy itself. Other admission checks can still reject the
-      // changed pod.
+      // If evaluating the policy fails, the API server creates the pod without the sidecar. Other
+      // admission checks, such as a ResourceQuota, can still reject a pod that has the sidecar.
       failurePolicy: 'Ignore',
       reinvocationPolicy: 'Never',
       matchConstraints: {
@@ -239,7 +246,11 @@ function formatAppendPatches(list: string, values: readonly Json[]): string {
   return `${createList} +\n[${added.join(',\n')}]`;
 }
 
-/** Formats a value as a CEL expression. The type name of an object is its path in the pod. */
+/**
+ * Formats a JSON value as a CEL literal for a MutatingAdmissionPolicy. CEL requires a type name
+ * before each object. `type` is that name, which is the field's path, such as
+ * `Object.spec.containers`.
+ */
 function formatCel(value: Json, type: string, indent: string): string {
   const isList = Array.isArray(value);
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);

@@ -10,8 +10,9 @@ export type Json =
 export type JsonObject = { readonly [key: string]: Json };
 
 /**
- * The sidecar's environment variables that replace its defaults, which are the standard ports of
- * the monitored system and the StatefulSet's pods as voting members.
+ * The environment variables that configure non-default ports and members for the sidecar. Without
+ * them, the sidecar assumes that the server uses its standard ports and that the voting members are
+ * the StatefulSet's pods.
  */
 export const OVERRIDE_VARIABLES = [
   'QUORUM_PROBE_PORTS',
@@ -20,7 +21,10 @@ export const OVERRIDE_VARIABLES = [
 ] as const;
 export type EnvOverrides = Readonly<Partial<Record<(typeof OVERRIDE_VARIABLES)[number], string>>>;
 
-/** How the sidecar is added, independently of the system that it watches. */
+/**
+ * The `inject` options for the sidecar container that apply to every monitored system, such as the
+ * image and the Secrets.
+ */
 export interface SidecarOptions {
   readonly image: string;
   readonly gate: boolean;
@@ -87,7 +91,10 @@ const WEB_VOLUME_NAME = 'quorum-probe-web';
 const SERVER_VOLUME_NAME = 'quorum-probe-server';
 const WEB_FOLDER = '/etc/quorum-probe/web';
 const SERVER_FOLDER = '/etc/quorum-probe/server';
-/** The key of the `--server-client-secret` Secret that holds the client configuration. */
+/**
+ * The name of the file with the TLS settings and credentials that the sidecar uses to query the
+ * server in its pod. The file is a key in the Secret that `--server-client-secret` names.
+ */
 export const SERVER_CLIENT_FILE = 'server.yaml';
 /**
  * The keys in the Secret that `--web-config-secret` names. `web` configures the sidecar's HTTP
@@ -99,7 +106,10 @@ export const WEB_CONFIG_SECRET_KEYS = { web: 'web.yaml', peers: 'peers.yaml' };
  * Kubernetes limits port names to 15 characters.
  */
 export const HEALTH_PORT_NAME = 'quorum-health';
-/** The default port for the kubelet if the main port requires TLS or a password. */
+/**
+ * The default plain HTTP port for the kubelet's health checks. The sidecar opens it if its main
+ * port requires TLS or a password.
+ */
 export const HEALTH_PORT = 4889;
 /**
  * The label on pods that have the quorum-probe sidecar. Prometheus scrape configurations and
@@ -164,7 +174,10 @@ export function buildPreStopHook(port: number): JsonObject {
  */
 export const PRE_STOP_GRACE_PERIOD_SECONDS = 90;
 
-/** The YAML comment that explains the empty mount in generated manifests. */
+/**
+ * The comment that `inject` writes into manifests above the empty volume mount that hides the
+ * service account token from the sidecar.
+ */
 export const NO_TOKEN_COMMENT = [
   'This empty mount keeps the service account token out of the probe container.',
   "The pod's other containers still get the token.",
@@ -309,8 +322,9 @@ function buildEnv(plan: SidecarPlan): readonly JsonObject[] {
       `${WEB_FOLDER}/${WEB_CONFIG_SECRET_KEYS.peers}`,
     QUORUM_PROBE_SERVER_CLIENT_CONFIG:
       plan.serverClientSecret !== null && `${SERVER_FOLDER}/${SERVER_CLIENT_FILE}`,
-    // `--gate` requires a headless Service with publishNotReadyAddresses. The sidecar can therefore
-    // assume that a member without a DNS address has no pod, rather than an unready one.
+    // With BOOTSTRAP=false, the sidecar assumes that a member without a DNS record has no pod. That
+    // is safe with `--gate`, which requires `publishNotReadyAddresses`, so unready pods have DNS
+    // records too.
     QUORUM_PROBE_BOOTSTRAP: plan.gate && 'false',
   };
   return [

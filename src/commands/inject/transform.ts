@@ -51,8 +51,8 @@ export function removeSidecars(
   }
   const report = reparseStatefulSets(result, injected).flatMap(({ set, previous }) =>
     prefixLines(set, [
-      'removed the probe',
-      ...compareSets(previous.set, set),
+      'removed the quorum-probe sidecar',
+      ...adviseOnApplying(previous.set, set),
       adviseOnUngatedRollout(set),
     ]),
   );
@@ -75,8 +75,8 @@ export function addSidecars(
   });
   if (chosen.length === 0) return { text, report };
 
-  const withoutProbes = undoChanges(text, chosen);
-  const targets = reparseStatefulSets(withoutProbes, chosen).map(({ path, set, previous }) => {
+  const withoutSidecars = undoChanges(text, chosen);
+  const targets = reparseStatefulSets(withoutSidecars, chosen).map(({ path, set, previous }) => {
     const { set: input, choice } = previous;
     const injection = planInjection(input, choice.profile, options, manifests);
     const { plan, derived } = injection;
@@ -95,9 +95,9 @@ export function addSidecars(
     ];
     return { ...target, input, lines };
   });
-  const result = applyChanges(withoutProbes, targets);
+  const result = applyChanges(withoutSidecars, targets);
   for (const { set, previous } of reparseStatefulSets(result, targets)) {
-    report.push(...prefixLines(set, [...previous.lines, ...compareSets(previous.input, set)]));
+    report.push(...prefixLines(set, [...previous.lines, ...adviseOnApplying(previous.input, set)]));
   }
   // If the manifest already has an identical sidecar, the original text is returned so that its
   // formatting is preserved.
@@ -112,11 +112,14 @@ function prefixLines(set: StatefulSet, lines: readonly (string | null)[]): strin
   return lines.filter((line) => line !== null).map((line) => `${formatObjectName(set)}: ${line}`);
 }
 
-/** Explains the differences between input and output that affect how the result is applied. */
-function compareSets(input: StatefulSet, output: StatefulSet): readonly (string | null)[] {
+/**
+ * Returns instructions for applying the edited StatefulSet if its `podManagementPolicy` or
+ * `updateStrategy` requires manual steps.
+ */
+function adviseOnApplying(input: StatefulSet, output: StatefulSet): readonly (string | null)[] {
   return [
     hasParallelPodManagement(input) && !hasParallelPodManagement(output)
-      ? 'an earlier release of --gate set podManagementPolicy: Parallel, and the output no longer has it. Kubernetes rejects a change of that field, so follow "Parallel sets" in deploy/READINESS.md'
+      ? 'an earlier release of inject --gate set podManagementPolicy: Parallel, and the new manifest no longer sets it. That field is immutable, so Kubernetes will reject the update. Follow "Parallel sets" in deploy/READINESS.md'
       : null,
     ...adviseOnUpdateStrategy(input, output),
   ];
@@ -129,11 +132,13 @@ function listDroppedSettings(
 ): string[] {
   const lines = (options.ask ?? [])
     .filter((source) => !plan.ask.includes(source))
-    .map((source) => `--ask ${source} is left out, because ${plan.profile} does not support it`);
+    .map(
+      (source) => `ignoring --ask ${source}, because ${plan.profile} does not support that query`,
+    );
   const previousProfile = findInjectedSidecar(input)?.profile;
   if (previousProfile && previousProfile !== plan.profile) {
     lines.push(
-      `the probe with profile ${previousProfile} was replaced; for a second probe in the pod see deploy/PROFILES.md`,
+      `the existing sidecar with profile ${previousProfile} was replaced; to run two quorum-probe sidecars in one pod, see deploy/PROFILES.md`,
     );
   }
   return lines;
@@ -149,19 +154,24 @@ function summarizeInjection(
   const members = overrides.QUORUM_PROBE_MEMBERS?.replaceAll(',', ', ');
   const domain = service === null ? 'the Service named in /etc/hosts' : `Service ${service}`;
   return [
-    `added the probe beside ${containers.join(', ')} with profile ${plan.profile} (${detectedBy})`,
-    placement === 'native-sidecar' && 'It runs as a native sidecar',
-    gate ? "The pod's readiness depends on the quorum" : 'The probe only watches',
-    hold && 'Stopping the server waits until the other members can keep the quorum',
-    ask.length > 0 && `The probe queries: ${ask.join(', ')}`,
-    healthPort !== null && `The kubelet uses port ${healthPort}`,
+    `added the quorum-probe sidecar next to ${containers.join(', ')} with profile ${plan.profile} (${detectedBy})`,
+    placement === 'native-sidecar' &&
+      'The container runs as a native sidecar (an init container with restartPolicy: Always)',
+    gate
+      ? "The pod's readiness depends on the quorum"
+      : 'The sidecar only monitors the quorum and has no readinessProbe',
+    hold &&
+      "A preStop hook delays the server's shutdown until the other members can keep the quorum",
+    ask.length > 0 && `The sidecar also queries these sources (--ask): ${ask.join(', ')}`,
+    healthPort !== null && `The kubelet uses port ${healthPort} for health checks`,
     overrides.QUORUM_PROBE_PORTS !== undefined &&
       `The server's ports are ${overrides.QUORUM_PROBE_PORTS}`,
-    !namesPorts && "The manifest names no port, so the profile's default ports apply",
+    !namesPorts &&
+      'The manifest specifies no server port, so the sidecar assumes the default ports',
     members === undefined
       ? `The ensemble has ${replicas} ${replicas === 1 ? 'member' : 'members'} behind ${domain}`
       : `The members are ${members}`,
-    'Changing replicas in one apply can lose writes, so follow "Resizing" in deploy/ROLLOUT.md',
+    'Changing spec.replicas in a single step can lose writes, so follow "Resizing" in deploy/ROLLOUT.md when you scale the StatefulSet',
   ]
     .filter((sentence) => sentence !== false)
     .join('. ');

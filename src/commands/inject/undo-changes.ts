@@ -46,16 +46,19 @@ interface Target extends StatefulSetInDocument {
   readonly record: UndoRecord;
 }
 
-/** Removes from the StatefulSets of one document what this or an earlier release injected. */
+/**
+ * Removes the sidecar from the StatefulSets of one YAML document and restores the fields that
+ * `inject` changed. It also handles manifests from earlier quorum-probe releases.
+ */
 export function undoChanges(text: string, sets: readonly StatefulSetInDocument[]): string {
   const targets = sets.flatMap((located): Target[] => {
     const record = readUndoRecord(located.set);
     return record === null ? [] : [{ ...located, record }];
   });
-  const withoutProbes = runEditSteps(text, targets.map(listUndoSteps));
+  const withoutSidecars = runEditSteps(text, targets.map(listUndoSteps));
   const copies = targets.flatMap(({ record }) => record.copies ?? []);
   return runEditSteps(
-    withoutProbes,
+    withoutSidecars,
     copies.map((copy) => [(source) => restoreSharedNode(source, copy)]),
   );
 }
@@ -99,15 +102,19 @@ function undoField(source: YamlSource, target: Target, path: FieldPath): readonl
 }
 
 /**
- * Returns true if the undo annotation comes from the earlier release that turned `[]` into a block
- * list without recording the change. That release is recognizable because no other release wrote an
- * empty `made` or `was` field.
+ * Returns true if the manifest was edited by an old quorum-probe release that expanded an empty
+ * list, such as `volumes: []`, without recording the change. Only that release wrote an empty
+ * `made` (created keys) or `was` (original values) field into the `quorum-probe/injected`
+ * annotation.
  */
 function mayHaveExpandedEmptyList({ made, was }: UndoRecord): boolean {
   return [made, was].some((field) => field !== undefined && Object.keys(field).length === 0);
 }
 
-/** Restores a replaced value, with its exact source unless another tool has reformatted the manifest. */
+/**
+ * Returns the edits that restore a field's value from before `inject` ran. The original formatting
+ * is restored too, unless another tool has reformatted the manifest since.
+ */
 function restoreField(
   source: YamlSource,
   target: Target,
@@ -121,7 +128,8 @@ function restoreField(
   if (value === undefined) throw createEditError([target]);
   const pair = findEntry(source, parent, key);
   if (!isPair(pair)) {
-    // The API server drops `rollingUpdate: null`, so a manifest read from a cluster lacks the key.
+    // Add `rollingUpdate` back if the key is missing. `inject` set it to `null`, and the API server
+    // drops null fields, so a manifest from `kubectl get` does not have the key.
     return key === 'rollingUpdate' ? [addEntry(text, parent, formatMapEntry(key, value))] : [];
   }
   const layout = target.record.multiline?.[formatFieldName(path)];

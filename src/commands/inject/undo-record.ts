@@ -16,15 +16,27 @@ export const INJECTED_ANNOTATION_PATH: FieldPath = ['metadata', 'annotations', I
  * are stored in users' manifests and must not change.
  */
 const undoRecordSchema = z.strictObject({
-  /** The keys that `inject` created. Each is removed again if nothing else is left in it. */
+  /**
+   * The manifest keys that `inject` created. `inject --remove` deletes each key unless the user has
+   * added other entries below it.
+   */
   made: z.array(z.string()).optional(),
-  /** The replaced values as single-line YAML, by field. An empty string is a key without a value. */
+  /**
+   * The original value of each field that `inject` overwrote, as single-line YAML. An empty string
+   * means that the key had no value.
+   */
   was: z.record(z.string(), z.string().regex(/^.*$/)).optional(),
-  /** The exact source of replaced entries that spanned several lines, by field. */
+  /**
+   * The original YAML text of each overwritten field that spanned several lines, so that `inject
+   * --remove` can restore its formatting.
+   */
   multiline: z
     .record(z.string(), z.object({ column: z.number(), flow: z.boolean(), text: z.string() }))
     .optional(),
-  /** The places where an alias or a merged value was replaced with a copy. */
+  /**
+   * The YAML aliases (`*name`) and merged values (`<<`) that `inject` replaced with copies, so that
+   * `inject --remove` can restore them.
+   */
   copies: z
     .array(
       z.object({
@@ -53,12 +65,12 @@ export function readUndoRecord(set: StatefulSet): UndoRecord | null {
   const { data } = undoRecordSchema.safeParse(tryParseJson(String(annotation)));
   if (data !== undefined) return data;
   throw new UsageError(
-    `${formatObjectName(set)}: the annotation ${INJECTED_ANNOTATION} is not as inject wrote it; restore the annotation, or remove it and the probe manually`,
+    `${formatObjectName(set)}: the annotation ${INJECTED_ANNOTATION} has an invalid value, so inject cannot revert its earlier changes; restore the original value, or remove the annotation and the sidecar manually`,
   );
 }
 
 /**
- * Formats a field path as a key for the undo annotation, such as
+ * Formats a field path as it is stored in the `quorum-probe/injected` annotation, such as
  * `spec.template.spec.containers/NAME/readinessProbe`.
  */
 export function formatFieldName(path: FieldPath): string {

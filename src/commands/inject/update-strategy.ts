@@ -70,16 +70,19 @@ function formatPatchCommand(set: StatefulSetObject, updateStrategy: object): str
   return `kubectl patch ${formatTarget(set)} --type=merge -p '${patch}'`;
 }
 
-/** Explains how the pods get replaced, given the StatefulSet in the input and in the output. */
+/**
+ * Returns the commands that the user must run if the edited StatefulSet uses `updateStrategy:
+ * OnDelete` or switches back to RollingUpdate.
+ */
 export function adviseOnUpdateStrategy(before: StatefulSet, after: StatefulSet): readonly string[] {
   return [
     isOnDelete(after) &&
-      `updateStrategy is OnDelete, so Kubernetes replaces no pod by itself. After you apply this change, and after every later one, run: ${formatRolloutCommand(after)}`,
+      `updateStrategy is OnDelete, so Kubernetes does not replace pods automatically. After you apply this or any later change to the pod template, run: ${formatRolloutCommand(after)}`,
     isOnDelete(after) &&
       !isOnDelete(before) &&
-      `if the StatefulSet already exists and you use server-side apply (Helm 4 and Flux do), run this once first: ${formatPatchCommand(after, ON_DELETE)}`,
+      `if the StatefulSet already exists and you use server-side apply (Helm 4 and Flux do), run this command once before you apply the manifest: ${formatPatchCommand(after, ON_DELETE)}`,
     isOnDelete(before) &&
       !isOnDelete(after) &&
-      `updateStrategy returns to RollingUpdate; add --on-delete to keep OnDelete. With server-side apply, run this once first: ${formatPatchCommand(after, { type: 'RollingUpdate' })}`,
+      `updateStrategy returns to RollingUpdate; add --on-delete to keep OnDelete. With server-side apply, run this command once before you apply the manifest: ${formatPatchCommand(after, { type: 'RollingUpdate' })}`,
   ].filter((line) => line !== false);
 }

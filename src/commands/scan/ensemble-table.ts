@@ -76,14 +76,16 @@ function formatHeadline(
   const label = applyStyle(verdict.toUpperCase(), form, VERDICT_COLOURS[verdict]);
   return [
     `${label}  ${sanitizeLine(formatEnsembleLine(document, Date.parse(document.at)))}`,
-    `${describeLeaders(document, formatName)}; ${answered} of ${members.length} members report`,
+    `${describeLeaders(document, formatName)}; received reports from ${answered} of ${members.length} members`,
   ].join('\n');
 }
 
 function describeLeaders({ leaders }: EnsembleView, formatName: NameShortener): string {
   const names = leaders.map(formatName);
-  if (names.length === 0) return 'no leader seen';
-  return names.length === 1 ? `${names[0]} leads` : `${names.join(' and ')} both lead`;
+  if (names.length === 0) return 'no leader found';
+  return names.length === 1
+    ? `${names[0]} is the leader`
+    : `${names.join(' and ')} each claim to be the leader`;
 }
 
 const LEGEND =
@@ -165,7 +167,7 @@ function formatNotes(
     .filter(({ report }) => report?.schema === 'other')
     .map(
       ({ name }) =>
-        `${formatName(name)}: its probe runs a different release; unrecognized report fields are treated as unknown`,
+        `${formatName(name)} runs a different quorum-probe version; unrecognized fields in its report are treated as unknown`,
     );
   const lines = [...oneSided, ...lists, ...releases];
   return lines.length === 0 ? [] : [lines.join('\n')];

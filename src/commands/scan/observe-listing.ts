@@ -27,7 +27,8 @@ import { buildListingReport } from './listings/notes.ts';
 /** The name and the sockets of one host, in the form that the quorum evaluation takes as input. */
 export interface ObservedHost {
   /**
-   * The host's name in the pasted text. The fallback is its address or its position in the text.
+   * The host's name from a shell prompt or heading in the input. If there is none, this is the
+   * host's IP address or a label such as `host 2`.
    */
   readonly name: string;
   readonly observation: Observation;
@@ -49,7 +50,10 @@ export function observeListing(
   }));
 }
 
-/** Returns the listening sockets of each host. Throws if the listing contains no socket. */
+/**
+ * Parses a `scan --input` file and returns the listening sockets of each host in it. Throws if the
+ * file contains no socket.
+ */
 export function parseListeners(path: string, bytes: Uint8Array): readonly Socket[][] {
   return parseHosts(path, bytes).map(({ sockets }) =>
     sockets.filter(({ state }) => state === 'listen'),
@@ -60,7 +64,9 @@ function parseHosts(path: string, bytes: Uint8Array): readonly HostSocketList[] 
   const where = path === '-' ? 'standard input' : path;
   const binary = detectBinaryFormat(bytes);
   if (binary !== null) {
-    throw new Error(`${where} is ${binary}, which cannot be read; paste the text of the listing`);
+    throw new Error(
+      `${where} is ${binary}, but scan --input requires the plain text output of netstat, ss or lsof`,
+    );
   }
   const text = decodeText(bytes);
   const hosts = groupOutputsByHost(parseListing(text));
@@ -76,9 +82,9 @@ function explainEmptyListing(hosts: readonly HostSocketList[], text: string): st
   if (first === undefined) return explainUnsupportedInput(text);
   const names = unread.some(({ reason }) => reason === 'name');
   const why = names
-    ? 'they contain names instead of numbers: use -n, and anonymize an address by replacing it with another address, such as 10.0.0.1'
+    ? 'the lines contain names instead of numeric addresses and ports. Run the command with -n. To anonymize an IP address, replace it with another one, such as 10.0.0.1'
     : first.text;
-  return `contains ${unread.length} rows, and none could be read: ${why}; paste the output of netstat -na, ss -tan or cat /proc/net/tcp`;
+  return `contains ${unread.length} socket lines, but none of them could be parsed: ${why}; paste the output of netstat -na, ss -tan or cat /proc/net/tcp`;
 }
 
 function observe(
@@ -88,19 +94,19 @@ function observe(
 ): Observation {
   const watched = getWatchedPorts(evaluation.profile);
   const votersKnown = evaluation.ensemble.kind === 'members';
-  const reading = assessSocketListCompleteness(
+  const completeness = assessSocketListCompleteness(
     host,
     evaluation.profile,
     watched.capture,
     votersKnown,
   );
-  const table = buildHostTable(host, watched, reading.coverage);
+  const table = buildHostTable(host, watched, completeness.coverage);
   const at = new Date().toISOString();
   return {
     ...EMPTY_OBSERVATION_CONTEXT,
     podAddresses:
       podAddresses ??
-      (reading.gaps.has('several-members') ? findLoopbackAddresses(host, watched) : null),
+      (completeness.gaps.has('several-members') ? findLoopbackAddresses(host, watched) : null),
     nowMs: startMs,
     at,
     table,
@@ -111,27 +117,30 @@ function observe(
       at,
       source: 'listing',
       durationMs: performance.now() - startMs,
-      truncated: reading.gaps.has('cut'),
-      listing: buildListingReport(host, reading, evaluation.profile, listen.port),
+      truncated: completeness.gaps.has('truncated'),
+      listing: buildListingReport(host, completeness, evaluation.profile, listen.port),
     },
   };
 }
 
-/** Builds a host's socket table with the same row filtering and limits as a live scan. */
+/**
+ * Converts one host's sockets from netstat, ss or lsof output to the same structure that the
+ * sidecar builds from /proc/net/tcp, with the same filtering and size limits.
+ */
 export function buildHostTable(
   host: HostSocketList,
   watched: WatchedPorts,
   coverage: SocketScanCompleteness,
 ): SocketTable {
   const { duplicates, sockets, sections } = host;
-  const keeper = createTableBuilder({ watched, rowCap: sockets.length });
+  const tableBuilder = createTableBuilder({ watched, rowCap: sockets.length });
   const numbers = new Map<string, number>();
   for (const socket of sockets.filter((row) => !isOwnedByPortForwarder(row))) {
     const { local, remote, state, owner, txQueueBytes: tx, rxQueueBytes: rx } = socket;
     const uid = owner.kind === 'uid' ? owner.uid : -1;
     const hash = numbers.get(remote.address) ?? numbers.size;
     numbers.set(remote.address, hash);
-    keeper.keep({
+    tableBuilder.keep({
       state,
       localPort: local.port,
       remotePort: remote.port,
@@ -141,8 +150,8 @@ export function buildHostTable(
       socket: () => socket,
     });
   }
-  for (const { reason } of sections.flatMap(({ unread }) => unread)) keeper.refuse(reason);
-  const table = keeper.table();
+  for (const { reason } of sections.flatMap(({ unread }) => unread)) tableBuilder.refuse(reason);
+  const table = tableBuilder.table();
   return {
     ...table,
     rowsRead: sockets.length + duplicates,
@@ -154,8 +163,9 @@ export function buildHostTable(
 }
 
 /**
- * Members that share a host reach each other through loopback. If all peer listeners are on loopback,
- * their addresses count as the member's own, so that the listeners are not reported as unreachable.
+ * Returns the loopback addresses on which the server listens for peers, or `null` unless it listens
+ * only on loopback. If several members share a host, these addresses stand in for the pod IP, so
+ * that binding to loopback is not reported as a fault.
  */
 function findLoopbackAddresses(
   { sockets }: HostSocketList,

@@ -36,10 +36,13 @@ const DNS_TIMEOUT_MS = 3_000;
 
 type ProcSource = Extract<ScanSource, { kind: 'proc' }>;
 
-/** Scans a proc file system, or a copy of one, once. Throws if it has no readable socket table. */
+/**
+ * Reads the TCP sockets once from /proc or from a copy of it. For the live /proc, it also resolves
+ * the member names and runs the queries that `--ask` enables. Throws if `net/tcp` cannot be read.
+ */
 export async function observeProc(
   command: ScanCommand,
-  judge: EvaluationSettings,
+  evaluation: EvaluationSettings,
   source: ProcSource,
 ): Promise<Observation> {
   assertSocketTableReadable(source.root);
@@ -53,7 +56,7 @@ export async function observeProc(
   const interfaces = watchInterfaces(source.root);
   const podAddresses = command.podAddresses ?? (source.live ? interfaces.addresses() : null);
   const names = source.live
-    ? await lookUpOnce(judge, listNamesToResolve(judge.ensemble))
+    ? await lookUpOnce(evaluation, listNamesToResolve(evaluation.ensemble))
     : new Map();
   const { observation } = await observeSockets(
     {
@@ -66,12 +69,12 @@ export async function observeProc(
       kernel: await readKernelKind(source.root),
     },
     {
-      profile: judge.profile,
+      profile: evaluation.profile,
       scan: command.scan,
       reason: 'start',
       counters: readCounters(source.root),
       files: TABLE_FILES,
-      rowFilter: buildSocketPriorityFilter(judge, names, INITIAL_STATE),
+      rowFilter: buildSocketPriorityFilter(evaluation, names, INITIAL_STATE),
       context: {
         ...EMPTY_OBSERVATION_CONTEXT,
         names,
@@ -82,16 +85,19 @@ export async function observeProc(
     },
   );
   if (!source.live) return observation;
-  const local = await queryServer(command, judge.profile, {
+  const local = await queryServer(command, evaluation.profile, {
     listeners: observation.table?.listeners.map((socket) => socket.local) ?? [],
     localAddresses: interfaces.addresses() ?? [],
   });
   const serverNames = listServerHostNames(local.server).filter((name) => !names.has(name));
   const resolved = {
     ...observation,
-    names: new Map([...names, ...(await lookUpOnce(judge, serverNames))]),
+    names: new Map([...names, ...(await lookUpOnce(evaluation, serverNames))]),
   };
-  return { ...resolved, asked: { ...local, ...(await queryOnce(command, judge, resolved)) } };
+  return {
+    ...resolved,
+    asked: { ...local, ...(await queryProxyAndPeers(command, evaluation, resolved)) },
+  };
 }
 
 async function queryServer(
@@ -116,7 +122,8 @@ async function lookUpOnce(
   hosts: readonly string[],
 ): Promise<DnsAnswers> {
   const names = createDnsPoller({
-    // A single DNS lookup cannot prove that a pod does not exist.
+    // Never conclude that a pod is missing, because `scan` resolves each name only once and a DNS
+    // failure may be temporary.
     isPodMissing: () => Promise.resolve(false),
     lookup: createClusterLookup(identity),
     clock: () => performance.now(),
@@ -131,7 +138,7 @@ async function lookUpOnce(
  * Queries the local service mesh proxy and the quorum-probe sidecars of the other members in
  * parallel, if `--ask` or `--ensemble` enables those requests.
  */
-async function queryOnce(
+async function queryProxyAndPeers(
   { ask, listen, envoyAdmin, peerClientConfig, ensemble: wantsEnsemble }: ScanCommand,
   { ensemble, podName, profile }: EvaluationSettings,
   { names, podAddresses }: Pick<Observation, 'names' | 'podAddresses'>,
@@ -149,7 +156,7 @@ async function queryOnce(
   const [envoy, peers] = await Promise.all([
     ask.includes('envoy') ? addTimestamp(queryMeshProxy(profile, envoyAdmin)) : null,
     ask.includes('peers') || wantsEnsemble
-      ? addTimestamp(queryPeerProbes(others, listen.port, peerClientConfig))
+      ? addTimestamp(queryPeerSidecars(others, listen.port, peerClientConfig))
       : null,
   ]);
   return { envoy, peers };
@@ -165,7 +172,7 @@ export async function queryMeshProxy(profile: Profile, admin: Partial<EnvoyQuery
   });
 }
 
-async function queryPeerProbes(
+async function queryPeerSidecars(
   members: readonly QueryableMember[],
   port: number,
   peerClientConfig: string | null,
@@ -176,8 +183,8 @@ async function queryPeerProbes(
     {
       clock: () => performance.now(),
       members: () => members,
-      // A long-running sidecar tries a peer's client port after an earlier request to that peer's
-      // sidecar has timed out. A single scan has no earlier request, so it needs no client port.
+      // Disable the fallback that connects to a peer's client port after a request to its sidecar
+      // has timed out. The fallback runs in the next polling round, and `scan` polls only once.
       clientPort: null,
       isAnswered: () => Promise.resolve(false),
     },

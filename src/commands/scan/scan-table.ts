@@ -5,13 +5,14 @@ import { applyStyle, formatTable, type Style, type TerminalFormat } from '../../
 import { wrap, wrapWithIndent } from '../../util/text-layout.ts';
 
 /**
- * Formats a report for the terminal: the verdict, the findings with their remedies, and then ports,
- * connections and checks.
+ * Formats a scan report for the terminal: the member's overall health, the detected problems with
+ * their fixes, and tables of ports, connections and checks.
  */
 export function formatScanTable(report: Report, form: TerminalFormat): string {
   const lines = [
     ...formatHeadline(report, form),
-    // With `--profile auto`, show why the profile was chosen.
+    // With `--profile auto`, show which system was detected and which listening ports identified
+    // it.
     ...(report.profileBy === null
       ? []
       : formatLabelled('profile', `${report.profile}: ${report.profileBy}`, form)),
@@ -73,7 +74,10 @@ function formatListing({ scan: { listing } }: Report, form: TerminalFormat): rea
   ];
 }
 
-/** Formats the findings. Consequences of the main finding are listed briefly below it. */
+/**
+ * Formats the detected problems. Problems that are only symptoms of the main problem are summarized
+ * below it instead of being printed in full.
+ */
 function formatFindings({ findings }: Report, form: TerminalFormat): readonly string[] {
   const { first, following } = groupFindingsByCause(findings);
   const also = following.flatMap(({ code, summary }) =>
@@ -99,7 +103,10 @@ const SEVERITY_STYLE: Readonly<Record<Finding['severity'], Style>> = {
   info: 'dim',
 };
 
-/** In a terminal narrower than this, findings are printed without a separate label column. */
+/**
+ * The terminal width below which the cause and the fix of a problem are printed as `label: text`
+ * instead of in two aligned columns.
+ */
 const NARROW_COLUMNS = 70;
 
 /** Formats the summary, cause and remedy of a finding. */

@@ -99,7 +99,7 @@ function formatReports(
       const tables = hosts.map(({ report }) => formatScanTable(report, form));
       if (isOne) return tables.join('');
       const titled = tables.map((table, at) => `=== ${hosts[at]?.name} ===\n${table}`);
-      return `The listing has rows of ${hosts.length} hosts; each is evaluated separately.\n\n${titled.join('\n')}`;
+      return `The input contains the sockets of ${hosts.length} hosts; each host is evaluated separately.\n\n${titled.join('\n')}`;
     }
   }
 }
@@ -121,7 +121,10 @@ function formatShort(name: string, { ready, findings, checks }: Report): string 
   return [...problems, ...failing].map((line) => `${name}: ${line}\n`).join('');
 }
 
-/** Formats the state of the ensemble, based on this member's scan and the peers' reports. */
+/**
+ * Formats the output of `scan --ensemble`, which combines the local scan with the reports of the
+ * other members' sidecars.
+ */
 function formatEnsemble(
   { evaluation, allowDegraded, output }: ScanCommand,
   { asked, names, podAddresses }: Observation,
@@ -138,7 +141,7 @@ function formatEnsemble(
   if (output === 'json') return `${JSON.stringify(document, null, 2)}\n`;
   const table = formatEnsembleTable(document, form);
   return document.verdict === 'degraded' && !allowDegraded
-    ? `${table}\nThe exit code is 1; with --allow-degraded it is 0 while the quorum holds.\n`
+    ? `${table}\nThe exit code is 1 because the ensemble is degraded. Use --allow-degraded to exit with 0 as long as there is a quorum.\n`
     : table;
 }
 
@@ -167,8 +170,8 @@ export function getEnsembleExitCode(
 }
 
 /**
- * Detects the profile from the listening ports and then scans. If the ports do not identify exactly
- * one system, it prints a one-line error and returns 2.
+ * Runs `scan --profile auto`, which first detects the monitored system from the listening ports. If
+ * the ports do not identify exactly one system, it prints an error and returns exit code 2.
  */
 export async function scanWithDetectedProfile(
   auto: AutoProfileScanSettings,
@@ -189,26 +192,32 @@ export async function scanWithDetectedProfile(
     return 2;
   }
   const { evaluation, output, ensemble } = command;
-  // These output formats do not include the profile, so it goes to standard error.
+  // The output of `--ensemble` and `-o short` does not name the detected system, so print it on
+  // standard error.
   if (ensemble || output === 'short') {
-    io.error(`quorum-probe: the profile is ${evaluation.profile.name}: ${evaluation.profileBy}\n`);
+    io.error(
+      `quorum-probe: detected profile ${evaluation.profile.name}: ${evaluation.profileBy}\n`,
+    );
   }
   if (bytes === null) return await scan(command, io);
   const given = bytes;
   return await scan(command, io, () => Promise.resolve(given));
 }
 
-/** Explains in one line why no profile was detected and which option to pass. */
+/**
+ * Builds the error message for `--profile auto` if the listening ports do not identify exactly one
+ * supported system.
+ */
 function explainDetectionFailure(found: Exclude<ListenerDetection, { kind: 'known' }>): string {
   switch (found.kind) {
     case 'nothing':
-      return 'no listener shows a port of a known system; give the name of a profile';
+      return 'no listening port matches a supported system; specify the system with --profile NAME';
     case 'unclear': {
       const { profiles, why } = found;
       const [only = '', ...others] = profiles;
       return others.length === 0
-        ? `${why}; if it is ${only}, give --profile ${only}`
-        : `${why}; give ${profiles.map((name) => `--profile ${name}`).join(' or ')}`;
+        ? `${why}; if the server is ${only}, specify --profile ${only}`
+        : `${why}; specify ${profiles.map((name) => `--profile ${name}`).join(' or ')}`;
     }
   }
 }

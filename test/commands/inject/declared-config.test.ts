@@ -9,7 +9,7 @@ import { runInject } from './fixtures.ts';
 
 const GIVEN = /^QUORUM_PROBE_(PORTS|MEMBERS|OBSERVERS|REPLICAS|PROFILE)$/;
 
-/** The probe's variables of each set that has one, by the set's name. */
+/** Returns the sidecar's environment variables for each injected StatefulSet, keyed by its name. */
 function readProbeEnv(text: string): Map<string, Readonly<Partial<Record<string, string>>>> {
   return new Map(
     parseManifestText(text).flatMap((object) => {
@@ -61,7 +61,7 @@ const expected = z.object({
 });
 
 for (const name of readdirSync(CASES)) {
-  test(`${name}: each voting StatefulSet gets a probe with its ports and voters`, () => {
+  test(`${name}: each voting StatefulSet gets a sidecar with its ports and voters`, () => {
     const text = readFileSync(join(CASES, name, 'input.yaml'), 'utf8');
     const { sets, says, args } = expected.parse(
       JSON.parse(readFileSync(join(CASES, name, 'expect.json'), 'utf8')),
@@ -125,7 +125,10 @@ ${text
 ---
 `;
 
-/** Manifests in the styles of common images and charts, with the expected variables of each probe. */
+/**
+ * Manifests in the styles of common images and charts, with each sidecar's expected environment
+ * variables.
+ */
 const STYLES: readonly (readonly [string, string, string])[] = [
   [
     'a script with its own variables and defaults',
@@ -304,7 +307,7 @@ const STYLES: readonly (readonly [string, string, string])[] = [
     '',
   ],
   [
-    'Redis Cluster, whose bus follows its port',
+    'Redis Cluster with a bus port derived from the client port',
     set(
       'r',
       6,
@@ -342,7 +345,7 @@ const STYLES: readonly (readonly [string, string, string])[] = [
     'PORTS=client=2181,raft=9444 REPLICAS=3',
   ],
   [
-    'ClickHouse Keeper by names of ports',
+    'ClickHouse Keeper with named ports',
     set(
       'k',
       3,
@@ -395,7 +398,7 @@ const STYLES: readonly (readonly [string, string, string])[] = [
     'MEMBERS=zk-0.zk,zk-1.zk,zk-2.zk OBSERVERS=zk-0 PORTS=client=2191,quorum=3888,election=4888',
   ],
   [
-    'ZooKeeper with servers between semicolons',
+    'ZooKeeper with a semicolon-separated server list',
     set(
       'zk',
       3,
@@ -464,7 +467,7 @@ const STYLES: readonly (readonly [string, string, string])[] = [
     'PORTS=client=5673,distribution=25673 REPLICAS=3',
   ],
   [
-    'RabbitMQ, whose inter-node port follows its variable',
+    'RabbitMQ with an inter-node port derived from RABBITMQ_NODE_PORT',
     set(
       'rabbit',
       3,
@@ -490,7 +493,7 @@ const STYLES: readonly (readonly [string, string, string])[] = [
     'PORTS=sentinel=26380 REPLICAS=3',
   ],
   [
-    'Galera by names of ports',
+    'Galera with named ports',
     set(
       'g',
       3,
@@ -501,7 +504,7 @@ const STYLES: readonly (readonly [string, string, string])[] = [
     'PORTS=client=3307,group=14567,state-transfer=14568+14444 REPLICAS=3',
   ],
   [
-    'Consul by names of ports',
+    'Consul with named ports',
     set(
       'c',
       3,
@@ -544,7 +547,7 @@ const COUNTED = set(
 test('rejects --gate if ports or members differ from the defaults but cannot be derived', () => {
   assert.throws(
     () => runInject(UNNAMED, '--gate'),
-    /--gate: container zk declares 12181, 12888, 13888/,
+    /--gate: container zk declares ports 12181, 12888, 13888/,
   );
   const ports = '--ports=client=12181,quorum=12888,election=13888';
   assert.equal(
@@ -555,7 +558,10 @@ test('rejects --gate if ports or members differ from the defaults but cannot be 
     runInject(UNNAMED).report.join('\n'),
     /set --ports=client=PORT,quorum=PORT,election=PORT/,
   );
-  assert.match(runInject(COUNTED).report.join('\n'), /expect 5 voters, but the StatefulSet has 3/);
+  assert.match(
+    runInject(COUNTED).report.join('\n'),
+    /expects 5 voting members, but the StatefulSet has 3/,
+  );
   const elsewhere = set(
     'zk',
     3,
@@ -565,13 +571,13 @@ test('rejects --gate if ports or members differ from the defaults but cannot be 
   );
   assert.throws(
     () => runInject(elsewhere, '--gate'),
-    /ZOO_PORT_NUMBER of container zk has a value that is not in the input; set --ports=client=PORT/,
+    /the value of ZOO_PORT_NUMBER in container zk is not in the input manifests; set --ports=client=PORT/,
   );
   const bare = set('zk', 3, '- name: zk\n  image: zookeeper:3.9');
-  assert.match(runInject(bare, '--gate').report.join('\n'), /names no port/);
+  assert.match(runInject(bare, '--gate').report.join('\n'), /specifies no server port/);
 });
 
-test('rejects derived ports with which the probe would not start', () => {
+test('rejects derived ports with which the sidecar would not start', () => {
   const taken = set(
     'e',
     3,
@@ -586,7 +592,7 @@ test('rejects derived ports with which the probe would not start', () => {
   assert.match(runInject(taken, '--ports=client=2380,peer=2381').text, /client=2380,peer=2381/);
 });
 
-test('a non-voting StatefulSet that is named gets a probe with the real voters', () => {
+test('a non-voting StatefulSet selected with --statefulset gets a sidecar that lists the voting members', () => {
   const text = readFileSync(join(CASES, 'kafka-brokers-apart/input.yaml'), 'utf8');
   const probe = readProbeEnv(runInject(text, '--statefulset=kafka-broker').text).get(
     'kafka-broker',
@@ -600,7 +606,7 @@ test('a non-voting StatefulSet that is named gets a probe with the real voters',
   const alone = text.slice(0, text.indexOf('---'));
   assert.match(
     runInject(alone, '--statefulset=kafka-broker', '--profile=kafka-kraft').report.join('\n'),
-    /its servers have no vote.*set --members/,
+    /runs only non-voting members.*set --members/,
   );
 });
 

@@ -12,7 +12,7 @@ const HEAP_BYTES = HEAP_LIMIT_MIB * 1024 * 1024;
 /** The heap that `inject` reserves for each token of a document. */
 const TOKEN_BYTES = 1024;
 
-/** A list of this many entries, three tokens each with its line break and indicator. */
+/** Builds a YAML List with the given number of items. */
 function list(entries: number): string {
   return `kind: List\nitems:\n${'- a\n'.repeat(entries)}`;
 }
@@ -41,7 +41,7 @@ test('the token limit applies to each document separately', () => {
   checkInputSize(text, 'a file', HEAP_BYTES);
   const [one = ''] = text.split('---');
   const tokens = [...new Lexer().lex(one)].length;
-  // The text of all documents together would need more than the tokens of one.
+  // Use only two documents, because all 100 would exceed the character limit of this small heap.
   const two = `${one}---\n${one}`;
   checkInputSize(two, 'a file', (tokens + 3) * TOKEN_BYTES);
   assert.throws(() => checkInputSize(two, 'a file', (tokens - 3) * TOKEN_BYTES), UsageError);

@@ -11,7 +11,7 @@ import { getContainer, getStatefulSet, readEnv } from '../../deploy/manifest.ts'
 import { parseManifestText } from '../../deploy/render.ts';
 import { readFixture, runInject } from './fixtures.ts';
 
-/** A run of the command with this text as its input. */
+/** Runs `inject` on the text and returns its exit code and output. */
 async function run(text: string | Uint8Array, args: readonly string[] = []) {
   let out = '';
   let error = '';
@@ -99,7 +99,7 @@ for (const [profile, line] of KNOWN) {
 }
 
 for (const name of ['clickhouse-keeper']) {
-  test(`${name} is unproven: it may be observed, and a gate is refused`, () => {
+  test(`the untested profile ${name} can be injected, but --gate is rejected`, () => {
     const set = buildSet('image: registry.example.com/server');
     assert.match(
       runInject(set, '--statefulset=any', `--profile=${name}`).text,
@@ -107,7 +107,7 @@ for (const name of ['clickhouse-keeper']) {
     );
     assert.throws(
       () => runInject(set, '--statefulset=any', `--profile=${name}`, '--gate'),
-      new RegExp(`--gate: the profile ${name} is unproven.*leave out --gate`),
+      new RegExp(`--gate: the profile ${name} has never been tested.*omit --gate`),
     );
   });
 }
@@ -128,7 +128,7 @@ for (const line of [
   test(`a container with ${line} is left as it is`, () => {
     const { text, report } = runInject(buildSet(line));
     assert.equal(text, buildSet(line));
-    assert.match(report.join('\n'), /unchanged: .*known system; choose with --statefulset=any/);
+    assert.match(report.join('\n'), /unchanged: .*supported system; specify --statefulset=any/);
   });
 }
 
@@ -138,7 +138,7 @@ test('--profile auto makes an ambiguous detection an error', () => {
   assert.match(runInject(set, '--profile=auto').report.join('\n'), /zookeeper \(image zookeeper\)/);
   assert.throws(
     () => runInject(buildSet('image: zookeeper', 'command: [redis-sentinel]'), '--profile=auto'),
-    /StatefulSet any: it could be zookeeper or redis-sentinel; choose with --statefulset=any/,
+    /StatefulSet any: the containers match more than one supported system \(zookeeper or redis-sentinel\); specify --statefulset=any/,
   );
   const others = readFixture('redis.yaml');
   assert.equal(runInject(others, '--profile=auto').text, runInject(others).text);
@@ -150,7 +150,7 @@ test('leaves an ambiguous StatefulSet unchanged unless --profile is set', () => 
   assert.match(runInject(both, '--profile=zookeeper').text, /value: zookeeper/);
 });
 
-test('members follow from the service, the replicas and the first ordinal', () => {
+test('derives the members from serviceName, replicas and the first ordinal', () => {
   const kafka = readFixture('kafka-controllers.yaml');
   const { text } = runInject(kafka, '--statefulset=kafka-controller');
   const [, set] = parseManifestText(text);
@@ -159,10 +159,10 @@ test('members follow from the service, the replicas and the first ordinal', () =
   assert.equal(env['QUORUM_PROBE_SERVICE'], 'kafka-controller-headless.$(POD_NAMESPACE)');
   assert.equal(env['QUORUM_PROBE_REPLICAS'], '3');
   assert.equal(env['QUORUM_PROBE_FIRST_ORDINAL'], '100');
-  assert.equal(env['QUORUM_PROBE_BOOTSTRAP'], undefined, 'it only watches');
+  assert.equal(env['QUORUM_PROBE_BOOTSTRAP'], undefined, 'only --gate sets this variable');
 });
 
-test('without a service name the probe takes the service from its hosts file', () => {
+test('omits QUORUM_PROBE_SERVICE if the StatefulSet has no serviceName', () => {
   const { text } = runInject(readFixture('by-ports.yaml'));
   assert.doesNotMatch(text, /QUORUM_PROBE_SERVICE/);
   assert.match(text, /QUORUM_PROBE_REPLICAS/);
@@ -184,7 +184,7 @@ test('--gate queries the server and the peers by default', () => {
 const withReplicas = (text: string) => text.replace('spec:\n', 'spec:\n  replicas: 3\n');
 
 test('--hold adds a preStop hook and a grace period, and queries the peers', () => {
-  const held = (text: string, ...args: string[]) => {
+  const injectHold = (text: string, ...args: string[]) => {
     const set = getStatefulSet(
       parseManifestText(withReplicas(runInject(text, '--hold', ...args).text)),
     );
@@ -195,7 +195,7 @@ test('--hold adds a preStop hook and a grace period, and queries the peers', () 
   };
   const hook = { preStop: buildPreStopHook(PROBE_PORT) };
   const both = `${SET}        - name: metrics\n          image: any\n${buildSet('image: zookeeper').slice(SET.length)}`;
-  const ordinary = held(both);
+  const ordinary = injectHold(both);
   assert.deepEqual(ordinary.hooks, [
     ['metrics', null],
     ['server', hook],
@@ -203,7 +203,7 @@ test('--hold adds a preStop hook and a grace period, and queries the peers', () 
   ]);
   assert.equal(ordinary.graceSeconds, PRE_STOP_GRACE_PERIOD_SECONDS);
   assert.equal(readEnv(ordinary.probe)['QUORUM_PROBE_ASK'], 'peers');
-  const native = held(both, '--native-sidecar', '--gate');
+  const native = injectHold(both, '--native-sidecar', '--gate');
   assert.deepEqual(native.hooks.slice(1), [['server', hook]]);
   assert.equal(native.probe['lifecycle'], undefined);
   assert.equal(readEnv(native.probe)['QUORUM_PROBE_ASK'], 'server,peers');
@@ -211,7 +211,7 @@ test('--hold adds a preStop hook and a grace period, and queries the peers', () 
     '    spec:\n',
     '    spec:\n      terminationGracePeriodSeconds: 300\n',
   );
-  assert.equal(held(longer).graceSeconds, 300);
+  assert.equal(injectHold(longer).graceSeconds, 300);
 });
 
 test('--hold keeps existing hooks and warns about an existing preStop hook', () => {
@@ -226,7 +226,7 @@ test('--hold keeps existing hooks and warns about an existing preStop hook', () 
   assert.equal(runInject(text, '--remove').text, started);
   const stopped = buildSet('image: zookeeper', 'lifecycle:', '  preStop: {exec: {command: [a]}}');
   const left = runInject(stopped, '--hold', '--native-sidecar');
-  assert.match(left.report.join('\n'), /container server has a preStop hook of its own/);
+  assert.match(left.report.join('\n'), /container server already has a preStop hook/);
   assert.match(left.text, /preStop: {exec: {command: \[a\]}}/);
   assert.equal(runInject(left.text, '--remove').text, stopped);
 });
@@ -246,7 +246,11 @@ const ADVICE: readonly (readonly [string, string, RegExp, ...string[]])[] = [
     'kafka-controllers.yaml',
     /Service kafka-controller-headless should have publishNotReadyAddresses: true/,
   ],
-  ['a service that is not there', 'redis.yaml', /Service redis-headless is not in the input/],
+  [
+    'a Service that is not in the input',
+    'redis.yaml',
+    /Service redis-headless is not in the input/,
+  ],
   [
     'the rollout command for a gated Parallel set',
     'rabbitmq-operator.yaml',
@@ -264,17 +268,21 @@ const ADVICE: readonly (readonly [string, string, RegExp, ...string[]])[] = [
     /ConfigMap zookeeper is not/,
   ],
   ['a name prefix', 'kustomize-input.yaml', /namePrefix: prod-/],
-  ['the network of the host', 'rabbitmq-operator.yaml', /hostNetwork: true/],
+  ['hostNetwork', 'rabbitmq-operator.yaml', /hostNetwork: true/],
   [
-    "another container on the probe's port",
+    "another container on the sidecar's port",
     'rabbitmq-operator.yaml',
     /container rabbitmq also declares port 4888/,
   ],
-  ['containers of one uid', 'kafka-controllers.yaml', /kafka, jmx-exporter all run as uid 1001/],
   [
-    "a server with the probe's uid",
+    'containers that share a uid',
+    'kafka-controllers.yaml',
+    /kafka, jmx-exporter all run as uid 1001/,
+  ],
+  [
+    "a server with the sidecar's uid",
     'by-ports.yaml',
-    /container server runs as uid 65532, like the probe/,
+    /container server and the quorum-probe sidecar both run as uid 65532/,
   ],
   ['no service name', 'by-ports.yaml', /no serviceName/],
   ['an image without a registry', 'by-ports.yaml', /has no registry/],
@@ -292,7 +300,7 @@ test('a correct StatefulSet only gets advice on how to roll it out', () => {
   assert.match(report[1] ?? '', /--on-delete/);
 });
 
-/** The set with these lines in its `spec`, gated. */
+/** Runs `inject --gate` on a StatefulSet that has these additional lines in its `spec`. */
 function injectGate(...spec: readonly string[]) {
   const text = buildSet('image: zookeeper').replace(
     /^spec:\n/m,
@@ -340,21 +348,21 @@ test("warns if the kustomization in the file's folder changes names", async () =
   assert.doesNotMatch((await run(buildSet('image: zookeeper'))).error, /nameSuffix/);
 });
 
-test('neither changes nor removes a probe that inject did not add', () => {
+test('neither changes nor removes a sidecar that inject did not add', () => {
   const own = buildSet('image: zookeeper').concat('        - {name: quorum-probe, image: x}\n');
   const { text, report } = runInject(own);
   assert.equal(text, own);
-  assert.match(report.join('\n'), /a probe that inject did not add/);
+  assert.match(report.join('\n'), /a quorum-probe container that inject did not add/);
   assert.equal(runInject(own, '--remove').text, own);
 });
 
-test('a second injection for another system replaces the first probe, and says so', () => {
+test('injecting with another profile replaces the existing sidecar and prints a warning', () => {
   const once = runInject(buildSet('image: apache/nifi:2.0.0'));
   assert.doesNotMatch(once.report.join('\n'), /replaced/);
   const twice = runInject(once.text, '--profile=zookeeper');
   assert.match(
     twice.report.join('\n'),
-    /StatefulSet any: the probe with profile nifi was replaced; for a second probe in the pod see deploy\/PROFILES\.md/,
+    /StatefulSet any: the existing sidecar with profile nifi was replaced; to run two quorum-probe sidecars in one pod, see deploy\/PROFILES\.md/,
   );
   assert.equal(
     twice.text.match(/name: quorum-probe$/gm)?.length,
@@ -398,26 +406,36 @@ const REFUSED: readonly (readonly [string, string | Uint8Array, readonly string[
     /cannot be read/,
   ],
   ['an unknown set', 'a: 1', ['--statefulset=zk'], /has no StatefulSet zk/],
-  ['a named set of no known system', buildSet('image: x'), ['--statefulset=any'], /choose with/],
+  [
+    'a selected StatefulSet that runs no supported system',
+    buildSet('image: x'),
+    ['--statefulset=any'],
+    /specify --statefulset=any --profile/,
+  ],
   [
     '--profile for several sets',
     readFixture('redis.yaml'),
     ['--profile=etcd'],
-    /has 3 StatefulSets; name the one/,
+    /has 3 StatefulSets; use --statefulset=NAME to select the one/,
   ],
   ['an unknown profile', 'a: 1', ['--profile=zoo'], /--profile: "zoo" is not a built-in profile/],
   ['an unknown option', 'a: 1', ['--gated'], /unknown option "--gated"; did you mean --gate/],
   ['an unknown --ask source', 'a: 1', ['--ask=ruok'], /--ask: "ruok" is unknown/],
   ['an invalid image', 'a: 1', ['--image=a b'], /is not an image/],
-  ['a forgotten value', 'a: 1', ['--image', '--gate'], /--image needs a value/],
-  ['an option twice', 'a: 1', ['--gate', '--gate'], /given twice/],
-  ['--remove with more', 'a: 1', ['--remove', '--gate'], /--gate has no effect with --remove/],
+  ['a missing option value', 'a: 1', ['--image', '--gate'], /--image needs a value/],
+  ['a repeated option', 'a: 1', ['--gate', '--gate'], /given twice/],
+  [
+    '--remove with an incompatible option',
+    'a: 1',
+    ['--remove', '--gate'],
+    /--gate has no effect with --remove/,
+  ],
   ['two files', 'a: 1', ['a', 'b'], /unexpected argument "b"/],
   [
-    'an annotation that somebody changed',
+    'a corrupted annotation',
     runInject(buildSet('image: zookeeper')).text.replace("'{", "'x{"),
     ['--remove'],
-    /annotation quorum-probe\/injected is not as inject wrote it/,
+    /annotation quorum-probe\/injected has an invalid value/,
   ],
   [
     'credentials that nothing uses',

@@ -9,7 +9,7 @@ import { getContainer, getStatefulSet, readEnv } from '../../deploy/manifest.ts'
 import { parseManifestText } from '../../deploy/render.ts';
 import { runInject } from './fixtures.ts';
 
-/** A ZooKeeper whose server's container has these lines too. */
+/** Builds a ZooKeeper StatefulSet with these additional lines in its server container. */
 function zookeeper(...lines: string[]): string {
   return `apiVersion: apps/v1
 kind: StatefulSet
@@ -35,7 +35,7 @@ function parseSet(text: string) {
   return getStatefulSet(parseManifestText(text));
 }
 
-test('--gate adds a readinessProbe to the server and the probe, but to no other container', () => {
+test('--gate adds a readinessProbe to the server and the sidecar, but to no other container', () => {
   const set = parseSet(runInject(zookeeper(), '--gate').text);
   assert.deepEqual(getContainer(set, 'server').readinessProbe, buildReadinessProbe(PROBE_PORT));
   assert.deepEqual(
@@ -52,7 +52,7 @@ test("--gate keeps the server's own readinessProbe and warns about it", () => {
   const { text: gated, report } = runInject(text, '--gate', '--image=r/q:1');
   const server = getContainer(parseSet(gated), 'server');
   assert.deepEqual(server.readinessProbe, { httpGet: { path: '/ok', port: 80 } });
-  assert.match(report.join('\n'), /server has a readinessProbe of its own, .* on port 4888/);
+  assert.match(report.join('\n'), /server already has a readinessProbe, .* on port 4888/);
   assert.equal(runInject(gated, '--remove').text, text);
   const ours = zookeeper('readinessProbe: {httpGet: {path: /readyz, port: 4888}}');
   assert.doesNotMatch(runInject(ours, '--gate').report.join('\n'), /readinessProbe/);
@@ -105,7 +105,7 @@ test('--web-config-secret also configures requests to peers', () => {
 });
 
 for (const [flag, expected] of [
-  ['--listen-health=4888', /4888 is the probe's main port/],
+  ['--listen-health=4888', /4888 is already the sidecar's main HTTP port/],
   ['--listen-health=0', /"0" is not a port/],
   ['--listen-health=127.0.0.1:4889', /is not a port/],
   ['--web-config-secret=Zk', /"Zk" is not the name of a Secret/],
@@ -137,7 +137,7 @@ test('warns about a HorizontalPodAutoscaler for the StatefulSet', () => {
   const getReport = (text: string) => runInject(text).report.join('\n');
   assert.match(
     getReport(zookeeper() + scaler('StatefulSet', 'zk')),
-    /HorizontalPodAutoscaler grow changes its replicas/,
+    /HorizontalPodAutoscaler grow scales this StatefulSet/,
   );
   for (const other of [scaler('StatefulSet', 'web'), scaler('Deployment', 'zk')]) {
     assert.doesNotMatch(getReport(zookeeper() + other), /HorizontalPodAutoscaler/);
@@ -160,7 +160,7 @@ test('adds and removes two volumes in every list style', () => {
   }
 });
 
-test('the probe has a startupProbe, which for a native sidecar does not go through the mesh', () => {
+test('the sidecar has a startupProbe, which for a native sidecar does not go through the mesh', () => {
   const getStartupProbe = (...args: string[]) =>
     JSON.stringify(
       getContainer(parseSet(runInject(zookeeper(), ...args).text), 'quorum-probe').startupProbe,
@@ -190,7 +190,7 @@ test('--server-client-secret mounts the credentials and enables --ask server', (
   assert.equal(env['QUORUM_PROBE_ASK'], 'server');
 });
 
-test('the probe gets a fixed uid only where OpenShift does not assign one', () => {
+test('the sidecar gets a fixed uid only if OpenShift does not assign one', () => {
   const getUid = (podContext: string, ...args: string[]) => {
     const text = `${zookeeper()}      securityContext: {${podContext}}\n`;
     return getContainer(parseSet(runInject(text, ...args).text), 'quorum-probe').securityContext

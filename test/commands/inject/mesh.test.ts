@@ -7,7 +7,7 @@ const FILTER = readFixture('zookeeper-istio/quick-elections.yaml');
 const NAMESPACE =
   'apiVersion: v1\nkind: Namespace\nmetadata: { name: prod, labels: { istio-injection: enabled } }\n';
 
-/** The set with this label or annotation in its pod template. */
+/** Returns the StatefulSet with this label or annotation added to its pod template. */
 function addPodMetadata(kind: 'labels' | 'annotations', key: string, value: string): string {
   const template = SET.indexOf('\n  template:');
   const [before, after] = [SET.slice(0, template), SET.slice(template)];
@@ -22,12 +22,12 @@ function addPodMetadata(kind: 'labels' | 'annotations', key: string, value: stri
 }
 
 const IN_MESH = addPodMetadata('labels', 'sidecar.istio.io/inject', 'true');
-const advice = (text: string): string | undefined =>
+const findFilterAdvice = (text: string): string | undefined =>
   runInject(text).report.find((line) => line.includes('EnvoyFilter'));
 
 test("suggests an EnvoyFilter with the pods' labels in a mesh", () => {
   for (const text of [IN_MESH, `${SET}\n---\n${NAMESPACE}`]) {
-    const line = advice(text) ?? '';
+    const line = findFilterAdvice(text) ?? '';
     const filter = JSON.parse(line.slice(line.indexOf('{'), line.lastIndexOf('}') + 1));
     assert.equal(filter.metadata.name, 'zookeeper-quick-elections');
     assert.deepEqual(filter.spec.workloadSelector.labels, {
@@ -38,10 +38,10 @@ test("suggests an EnvoyFilter with the pods' labels in a mesh", () => {
 });
 
 test('queries Envoy in a mesh unless --ask is set', () => {
-  const asked = (...args: string[]): string | undefined =>
+  const getAskValue = (...args: string[]): string | undefined =>
     /QUORUM_PROBE_ASK\n +value: (.*)/.exec(runInject(IN_MESH, ...args).text)?.[1];
   assert.deepEqual(
-    [asked(), asked('--gate'), asked('--gate', '--ask=peers')],
+    [getAskValue(), getAskValue('--gate'), getAskValue('--gate', '--ask=peers')],
     ['envoy', 'server,peers,envoy', 'peers'],
   );
 });
@@ -50,9 +50,9 @@ test('suggests no EnvoyFilter without a mesh, if one exists, or if the system do
   const kafka = readFixture('kafka-controllers.yaml');
   const left = addPodMetadata('labels', 'sidecar.istio.io/inject', 'false');
   for (const text of [SET, `${left}\n---\n${NAMESPACE}`, `${IN_MESH}\n---\n${FILTER}`]) {
-    assert.equal(advice(text), undefined);
+    assert.equal(findFilterAdvice(text), undefined);
   }
-  assert.equal(advice(`${kafka}\n---\n${NAMESPACE}`), undefined);
+  assert.equal(findFilterAdvice(`${kafka}\n---\n${NAMESPACE}`), undefined);
 });
 
 test('rejects --hold if the mesh proxy may exit before the server', () => {

@@ -20,7 +20,9 @@ const policy = z.looseObject({
   }),
 });
 
-/** The policy that is printed for a text, with the variables that its expression gives the probe. */
+/**
+ * Runs `inject --policy` and returns the policy's fields and the sidecar's environment variables.
+ */
 function generatePolicy(text: string, ...args: string[]) {
   const { text: printed, report } = runInject(text, '--policy', IMAGE, ...args);
   const [first, binding] = [parseAllDocuments(printed)].flat().map((one): unknown => one.toJS());
@@ -69,7 +71,7 @@ test('requires the live status or --members if only the operator knows the node 
   const two = pool('brokers', 'broker') + pool('ctl', 'controller');
   assert.throws(
     () => generatePolicy(strimzi(two)),
-    /does not show which pods vote; set --members, or .*kubectl get/,
+    /cannot determine the voting members from the input manifests; set --members, or .*kubectl get/,
   );
   assert.equal(generatePolicy(strimzi(two), '--members=a.x,b.x').given['MEMBERS'], 'a.x,b.x');
   const seen =
@@ -140,8 +142,8 @@ for (const [group, kind, reason] of [
   ['zookeeper.pravega.io', 'ZookeeperCluster', /publishNotReadyAddresses/],
   ['solr.apache.org', 'SolrCloud', /publishNotReadyAddresses/],
   ['rabbitmq.com', 'RabbitmqCluster', /Parallel.*OnDelete/],
-  ['platform.confluent.io', 'KRaftController', /cannot be gated/],
-  ['platform.confluent.io', 'Zookeeper', /cannot be gated/],
+  ['platform.confluent.io', 'KRaftController', /cannot depend on the quorum/],
+  ['platform.confluent.io', 'Zookeeper', /cannot depend on the quorum/],
   ['clickhouse-keeper.altinity.com', 'ClickHouseKeeperInstallation', /own StatefulSet/],
 ] as const) {
   test(`--policy --gate explains why a ${kind} cannot be gated`, () => {

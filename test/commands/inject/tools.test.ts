@@ -59,15 +59,15 @@ test('a fresh build is executable without an npm install', () => {
   assert.match(run(program, ['version']), /^\d+\.\d+/);
 });
 
-test('a file is read and printed with the probe', () => {
+test('inject reads a file and prints it with the sidecar added', () => {
   const file = join(deployFolder, 'examples/zookeeper/statefulset.yaml');
   const { status, stdout, stderr } = buildProgram().run(['inject', file]);
   assert.equal(status, 0);
-  assert.match(stderr, /StatefulSet zookeeper: added the probe beside zookeeper/);
+  assert.match(stderr, /StatefulSet zookeeper: added the quorum-probe sidecar next to zookeeper/);
   assert.ok(getContainer(getStatefulSet(parseManifestText(stdout)), 'quorum-probe'));
 });
 
-/** `inject` with the heap that the image gives it. */
+/** Runs `inject` with the heap limit of the container image. */
 function injectWithImageFlags(input: string, ...args: string[]) {
   return spawnSync(process.execPath, [...IMAGE_FLAGS, program, 'inject', ...args], {
     input,
@@ -84,7 +84,7 @@ test("a megabyte of manifests fits into the image's heap", () => {
     const { status, stdout, stderr } = injectWithImageFlags(padding + set, '--gate', '--hold');
     assert.equal(status, 0, stderr);
     assert.ok(stdout.startsWith(padding));
-    assert.match(stderr, /added the probe beside zookeeper/);
+    assert.match(stderr, /added the quorum-probe sidecar next to zookeeper/);
   }
 });
 
@@ -101,16 +101,16 @@ test("a document just below the size limit fits into the image's heap, and a lar
       2,
     );
   const tokens = (text: string) => [...new Lexer().lex(text)].length;
-  // A kilobyte of heap for each token.
-  const most = HEAP_LIMIT_MIB * 1024;
+  // `inject` reserves 1 KiB of heap for each YAML token.
+  const maxTokens = HEAP_LIMIT_MIB * 1024;
   const each = tokens(buildList(2)) - tokens(buildList(1));
-  const text = buildList(Math.floor((0.97 * most - tokens(buildList(0))) / each));
+  const text = buildList(Math.floor((0.97 * maxTokens - tokens(buildList(0))) / each));
   const once = injectWithImageFlags(text, '--gate', '--hold');
   assert.equal(once.status, 0, once.stderr);
   const back = injectWithImageFlags(once.stdout, '--remove');
   assert.equal(back.status, 0, back.stderr);
   assert.equal(back.stdout, text);
-  const refused = injectWithImageFlags(buildList(2 * Math.floor(most / each)));
+  const refused = injectWithImageFlags(buildList(2 * Math.floor(maxTokens / each)));
   assert.deepEqual([refused.status, refused.stdout], [2, '']);
   assert.match(refused.stderr, /the document at line 1 has more than \d+ tokens/);
 });
@@ -191,7 +191,7 @@ for (const way of [[], ['--gate'], ['--native-sidecar', '--gate']]) {
   });
 }
 
-/** kustomize leaves out keys without a value. */
+/** Removes null fields before a comparison, because kustomize drops keys without a value. */
 function withoutNulls(value: unknown): unknown {
   const text = JSON.stringify(value, (_, inner: unknown) => (inner === null ? undefined : inner));
   return JSON.parse(text);

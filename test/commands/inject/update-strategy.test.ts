@@ -27,13 +27,13 @@ test('--on-delete replaces a partition and prints the commands to run', () => {
   assert.equal(runInject(text, '--remove').text, SET);
 });
 
-test('injecting again without --on-delete switches back and says so', () => {
+test('injecting again without --on-delete restores RollingUpdate and prints the patch command', () => {
   const { text, report } = runInject(runInject(SET, '--on-delete').text);
   assert.equal(text, runInject(SET).text);
   assert.match(report.join('\n'), /kubectl patch .*"RollingUpdate"/);
 });
 
-test('--remove --on-delete removes the probe without starting a rolling update', () => {
+test('--remove --on-delete removes the sidecar without starting a rolling update', () => {
   const { text } = runInject(runInject(SET, '--gate').text, '--remove', '--on-delete');
   const original = parse(SET);
   assert.deepEqual(parse(text), {

@@ -17,7 +17,7 @@ test('a healthy ensemble is printed with its members and matrices', async () => 
   assert.equal(
     formatEnsembleTable(await capturedDocument('none-basic/healthy'), PLAIN),
     `HEALTHY  3 of 3 voters in quorum; it survives one failure
-10.96.7.10 leads; 3 of 3 members report
+10.96.7.10 is the leader; received reports from 3 of 3 members
 
 MEMBER      ROLE      QUORUM  READY  PROBE
 10.96.6.11  follower  in      yes    1.5 ms
@@ -54,7 +54,7 @@ test('a one-sided connection is marked in both cells and explained below', async
   );
 });
 
-test('a member whose probe did not respond shows only the error', async () => {
+test('a member whose sidecar did not respond shows only the error', async () => {
   const [own] = await capturedReports('none-basic/healthy');
   assert.ok(own);
   const view = buildDocument({
@@ -64,7 +64,7 @@ test('a member whose probe did not respond shows only the error', async () => {
     observers: new Set(),
   });
   const text = formatEnsembleTable(view, PLAIN);
-  assert.match(text, /^no leader seen; 1 of 3 members report$/m);
+  assert.match(text, /^no leader found; received reports from 1 of 3 members$/m);
   assert.match(text, /^10\.96\.6\.11 +\? +\? +\? +timeout$/m);
   assert.match(text, /^10\.96\.7\.10 +\? +\? +\? +not-asked$/m);
 });

@@ -100,7 +100,7 @@ test('output formats without a profile field print the profile on standard error
   const args = ['--proc', path, '--ensemble-size', '3'];
   const { code, error } = await scan('-o', 'short', '--profile', 'auto', ...args);
   assert.equal(code, 0);
-  assert.equal(error, 'quorum-probe: the profile is etcd: ports 2379 and 2380 listen\n');
+  assert.equal(error, 'quorum-probe: detected profile etcd: ports 2379 and 2380 listen\n');
 });
 
 test('if two systems use the same ports, the error names both', async () => {
@@ -110,7 +110,7 @@ test('if two systems use the same ports, the error names both', async () => {
   assert.equal(out, '');
   assert.equal(
     error,
-    'quorum-probe: --profile: ports 9200 and 9300 listen, which elasticsearch and opensearch use; give --profile elasticsearch or --profile opensearch\n',
+    'quorum-probe: --profile: ports 9200 and 9300 listen, which elasticsearch and opensearch use; specify --profile elasticsearch or --profile opensearch\n',
   );
 });
 
@@ -130,7 +130,7 @@ test('detection supports --ports and --input', async () => {
     assert.equal(other.code, 2);
     assert.equal(
       other.error,
-      'quorum-probe: --profile: no listener shows a port of a known system; give the name of a profile\n',
+      'quorum-probe: --profile: no listening port matches a supported system; specify the system with --profile NAME\n',
     );
     const args = ['--ports', 'client=2479,peer=2480', '--proc', folder];
     const { out } = await scan('--json', '--profile', 'auto', ...args);
@@ -140,7 +140,7 @@ test('detection supports --ports and --input', async () => {
   }
 });
 
-test('a file that cannot be read is named', async () => {
+test('the error for an unreadable file includes its path', async () => {
   const { code, error } = await scanInput('/nowhere/listing', '--profile', 'auto');
   assert.equal(code, 2);
   assert.match(error, /^quorum-probe: cannot read "\/nowhere\/listing"/);

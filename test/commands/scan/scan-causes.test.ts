@@ -91,14 +91,19 @@ const ISTIO_MEMBER = [
   '0.0.0.0:15001 0.0.0.0:* LISTEN',
   '10.244.3.17:41822 10.244.5.9:2888 ESTABLISHED',
 ];
-const dialled = (count: number, state: string, from = '127.0.0.6', port = 32_768): string[] =>
+const buildClientSockets = (
+  count: number,
+  state: string,
+  from = '127.0.0.6',
+  port = 32_768,
+): string[] =>
   Array.from({ length: count }, (_, at) => `${from}:${port + at} 10.244.3.17:2181 ${state}`);
 
 test('TIME_WAIT sockets count towards exhausting the source ports of 127.0.0.6', async (t) => {
   const rows = [
     ...ISTIO_MEMBER,
-    ...dialled(26_000, 'TIME_WAIT'),
-    ...dialled(1_400, 'ESTABLISHED', '127.0.0.6', 59_000),
+    ...buildClientSockets(26_000, 'TIME_WAIT'),
+    ...buildClientSockets(1_400, 'ESTABLISHED', '127.0.0.6', 59_000),
   ];
   const report = await scanRows(t, rows, '--ensemble-size', '3');
   const { summary, cause, evidence } = first(report, 'exhausted-passthrough-ports');
@@ -114,7 +119,7 @@ test('TIME_WAIT sockets count towards exhausting the source ports of 127.0.0.6',
 });
 
 test('connections from other addresses take no source port of 127.0.0.6', async (t) => {
-  const rows = [...ISTIO_MEMBER, ...dialled(27_400, 'TIME_WAIT', '10.244.9.9')];
+  const rows = [...ISTIO_MEMBER, ...buildClientSockets(27_400, 'TIME_WAIT', '10.244.9.9')];
   const report = await scanRows(t, rows, '--ensemble-size', '3');
   assert.ok(report.findings.every(({ code }) => code !== 'exhausted-passthrough-ports'));
 });

@@ -28,7 +28,7 @@ async function scan(...argv: readonly string[]): Promise<string> {
 }
 
 for (const name of readdirSync(CASES)) {
-  test(`a scan that asks the proxy reports what Istiod configured: ${name}`, async (t) => {
+  test(`scan --ask=envoy reports the proxy configuration from Istiod: ${name}`, async (t) => {
     const one = JSON.parse(readFileSync(new URL(name, CASES), 'utf8'));
     const port = await startFakeAdmin(t, {
       serverInfo: one.server_info,
@@ -39,12 +39,12 @@ for (const name of readdirSync(CASES)) {
     const { envoy } = reportSchema.parse(JSON.parse(text)).asked;
     assert.equal(envoy?.state, 'answered');
     const expected: Record<string, { delivery: string; mtls: string }> = one.expected.ports;
-    const said = Object.keys(expected).map((number) => {
+    const actual = Object.keys(expected).map((number) => {
       const found = envoy.ports.find((each) => each.port === Number(number));
       return [number, found?.delivery, found?.mtls];
     });
     assert.deepEqual(
-      said,
+      actual,
       Object.entries(expected).map(([number, { delivery, mtls }]) => [number, delivery, mtls]),
     );
   });

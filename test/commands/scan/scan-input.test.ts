@@ -102,7 +102,7 @@ test('the table output shows the same result', async () => {
   assert.match(out, /no-quorum/);
 });
 
-test('a listing comes through standard input', () => {
+test('--input - reads standard input', () => {
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
     ['--import', 'tsx', 'src/main.ts', 'scan', '--json', '--input', '-', '--ensemble-size=3'],
@@ -115,7 +115,8 @@ test('a listing comes through standard input', () => {
 });
 
 /** The scanner counts a TIME_WAIT row that the kernel prints twice; a listing keeps it once. */
-const portsOf = ({ ports }: Report): unknown => ports.map(({ states: _, ...port }) => port);
+const getPortsWithoutStates = ({ ports }: Report): unknown =>
+  ports.map(({ states: _, ...port }) => port);
 
 test('piped /proc tables give the same result as --proc', async (t) => {
   const moments = join(CAPTURES, 'zookeeper');
@@ -126,22 +127,30 @@ test('piped /proc tables give the same result as --proc', async (t) => {
   for (const pod of pods) {
     const tables = ['tcp', 'tcp6'].map((name) => readFileSync(join(pod, 'net', name), 'latin1'));
     const path = writeListing(t, tables.join(''));
-    const ofPipe = await scan('--json', '--input', path, '--ensemble-size=3');
+    const fromInput = await scan('--json', '--input', path, '--ensemble-size=3');
     if (!tables.some((table) => table.includes('\n   0: '))) {
-      assert.equal(ofPipe.code, 2, 'headers alone say nothing');
+      assert.equal(fromInput.code, 2, 'headers alone say nothing');
       continue;
     }
-    const ofFolder = await scan('--json', '--proc', pod, '--ensemble-size=3');
-    const [one, other]: [Report, Report] = [JSON.parse(ofPipe.out), JSON.parse(ofFolder.out)];
+    const fromProc = await scan('--json', '--proc', pod, '--ensemble-size=3');
+    const [one, other]: [Report, Report] = [JSON.parse(fromInput.out), JSON.parse(fromProc.out)];
     assert.deepEqual(
-      [ofPipe.code, one.role, one.inQuorum, one.ready, one.links, portsOf(one), one.mesh],
       [
-        ofFolder.code,
+        fromInput.code,
+        one.role,
+        one.inQuorum,
+        one.ready,
+        one.links,
+        getPortsWithoutStates(one),
+        one.mesh,
+      ],
+      [
+        fromProc.code,
         other.role,
         other.inQuorum,
         other.ready,
         other.links,
-        portsOf(other),
+        getPortsWithoutStates(other),
         other.mesh,
       ],
       pod,
@@ -155,7 +164,7 @@ test('piped /proc tables give the same result as --proc', async (t) => {
   }
 });
 
-test('text without a socket row is refused in one line', async (t) => {
+test('input without sockets is rejected with a one-line error', async (t) => {
   for (const text of ['', '\n\n', 'command not found: netstat\n']) {
     const path = writeListing(t, text);
     const { code, out, error } = await scan('--input', path);
@@ -168,7 +177,7 @@ test('text without a socket row is refused in one line', async (t) => {
   }
 });
 
-test('a file that cannot be read is refused in one line', async (t) => {
+test('an unreadable file is rejected with a one-line error', async (t) => {
   for (const path of [join(writeListing(t, ''), 'below'), tmpdir()]) {
     const { code, out, error } = await scan('--input', path);
     assert.equal(code, 2);
@@ -178,7 +187,7 @@ test('a file that cannot be read is refused in one line', async (t) => {
 });
 
 test('the report warns if netstat may have truncated addresses', async (t) => {
-  const cut = writeListing(
+  const truncatedFile = writeListing(
     t,
     [
       'tcp6       0      0 :::2181                 :::*                    LISTEN',
@@ -187,7 +196,7 @@ test('the report warns if netstat may have truncated addresses', async (t) => {
       '',
     ].join('\n'),
   );
-  const [report] = await scanReport(cut, '--ensemble-size=3');
+  const [report] = await scanReport(truncatedFile, '--ensemble-size=3');
   assert.equal(report.scan.truncated, true);
   const check = report.checks.find(({ name }) => name === 'scan');
   assert.equal(check?.status, 'warn');
@@ -224,8 +233,14 @@ test('the coverage, unreadable rows and suggested command follow the verdict', a
     notes,
     /filtered by `netstat -natp \| egrep '\(3888\|2888\)'`: rows of the client port/,
   );
-  assert.match(notes, /1 of 3 rows could not be read, the first: tcp6 .*DAZED/);
-  assert.match(notes, /run `netstat -tan` there .* `kubectl exec POD -- cat \/proc\/net\/tcp/);
+  assert.match(
+    notes,
+    /1 of 3 socket lines could not be parsed\. The first such line is: tcp6 .*DAZED/,
+  );
+  assert.match(
+    notes,
+    /run `netstat -tan` on the server's host .* `kubectl exec POD -- cat \/proc\/net\/tcp/,
+  );
 });
 
 test('the hosts of one listing are printed in order', async (t) => {
@@ -243,7 +258,7 @@ test('the hosts of one listing are printed in order', async (t) => {
   assert.equal(code, 0);
   assert.match(
     out,
-    /^The listing has rows of 2 hosts; each is evaluated separately\.\n\n=== zk-0 ===\nREADY/,
+    /^The input contains the sockets of 2 hosts; each host is evaluated separately\.\n\n=== zk-0 ===\nREADY/,
   );
   assert.match(out, /\n=== zk-1 ===\nREADY {2}captured 10\.0\.0\.2: follower/);
 });

@@ -68,13 +68,13 @@ test('every capture gives exit code 0 exactly if its member is ready', async () 
   }
 });
 
-test('a capture reads the same without --pod-ip', async () => {
+test('a capture gives the same result without --pod-ip', async () => {
   for (const expected of ROWS.filter(([, moment]) => moment === 'healthy' || moment === '6s')) {
     const argv = buildCaptureArguments(expected);
     const guessed = argv.filter((_, at) => at !== 5 && at !== 6);
-    const [told, untold] = [await scan(argv), await scan(guessed)];
-    assert.equal(untold.code, told.code);
-    assert.equal(parseReport(untold.out).role, parseReport(told.out).role);
+    const [withPodIp, withoutPodIp] = [await scan(argv), await scan(guessed)];
+    assert.equal(withoutPodIp.code, withPodIp.code);
+    assert.equal(parseReport(withoutPodIp.out).role, parseReport(withPodIp.out).role);
   }
 });
 
@@ -133,7 +133,7 @@ test('a finding shows its cause, remedy and evidence', async () => {
   assert.match(out, /^ {2}\| LISTEN 10\.96\.8\.10:3888 /m);
 });
 
-test('colour is used where it is allowed, and changes no other byte', async () => {
+test('enabling colour only adds escape sequences', async () => {
   const argv = [...HEALTHY, '--proc', join(CAPTURES, 'loopback-podip/16s/0')];
   const [plain, coloured] = [await scan(argv), await scan(argv, true)];
   assert.ok(coloured.out.includes('\u001b[1;31m'));
@@ -163,7 +163,7 @@ test('the table wraps to any terminal of at least 50 columns', async () => {
   }
 });
 
-test('a narrow and a wide table hold the same words', async () => {
+test('narrow and wide tables contain the same text', async () => {
   const argv = [`--proc=${CAPTURES}/loopback-podip/16s/0`];
   const [narrow, wide] = [
     await scan(argv, false, { COLUMNS: '50' }),

@@ -63,7 +63,11 @@ export function copySharedNode(source: YamlSource, path: YamlPath): readonly Cop
   return [];
 }
 
-/** Expands `node` if it is an alias, and otherwise every alias that refers to it. */
+/**
+ * Returns edits that replace YAML aliases (`*name`) with copies of their value. If `node` is an
+ * alias, only that alias is replaced. If `node` has an anchor, every alias that refers to it is
+ * replaced.
+ */
 function expandAliases({ document, aliasTargets }: YamlSource, node: unknown): CopyEdit[] {
   const copies: CopyEdit[] = [];
   visit(document, {

@@ -1,13 +1,17 @@
 import { parseYamlSource, type YamlSource } from './source.ts';
 import { applyEdits, type TextEdit } from './text-edits.ts';
 
-/** Computes edits from the current state of a document. */
+/**
+ * A function that takes a parsed YAML document and returns the text edits for one change, such as
+ * setting a field.
+ */
 export type EditStep = (source: YamlSource) => readonly TextEdit[];
 
 /**
- * Runs sequences of steps that edit separate parts of a document. Each step sees the result of the
- * previous step in its sequence. The sequences advance together, so that a List with many
- * StatefulSets is not parsed again for each of them.
+ * Applies lists of editing functions to a YAML text, usually one list per StatefulSet. Each
+ * function sees the edits of the previous function in its list, which requires parsing the text
+ * again. Each round runs the next edit of every list, so the number of parses does not grow with
+ * the number of StatefulSets.
  */
 export function runEditSteps(
   original: string,
@@ -19,7 +23,10 @@ export function runEditSteps(
   return text;
 }
 
-/** Consumes the steps of each sequence up to the first one that changes something. */
+/**
+ * Parses the YAML text once and applies the next edit from each queue in `pending`. Functions that
+ * produce no edit are skipped. Every function that ran is removed from its queue.
+ */
 function applyNextSteps(text: string, pending: readonly EditStep[][]): string {
   const source = parseYamlSource(text);
   const edits = pending.flatMap((steps) => {

@@ -19,7 +19,10 @@ export type YamlPath = readonly (string | number)[];
 
 export type YamlCollection = YAMLMap | YAMLSeq;
 
-/** A YAML or JSON document together with the text that its nodes point into. */
+/**
+ * A parsed YAML or JSON document and its original text. Each parsed node holds its character
+ * offsets in that text.
+ */
 export interface YamlSource {
   readonly text: string;
   readonly document: Document;
@@ -55,12 +58,18 @@ export function getYamlEntryKey(entry: unknown): string | undefined {
   return isPair(entry) && isScalar(entry.key) ? entry.key.source : undefined;
 }
 
-/** Returns the value of a mapping entry, or a list entry itself. */
+/**
+ * Returns the value node of a YAML `key: value` pair. A list item has no key and is returned
+ * unchanged.
+ */
 export function getYamlEntryValue(entry: unknown): unknown {
   return isPair(entry) ? entry.value : entry;
 }
 
-/** Finds the entry that one path step addresses. Entries inherited through `<<` are not found. */
+/**
+ * Finds a direct child of a YAML node: a mapping entry by its key, or a list item by its index or
+ * `name` field. Entries that are inherited through a merge key (`<<`) are ignored.
+ */
 export function findEntry(source: YamlSource, parent: unknown, step: string | number): unknown {
   if (isMap(parent)) return parent.items.findLast((pair) => getYamlEntryKey(pair) === step);
   if (!isSeq(parent)) return undefined;

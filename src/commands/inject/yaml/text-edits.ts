@@ -12,11 +12,17 @@ export interface TextEdit {
   readonly text: string;
 }
 
-/** A value or an entry to insert, in each of the styles that its surroundings may require. */
+/**
+ * Text to insert into a manifest, formatted in three styles so that the editor can match the
+ * surrounding text: block YAML, indented JSON and single-line JSON.
+ */
 export interface YamlFragment {
   /** Lines of block YAML, without indentation. */
   readonly block: readonly string[];
-  /** Lines for a flow collection that has one entry per line, as in indented JSON. */
+  /**
+   * The value as lines of indented JSON, for insertion into a `{…}` or `[…]` that has one entry per
+   * line.
+   */
   readonly flow: readonly string[];
   readonly inline: string;
 }
@@ -70,7 +76,10 @@ function findLineEnd(text: string, offset: number): number {
   return text[lineFeed - 1] === '\r' ? lineFeed - 1 : lineFeed;
 }
 
-/** Returns the end of an entry's last line. The range of a block scalar includes its line break. */
+/**
+ * Returns the offset at which the last line of a YAML entry ends. The search starts one character
+ * early, because the range of a multi-line string (`|`) includes its final line break.
+ */
 function findLastLineEnd(text: string, entry: unknown): number {
   return findLineEnd(text, getEnd(entry) - 1);
 }
@@ -87,13 +96,19 @@ function deleteText(start: number, end: number): TextEdit {
   return { start, end, text: '' };
 }
 
-/** Joins lines for insertion at the end of an existing line, using the text's own line breaks. */
+/**
+ * Indents each of `lines` and puts a line break before it, so that the result can be appended to an
+ * existing line. The line break is CRLF if `text` uses CRLF.
+ */
 function formatLines(text: string, lines: readonly string[], indent: string): string {
   const lineBreak = text[findLineEnd(text, 0)] === '\r' ? '\r\n' : '\n';
   return lines.map((line) => lineBreak + indent + line).join('');
 }
 
-/** Deletes the lines from the one at `start` to the last one of `entry`, and the line break before them. */
+/**
+ * Returns an edit that deletes whole lines, from the line that contains the offset `start` through
+ * the last line of the YAML `entry`, including the preceding line break.
+ */
 function deleteLines(text: string, start: number, entry: unknown): TextEdit {
   const previousLineEnd = findLineEnd(text, findLineStart(text, start) - 1);
   return deleteText(previousLineEnd, findLastLineEnd(text, entry));
@@ -116,7 +131,8 @@ export function addEntry(
   if (previous === undefined) return insertText(getNodeStartOffset(collection) + 1, entry.inline);
   if (!collection.flow) {
     const column = getNodeColumn(text, collection);
-    // Comments that are indented further belong to the previous entry.
+    // Insert the new entry after any more deeply indented YAML comments, because they describe the
+    // previous entry.
     const nestedComments = new RegExp(`(?:\\r?\\n {${column + 1},}#.*)*`, 'y');
     nestedComments.lastIndex = findLastLineEnd(text, previous);
     nestedComments.test(text);
@@ -145,7 +161,8 @@ export function removeEntry(text: string, collection: YamlCollection, entry: unk
   }
   if (previous !== undefined) return deleteText(getEnd(previous), getEnd(entry));
   if (next !== undefined) return deleteText(start, getNodeStartOffset(next));
-  // `addEntry` writes no padding, so any padding before the only entry came from a formatter.
+  // The only entry of a `[…]` or `{…}` is being removed. If whitespace precedes it, a formatter
+  // added that whitespace after `inject` ran, so delete everything between the brackets.
   const contentStart = getNodeStartOffset(collection) + 1;
   return deleteText(contentStart, start > contentStart ? getEnd(collection) - 1 : getEnd(entry));
 }
@@ -164,7 +181,8 @@ export function replaceValue(
   if (isBlockCollection(pair.value)) {
     return [{ start: colonEnd, end: getEnd(pair), text: ` ${inline}` }];
   }
-  // `restoreValue` puts one space after the colon, so other spacing needs an inline value.
+  // Write a multi-line block only if the old value is empty or follows exactly one space after the
+  // colon. `inject --remove` could not restore any other spacing from a block.
   const hasUsualSpacing = isEmpty || text.slice(colonEnd, getNodeStartOffset(pair.value)) === ' ';
   if (isCollectionValue && !map.flow && hasUsualSpacing) {
     const indent = ' '.repeat(getNodeColumn(text, map) + 2);

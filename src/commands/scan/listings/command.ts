@@ -3,7 +3,10 @@ import { parseLsofArguments } from './lsof-arguments.ts';
 import { collectOptionLetters, splitPipeline } from './shell.ts';
 import { parseSsArguments } from './ss-arguments.ts';
 
-/** A command line in the pasted text that lists sockets. */
+/**
+ * A shell command that lists sockets, such as `netstat -tan | grep 8080`, found in the terminal
+ * output that the user passed to `scan --input`.
+ */
 export interface ListingCommand extends SocketSelection {
   readonly tool: 'netstat' | 'ss' | 'lsof' | 'proc';
   readonly text: string;
@@ -17,9 +20,9 @@ const PROC =
   /(?<![\w/-])(?:cat|more|less|head|tail|e?grep)\s[^|;]{0,200}?\/proc\/[\w/*$]{0,40}net\/tcp/g;
 
 /**
- * Parses the last command in a line that lists sockets, or returns `null`. Any text may precede the
- * command, such as a prompt, `sudo` or `kubectl exec POD --`. A tool's name in a sentence counts
- * only if options follow it.
+ * Finds the last netstat, ss, lsof or `cat /proc/net/tcp` command in a line of terminal output and
+ * parses it, or returns `null`. Any text may precede the command, such as a prompt, `sudo` or
+ * `kubectl exec POD --`. A tool name in ordinary prose is ignored unless options follow it.
  */
 export function parseListingCommand(whole: string): ListingCommand | null {
   if (!ANY_TOOL.test(whole)) return null;
@@ -53,7 +56,8 @@ function parseProcCommand(text: string): ListingCommand {
   const [words = [], ...rest] = splitPipeline(text);
   const files = words.filter((word) => word.includes('/net/tcp'));
   const isBoth = files.length > 1 || files.some((file) => /[*}]$/.test(file));
-  // The command that reads the files can be a filter itself, as in `grep :0B48 /proc/net/tcp`.
+  // Treat the command that reads /proc/net/tcp as the first filter of the pipeline, because it may
+  // drop lines too, as in `grep :0B48 /proc/net/tcp`.
   const reader = words.filter((word) => !files.includes(word));
   return {
     tool: 'proc',

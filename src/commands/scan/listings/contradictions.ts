@@ -16,21 +16,21 @@ export type IncompleteOutputReason =
   | 'one-family'
   | 'some-processes'
   | 'names'
-  | 'cut'
+  | 'truncated'
   | 'unread'
   | 'contradicted'
   | 'omitted'
   | 'forwarded'
   | 'several-members'
-  | 'no-voter'
-  | 'moved'
+  | 'possibly-non-voting'
+  | 'shifted-client-port'
   | 'fragment'
-  | 'parted';
+  | 'mixed-hosts';
 
 /**
- * Checks pasted netstat, ss or lsof output for signs that sockets were left out. `extents` holds
- * the ports for which the output is believed to be complete, and this function removes the affected
- * ports from it, so that a missing socket is not reported as a fault.
+ * Checks netstat, ss or lsof output for signs that sockets were left out. `completePorts` holds the ports
+ * for which the output is believed to show every socket. This function removes the affected ports
+ * from it, so that an omitted socket is not reported as a fault.
  *
  * Complete output has a listener for every inbound connection, a client listener if the member is
  * connected to peers, and both ends of every connection from the host to itself.
@@ -39,88 +39,103 @@ export function excludePortsWithOmittedSockets(
   host: HostSocketList,
   ports: PortGroups,
   origin: { readonly stated: boolean; readonly unfiltered: boolean },
-  extents: { readonly listeners: Set<number>; readonly connections: Set<number> },
-  gaps: Set<IncompleteOutputReason>,
+  completePorts: { readonly listeners: Set<number>; readonly connections: Set<number> },
+  incompleteReasons: Set<IncompleteOutputReason>,
 ): void {
   const { sockets } = host;
-  // Both rows of a local connection are not guaranteed in /proc/net/tcp, which is not read
-  // atomically, or in lsof, which may show only one process or user.
-  const pairs = !host.sections.some(({ tools }) => tools.has('proc') || tools.has('lsof'));
+  // A connection from a host to itself has two sockets, and netstat and ss print both. One may be
+  // missing from /proc/net/tcp, which is not read atomically, or from lsof, which may show only one
+  // process or user.
+  const printsBothEnds = !host.sections.some(({ tools }) => tools.has('proc') || tools.has('lsof'));
   const watched = new Set(ports.all);
   const listening = new Set(
     sockets.filter(({ state }) => state === 'listen').map(({ local }) => local.port),
   );
   const established = sockets.filter(({ state }) => state === 'established');
-  const proven = [...inferListeningPorts(established, watched, pairs)].filter(
-    (port) => !listening.has(port),
-  );
-  const halves = pairs ? findLocalConnectionPorts(established).half : [];
-  const lacking = [...halves, ...findUndercountedPorts(established, ports)].filter((port) =>
-    extents.connections.has(port),
-  );
-  if (lacking.length > 0) gaps.add('contradicted');
-  for (const port of lacking) extents.connections.delete(port);
-  // If no filter explains the missing rows, someone removed them by hand and may have removed
-  // others.
-  if (lacking.length > 0 && origin.unfiltered) extents.connections.clear();
-  const linked = established.some(
+  const portsMissingListener = [
+    ...inferListeningPorts(established, watched, printsBothEnds),
+  ].filter((port) => !listening.has(port));
+  const portsMissingOneEnd = printsBothEnds ? findLocalConnectionPorts(established).half : [];
+  const portsMissingConnections = [
+    ...portsMissingOneEnd,
+    ...findUndercountedPorts(established, ports),
+  ].filter((port) => completePorts.connections.has(port));
+  if (portsMissingConnections.length > 0) incompleteReasons.add('contradicted');
+  for (const port of portsMissingConnections) completePorts.connections.delete(port);
+  // Sockets are missing although the command had no filter such as grep, so the user must have
+  // deleted lines. Treat the connections on every port as possibly incomplete.
+  if (portsMissingConnections.length > 0 && origin.unfiltered) completePorts.connections.clear();
+  const hasPeerConnection = established.some(
     ({ local, remote }) => ports.links.has(local.port) || ports.links.has(remote.port),
   );
-  // A connected member has at least one listener, so a listing without any has been trimmed.
-  const bare = origin.unfiltered && linked && listening.size === 0 && extents.listeners.size > 0;
-  const isTrimmed = bare || proven.some((port) => extents.listeners.has(port));
+  // A server that is connected to its peers always has a listening socket. If the unfiltered output
+  // shows none, the user must have deleted lines.
+  const lacksAllListeners =
+    origin.unfiltered &&
+    hasPeerConnection &&
+    listening.size === 0 &&
+    completePorts.listeners.size > 0;
+  const isTrimmed =
+    lacksAllListeners || portsMissingListener.some((port) => completePorts.listeners.has(port));
   const clientMissing = ports.requiredClient.some(
     (role) =>
-      role.every((port) => extents.listeners.has(port)) &&
+      role.every((port) => completePorts.listeners.has(port)) &&
       !role.some((port) => listening.has(port)),
   );
-  // Rows of other programs suggest that the listing is complete, so a missing listener is really
-  // closed.
+  // If the output includes sockets of unrelated programs, the user probably did not shorten it. A
+  // missing listening socket then means that the port really is closed.
   const isOther = (port: number): boolean => !watched.has(port) || ports.shortLived.has(port);
   const others = sockets.some(({ local, remote }) => isOther(local.port) && isOther(remote.port));
   const isTrusted = origin.stated && (!origin.unfiltered || others);
-  if (!isTrimmed && !(linked && clientMissing && !isTrusted)) return;
-  gaps.add('contradicted');
-  extents.listeners.clear();
+  if (!isTrimmed && !(hasPeerConnection && clientMissing && !isTrusted)) return;
+  incompleteReasons.add('contradicted');
+  completePorts.listeners.clear();
   if (origin.stated) {
-    // Someone who removed listeners by hand may also have removed connections.
-    extents.connections.clear();
+    // The command should have printed the missing listening sockets, so the user deleted lines.
+    // Lines for connections may have been deleted too.
+    completePorts.connections.clear();
     return;
   }
-  const touched = new Set(sockets.flatMap(({ local, remote }) => [local.port, remote.port]));
-  for (const port of extents.connections) if (!touched.has(port)) extents.connections.delete(port);
+  const usedPorts = new Set(sockets.flatMap(({ local, remote }) => [local.port, remote.port]));
+  for (const port of completePorts.connections)
+    if (!usedPorts.has(port)) completePorts.connections.delete(port);
 }
 
 /**
- * Yields the ports that must have a listener because they have an inbound connection. `pairs` is
+ * Yields the ports that must have a listener because they have an inbound connection. `printsBothEnds` is
  * true if the tool always prints both ends of a connection from the host to itself. The destination
  * ports of such connections are then yielded too.
  */
 function* inferListeningPorts(
   established: readonly Socket[],
   watched: ReadonlySet<number>,
-  pairs: boolean,
+  printsBothEnds: boolean,
 ): Generator<number> {
   for (const { local, remote } of established) {
     if (watched.has(local.port) && !watched.has(remote.port)) yield local.port;
-    if (pairs && watched.has(remote.port) && isLocalConnection(remote.address, local.address))
+    if (
+      printsBothEnds &&
+      watched.has(remote.port) &&
+      isLocalConnection(remote.address, local.address)
+    )
       yield remote.port;
   }
 }
 
 /**
- * Returns the ports on which a peer is connected in both directions, but with fewer connections
- * than the system always opens.
+ * Returns the ports on which the netstat or ss output shows too few connections to a peer. Some
+ * systems always open several connections per peer. If a peer is connected in both directions with
+ * fewer, lines are probably missing from the output.
  */
 function findUndercountedPorts(
   established: readonly Socket[],
   { minConnections }: PortGroups,
 ): number[] {
   const isUndercounted = ([port, minimum]: readonly [number, number]): boolean => {
-    const dialled = established.filter(({ remote }) => remote.port === port);
+    const outbound = established.filter(({ remote }) => remote.port === port);
     const accepted = established.filter(({ local }) => local.port === port);
     const peers = new Set(accepted.map(({ remote }) => remote.address));
-    return [...groupBy(dialled, ({ remote }) => remote.address)].some(
+    return [...groupBy(outbound, ({ remote }) => remote.address)].some(
       ([peer, rows]) => rows.length < minimum && peers.has(peer),
     );
   };

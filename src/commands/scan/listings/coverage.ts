@@ -29,7 +29,7 @@ export interface SocketListCompleteness {
   readonly filtered: readonly number[];
 }
 
-interface Extents {
+interface CompletePorts {
   listeners: Set<number>;
   connections: Set<number>;
 }
@@ -52,31 +52,34 @@ export function assessSocketListCompleteness(
   const selection = host.sections.flatMap((section): OutputWithKnownSocketSelection[] =>
     section.selection === null ? [] : [{ ...section, selection: section.selection }],
   );
-  const usable = selection.filter((one) => isUsable(one.selection, host, ports, gaps));
+  const usable = selection.filter((one) => includesServerSockets(one.selection, host, ports, gaps));
   if (isCompleteProcTable(host, usable)) return { coverage: { kind: 'whole' }, gaps, filtered: [] };
   const stated = selection.length > 0;
-  const extents = stated
-    ? computeStatedExtents(usable, ports, capture, gaps)
-    : computeAssumedExtents(host.sockets, ports, gaps);
+  const completePorts = stated
+    ? deriveCompletePortsFromCommands(usable, ports, capture, gaps)
+    : guessCompletePortsFromSockets(host.sockets, ports, gaps);
   const listed = new Set(host.sockets.map(({ local }) => local.port));
   const filtered = ports.all.filter(
-    (port) => !extents.listeners.has(port) && !extents.connections.has(port) && !listed.has(port),
+    (port) =>
+      !completePorts.listeners.has(port) &&
+      !completePorts.connections.has(port) &&
+      !listed.has(port),
   );
   const unfiltered = usable.length > 0 && usable.every((one) => one.selection.filters.length === 0);
-  removeUncertainCoverage(host, profile, ports, extents, gaps);
+  excludeUncertainPorts(host, profile, ports, completePorts, gaps);
   const nonVoterPorts = votersKnown ? [] : findNonVoterPorts(host.sockets, profile);
-  if (nonVoterPorts.length > 0) gaps.add('no-voter');
+  if (nonVoterPorts.length > 0) gaps.add('possibly-non-voting');
   const moved = findShiftedClientPorts(host.sockets, ports);
-  if (moved.length > 0) gaps.add('moved');
-  for (const port of [...nonVoterPorts, ...moved]) extents.listeners.delete(port);
-  excludePortsWithOmittedSockets(host, ports, { stated, unfiltered }, extents, gaps);
-  const toExtent = (set: ReadonlySet<number>): FullyScannedPorts =>
+  if (moved.length > 0) gaps.add('shifted-client-port');
+  for (const port of [...nonVoterPorts, ...moved]) completePorts.listeners.delete(port);
+  excludePortsWithOmittedSockets(host, ports, { stated, unfiltered }, completePorts, gaps);
+  const toScannedPorts = (set: ReadonlySet<number>): FullyScannedPorts =>
     unfiltered && [...ports.all, ...capture].every((port) => set.has(port)) ? 'every-port' : set;
   return {
     coverage: {
       kind: 'listing',
-      listeners: toExtent(extents.listeners),
-      connections: toExtent(extents.connections),
+      listeners: toScannedPorts(completePorts.listeners),
+      connections: toScannedPorts(completePorts.connections),
       basis: stated ? 'stated' : 'assumed',
     },
     gaps,
@@ -111,7 +114,7 @@ function isCompleteProcTable(
  * the command selects only one address family or some processes, the host's sockets must include a
  * listener of that server. Otherwise this function adds the reason to `gaps`.
  */
-function isUsable(
+function includesServerSockets(
   selection: SocketSelection,
   host: HostSocketList,
   ports: PortGroups,
@@ -122,19 +125,21 @@ function isUsable(
   return false;
 }
 
-function computeStatedExtents(
+function deriveCompletePortsFromCommands(
   sections: readonly OutputWithKnownSocketSelection[],
   { all: own, roles, required, links }: PortGroups,
   capture: readonly number[],
   gaps: Set<IncompleteOutputReason>,
-): Extents {
+): CompletePorts {
   const server = sections
     .flatMap(({ sockets }) => sockets)
     .flatMap(({ state, local, owner }) =>
       state === 'listen' && required.has(local.port) && owner.kind === 'process' ? [owner] : [],
     )
     .at(0);
-  // Optional ports and proxy ports may belong to other processes.
+  // A filter such as `grep PID` keeps only the server's sockets. Assume that the server owns its
+  // required ports and peer ports, but not optional or mesh proxy ports, which may belong to other
+  // processes.
   const getOwner = (port: number) => (required.has(port) || links.has(port) ? server : undefined);
   const shown = (listens: boolean): Set<number> => {
     const ports = new Set(
@@ -148,17 +153,17 @@ function computeStatedExtents(
     const used = roles.filter((role) => role.some((port) => ports.has(port)));
     return new Set([...ports, ...used.flat()]);
   };
-  const extents = { listeners: shown(true), connections: shown(false) };
+  const completePorts = { listeners: shown(true), connections: shown(false) };
   const listeners = sections.some(({ selection }) => selection.listeners);
   const connections = sections.some(({ selection }) => selection.connections);
   if (sections.length > 0 && !listeners) gaps.add('no-listeners');
   if (sections.length > 0 && !connections) gaps.add('no-connections');
   const isMissing =
-    (listeners && !own.every((port) => extents.listeners.has(port))) ||
-    (connections && !own.every((port) => extents.connections.has(port)));
+    (listeners && !own.every((port) => completePorts.listeners.has(port))) ||
+    (connections && !own.every((port) => completePorts.connections.has(port)));
   const isUnknown = sections.some(({ selection }) => selection.filters.includes(null));
   if (isMissing) gaps.add(isUnknown ? 'filter-unknown' : 'filtered');
-  return extents;
+  return completePorts;
 }
 
 /**
@@ -167,52 +172,58 @@ function computeStatedExtents(
  * be complete for all of the server's ports. If every socket uses the same port, the output was
  * probably filtered and counts only for that port.
  */
-function computeAssumedExtents(
+function guessCompletePortsFromSockets(
   sockets: readonly Socket[],
   ports: PortGroups,
   gaps: Set<IncompleteOutputReason>,
-): Extents {
+): CompletePorts {
   const listens = sockets.some(({ state }) => state === 'listen');
   const connects = sockets.some(({ state }) => state !== 'listen');
   if (!listens) gaps.add('no-listeners');
   if (!connects) gaps.add('no-connections');
   if (!listens || !connects || !hasRequiredListener(sockets, ports)) {
     gaps.add('fragment');
-    // Someone who pastes a loopback listener would also paste the other listeners on that port.
+    // The input is only an excerpt. If it shows a peer port that is bound only to loopback, assume
+    // that the user included every listening socket of that port, so that the wrong bind address
+    // can be reported.
     const covered = connects ? [] : findLoopbackPeerPorts(sockets, ports);
     return { listeners: new Set(covered), connections: new Set() };
   }
-  const touched = ports.all.filter((port) =>
+  const usedPorts = ports.all.filter((port) =>
     sockets.some(({ local, remote }) => local.port === port || remote.port === port),
   );
-  const [only] = touched;
-  const allOfOne =
-    touched.length === 1 &&
+  const [only] = usedPorts;
+  const usesSinglePort =
+    usedPorts.length === 1 &&
     sockets.every(({ local, remote }) => local.port === only || remote.port === only);
-  if (allOfOne) gaps.add('fragment');
-  const covered = allOfOne ? touched : ports.all;
+  if (usesSinglePort) gaps.add('fragment');
+  const covered = usesSinglePort ? usedPorts : ports.all;
   return { listeners: new Set(covered), connections: new Set(covered) };
 }
 
 /**
- * Removes ports from the sets for which the pasted output counts as complete, and records the
- * reason in `gaps`. This applies if sockets were omitted, could not be parsed, or may belong to
- * another host or member.
+ * Marks ports as not fully shown by the netstat, ss or lsof output, so that a missing socket on
+ * them is not reported as a fault. This applies if lines were omitted, could not be parsed, or may
+ * belong to another host or member. Each reason is added to `gaps`.
  */
-function removeUncertainCoverage(
+function excludeUncertainPorts(
   { sections, sockets, wasSplit }: HostSocketList,
   profile: Profile,
   ports: PortGroups,
-  { listeners, connections }: Extents,
+  { listeners, connections }: CompletePorts,
   gaps: Set<IncompleteOutputReason>,
 ): void {
   const all = [listeners, connections];
-  const unsure: readonly (readonly [IncompleteOutputReason, boolean, readonly Set<number>[]])[] = [
+  const exclusionRules: readonly (readonly [
+    IncompleteOutputReason,
+    boolean,
+    readonly Set<number>[],
+  ])[] = [
     ['omitted', sections.some(({ omits }) => omits), all],
     // Any unresolved name could be a relevant port or peer.
     ['names', sections.some(({ namedRows }) => namedRows > 0), all],
     ['unread', sections.some((one) => one.unread.some(({ reason }) => reason !== 'name')), all],
-    ['parted', wasSplit, [listeners]],
+    ['mixed-hosts', wasSplit, [listeners]],
     ['forwarded', findPortForwarders(sockets, ports).length > 0, all],
     [
       'several-members',
@@ -220,13 +231,13 @@ function removeUncertainCoverage(
       [connections],
     ],
   ];
-  for (const [gap, applies, lost] of unsure) {
+  for (const [gap, applies, lost] of exclusionRules) {
     if (!applies) continue;
     gaps.add(gap);
     for (const extent of lost) extent.clear();
   }
 
   const truncatedPorts = sections.flatMap((section) => [...section.truncatedPorts]);
-  if (truncatedPorts.length > 0) gaps.add('cut');
+  if (truncatedPorts.length > 0) gaps.add('truncated');
   for (const port of truncatedPorts) connections.delete(port);
 }

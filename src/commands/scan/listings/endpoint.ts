@@ -5,7 +5,10 @@ import type { ListingTool } from './formats.ts';
 /** A parsed local or remote `ADDRESS:PORT` column of netstat, ss or lsof output. */
 interface ParsedEndpoint {
   readonly endpoint: Endpoint;
-  /** True if the address or the port was printed as a name. */
+  /**
+   * True if the tool printed a host or service name, such as `localhost:http-alt`, instead of
+   * numbers.
+   */
   readonly named: boolean;
   /** True if the tool may have truncated the address. An incomplete address ends in `…`. */
   readonly truncated: boolean;
@@ -41,24 +44,25 @@ export function parseEndpoint(
   const named = !/^(?:\d+|\*)$/.test(service);
   if (port === 'unknown')
     return address === null && isDamagedAddress(host) ? 'bad-address' : 'name';
-  const end = (found: string, by: 'name' | 'cut' | 'number'): ParsedEndpoint => ({
+  const end = (found: string, by: 'name' | 'truncated' | 'number'): ParsedEndpoint => ({
     endpoint: { address: found, port },
     named: named || by === 'name',
-    truncated: by === 'cut',
+    truncated: by === 'truncated',
   });
   if (address !== null) {
     const isTruncated = isFull && host.includes(':') && !host.includes('[');
     // BusyBox truncates the end of the column, including the port. net-tools truncates only the
     // address.
     if (isTruncated && /^::ffff:[\d.]+$/i.test(host) && port < 10_000) return 'cut-port';
-    return end(address, isTruncated ? 'cut' : 'number');
+    return end(address, isTruncated ? 'truncated' : 'number');
   }
-  // The pattern also matches a name that has a domain or is truncated.
+  // Match only the start of the host name, so that `localhost.localdomain` and its truncated forms
+  // also resolve to loopback.
   if (/^(?:ip6-)?(?:localhost|loopback)/i.test(host))
     return end(host.includes('6') ? '::1' : '127.0.0.1', 'name');
   // This pattern matches a truncated IPv6 address.
   if (host.length > 12 && /^[\da-f]*:[\da-f:.]*:[\da-f:.]*$/i.test(host))
-    return end(`${host.toLowerCase()}…`, 'cut');
+    return end(`${host.toLowerCase()}…`, 'truncated');
   if (isDamagedAddress(host)) return 'bad-address';
   const isWholeName = tool === 'lsof' && /^[a-z\d_][\w.-]*$/i.test(host);
   return isWholeName ? end(host.toLowerCase(), 'name') : 'name';
@@ -86,8 +90,9 @@ export function parsePort(service: string): number | 'unknown' | null {
 }
 
 /**
- * Lowercase service names that tools print without `-n`, for the ports of profiles and mesh
- * proxies. The sources are the IANA service name registry and Debian's `/etc/services`.
+ * Maps the service names that netstat, ss and lsof print without `-n` back to port numbers. The map
+ * covers the ports of the supported systems and of mesh proxies. The sources are the IANA service
+ * name registry and Debian's `/etc/services`.
  */
 const SERVICES: ReadonlyMap<string, number> = new Map([
   ['eforward', 2181],

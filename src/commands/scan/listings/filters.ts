@@ -2,8 +2,9 @@ import type { Endpoint, TcpState } from '../../../model/socket.ts';
 import { compilePatterns, type PatternOptions } from './pattern.ts';
 
 /**
- * One socket from netstat, ss or lsof output, as the input of an emulated filter. A `grep` filter
- * tests the printed line, and the filter arguments of `ss` and `lsof` test the endpoints.
+ * One socket as netstat, ss or lsof prints it. quorum-probe tests such sockets against the filters
+ * in the user's command to learn which sockets the command would hide. `grep` tests the line of
+ * text, and the filter arguments of `ss` and `lsof` test the endpoints.
  */
 export interface PrintedSocket {
   readonly text: string;
@@ -34,8 +35,12 @@ export interface SocketSelection {
   readonly onlyState?: TcpState;
 }
 
-/** Commands that reorder or reformat rows without removing any. */
-const NEUTRAL = /^(?:sort|cat|more|less|most|tee|column|nl|tac|uniq|(?:un)?expand|dos2unix|fold)$/;
+/**
+ * Matches shell commands, such as `sort`, through which netstat or ss output can be piped without
+ * losing any socket.
+ */
+const NON_FILTERING_COMMAND =
+  /^(?:sort|cat|more|less|most|tee|column|nl|tac|uniq|(?:un)?expand|dos2unix|fold)$/;
 
 /**
  * Converts the piped commands of a pasted command line, such as the `grep` in `netstat -tan | grep
@@ -55,7 +60,7 @@ export function parsePipelineFilters(
 
 function keepsAllRows(name: string, args: readonly string[], headerLines: number): boolean {
   if (name.endsWith('awk')) return /^\s*\{\s*print\b[^{}]*\}\s*$/.test(args.at(-1) ?? '');
-  if (name !== 'tail') return NEUTRAL.test(name);
+  if (name !== 'tail') return NON_FILTERING_COMMAND.test(name);
   const firstLine = /^(?:-n ?)?\+(\d)$/.exec(args.join(' '))?.[1];
   return firstLine !== undefined && Number(firstLine) <= headerLines + 1;
 }
@@ -88,7 +93,10 @@ const LONG_GREP_OPTIONS: ReadonlyMap<string, string> = new Map([
   ['--text', '-a'],
 ]);
 
-/** These options only affect colours, buffering and context lines, so they remove no match. */
+/**
+ * Matches grep options that can be ignored, because they only affect colours, buffering and context
+ * lines and never hide a matching line.
+ */
 const GREP_OUTPUT_OPTION = /^--(?:$|colou?r|line-buffered|no-|(?:after-|before-)?context=)/;
 
 function parseGrep(name: string, allArgs: readonly string[]): RowFilter {
@@ -96,7 +104,8 @@ function parseGrep(name: string, allArgs: readonly string[]): RowFilter {
     .filter((arg, i) => !GREP_OUTPUT_OPTION.test(arg) && !/^-\w*[ABC]$/.test(allArgs[i - 1] ?? ''))
     .map((arg) => LONG_GREP_OPTIONS.get(arg) ?? arg.replace(/^--regexp=/, ''));
   const options = args.filter((arg) => arg.startsWith('-'));
-  // Other options, such as -m and -o, print only some of the matching rows or parts of them.
+  // Treat a grep command with any other option as unsupported. For example, `-m` and `-o` print
+  // only some of the matching lines or parts of them.
   if (!options.every((option) => /^-[ABCEFGHIPaehinsvw\d]+$/.test(option))) return null;
   const flags = options.join('');
   const isBasic = /^z?grep$/.test(name) && !/[EP]/.test(flags);
@@ -112,7 +121,10 @@ function parseGrep(name: string, allArgs: readonly string[]): RowFilter {
   );
 }
 
-/** Parses `/PATTERN/`, `$N ~ /PATTERN/` and `$N == "TEXT"`, each with an optional action. */
+/**
+ * Converts a simple awk program to a function that tests a line. It supports `/PATTERN/`, `$N ~
+ * /PATTERN/` and `$N == "TEXT"`, and ignores a trailing `{…}` action.
+ */
 function parseAwk(program: string): RowFilter {
   const condition = program.replace(/\{[^{}]*\}\s*$/, '').trim();
   const match = /^(?:\$(\d)\s*(~|==)\s*)?(?:\/([^/]+)\/|"([^"]*)")$/.exec(condition);
@@ -134,7 +146,10 @@ function parseSed(args: readonly string[]): RowFilter {
   return createTextFilter([pattern], { syntax: isExtended ? 'extended' : 'basic' });
 }
 
-/** `findstr "2181 2888"` matches either number. `find` and `findstr /c:` match the whole string. */
+/**
+ * Converts a Windows `find` or `findstr` command to a function that tests a line. `findstr "2181
+ * 2888"` matches either number, whereas `find` and `findstr /c:` match the whole string.
+ */
 function parseWindowsFind(name: 'find' | 'findstr', args: readonly string[]): RowFilter {
   const phrases = args.filter((arg) => /^\/c:/i.test(arg)).map((arg) => arg.slice(3));
   const operands = args.filter((arg) => !arg.startsWith('/'));

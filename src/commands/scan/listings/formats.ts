@@ -11,11 +11,16 @@ export type ListingTool =
 /** Describes an output format that `scan --input` accepts, such as that of netstat or ss. */
 export interface SupportedFormat {
   readonly name: string;
-  /** Examples of supported commands. Additional options are allowed. */
+  /**
+   * Example commands that print this format, for the documentation. Their output is also accepted
+   * if they have additional options.
+   */
   readonly commands: string;
   /** The command to recommend if a user's output is incomplete. It prints all TCP sockets. */
   readonly run: string;
-  /** The information that this format does not include. */
+  /**
+   * The socket details that this tool does not print, such as TCP timers, for the documentation.
+   */
   readonly lacks: string;
 }
 
@@ -32,42 +37,47 @@ export const SUPPORTED_FORMATS: Readonly<Record<ListingTool, SupportedFormat>> =
     commands:
       '`ss -tan`, with `-p`, `-e`, `-i`, `-o`, `-m`, `-H`, `-O`; `ss -an`; state and port filters',
     run: 'ss -tanp',
-    lacks: 'an owner without `-p` or `-e`, timers without `-o`',
+    lacks: 'the socket owner (unless `-p` or `-e` is used) and TCP timers (unless `-o` is used)',
   },
   netstat: {
     name: 'netstat',
     commands: '`netstat -tan`, with `-p`, `-e`, `-o`, `-W`; states and headers in any language',
     run: 'netstat -tan',
     lacks:
-      'an owner without `-p` or `-e`, timers without `-o`, the ends of long IPv6 addresses without `-W`',
+      'the socket owner (unless `-p` or `-e` is used), TCP timers (unless `-o` is used) and the ends of long IPv6 addresses (unless `-W` is used)',
   },
   'bsd-netstat': {
     name: 'netstat of BSD and macOS',
     commands: '`netstat -an`, `netstat -anv -p tcp`',
     run: 'netstat -an -p tcp',
-    lacks: 'owners and timers',
+    lacks: 'socket owners and TCP timers',
   },
   'windows-netstat': {
     name: 'netstat of Windows',
     commands: '`netstat -ano`, `netstat -an`',
     run: 'netstat -ano',
-    lacks: 'queues, owners and timers',
+    lacks: 'socket queue sizes, socket owners and TCP timers',
   },
   lsof: {
     name: 'lsof',
     commands: '`lsof -nP -iTCP`, `lsof -i :PORT`, `lsof -a -p PID -i`',
     run: 'lsof -nP -iTCP',
-    lacks: "queues, timers, closed connections, and without root other users' sockets",
+    lacks:
+      "socket queue sizes, TCP timers, closed connections, and other users' sockets (unless lsof runs as root)",
   },
   columns: {
     name: 'columns of netstat',
     commands: "both addresses and the state, as printed by `awk '{print $4,$5,$6}'`",
     run: 'netstat -tan',
-    lacks: 'queues, owners and timers',
+    lacks: 'socket queue sizes, socket owners and TCP timers',
   },
 };
 
-/** An unsupported format, the pattern that identifies it, and the command to run instead. */
+/**
+ * Command output that `scan --input` recognizes but cannot use, such as that of `docker ps`.
+ * `pattern` identifies the output, and `run` is the command that the error message suggests
+ * instead.
+ */
 export interface UnsupportedFormat {
   readonly name: string;
   readonly pattern: RegExp;
@@ -141,11 +151,17 @@ export const UNSUPPORTED_FORMATS: readonly UnsupportedFormat[] = [
 /** Only this many leading characters are searched to identify an unsupported format. */
 const MAX_DETECTION_CHARS = 100_000;
 
-/** Matches a log level, a Java exception, a JSON log entry, or a timestamp followed by a one-character level. */
+/**
+ * Recognizes a server log that was passed to `scan --input` by mistake. It matches a log level, a
+ * Java exception, a JSON log entry, or a timestamp followed by a one-character level.
+ */
 const LOG_LINE =
   /\b(?:INFO|WARN|ERROR|FATAL)\b|\bjavax?\.[\w.]{1,80}(?:Exception|Error)\b|"(?:level|msg|message|log)":|:\d\d\.\d{3,6} (?:[#*]|[CEWNI] \|) /;
 
-/** Explains why a text without socket rows is rejected, and which command to run instead. */
+/**
+ * Builds the error message for a `scan --input` file that contains no TCP socket. The message says
+ * what the file seems to be and which command to run instead.
+ */
 export function explainUnsupportedInput(text: string): string {
   const beginning = text.slice(0, MAX_DETECTION_CHARS);
   const known = UNSUPPORTED_FORMATS.find(({ pattern }) => pattern.test(beginning));

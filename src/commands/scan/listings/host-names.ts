@@ -39,7 +39,10 @@ export interface HostMarker {
 
 const FILE = /\.(?:sh|py|txt|log|cfg|conf|ya?ml|json|properties|md|exe|jar)$/i;
 
-/** Parses the host name from a prompt, a remote command or a heading. */
+/**
+ * Determines which host printed the following terminal output. The line may be a shell prompt, a
+ * command such as `ssh HOST` or `kubectl exec POD`, or a heading such as `node1:`.
+ */
 export function parseHostMarker(line: string): HostMarker | null {
   const text = line.slice(0, 400);
   for (const pattern of REMOTE_COMMANDS) {
@@ -91,15 +94,15 @@ function parseTarget(args: string | undefined): string | null {
 }
 
 /**
- * Parses a heading above a host's rows, such as `zk-0:`, `=== node2 ===`, `# Server 1`, `zk1 |
- * CHANGED | rc=0 >>` or `Before:`.
+ * Extracts the host name or label from a heading above netstat or ss output, such as `zk-0:`, `===
+ * node2 ===`, `# Server 1`, `zk1 | CHANGED | rc=0 >>` or `Before:`.
  */
 function parseHeading(text: string): string | null {
   const ansible = /^([\w.-]{1,80}) \| (?:CHANGED|SUCCESS|FAILED)\b/.exec(text)?.[1];
   if (ansible !== undefined) return ansible;
   const inner = text.replace(/^[\s=#*_<>\-[\]]+|[\s=#*_<>\-:：[\]]+$/g, '');
   if (inner.length > 60 || inner === text.trim()) return null;
-  // A role or an address in parentheses may follow.
+  // Reduce a heading such as `On node1 (leader)` to the host name.
   const bare = inner
     .replace(/\s{0,4}[(（][^()（）]{1,30}[)）]$/, '')
     .replace(/^(?:on|from|in)\s/i, '');

@@ -9,9 +9,9 @@ import { findLocalConnectionPorts } from './contradictions.ts';
 import type { PortGroups } from './port-groups.ts';
 
 /**
- * Returns the voter-only ports that this host connects to but does not listen on, provided that it
- * serves clients. A non-voting member looks like this, so without a member list the missing
- * listener does not prove a fault.
+ * Detects a host that may be a non-voting member: it serves clients and connects to a port that
+ * only voting members open, but does not listen on that port itself. Returns those ports, so that
+ * they are not wrongly reported as closed.
  */
 export function findNonVoterPorts(sockets: readonly Socket[], { ports }: Profile): number[] {
   const listens = (port: number): boolean =>
@@ -70,8 +70,11 @@ const FORWARDERS = [
   'ssh',
 ];
 
-/** Tools that truncate program names keep at least this many characters. */
-const MIN_CHARS = 8;
+/**
+ * The minimum length at which a truncated program name in netstat or lsof output, such as
+ * `docker-pr`, is matched to the full name.
+ */
+const MIN_TRUNCATED_NAME_CHARS = 8;
 
 /** Returns whether the socket belongs to a port-forwarding program. */
 export function isOwnedByPortForwarder({ owner }: Socket): boolean {
@@ -79,8 +82,9 @@ export function isOwnedByPortForwarder({ owner }: Socket): boolean {
 }
 
 /**
- * Returns the names of the port-forwarding programs if they own all required listeners. The server
- * then runs in a container or on another host, and its sockets are not in the listing.
+ * Returns the names of port-forwarding programs, such as docker-proxy, if they own every listening
+ * socket on the monitored server's required ports. The server then runs in a container or on
+ * another host, so this host's netstat or ss output does not show its sockets.
  */
 export function findPortForwarders(sockets: readonly Socket[], { required }: PortGroups): string[] {
   const listeners = sockets.filter(
@@ -95,14 +99,14 @@ export function findPortForwarders(sockets: readonly Socket[], { required }: Por
 function isForwarder(program: string): boolean {
   const name = program.toLowerCase().replace(/\.exe$/, '');
   return FORWARDERS.some(
-    (full) => name === full || (name.length >= MIN_CHARS && full.startsWith(name)),
+    (full) => name === full || (name.length >= MIN_TRUNCATED_NAME_CHARS && full.startsWith(name)),
   );
 }
 
 /**
- * Returns whether several members seem to share this host, as in a local test setup. The evidence
- * is a connection from the host to one of its own peer ports. Some systems connect to their own
- * port, so for those a second local connection to a listener outside the profile is also required.
+ * Returns true if several members seem to run on this host, as in a local test setup, because the
+ * host connects to one of its own peer ports. In some systems a single member connects to itself.
+ * For those, the host must also connect to a local port that is not one of the configured ports.
  */
 export function hasSeveralMembersOnHost(
   sockets: readonly Socket[],
@@ -132,12 +136,16 @@ export function findLoopbackPeerPorts(sockets: readonly Socket[], { links }: Por
     .map(([port]) => port);
 }
 
-/** Members on one host usually get consecutive port numbers, such as 3888, 3889 and 3890. */
+/**
+ * The largest difference between two port numbers for which they are assumed to belong to members
+ * on the same host. Such members usually get consecutive ports, such as 3888, 3889 and 3890.
+ */
 const MAX_PORT_DISTANCE = 9;
 
 /**
- * Returns whether a member that listens on loopback is connected to peers on the same host, even
- * though a process filter hides their sockets.
+ * Returns true if the server listens on loopback and is connected to other members on the same
+ * host. This works even if a filter such as `grep PID` removed the other members' sockets from the
+ * output.
  */
 export function hasLoopbackPeers(sockets: readonly Socket[], ports: PortGroups): boolean {
   const loopbackPorts = findLoopbackPeerPorts(sockets, ports);

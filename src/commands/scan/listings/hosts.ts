@@ -17,7 +17,10 @@ import { type OutputWithSocketSelection, splitCurrentAndObsoleteOutputs } from '
 export interface HostSocketList {
   /** The host name from a prompt, heading or line prefix, or `null` if the text has none. */
   readonly name: string | null;
-  /** The output of each command on this host, except output that a later command made obsolete. */
+  /**
+   * The output of each netstat, ss or lsof command that ran on this host. If a command was
+   * repeated, only its latest output is included.
+   */
   readonly sections: readonly OutputWithSocketSelection[];
   /**
    * The number of command outputs that are ignored because a later command printed the same sockets
@@ -58,8 +61,9 @@ function findGroup(
     const named = groups.find((group) =>
       group.some((one) => one.host !== null && isSameHost(one.host, host)),
     );
-    // Reuse a preceding group that has no name or rows, such as the prompt from which a container's
-    // shell was opened.
+    // If the previous group has neither a host name nor sockets, add this output to it instead of
+    // starting a new host. Such a group holds only introductory text, such as the prompt from which
+    // the user opened a container's shell.
     const empty =
       last !== undefined && !last.some(hasSocketRows) && last.every((one) => one.host === null);
     return named ?? (empty ? last : undefined);
@@ -80,33 +84,35 @@ function listSockets(group: readonly SocketCommandOutput[]): Socket[] {
  */
 function areTwoHosts(group: readonly SocketCommandOutput[], section: SocketCommandOutput): boolean {
   const [a, b] = [listSockets(group), section.sockets];
-  const meshed = isMeshed([...a, ...b]);
+  const meshed = hasMeshProxyListener([...a, ...b]);
   const [own, other] = [findLocalAddresses(a, meshed), findLocalAddresses(b, meshed)];
   if (own.size === 0 || other.size === 0) return false;
   if ([...own].some((address) => other.has(address))) return false;
-  // One host can have several addresses, but different host names almost always mean different
-  // hosts.
+  // If the tool printed host names instead of IP addresses, differing names are enough to conclude
+  // that there are two hosts. Differing IP addresses are not enough, because one host can have
+  // several.
   const names = [...own, ...other].every((address) => isName(address));
   if (names) return true;
   const listens = new Set(a.filter(isListener).map(({ local }) => local.port));
   const repeats = b.some((row) => isListener(row) && listens.has(row.local.port));
   const again = group.some(({ tables }) => [...tables].some((table) => section.tables.has(table)));
-  return again || repeats || (!meshed && isMirrored(a, b));
+  return again || repeats || (!meshed && showsBothConnectionEnds(a, b));
 }
 
 const isListener = ({ state }: Socket): boolean => state === 'listen';
 
 /**
- * Returns whether a mesh proxy is listening. A transparent proxy can use a peer's address as its
- * local address.
+ * Returns true if the sockets include a listener of a service mesh proxy. Local addresses then do
+ * not reliably identify the host, because a transparent proxy can bind to a remote peer's address.
  */
-function isMeshed(rows: readonly Socket[]): boolean {
+function hasMeshProxyListener(rows: readonly Socket[]): boolean {
   return rows.some((row) => isListener(row) && CAPTURE_PORTS.includes(row.local.port));
 }
 
 /**
- * Returns the host's addresses. A mesh proxy may bind to a peer's address, so with a mesh only
- * listeners count, and the fallback is the most frequent local address.
+ * Infers a host's own IP addresses from its sockets. A mesh proxy may bind connections to a remote
+ * peer's address, so in a mesh only listening sockets are used. If those reveal no address, the
+ * most frequent local address is returned.
  */
 function findLocalAddresses(rows: readonly Socket[], meshed: boolean): Set<Address> {
   const addresses = rows
@@ -125,7 +131,7 @@ function isSpecific(address: Address): boolean {
   return address !== '*' && !address.startsWith('127.') && address !== '::1' && address !== '::6';
 }
 
-function isMirrored(a: readonly Socket[], b: readonly Socket[]): boolean {
+function showsBothConnectionEnds(a: readonly Socket[], b: readonly Socket[]): boolean {
   const seen = new Set(a.filter((row) => !isListener(row)).map(formatFourTuple));
   return b.some(
     (row) =>
@@ -149,10 +155,11 @@ function mergeSections(group: readonly SocketCommandOutput[]): HostSocketList {
     if (known !== undefined) duplicates += 1;
     if (known === undefined || (known.owner.kind === 'unknown' && isNewest))
       sockets[index] = socket;
-    // The state of a socket in older output may be outdated, so only its owning process or user is
-    // copied.
+    // The same socket appears in the output of two commands. Keep the existing entry, because the
+    // older output may show an outdated state, and only fill in the owning process or user.
     else if (known.owner.kind === 'unknown') sockets[index] = { ...known, owner: socket.owner };
-    // IPv4 and IPv6 wildcard listeners are merged, and the longer accept queue is kept.
+    // Listeners on 0.0.0.0 and :: with the same port count as one socket. Keep the longer accept
+    // queue, so that a backlog on either of them is noticed.
     const kept = sockets[index];
     if (isNewest && kept !== undefined && known !== undefined && isListener(socket)) {
       const rxQueueBytes = Math.max(known.rxQueueBytes, socket.rxQueueBytes);
@@ -175,14 +182,16 @@ function mergeSections(group: readonly SocketCommandOutput[]): HostSocketList {
 }
 
 /**
- * Splits a listing by local address if it shows both ends of a connection between two addresses,
- * which means that it mixes two hosts. Wildcard listeners are dropped because their host is
- * unknown. /proc tables and listings with a mesh proxy are never split.
+ * Splits netstat or ss output that mixes the sockets of several hosts into one list per local
+ * address. The output is mixed if it shows both ends of a connection between two different
+ * addresses. Wildcard listeners are dropped because their host is unknown. Output from /proc or
+ * from a pod with a mesh proxy is never split.
  */
 function splitByAddress(host: HostSocketList): HostSocketList[] {
   const { sockets, sections } = host;
-  const isOfKernel = sections.some(({ tools }) => tools.has('proc'));
-  if (isOfKernel || isMeshed(sockets) || !isMirrored(sockets, sockets)) return [host];
+  const isFromProc = sections.some(({ tools }) => tools.has('proc'));
+  if (isFromProc || hasMeshProxyListener(sockets) || !showsBothConnectionEnds(sockets, sockets))
+    return [host];
   const addresses = [...findLocalAddresses(sockets, false)];
   if (addresses.length < 2) return [host];
   return addresses.map((address) => ({
@@ -225,9 +234,9 @@ function normalizeTruncatedAddresses(rows: readonly Socket[]): readonly Socket[]
 }
 
 /**
- * Handles hairpin NAT. If a host connects to its own public address, both rows of the connection
- * show that address as remote. This function replaces it with the local address so that it does not
- * count as a peer.
+ * Handles hairpin NAT. If a host connects to its own public address, both sockets of the connection
+ * show that address as remote. This function replaces the public address with the local one, so
+ * that the host is not counted as its own peer.
  */
 function resolveHairpinAddresses(rows: readonly Socket[]): readonly Socket[] {
   const ends = new Set(

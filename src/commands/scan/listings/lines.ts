@@ -24,9 +24,9 @@ const ENTITIES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Yields the lines of a pasted text without colour codes, quote markers, table borders, HTML tags
- * and JSON escapes. Blank lines and code fences are yielded as `''`, so that wrapped rows are not
- * joined across them.
+ * Yields the lines of terminal output that was copied from a chat, email or log, without colour
+ * codes, quote markers, table borders, HTML tags and JSON escapes. Blank lines and code fences
+ * become `''`, so that the parser does not join the lines around them.
  */
 export function* readCleanLines(text: string): Generator<string> {
   // Some editors and terminals end a line with one or two carriage returns.

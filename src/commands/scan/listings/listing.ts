@@ -42,16 +42,16 @@ const NO_HEADER: RowLayout = { datagrams: false, stateless: false, edge: null };
 const MAX_SECTIONS = 1000;
 
 /**
- * Lines above this length are not tested against the command's filters, such as grep. Such a line
- * has lost its line breaks and holds many sockets, so testing it once per socket would take
- * quadratic time.
+ * The maximum length of a line that is checked against the filters of the user's command, such as
+ * `| grep 8080`. A longer line results from lost line breaks and holds many sockets, so checking it
+ * once per socket would take quadratic time.
  */
 const MAX_FILTERED_LINE_CHARS = 1_000;
 
 /**
- * Finds the TCP sockets in pasted text. The text may mix rows of `netstat`, `ss`, `lsof` and
- * `/proc/net/tcp` with prompts, headers, log prefixes and other lines. Parsing takes linear time,
- * and sections are returned in input order.
+ * Parses the terminal output that was passed to `scan --input`, and returns the TCP sockets of each
+ * command in input order. The text may mix `netstat`, `ss`, `lsof` and `/proc/net/tcp` output with
+ * prompts, log prefixes and other lines. Parsing takes linear time.
  */
 export function parseListing(text: string): readonly SocketCommandOutput[] {
   const first = createCommandOutput(null, null);
@@ -70,7 +70,10 @@ export function parseListing(text: string): readonly SocketCommandOutput[] {
     readLine(parser, row);
     row = line;
     if (parser.sections.length < MAX_SECTIONS) continue;
-    parser.section.unread.push({ reason: 'long', text: `more than ${MAX_SECTIONS} listings` });
+    parser.section.unread.push({
+      reason: 'long',
+      text: `the input contains the output of more than ${MAX_SECTIONS} commands`,
+    });
     return parser.sections;
   }
   readLine(parser, row);
@@ -93,7 +96,8 @@ function readLine(parser: ParserState, line: string): void {
   if (found.rows.length > 0) {
     applyCommandAndHost(parser, found.before, true);
     parser.previous = 'listing';
-    // The right edge of the terminal may have truncated the last port.
+    // If the line fills the terminal width and ends in a digit, its last port number may be
+    // truncated, so the line is treated as unreadable.
     const isTruncated = layout.edge !== null && line.length >= layout.edge && /\d$/.test(line);
     for (const one of found.rows)
       addRow(
@@ -119,14 +123,16 @@ function applyHeader(parser: ParserState, header: SocketTableHeader, line: strin
     parser.layout = { ...NO_HEADER, datagrams: true };
     return;
   }
-  // A repeated header starts another listing, usually from another host.
+  // A second table header means that the output of another command begins, usually from another
+  // host.
   const isRepeated =
     header.kind === 'proc'
       ? parser.section.tables.has(header.family)
       : header.kind !== 'columns' && hasSocketRows(parser.section);
   if (isRepeated) startSection(parser, createCommandOutput(parser.section.host, null));
   const { section } = parser;
-  // An ellipsis above a header does not belong to this listing.
+  // A `...` line above the table header does not mean that sockets were omitted from this table, so
+  // reset the flag.
   if (!hasSocketRows(section)) section.omits = false;
   if (header.kind === 'netstat') section.header = header.selection;
   if (header.kind === 'proc') {
@@ -140,8 +146,8 @@ function applyHeader(parser: ParserState, header: SocketTableHeader, line: strin
 }
 
 /**
- * Starts a new command output if `text` contains a command such as `netstat -tan`, or names a
- * different host.
+ * Starts a new group of sockets if the line contains a command such as `netstat -tan` or names a
+ * different host. The following sockets are attributed to that command and host.
  */
 function applyCommandAndHost(parser: ParserState, text: string, beforeRow: boolean): void {
   if (text.trim() === '') return;
@@ -150,13 +156,14 @@ function applyCommandAndHost(parser: ParserState, text: string, beforeRow: boole
   const marker = parseHostMarker(text);
   const prefix = beforeRow && command === null ? parseHostPrefix(text) : null;
   const host = prefix ?? (beforeRow && command === null ? null : (marker?.host ?? null));
-  // Only a prompt or heading ends a command's output. Consecutive commands without one may be
-  // instructions that were never run.
+  // A following shell prompt or heading proves that the previous command ran, even if it printed
+  // nothing. Commands without prompts may be instructions that the user copied but never ran.
   if (!beforeRow && marker !== null) section.ended = true;
   const isNewHost = host !== null && (section.host === null || !isSameHost(host, section.host));
   if (command === null && !isNewHost) return;
   parser.layout = NO_HEADER;
-  // If the current section is still empty, assign the host to it instead of starting a new one.
+  // The line names a new host. If no command or socket has been recorded for the current output
+  // yet, label that output with the host instead of starting a new one.
   if (command === null && !hasSocketRows(section) && section.command === null) section.host = host;
   else startSection(parser, createCommandOutput(host ?? section.host, command));
 }
@@ -197,7 +204,9 @@ function addRow(
   if (named) section.namedRows += 1;
   if (truncated)
     for (const end of [socket.local, socket.remote]) section.truncatedPorts.add(end.port);
-  // A numeric port filter cannot be tested against a row that has service names.
+  // Check whether this line passes the preceding command's filters. If not, a different command
+  // printed it. Lines with service names are skipped, because a numeric filter such as `grep 8080`
+  // cannot be tested against `http-alt`.
   if (!named && line.length <= MAX_FILTERED_LINE_CHARS) {
     const input = { text: line, local: socket.local, remote: socket.remote };
     section.contradicted ||=

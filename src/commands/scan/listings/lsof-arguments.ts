@@ -5,8 +5,9 @@ import type { RowFilter, SocketSelection } from './filters.ts';
 const INTERNET_OPTION = /(?<=^| )-([A-Za-z]*?)i(?: (?!-))?(\S*)/g;
 
 /**
- * Parses the port, state and process selections of `lsof`. Without `-a`, `lsof` combines selections
- * with OR. It lists other users' sockets only if it runs as root.
+ * Determines from the arguments of `lsof` which sockets it prints. Without `-a`, `lsof` prints
+ * sockets that match any of its selection options. It prints other users' sockets only if it runs
+ * as root.
  */
 export function parseLsofArguments(args: readonly string[], isRoot: boolean): SocketSelection {
   const line = args.join(' ');
@@ -28,7 +29,10 @@ export function parseLsofArguments(args: readonly string[], isRoot: boolean): So
   };
 }
 
-/** `-s` lists either the states to include or, each with a leading `^`, the states to exclude. */
+/**
+ * Returns true if `lsof -sTCP:STATES` prints sockets in the given state. The option lists either
+ * the states to include or, each with a leading `^`, the states to exclude.
+ */
 function selectsState(states: readonly string[], state: string): boolean {
   const isExclusion = states.every((name) => name.startsWith('^'));
   return isExclusion ? !states.includes(`^${state}`) : states.includes(state);
@@ -38,7 +42,10 @@ function combineWithOr(filters: readonly RowFilter[]): RowFilter {
   return filters.includes(null) ? null : (row) => filters.some((filter) => filter?.(row));
 }
 
-/** Parses `[46][TCP][@HOST][:PORTS]`, which selects a socket if either of its endpoints matches. */
+/**
+ * Converts the argument of `lsof -i`, `[46][TCP][@HOST][:PORTS]`, to a filter that accepts a socket
+ * if its local or remote endpoint matches.
+ */
 function parseInternetAddress(text: string): RowFilter {
   const match = /^[46]?(tcp|udp)?(?:@([\d.]+))?(?::([\w,-]+))?$/i.exec(text);
   if (match === null) return null;

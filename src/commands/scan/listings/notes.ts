@@ -27,21 +27,21 @@ export function buildListingReport(
   const unread = host.sections.flatMap((section) => section.unread);
   const tools = [...new Set(host.sections.flatMap((section) => [...section.tools]))];
   const ports = groupProfilePorts(profile).all;
-  const offPorts = !host.sockets.some(
+  const usesNoProfilePort = !host.sockets.some(
     ({ local, remote }) => ports.includes(local.port) || ports.includes(remote.port),
   );
-  const isMissing = gaps.size > 0 || (offPorts && coverage.kind !== 'whole');
+  const isMissing = gaps.size > 0 || (usesNoProfilePort && coverage.kind !== 'whole');
   const run = isMissing ? suggestCommand(tools, gaps) : null;
   const isAssumed = coverage.kind === 'listing' && coverage.basis === 'assumed' && gaps.size === 0;
   const notes = [
     host.earlier > 0 &&
-      'The text lists this host more than once. Only the last listing is evaluated.',
-    ...describeGaps(host, gaps, profile, filtered),
-    offPorts && describeUnmatchedPorts(host, profile, probePort),
+      'The input lists the sockets of this host more than once. Only the last output is evaluated.',
+    ...describeIncompleteOutput(host, gaps, profile, filtered),
+    usesNoProfilePort && describeUnmatchedPorts(host, profile, probePort),
     isAssumed &&
-      `The text does not include the command, so the listing is assumed to be complete for ports ${formatList(ports)}.`,
+      `The input does not show which command produced it, so quorum-probe assumes that it includes every socket on ports ${formatList(ports)}.`,
     run !== null &&
-      `For a complete picture, run \`${run}\` there and paste all of its output, or for a pod: \`kubectl exec POD -- cat /proc/net/tcp /proc/net/tcp6 | quorum-probe scan --input -\`.`,
+      `For a complete result, run \`${run}\` on the server's host and pass all of its output to scan --input. For a pod, run \`kubectl exec POD -- cat /proc/net/tcp /proc/net/tcp6 | quorum-probe scan --input -\`.`,
   ];
   return {
     rows: host.sockets.length + host.duplicates,
@@ -62,7 +62,8 @@ function describeUnmatchedPorts(
   profile: Profile,
   probePort: number,
 ): string {
-  // The probe, a mesh proxy and system services such as SSH keep running while the server is down.
+  // Do not suggest the ports of the quorum-probe sidecar, a mesh proxy or system services such as
+  // SSH. They stay open while the monitored server is down and could be mistaken for its ports.
   const unrelated = [probePort, ...CAPTURE_PORTS, ...MESH_MARKER_PORTS];
   const isCandidate = (port: number) =>
     port >= FIRST_UNPRIVILEGED_PORT && !unrelated.includes(port);
@@ -73,7 +74,7 @@ function describeUnmatchedPorts(
   const role = profile.ports.find(isPeerPort)?.role ?? 'ROLE';
   const port = another === undefined ? 'PORT' : shared;
   const own = formatList(groupProfilePorts(profile).all);
-  return `No row is on a port of ${profile.name} (${own}): if its members use other ports, set them, such as --ports ${role}=${port}.`;
+  return `No row is on a port of ${profile.name} (${own}), so the input shows none of its sockets. If the servers use non-default ports, specify them, for example with --ports ${role}=${port}.`;
 }
 
 function serializeCoverage(
@@ -94,10 +95,10 @@ function suggestCommand(
 ): string {
   const tool = tools[0] ?? 'netstat';
   const { run } = SUPPORTED_FORMATS[tool];
-  return tool === 'netstat' && gaps.has('cut') ? `${run}W` : run;
+  return tool === 'netstat' && gaps.has('truncated') ? `${run}W` : run;
 }
 
-function describeGaps(
+function describeIncompleteOutput(
   host: HostSocketList,
   gaps: ReadonlySet<IncompleteOutputReason>,
   profile: Profile,
@@ -114,38 +115,44 @@ function describeGaps(
     .flatMap(({ command }) => (command === null ? [] : [`\`${command.text}\``]));
   const by = commands.length === 0 ? '' : ` by ${[...new Set(commands)].join(' and ')}`;
   const messages: Readonly<Record<IncompleteOutputReason, string>> = {
-    'no-listeners': `No listeners were listed${by}, so the open ports are unknown.`,
-    'no-connections': `Only listeners were listed${by}, so the connections are unknown.`,
-    filtered: `The listing was filtered${by}: ${describeFilteredPorts(profile, filtered)}`,
-    'filter-unknown': `The listing was filtered${by} with an unsupported filter, so sockets that it does not show may still exist.`,
-    'some-processes': `Only the sockets of some processes were listed${by}, and none of them listens on a port of ${profile.name}: the server may be another process.`,
-    'one-family': `Only one address family was listed${by}, and the server does not listen there: it may listen on the other family.`,
-    names: `${named} of ${rows} rows contain names instead of numbers: use -n.`,
-    cut: 'Addresses may be truncated, so the peers cannot be identified: use netstat -W, or ss.',
-    unread: `${unread.length} of ${rows} rows could not be read, the first: ${unread[0]?.text ?? ''}`,
+    'no-listeners': `No listeners (LISTEN sockets) were printed${by}, so quorum-probe cannot tell which ports are open.`,
+    'no-connections': `Only listeners (LISTEN sockets) were printed${by}, so quorum-probe cannot tell whether this member is connected to its peers.`,
+    filtered: `The socket list was filtered${by}: ${describeFilteredPorts(profile, filtered)}`,
+    'filter-unknown': `The socket list was filtered${by} in a way that quorum-probe cannot interpret, so sockets that are missing from the input may still exist.`,
+    'some-processes': `Only the sockets of some processes were listed${by}, and none of those processes listens on a port of ${profile.name}. The server's process may be missing from the input.`,
+    'one-family': `Only IPv4 or only IPv6 sockets were listed${by}, and the server's listening sockets are not among them. The server may use the other IP version.`,
+    names: `${named} of ${rows} rows contain names of hosts or services instead of numeric addresses and ports. Run netstat or ss with -n, or lsof with -nP.`,
+    truncated:
+      'IP addresses in the input may be truncated, so quorum-probe cannot identify the peers. Use netstat -W or ss to print full addresses.',
+    unread: `${unread.length} of ${rows} socket lines could not be parsed. The first such line is: ${unread[0]?.text ?? ''}`,
     contradicted:
-      'The listing is incomplete, so sockets that it does not show may still exist. It has a connection without a listener, only one end of a local connection, a connected member without a client port, or fewer connections than the system always opens.',
+      'The socket listing is incomplete, so sockets that are missing from the input may still exist. The input shows at least one of these inconsistencies: an inbound connection without a listening socket, only one end of a local connection, a connected member without a client port, or fewer peer connections than the server always opens.',
     omitted:
-      'The text says that lines were omitted, so sockets that it does not show may still exist.',
-    forwarded: `The ports of ${profile.name} are held by ${formatList(findPortForwarders(host.sockets, groupProfilePorts(profile)))}, which only forwards connections to a container or another host, where the server's own sockets are.`,
-    'no-voter':
-      'This host connects to a port on which every voter listens, but does not listen on it, so it may be a non-voting member. List the members with --members and the non-voting members with --observers.',
-    moved: `The server listens on the next port after ${formatList(findShiftedClientPorts(host.sockets, groupProfilePorts(profile)))}. If it serves clients there, set that port with --ports.`,
+      'The input indicates that lines were omitted, for example with "...", so sockets that are missing from the input may still exist.',
+    forwarded: `The ports of ${profile.name} are owned by ${formatList(findPortForwarders(host.sockets, groupProfilePorts(profile)))}, which only forwards connections. List the sockets in the container or on the host where the server runs.`,
+    'possibly-non-voting':
+      'This host may be a non-voting member, because it connects to the port of the voting members but does not listen on that port itself. List all members with --members and the non-voting members with --observers.',
+    'shifted-client-port': `The expected client port is closed, but the server listens on the next port after ${formatList(findShiftedClientPorts(host.sockets, groupProfilePorts(profile)))}. If clients use that port, specify it with --ports.`,
     'several-members':
       'This host connects to its own peer ports, so several members may run on it. The sockets cannot be attributed to one member.',
-    fragment: 'This is only a part of a listing, so sockets that it does not show may still exist.',
-    parted: `The listing mixes rows of several hosts; this report covers ${host.name ?? 'one of them'}. Paste one host at a time.`,
+    fragment:
+      'The input seems to be only a part of a listing from netstat, ss or lsof, so sockets that are missing from the input may still exist.',
+    'mixed-hosts': `The input mixes the sockets of several hosts, and this report covers only ${host.name ?? 'one of them'}. Scan the output of each host separately.`,
   };
   return [...gaps].map((gap) => messages[gap]);
 }
 
-/** Describes the ports that a filter excluded, using their titles from the profile. */
+/**
+ * Builds the message that names the ports whose sockets a filter such as grep removed from the
+ * input, for example "the client port (8080)".
+ */
 function describeFilteredPorts(profile: Profile, filtered: readonly number[]): string {
   const missing = profile.ports
     .filter((spec) => spec.ports.every((port) => filtered.includes(port)))
     .map((spec) => `the ${spec.title} (${formatList(spec.ports)})`);
-  if (missing.length === 0) return 'some rows are missing, so their state is unknown.';
-  return `rows of ${formatList(missing)} are missing, so their state is unknown.`;
+  if (missing.length === 0)
+    return 'some sockets may be missing from the input, so quorum-probe cannot check them.';
+  return `rows of ${formatList(missing)} are missing from the input, so quorum-probe cannot check those sockets.`;
 }
 
 function formatList(items: readonly (string | number)[]): string {

@@ -8,7 +8,10 @@ export interface PatternOptions {
 }
 
 const MAX_PATTERN_CHARS = 200;
-/** Matches counted repetitions that would expand to a very large automaton. */
+/**
+ * Matches large or nested repetition counts in a grep pattern, such as `.{999}`. Such patterns are
+ * rejected because compiling them would take too much memory and time.
+ */
 const LARGE_REPETITION = /\d\d,?\\?\}|\}.*\)\\?\{/;
 
 /**
@@ -40,10 +43,12 @@ function convertToRe2(pattern: string, syntax: PatternOptions['syntax']): string
   return pattern.replace(/^\*|\\.|[(){}+?]/g, (token) => {
     if (token === '*') return '\\*';
     if (token === '\\<' || token === '\\>') return '\\b';
-    // Markdown adds or removes the backslash, and no row contains a bar, so both forms mean OR.
+    // Treat both `\|` and `|` as OR. Copying a grep command through Markdown can add or remove the
+    // backslash, and netstat or ss output never contains a literal `|`.
     if (token === '\\|') return '|';
     if (syntax === 'extended' || !/[(){}+?]/.test(token)) return token;
-    // In a basic expression, these characters are operators only if they are escaped.
+    // In grep's basic regular expressions, `( ) { } + ?` are operators only if they are escaped.
+    // RE2 has the opposite rule, so invert the escaping.
     return token.length === 1 ? `\\${token}` : token.slice(1);
   });
 }

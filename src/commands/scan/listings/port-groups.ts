@@ -36,12 +36,18 @@ export function groupProfilePorts({ ports }: Profile) {
     minConnections: new Map(
       links.flatMap((spec) => spec.ports.map((port) => [port, getLinksPerPair(spec)?.least ?? 1])),
     ),
-    /** Ports with only short-lived connections. People omit these when they copy selected rows. */
+    /**
+     * The ports that only have short-lived connections. Users tend to omit these sockets when they
+     * copy an excerpt of netstat output, so their presence suggests that the output is complete.
+     */
     shortLived: new Set(shortLived.flatMap((spec) => spec.ports)),
   };
 }
 
-/** Returns whether the host listens on at least one port that every member needs. */
+/**
+ * Returns true if the sockets include a listener on a port that every voting member must open,
+ * which shows that the monitored server appears in the output.
+ */
 export function hasRequiredListener(sockets: readonly Socket[], { required }: PortGroups): boolean {
   return sockets.some(({ state, local }) => state === 'listen' && required.has(local.port));
 }

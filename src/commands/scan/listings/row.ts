@@ -11,7 +11,8 @@ import { type EndpointParseError, parseEndpoint } from './endpoint.ts';
 import type { ListingTool } from './formats.ts';
 
 /**
- * Why a row could not be parsed: a malformed field, an unreadable endpoint or an unknown format.
+ * The reason why a line of netstat, ss or lsof output could not be parsed: a malformed field, an
+ * unreadable address or port, or an unknown format.
  */
 export type RowParseError = SocketLineParseError | EndpointParseError | 'unknown-form';
 
@@ -23,7 +24,10 @@ export type ParsedSocketRow =
   | {
       readonly kind: 'socket';
       readonly socket: Socket;
-      /** True if a port or an address was printed as a name. */
+      /**
+       * True if the tool printed a host or service name, such as `localhost:http-alt`, instead of
+       * numbers.
+       */
       readonly named: boolean;
       /** True if the tool may have truncated an address. */
       readonly truncated: boolean;
@@ -37,11 +41,11 @@ export type ParsedSocketRow =
 interface PrintedRow {
   readonly tool: ListingTool;
   readonly local: string;
-  /** Some tools print no remote endpoint for a listener. */
+  /** The remote `ADDRESS:PORT`. It is undefined if the tool omits it for a listening socket. */
   readonly remote: string | undefined;
   /**
-   * The state column. `ss` omits it when filtering by a single state, and `impliedState` then
-   * applies.
+   * The TCP state as printed, such as `ESTAB`. A command such as `ss state established` omits this
+   * column, and `impliedState` then holds the state from the command line.
    */
   readonly state: string | undefined;
   readonly impliedState: TcpState | null;
@@ -51,12 +55,15 @@ interface PrintedRow {
   readonly owner: Owner;
 }
 
-/** The kernel stores queue lengths as 32-bit integers. */
+/** The largest valid Recv-Q or Send-Q value. The kernel stores queue lengths as 32-bit integers. */
 const MAX_QUEUE = 0xffff_ffff;
 
 const NO_TIMER: TcpTimerState = { timer: 'none', retransmits: 0, unansweredProbes: 0 };
 
-/** Converts the columns of a row to a socket, or returns the reason why they are unreadable. */
+/**
+ * Converts the columns of one line of netstat, ss or lsof output to a socket, or returns the reason
+ * why they cannot be parsed.
+ */
 export function parseRowColumns(printed: PrintedRow): ParsedSocketRow {
   const local = parseEndpoint(printed.local, printed.tool);
   const remote = parseEndpoint(printed.remote ?? '*:*', printed.tool);
@@ -189,15 +196,17 @@ function parseBackoff(text: string): TcpTimerState | null {
 export const UNKNOWN_SOCKET_OWNER: Owner = { kind: 'unknown' };
 
 /**
- * Parses the socket's owner from the columns after the addresses. The process from `-p` is
- * preferred, because users filter by it. Otherwise `-e` provides a uid and an inode; `ss` omits the
- * uid for root. Inode 0 means that no process owns the socket.
+ * Parses the process or user that owns a socket from the last columns of netstat or ss output. The
+ * process (option `-p`) is preferred, because it is needed to interpret filters such as `grep
+ * java`. Option `-e` prints a uid and an inode instead; `ss` omits the uid for root. Inode 0 means
+ * that no process owns the socket.
  */
 export function parseSocketOwner(text: string): Owner {
   const inode = /\bino:(\d{1,12})/.exec(text)?.[1];
   const [, user, netstatInode] = /^\s*(\d{1,10})\s+(\d{1,12})(?!\S)/.exec(text) ?? [];
   if ((inode ?? netstatInode) === '0') return UNKNOWN_SOCKET_OWNER;
-  // Before 2014 `ss` printed ("java",1,2).
+  // The `pid=` prefix is optional, because versions of `ss` before 2014 print `("java",1,2)`
+  // instead of `("java",pid=1,fd=2)`.
   const [, name, pid] = /\(\("([^"]{1,64})",(?:pid=)?(\d{1,10})/.exec(text) ?? [];
   if (name !== undefined) return { kind: 'process', pid: Number(pid), program: name };
   const [, number, program] = /(?<!\S)(\d{1,10})\/(\S{1,64})/.exec(text) ?? [];

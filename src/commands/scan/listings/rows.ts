@@ -38,11 +38,14 @@ export interface ParsedLine {
 }
 
 /**
- * The properties of a table of sockets that its header line reveals and that are needed to parse
- * the lines below it.
+ * Describes how to parse the lines below a header of netstat, ss or /proc/net output, for example
+ * whether they have a state column.
  */
 export interface RowLayout {
-  /** True for a UDP or raw socket table, whose rows look like TCP rows. */
+  /**
+   * True if the table lists UDP or raw sockets, as /proc/net/udp does. The parser must skip its
+   * lines, which look the same as those of TCP sockets.
+   */
   readonly datagrams: boolean;
   /** True if `ss` omitted the state column. */
   readonly stateless: boolean;
@@ -52,34 +55,37 @@ export interface RowLayout {
   readonly edge: number | null;
 }
 
-const END = String.raw`[\w.:*%[\]-]{1,255}`;
-const ENDS = String.raw`(?<local>${END})\s+(?<remote>${END})`;
+const ENDPOINT = String.raw`[\w.:*%[\]-]{1,255}`;
+const ENDPOINTS = String.raw`(?<local>${ENDPOINT})\s+(?<remote>${ENDPOINT})`;
 const NUMERIC = String.raw`\[?[\da-fA-F:.*%]{1,80}\]?[:.](?:\d{1,5}|\*)`;
 const QUEUES = String.raw`(?<rxQueue>\d{1,20})\s+(?<txQueue>\d{1,20})\s+`;
 const STATE = String.raw`(?<state>\p{L}[\p{L}\p{N}_-]{1,30})`;
 const SS_STATE =
   'LISTEN|ESTAB|SYN-SENT|SYN-RECV|FIN-WAIT-[12]|TIME-WAIT|CLOSE-WAIT|LAST-ACK|CLOSING';
 
-/** The row pattern of each tool, in the order in which the patterns are tried. */
+/**
+ * The regular expression that matches one socket in each tool's output. The parser uses the first
+ * one that matches a line.
+ */
 const ROW_PATTERNS: readonly (readonly [ListingTool, RegExp])[] = [
-  // This pattern has no word boundary, because a lost line break can join a row to the preceding
-  // command.
-  ['netstat', new RegExp(String.raw`tcp(?:46|64|4|6)?\s+${QUEUES}${ENDS}\s+${STATE}`, 'gu')],
+  // `tcp` may match in the middle of a word, because copying can lose the line break after the
+  // command, as in `netstat -antcp 0 0 …`.
+  ['netstat', new RegExp(String.raw`tcp(?:46|64|4|6)?\s+${QUEUES}${ENDPOINTS}\s+${STATE}`, 'gu')],
   [
     'windows-netstat',
-    new RegExp(String.raw`(?<![\w.-])TCP(?:v[46])?\s+(?=\S{0,255}:)${ENDS}\s+${STATE}`, 'gu'),
+    new RegExp(String.raw`(?<![\w.-])TCP(?:v[46])?\s+(?=\S{0,255}:)${ENDPOINTS}\s+${STATE}`, 'gu'),
   ],
   [
     'lsof',
     new RegExp(
-      String.raw`\bTCP\s+(?<local>${END}?)(?:->(?<remote>${END}))?\s+\((?<state>[A-Z_\d]{1,20})\)`,
+      String.raw`\bTCP\s+(?<local>${ENDPOINT}?)(?:->(?<remote>${ENDPOINT}))?\s+\((?<state>[A-Z_\d]{1,20})\)`,
       'gu',
     ),
   ],
   [
     'ss',
     new RegExp(
-      String.raw`(?<![\w.-])(?<state>${SS_STATE})\s+${QUEUES}(?<local>${END})(?:\s+(?<remote>${END})(?![\w(:]))?`,
+      String.raw`(?<![\w.-])(?<state>${SS_STATE})\s+${QUEUES}(?<local>${ENDPOINT})(?:\s+(?<remote>${ENDPOINT})(?![\w(:]))?`,
       'gu',
     ),
   ],
@@ -87,7 +93,7 @@ const ROW_PATTERNS: readonly (readonly [ListingTool, RegExp])[] = [
 /**
  * Matches an `ss` row without a state column, which `ss` omits when it filters by a single state.
  */
-const STATELESS = new RegExp(String.raw`^\s*(?:tcp\s+)?${QUEUES}${ENDS}(?=\s|$)`, 'gu');
+const STATELESS = new RegExp(String.raw`^\s*(?:tcp\s+)?${QUEUES}${ENDPOINTS}(?=\s|$)`, 'gu');
 /** Matches only the address and state columns, as printed by `awk '{print $4,$5,$6}'`. */
 const COLUMNS = new RegExp(
   String.raw`^[^\w:.*%[\]]{0,4}(?<local>${NUMERIC})\s+(?<remote>${NUMERIC})\s+${STATE}(?=\s|$)`,
@@ -102,8 +108,9 @@ const MIN_ROW_CHARS = 15;
 const NO_ROWS: ParsedLine = { rows: [], before: '' };
 
 /**
- * Parses the TCP socket rows in one line. A line has several rows if line breaks were lost.
- * `onlyState` is the state of `ss` rows that have no state column.
+ * Parses the TCP sockets in one line of netstat, ss, lsof or /proc/net/tcp output. A line has
+ * several sockets if line breaks were lost in copying. `onlyState` is the state from a command such
+ * as `ss state established`, which prints no state column.
  */
 export function parseRowsInLine(
   line: string,
@@ -123,8 +130,8 @@ export function parseRowsInLine(
 }
 
 /**
- * Parses every match of a row pattern. The text up to the next match holds the row's optional
- * columns.
+ * Parses every socket in `line` that matches one tool's regular expression. Optional columns, such
+ * as the owning process and the TCP timer, are read from the text between the matches.
  */
 function matchRows(
   line: string,
@@ -132,10 +139,11 @@ function matchRows(
   pattern: RegExp,
   impliedState: TcpState | null,
 ): ParsedLine {
-  if (tool === 'ss' && OTHER_FAMILY.test(line)) return NO_ROWS;
+  if (tool === 'ss' && NON_TCP_SOCKET.test(line)) return NO_ROWS;
   if (tool === 'lsof' && !/\sIPv[46]\s/.test(line)) return NO_ROWS;
   const matches = [...line.matchAll(pattern)].filter(
-    // An `ss` connection without a remote endpoint is a wrapped or truncated row.
+    // Skip an `ss` connection that has no remote address, because its line was wrapped or
+    // truncated.
     ({ groups: { remote, state } = {} }) =>
       tool !== 'ss' || remote !== undefined || state === 'LISTEN',
   );
@@ -157,7 +165,8 @@ function matchRows(
     const ends = { tool: found, local, remote, state, impliedState };
     return { tool: found, row: parseRowColumns({ ...ends, rxQueue, txQueue, timer, owner }) };
   });
-  // In `lsof` output, the text before the match is part of the row rather than a prompt.
+  // The caller searches `before` for a shell prompt or host name. It is empty for `lsof`, whose
+  // lines start with the COMMAND and PID columns.
   return { rows, before: tool === 'lsof' ? '' : line.slice(0, matches[0]?.index) };
 }
 
@@ -165,16 +174,17 @@ function matchRows(
 function parseProcLine(line: string): ParsedLine | null {
   const match = PROC_ROW.exec(line);
   if (match === null) return null;
-  // Forums replace spaces with tabs and non-breaking spaces.
+  // Normalize the whitespace, because text that was copied from a web page may have tabs or
+  // non-breaking spaces.
   const row = Buffer.from(match[0].trimStart().replace(/\s/g, ' '), 'latin1');
   const head: SocketLinePrefix = { digits: 8, at: 0, localPort: 0, remotePort: 0, state: 'close' };
-  const wrong = parseSocketLinePrefix(row, 0, row.length, head);
+  const parseError = parseSocketLinePrefix(row, 0, row.length, head);
   const before = line.slice(0, match.index);
   const slot = Number(match[1]);
-  if (wrong !== null)
-    return { rows: [{ tool: 'proc', row: createUnreadableRow(wrong), slot }], before };
-  // The text does not reveal the host's byte order, so assume little-endian, which is far more
-  // common.
+  if (parseError !== null)
+    return { rows: [{ tool: 'proc', row: createUnreadableRow(parseError), slot }], before };
+  // /proc/net/tcp prints addresses in the byte order of its host, which is unknown for copied text.
+  // Assume little-endian, which is far more common.
   const socket = readSocket(row, row.length, head, true);
   const found: ParsedSocketRow =
     typeof socket === 'string'
@@ -184,27 +194,36 @@ function parseProcLine(line: string): ParsedLine | null {
 }
 
 /** Matches two adjacent `ADDRESS:PORT` pairs, which suggest that a line describes a socket. */
-const LIKE_A_ROW =
+const ENDPOINT_PAIR =
   /(?:^|\s)\S{1,255}[:.](?:\d{1,5}|\*)[\s,;|]{1,40}(?:->\s{0,4})?\S{1,255}[:.](?:\d{1,5}|\*)(?![\w/.])/;
 
-/** Matches the first part of a row that an email client has wrapped. */
+/**
+ * Matches a line of netstat, ss or lsof output that ends before its last required column, for
+ * example because an email client wrapped it.
+ */
 const PARTIAL = new RegExp(
-  String.raw`(?<![A-Za-z_.-])(?:tcp(?:46|64|4|6)?\s+\d{1,20}\s+\d{1,20}(?:\s+${END}){0,2}|(?:${SS_STATE})\s+\d{1,20}\s+\d{1,20}(?:\s+${END})?)$|\sIPv[46]\s.{0,80}\sTCP(?:\s+[\w.:*%[\]>-]{1,512})?$`,
+  String.raw`(?<![A-Za-z_.-])(?:tcp(?:46|64|4|6)?\s+\d{1,20}\s+\d{1,20}(?:\s+${ENDPOINT}){0,2}|(?:${SS_STATE})\s+\d{1,20}\s+\d{1,20}(?:\s+${ENDPOINT})?)$|\sIPv[46]\s.{0,80}\sTCP(?:\s+[\w.:*%[\]>-]{1,512})?$`,
 );
 
 /** Matches the details that `ss` prints below a row with `-i`, `-m`, `-o`, `-e` and `-p`. */
 const DETAILS =
   /^\s*(?:timer:|skmem:|mem:|users:|uid:|ino:|sk:|cgroup:|ts\b|sack\b|ecn\b|cubic\b|bbr|reno\b|vegas\b|dctcp\b|wscale:|rto:|rtt:|mss:|cwnd:|bytes_|segs_|lastsnd:|fwmark:|tcp-ulp|v6only:)/;
 
-/** Returns whether the line is a wrapped or truncated row. */
+/**
+ * Returns true if a line starts like a socket in netstat, ss or lsof output but lacks the last
+ * columns, because it was wrapped or truncated.
+ */
 export function isPartialRow(line: string): boolean {
   return line.length <= 1024 && PARTIAL.test(line);
 }
 
-/** Returns whether a line continues the previous row with its remote endpoint, state or details. */
+/**
+ * Returns true if `line` is the rest of the socket that began on the previous line (`row`). That
+ * happens if a long line was wrapped, or if `ss -i` prints details on a second line.
+ */
 export function isSocketRowContinuation(row: string, line: string): boolean {
   if (row.length > 4096) return false;
-  if (DETAILS.test(line)) return LIKE_A_ROW.test(row);
+  if (DETAILS.test(line)) return ENDPOINT_PAIR.test(row);
   if (line === '' || !isPartialRow(row)) return false;
   const [first = ''] = line.trim().split(/\s/, 1);
   return /^\(|[:.](?:[\w-]+|\*)$/.test(first) || parseTcpStateName(first) !== null;
@@ -213,10 +232,13 @@ export function isSocketRowContinuation(row: string, line: string): boolean {
 /**
  * Matches a non-TCP row by the Netid column, which `ss` prints if it lists several socket types.
  */
-const OTHER_FAMILY =
+const NON_TCP_SOCKET =
   /(?<![\w.-])(?:udp|raw|p_raw|p_dgr|u_str|u_dgr|u_seq|nl|sctp|mptcp|dccp|tipc|v_\w{1,8}|xdp)\s+\S+\s+\d+\s+\d+\s/;
 
-/** Matches a known tool's row even if its addresses were redacted. */
+/**
+ * Matches a socket line of netstat, ss or lsof even if the user replaced its addresses with
+ * placeholders, such as `x.x.x.x`.
+ */
 const REDACTED_ROW =
   /(?<![\w.-])(?:tcp(?:46|64|4|6)?|LISTEN|ESTAB|SYN-SENT|SYN-RECV|CLOSE-WAIT)\s+\d{1,20}\s+\d{1,20}\s+\S{1,255}\s+\S|\sIPv[46]\s.{0,80}\sTCP\s+\S/;
 
@@ -226,10 +248,10 @@ const REDACTED_ROW =
  */
 export function looksLikeSocketRow(line: string): boolean {
   const text = line.slice(0, 512);
-  if (OTHER_FAMILY.test(text)) return false;
+  if (NON_TCP_SOCKET.test(text)) return false;
   if (REDACTED_ROW.test(text)) return true;
   return (
-    LIKE_A_ROW.test(text) &&
+    ENDPOINT_PAIR.test(text) &&
     text.split(/[\s,;|()]+/).some((word) => parseTcpStateName(word) !== null)
   );
 }

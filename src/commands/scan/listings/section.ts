@@ -15,7 +15,10 @@ interface UnreadRow {
  * text does not show the commands, a repeated table header starts the next section.
  */
 export interface SocketCommandOutput {
-  /** The host name from a prompt, heading or line prefix. */
+  /**
+   * The host on which the command ran, according to a shell prompt, a heading or a log prefix. It
+   * is `null` if the input does not name the host.
+   */
   host: string | null;
   readonly command: ListingCommand | null;
   /**
@@ -27,10 +30,11 @@ export interface SocketCommandOutput {
   readonly sockets: Socket[];
   readonly unread: UnreadRow[];
   readonly tools: Set<ListingTool>;
-  /** Ports of the rows whose addresses may be truncated. */
+  /** The ports of the sockets whose IP addresses netstat may have truncated to fit its columns. */
   readonly truncatedPorts: Set<number>;
   /**
-   * The number of rows with a host or service name instead of a number, including unreadable rows.
+   * The number of sockets that were printed with a host or service name, as happens without `-n`.
+   * The count includes lines that could not be parsed for that reason.
    */
   namedRows: number;
   /**
@@ -38,7 +42,10 @@ export interface SocketCommandOutput {
    * /proc/net/tcp6.
    */
   readonly tables: Set<4 | 6>;
-  /** The expected number of the next row in a `/proc/net` table. */
+  /**
+   * The line number (the `sl` column) that the next socket in /proc/net/tcp should have. A
+   * different number reveals omitted lines.
+   */
   nextSlot: number;
   /**
    * False if the row numbers (the `sl` column) of a /proc/net table have gaps, which means that
@@ -46,13 +53,19 @@ export interface SocketCommandOutput {
    */
   contiguous: boolean;
   /**
-   * True if a row does not pass the command's filters, which means that a different command printed
-   * it.
+   * True if the output has a line that the command's filters, such as `| grep 8080`, would have
+   * removed. A different command must then have printed the output.
    */
   contradicted: boolean;
-  /** True if the text says that rows were omitted. */
+  /**
+   * True if the output contains a note such as `...` or `[snip]`, which shows that the user left
+   * out sockets.
+   */
   omits: boolean;
-  /** True if another prompt follows, which shows that the output is complete. */
+  /**
+   * True if a shell prompt or heading follows the command. Empty output then means that the command
+   * found no sockets, rather than that its output was not copied.
+   */
   ended: boolean;
 }
 
@@ -78,30 +91,39 @@ export function createCommandOutput(
   };
 }
 
-/** Returns whether the section has any TCP rows, including unreadable ones. */
+/**
+ * Returns true if a command's output has at least one line for a TCP socket, even if that line
+ * could not be parsed.
+ */
 export function hasSocketRows(section: SocketCommandOutput): boolean {
   return section.sockets.length > 0 || section.unread.length > 0;
 }
 
-/** A parsed header line, which identifies the table or the kinds of rows below it. */
+/**
+ * A parsed header line of netstat, ss or /proc/net output. It identifies the tool and the kinds of
+ * sockets that follow.
+ */
 export type SocketTableHeader =
   | { readonly kind: 'netstat'; readonly selection: SocketCommandOutput['header'] }
   /**
-   * `cut` is true if the header ends inside the peer address column, because the terminal truncated
-   * it.
+   * The header of `ss`. `stateless` is true if it has no State column. `cut` is true if a narrow
+   * terminal truncated it inside the peer address column.
    */
   | { readonly kind: 'ss'; readonly stateless: boolean; readonly cut: boolean }
   | { readonly kind: 'proc'; readonly family: 4 | 6 }
   | { readonly kind: 'datagrams' | 'columns' };
 
-/** "Active Internet connections" in the languages of net-tools (`po/`) and of the distributions' own packages. */
+/**
+ * Matches the word "Internet" in netstat's header "Active Internet connections", in the
+ * translations of net-tools (`po/`) and of Linux distributions.
+ */
 const INTERNET = /internet|интернет|インターネット|ინტერნეტ|인터넷/i;
 /**
- * Matches "servers" in the header's suffix: "(only servers)", "(w/o servers)" or "(servers and
- * established)".
+ * Matches translations of the word "servers" at the end of netstat's header, which says whether
+ * listening sockets are included: "(only servers)", "(w/o servers)" or "(servers and established)".
  */
 const SERVERS = /ser[vw]|сервер|サーバ|სერვერ|서버|服务器|伺服器/i;
-const TOGETHER = /including|\s(?:and|y|und|et|e|i|a|och|ja|и|da)\s|と|和|及|და|및/i;
+const CONJUNCTION = /including|\s(?:and|y|und|et|e|i|a|och|ja|и|da)\s|と|和|及|და|및/i;
 
 /** A line below this length is too short to be the header of a table of sockets. */
 const MIN_HEADER_CHARS = 12;
@@ -110,17 +132,18 @@ const MIN_HEADER_CHARS = 12;
 export function parseSocketTableHeader(line: string): SocketTableHeader | null {
   if (line.length < MIN_HEADER_CHARS) return null;
   if (/\blocal_address\s+rem(?:ote)?_address\b/.test(line)) {
-    // Only datagram tables have a `drops` column.
+    // A `drops` column identifies /proc/net/udp or /proc/net/raw. /proc/net/tcp does not have it.
     if (line.includes('drops')) return { kind: 'datagrams' };
     return { kind: 'proc', family: line.includes('remote_address') ? 6 : 4 };
   }
   if (INTERNET.test(line) && line.length < 200) {
     const words = /[(（]([^()（）]{2,80})[)）]\s*$/.exec(line)?.[1]?.trim();
-    // BSD prints no suffix if listeners were not requested.
+    // Without `-a`, BSD netstat omits listening sockets and prints this header without "(including
+    // servers)".
     const isBare = /^[\s#>*]{0,8}Active Internet connections\s*$/.test(line);
     if (words === undefined && isBare) return { kind: 'netstat', selection: 'as-shown' };
     if (words !== undefined) {
-      const isAll = TOGETHER.test(words);
+      const isAll = CONJUNCTION.test(words);
       return {
         kind: 'netstat',
         selection: !SERVERS.test(words) ? null : isAll ? 'all' : 'as-shown',
@@ -141,10 +164,10 @@ export function parseSocketTableHeader(line: string): SocketTableHeader | null {
 /** Matches a line that contains only an ellipsis or a pager prompt. */
 const DOTS =
   /^[\s#*/<>[({-]{0,8}(?:\.[ .]{1,40}\.|…{1,20}|⋮|\.\.|--\s?more\s?--)[\s\])}>*/-]{0,8}$/i;
-/** Matches a single word that replaces omitted rows, such as `[snip]`. */
+/** Matches a placeholder, such as `[snip]`, that a user wrote in place of deleted output lines. */
 const SNIP =
   /^[\s#*/<[({.…-]{0,12}(?:snip(?:ped)?|cut|truncated|omitted|elided|gekürzt|省略)[\s\])}>*/.…-]{0,12}$/i;
-/** Matches a phrase that says that rows were omitted. */
+/** Matches a user's note that output lines were deleted, such as "20 more lines omitted". */
 const OMISSION_PHRASE =
   /\b(?:omitted|truncated|snipped|elided|trimmed|removed|skipped|left out|cut off)\b.{0,60}\b(?:lines?|rows?|entries|connections?|sockets?|output|listing|brevity|rest)\b|\b(?:lines?|rows?|entries|connections?|sockets?|output|listing)\s.{0,30}\b(?:omitted|truncated|snipped|elided|trimmed|removed|skipped|left out|cut off)\b|^[\s#*/<[({.…-]{0,12}(?:and )?(?:\d{1,7}|many|several|some|lots of) more\b/i;
 
@@ -152,14 +175,14 @@ const OMISSION_PHRASE =
  * The maximum length of a line that can count as a note about omitted output. A longer line is
  * assumed to be unrelated prose.
  */
-const MAX_CHARS = 160;
+const MAX_OMISSION_NOTE_CHARS = 160;
 
 /**
  * Detects whether a line indicates omitted rows, either with a marker (`...`, `[snip]`, `--More--`)
  * or in words (`(20 more lines omitted)`).
  */
 export function detectOmittedOutputNote(line: string): 'mark' | 'words' | null {
-  if (line.length > MAX_CHARS) return null;
+  if (line.length > MAX_OMISSION_NOTE_CHARS) return null;
   if (DOTS.test(line) || SNIP.test(line)) return 'mark';
   return OMISSION_PHRASE.test(line) ? 'words' : null;
 }

@@ -12,8 +12,8 @@ export interface OutputWithSocketSelection extends SocketCommandOutput {
 }
 
 /**
- * The pasted output of one command, for which the command line or a header shows which sockets it
- * includes.
+ * The output of a netstat, ss or lsof command for which it is known, from the command line or the
+ * table header, which kinds of sockets were requested, such as only listening sockets.
  */
 export interface OutputWithKnownSocketSelection extends OutputWithSocketSelection {
   readonly selection: SocketSelection;
@@ -23,7 +23,8 @@ function inferSelection(section: SocketCommandOutput): SocketSelection | null {
   const { command, header, sockets, tables } = section;
   const listens = sockets.some(({ state }) => state === 'listen');
   const connects = sockets.some(({ state }) => state !== 'listen');
-  // If the section has rows that the command would not print, a different command produced it.
+  // Trust the command line only if it is consistent with the output below it. For example, `ss -l`
+  // cannot have printed established connections.
   const isPrinted =
     !section.contradicted &&
     (command?.listeners !== false || !listens) &&
@@ -37,8 +38,8 @@ function inferSelection(section: SocketCommandOutput): SocketSelection | null {
 }
 
 /**
- * The maximum number of program names that are tried to find out whether a filter such as `grep
- * java` would print a port's sockets.
+ * Limits the work for interpreting a filter such as `netstat -p | grep java`. The filter is tested
+ * against example lines with at most this many of the program names in the output.
  */
 const MAX_PROGRAMS = 6;
 
@@ -90,7 +91,8 @@ export function splitCurrentAndObsoleteOutputs(
  * makes the earlier output obsolete.
  */
 function supersedes(later: OutputWithSocketSelection, earlier: OutputWithSocketSelection): boolean {
-  // Sorting a listing can move its header between the rows.
+  // Piping netstat through `sort` can move the header into the middle of the output. The lines
+  // below the header then look like a second run, but must not replace the lines above it.
   const isSorted = later.command === null && earlier.header === null && earlier.tables.size === 0;
   if (later.selection === null || !hasSocketRows(later) || isSorted) return false;
   if ([...earlier.tables].some((table) => !later.tables.has(table))) return false;

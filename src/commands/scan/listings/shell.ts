@@ -1,4 +1,6 @@
-/** Longer command lines are truncated before parsing. */
+/**
+ * The maximum number of characters of a shell command line that are parsed. The rest is ignored.
+ */
 const MAX_COMMAND_CHARS = 600;
 
 /**
@@ -12,7 +14,8 @@ const QUOTED = /"([^"]*)"|'([^']*)'|\\(.)/g;
 export function splitPipeline(line: string): readonly (readonly string[])[] {
   const text = line
     .slice(0, MAX_COMMAND_CHARS)
-    // Word processors and blogs substitute typographic dashes and quotes, and JSON escapes quotes.
+    // Restore plain dashes and quotes, because word processors and blogs replace them with
+    // typographic ones, and JSON escapes quotes.
     .replace(/[\u2013\u2014\u2212]/g, '-')
     .replace(/[\u201c\u201d]|\\"/g, '"')
     .replace(/[\u2018\u2019]/g, "'");

@@ -43,15 +43,19 @@ const STATE_GROUPS = new Map<string, readonly TcpState[]>([
   ['big', listStatesExcept('time_wait', 'syn_recv')],
 ]);
 
-/** Separates the `state` and `exclude` clauses from the expression. `states` is `null` if there are none. */
+/**
+ * Splits an `ss` filter, such as `state established sport = :80`, into the selected TCP states and
+ * the remaining address expression. `states` is `null` if there is no `state` or `exclude` clause.
+ */
 function extractStates(text: string): { states: Set<TcpState> | null; expression: string } {
   let states: Set<TcpState> | null = null;
   let expression = text;
   for (const [clause, keyword, name = ''] of text.matchAll(/\b(state|exclude|excl) (\S+)/g)) {
     const single = parseTcpStateName(name);
     const named = single === null ? STATE_GROUPS.get(name) : [single];
-    // A clause that stays in the expression makes the filter unsupported. That applies to unknown
-    // states, and to hiding connection attempts, which are the evidence of an unreachable peer.
+    // Leave an unknown state or `exclude syn-sent` in the expression, so that parsing fails and the
+    // output is treated as incomplete. SYN-SENT sockets matter because they reveal an unreachable
+    // peer.
     if (named === undefined || (keyword !== 'state' && single === 'syn_sent')) continue;
     states ??= new Set(keyword === 'state' ? [] : TCP_STATES);
     for (const state of named) {
@@ -86,7 +90,10 @@ function parseOr(tokens: string[]): RowFilter {
   return right && ((row) => left(row) || right(row));
 }
 
-/** Adjacent predicates are combined with AND even without an operator. */
+/**
+ * Parses conditions of an `ss` filter that are joined by `and`. `ss` also treats adjacent
+ * conditions without an operator as AND.
+ */
 function parseAnd(tokens: string[]): RowFilter {
   const left = parseOperand(tokens);
   const [next] = tokens;

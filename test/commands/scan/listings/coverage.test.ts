@@ -40,7 +40,10 @@ const assumed = (ports: string, gaps = ''): CoverageSummary => ({
   gaps,
 });
 
-/** Each case has a title, the pasted lines and their expected coverage. */
+/**
+ * Each case has a title, the input lines, and the ports for which the input should count as
+ * complete.
+ */
 const LISTINGS: readonly (readonly [
   title: string,
   lines: readonly string[],
@@ -87,7 +90,7 @@ const LISTINGS: readonly (readonly [
     stated('2888 3888', '2888 3888', 'filtered'),
   ],
   [
-    'all ports by a class',
+    'grep with a character class that matches all ports',
     ['$ netstat -ntu -a | egrep "2181|[23]888"', CLIENT, ELECTION, LINK],
     stated(EACH, EACH),
   ],
@@ -97,7 +100,7 @@ const LISTINGS: readonly (readonly [
     stated(EACH, EACH),
   ],
   [
-    'a part of a port',
+    'grep for a part of a port number',
     ['$ netstat -an | grep 888', ELECTION, LINK],
     stated('2888 3888', '2888 3888', 'filtered'),
   ],
@@ -109,12 +112,12 @@ const LISTINGS: readonly (readonly [
   ['whole words', ['$ netstat -an | grep -w 2181', CLIENT], stated(CLIENTS, CLIENTS, 'filtered')],
   ['one peer', ['$ netstat -an | grep 10.0.0.3', LINK], stated('-', '-', 'filtered')],
   [
-    'listeners by a word',
+    'grep for LISTEN',
     ['$ netstat -an | grep LISTEN', CLIENT, ELECTION],
     stated(EACH, '-', 'filtered'),
   ],
   [
-    'connections by a word',
+    'grep for ESTABLISHED',
     ['$ netstat -an | grep -i established', LINK],
     stated('-', EACH, 'filtered'),
   ],
@@ -124,16 +127,20 @@ const LISTINGS: readonly (readonly [
     stated(EACH, EACH),
   ],
   [
-    'a program',
+    'grep for a program name',
     ['# netstat -tanp | grep java', row('0.0.0.0:2181', '0.0.0.0:*', 'LISTEN', '7/java')],
     stated(EACH, EACH),
   ],
   [
-    'a pattern that is not understood',
+    'an unsupported filter command',
     ["$ netstat -an | perl -ne 'print if /2181/'", CLIENT],
     stated('-', '-', 'filter-unknown'),
   ],
-  ['the first lines', ['$ netstat -an | head -5', CLIENT], stated('-', '-', 'filter-unknown')],
+  [
+    'output truncated by head',
+    ['$ netstat -an | head -5', CLIENT],
+    stated('-', '-', 'filter-unknown'),
+  ],
   [
     'awk by a pattern',
     ["$ netstat -an | awk '/2181/ {print $4,$5,$6}'", '0.0.0.0:2181 0.0.0.0:* LISTEN'],
@@ -180,12 +187,12 @@ const LISTINGS: readonly (readonly [
   ],
   ['ss -H', ['$ ss -Htan', 'LISTEN 0 50 *:2181 *:*'], stated(ALL, ALL)],
   [
-    'ss of one source port',
+    'ss filtered by source port',
     ['# ss -tan sport = :2181', 'LISTEN 0 50 *:2181 *:*'],
     stated(CLIENTS, '-', 'filtered'),
   ],
   [
-    'ss of one port at either end',
+    'ss filtered by source or destination port',
     ["# ss -tan '( sport = :2888 or dport = :2888 )'", 'LISTEN 0 50 *:2888 *:*'],
     stated('2888', '2888', 'filtered'),
   ],
@@ -206,7 +213,7 @@ const LISTINGS: readonly (readonly [
     stated('-', '-', 'filter-unknown'),
   ],
   [
-    'ss of one state, which is not printed',
+    'ss filtered by one state, without a state column',
     [
       '# ss -tn state established',
       'Recv-Q Send-Q Local Address:Port Peer Address:Port',
@@ -215,7 +222,7 @@ const LISTINGS: readonly (readonly [
     stated('-', ALL, 'no-listeners'),
   ],
   [
-    'ss of one peer',
+    'ss filtered by peer address',
     ['# ss -tan dst 10.0.0.3', 'ESTAB 0 0 10.0.0.1:4 10.0.0.3:2888'],
     stated('-', '-', 'filtered'),
   ],
@@ -235,7 +242,7 @@ const LISTINGS: readonly (readonly [
     stated(ALL, ALL),
   ],
   [
-    'ss of a condition that is not understood',
+    'ss with an unsupported filter expression',
     ['# ss -tan autobound', 'ESTAB 0 0 10.0.0.1:4 10.0.0.3:2888'],
     stated('-', '-', 'filter-unknown'),
   ],
@@ -284,22 +291,22 @@ const LISTINGS: readonly (readonly [
   ['no command: connections alone', [LINK], assumed('-', 'fragment no-listeners')],
   ['no command: listeners alone', [CLIENT, ELECTION], assumed('-', 'fragment no-connections')],
   [
-    'no command: all of one port',
+    'no command: all sockets use the same port',
     [CLIENT, row('10.0.0.1:2181', '10.0.0.9:5', 'ESTABLISHED')],
     assumed('2181', 'fragment'),
   ],
   [
-    'no command: a linked member without its client port',
+    'no command: a connected member without its client port',
     [ELECTION, LINK, row('10.0.0.1:3888', '10.0.0.2:5', 'ESTABLISHED')],
     { listeners: '-', connections: '2888 3888', basis: 'assumed', gaps: 'contradicted' },
   ],
   [
-    'no command: a connection that came in, without its listener',
+    'no command: an inbound connection without its listener',
     [CLIENT, ELECTION, LEARNER],
     { listeners: '-', connections: '2181 2888 3888', basis: 'assumed', gaps: 'contradicted' },
   ],
   [
-    'a whole listing of a linked member whose client port is closed',
+    'complete output of a connected member whose client port is closed',
     ['$ netstat -an', QUORUM, ELECTION, LEARNER, SSH],
     stated(ALL, ALL),
   ],
@@ -309,7 +316,7 @@ const LISTINGS: readonly (readonly [
     stated('-', '-', 'contradicted'),
   ],
   [
-    'one end of a connection inside of the host',
+    'only one end of a local connection',
     [
       '$ netstat -pan | grep 3888',
       row('127.0.0.1:45104', '127.0.0.1:3888', 'ESTABLISHED', '19/envoy'),
@@ -322,7 +329,7 @@ const LISTINGS: readonly (readonly [
     stated('-', '-', 'names'),
   ],
   [
-    'a row that is not read',
+    'a line that cannot be parsed',
     ['$ netstat -an', CLIENT, ELECTION, 'tcp 0 0 10.0.0.1:40000 10.0.0.999:2888 ESTABLISHED'],
     stated('-', '-', 'unread'),
   ],
@@ -337,7 +344,7 @@ const LISTINGS: readonly (readonly [
     stated(ALL, ALL),
   ],
   [
-    'an output that is empty, as the next prompt shows',
+    'empty output followed by a prompt',
     [
       '$ netstat -an | grep 2181',
       CLIENT,
@@ -379,7 +386,7 @@ test('two complete /proc tables are equivalent to a live scan', () => {
   assert.equal(summarizeCoverage(one ?? '').gaps, 'one-family');
 });
 
-test('other systems are covered by their own ports', () => {
+test('completeness is assessed for the ports of the selected profile', () => {
   assert.deepEqual(
     summarizeCoverage(
       [

@@ -42,7 +42,7 @@ const PIECES = [
   'timer:(',
 ] as const;
 
-test('half a hostile megabyte is read in well under two seconds, in one line or in many', () => {
+test('500 kB of pathological input is parsed in under two seconds, as one line or as many lines', () => {
   for (const piece of PIECES) {
     for (const text of [
       piece.repeat(500_000 / piece.length),

@@ -23,7 +23,7 @@ const NAMED: readonly (readonly [title: string, one: string, two: string])[] = [
     '[15:49 root@zk2 ~]# netstat -an',
   ],
   ['prompts of Debian', 'root@zk1:/# netstat -an', 'root@zk2:~$ netstat -an'],
-  ['prompts of a name alone', 'zk1$ netstat -an', 'zk2# netstat -an'],
+  ['prompts with only a host name', 'zk1$ netstat -an', 'zk2# netstat -an'],
   ['prompts of macOS', 'zk1:~ me$ netstat -an', 'zk2:logs me$ netstat -an'],
   [
     'kubectl exec',
@@ -33,7 +33,7 @@ const NAMED: readonly (readonly [title: string, one: string, two: string])[] = [
   ['docker exec', '$ docker exec -it zk1 netstat -an', '$ docker exec -u root zk2 netstat -an'],
   ['ssh', '$ ssh root@zk1 netstat -an', '$ ssh -p 2222 zk2 netstat -an'],
   ['headings', 'zk1:', '### zk2'],
-  ['headings in words', 'Node zk1:', '-- Node zk2 --'],
+  ['headings that start with "Node"', 'Node zk1:', '-- Node zk2 --'],
   ['headings with a role', 'zk1 (leader):', 'On zk2 (follower):'],
   ['ansible', 'zk1 | CHANGED | rc=0 >>', 'zk2 | CHANGED | rc=0 >>'],
 ];

@@ -9,13 +9,16 @@ const fixture = (name: string): string =>
   readFileSync(new URL(`../../../fixtures/${name}`, import.meta.url), 'utf8');
 
 /** The fields of a socket that every tool prints. */
-const shape = ({ local, remote, state, rxQueueBytes, txQueueBytes }: Socket): string =>
+const formatSocket = ({ local, remote, state, rxQueueBytes, txQueueBytes }: Socket): string =>
   `${local.address}:${local.port} ${remote.address}:${remote.port} ${state} ${rxQueueBytes} ${txQueueBytes}`;
 
-const shapes = (name: string): string[] => read(fixture(name)).sockets.map(shape).sort();
+const readFormattedSockets = (name: string): string[] =>
+  read(fixture(name)).sockets.map(formatSocket).sort();
 
-/** Each tool listed the same network namespace. */
-const SAME_MOMENT = [
+/**
+ * The sockets that every fixture must yield, because all tools listed the same network namespace.
+ */
+const EXPECTED_SOCKETS = [
   '*:2181 *:0 listen 0 0',
   '*:2888 *:0 listen 0 0',
   '10.20.0.5:2888 10.20.0.5:45790 established 128512 0',
@@ -44,9 +47,9 @@ for (const name of [
   'netstat-natWe.txt',
   'proc-tcp-tcp6.txt',
 ]) {
-  test(`${name} gives the sockets that every tool saw`, () => {
+  test(`${name} yields the same sockets as the other tools`, () => {
     const listing = read(fixture(`listings/${name}`));
-    assert.deepEqual(listing.sockets.map(shape).sort(), SAME_MOMENT);
+    assert.deepEqual(listing.sockets.map(formatSocket).sort(), EXPECTED_SOCKETS);
     assert.deepEqual(listing.malformed, {});
     assert.equal(listing.duplicates, 0);
     assert.equal(listing.mayBeCut, false);
@@ -56,9 +59,9 @@ for (const name of [
 for (const name of ['netstat-na.txt', 'netstat-natp.txt', 'netstat-nato.txt']) {
   test(`${name} gives the same sockets and reports the truncated address`, () => {
     const listing = read(fixture(`listings/${name}`));
-    const expected = SAME_MOMENT.filter((row) => !row.startsWith('fe80'));
+    const expected = EXPECTED_SOCKETS.filter((row) => !row.startsWith('fe80'));
     expected.push('fe80::50ba:8eff:fe:4888 *:0 listen 0 0');
-    assert.deepEqual(listing.sockets.map(shape).sort(), expected);
+    assert.deepEqual(listing.sockets.map(formatSocket).sort(), expected);
     assert.equal(listing.mayBeCut, true);
   });
 }
@@ -66,7 +69,7 @@ for (const name of ['netstat-na.txt', 'netstat-natp.txt', 'netstat-nato.txt']) {
 test('names of the loopback address and of services are read', () => {
   const listing = read(fixture('listings/netstat-at.txt'));
   assert.deepEqual(listing.malformed, {});
-  assert.equal(listing.sockets.length, SAME_MOMENT.length);
+  assert.equal(listing.sockets.length, EXPECTED_SOCKETS.length);
   assert.ok(listing.sockets.some(({ local }) => local.address === '::1' && local.port === 8080));
 });
 
@@ -125,12 +128,12 @@ test('only /proc rows show the owner and whether a connection was accepted', () 
   assert.ok(printed.every((socket) => socket.owner.kind !== 'uid' && socket.accepted));
 });
 
-test('a mix of tools keeps each socket once, with its owner where one listing knows it', () => {
+test('output of several tools is deduplicated, and a socket keeps its owner if any tool printed it', () => {
   const listing = read(
     `root@zk-0:/# ss -tan\n${fixture('listings/ss-tan.txt')}\n${fixture('listings/proc-tcp-tcp6.txt')}\n$ exit\n`,
   );
-  assert.deepEqual(listing.sockets.map(shape).sort(), SAME_MOMENT);
-  assert.equal(listing.duplicates, SAME_MOMENT.length);
+  assert.deepEqual(listing.sockets.map(formatSocket).sort(), EXPECTED_SOCKETS);
+  assert.equal(listing.duplicates, EXPECTED_SOCKETS.length);
   const listener = listing.sockets.find((socket) => socket.local.port === 2181);
   assert.equal(listener?.owner.kind, 'uid');
 });
@@ -147,7 +150,7 @@ test('rows are found behind log prefixes, quotes, colours and carriage returns',
     '[zk-0] 0: 0100000A:0B48 00000000:0000 0A 00000000:00000000 00:00000000 00000000 1000 0 77 1',
   ];
   assert.deepEqual(
-    read(lines.join('\n')).sockets.map((socket) => shape(socket)),
+    read(lines.join('\n')).sockets.map((socket) => formatSocket(socket)),
     [
       '10.0.0.1:3888 *:0 listen 0 0',
       '10.0.0.1:40000 10.0.0.2:3888 established 0 0',
@@ -161,14 +164,14 @@ test('rows are found behind log prefixes, quotes, colours and carriage returns',
   );
 });
 
-test('a pasted udp table is not taken for one of tcp', () => {
+test('/proc/net/udp is not mistaken for /proc/net/tcp', () => {
   const udp = [
     '  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode ref pointer drops',
     ' 1: 00000000:14E9 00000000:0000 07 00000000:00000000 00:00000000 00000000 0 0 33806 2 0000000000000000 0',
   ].join('\n');
   assert.deepEqual(read(udp).sockets, []);
   const both = read(`${udp}\n${fixture('listings/proc-tcp-tcp6.txt')}`);
-  assert.equal(both.sockets.length, SAME_MOMENT.length);
+  assert.equal(both.sockets.length, EXPECTED_SOCKETS.length);
 });
 
 test('rows with invalid states, ports or queues are malformed', () => {
@@ -187,14 +190,16 @@ test('rows with invalid states, ports or queues are malformed', () => {
 
 test("the article's listing of the broken pod shows a pod-only election listener and no link", () => {
   const { sockets } = read(fixture('article/before.netstat'));
-  assert.deepEqual(sockets.filter((socket) => socket.state !== 'time_wait').map(shape), [
+  assert.deepEqual(sockets.filter((socket) => socket.state !== 'time_wait').map(formatSocket), [
     '*:2181 *:0 listen 0 0',
     '10.96.7.7:3888 *:0 listen 0 0',
   ]);
 });
 
 test("the article's listing of the repaired pod shows both ends of its followers' connections", () => {
-  const established = shapes('article/after.netstat').filter((row) => row.includes('established'));
+  const established = readFormattedSockets('article/after.netstat').filter((row) =>
+    row.includes('established'),
+  );
   assert.equal(established.length, 8);
   assert.equal(established.filter((row) => row.startsWith('10.96.8.10:2888 127.0.0.6')).length, 2);
 });
@@ -220,10 +225,10 @@ test('netstat and ss rows of any established socket parse to the same result', (
   );
 });
 
-/** Both ends and the state are all that a row needs. */
+/** The shortest text that can describe a socket: two endpoints and a state. */
 const SHORTEST_ROW = '*:* *:* ESTAB';
 
-test('no text makes the parser throw or invent a port', () => {
+test('arbitrary text never makes the parser throw or return an invalid port', () => {
   const pieces = fc.constantFrom(
     'tcp',
     'tcp6',

@@ -17,11 +17,11 @@ const LINES = [
 ];
 const TEXT = LINES.join('\n');
 
-const shape = ({ local, remote, state, txQueueBytes }: Socket): string =>
+const formatSocket = ({ local, remote, state, txQueueBytes }: Socket): string =>
   `${local.address}:${local.port} ${remote.address}:${remote.port} ${state} ${txQueueBytes}`;
-const EXPECTED = read(TEXT).sockets.map(shape);
+const EXPECTED = read(TEXT).sockets.map(formatSocket);
 
-const escaped = (text: string): string =>
+const escapeHtml = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
 
 /** The transformations that chats, emails and logs apply to a listing. */
@@ -38,26 +38,26 @@ const MEDIA: readonly (readonly [string, string])[] = [
       .map((line) => `| ${line.trim().split(/\s+/).join(' | ')} |`)
       .join('\n'),
   ],
-  ['HTML with lines of its own', `<pre><code>${escaped(TEXT)}</code></pre>`],
+  ['preformatted HTML', `<pre><code>${escapeHtml(TEXT)}</code></pre>`],
   [
-    'HTML with hard spaces and breaks',
-    `<p>${LINES.map((line) => escaped(line).replaceAll(' ', '&nbsp;')).join('<br />')}</p>`,
+    'HTML with non-breaking spaces and <br> tags',
+    `<p>${LINES.map((line) => escapeHtml(line).replaceAll(' ', '&nbsp;')).join('<br />')}</p>`,
   ],
-  ['hard spaces', TEXT.replaceAll(' ', '\u00a0')],
+  ['non-breaking spaces', TEXT.replaceAll(' ', '\u00a0')],
   ['colours', LINES.map((line) => `\u001b[01;31m\u001b[K${line}\u001b[m\u001b[K`).join('\n')],
-  ['a log of JSON', LINES.map((line) => JSON.stringify({ log: `${line}\n` })).join('\n')],
+  ['JSON log entries', LINES.map((line) => JSON.stringify({ log: `${line}\n` })).join('\n')],
   ['one JSON text', JSON.stringify(TEXT)],
   ['syslog', LINES.map((line) => `Nov 25 10:00:00 zk-0 look[7]: ${line}`).join('\n')],
   ['the lines of docker compose', LINES.map((line) => `zk1      | ${line}`).join('\n')],
   ['numbered lines', LINES.map((line, at) => `${at + 1}:${line}`).join('\n')],
-  ['one line for all', LINES.slice(2).join(' ')],
-  ['the prompt glued to the first row', `[root@zk ~]# netstat -an${LINES.slice(2).join('\n')}`],
+  ['all line breaks lost', LINES.slice(2).join(' ')],
+  ['no line break after the command', `[root@zk ~]# netstat -an${LINES.slice(2).join('\n')}`],
 ];
 
 for (const [title, text] of MEDIA) {
   test(`a listing gives the same sockets with ${title}`, () => {
     const { sockets, hosts } = read(text);
-    assert.deepEqual(sockets.map(shape), EXPECTED);
+    assert.deepEqual(sockets.map(formatSocket), EXPECTED);
     assert.equal(hosts.length, 1);
   });
 }
@@ -73,11 +73,11 @@ test('UTF-16 is decoded in either byte order, with or without a byte order mark'
     Buffer.concat([Buffer.from([0xef, 0xbb, 0xbf]), Buffer.from(TEXT)]),
   ]) {
     assert.equal(detectBinaryFormat(bytes), null);
-    assert.deepEqual(read(decodeText(bytes)).sockets.map(shape), EXPECTED);
+    assert.deepEqual(read(decodeText(bytes)).sockets.map(formatSocket), EXPECTED);
   }
 });
 
-test('an archive, a picture and a packet capture are named', () => {
+test('detects archives, images and packet captures', () => {
   for (const [start, what] of [
     [[0x1f, 0x8b, 8], 'gzip'],
     [[0x89, 0x50, 0x4e, 0x47], 'picture'],
@@ -89,25 +89,25 @@ test('an archive, a picture and a packet capture are named', () => {
 
 test('rows that a mailer wrapped between any of their columns are read', () => {
   const rows = LINES.slice(2, 6).map((line) => line.replace(/\s+7\/java$/, ''));
-  const expected = read(rows.join('\n')).sockets.map(shape);
+  const expected = read(rows.join('\n')).sockets.map(formatSocket);
   fc.assert(
     fc.property(fc.integer({ min: 45, max: 90 }), fc.boolean(), (width, quoted) => {
       const text = rows
-        .map((row) => wrapped(row, width))
+        .map((row) => wrapLine(row, width))
         .join('\n')
         .split('\n')
         .map((line) => (quoted ? `> ${line}` : line))
         .join('\n');
-      assert.deepEqual(read(text).sockets.map(shape), expected);
+      assert.deepEqual(read(text).sockets.map(formatSocket), expected);
     }),
   );
 });
 
 /** Breaks a line at the last space before the width, as format=flowed does. */
-function wrapped(line: string, width: number): string {
+function wrapLine(line: string, width: number): string {
   if (line.length <= width) return line;
   const at = line.lastIndexOf(' ', width);
-  return `${line.slice(0, at).trimEnd()}\n${wrapped(line.slice(at + 1).trimStart(), width)}`;
+  return `${line.slice(0, at).trimEnd()}\n${wrapLine(line.slice(at + 1).trimStart(), width)}`;
 }
 
 test('surrounding prose does not change the result', () => {
@@ -116,7 +116,10 @@ test('surrounding prose does not change the result', () => {
       fc.lorem({ mode: 'sentences' }),
       fc.lorem({ mode: 'sentences' }),
       (before, after) => {
-        assert.deepEqual(read(`${before}\n\n${TEXT}\n\n${after}`).sockets.map(shape), EXPECTED);
+        assert.deepEqual(
+          read(`${before}\n\n${TEXT}\n\n${after}`).sockets.map(formatSocket),
+          EXPECTED,
+        );
       },
     ),
   );

@@ -32,7 +32,7 @@ export function read(text: string): ParsedListing {
     sockets: hosts.flatMap(({ sockets }) => sockets),
     duplicates: hosts.reduce((sum, { duplicates }) => sum + duplicates, 0),
     malformed,
-    mayBeCut: sections.some(({ truncatedPorts: cutPorts }) => cutPorts.size > 0),
+    mayBeCut: sections.some(({ truncatedPorts }) => truncatedPorts.size > 0),
     wasSplit: hosts.some(({ wasSplit }) => wasSplit),
     hosts: hosts.map(({ name }) => name),
   };
